@@ -11,7 +11,7 @@ import {
 } from '@celeriac/runtime'
 import { originsSetting } from './http/cors.ts'
 import { retentionSettings } from './housekeeping/retention-policy.ts'
-import { modelSetting } from './protocols/mlflow/model-setting.ts'
+import { modelSetting } from './compat/mlflow/model-setting.ts'
 
 const limitSetting = integerSetting({ min: 0, max: 1_000_000_000 })
 

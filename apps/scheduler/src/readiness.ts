@@ -1,7 +1,7 @@
-import type { Readiness } from './http/api-deps.ts'
-import type { ModelHealth } from './predict/model-health.ts'
-import type { Intake } from './submission/intake.ts'
-import type { StoreProbe } from './submission/store-probe.ts'
+import type { Readiness } from './api/api-deps.ts'
+import type { ModelHealth } from './models/predict/model-health.ts'
+import type { Intake } from './runs/intake.ts'
+import type { StoreProbe } from './runs/store-probe.ts'
 
 /**
  * Whether requests may be sent here: database, broker and artifact store can be used, and where `predictions` is given,

@@ -3,8 +3,8 @@ import type { DiskState } from '@celeriac/runtime'
 import { FakeClock } from '@celeriac/testkit'
 import { expect, test } from 'vitest'
 import { readinessOf } from '../src/readiness.ts'
-import { Intake } from '../src/submission/intake.ts'
-import { StoreProbe } from '../src/submission/store-probe.ts'
+import { Intake } from '../src/runs/intake.ts'
+import { StoreProbe } from '../src/runs/store-probe.ts'
 
 const ask = (
   ping: Store['ping'],

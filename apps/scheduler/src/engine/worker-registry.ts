@@ -1,7 +1,7 @@
 import { decodeWorkerEvent, type SlotCounts, type WorkerEvent } from '@celeriac/contracts'
 import { isAppError, type Broker, type Clock, type Delivery, type Instant } from '@celeriac/core'
 import type { Topology } from '@celeriac/broker'
-import type { WorkerInfo } from '../http/api-deps.ts'
+import type { WorkerInfo } from '../api/api-deps.ts'
 import { leaseTtlMs } from './leases.ts'
 
 /** A worker that missed this many beats counts as lost. */

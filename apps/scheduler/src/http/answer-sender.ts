@@ -2,7 +2,7 @@
 import type { AppError, JsonObject } from '@celeriac/core'
 import { isAppError } from '@celeriac/core'
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { defaultHttpTimes, type ApiDeps } from './api-deps.ts'
+import { defaultHttpTimes, type ApiDeps } from '../api/api-deps.ts'
 import { drainBody } from './drain-body.ts'
 import { problemForm, type ErrorForm } from './error-form.ts'
 import { sendStream } from './event-stream.ts'

@@ -1,5 +1,5 @@
 import type { MetricsRegistry, MetricTable } from '@celeriac/runtime'
-import type { RequestSample } from './api-deps.ts'
+import type { RequestSample } from '../api/api-deps.ts'
 
 /** Methods that are told apart: those of the route table, and HEAD. */
 export const measuredMethods = ['GET', 'POST', 'PUT', 'PATCH', 'DELETE', 'HEAD'] as const

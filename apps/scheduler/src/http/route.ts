@@ -3,7 +3,7 @@ import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import type { z } from 'zod'
 import type { Caller } from '../accounts/caller.ts'
 import type { AuditAction } from '../accounts/audit-trail.ts'
-import type { ApiDeps, HttpTimes } from './api-deps.ts'
+import type { ApiDeps, HttpTimes } from '../api/api-deps.ts'
 import type { ErrorForm } from './error-form.ts'
 
 /**

@@ -4,7 +4,7 @@
  */
 import { createReadStream } from 'node:fs'
 import { buffer } from 'node:stream/consumers'
-import type { ArtifactFile } from '../http/artifact-file.ts'
+import type { ArtifactFile } from '../runs/artifact-file.ts'
 import type { TablePart } from './table-parts.ts'
 import {
   countField,

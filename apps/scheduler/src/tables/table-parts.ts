@@ -1,5 +1,5 @@
 import type { ArtifactLayout } from '@celeriac/runtime'
-import { artifactFile, type ArtifactFile } from '../http/artifact-file.ts'
+import { artifactFile, type ArtifactFile } from '../runs/artifact-file.ts'
 import { readSidecar } from '../read-sidecar.ts'
 
 export interface TablePart extends ArtifactFile {

@@ -26,9 +26,9 @@ import {
 } from '@celeriac/runtime'
 import { createPgStore } from '@celeriac/store'
 import { createTestDatabase, type TestDatabase } from '@celeriac/testkit'
-import type { BeatDeps } from '../../src/beat/beat-deps.ts'
-import { Beat } from '../../src/beat/beat.ts'
-import { createBeatMetrics } from '../../src/beat/metrics.ts'
+import type { BeatDeps } from '../../src/schedules/beat-deps.ts'
+import { Beat } from '../../src/schedules/beat.ts'
+import { createBeatMetrics } from '../../src/schedules/metrics.ts'
 
 export const topology = buildTopology()
 export const metrics = createMetrics({ processMetrics: false })

@@ -3,8 +3,8 @@ import { maxTaskBytes, type Broker, type OverlapPolicy } from '@celeriac/core'
 import { newId, silentLogger, systemClock } from '@celeriac/runtime'
 import { parseExposition, valueOf } from '@celeriac/testkit'
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { firingId } from '../../src/beat/schedule-times.ts'
-import { Admission } from '../../src/submission/admission.ts'
+import { firingId } from '../../src/schedules/schedule-times.ts'
+import { Admission } from '../../src/runs/admission.ts'
 import { aTask, BeatHarness, metrics, passUntilIdle, topology } from './beat-harness.ts'
 
 let harness: BeatHarness

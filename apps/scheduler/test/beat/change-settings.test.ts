@@ -1,8 +1,8 @@
 import type { ScheduleRecord } from '@celeriac/core'
 import { scheduleSpecSchema } from '@celeriac/contracts'
 import { expect, test } from 'vitest'
-import { changedSettings, inputOf } from '../../src/beat/change-settings.ts'
-import { firingId, planOf, settingsAt } from '../../src/beat/schedule-times.ts'
+import { changedSettings, inputOf } from '../../src/schedules/change-settings.ts'
+import { firingId, planOf, settingsAt } from '../../src/schedules/schedule-times.ts'
 
 const hourMs = 3_600_000
 const madeAt = Date.UTC(2026, 10, 21, 12, 20)

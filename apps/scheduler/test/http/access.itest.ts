@@ -2,7 +2,7 @@ import { AppError, isRole } from '@celeriac/core'
 import { problemDetailsSchema } from '@celeriac/contracts'
 import { connect } from 'node:net'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { routes } from '../../src/http/routes/index.ts'
+import { routes } from '../../src/api/route-table.ts'
 import { chainDocument, startApi, token, type Harness, type RequestBody } from './api-harness.ts'
 import { raw } from './raw-request.ts'
 

@@ -1,6 +1,6 @@
 import type { GivenRow, ModelSignature, Prediction } from '@celeriac/contracts'
 import type { ModelVersionRecord } from '@celeriac/core'
-import type { PredictQuery, PredictService } from '../../src/predict/predict-service.ts'
+import type { PredictQuery, PredictService } from '../../src/models/predict/predict-service.ts'
 
 export const aModelVersion = (given: Partial<ModelVersionRecord> = {}): ModelVersionRecord => ({
   name: 'model',

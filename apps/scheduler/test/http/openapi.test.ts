@@ -3,9 +3,9 @@ import { namedSchemas, parseDagDocument } from '@celeriac/contracts'
 import { errorCodes, isRole } from '@celeriac/core'
 import { builtinAlgorithmsDir, loadAlgorithms } from '@celeriac/runtime'
 import { expect, test } from 'vitest'
-import { schemaExamples } from '../../src/http/openapi-examples.ts'
-import { openApiDocument } from '../../src/http/openapi.ts'
-import { routes } from '../../src/http/routes/index.ts'
+import { schemaExamples } from '../../src/api/examples/index.ts'
+import { openApiDocument } from '../../src/api/openapi.ts'
+import { routes } from '../../src/api/route-table.ts'
 
 // oxlint-disable-next-line typescript/no-explicit-any
 const document = openApiDocument(routes, '1.2.3') as any

@@ -1,7 +1,7 @@
 import { AppError } from '@celeriac/core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { problemForm } from '../../src/http/error-form.ts'
-import { routes } from '../../src/http/routes/index.ts'
+import { routes } from '../../src/api/route-table.ts'
 import { chainDocument, startApi, token, type Harness } from './api-harness.ts'
 import { fakePredictions } from './fake-predictions.ts'
 import { raw } from './raw-request.ts'

@@ -2,7 +2,7 @@ import { readdir } from 'node:fs/promises'
 import type { Socket } from 'node:net'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { routes } from '../../src/http/routes/index.ts'
+import { routes } from '../../src/api/route-table.ts'
 import { startApi, token, type Harness } from './api-harness.ts'
 import { openRaw, raw, readRaw } from './raw-request.ts'
 

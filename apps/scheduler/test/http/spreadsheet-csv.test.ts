@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { forSpreadsheets } from '../../src/http/spreadsheet-csv.ts'
+import { forSpreadsheets } from '../../src/tables/spreadsheet-csv.ts'
 
 async function converted(csv: string, chunkBytes = 65_536): Promise<string> {
   const bytes = Buffer.from(csv)

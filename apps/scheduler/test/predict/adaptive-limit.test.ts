@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { AdaptiveLimit, leastLimit, mostLimit } from '../../src/predict/adaptive-limit.ts'
+import { AdaptiveLimit, leastLimit, mostLimit } from '../../src/models/predict/adaptive-limit.ts'
 
 /**
  * A model that gets `perMs` requests done each millisecond, with `offered` ones at the door in each: what the limit lets

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { CallLane, type Call } from '../../src/predict/call-lane.ts'
+import { CallLane, type Call } from '../../src/models/predict/call-lane.ts'
 
 const bounds = { rows: 256, bytes: 1_000 }
 const aCall = (): Call => ({

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { chooseSide, placeOf } from '../../src/predict/choose-side.ts'
+import { chooseSide, placeOf } from '../../src/models/predict/choose-side.ts'
 import { aModelVersion } from '../http/fake-predictions.ts'
 
 const primary = aModelVersion({ version: 1 })

@@ -1,9 +1,9 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { placeOf } from '../../src/predict/choose-side.ts'
-import { leastScoresPerBin, psi, verdictOf } from '../../src/predict/psi.ts'
-import { binOf, scoreReferenceOf } from '../../src/predict/score-reference.ts'
-import { ScoreWindow, windowMs } from '../../src/predict/score-window.ts'
+import { placeOf } from '../../src/models/predict/choose-side.ts'
+import { leastScoresPerBin, psi, verdictOf } from '../../src/models/drift/psi.ts'
+import { binOf, scoreReferenceOf } from '../../src/models/drift/score-reference.ts'
+import { ScoreWindow, windowMs } from '../../src/models/drift/score-window.ts'
 
 /** Two distributions over the same bins, with empty ones. */
 const pairs = fc

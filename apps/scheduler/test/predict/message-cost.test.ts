@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { MessageCost } from '../../src/predict/message-cost.ts'
+import { MessageCost } from '../../src/models/predict/message-cost.ts'
 
 const costOf = (messages: readonly (readonly [rows: number, ms: number])[]): number => {
   const cost = new MessageCost()

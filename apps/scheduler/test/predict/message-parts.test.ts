@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { messageParts } from '../../src/predict/message-parts.ts'
+import { messageParts } from '../../src/models/predict/message-parts.ts'
 
 test('every row is in one part, in order, and every part fits', () => {
   const rows = fc.array(fc.string({ maxLength: 30 }), { minLength: 1, maxLength: 60 })

@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { ModelHealth } from '../../src/predict/model-health.ts'
+import { ModelHealth } from '../../src/models/predict/model-health.ts'
 
 /** A version with the files of a deployment, but for `missing`. */
 async function setup({ missing = '', sidecar = '{"files":["model.joblib"]}', isServed = true } = {}) {

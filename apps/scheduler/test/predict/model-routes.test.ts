@@ -1,6 +1,6 @@
 import { silentLogger, systemClock } from '@celeriac/runtime'
 import { expect, onTestFinished, test } from 'vitest'
-import { ModelRoutes } from '../../src/predict/model-routes.ts'
+import { ModelRoutes } from '../../src/models/predict/model-routes.ts'
 import { aModelVersion } from '../http/fake-predictions.ts'
 
 test('names that somebody makes up while the database hangs do not drive out the models in use', async () => {

@@ -5,8 +5,8 @@ import type { Broker } from '@celeriac/core'
 import { createLogger, createSteadyClock, systemClock } from '@celeriac/runtime'
 import { TcpProxy, useTestRabbit } from '@celeriac/testkit'
 import { expect, onTestFinished, test } from 'vitest'
-import { ModelChanges } from '../../src/predict/model-changes.ts'
-import { PredictClient } from '../../src/predict/predict-client.ts'
+import { ModelChanges } from '../../src/models/predict/model-changes.ts'
+import { PredictClient } from '../../src/models/predict/predict-client.ts'
 import { aModelVersion } from '../http/fake-predictions.ts'
 
 const logger = createLogger({ service: 'test', level: 'silent' })

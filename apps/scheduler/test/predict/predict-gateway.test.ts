@@ -1,11 +1,11 @@
 import { AppError, type ModelRoute, type ModelVersionRecord } from '@celeriac/core'
 import { createLogger, createMetrics, systemClock } from '@celeriac/runtime'
 import { expect, test } from 'vitest'
-import { createGatewayMetrics } from '../../src/predict/metrics.ts'
-import { ModelRoutes, type RouteReader } from '../../src/predict/model-routes.ts'
-import { PredictGateway } from '../../src/predict/predict-gateway.ts'
-import { Shadow } from '../../src/predict/shadow.ts'
-import { Signatures } from '../../src/predict/signatures.ts'
+import { createGatewayMetrics } from '../../src/models/predict/metrics.ts'
+import { ModelRoutes, type RouteReader } from '../../src/models/predict/model-routes.ts'
+import { PredictGateway } from '../../src/models/predict/predict-gateway.ts'
+import { Shadow } from '../../src/models/predict/shadow.ts'
+import { Signatures } from '../../src/models/predict/signatures.ts'
 import { aModelVersion, signatureOf } from '../http/fake-predictions.ts'
 
 const versions = [1, 2, 3].map((version) =>

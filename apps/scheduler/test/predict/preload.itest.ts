@@ -5,7 +5,7 @@ import { silentLogger } from '@celeriac/runtime'
 import { createTaskWorker } from '@celeriac/tasks'
 import { TcpProxy, useTestRabbit } from '@celeriac/testkit'
 import { expect, onTestFinished, test } from 'vitest'
-import { ModelChanges } from '../../src/predict/model-changes.ts'
+import { ModelChanges } from '../../src/models/predict/model-changes.ts'
 import { aModelVersion } from '../http/fake-predictions.ts'
 
 const routed = (name: string, version: number): ModelRoute => ({

@@ -1,11 +1,11 @@
 import { modelDriftSchema } from '@celeriac/contracts'
 import { createMetrics } from '@celeriac/runtime'
 import { expect, test } from 'vitest'
-import { modelDriftView } from '../../src/http/views/model-drift-view.ts'
-import { reportLimits } from '../../src/predict/limit-metrics.ts'
-import { reportScores } from '../../src/predict/score-metrics.ts'
-import { ScoreWatch } from '../../src/predict/score-watch.ts'
-import { windowMs } from '../../src/predict/score-window.ts'
+import { modelDriftView } from '../../src/models/drift/views.ts'
+import { reportLimits } from '../../src/models/predict/limit-metrics.ts'
+import { reportScores } from '../../src/models/drift/score-metrics.ts'
+import { ScoreWatch } from '../../src/models/drift/score-watch.ts'
+import { windowMs } from '../../src/models/drift/score-window.ts'
 import { aModelVersion } from '../http/fake-predictions.ts'
 
 const histogram = { score: 'predict_probability', edges: [0.1, 0.5, 0.9], shares: [0.5, 0.5], rows: 400 }

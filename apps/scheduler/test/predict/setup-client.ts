@@ -3,7 +3,7 @@ import { decodeTaskMessage, encodeJson, type CheckedRow, type TaskMessage } from
 import type { Clock, Delivery } from '@celeriac/core'
 import { systemClock } from '@celeriac/runtime'
 import { onTestFinished } from 'vitest'
-import { PredictClient } from '../../src/predict/predict-client.ts'
+import { PredictClient } from '../../src/models/predict/predict-client.ts'
 
 /** A call as a worker gets it. */
 export interface GivenCall {

@@ -1,11 +1,11 @@
 import { mlflowBodySchema, modelSignatureSchema } from '@celeriac/contracts'
 import { isAppError } from '@celeriac/core'
 import { expect, test } from 'vitest'
-import { errorText } from '../../src/protocols/error-forms.ts'
-import { parseLenientJson } from '../../src/protocols/lenient-json.ts'
-import { csvRows } from '../../src/protocols/mlflow/csv-rows.ts'
-import { invocationRows } from '../../src/protocols/mlflow/invocation-rows.ts'
-import { parseModelSetting } from '../../src/protocols/mlflow/model-setting.ts'
+import { errorText } from '../../src/compat/error-forms.ts'
+import { parseLenientJson } from '../../src/models/rows/lenient-json.ts'
+import { csvRows } from '../../src/models/rows/csv-rows.ts'
+import { invocationRows } from '../../src/models/rows/invocation-rows.ts'
+import { parseModelSetting } from '../../src/compat/mlflow/model-setting.ts'
 
 const rowsOf = (body: unknown) => invocationRows(mlflowBodySchema.parse(body))
 const reasonOf = (work: () => unknown): string => {

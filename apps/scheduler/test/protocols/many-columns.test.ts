@@ -2,11 +2,11 @@
 import { modelSignatureSchema } from '@celeriac/contracts'
 import { isAppError } from '@celeriac/core'
 import { expect, test } from 'vitest'
-import { errorText } from '../../src/protocols/error-forms.ts'
-import { csvRows } from '../../src/protocols/mlflow/csv-rows.ts'
-import { invocationRows } from '../../src/protocols/mlflow/invocation-rows.ts'
-import { Problems } from '../../src/protocols/problems.ts'
-import { rowsOfTensors } from '../../src/protocols/v2/rows-of-tensors.ts'
+import { errorText } from '../../src/compat/error-forms.ts'
+import { csvRows } from '../../src/models/rows/csv-rows.ts'
+import { invocationRows } from '../../src/models/rows/invocation-rows.ts'
+import { Problems } from '../../src/models/rows/problems.ts'
+import { rowsOfTensors } from '../../src/models/rows/rows-of-tensors.ts'
 
 const reasonOf = (work: () => unknown): string => {
   try {

@@ -1,8 +1,8 @@
 import { createMetrics, systemClock } from '@celeriac/runtime'
 import type { ModelSignature } from '@celeriac/contracts'
 import type { ModelRoute } from '@celeriac/core'
-import { createGatewayMetrics } from '../../src/predict/metrics.ts'
-import { PredictGateway, type PredictGatewayDeps } from '../../src/predict/predict-gateway.ts'
+import { createGatewayMetrics } from '../../src/models/predict/metrics.ts'
+import { PredictGateway, type PredictGatewayDeps } from '../../src/models/predict/predict-gateway.ts'
 import { aModelVersion } from '../http/fake-predictions.ts'
 
 /** The gateway itself, in front of one model whose worker answers 1 to each row. */

@@ -1,7 +1,7 @@
 import { modelSignatureSchema } from '@celeriac/contracts'
 import { expect, test } from 'vitest'
-import { encodeAnswer } from '../../src/protocols/v2/encode-answer.ts'
-import { outputTensors, outputTypesOf } from '../../src/protocols/v2/output-tensors.ts'
+import { encodeAnswer } from '../../src/compat/v2/encode-answer.ts'
+import { outputTensors, outputTypesOf } from '../../src/compat/v2/output-tensors.ts'
 
 const signatureOf = (...outputs: [name: string, type: string][]) =>
   modelSignatureSchema.parse({ inputs: [], outputs: outputs.map(([name, type]) => ({ name, type })) })

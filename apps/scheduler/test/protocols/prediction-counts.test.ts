@@ -1,6 +1,6 @@
 import { isAppError } from '@celeriac/core'
 import { expect, test } from 'vitest'
-import { PredictionCounts } from '../../src/protocols/prediction-counts.ts'
+import { PredictionCounts } from '../../src/compat/v2/prediction-counts.ts'
 import { SumModel } from './sum-model.ts'
 
 const clock = { now: () => 1_000, after: () => () => undefined }

@@ -2,8 +2,8 @@
 import { modelChangedSchema } from '@celeriac/contracts'
 import { AppError } from '@celeriac/core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { ModelMemory } from '../../src/protocols/model-memory.ts'
-import { PredictionCounts } from '../../src/protocols/prediction-counts.ts'
+import { ModelMemory } from '../../src/compat/v2/model-memory.ts'
+import { PredictionCounts } from '../../src/compat/v2/prediction-counts.ts'
 import { chainDocument, startApi, type Harness } from '../http/api-harness.ts'
 import { SumModel } from './sum-model.ts'
 

@@ -2,8 +2,8 @@
 import { systemClock } from '@celeriac/runtime'
 import path from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { readRows, type RowsJob } from '../../src/protocols/read-rows.ts'
-import { RowReader } from '../../src/protocols/row-reader.ts'
+import { readRows, type RowsJob } from '../../src/models/rows/read-rows.ts'
+import { RowReader } from '../../src/models/rows/row-reader.ts'
 import { signatureOf } from '../http/fake-predictions.ts'
 
 const register = path.join(

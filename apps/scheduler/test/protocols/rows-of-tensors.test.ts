@@ -1,7 +1,7 @@
 import type { ModelSignature } from '@celeriac/contracts'
 import { expect, test } from 'vitest'
-import { Problems } from '../../src/protocols/problems.ts'
-import { rowsOfTensors } from '../../src/protocols/v2/rows-of-tensors.ts'
+import { Problems } from '../../src/models/rows/problems.ts'
+import { rowsOfTensors } from '../../src/models/rows/rows-of-tensors.ts'
 
 const column = (name: string, type: 'number' | 'string' = 'number', nullable = false) => ({
   name,

@@ -1,6 +1,6 @@
 import type { GivenRow, Prediction } from '@celeriac/contracts'
 import { AppError } from '@celeriac/core'
-import type { PredictQuery, PredictService } from '../../src/predict/predict-service.ts'
+import type { PredictQuery, PredictService } from '../../src/models/predict/predict-service.ts'
 import { aModelVersion, signatureOf } from '../http/fake-predictions.ts'
 
 const outputs = ['predict_result', 'predict_probability'].map((name) => ({ name, type: 'number' }))

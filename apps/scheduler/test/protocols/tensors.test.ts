@@ -2,9 +2,9 @@ import type { V2Input } from '@celeriac/contracts'
 import { isAppError } from '@celeriac/core'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { errorText } from '../../src/protocols/error-forms.ts'
-import { Problems } from '../../src/protocols/problems.ts'
-import { readTensors } from '../../src/protocols/v2/tensors.ts'
+import { errorText } from '../../src/compat/error-forms.ts'
+import { Problems } from '../../src/models/rows/problems.ts'
+import { readTensors } from '../../src/models/rows/tensors.ts'
 
 /** The values of one input; its problems as one text. */
 function read(input: Partial<V2Input>, binary: Uint8Array = new Uint8Array()): readonly unknown[] | string {

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import { expect, test } from 'vitest'
-import { tarArchive, type TarEntry } from '../../src/registry/tar-archive.ts'
+import { tarArchive, type TarEntry } from '../../src/models/registry/tar-archive.ts'
 
 async function archiveOf(entries: readonly TarEntry[]): Promise<Buffer> {
   async function* given() {

@@ -4,8 +4,8 @@ import { AppError, partitionOf, type Admitted, type AdmitRequest } from '@celeri
 import { newId, silentLogger } from '@celeriac/runtime'
 import { FakeClock } from '@celeriac/testkit'
 import { expect, onTestFinished, test } from 'vitest'
-import { Admission } from '../../src/submission/admission.ts'
-import type { RunLimits } from '../../src/submission/run-limits.ts'
+import { Admission } from '../../src/runs/admission.ts'
+import type { RunLimits } from '../../src/runs/run-limits.ts'
 
 const topology = buildTopology()
 const limits: RunLimits = { maxOpenRuns: 1_000, maxOpenRunsPerDag: null, maxActiveRuns: 160 }

@@ -3,9 +3,9 @@ import { createSteadyClock } from '@celeriac/runtime'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { largeDocument } from '../../../../test/bench/src/large-document.ts'
-import { DocumentDesk } from '../../src/submission/document-desk.ts'
-import { documentWork } from '../../src/submission/document-work.ts'
-import { sentText } from '../../src/submission/sent-document.ts'
+import { DocumentDesk } from '../../src/dags/document-desk.ts'
+import { documentWork } from '../../src/dags/document-work.ts'
+import { sentText } from '../../src/dags/sent-document.ts'
 
 const rules = { algorithms: createAlgorithmCatalog([]), executors: ['local'] }
 const typescript = join(import.meta.dirname, '../../../../packages/tasks/test/worker/plain')

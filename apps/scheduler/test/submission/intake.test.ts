@@ -2,8 +2,8 @@ import { AppError, type BrokerState } from '@celeriac/core'
 import type { DiskState } from '@celeriac/runtime'
 import { FakeClock } from '@celeriac/testkit'
 import { expect, test, vi } from 'vitest'
-import { Intake } from '../../src/submission/intake.ts'
-import { StoreProbe } from '../../src/submission/store-probe.ts'
+import { Intake } from '../../src/runs/intake.ts'
+import { StoreProbe } from '../../src/runs/store-probe.ts'
 
 /** A platform whose parts a test breaks. */
 function setup() {

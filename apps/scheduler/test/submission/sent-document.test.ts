@@ -1,7 +1,7 @@
 import { createAlgorithmCatalog } from '@celeriac/contracts'
 import { expect, test } from 'vitest'
-import { checkDocument, validateDocument } from '../../src/submission/check-document.ts'
-import { sentText, type SentDocument } from '../../src/submission/sent-document.ts'
+import { checkDocument, validateDocument } from '../../src/dags/check-document.ts'
+import { sentText, type SentDocument } from '../../src/dags/sent-document.ts'
 
 const rules = { algorithms: createAlgorithmCatalog([]), executors: ['local'] }
 const rest = '\ndag: { operator_list: [a], operator_rels: {}, operator_details: { a: { task: t } } }\n'

@@ -5,8 +5,8 @@ import { createPgStore } from '@celeriac/store'
 import { createTestDatabase, TcpProxy } from '@celeriac/testkit'
 import { expect, onTestFinished, test } from 'vitest'
 import { readinessOf } from '../../src/readiness.ts'
-import { Intake } from '../../src/submission/intake.ts'
-import { StoreProbe } from '../../src/submission/store-probe.ts'
+import { Intake } from '../../src/runs/intake.ts'
+import { StoreProbe } from '../../src/runs/store-probe.ts'
 import { chainDocument, startApi } from '../http/api-harness.ts'
 
 async function setup() {

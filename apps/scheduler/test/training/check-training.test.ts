@@ -2,8 +2,8 @@ import { parseDagDocument, dumpDagDocument, trainBodySchema } from '@celeriac/co
 import type { DatasetColumn } from '@celeriac/core'
 import { builtinAlgorithmsDir, loadAlgorithms } from '@celeriac/runtime'
 import { describe, expect, test } from 'vitest'
-import { checkTraining } from '../../src/training/check-training.ts'
-import { trainDocument } from '../../src/training/train-document.ts'
+import { checkTraining } from '../../src/models/training/check-training.ts'
+import { trainDocument } from '../../src/models/training/train-document.ts'
 
 const algorithms = await loadAlgorithms([builtinAlgorithmsDir()])
 const columns: readonly DatasetColumn[] = [

@@ -1,8 +1,8 @@
 import type { RunState } from '@celeriac/core'
 import type { TaskStageView } from '@celeriac/contracts'
 import { describe, expect, test } from 'vitest'
-import { plainTaskView } from '../../src/training/plain-task-view.ts'
-import { taskStatus } from '../../src/training/task-status.ts'
+import { plainTaskView } from '../../src/models/training/plain-task-view.ts'
+import { taskStatus } from '../../src/models/training/task-status.ts'
 
 const stage = (state: TaskStageView['state'], progress: readonly [number, number] | null = null) => ({
   id: state,

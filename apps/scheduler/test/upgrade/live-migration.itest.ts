@@ -11,7 +11,7 @@ import { newId, silentLogger, systemClock } from '@celeriac/runtime'
 import { migrate, migrationStatus } from '@celeriac/store'
 import { createTestDatabase } from '@celeriac/testkit'
 import { expect, onTestFinished, test } from 'vitest'
-import { Admission } from '../../src/submission/admission.ts'
+import { Admission } from '../../src/runs/admission.ts'
 import { EngineHarness, planOf } from '../engine/engine-harness.ts'
 import { migrateTo, OldScheduler, type OldChanges, type OldRun } from './old-scheduler.ts'
 

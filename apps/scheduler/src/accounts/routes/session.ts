@@ -1,0 +1,131 @@
+import { createSessionBodySchema, sessionLinkSchema, sessionSchema } from '@celeriac/contracts'
+import { AppError, isAppError } from '@celeriac/core'
+import type { IncomingMessage } from 'node:http'
+import { sessionMs } from '../accounts.ts'
+import type { Caller } from '../caller.ts'
+import { authorizationOf, isOwnPage, sessionCookie } from '../../console/session-cookie.ts'
+import type { ApiDeps } from '../../api/api-deps.ts'
+import { jsonBody } from '../../http/body-readers.ts'
+import { defineRoute, type Route } from '../../http/route.ts'
+import { callerView } from '../views.ts'
+import { isoOf } from '../../http/instant.ts'
+import { known } from './auth.ts'
+
+const path = '/api/v1/auth/session'
+
+/** Sign-in of the console: the browser keeps a cookie that no script can read. */
+export const sessionRoutes: readonly Route[] = [
+  defineRoute({
+    method: 'get',
+    path,
+    operationId: 'getSession',
+    tag: 'accounts',
+    summary: 'Who is signed in, and whether one can register.',
+    access: 'public',
+    answers: { 200: { description: 'The session', schema: sessionSchema } },
+    errors: [],
+    handle: async ({ request }, deps) => ({
+      status: 200,
+      body: sessionView(await callerIn(request, deps), deps),
+    }),
+  }),
+  defineRoute({
+    method: 'post',
+    path,
+    operationId: 'openSession',
+    tag: 'accounts',
+    summary: 'Signs a browser in: by name and password, by a token, or by a link that works once.',
+    description:
+      'The answer sets a cookie that ends after 12 hours. It counts for requests without `Authorization`; those that change something also need the header `X-Celeriac-Console` and a page of the same origin.',
+    access: 'public',
+    body: jsonBody(createSessionBodySchema, { maxBytes: 262_144, isSecret: true }),
+    answers: { 200: { description: 'The session', schema: sessionSchema } },
+    errors: ['AUTH_CREDENTIALS', 'AUTH_THROTTLED', 'AUTH_TOKEN_INVALID', 'AUTH_FORBIDDEN'],
+    async handle({ request, body, address }, deps) {
+      // Else another site could sign somebody in as somebody else.
+      if (!isOwnPage(request))
+        throw new AppError(
+          'AUTH_FORBIDDEN',
+          'only a page of this server opens sessions; use /api/v1/auth/login',
+        )
+      const { accounts, isBehindProxy = false } = deps
+      const token = await openSession(body, { address }, accounts)
+      const caller = await accounts.authenticator.callerOf(`Bearer ${token}`)
+      return {
+        status: 200,
+        headers: { 'set-cookie': sessionCookie(request, token, { isBehindProxy, lifetimeMs: sessionMs }) },
+        body: sessionView(caller, deps),
+      }
+    },
+  }),
+  defineRoute({
+    method: 'delete',
+    path,
+    operationId: 'closeSession',
+    tag: 'accounts',
+    summary: 'Signs the browser out: ends its login and removes the cookie.',
+    access: 'public',
+    answers: { 200: { description: 'Nobody is signed in', schema: sessionSchema } },
+    errors: ['AUTH_FORBIDDEN'],
+    async handle({ request, address }, deps) {
+      const { accounts, isBehindProxy = false } = deps
+      const caller = await callerIn(request, deps)
+      // An API token that somebody signed in with is used elsewhere too.
+      if (caller?.kind === 'session') await accounts.logout(caller, { address })
+      return {
+        status: 200,
+        headers: { 'set-cookie': sessionCookie(request, '', { isBehindProxy, lifetimeMs: 0 }) },
+        body: sessionView(null, deps),
+      }
+    },
+  }),
+  defineRoute({
+    method: 'post',
+    path: `${path}/links`,
+    operationId: 'createSessionLink',
+    tag: 'accounts',
+    summary: 'A link that signs the caller in on the console, once, within ten minutes.',
+    access: 'viewer',
+    answers: { 201: { description: 'The link', schema: sessionLinkSchema } },
+    errors: ['AUTH_FORBIDDEN'],
+    handle({ caller }, { accounts }) {
+      const { link, expiresAt } = accounts.sessions.link(known(caller))
+      return { status: 201, body: { link, expires_at: isoOf(expiresAt) } }
+    },
+  }),
+]
+
+interface Given {
+  readonly username?: string | undefined
+  readonly password?: string | undefined
+  readonly token?: string | undefined
+  readonly link?: string | undefined
+}
+
+async function openSession(
+  { username, password, token, link }: Given,
+  origin: { readonly address: string },
+  accounts: ApiDeps['accounts'],
+): Promise<string> {
+  if (token !== undefined) return accounts.sessions.openByToken(token, origin)
+  if (link !== undefined) return accounts.sessions.openByLink(link, origin)
+  return (await accounts.login({ username: username ?? '', password: password ?? '' }, origin)).token
+}
+
+/** Null for whoever is not known: here that is no fault. */
+async function callerIn(request: IncomingMessage, { accounts }: ApiDeps): Promise<Caller | null> {
+  const authorization = authorizationOf(request)
+  if (authorization === undefined) return null
+  try {
+    return await accounts.authenticator.callerOf(authorization)
+  } catch (error) {
+    if (isAppError(error) && error.status === 401) return null
+    throw error
+  }
+}
+
+const sessionView = (caller: Caller | null, { accounts, version }: ApiDeps) => ({
+  caller: caller === null ? null : callerView(caller),
+  is_registration_open: accounts.isRegistrationOpen,
+  version,
+})

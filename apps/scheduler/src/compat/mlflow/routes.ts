@@ -1,0 +1,209 @@
+import {
+  mlflowAnswerSchema,
+  mlflowQuerySchema,
+  predictQuerySchema,
+  type MlflowMethod,
+  type Prediction,
+} from '@celeriac/contracts'
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
+import { mlflowErrorForm } from '../error-forms.ts'
+import { csvRows } from '../../models/rows/csv-rows.ts'
+import { invocationBody, type Invocation } from './invocation-body.ts'
+import { invocationRows } from '../../models/rows/invocation-rows.ts'
+import type { LargeBody } from '../../models/rows/large-body.ts'
+import { openBody, type AskedRows } from '../../models/rows/read-large.ts'
+import type { ModelAddress } from '../v2/infer.ts'
+import { classNamesOf, probabilitiesOf } from '../v2/model-classes.ts'
+import type { PredictAnswer } from '../../models/predict/predict-service.ts'
+import type { ApiDeps } from '../../api/api-deps.ts'
+import { fieldProblem, invalidInput } from '../../http/check-input.ts'
+import { defineRoute, type Route, type RouteAnswer } from '../../http/route.ts'
+import { modelParams } from '../../http/path-params.ts'
+import { predictHeaderSpec } from '../../models/routes/predict-header-spec.ts'
+import {
+  gone,
+  answerBody,
+  modelOverload,
+  predictHeaders,
+  predictionsOf,
+  stickyKeyOf,
+} from '../../models/routes/predict.ts'
+import { timeoutSOf } from '../../models/routes/predict-timeout.ts'
+
+const description =
+  'The body has exactly one of `dataframe_split`, `dataframe_records`, `instances` and `inputs`, or it is CSV with a header.'
+const answers = {
+  200: { description: 'One prediction per row, in order', schema: mlflowAnswerSchema },
+} as const
+const errors = [
+  'NOT_FOUND_MODEL',
+  'CONFLICT_MODEL_ARCHIVED',
+  'VALIDATION_ROW_INVALID',
+  'TASK_ARTIFACT_NOT_FOUND',
+  'PREDICT_DEADLINE',
+  'PREDICT_SHED',
+] as const
+const plain = { 'content-type': 'text/plain; charset=utf-8' }
+
+/** What MLflow's scoring server answers. */
+export const mlflowRoutes: readonly Route[] = [
+  defineRoute({
+    method: 'post',
+    path: '/invocations',
+    operationId: 'invocations',
+    tag: 'inference',
+    errorForm: mlflowErrorForm,
+    summary:
+      'Scores rows with the model of the installation, or the one that is named, as MLflow’s scoring server.',
+    description,
+    access: 'viewer',
+    query: mlflowQuerySchema,
+    headers: predictHeaderSpec,
+    body: invocationBody,
+    answers,
+    errors: [...errors],
+    isDirect: true,
+    overload: ({ query }, deps) => {
+      const name = query['model'] ?? deps.invocationsModel?.name
+      return typeof name === 'string' ? (deps.predictions?.overload(name) ?? null) : null
+    },
+    refuse: ({ query: { model: name, timeout }, headers }, { predictions, invocationsModel }) => {
+      const asked = name ?? invocationsModel?.name
+      if (asked !== undefined) predictions?.refuse(asked, timeoutSOf(headers, timeout) * 1_000)
+    },
+    handle({ query: { model: name, version, alias, timeout }, body, headers, request }, deps) {
+      const address = name === undefined ? deps.invocationsModel : { name, ...named({ version, alias }) }
+      if (address === undefined)
+        throw invalidInput('the request does not say which model it means', [
+          fieldProblem(
+            'query.model',
+            'the name of a model is expected; the setting CELERIAC_INVOCATIONS_MODEL gives none',
+          ),
+        ])
+      return invoke(address, { body, headers, request, timeoutS: timeout }, deps)
+    },
+  }),
+  defineRoute({
+    method: 'post',
+    path: '/api/v1/models/{name}/invocations',
+    operationId: 'invokeModel',
+    tag: 'inference',
+    errorForm: mlflowErrorForm,
+    summary: 'Scores rows with a model, as MLflow’s scoring server.',
+    description,
+    access: 'viewer',
+    params: modelParams,
+    query: predictQuerySchema,
+    headers: predictHeaderSpec,
+    body: invocationBody,
+    answers,
+    errors: [...errors],
+    isDirect: true,
+    overload: modelOverload,
+    refuse: ({ params: { name }, query: { timeout }, headers }, { predictions }) =>
+      predictions?.refuse(name, timeoutSOf(headers, timeout) * 1_000),
+    handle({ params: { name }, query: { version, alias, timeout }, body, headers, request }, deps) {
+      return invoke(
+        { name, ...named({ version, alias }) },
+        { body, headers, request, timeoutS: timeout },
+        deps,
+      )
+    },
+  }),
+  ...(['/ping', '/health'] as const).map((path) =>
+    defineRoute({
+      method: 'get',
+      path,
+      operationId: path === '/ping' ? 'mlflowPing' : 'mlflowHealth',
+      tag: 'inference',
+      errorForm: mlflowErrorForm,
+      summary: 'The process answers, as MLflow’s scoring server says it: with a line break.',
+      access: 'public',
+      answers: { 200: { description: 'Alive', contentType: 'text/plain' } },
+      errors: [],
+      handle: () => ({ status: 200, headers: plain, body: '\n' }),
+    }),
+  ),
+  defineRoute({
+    method: 'get',
+    path: '/version',
+    operationId: 'mlflowVersion',
+    tag: 'inference',
+    errorForm: mlflowErrorForm,
+    summary: 'The version of Celeriac, where MLflow’s scoring server tells its own.',
+    access: 'public',
+    answers: { 200: { description: 'The version', contentType: 'text/plain' } },
+    errors: [],
+    handle: (_input, { version }) => ({ status: 200, headers: plain, body: version }),
+  }),
+]
+
+const named = ({ version, alias }: { version?: number | undefined; alias?: string | undefined }) => ({
+  ...(version === undefined ? {} : { version }),
+  ...(alias === undefined ? {} : { alias }),
+})
+
+interface InvocationCall {
+  readonly body: Invocation | LargeBody<Invocation>
+  readonly headers: IncomingHttpHeaders
+  readonly request: IncomingMessage
+  readonly timeoutS?: number | undefined
+}
+
+async function invoke(
+  address: ModelAddress,
+  { body, headers, request, timeoutS }: InvocationCall,
+  deps: ApiDeps,
+): Promise<RouteAnswer> {
+  const startedAt = deps.clock.now()
+  const stickyKey = stickyKeyOf(headers)
+  const deadlineAt = startedAt + timeoutSOf(headers, timeoutS) * 1_000
+  const service = predictionsOf(deps)
+  const readSmall = async (small: Invocation): Promise<AskedRows> =>
+    'csv' in small
+      ? { head: {}, asked: csvRows(small.csv, (await service.describe(address)).signature) }
+      : { head: { params: small.json.params }, asked: invocationRows(small.json) }
+  const place = { address, deadlineAt }
+  const { head, asked } = await openBody(body, readSmall, place, service)
+  const answer = await service.predict({
+    ...address,
+    ...asked,
+    ...(stickyKey === undefined ? {} : { stickyKey }),
+    deadlineAt,
+    signal: gone(request),
+  })
+  const { method = 'predict', ...ignored } = head.params ?? {}
+  warnOfIgnored(Object.keys(ignored), deps)
+  return {
+    status: 200,
+    headers: predictHeaders(answer, deps.clock.now() - startedAt),
+    body: answerBody(answer, { predictions: predictionsFor(method, answer) }),
+  }
+}
+
+/** When each interface warned last. */
+const warnedAt = new WeakMap<ApiDeps, number>()
+const warnEveryMs = 60_000
+
+/** As MLflow's server does it, but one line a minute: clients send the same with each request. */
+function warnOfIgnored(names: readonly string[], deps: ApiDeps): void {
+  const now = deps.clock.now()
+  if (names.length === 0 || now - (warnedAt.get(deps) ?? -Infinity) < warnEveryMs) return
+  warnedAt.set(deps, now)
+  deps.logger.warn(
+    { params: names.slice(0, 20) },
+    'parameters that mean nothing to a model here were ignored',
+  )
+}
+
+/** As scikit-learn's methods of these names. */
+function predictionsFor(method: MlflowMethod, { predictions, model }: PredictAnswer): readonly unknown[] {
+  if (method === 'predict') return predictions.map((prediction) => prediction['predict_result'])
+  const [first] = predictions
+  if (first?.['probabilities'] === undefined)
+    throw invalidInput('the model has no such method', [
+      fieldProblem('body.params.method', 'predict_proba is for classifiers; this model has predict alone'),
+    ])
+  const classes = classNamesOf(model.deployment, first)
+  return predictions.map((prediction: Prediction) => probabilitiesOf(prediction, classes))
+}

@@ -1,0 +1,148 @@
+import { AppError } from '@celeriac/core'
+import {
+  dagPageSchema,
+  dagSchema,
+  dagsQuerySchema,
+  dagVersionPageSchema,
+  pageQuerySchema,
+  registeredDagSchema,
+  validationSchema,
+} from '@celeriac/contracts'
+import { documentChecks } from '../document-work.ts'
+import { registerDocument } from '../register-document.ts'
+import { documentBody, uncheckedDocumentBody } from '../document-body.ts'
+import type { ApiDeps } from '../../api/api-deps.ts'
+import { defineRoute, type Route } from '../../http/route.ts'
+import { dagSummaryView, dagView, listedDagView } from '../views.ts'
+import { documentScheduleView, scheduleChanged } from '../../schedules/views.ts'
+import { given, pageView } from '../../http/page-view.ts'
+import { dagNameQuery, dagParams, dagVersionParams } from '../../http/path-params.ts'
+
+const location = 'The DAG version'
+
+export const dagRoutes: readonly Route[] = [
+  defineRoute({
+    method: 'post',
+    path: '/api/v1/dags',
+    operationId: 'registerDag',
+    tag: 'dags',
+    summary:
+      'Registers a DAG document as an immutable version; the same content again gives the same version.',
+    description:
+      'The document that is submitted last counts, also when it equals an older version: it is the newest one, and its schedule is the schedule of the DAG.',
+    access: 'editor',
+    audit: { action: 'dag.register', target: (_params, { name }) => name, details: scheduleChanged },
+    query: dagNameQuery,
+    body: documentBody,
+    answers: {
+      201: { description: 'A new version', schema: registeredDagSchema, location },
+      200: {
+        description: 'The version that already had this content',
+        schema: registeredDagSchema,
+        location,
+      },
+    },
+    errors: ['VALIDATION_DAG_INVALID', 'CONFLICT_SCHEDULE_EXISTS', 'CONFLICT_DAG_CHANGED', 'LIMIT_DOCUMENTS'],
+    async handle({ query, body }, deps) {
+      const registered = await registerDocument(body, query.name, deps, { baseVersion: query.base_version })
+      const { version, isNew, operatorCount, warnings, schedule } = registered
+      return {
+        status: isNew ? 201 : 200,
+        headers: { location: `/api/v1/dags/${version.dagId}/versions/${version.version}` },
+        body: {
+          ...dagSummaryView(version),
+          is_new: isNew,
+          operator_count: operatorCount,
+          warnings,
+          schedule: schedule ? documentScheduleView(schedule) : null,
+        },
+      }
+    },
+  }),
+  defineRoute({
+    method: 'post',
+    path: '/api/v1/dags/validate',
+    operationId: 'validateDag',
+    tag: 'dags',
+    summary: 'Checks a DAG document and lists every problem; stores nothing.',
+    access: 'viewer',
+    body: uncheckedDocumentBody,
+    answers: { 200: { description: 'The verdict, good or bad', schema: validationSchema } },
+    errors: ['LIMIT_DOCUMENTS'],
+    async handle({ body }, deps) {
+      return { status: 200, body: await documentChecks(deps).do('validate', body) }
+    },
+  }),
+  defineRoute({
+    method: 'get',
+    path: '/api/v1/dags',
+    operationId: 'listDags',
+    tag: 'dags',
+    summary: 'Lists DAGs, newest version each, newest first.',
+    access: 'viewer',
+    query: dagsQuerySchema,
+    answers: { 200: { description: 'A page of DAGs', schema: dagPageSchema } },
+    errors: [],
+    async handle({ query }, { store }) {
+      return { status: 200, body: pageView(await store.listDags(given(query)), listedDagView) }
+    },
+  }),
+  defineRoute({
+    method: 'get',
+    path: '/api/v1/dags/{id}',
+    operationId: 'getDag',
+    tag: 'dags',
+    summary: 'The newest version of a DAG, by id or name.',
+    access: 'viewer',
+    params: dagParams,
+    answers: { 200: { description: 'The DAG version', schema: dagSchema } },
+    errors: ['NOT_FOUND_DAG'],
+    async handle({ params }, deps) {
+      return { status: 200, body: dagView(await findDag({ idOrName: params.id }, deps)) }
+    },
+  }),
+  defineRoute({
+    method: 'get',
+    path: '/api/v1/dags/{id}/versions',
+    operationId: 'listDagVersions',
+    tag: 'dags',
+    summary: 'Lists the versions of a DAG, by id or name, the highest number first.',
+    access: 'viewer',
+    params: dagParams,
+    query: pageQuerySchema,
+    answers: { 200: { description: 'A page of versions', schema: dagVersionPageSchema } },
+    errors: ['NOT_FOUND_DAG'],
+    async handle({ params, query }, deps) {
+      const { dagId } = await findDag({ idOrName: params.id }, deps)
+      const page = await deps.store.listDagVersions({ dagId, ...given(query) })
+      return { status: 200, body: pageView(page, dagSummaryView) }
+    },
+  }),
+  defineRoute({
+    method: 'get',
+    path: '/api/v1/dags/{id}/versions/{version}',
+    operationId: 'getDagVersion',
+    tag: 'dags',
+    summary: 'One version of a DAG, by id or name.',
+    access: 'viewer',
+    params: dagVersionParams,
+    answers: { 200: { description: 'The DAG version', schema: dagSchema } },
+    errors: ['NOT_FOUND_DAG'],
+    async handle({ params }, deps) {
+      const dag = await findDag({ idOrName: params.id, version: params.version }, deps)
+      return { status: 200, body: dagView(dag) }
+    },
+  }),
+]
+
+/** Throws NOT_FOUND_DAG. */
+export async function findDag(
+  query: { readonly idOrName: string; readonly version?: number },
+  { store }: Pick<ApiDeps, 'store'>,
+) {
+  const dag = await store.findDagVersion(query)
+  if (dag !== null) return dag
+  throw new AppError('NOT_FOUND_DAG', 'there is no such DAG or DAG version', {
+    details: { dag: query.idOrName, version: query.version ?? null },
+  })
+}

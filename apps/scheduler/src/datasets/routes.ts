@@ -1,0 +1,118 @@
+import { AppError } from '@celeriac/core'
+import {
+  datasetPageSchema,
+  datasetPreviewQuerySchema,
+  datasetPreviewSchema,
+  datasetSchema,
+  pageQuerySchema,
+  uploadQuerySchema,
+} from '@celeriac/contracts'
+import { DatasetPreviews } from './dataset-previews.ts'
+import { receiveDataset } from './receive-dataset.ts'
+import { removeDataset } from './remove-dataset.ts'
+import { uploadTypes } from './upload-parts.ts'
+import { datasetParams } from '../http/path-params.ts'
+import { defineRoute, type BodyReader, type Route } from '../http/route.ts'
+import { given, pageView } from '../http/page-view.ts'
+import { datasetView } from './views.ts'
+
+/** The handler reads the body itself, as a stream. */
+const upload: BodyReader<undefined> = {
+  content: Object.fromEntries(
+    uploadTypes.map((type) => [type, type === 'multipart/form-data' ? 'file' : 'any'] as const),
+  ),
+  required: true,
+  read: () => Promise.resolve(undefined),
+}
+
+const datasetPreviews = new DatasetPreviews()
+
+export const datasetRoutes: readonly Route[] = [
+  defineRoute({
+    method: 'post',
+    path: '/api/v1/datasets',
+    operationId: 'uploadDataset',
+    tag: 'datasets',
+    summary:
+      'Uploads a CSV or Parquet file. CSV is checked line by line and its schema inferred; Parquet tells its own.',
+    access: 'editor',
+    audit: { action: 'dataset.upload', target: (_params, { id }) => id },
+    query: uploadQuerySchema,
+    body: upload,
+    answers: { 201: { description: 'The data set', schema: datasetSchema, location: 'The data set' } },
+    errors: ['VALIDATION_DATASET_MALFORMED', 'CONFLICT_DATASET_EXISTS', 'STORE_FULL', 'BROKER_UNAVAILABLE'],
+    async handle({ query, request }, deps) {
+      await deps.intake.require()
+      const dataset = await receiveDataset(request, query, deps)
+      return {
+        status: 201,
+        headers: { location: `/api/v1/datasets/${dataset.id}` },
+        body: datasetView(dataset),
+      }
+    },
+  }),
+  defineRoute({
+    method: 'get',
+    path: '/api/v1/datasets',
+    operationId: 'listDatasets',
+    tag: 'datasets',
+    summary: 'Lists data sets, newest first.',
+    access: 'viewer',
+    query: pageQuerySchema,
+    answers: { 200: { description: 'A page of data sets', schema: datasetPageSchema } },
+    errors: [],
+    async handle({ query }, { store }) {
+      return { status: 200, body: pageView(await store.listDatasets(given(query)), datasetView) }
+    },
+  }),
+  defineRoute({
+    method: 'get',
+    path: '/api/v1/datasets/{id}',
+    operationId: 'getDataset',
+    tag: 'datasets',
+    summary: 'A data set: where it is, its size and its columns.',
+    access: 'viewer',
+    params: datasetParams,
+    answers: { 200: { description: 'The data set', schema: datasetSchema } },
+    errors: ['NOT_FOUND_DATASET'],
+    async handle({ params }, { store }) {
+      const [dataset] = await store.findDatasets([params.id])
+      if (dataset !== undefined) return { status: 200, body: datasetView(dataset) }
+      throw new AppError('NOT_FOUND_DATASET', 'there is no such data set', { details: { id: params.id } })
+    },
+  }),
+  defineRoute({
+    method: 'get',
+    path: '/api/v1/datasets/{id}/preview',
+    operationId: 'previewDataset',
+    tag: 'datasets',
+    summary: 'The first rows of a data set, and what its columns hold: frequent values, histograms.',
+    access: 'viewer',
+    params: datasetParams,
+    query: datasetPreviewQuerySchema,
+    answers: { 200: { description: 'The preview', schema: datasetPreviewSchema } },
+    errors: ['NOT_FOUND_DATASET', 'LIMIT_DOCUMENTS'],
+    async handle({ params, query }, { store }) {
+      const [dataset] = await store.findDatasets([params.id])
+      if (dataset === undefined)
+        throw new AppError('NOT_FOUND_DATASET', 'there is no such data set', { details: { id: params.id } })
+      const preview = await datasetPreviews.of(dataset)
+      return { status: 200, body: { ...preview, rows: preview.rows.slice(0, query.rows) } }
+    },
+  }),
+  defineRoute({
+    method: 'delete',
+    path: '/api/v1/datasets/{id}',
+    operationId: 'deleteDataset',
+    tag: 'datasets',
+    summary: 'Removes a data set; its file stays only as long as another data set or a run has it.',
+    access: 'editor',
+    audit: { action: 'dataset.delete', target: ({ id }) => id },
+    params: datasetParams,
+    answers: { 200: { description: 'The data set as it was', schema: datasetSchema } },
+    errors: ['NOT_FOUND_DATASET'],
+    async handle({ params }, deps) {
+      return { status: 200, body: datasetView(await removeDataset(params.id, deps)) }
+    },
+  }),
+]

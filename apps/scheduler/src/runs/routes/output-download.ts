@@ -1,0 +1,63 @@
+import { AppError } from '@celeriac/core'
+import { downloadFormats } from '@celeriac/contracts'
+import { z } from 'zod'
+import { joinParquet } from '../../tables/join-parquet.ts'
+import { tableParts } from '../../tables/table-parts.ts'
+import { artifactFile } from '../artifact-file.ts'
+import { defineRoute, type Route } from '../../http/route.ts'
+import { forSpreadsheets } from '../../tables/spreadsheet-csv.ts'
+import { findTable } from './operator-task.ts'
+import { outputParams } from '../../http/path-params.ts'
+
+export const outputDownloadRoutes: readonly Route[] = [
+  defineRoute({
+    method: 'get',
+    path: '/api/v1/runs/{id}/operators/{operator}/outputs/{port}/download',
+    operationId: 'downloadOutput',
+    tag: 'runs',
+    summary:
+      'A table as a file: Parquet; CSV where the operator wrote one beside it (batch predict, when asked).',
+    description: 'A table that was written as several Parquet files comes as one.',
+    access: 'viewer',
+    params: outputParams,
+    query: z.strictObject({
+      format: z
+        .enum(downloadFormats)
+        .default('parquet')
+        .describe(
+          '`csv` is exact, for programs. `spreadsheet` is CSV for Excel and LibreOffice: text that they would run as a formula or change has an apostrophe in front.',
+        ),
+    }),
+    answers: { 200: { description: 'The file', contentType: 'application/octet-stream' } },
+    errors: ['NOT_FOUND_RUN', 'NOT_FOUND_OPERATOR', 'NOT_FOUND_OUTPUT'],
+    async handle({ params, query: { format } }, { store, artifacts }) {
+      const details = { run_id: params.id, operator_id: params.operator, port: params.port, format }
+      const { uri } = await findTable(params, details, { store })
+      const type = format === 'parquet' ? 'application/vnd.apache.parquet' : 'text/csv; charset=utf-8'
+      try {
+        const { bytes, content } =
+          format === 'parquet'
+            ? await joinParquet(await tableParts(uri, artifacts))
+            : await artifactFile(uri, 'table.csv', artifacts)
+        const isForPeople = format === 'spreadsheet'
+        const fileName = `${params.id}-${params.port}.${isForPeople ? 'csv' : format}`
+        return {
+          status: 200,
+          headers: {
+            'content-type': type,
+            ...(isForPeople ? {} : { 'content-length': String(bytes) }),
+            'content-disposition': `attachment; filename="${fileName}"`,
+            // What a browser is sent here is data, never a page.
+            'x-content-type-options': 'nosniff',
+          },
+          stream: isForPeople ? forSpreadsheets(content) : content,
+        }
+      } catch (cause) {
+        throw new AppError('NOT_FOUND_OUTPUT', 'the table was not written in this format, or is gone', {
+          cause,
+          details,
+        })
+      }
+    },
+  }),
+]
