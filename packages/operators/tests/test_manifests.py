@@ -48,7 +48,7 @@ def test_every_module_has_a_manifest() -> None:
     assert modules == {path.stem for path in MANIFESTS}
 
 
-def test_these_algorithms_are_listed_and_no_others() -> None:
+def test_released_algorithms_stay_listed() -> None:
     listed = {manifest["algo_name"] for manifest in registry.manifests()}
     both = "read_file split_data model_2c_l model_gbdt model_predict model_2c_eval model_deploy standardize"
     both += " fill_missing select_columns kmeans cluster_eval label_encode one_hot"
@@ -57,14 +57,22 @@ def test_these_algorithms_are_listed_and_no_others() -> None:
         "local": f"{both} pass_through model_linear model_batch_predict",
         "dc": f"{both} read_jdbc filter cast join sql describe python",
     }
-    assert listed == {f"algo_{executor}_{name}" for executor, names in wanted.items() for name in names.split()}
+    assert listed >= {f"algo_{executor}_{name}" for executor, names in wanted.items() for name in names.split()}
+
+
+def test_every_manifest_is_found_and_has_names_of_its_own() -> None:
+    found = registry.manifests(include_hidden=True)
+    assert {manifest["algo_name"] for manifest in found} == {path.stem for path in MANIFESTS}
+    for key in ("en_name", "cn_name"):
+        assert len({(manifest["executor"], manifest[key]) for manifest in found}) == len(found)
 
 
 def test_test_algorithms_are_listed_only_on_request() -> None:
     extra = {m["algo_name"] for m in registry.manifests(include_hidden=True)} - {
         m["algo_name"] for m in registry.manifests()
     }
-    assert extra == {"algo_local_test_sleep", "algo_local_test_fail", "algo_local_test_crash"}
+    assert extra >= {"algo_local_test_sleep", "algo_local_test_fail", "algo_local_test_crash"}
+    assert extra == {path.stem for path in MANIFESTS if registry.read_manifest(path).get("hidden")}
 
 
 def test_a_manifest_changes_and_removes_parts_of_the_one_it_extends(tmp_path: Path) -> None:

@@ -12,11 +12,18 @@ from ..artifacts.columns import require
 # A column that is needed: {"dtype": logical type, "nullable": whether missing values are dealt with}
 Need = dict[str, Any]
 
+# A class enters itself here when its module is imported.
+KINDS: dict[str, type[Transform]] = {}
+
 
 class Transform(abc.ABC):
     """A fitted transform: immutable, defined by `kind` and the JSON object `state`."""
 
     kind: ClassVar[str]
+
+    def __init_subclass__(cls) -> None:
+        if "kind" in vars(cls):
+            KINDS.setdefault(cls.kind, cls)
 
     def __init__(self, state: dict[str, Any]) -> None:
         self.state = state
