@@ -1,7 +1,12 @@
-import type { Readiness } from './api/api-deps.ts'
 import type { ModelHealth } from './models/predict/model-health.ts'
 import type { Intake } from './runs/intake.ts'
 import type { StoreProbe } from './runs/store-probe.ts'
+
+export interface Readiness {
+  readonly ready: boolean
+  /** Dependency → `ok`, or what is wrong with it. */
+  readonly checks: Readonly<Record<string, string>>
+}
 
 /**
  * Whether requests may be sent here: database, broker and artifact store can be used, and where `predictions` is given,

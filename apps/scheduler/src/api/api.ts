@@ -2,7 +2,8 @@ import { AppError, isRole } from '@celeriac/core'
 import { ConsoleFiles } from '../console/console-files.ts'
 import express, { type ErrorRequestHandler } from 'express'
 import type { IncomingMessage, RequestListener } from 'node:http'
-import { defaultHttpTimes, type ApiDeps } from './api-deps.ts'
+import type { ApiDeps } from './api-deps.ts'
+import { defaultHttpTimes } from '../http/transport.ts'
 import type { Caller } from '../accounts/caller.ts'
 import {
   errorSender,
@@ -26,7 +27,7 @@ import type { RouteAnswer } from '../http/route.ts'
 import { routes } from './route-table.ts'
 
 /**
- * The HTTP interface: the route table of `routes/`, served. Each request passes, in this order: request id → gate
+ * Serves the route table. Each request passes, in this order: request id → gate
  * (who may call) → path, query and body schemas → handler → answer; whatever is thrown on the way becomes an answer in
  * one place, RFC 9457 unless the route has another form. A path that is not in the table needs a token too, so that the
  * table cannot be probed.

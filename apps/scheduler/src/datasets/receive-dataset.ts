@@ -7,7 +7,7 @@
 import { AppError, type DatasetColumn, type DatasetRecord, type Store } from '@celeriac/core'
 import type { ArtifactLayout } from '@celeriac/runtime'
 import type { IncomingMessage } from 'node:http'
-import { defaultHttpTimes, type HttpTimes } from '../api/api-deps.ts'
+import { defaultHttpTimes, type HttpTimes } from '../http/transport.ts'
 import { arrivingChunks, inTime } from '../http/arriving-body.ts'
 import type { Intake } from '../runs/intake.ts'
 import { CsvCheck } from './csv-check.ts'

@@ -2,7 +2,7 @@
 import type { AppError, JsonObject } from '@celeriac/core'
 import { isAppError } from '@celeriac/core'
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { defaultHttpTimes, type ApiDeps } from '../api/api-deps.ts'
+import { defaultHttpTimes, type TransportDeps } from './transport.ts'
 import { drainBody } from './drain-body.ts'
 import { problemForm, type ErrorForm } from './error-form.ts'
 import { sendStream } from './event-stream.ts'
@@ -31,7 +31,7 @@ const requestIdPattern = /^[\w.-]{1,64}$/
 
 /** Gives the requests of an interface their ids, and measures them when they end. */
 export function requestBeginner(
-  deps: ApiDeps,
+  deps: TransportDeps,
 ): (request: IncomingMessage, response: FactualResponse) => void {
   // One listener for all of them.
   function onClose(this: FactualResponse): void {
@@ -74,7 +74,7 @@ export async function sendAnswer(
     readonly request: IncomingMessage
     readonly response: FactualResponse
     readonly signal: AbortSignal
-    readonly deps: ApiDeps
+    readonly deps: TransportDeps
   },
 ): Promise<void> {
   const { status, body, isDoubleJson, stream } = answered
@@ -100,7 +100,7 @@ export async function sendAnswer(
 
 /** The one place where errors become answers. */
 export function errorSender(
-  deps: ApiDeps,
+  deps: TransportDeps,
 ): (thrown: unknown, request: IncomingMessage, response: FactualResponse) => Promise<void> {
   const refusals = new RefusalLog(deps)
   return async (thrown, request, response) => {
@@ -167,7 +167,7 @@ export function sendOverload(error: AppError, { errorForm, path }: Route, respon
   response.writeHead(status, ['x-request-id', id, ...headers, 'content-length', length]).end(parts.join(id))
 }
 
-function logFailure(error: AppError, err: unknown, requestId: string, { logger }: ApiDeps): void {
+function logFailure(error: AppError, err: unknown, requestId: string, { logger }: TransportDeps): void {
   if (error.status < 500) return
   // Under load these are every answer but a few: the metrics count them, and to log them would add to the load.
   const isOrdinary = error.code === 'PREDICT_SHED' || error.code === 'PREDICT_DEADLINE'
@@ -201,7 +201,7 @@ export function retryAfter(status: number, details: JsonObject = {}): Readonly<R
   return seconds === undefined ? {} : { 'retry-after': String(seconds) }
 }
 
-function measure(response: FactualResponse, deps: ApiDeps): void {
+function measure(response: FactualResponse, deps: TransportDeps): void {
   // A stream lasts as long as its client likes: what counts is when it began.
   const { startedAt = 0, answeredAt = performance.now(), route = 'none', requestId } = response.locals
   const durationMs = answeredAt - startedAt

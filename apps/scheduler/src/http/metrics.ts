@@ -1,5 +1,13 @@
 import type { MetricsRegistry, MetricTable } from '@celeriac/runtime'
-import type { RequestSample } from '../api/api-deps.ts'
+
+export interface RequestSample {
+  /** A method that is not among `measuredMethods` counts as `other`. */
+  readonly method: string
+  /** The route's pattern, never the path: labels stay bounded. `none` when no route matched. */
+  readonly route: string
+  readonly status: number
+  readonly durationMs: number
+}
 
 /** Methods that are told apart: those of the route table, and HEAD. */
 export const measuredMethods = ['GET', 'POST', 'PUT', 'PATCH', 'DELETE', 'HEAD'] as const

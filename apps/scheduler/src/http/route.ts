@@ -3,7 +3,8 @@ import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import type { z } from 'zod'
 import type { Caller } from '../accounts/caller.ts'
 import type { AuditAction } from '../accounts/audit-trail.ts'
-import type { ApiDeps, HttpTimes } from '../api/api-deps.ts'
+import type { ApiDeps } from '../api/api-deps.ts'
+import type { HttpTimes } from './transport.ts'
 import type { ErrorForm } from './error-form.ts'
 
 /**

@@ -21,5 +21,3 @@ export function runLimitsOf(settings: {
     maxActiveRuns: limit(settings.maxActiveRuns),
   }
 }
-
-export const noRunLimits: RunLimits = { maxOpenRuns: null, maxOpenRunsPerDag: null, maxActiveRuns: null }

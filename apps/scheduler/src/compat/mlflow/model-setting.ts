@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import type { ModelAddress } from '../v2/infer.ts'
+import type { ModelAddress } from '../../models/predict/predict-service.ts'
 
 const pattern = /^([A-Za-z0-9][A-Za-z0-9._-]{0,99})(?:\/([1-9]\d{0,8})|@([^\s/@]{1,100}))?$/
 

@@ -5,7 +5,12 @@ import {
   type ModelSignature,
 } from '@celeriac/contracts'
 import type { ModelVersionRecord } from '@celeriac/core'
-import type { PredictAnswer, PredictQuery, PredictService } from '../../models/predict/predict-service.ts'
+import type {
+  ModelAddress,
+  PredictAnswer,
+  PredictQuery,
+  PredictService,
+} from '../../models/predict/predict-service.ts'
 import { LargeBody } from '../../models/rows/large-body.ts'
 import { Problems } from '../../models/rows/problems.ts'
 import { openBody, type AskedRows } from '../../models/rows/read-large.ts'
@@ -15,9 +20,6 @@ import type { InferCall } from './infer-body.ts'
 import { outputTensors } from './output-tensors.ts'
 import { rowsOfTensors } from '../../models/rows/rows-of-tensors.ts'
 import { readTensors } from '../../models/rows/tensors.ts'
-
-/** Which model is asked, as in the path. */
-export type ModelAddress = Pick<PredictQuery, 'name' | 'version' | 'alias'>
 
 /** The rest of what the gateway wants to know. `deadlineFor` takes the seconds that the body allows, if it does. */
 export interface InferCircumstances extends Pick<PredictQuery, 'stickyKey' | 'signal'> {

@@ -1,7 +1,7 @@
 import { textSchema, v2VersionSchema } from '@celeriac/contracts'
 import { AppError } from '@celeriac/core'
 import { z } from 'zod'
-import type { ModelAddress } from './infer.ts'
+import type { ModelAddress } from '../../models/predict/predict-service.ts'
 
 const modelName = textSchema(300).describe('Name of the model.')
 

@@ -1,6 +1,13 @@
 import { checkRows, type CheckedRow, type GivenRow, type ModelSignature } from '@celeriac/contracts'
 import { AppError, type JsonValue } from '@celeriac/core'
 
+/** Rows that are checked and encoded. */
+export interface RowTexts {
+  /** JSON of each row, a list in the order of the signature. */
+  readonly texts: readonly string[]
+  readonly cells: number
+}
+
 /** Rows that fit. Throws VALIDATION_ROW_INVALID with all that does not. */
 export function checkedRows(
   signature: Pick<ModelSignature, 'inputs'>,

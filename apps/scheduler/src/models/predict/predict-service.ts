@@ -1,13 +1,7 @@
 import type { GivenRow, ModelSignature, Prediction } from '@celeriac/contracts'
+import type { RowTexts } from './checked-rows.ts'
 import type { RowReader } from '../rows/row-reader.ts'
 import type { AppError, Instant, ModelVersionRecord } from '@celeriac/core'
-
-/** Rows that are checked and encoded. */
-export interface RowTexts {
-  /** JSON of each row, a list in the order of the signature. */
-  readonly texts: readonly string[]
-  readonly cells: number
-}
 
 /** What every protocol asks: native JSON, Open Inference Protocol V2, MLflow's. */
 export interface PredictQuery {
@@ -27,6 +21,9 @@ export interface PredictQuery {
   /** Nobody reads the answer any more: it is not asked for. Looked at when the request is about to be sent. */
   readonly signal?: Pick<AbortSignal, 'aborted'>
 }
+
+/** Which model is asked, as in the path. */
+export type ModelAddress = Pick<PredictQuery, 'name' | 'version' | 'alias'>
 
 export interface PredictAnswer {
   readonly model: ModelVersionRecord
@@ -57,7 +54,7 @@ export interface PredictService {
   /** Reads large bodies beside the event loop; where there is none they are read in it. */
   readonly rowReader?: Pick<RowReader, 'read'> | undefined
   /** The version that such a query would be answered by (the primary, of a split), and what its rows must be like. */
-  describe(query: Pick<PredictQuery, 'name' | 'version' | 'alias'>): Promise<{
+  describe(query: ModelAddress): Promise<{
     readonly model: ModelVersionRecord
     readonly signature: ModelSignature
   }>

@@ -8,7 +8,7 @@ import { promisify } from 'node:util'
 import { gunzip, inflate } from 'node:zlib'
 import { inTime } from '../../http/arriving-body.ts'
 import { mediaTypeOf, readArrived, readBytes } from '../../http/body-readers.ts'
-import type { HttpTimes } from '../../api/api-deps.ts'
+import type { HttpTimes } from '../../http/transport.ts'
 
 /** 1,000 rows of 1,000 numbers of 8 bytes each, with as many again for JSON. */
 export const maxProtocolBytes = 16 * 1_048_576

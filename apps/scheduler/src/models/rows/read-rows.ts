@@ -14,8 +14,7 @@ import {
   type V2InferBody,
 } from '@celeriac/contracts'
 import { checkInput } from '../../http/check-input.ts'
-import { checkedRows } from '../predict/checked-rows.ts'
-import type { RowTexts } from '../predict/predict-service.ts'
+import { checkedRows, type RowTexts } from '../predict/checked-rows.ts'
 import { decodeUtf8 } from '../../http/utf8.ts'
 import { parseLenientJson } from './lenient-json.ts'
 import { csvRows } from './csv-rows.ts'
