@@ -11,9 +11,14 @@ export const setupCommand: AddCommands = (program, { io }) => {
       '--base-python <path>',
       'Python 3.11 or newer that it is made with; default: the best that is found',
     )
-    .option('--spark-connect', 'with the client that a platform of the kind spark-connect needs; no Java')
+    .option(
+      '--extra <name...>',
+      'optional packages to add: boosting (LightGBM, XGBoost), onnx, spark-connect',
+    )
+    .option('--spark-connect', 'the same as --extra spark-connect')
     .action(
       async (flags: {
+        readonly extra?: readonly string[]
         readonly sparkConnect?: boolean
         readonly basePython?: string
         readonly json?: boolean
@@ -24,7 +29,7 @@ export const setupCommand: AddCommands = (program, { io }) => {
           env,
           log: (line) => io.err(line),
           base: flags.basePython ?? null,
-          withSparkConnect: flags.sparkConnect === true,
+          extras: [...(flags.extra ?? []), ...(flags.sparkConnect === true ? ['spark-connect'] : [])],
         })
         const named = env['CELERIAC_PYTHON'] ?? ''
         if (named !== '' && named !== python)

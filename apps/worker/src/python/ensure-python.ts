@@ -8,6 +8,7 @@
 import { AppError, messageOf } from '@celeriac/core'
 import { access, mkdir, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
+import { extraNamed, extrasInTests } from './extras.ts'
 import { withFileLock, type FileLock } from './file-lock.ts'
 import { installPackages, runPython } from './install-packages.ts'
 import {
@@ -46,14 +47,14 @@ export interface EnsureOptions {
   readonly base?: string | null
   /** With what the project's own tests need; in a checkout only. */
   readonly forTests?: boolean
-  /** With the client of Spark Connect. */
-  readonly withSparkConnect?: boolean
+  /** Names of the extras to add. Those that the environment has already stay in it. */
+  readonly extras?: readonly string[]
 }
 
 interface Wish {
   readonly asked: string | null
   readonly forTests: boolean
-  readonly withSparkConnect: boolean
+  readonly hasExtras: boolean
 }
 
 /**
@@ -61,14 +62,12 @@ interface Wish {
  * @throws AppError EXECUTOR_UNAVAILABLE when it cannot be made; `details.next` is the command that helps
  */
 export async function ensurePython(options: EnsureOptions): Promise<PythonEnvironment> {
-  const { env, log, base = null, forTests = false, withSparkConnect = false } = options
-  const installation = await readInstallation([
-    ...(forTests ? ['test' as const] : []),
-    ...(withSparkConnect ? ['spark-connect' as const] : []),
-  ])
+  const { env, log, base = null, forTests = false, extras = [] } = options
+  const testing = forTests ? ['test' as const, ...extrasInTests] : []
+  const installation = await readInstallation([...new Set([...testing, ...extras.map(extraNamed)])])
   const directories = environmentDirectories(installation, env)
   const asked = base !== null && directories.some((each) => base === pythonIn(each)) ? null : base
-  const wish = { asked, forTests, withSparkConnect }
+  const wish = { asked, forTests, hasExtras: extras.length > 0 }
   const ready = await findFinished(directories, installation, wish)
   if (ready !== null) return ready
   const interpreters = await suitableInterpreters(asked)
@@ -90,7 +89,7 @@ export async function findPython(
   env: Readonly<Record<string, string | undefined>>,
 ): Promise<PythonEnvironment | null> {
   const installation = await readInstallation()
-  const wish = { asked: null, forTests: false, withSparkConnect: false }
+  const wish = { asked: null, forTests: false, hasExtras: false }
   return findFinished(environmentDirectories(installation, env), installation, wish)
 }
 
@@ -144,7 +143,7 @@ async function build(
     }
   }
   const equipped = interpreters.find((each) => isEquipped(each, wish.forTests))
-  if (equipped === undefined || wish.withSparkConnect) throw notMade(installation, failures, interpreters[0])
+  if (equipped === undefined || wish.hasExtras) throw notMade(installation, failures, interpreters[0])
   const { executable, scikit_learn: scikitLearn } = equipped
   log(`packages could not be fetched; using ${executable}, which has scikit-learn ${scikitLearn}`)
   const stamp = {
@@ -217,7 +216,7 @@ function notMade(
       reason: failures.join('; '),
       next: isWithoutVenv
         ? 'apt install python3-venv, then celeriac setup'
-        : `with access to a package index: celeriac setup; or, where ${executable} may have packages of its own: ${executable} -m pip install --requirement ${requirements[0]}, then CELERIAC_PYTHON=${executable}`,
+        : `with access to a package index: celeriac setup; or, where ${executable} may have packages of its own: ${executable} -m pip install --requirement ${requirements.join(' --requirement ')}, then CELERIAC_PYTHON=${executable}`,
     },
   })
 }

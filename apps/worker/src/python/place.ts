@@ -4,6 +4,7 @@ import { constants } from 'node:fs'
 import { access, mkdir, readFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import path from 'node:path'
+import type { Extra } from './extras.ts'
 
 /** What an installation brings along for its Python environment. */
 export interface Installation {
@@ -15,10 +16,7 @@ export interface Installation {
   readonly hashes: Readonly<Record<string, string>>
 }
 
-/** Packages that only some need; each set is pinned by `requirements-<extra>.lock`. */
-export type Extra = 'test' | 'spark-connect'
-
-export async function readInstallation(extras: readonly Extra[] = []): Promise<Installation> {
+export async function readInstallation(extras: readonly (Extra | 'test')[] = []): Promise<Installation> {
   const sources = path.resolve(builtinAlgorithmsDir(), '../..')
   const operators = path.dirname(sources)
   const names = ['requirements.lock', ...extras.map((extra) => `requirements-${extra}.lock`)]
