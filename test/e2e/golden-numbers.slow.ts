@@ -37,6 +37,9 @@ dag:
     gbdt_eval: {algo_name: algo_local_model_2c_eval, params: {y_col: next_month, pre_col: predict_result, pre_value: 1}}
 `
 
+/** The split is by ID, so one fit of the library is the reference for both modes. */
+let expected: Awaited<ReturnType<typeof scikitLearn>> | undefined
+
 describe.each<Mode>(['embedded', 'distributed'])('%s', (mode) => {
   let platform: Platform
 
@@ -68,7 +71,7 @@ describe.each<Mode>(['embedded', 'distributed'])('%s', (mode) => {
     expect(Math.abs(byId['gbdt_eval']!['auc']! - 0.788793)).toBeLessThan(0.002)
     expect(Math.abs(byId['gbdt_eval']!['ks']! - 0.444491)).toBeLessThan(0.005)
     const split = run.operators.find(({ id: op }) => op === 'split')!
-    const expected = await scikitLearn(tableOf(split, '0'), tableOf(split, '1'), 'gbdt')
+    expected ??= await scikitLearn(tableOf(split, '0'), tableOf(split, '1'), 'gbdt')
     expect(byId['gbdt_eval']!['auc']).toBeCloseTo(expected['auc']!, 9)
   })
 })
