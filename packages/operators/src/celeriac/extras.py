@@ -1,28 +1,26 @@
-"""Imports of the libraries that `celeriac setup --extra` installs."""
+"""Libraries that are installed only on request, as extras of the package."""
 
 from __future__ import annotations
 
 import importlib
 from types import ModuleType
 
-from celeriac.errors import AlgorithmNotFound
+from .errors import AlgorithmNotFound
 
-_EXTRA_OF = {"lightgbm": "boosting", "xgboost": "boosting", "onnxruntime": "onnx"}
-
-
-def missing_module(name: str) -> AlgorithmNotFound:
-    """The error for a module that this worker lacks, with the command that installs it."""
-    extra = _EXTRA_OF.get(name.partition(".")[0])
-    remedy = f"run `celeriac setup --extra {extra}` there" if extra else "install it in the worker's Python environment"
-    return AlgorithmNotFound(f"the Python module {name} is not installed on the worker; {remedy}")
+BOOSTING = ("lightgbm", "xgboost")
 
 
-def import_extra(name: str) -> ModuleType:
-    """Imports an optional library, or says how to get it."""
+def import_extra(library: str, extra: str) -> ModuleType:
+    """Imports a library of an extra. Raises AlgorithmNotFound, which says how to install it."""
     try:
-        return importlib.import_module(name)
+        return importlib.import_module(library)
     except ModuleNotFoundError as problem:
-        raise missing_module(problem.name or name) from None
-    except OSError as problem:
-        hint = "; install OpenMP there (Debian: apt install libgomp1)" if "libgomp" in str(problem) else ""
-        raise AlgorithmNotFound(f"{name} is installed on the worker but does not load ({problem}){hint}") from None
+        raise not_installed(library, extra) from problem
+    except OSError as problem:  # The wheel of LightGBM relies on the system's OpenMP library.
+        raise AlgorithmNotFound(f"{library} needs a system library that this worker lacks: {problem}") from problem
+
+
+def not_installed(library: str, extra: str) -> AlgorithmNotFound:
+    return AlgorithmNotFound(
+        f"{library} is not installed on this worker; run `celeriac setup --extra {extra}` there and restart it"
+    )

@@ -8,7 +8,6 @@ from typing import Any
 import numpy as np
 import pyarrow as pa
 
-from .artifacts.columns import matrix
 from .artifacts.models import ModelArtifact
 from .artifacts.tables import TableArtifact
 from .errors import ArtifactNotFound, InvalidInput
@@ -29,7 +28,7 @@ def score_histogram(model: ModelArtifact, sampler: Sampler) -> dict[str, Any] | 
     """
     try:
         table = sampler(TableArtifact(model.sidecar["fitted_on"]), model.features, [], ROWS)
-        features = matrix(table, model.features)
+        features = model.matrix(table)
     except (ArtifactNotFound, InvalidInput, KeyError):
         return None
     if len(features) == 0:

@@ -7,7 +7,7 @@ from typing import Any
 import numpy as np
 import pyarrow as pa
 
-from ..artifacts.columns import matrix, require, with_column
+from ..artifacts.columns import require, with_column
 from ..artifacts.models import ModelArtifact, label_array
 from ..context import Context
 from ..errors import InvalidInput, did_you_mean
@@ -73,7 +73,7 @@ def score(ctx: Context, model: ModelArtifact, table: pa.Table) -> tuple[np.ndarr
         return no_rows(model)
     parts = []
     for start in range(0, rows, batch):
-        parts.append(model.score(matrix(table.slice(start, batch), model.features), threshold))
+        parts.append(model.score(model.matrix(table.slice(start, batch)), threshold))
         ctx.progress(min(start + batch, rows), rows, "scoring")
     labels = np.concatenate([part.labels for part in parts])
     if parts[0].probabilities is None:

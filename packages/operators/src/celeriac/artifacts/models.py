@@ -17,14 +17,22 @@ import numpy as np
 import pyarrow as pa
 
 from ..errors import ArtifactNotFound, InvalidInput
+from ..extras import BOOSTING, not_installed
 from . import commit, storage, strict_json, uris
+from .features import feature_matrix
 from .plain_model import NotNative, PlainModel, chosen_classes
 from .tables import SIDECAR_FILE, read_sidecar
 
 MODEL_FILE = "model.joblib"
 PLAIN_FILE = "model.json"
 SCORER_LIMIT_BYTES = 32 * 1024 * 1024
-_FLOAT32_MODULES = ("sklearn.tree.", "sklearn.ensemble._forest", "sklearn.ensemble._gb")
+_FLOAT32_MODULES = (
+    "sklearn.tree.",
+    "sklearn.ensemble._forest",
+    "sklearn.ensemble._gb",
+    "sklearn.ensemble._iforest",
+    "xgboost.",
+)
 
 
 class Scores(NamedTuple):
@@ -68,7 +76,7 @@ class ModelArtifact:
         """Whether the estimator compares float32, as trees do: greater numbers are refused by it."""
         if isinstance(self.estimator, PlainModel):
             return self.estimator.has_trees
-        return type(self.estimator).__module__.startswith(_FLOAT32_MODULES)
+        return type(getattr(self.estimator, "wrapped", self.estimator)).__module__.startswith(_FLOAT32_MODULES)
 
     @property
     def file(self) -> str:
@@ -91,6 +99,22 @@ class ModelArtifact:
             return self
         return ModelArtifact(self.uri, self.sidecar | {"files": [PLAIN_FILE]})
 
+    def matrix(self, table: pa.Table) -> np.ndarray:
+        """The features of a table as `score` takes them. Raises InvalidInput."""
+        return feature_matrix(table, self.sidecar["features"])
+
+    @property
+    def has_points(self) -> bool:
+        return hasattr(self.estimator, "scorecard_points")
+
+    def points(self, probabilities: np.ndarray) -> np.ndarray | None:
+        """The points that a scorecard gives to rows of these probabilities; None for other models."""
+        return self.estimator.scorecard_points(probabilities) if self.has_points else None
+
+    def threshold(self, given: float | None) -> float | None:
+        """The given threshold, else the one that the model has learnt, as an anomaly detector does."""
+        return getattr(self.estimator, "positive_from_", None) if given is None else given
+
     def score(self, features: np.ndarray, threshold: float | None = None) -> Scores:
         """Labels (of a regression: values) and probabilities for a matrix of shape (n, features).
 
@@ -101,7 +125,7 @@ class ModelArtifact:
         if self.is_regression:
             return Scores(np.asarray(self.estimator.predict(features), dtype=np.float64), None)
         probabilities = self.estimator.predict_proba(features)
-        chosen = chosen_classes(probabilities, threshold, self.positive_index)
+        chosen = chosen_classes(probabilities, self.threshold(threshold), self.positive_index)
         return Scores(self.estimator.classes_[chosen], probabilities)
 
     @property
@@ -126,7 +150,13 @@ def load_estimator(uri: str) -> Any:
         raise InvalidInput(
             f"the model {uri} needs scikit-learn, which this Python lacks; install it here, or use the local operator"
         ) from problem
-    return joblib.load(io.BytesIO(content))
+    try:
+        return joblib.load(io.BytesIO(content))
+    except ModuleNotFoundError as problem:
+        library = (problem.name or "").partition(".")[0]
+        if library in BOOSTING:
+            raise not_installed(library, "boosting") from problem
+        raise
 
 
 def numbers_of(estimator: Any, limit_bytes: int) -> dict[str, Any]:
