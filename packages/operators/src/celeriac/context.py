@@ -283,6 +283,8 @@ class Context:
         for key in ("positive", "clustered_by", "task", "classes"):
             if facts and key in sidecar:
                 facts[key] = sidecar[key]
+        if "reading" in sidecar:
+            facts["reading"] = sidecar["reading"]
         return facts | {"transforms": self.table(0).transforms}
 
     def _created_by(self) -> dict[str, Any]:

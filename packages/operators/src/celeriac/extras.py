@@ -1,26 +1,28 @@
-"""Libraries that are installed only on request, as extras of the package."""
+"""Imports of the libraries that `celeriac setup --extra` installs."""
 
 from __future__ import annotations
 
 import importlib
 from types import ModuleType
 
-from .errors import AlgorithmNotFound
+from celeriac.errors import AlgorithmNotFound
 
-BOOSTING = ("lightgbm", "xgboost")
+_EXTRA_OF = {"lightgbm": "boosting", "xgboost": "boosting", "onnxruntime": "onnx"}
 
 
-def import_extra(library: str, extra: str) -> ModuleType:
-    """Imports a library of an extra. Raises AlgorithmNotFound, which says how to install it."""
+def missing_module(name: str) -> AlgorithmNotFound:
+    """The error for a module that this worker lacks, with the command that installs it."""
+    extra = _EXTRA_OF.get(name.partition(".")[0])
+    remedy = f"run `celeriac setup --extra {extra}` there" if extra else "install it in the worker's Python environment"
+    return AlgorithmNotFound(f"the Python module {name} is not installed on the worker; {remedy}")
+
+
+def import_extra(name: str) -> ModuleType:
+    """Imports an optional library, or says how to get it."""
     try:
-        return importlib.import_module(library)
+        return importlib.import_module(name)
     except ModuleNotFoundError as problem:
-        raise not_installed(library, extra) from problem
-    except OSError as problem:  # The wheel of LightGBM relies on the system's OpenMP library.
-        raise AlgorithmNotFound(f"{library} needs a system library that this worker lacks: {problem}") from problem
-
-
-def not_installed(library: str, extra: str) -> AlgorithmNotFound:
-    return AlgorithmNotFound(
-        f"{library} is not installed on this worker; run `celeriac setup --extra {extra}` there and restart it"
-    )
+        raise missing_module(problem.name or name) from None
+    except OSError as problem:
+        hint = "; install OpenMP there (Debian: apt install libgomp1)" if "libgomp" in str(problem) else ""
+        raise AlgorithmNotFound(f"{name} is installed on the worker but does not load ({problem}){hint}") from None

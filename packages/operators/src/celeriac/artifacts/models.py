@@ -17,7 +17,7 @@ import numpy as np
 import pyarrow as pa
 
 from ..errors import ArtifactNotFound, InvalidInput
-from ..extras import BOOSTING, not_installed
+from ..extras import import_extra
 from . import commit, storage, strict_json, uris
 from .features import feature_matrix
 from .plain_model import NotNative, PlainModel, chosen_classes
@@ -154,8 +154,8 @@ def load_estimator(uri: str) -> Any:
         return joblib.load(io.BytesIO(content))
     except ModuleNotFoundError as problem:
         library = (problem.name or "").partition(".")[0]
-        if library in BOOSTING:
-            raise not_installed(library, "boosting") from problem
+        if library in ("lightgbm", "xgboost"):
+            import_extra(library)  # Its error says how to install the library.
         raise
 
 
