@@ -1,21 +1,8 @@
+import { isBrokerHeader, routingHeaders } from '@celeriac/celery/protocol'
 import type { Delivery, JsonValue, MessageProperties, OutgoingMessage } from '@celeriac/core'
 import { identityOf } from './message-properties.ts'
 
 type Headers = Readonly<Record<string, JsonValue>>
-
-/**
- * Further routing keys of a message (RabbitMQ's sender-selected distribution): `CC` and `BCC`, and `x-cc`, which AMQP 1.0
- * has for them. They were obeyed when the message was published. Whoever receives it still reads `CC`, and a copy that
- * had it would be routed to those queues as well: parked, a message would come back to the queue that it is parked from.
- */
-const routingHeaders: ReadonlySet<string> = new Set(['CC', 'BCC', 'x-cc'])
-
-/** Has the broker put this header there when it dead-lettered the message? */
-export const isDeathHeader = (name: string): boolean =>
-  name === 'x-death' || name.startsWith('x-first-death-') || name.startsWith('x-last-death-')
-
-/** Is the header between a sender, or its message, and the broker? Such a one is not for whoever sends the message again. */
-export const isBrokerHeader = (name: string): boolean => routingHeaders.has(name) || isDeathHeader(name)
 
 /**
  * Headers of a received message as they may be published again: without further routing keys, and without the history of

@@ -2,7 +2,7 @@
 export const operatorTaskName = 'celeriac.run_operator'
 /** Callbacks of plain tasks: what their workers send to the event queue of a partition. */
 export const taskSucceededName = 'celeriac.task_succeeded'
-export const taskFailedName = 'celeriac.task_failed'
+export { taskFailedName } from '@celeriac/celery/protocol'
 export const predictTaskName = 'celeriac.predict'
 
 /** Celery's task states that cross the wire in result messages. */

@@ -1,6 +1,6 @@
+import type { ResultTuple } from '@celeriac/celery'
 import type { WaitOptions } from '../result/completions.ts'
 import type { ResultBackend } from '../result/result-backend.ts'
-import type { ResultTuple } from '../result/task-meta.ts'
 
 export interface RevokeOptions {
   /** Also ends the task where it runs. @default false */

@@ -1,3 +1,4 @@
+import { serializerNames, type MessageCodecOptions } from '@celeriac/celery'
 import {
   AppError,
   maxTtlMs,
@@ -8,10 +9,8 @@ import {
 } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
 import { z } from 'zod'
-import type { MessageCodecOptions } from '../message/message-codec.ts'
 import type { OpenResultStore } from '../result/backend-from-url.ts'
 import type { ResultBackend } from '../result/result-backend.ts'
-import { serializerNames } from '../serialization/serializers.ts'
 import type { UserControlCommand } from '../worker/plain/task-app.ts'
 import { compileRoutes, type Routes } from './routes.ts'
 import type { TaskDeclarationOptions } from './task-declaration.ts'

@@ -1,7 +1,11 @@
-import type { TaskValue } from '../message/task-value.ts'
+import {
+  readyStates,
+  type ResultTuple,
+  type TaskError,
+  type TaskMeta,
+  type TaskValue,
+} from '@celeriac/celery'
 import { completions } from '../result/completions.ts'
-import type { TaskError } from '../result/task-errors.ts'
-import { readyStates, type ResultTuple, type TaskMeta } from '../result/task-meta.ts'
 import type { AnyResult, GetOptions, ResultAccess, RevokeOptions } from './any-result.ts'
 import { valueOfMeta } from './value-of-meta.ts'
 

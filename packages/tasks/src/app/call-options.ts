@@ -1,8 +1,6 @@
-import { hasNone } from '../canvas/call.ts'
+import { hasNone, type SignatureOptions, type TaskObject, type TaskValue } from '@celeriac/celery'
 import { callSettings } from '../canvas/call-settings.ts'
-import type { TaskObject, TaskValue } from '../message/task-value.ts'
 import type { SignatureLike } from '../worker/plain/task-context.ts'
-import type { SignatureOptions } from '../canvas/signature-dict.ts'
 
 /** How one call is made. Times are seconds. What is left out is as the task, its route or the application say. */
 export interface CallOptions {

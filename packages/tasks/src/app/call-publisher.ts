@@ -5,8 +5,8 @@ import {
   refusalOf,
   undelayedRoutingKey,
 } from '@celeriac/broker'
+import type { CanvasStep, PublishStep } from '@celeriac/celery'
 import { AppError, type Broker, type Clock, type OutgoingMessage, type QueueSpec } from '@celeriac/core'
-import type { CanvasStep, PublishStep } from '../canvas/canvas-step.ts'
 import type { ResultBackend } from '../result/result-backend.ts'
 import type { TaskQueue } from './app-options.ts'
 import { queueDeclaration } from './queue-declaration.ts'

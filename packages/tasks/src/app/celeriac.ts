@@ -1,18 +1,22 @@
 import { buildTopology, createAmqpBroker } from '@celeriac/broker'
+import {
+  checkedNode,
+  createMessageCodec,
+  planApply,
+  planNode,
+  type ResultTuple,
+  type SignatureOptions,
+  type TaskObject,
+  type TaskValue,
+} from '@celeriac/celery'
 import { AppError, type Broker, type Clock } from '@celeriac/core'
 import { newId, silentLogger, systemClock, type Logger } from '@celeriac/runtime'
 import { hostname } from 'node:os'
-import { checkedNode } from '../canvas/node.ts'
-import { planApply, planNode } from '../canvas/plan.ts'
 import { signature, Signature, signatureFromDict } from '../canvas/signature.ts'
-import type { SignatureOptions } from '../canvas/signature-dict.ts'
 import { ControlClient } from '../control/control-client.ts'
 import { receiveEvents, type EventReceiver, type EventReceiverOptions } from '../events/event-receiver.ts'
-import { createMessageCodec } from '../message/message-codec.ts'
-import type { TaskObject, TaskValue } from '../message/task-value.ts'
 import { backendFromUrl } from '../result/backend-from-url.ts'
 import type { ResultBackend } from '../result/result-backend.ts'
-import type { ResultTuple } from '../result/task-meta.ts'
 import { currentTaskContext } from '../worker/plain/current-task.ts'
 import { dictOf, type SignatureLike } from '../worker/plain/task-context.ts'
 import type { TaskApp } from '../worker/plain/task-app.ts'

@@ -1,7 +1,12 @@
+import {
+  joinValues,
+  readyStates,
+  taskIdsOf,
+  type ResultTuple,
+  type TaskMeta,
+  type TaskValue,
+} from '@celeriac/celery'
 import { completions, type WaitOptions } from '../result/completions.ts'
-import { joinValues, taskIdsOf } from '../result/join-results.ts'
-import { readyStates, type ResultTuple, type TaskMeta } from '../result/task-meta.ts'
-import type { TaskValue } from '../message/task-value.ts'
 import type { AnyResult, GetOptions, ResultAccess, RevokeOptions } from './any-result.ts'
 import { valueOfMeta } from './value-of-meta.ts'
 

@@ -1,5 +1,4 @@
-import type { CanvasStep } from '../canvas/canvas-step.ts'
-import { nodeFromDict, headerMembers, type Node } from '../canvas/node.ts'
+import { headerMembers, nodeFromDict, type CanvasStep, type Node } from '@celeriac/celery'
 
 /** Whether nobody stores what a task returns: `said` is what its call says, null where it leaves that to the task. */
 export type IsIgnored = (task: string, said: boolean | null | undefined) => boolean

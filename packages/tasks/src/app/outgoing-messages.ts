@@ -1,9 +1,12 @@
+import {
+  hasNone,
+  without,
+  type MessageCodec,
+  type PublishStep,
+  type SignatureOptions,
+  type TaskValue,
+} from '@celeriac/celery'
 import type { Instant, OutgoingMessage } from '@celeriac/core'
-import type { PublishStep } from '../canvas/canvas-step.ts'
-import { hasNone, without } from '../canvas/call.ts'
-import type { SignatureOptions } from '../canvas/signature-dict.ts'
-import type { MessageCodec } from '../message/message-codec.ts'
-import type { TaskValue } from '../message/task-value.ts'
 import { outgoingCall, type UnsaidOfCall } from '../worker/plain/outgoing-call.ts'
 import type { CeleriacOptions, TaskQueue } from './app-options.ts'
 import type { DeclaredTasks } from './declared-tasks.ts'

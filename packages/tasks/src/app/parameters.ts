@@ -3,8 +3,7 @@
  * may be Python and reads the error there.
  */
 import { z } from 'zod'
-import { hasNone } from '../canvas/call.ts'
-import type { TaskObject, TaskValue } from '../message/task-value.ts'
+import { hasNone, type TaskObject, type TaskValue } from '@celeriac/celery'
 
 /**
  * What a task takes. A tuple: arguments by position; an element with a title, `z.number().meta({ title: 'x' })`, can also

@@ -1,4 +1,4 @@
-import type { ResultTuple } from '../result/task-meta.ts'
+import type { ResultTuple } from '@celeriac/celery'
 import type { AnyResult, ResultAccess } from './any-result.ts'
 import { AsyncResult } from './async-result.ts'
 import { GroupResult } from './group-result.ts'

@@ -1,6 +1,5 @@
-import type { TaskObject, TaskValue } from '../message/task-value.ts'
+import type { SignatureOptions, TaskObject, TaskValue } from '@celeriac/celery'
 import { callSettings } from '../canvas/call-settings.ts'
-import type { SignatureOptions } from '../canvas/signature-dict.ts'
 
 /** Where and how calls of a task go; the name of a queue, or more. */
 export type Route =

@@ -1,6 +1,5 @@
 import type { z } from 'zod'
-import { TaskError } from '../result/task-errors.ts'
-import type { TaskObject, TaskValue } from '../message/task-value.ts'
+import { TaskError, type TaskObject, type TaskValue } from '@celeriac/celery'
 import type { RegisteredTask, TaskOptions } from '../worker/plain/registered-task.ts'
 import type { TaskContext } from '../worker/plain/task-context.ts'
 import {

@@ -1,6 +1,4 @@
-import { toTaskError } from '../result/exception-info.ts'
-import { exceptionOf } from '../result/meta-text.ts'
-import { exceptionStates, readyStates, type TaskMeta } from '../result/task-meta.ts'
+import { exceptionOf, exceptionStates, readyStates, toTaskError, type TaskMeta } from '@celeriac/celery'
 
 /** What a state gives. @throws TaskError of a final state, unless `propagate` is false: then it is given */
 export function valueOfMeta(

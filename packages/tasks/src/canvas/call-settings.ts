@@ -2,11 +2,9 @@
  * What a program may say about a call: one table of names, with what each takes. Options that come over the wire are not
  * looked at: a client of another version may know more of them.
  */
+import { isTaskObject, type SignatureDict, type SignatureOptions, type TaskValue } from '@celeriac/celery'
 import { nearestName } from '@celeriac/contracts'
 import { AppError } from '@celeriac/core'
-import type { TaskValue } from '../message/task-value.ts'
-import { isTaskObject } from '../message/task-body.ts'
-import type { SignatureDict, SignatureOptions } from './signature-dict.ts'
 
 interface Kind {
   readonly expected: string

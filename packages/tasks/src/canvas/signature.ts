@@ -5,24 +5,33 @@
  *   group(add.s(1, 1), add.s(2, 2))           side by side
  *   chord([add.s(1, 1), add.s(2, 2)], sum.s())   side by side, then the body with the list of their results
  */
-import type { TaskObject, TaskValue } from '../message/task-value.ts'
-import { mergedOptions, withArguments } from './call.ts'
-import { callSettings, type CallSettings } from './call-settings.ts'
-import { immutableNode, link, linkError, linkErrorWithHeader } from './links.ts'
 import {
   chainNode,
+  chainOf,
   chordNode,
   groupNode,
   headerOf,
+  immutableNode,
+  link,
+  linkError,
+  linkErrorWithHeader,
+  mergedOptions,
   nodeFromDict,
   nodeToDict,
+  pipe,
+  stampNode,
   taskNode,
+  withArguments,
   withOptions,
   type Node,
-} from './node.ts'
-import { chainOf, pipe } from './pipe.ts'
-import type { SignatureDict, SignatureOptions } from './signature-dict.ts'
-import { stampNode, type Stamps, type StampingVisitor } from './stamp.ts'
+  type SignatureDict,
+  type SignatureOptions,
+  type StampingVisitor,
+  type Stamps,
+  type TaskObject,
+  type TaskValue,
+} from '@celeriac/celery'
+import { callSettings, type CallSettings } from './call-settings.ts'
 
 /** Any signature, whatever it takes and gives. */
 export type AnySignature = Signature<never, unknown>

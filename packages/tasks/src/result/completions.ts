@@ -1,9 +1,8 @@
+import { readyStates, ResultTimeoutError, type TaskMeta } from '@celeriac/celery'
 import { AppError } from '@celeriac/core'
 import { systemClock } from '@celeriac/runtime'
 import { assertKnownOptions } from '../known-options.ts'
 import type { ResultBackend } from './result-backend.ts'
-import { ResultTimeoutError } from './task-errors.ts'
-import { readyStates, type TaskMeta } from './task-meta.ts'
 
 export interface WaitOptions {
   /** Seconds. @default no limit */

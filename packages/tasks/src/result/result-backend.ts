@@ -1,20 +1,12 @@
-import type { ResultTuple, TaskMeta } from './task-meta.ts'
+import type { ChordPart, ResultTuple, TaskMeta } from '@celeriac/celery'
+
+export type { ChordPart }
 
 /** What a worker tells about a task: where the answer goes beside its state. */
 export interface StoredResult {
   readonly meta: TaskMeta
   /** Of the call; used by `rpc`, where null means that nobody waits. */
   readonly replyTo: string | null
-}
-
-/** One header member of a chord has ended. */
-export interface ChordPart {
-  readonly groupId: string
-  readonly taskId: string
-  /** Place in the header; null (added to the chord later) comes last. */
-  readonly groupIndex: number | null
-  readonly state: string
-  readonly result: TaskMeta['result']
 }
 
 /** What became of a chord when a part was counted. */

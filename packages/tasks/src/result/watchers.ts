@@ -1,4 +1,4 @@
-import { readyStates, type TaskMeta } from './task-meta.ts'
+import { readyStates, type TaskMeta } from '@celeriac/celery'
 
 export type OnMeta = (meta: TaskMeta) => void
 

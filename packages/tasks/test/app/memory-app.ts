@@ -1,4 +1,5 @@
 import { buildTopology, createMemoryBroker, createMemoryServer } from '@celeriac/broker'
+import { createMessageCodec, decodeTaskCall, type TaskCall } from '@celeriac/celery'
 import type { Broker, Clock, Delivery } from '@celeriac/core'
 import { systemClock } from '@celeriac/runtime'
 import { expect, onTestFinished } from 'vitest'
@@ -9,9 +10,6 @@ import {
   type CeleriacOptions,
   type TaskMeta,
 } from '../../src/index.ts'
-import { decodeTaskCall } from '../../src/message/decode-task-call.ts'
-import { createMessageCodec } from '../../src/message/message-codec.ts'
-import type { TaskCall } from '../../src/message/task-call.ts'
 
 /** An application on a broker and a backend in memory, and the other side of both: queues to read, results to write. */
 export async function memoryApp(given: Partial<CeleriacOptions> & { readonly clock?: Clock } = {}) {

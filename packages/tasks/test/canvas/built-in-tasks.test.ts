@@ -1,8 +1,13 @@
 import { describe, expect, it } from 'vitest'
-import { accumulate, planBuiltIn, sequenceCalls, unlockState } from '../../src/canvas/built-in-tasks.ts'
-import type { CanvasPlan } from '../../src/canvas/canvas-step.ts'
+import {
+  accumulate,
+  planBuiltIn,
+  sequenceCalls,
+  unlockState,
+  type CanvasPlan,
+  type ResultTuple,
+} from '@celeriac/celery'
 import { chord, group, map, signature, starmap } from '../../src/canvas/signature.ts'
-import type { ResultTuple } from '../../src/result/task-meta.ts'
 import { countedIds } from './counted-ids.ts'
 
 const context = () => ({ newId: countedIds(), replyTo: null, current: null })

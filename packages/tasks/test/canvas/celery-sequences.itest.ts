@@ -1,7 +1,6 @@
 /** `map`, `starmap` and `chunks`, alone and in other canvases, beside Celery's. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { nodeFromDict, nodeToDict } from '../../src/canvas/node.ts'
-import { planApply } from '../../src/canvas/plan.ts'
+import { nodeFromDict, nodeToDict, planApply } from '@celeriac/celery'
 import { startCeleryOracle, type CeleryOracle } from './celery-oracle.ts'
 import { canonical, countedIds } from './counted-ids.ts'
 import { buildShape, chainShape, chordShape, groupShape, pipeShape, task, type Shape } from './shape.ts'

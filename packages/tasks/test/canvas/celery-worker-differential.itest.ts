@@ -1,15 +1,21 @@
 import fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { afterFailure, afterSuccess } from '../../src/canvas/after-task.ts'
-import type { CanvasStep, PublishStep } from '../../src/canvas/canvas-step.ts'
-import { completeChord, failChord } from '../../src/canvas/complete-chord.ts'
-import type { Node } from '../../src/canvas/node.ts'
-import { endsInGroup } from '../../src/canvas/pipe.ts'
-import { planApply } from '../../src/canvas/plan.ts'
-import { addToChord, replaceTask } from '../../src/canvas/replace.ts'
-import { afterRetry } from '../../src/canvas/retry.ts'
-import type { SignatureDict } from '../../src/canvas/signature-dict.ts'
-import type { TaskCall } from '../../src/message/task-call.ts'
+import {
+  addToChord,
+  afterFailure,
+  afterRetry,
+  afterSuccess,
+  completeChord,
+  endsInGroup,
+  failChord,
+  planApply,
+  replaceTask,
+  type CanvasStep,
+  type Node,
+  type PublishStep,
+  type SignatureDict,
+  type TaskCall,
+} from '@celeriac/celery'
 import { startCeleryOracle, type CeleryOracle } from './celery-oracle.ts'
 import { canonical, countedIds } from './counted-ids.ts'
 import { holdsNothing, isComposed } from './composed.ts'

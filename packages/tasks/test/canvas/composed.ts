@@ -1,5 +1,4 @@
-import { headerMembers, type Node } from '../../src/canvas/node.ts'
-import { endsInGroup } from '../../src/canvas/pipe.ts'
+import { endsInGroup, headerMembers, type Node } from '@celeriac/celery'
 
 /**
  * Whether no chain in it waits to be spliced or upgraded. Celery does that when it sends a chain, on copies; what it

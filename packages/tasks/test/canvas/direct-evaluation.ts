@@ -1,4 +1,4 @@
-import type { TaskValue } from '../../src/message/task-value.ts'
+import type { TaskValue } from '@celeriac/celery'
 import type { Shape } from './shape.ts'
 
 /** A task of the canvas did not succeed. */

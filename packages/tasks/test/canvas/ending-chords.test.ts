@@ -1,8 +1,5 @@
 import { expect, test } from 'vitest'
-import { completeChord } from '../../src/canvas/complete-chord.ts'
-import { planApply } from '../../src/canvas/plan.ts'
-import { nodeToDict, taskNode } from '../../src/canvas/node.ts'
-import { freezeSignature } from '../../src/canvas/replace.ts'
+import { completeChord, freezeSignature, nodeToDict, planApply, taskNode } from '@celeriac/celery'
 import { countedIds } from './counted-ids.ts'
 import { buildShape, chordShape, groupShape, task, type Shape } from './shape.ts'
 

@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest'
-import { afterFailure } from '../../src/canvas/after-task.ts'
-import type { SignatureDict } from '../../src/canvas/signature-dict.ts'
+import { afterFailure, type SignatureDict } from '@celeriac/celery'
 import { aTaskCall } from '../message/a-task-call.ts'
 import { countedIds } from './counted-ids.ts'
 

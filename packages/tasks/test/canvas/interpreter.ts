@@ -2,19 +2,24 @@
  * Workers, broker and result backend in a hundred lines: carries plans out, in any order of deliveries, and keeps count.
  * What tasks do follows from their names; see `behaviourOf`.
  */
-import { afterFailure, afterRevoked, afterSuccess } from '../../src/canvas/after-task.ts'
-import type { CanvasStep } from '../../src/canvas/canvas-step.ts'
-import { completeChord } from '../../src/canvas/complete-chord.ts'
-import { planApply } from '../../src/canvas/plan.ts'
-import { replaceTask } from '../../src/canvas/replace.ts'
-import { afterRetry } from '../../src/canvas/retry.ts'
+import {
+  afterFailure,
+  afterRetry,
+  afterRevoked,
+  afterSuccess,
+  completeChord,
+  joinValues,
+  planApply,
+  replaceTask,
+  taskIdsOf,
+  type CanvasStep,
+  type ResultTuple,
+  type SignatureDict,
+  type TaskCall,
+  type TaskValue,
+} from '@celeriac/celery'
 import { chain, chord, group, signature, type AnySignature } from '../../src/canvas/signature.ts'
-import type { SignatureDict } from '../../src/canvas/signature-dict.ts'
-import type { TaskCall } from '../../src/message/task-call.ts'
-import type { TaskValue } from '../../src/message/task-value.ts'
-import { joinValues, taskIdsOf } from '../../src/result/join-results.ts'
 import type { ChordPart } from '../../src/result/result-backend.ts'
-import type { ResultTuple } from '../../src/result/task-meta.ts'
 import { countedIds } from './counted-ids.ts'
 import { anEndedTask, receivedCall } from './task-calls.ts'
 

@@ -2,8 +2,13 @@
  * A canvas as data, for both sides of the differential tests: `buildShape` composes it with this package,
  * `python/canvas_oracle.py` with Celery.
  */
-import type { TaskObject, TaskValue } from '../../src/message/task-value.ts'
-import { chainNode } from '../../src/canvas/node.ts'
+import {
+  chainNode,
+  type SignatureOptions,
+  type StampingVisitor,
+  type TaskObject,
+  type TaskValue,
+} from '@celeriac/celery'
 import {
   chain,
   chord,
@@ -15,8 +20,6 @@ import {
   starmap,
   type AnySignature,
 } from '../../src/canvas/signature.ts'
-import type { SignatureOptions } from '../../src/canvas/signature-dict.ts'
-import type { StampingVisitor } from '../../src/canvas/stamp.ts'
 
 export interface Decoration {
   readonly set?: SignatureOptions

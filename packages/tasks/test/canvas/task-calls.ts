@@ -1,6 +1,4 @@
-import type { PlannedCall, PublishStep } from '../../src/canvas/canvas-step.ts'
-import type { EndedTask } from '../../src/canvas/after-task.ts'
-import type { TaskCall } from '../../src/message/task-call.ts'
+import type { EndedTask, PlannedCall, PublishStep, TaskCall } from '@celeriac/celery'
 
 /** A call as a worker receives it, of which only what matters to a test is said. */
 export const aTaskCall = (fields: Partial<TaskCall> = {}): TaskCall => {

@@ -1,5 +1,5 @@
 /** Steps of a plan in the form that `python/canvas_oracle.py` writes its own in. */
-import type { CanvasStep, PublishStep } from '../../src/canvas/canvas-step.ts'
+import type { CanvasStep, PublishStep } from '@celeriac/celery'
 
 export const wireSteps = (steps: readonly CanvasStep[]): object[] =>
   steps.filter((step) => step.kind !== 'end_chord').map(wireStep)

@@ -1,5 +1,5 @@
+import type { TaskCall, TaskRoute } from '@celeriac/celery'
 import type { Delivery, OutgoingMessage } from '@celeriac/core'
-import type { TaskCall, TaskRoute } from '../../src/message/task-call.ts'
 
 export const aTaskCall = (more: Partial<TaskCall> = {}): TaskCall => ({
   id: 'id-1',

@@ -5,13 +5,16 @@ import {
   delayedDeliveryTopology,
   undelayedRoutingKey,
 } from '@celeriac/broker'
+import {
+  createMessageCodec,
+  decodeJson,
+  decodeTaskCall,
+  encodeTaskCall,
+  type MessageCodec,
+} from '@celeriac/celery'
 import type { Broker, Declaration, Delivery, QueueSpec } from '@celeriac/core'
 import { silentLogger } from '@celeriac/runtime'
 import { useTestRabbit, type TestRabbit } from '@celeriac/testkit'
-import { decodeTaskCall } from '../../src/message/decode-task-call.ts'
-import { encodeTaskCall } from '../../src/message/encode-task-call.ts'
-import { createMessageCodec, type MessageCodec } from '../../src/message/message-codec.ts'
-import { decodeJson } from '../../src/serialization/json.ts'
 import { PythonPeer } from '../python/python-peer.ts'
 import { aTaskCall, aTaskRoute } from './a-task-call.ts'
 

@@ -1,7 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { bodyV2Schema, isPlainBodyV2 } from '../../src/message/task-body.ts'
-import { arePlainHeaders, taskHeadersSchema } from '../../src/message/task-headers.ts'
+import { arePlainHeaders, bodyV2Schema, isPlainBodyV2, taskHeadersSchema } from '@celeriac/celery'
 
 const headerNames = Object.keys(taskHeadersSchema.shape)
 

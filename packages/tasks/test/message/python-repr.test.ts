@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest'
-import { pythonRepr } from '../../src/message/python-repr.ts'
-import { decodeJson } from '../../src/serialization/json.ts'
+import { decodeJson, pythonRepr } from '@celeriac/celery'
 
 test.each<[unknown, string]>([
   [[2, 2], '(2, 2)'],

@@ -1,9 +1,12 @@
 import { expect, test } from 'vitest'
+import {
+  createMessageCodec,
+  createSigner,
+  decodeTaskCall,
+  encodeTaskCall,
+  signatureHeader,
+} from '@celeriac/celery'
 import type { Delivery, JsonObject } from '@celeriac/core'
-import { decodeTaskCall } from '../../src/message/decode-task-call.ts'
-import { encodeTaskCall } from '../../src/message/encode-task-call.ts'
-import { createMessageCodec } from '../../src/message/message-codec.ts'
-import { createSigner, signatureHeader } from '../../src/message/signature.ts'
 import { aTaskCall, aTaskRoute, delivered } from './a-task-call.ts'
 
 const key = (id: string) => ({ id, secret: `${id}-`.repeat(20) })

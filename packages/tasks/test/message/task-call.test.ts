@@ -1,10 +1,12 @@
 import { expect, test } from 'vitest'
+import {
+  createMessageCodec,
+  Decimal,
+  decodeTaskCall,
+  encodeTaskCall,
+  type SignatureDict,
+} from '@celeriac/celery'
 import { maxTaskBytes, maxTtlMs, type Delivery, type JsonObject } from '@celeriac/core'
-import { decodeTaskCall } from '../../src/message/decode-task-call.ts'
-import { encodeTaskCall } from '../../src/message/encode-task-call.ts'
-import { createMessageCodec } from '../../src/message/message-codec.ts'
-import type { SignatureDict } from '../../src/canvas/signature-dict.ts'
-import { Decimal } from '../../src/serialization/tagged-values.ts'
 import { aTaskCall, aTaskRoute, delivered } from './a-task-call.ts'
 
 const codec = await createMessageCodec({ accept: ['json', 'msgpack', 'yaml'] })

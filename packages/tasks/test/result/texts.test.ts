@@ -1,4 +1,5 @@
 import fc from 'fast-check'
+import { chordPartPrefixes, compressorOf, decodeChordPart, encodeChordPart } from '@celeriac/celery'
 import {
   createDisabledBackend,
   decodeMeta,
@@ -10,9 +11,7 @@ import {
   type TaskValue,
 } from '@celeriac/tasks'
 import { expect, test } from 'vitest'
-import { chordPartPrefixes, decodeChordPart, encodeChordPart } from '../../src/result/chord-part-text.ts'
 import { textOfStored } from '../../src/result/redis/stored-text.ts'
-import { compressorOf } from '../../src/serialization/compression.ts'
 
 // Integers of so many digits come back as bigint.
 const values = fc

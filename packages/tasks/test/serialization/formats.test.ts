@@ -1,10 +1,17 @@
 import { expect, test } from 'vitest'
 import { deflateSync, gzipSync } from 'node:zlib'
-import { compressorOf, decompress, prepareCompression } from '../../src/serialization/compression.ts'
-import { decodeMsgpack, encodeMsgpack } from '../../src/serialization/msgpack.ts'
-import { createSerializers } from '../../src/serialization/serializers.ts'
-import { CalendarDate, Decimal } from '../../src/serialization/tagged-values.ts'
-import { decodeYaml, encodeYaml } from '../../src/serialization/yaml.ts'
+import {
+  CalendarDate,
+  compressorOf,
+  createSerializers,
+  Decimal,
+  decodeMsgpack,
+  decodeYaml,
+  decompress,
+  encodeMsgpack,
+  encodeYaml,
+  prepareCompression,
+} from '@celeriac/celery'
 
 const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text)
 const yamlOf = (text: string): unknown => decodeYaml(bytesOf(text))

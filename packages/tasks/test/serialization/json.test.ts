@@ -1,7 +1,5 @@
 import { expect, test } from 'vitest'
-import { decodeJson, encodeJson } from '../../src/serialization/json.ts'
-import { IsoDate } from '../../src/serialization/iso-date.ts'
-import { CalendarDate, ClockTime, Decimal, Uuid } from '../../src/serialization/tagged-values.ts'
+import { CalendarDate, ClockTime, Decimal, decodeJson, encodeJson, IsoDate, Uuid } from '@celeriac/celery'
 
 const tagged = (type: string, value: unknown): string => JSON.stringify({ __type__: type, __value__: value })
 

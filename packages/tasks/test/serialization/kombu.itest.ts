@@ -1,14 +1,16 @@
 import fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import type { TaskValue } from '../../src/message/task-value.ts'
-import { pythonRepr } from '../../src/message/python-repr.ts'
-import { compressorOf, decompress, prepareCompression } from '../../src/serialization/compression.ts'
-import { encodeJson } from '../../src/serialization/json.ts'
 import {
+  compressorOf,
   createSerializers,
+  decompress,
+  encodeJson,
+  prepareCompression,
+  pythonRepr,
   serializerNames,
   type SerializerName,
-} from '../../src/serialization/serializers.ts'
+  type TaskValue,
+} from '@celeriac/celery'
 import { PythonPeer } from '../python/python-peer.ts'
 import { jsonLeaves, msgpackLeaves, nested, shape, yamlLeaves } from './task-values.ts'
 

@@ -1,8 +1,13 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { decodeJson, encodeJson } from '../../src/serialization/json.ts'
-import { decodeMsgpack, encodeMsgpack } from '../../src/serialization/msgpack.ts'
-import { decodeYaml, encodeYaml } from '../../src/serialization/yaml.ts'
+import {
+  decodeJson,
+  decodeMsgpack,
+  decodeYaml,
+  encodeJson,
+  encodeMsgpack,
+  encodeYaml,
+} from '@celeriac/celery'
 import { jsonLeaves, msgpackLeaves, nested, shape, yamlLeaves } from './task-values.ts'
 
 test('json: what is written is read as the same value, and written again as the same text', () => {

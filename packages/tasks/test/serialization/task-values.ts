@@ -1,12 +1,5 @@
 import fc from 'fast-check'
-import type { TaskValue } from '../../src/message/task-value.ts'
-import {
-  CalendarDate,
-  ClockTime,
-  Decimal,
-  isTaggedValue,
-  Uuid,
-} from '../../src/serialization/tagged-values.ts'
+import { CalendarDate, ClockTime, Decimal, isTaggedValue, Uuid, type TaskValue } from '@celeriac/celery'
 
 const two = (number: number): string => String(number).padStart(2, '0')
 

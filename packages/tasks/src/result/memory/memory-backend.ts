@@ -1,9 +1,8 @@
+import { decodeMeta, encodeMeta, replacesState, type ResultTuple, type TaskMeta } from '@celeriac/celery'
 import { AppError, type Clock } from '@celeriac/core'
 import { newId, systemClock } from '@celeriac/runtime'
 import { chordLeaseMs, resultExpiresMs, type ResultRetention } from '../retention.ts'
-import { decodeMeta, encodeMeta } from '../meta-text.ts'
 import type { ChordPart, ChordProgress, ResultBackend, StoredResult } from '../result-backend.ts'
-import { replacesState, type ResultTuple, type TaskMeta } from '../task-meta.ts'
 import type { OnMeta } from '../watchers.ts'
 import { MemoryResults, type MemoryChord } from './memory-results.ts'
 

@@ -1,6 +1,6 @@
+import type { ResultTuple, TaskMeta } from '@celeriac/celery'
 import type { Instant } from '@celeriac/core'
 import type { ChordPart } from '../result-backend.ts'
-import type { ResultTuple, TaskMeta } from '../task-meta.ts'
 import { Watchers } from '../watchers.ts'
 
 export interface Expiring<T> {

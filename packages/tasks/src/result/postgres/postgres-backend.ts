@@ -1,4 +1,15 @@
 import {
+  decodeChordPart,
+  decodeGroup,
+  decodeMeta,
+  encodeChordPart,
+  encodeGroup,
+  encodeMeta,
+  replacesState,
+  type ResultTuple,
+  type TaskMeta,
+} from '@celeriac/celery'
+import {
   AppError,
   messageOf,
   type Clock,
@@ -8,11 +19,8 @@ import {
   type TaskResultStore,
 } from '@celeriac/core'
 import { newId, systemClock, type Logger } from '@celeriac/runtime'
-import { decodeChordPart, encodeChordPart } from '../chord-part-text.ts'
-import { decodeGroup, decodeMeta, encodeGroup, encodeMeta } from '../meta-text.ts'
 import type { ChordPart, ChordProgress, ResultBackend, StoredResult } from '../result-backend.ts'
 import { chordLeaseMs, resultExpiresMs, type ResultRetention } from '../retention.ts'
-import { replacesState, type ResultTuple, type TaskMeta } from '../task-meta.ts'
 import { Watchers, type OnMeta } from '../watchers.ts'
 import { CallBatcher } from './call-batcher.ts'
 import { ResultPoller } from './result-poller.ts'

@@ -1,11 +1,20 @@
+import {
+  chordPartPrefixes,
+  decodeChordPart,
+  decodeGroup,
+  decodeMeta,
+  encodeChordPart,
+  encodeGroup,
+  encodeMeta,
+  prepareCompression,
+  readyStates,
+  type ResultTuple,
+  type TaskMeta,
+} from '@celeriac/celery'
 import { AppError, messageOf, type Clock } from '@celeriac/core'
 import { newId, systemClock, type Logger } from '@celeriac/runtime'
-import { prepareCompression } from '../../serialization/compression.ts'
-import { chordPartPrefixes, decodeChordPart, encodeChordPart } from '../chord-part-text.ts'
-import { decodeGroup, decodeMeta, encodeGroup, encodeMeta } from '../meta-text.ts'
 import type { ChordPart, ChordProgress, ResultBackend, StoredResult } from '../result-backend.ts'
 import { chordLeaseMs, resultExpiresMs, type ResultRetention } from '../retention.ts'
-import { readyStates, type ResultTuple, type TaskMeta } from '../task-meta.ts'
 import { Watchers, type OnMeta } from '../watchers.ts'
 import { connectRedis } from './connect-redis.ts'
 import { MetaSubscriptions } from './meta-subscriptions.ts'

@@ -1,5 +1,4 @@
-import { decompress } from '../../serialization/compression.ts'
-import { defaultSerializationLimits } from '../../serialization/limits.ts'
+import { decompress, defaultSerializationLimits } from '@celeriac/celery'
 
 /** What Celery 5.7 puts before a compressed result: this, the content type of the compression, and a NUL. */
 const compressedMark = Buffer.from('\0celery-compressed\0')

@@ -1,4 +1,4 @@
-import { replacesState, type TaskMeta } from '../task-meta.ts'
+import { replacesState, type TaskMeta } from '@celeriac/celery'
 
 /**
  * The newest states that have come over the reply queue, for those who ask later. Bounded: the states that were touched

@@ -1,3 +1,4 @@
+import { decodeMeta, encodeMeta, type ResultTuple, type TaskMeta } from '@celeriac/celery'
 import {
   AppError,
   maxTaskBytes,
@@ -9,10 +10,8 @@ import {
   type OutgoingMessage,
 } from '@celeriac/core'
 import { newId, type Logger } from '@celeriac/runtime'
-import { decodeMeta, encodeMeta } from '../meta-text.ts'
 import type { ChordProgress, ResultBackend, StoredResult } from '../result-backend.ts'
 import { resultExpiresMs, type ResultRetention } from '../retention.ts'
-import type { ResultTuple, TaskMeta } from '../task-meta.ts'
 import { unsupported } from '../unsupported.ts'
 import { Watchers, type OnMeta } from '../watchers.ts'
 import { ArrivedMetas } from './arrived-metas.ts'

@@ -1,7 +1,7 @@
 /** How a call changes a node: Celery's rules of partial application. */
-import type { TaskObject, TaskValue } from '../message/task-value.ts'
+import type { TaskObject, TaskValue } from '../protocol/task-value.ts'
 import type { ChordNode, Node, TaskNode } from './node.ts'
-import type { SignatureDict, SignatureOptions } from './signature-dict.ts'
+import type { SignatureDict, SignatureOptions } from '../protocol/signature-dict.ts'
 
 /** Arguments and options given at call time. */
 export interface Call {

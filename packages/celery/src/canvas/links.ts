@@ -11,7 +11,7 @@ import {
   type ChordNode,
   type Node,
 } from './node.ts'
-import type { SignatureDict } from './signature-dict.ts'
+import type { SignatureDict } from '../protocol/signature-dict.ts'
 
 type LinkOption = 'link' | 'link_error'
 

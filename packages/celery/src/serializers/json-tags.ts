@@ -3,7 +3,7 @@
  * put there by the scanner of texts (`json-scan.ts`), for numbers that `JSON.parse` would spoil or not read.
  */
 import { isUtf8 } from 'node:buffer'
-import type { TaggedValue, TaskValue } from '../message/task-value.ts'
+import type { TaggedValue, TaskValue } from '../protocol/task-value.ts'
 import { isoTextOf, IsoDate } from './iso-date.ts'
 import { unreadable } from './limits.ts'
 import { CalendarDate, ClockTime, Decimal, Uuid } from './tagged-values.ts'

@@ -1,7 +1,7 @@
 import type { ExceptionInfo } from '../result/task-meta.ts'
 import type { CanvasStep } from './canvas-step.ts'
-import type { Node } from './node.ts'
-import type { SignatureOptions } from './signature-dict.ts'
+import type { Node } from '../canvas/node.ts'
+import type { SignatureOptions } from '../protocol/signature-dict.ts'
 
 export interface UnreachedFailure {
   readonly state: 'FAILURE' | 'REVOKED'

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import type { SignatureDict, SignatureOptions } from '../canvas/signature-dict.ts'
+import type { SignatureDict, SignatureOptions } from './signature-dict.ts'
 import type { TaskObject, TaskValue } from './task-value.ts'
 
 /** A JSON-like object: no Date, no bytes, no tagged value, no list. */

@@ -1,9 +1,9 @@
 import { AppError } from '@celeriac/core'
 import { z } from 'zod'
-import type { TaskValue } from '../message/task-value.ts'
-import { decodeJson, encodeJson } from '../serialization/json.ts'
-import { endOfString } from '../serialization/json-scan.ts'
-import type { ChordPart } from './result-backend.ts'
+import type { TaskValue } from '../protocol/task-value.ts'
+import { decodeJson, encodeJson } from '../serializers/json.ts'
+import { endOfString } from '../serializers/json-scan.ts'
+import type { ChordPart } from './task-meta.ts'
 
 const schema = z.tuple([z.unknown(), z.string().min(1), z.string().min(1), z.unknown()])
 

@@ -1,8 +1,8 @@
-import type { TaskObject, TaskValue } from '../message/task-value.ts'
-import { hasNone, listOption, without } from './call.ts'
+import type { TaskObject, TaskValue } from '../protocol/task-value.ts'
+import { hasNone, listOption, without } from '../canvas/call.ts'
 import type { PublishStep } from './canvas-step.ts'
 import type { CurrentTask } from './plan-draft.ts'
-import type { SignatureOptions } from './signature-dict.ts'
+import type { SignatureOptions } from '../protocol/signature-dict.ts'
 
 /** Options that the message itself carries; the others say how and when it is delivered. */
 const messageOptions = [

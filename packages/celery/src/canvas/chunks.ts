@@ -1,4 +1,4 @@
-import type { TaskObject } from '../message/task-value.ts'
+import type { TaskObject } from '../protocol/task-value.ts'
 import { canvasError, groupNode, taskNode, type GroupNode } from './node.ts'
 
 /** What `celery.chunks` with these arguments stands for: a group of `celery.starmap`, each of at most `n` items. */

@@ -14,7 +14,7 @@ import {
   DUMP_SCHEMA,
   type Schema,
 } from 'js-yaml'
-import type { TaskObject, TaskValue } from '../message/task-value.ts'
+import type { TaskObject, TaskValue } from '../protocol/task-value.ts'
 import { isoTextOf, IsoDate } from './iso-date.ts'
 import { defaultSerializationLimits, tooDeep, unreadable, unwritable } from './limits.ts'
 import { CalendarDate, isTaggedValue } from './tagged-values.ts'

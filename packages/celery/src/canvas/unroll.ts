@@ -5,7 +5,7 @@
 import { withCall, without } from './call.ts'
 import { unchain, withHeader } from './links.ts'
 import { withOptions, type ChainNode, type ChordNode, type Node } from './node.ts'
-import type { SignatureOptions } from './signature-dict.ts'
+import type { SignatureOptions } from '../protocol/signature-dict.ts'
 
 /** Options of a chain that say something about the chain; the others go to its first step. */
 const chainOptions = [

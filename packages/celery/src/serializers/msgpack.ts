@@ -1,7 +1,7 @@
 /** MessagePack as kombu has it: `packb(use_bin_type=True)`, `unpackb(raw=False)`. */
 import { decode, encode, ExtData } from '@msgpack/msgpack'
 import { messageOf } from '@celeriac/core'
-import type { TaskObject, TaskValue } from '../message/task-value.ts'
+import type { TaskObject, TaskValue } from '../protocol/task-value.ts'
 import { defaultSerializationLimits, tooDeep, unreadable, unwritable } from './limits.ts'
 import { isTaggedValue } from './tagged-values.ts'
 
