@@ -199,6 +199,7 @@ export class RunningAttempt {
     const answer = this.#answer
     if (answer !== null) {
       const message = outcomeMessage(answer, this.#runner, outcome)
+      // mutation point: result-acked-first (this.#deliveries)
       const report = await publisher.deliver(message, logFields(this.#attempt))
       // Nobody delivers a leased attempt again, so its result is worth a last try.
       const isLost = report === 'abandoned' && !(this.#isLeased && (await this.#offer(message)))
@@ -247,6 +248,7 @@ export class RunningAttempt {
     this.#isStartedTold = true
     this.#cancelStarted()
     const message = encodeStarted(taskId, replyTo, this.#runner, true)
+    // mutation point: hand-over-acks-first (this.#deliveries)
     const report = await publisher.deliver(message, logFields(this.#attempt))
     // Nobody who could renew it: the delivery stays the guard.
     if (report !== 'confirmed') return
