@@ -8,10 +8,7 @@ export type PgStoreOptions = PgDatabaseOptions & Pick<BindStoreOptions, 'onOpera
 
 /** A store on PostgreSQL. `start` wants a migrated database: see `migrate`. */
 export const createPgStore = (options: PgStoreOptions): Store =>
-  bindStore(new PgDatabase(options), {
-    isMigratedOnStart: false,
-    ...(options.onOperation !== undefined && { onOperation: options.onOperation }),
-  })
+  bindStore(new PgDatabase(options), { ...options, isMigratedOnStart: false })
 
 export interface PgliteStoreOptions extends Pick<BindStoreOptions, 'onOperation'> {
   /** A folder for this process alone, made when it does not exist; `memory://` keeps all in memory. */
@@ -31,9 +28,6 @@ export function createPgliteStores(options: PgliteStoreOptions): {
   readonly taskResults: TaskResultStore
 } {
   const database = new PgliteDatabase(options.dataDir)
-  const store = bindStore(database, {
-    isMigratedOnStart: true,
-    ...(options.onOperation !== undefined && { onOperation: options.onOperation }),
-  })
+  const store = bindStore(database, { ...options, isMigratedOnStart: true })
   return { store, taskResults: bindTaskResultStore(database, { isShared: true }) }
 }

@@ -1,6 +1,5 @@
 import type { OperatorTaskRecord } from '@celeriac/core'
 import type { Database, Statement } from '../database.ts'
-import type { PlanCache } from '../plan-cache.ts'
 import { isUuid } from '../uuid.ts'
 import { taskArray, toTask, type TaskRow } from './operator-task-row.ts'
 import { planOfVersion } from './plan-of-version.ts'
@@ -21,13 +20,13 @@ const oneTask: Statement = {
  */
 export async function findOperatorTask(
   database: Database,
-  plans: PlanCache,
+
   { runId, operatorId }: { readonly runId: string; readonly operatorId: string },
 ): Promise<OperatorTaskRecord | null> {
   if (!isUuid(runId)) return null
   const [run] = await database.call<{ dag_id: string; dag_version: number }>(versionOfRun, [runId])
   if (run === undefined) return null
-  const plan = await planOfVersion(database, plans, run.dag_id, run.dag_version)
+  const plan = await planOfVersion(database, run.dag_id, run.dag_version)
   const operator = plan.operators.find(({ id }) => id === operatorId)
   if (operator === undefined) return null
   const [row] = await database.call<{ task: TaskRow }>(oneTask, [runId, operator.ordinal])

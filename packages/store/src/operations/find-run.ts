@@ -1,6 +1,5 @@
 import type { RunRecord } from '@celeriac/core'
 import type { Database, Statement } from '../database.ts'
-import type { PlanCache } from '../plan-cache.ts'
 import { isUuid } from '../uuid.ts'
 import { taskArray, toTask, type TaskRow } from './operator-task-row.ts'
 import { planOfVersion } from './plan-of-version.ts'
@@ -30,13 +29,13 @@ interface RunRow extends RunHeadRow {
   readonly tasks: readonly TaskRow[]
 }
 
-export async function findRun(database: Database, plans: PlanCache, id: string): Promise<RunRecord | null> {
+export async function findRun(database: Database, id: string): Promise<RunRecord | null> {
   if (!isUuid(id)) return null
   const [row] = await database.call<RunRow>(runWithTasks, [id])
   if (row === undefined) return null
   const head = toRunHead(row)
   const { dagId, dagVersion, state, version, createdAt, startedAt, finishedAt } = head
-  const plan = await planOfVersion(database, plans, dagId, dagVersion)
+  const plan = await planOfVersion(database, dagId, dagVersion)
   return {
     id,
     dagId,

@@ -1,0 +1,69 @@
+// Each export becomes the method of the Store port that has its name, and a label value of the store's metric.
+export { appendAudit, deleteOldAudit, listAudit } from './accounts/audit.ts'
+export {
+  createToken,
+  deleteOldTokens,
+  findToken,
+  listTokens,
+  revokeSessions,
+  revokeToken,
+  touchToken,
+} from './accounts/tokens.ts'
+export {
+  changePassword,
+  createUser,
+  findUser,
+  listUsers,
+  rehashPassword,
+  updateUser,
+} from './accounts/users.ts'
+export { admitRuns } from './admit-runs.ts'
+export { claimPartition } from './claim-partition.ts'
+export { commitBatch } from './commit-batch.ts'
+export { countOpenWork } from './count-open-work.ts'
+export { countOperatorTasks } from './count-operator-tasks.ts'
+export { createDataset } from './create-dataset.ts'
+export { createRun } from './create-run.ts'
+export { deleteDataset, isDatasetFileUsed } from './delete-dataset.ts'
+export { findAdmission } from './find-admission.ts'
+export { findDagVersion } from './find-dag-version.ts'
+export { findDatasets } from './find-datasets.ts'
+export { findOperatorTask } from './find-operator-task.ts'
+export { findRunHead } from './find-run-head.ts'
+export { findRun } from './find-run.ts'
+export { findIrisDataset, keepIrisDataset } from './iris/iris-datasets.ts'
+export { createIris, deleteIris, findIris, listIris, updateIris } from './iris/iris-rows.ts'
+export { listAttempts } from './list-attempts.ts'
+export { listDagVersions } from './list-dag-versions.ts'
+export { listDags } from './list-dags.ts'
+export { listDatasets } from './list-datasets.ts'
+export { listOpenRuns } from './list-open-runs.ts'
+export { listQueuedRuns } from './list-queued-runs.ts'
+export { listRuns } from './list-runs.ts'
+export { archiveModelVersion } from './models/archive-model-version.ts'
+export { deleteModelVersion } from './models/delete-model-version.ts'
+export { findModelRoute } from './models/find-model-route.ts'
+export { findModelVersion } from './models/find-model-version.ts'
+export { listArchivedModelVersions } from './models/list-archived-model-versions.ts'
+export { listModelChanges } from './models/list-model-changes.ts'
+export { listModelRevisions } from './models/list-model-revisions.ts'
+export { listModelVersions } from './models/list-model-versions.ts'
+export { findModel } from './models/model-summary.ts'
+export { rollbackModel } from './models/rollback-model.ts'
+export { removeModelAlias, setModelAlias } from './models/set-model-alias.ts'
+export { setModelTraffic } from './models/set-model-traffic.ts'
+export { ping } from './ping.ts'
+export { registerDag } from './register-dag.ts'
+export { claimRetention, endRetention, readRetention } from './retention/claim-retention.ts'
+export { countExpired, listExpiredRuns } from './retention/count-expired.ts'
+export { forgetFileRemovals, listFileRemovals } from './retention/file-removals.ts'
+export { retireFiles } from './retention/retire-files.ts'
+export { retireRuns } from './retention/retire-runs.ts'
+export { findSchedule, listDueSchedules, listSchedules, readClock } from './schedules/find-schedules.ts'
+export { fireSchedule } from './schedules/fire-schedule.ts'
+export { deleteOldFirings, listFirings } from './schedules/list-firings.ts'
+export { claimScheduledTasks, removeScheduledTasks } from './schedules/scheduled-tasks.ts'
+export { listWaitingFirings, startWaitingFiring } from './schedules/waiting-firings.ts'
+export { createSchedule, deleteSchedule, updateSchedule } from './schedules/write-schedule.ts'
+export { deleteExpiredTaskResults } from './task-results/delete-expired-task-results.ts'
+export { findTaskResults } from './task-results/find-task-results.ts'
