@@ -137,6 +137,23 @@ function compile(step: Exclude<RowStep, Standardize> | RowStep): RowProgram {
         return null
       }
     }
+    case 'bin': {
+      const { at, to, edges } = step
+      return ({ numbers }) => {
+        const value = numbers[at]!
+        let bin = 0
+        while (bin < edges.length && value > edges[bin]!) bin++
+        numbers[to] = Number.isNaN(value) ? edges.length + 1 : bin
+        return null
+      }
+    }
+    case 'lookup': {
+      const { at, to, values } = step
+      return ({ numbers }) => {
+        numbers[to] = values[numbers[at]!] ?? NaN
+        return null
+      }
+    }
     case 'standardize':
       return standardize([step])
   }

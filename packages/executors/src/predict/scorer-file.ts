@@ -35,6 +35,8 @@ const stepSchema = z.discriminatedUnion('op', [
   }),
   z.object({ op: z.literal('one_hot'), at: register, to: register, first: register, count: registerCount }),
   z.object({ op: z.literal('standardize'), at: register, to: register, mean: z.number(), scale: z.number() }),
+  z.object({ op: z.literal('bin'), at: register, to: register, edges: z.array(z.number()) }),
+  z.object({ op: z.literal('lookup'), at: register, to: register, values: z.array(z.number()) }),
 ])
 export type RowStep = z.output<typeof stepSchema>
 

@@ -74,3 +74,11 @@ test('standardised columns may build on each other', () => {
   expect(run(steps, 5)).toMatchObject({ made: 2, number: 6 })
   expect(run(steps, null)).toMatchObject({ made: NaN, number: NaN })
 })
+
+test('a bin includes its upper edge, and missing values have the last one', () => {
+  const steps: RowStep[] = [
+    { op: 'bin', at: 0, to: 1, edges: [1, 5] },
+    { op: 'lookup', at: 1, to: 1, values: [10, 20, 30, 40] },
+  ]
+  expect([-9, 1, 1.5, 5, 6, null].map((value) => run(steps, value).made)).toEqual([10, 10, 20, 20, 30, 40])
+})
