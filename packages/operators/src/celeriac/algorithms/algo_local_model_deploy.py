@@ -7,7 +7,6 @@ from typing import Any
 import numpy as np
 import pyarrow as pa
 
-from ..artifacts.columns import matrix
 from ..artifacts.deployments import SAMPLE_CELLS, signature, write_deployment
 from ..artifacts.models import PLAIN_FILE, ModelArtifact
 from ..artifacts.strict_json import dumps
@@ -15,6 +14,7 @@ from ..artifacts.tables import TableArtifact, read_sidecar
 from ..artifacts.transforms import apply_chain, read_transform
 from ..context import Context
 from ..errors import InvalidInput, OperatorError
+from ..extras import import_extra
 from ..score_histogram import Sampler, score_histogram
 from ..transforms import Transform
 
@@ -113,10 +113,10 @@ def verify(model: ModelArtifact, chain: list[Transform], sample: pa.Table) -> No
     """Raises OperatorError unless rows of the sample give the same answer alone as together."""
     if sample.num_rows == 0:
         return
-    together = model.score(matrix(apply_chain(chain, sample, serving=True), model.features))
+    together = model.score(model.matrix(apply_chain(chain, sample, serving=True)))
     for index in range(sample.num_rows):
         row = apply_chain(chain, sample.slice(index, 1), serving=True)
-        alone = model.score(matrix(row, model.features))
+        alone = model.score(model.matrix(row))
         same = alone.labels[0] == together.labels[index]
         if model.is_regression:  # sums over features may be taken in another order
             same = np.isclose(alone.labels[0], together.labels[index], rtol=ANSWER_TOLERANCE, atol=ANSWER_TOLERANCE)
@@ -138,9 +138,11 @@ def library_versions(model: ModelArtifact) -> dict[str, str]:
         import sklearn
 
         library, version = "scikit_learn", sklearn.__version__
+    booster = model.sidecar.get("library")
     return {
         "python": platform.python_version(),
         library: version,
+        **({booster: import_extra(booster).__version__} if booster in ("lightgbm", "xgboost") else {}),
         "trained_with": model.sidecar.get("library_version", version),
         "numpy": np.__version__,
         "pandas": pandas.__version__,

@@ -21,7 +21,6 @@ import pyarrow as pa
 from ..errors import InvalidParams, OperatorError
 from ..transforms import Transform
 from . import commit, storage, strict_json, uris
-from .columns import matrix
 from .models import ModelArtifact, Scores
 from .scorers import SCORER_FILE, NotNative, scorer_json
 from .tables import SIDECAR_FILE, read_sidecar
@@ -72,7 +71,7 @@ class Deployment:
     def answers(self, features: pa.Table) -> list[dict[str, Any]]:
         """Answers for a table that went through the chain already."""
         model = self._model
-        x = matrix(features, model.features)
+        x = model.matrix(features)
         self._require_float32(x)
         scores = model.score(x)
         self._require_finite(scores)
@@ -87,6 +86,9 @@ class Deployment:
             chance = row[positive] if positive is not None else max(row)
             probabilities = dict(zip(names, row, strict=True))
             out.append({"predict_result": label, "predict_probability": chance, "probabilities": probabilities})
+        if model.has_points:
+            for answer, points in zip(out, model.points(scores.probabilities).tolist(), strict=True):
+                answer["predict_points"] = points
         return out
 
     def _require_float32(self, x: np.ndarray) -> None:
@@ -180,7 +182,7 @@ def signature(model: ModelArtifact, chain: list[Transform]) -> dict[str, Any]:
     {"inputs": [{"name", "type", "nullable"}], "outputs": [{"name", "type"}]}; types are `number`, `string`,
     `boolean`, `datetime`.
     """
-    needed = {f["name"]: {"dtype": f["dtype"], "nullable": False} for f in model.sidecar["features"]}
+    needed = {f["name"]: {"dtype": f["dtype"], "nullable": f.get("nullable", False)} for f in model.sidecar["features"]}
     for transform in reversed(chain):
         needed = transform.requires(needed)
     inputs = [
@@ -193,6 +195,8 @@ def signature(model: ModelArtifact, chain: list[Transform]) -> dict[str, Any]:
         "boolean" if isinstance(model.classes[0], bool) else "string" if isinstance(model.classes[0], str) else "number"
     )
     outputs = [{"name": "predict_result", "type": kind}, {"name": "predict_probability", "type": "number"}]
+    if model.has_points:
+        outputs.append({"name": "predict_points", "type": "number"})
     return {"inputs": inputs, "outputs": outputs}
 
 
