@@ -5,10 +5,11 @@
 ARG NODE_IMAGE=node:24-bookworm-slim
 
 FROM ${NODE_IMAGE} AS base
-# Debian 12's Python is 3.11. tini: see the end of this file. No versions: Debian keeps only the newest of each.
+# Debian 12's Python is 3.11. LightGBM needs libgomp1. tini: see the end of this file.
+# No versions: Debian keeps only the newest of each.
 # hadolint ignore=DL3008
 RUN apt-get update \
-    && apt-get install --yes --no-install-recommends python3 tini \
+    && apt-get install --yes --no-install-recommends libgomp1 python3 tini \
     && rm -rf /var/lib/apt/lists/*
 
 # Apart from the JavaScript, so that a change of the sources does not fetch the scientific stack again.
@@ -21,6 +22,10 @@ WORKDIR /opt/celeriac
 COPY packages/operators/requirements.lock packages/operators/
 RUN python3 -m venv .venv
 RUN --mount=type=cache,target=/root/.cache/pip .venv/bin/pip install --only-binary :all: --requirement packages/operators/requirements.lock
+# The extras of `celeriac setup`, for example --build-arg EXTRAS="boosting onnx".
+ARG EXTRAS=""
+COPY packages/operators/requirements-boosting.lock packages/operators/requirements-onnx.lock packages/operators/requirements-spark-connect.lock packages/operators/
+RUN --mount=type=cache,target=/root/.cache/pip for extra in $EXTRAS; do .venv/bin/pip install --only-binary :all: --requirement "packages/operators/requirements-$extra.lock" || exit; done
 
 FROM ${NODE_IMAGE} AS build
 WORKDIR /opt/celeriac
