@@ -14,7 +14,7 @@ import numpy as np
 import pyarrow as pa
 
 from ..artifacts import uris
-from ..artifacts.columns import logical_type, matrix, refuse, with_column
+from ..artifacts.columns import logical_type, refuse, with_column
 from ..artifacts.deployments import Deployment
 from ..artifacts.models import ModelArtifact, label_array
 from ..artifacts.table_writer import TableWriter
@@ -168,7 +168,7 @@ def typed(source: DatasetChunks, inputs: list[dict[str, Any]], part: pa.Table) -
 
 def score(ctx: Context, deployment: Deployment, rows: pa.Table, beside: pa.Table) -> pa.Table:
     model = deployment.model
-    features = matrix(deployment.prepare(rows), model.features)
+    features = model.matrix(deployment.prepare(rows))
     scores = model.score(features)
     return answers(ctx, model, beside, scores.labels, scores.probabilities)
 

@@ -39,8 +39,7 @@ def histogram(values: Array, bins: int) -> tuple[Array, Array]:
     if low == high:
         low, high = low - 0.5, high + 0.5
     with np.errstate(over="ignore", invalid="ignore"):
-        edges = np.linspace(low, high, bins + 1)
-        if np.isfinite(edges).all() and (np.diff(edges) > 0).all():
+        if _edges(low, high, bins) is not None:
             return np.histogram(values, bins=bins, range=(low, high))
     shrink = 1.0 if math.isfinite(high - low) else 0.5
     low, high, values = low * shrink, high * shrink, values * shrink
@@ -48,3 +47,17 @@ def histogram(values: Array, bins: int) -> tuple[Array, Array]:
     share = (values - low) / width if width > 0 else np.full(len(values), 0.5)
     places = np.clip((share * bins).astype(np.int64), 0, bins - 1)
     return np.bincount(places, minlength=bins), np.linspace(low, high, bins + 1) / shrink
+
+
+def sorted_counts(values: Array, bins: int) -> Array:
+    """The counts of `histogram` for sorted numbers, where finding the edges is enough."""
+    edges = _edges(float(values[0]), float(values[-1]), bins)
+    if edges is None:
+        return histogram(values, bins)[0]
+    return np.diff(np.searchsorted(values, edges[:-1]), append=len(values))
+
+
+def _edges(low: float, high: float, bins: int) -> Array | None:
+    with np.errstate(over="ignore", invalid="ignore"):
+        edges = np.linspace(low, high, bins + 1)
+        return edges if np.isfinite(edges).all() and (np.diff(edges) > 0).all() else None

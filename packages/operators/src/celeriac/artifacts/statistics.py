@@ -11,7 +11,7 @@ import pyarrow.compute as pc
 
 from . import strict_json
 from .columns import is_numeric, is_text, logical_type, numbers
-from .distribution import histogram, moments
+from .distribution import moments, sorted_counts
 
 PREVIEW_ROWS = 50
 PREVIEW_TEXT = 200  # characters of one cell
@@ -109,27 +109,34 @@ def _described(column: pa.ChunkedArray, dtype: str) -> dict[str, Any]:
         return {"distinct": _distinct(column), "min": least, "max": greatest}
     if is_text(column.type):
         longest = pc.max(pc.utf8_length(pc.cast(column, pa.string()))).as_py()
-        return _counts(column, always=True) | {"max_length": longest}
+        return _counts(column, _distinct(column), always=True) | {"max_length": longest}
     return {}
 
 
 def _numeric(column: pa.ChunkedArray) -> dict[str, Any]:
-    values = numbers(column)
-    values = values[np.isfinite(values)]
-    out = _counts(column, always=pa.types.is_boolean(column.type))
+    ordered = np.sort(numbers(column))  # Missing values are NaN here, and sort last.
+    values = ordered[np.searchsorted(ordered, -np.inf, "right") : np.searchsorted(ordered, np.inf)]
+    distinct = _distinct_numbers(column, ordered[: len(column) - column.null_count])
+    out = _counts(column, distinct, always=pa.types.is_boolean(column.type))
     if len(values) == 0:
         return out | {"min": None, "max": None, "mean": None, "std": None}
-    low, high = float(values.min()), float(values.max())
+    low, high = float(values[0]), float(values[-1])
     whole = pa.types.is_integer(column.type) and abs(low) < 2**53 and abs(high) < 2**53
     out["min"], out["max"] = (int(low), int(high)) if whole else (low, high)
     out["mean"], out["std"] = moments(values)
     if high > low:
-        out["histogram"] = {"min": low, "max": high, "counts": histogram(values, HISTOGRAM_BINS)[0].tolist()}
+        out["histogram"] = {"min": low, "max": high, "counts": sorted_counts(values, HISTOGRAM_BINS).tolist()}
     return out
 
 
-def _counts(column: pa.ChunkedArray, *, always: bool) -> dict[str, Any]:
-    distinct = _distinct(column)
+def _distinct_numbers(column: pa.ChunkedArray, ordered: np.ndarray) -> int:
+    """Counts by comparing neighbours, since a hash table takes several times the memory of the column."""
+    if len(ordered) == 0 or pa.types.is_decimal(column.type) or not np.abs(ordered[[0, -1]]).max() <= EXACT_UP_TO:
+        return _distinct(column)  # As floats, different values may have become equal.
+    return 1 + int(np.count_nonzero(ordered[1:] != ordered[:-1]))
+
+
+def _counts(column: pa.ChunkedArray, distinct: int, *, always: bool) -> dict[str, Any]:
     out: dict[str, Any] = {"distinct": distinct}
     if distinct > 0 and (always or distinct <= TOP_UP_TO):
         counted = pc.value_counts(pc.drop_null(column))

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import hashlib
-import io
 import math
 from typing import Any
 
@@ -15,6 +13,7 @@ import pyarrow.parquet as pq
 from . import commit, statistics, storage, uris
 from .columns import is_numeric, logical_type, numbers
 from .distribution import moments
+from .parquet_writer import HashedFile
 from .tables import SIDECAR_FILE, TABLE_FILE
 
 CSV_FILE = "table.csv"
@@ -25,7 +24,7 @@ class TableWriter:
 
     def __init__(self, place: str, schema: pa.Schema, *, with_csv: bool = False) -> None:
         self._place, self._schema = place, schema
-        self._file = _HashedFile(storage.open_write(uris.join(place, TABLE_FILE)))
+        self._file = HashedFile(storage.open_write(uris.join(place, TABLE_FILE)))
         self._parquet = pq.ParquetWriter(self._file, schema)
         self._csv_file = storage.open_write(uris.join(place, CSV_FILE)) if with_csv else None
         self._csv = pacsv.CSVWriter(self._csv_file, schema) if self._csv_file else None
@@ -68,32 +67,6 @@ class TableWriter:
         }
         storage.write_bytes(uris.join(self._place, SIDECAR_FILE), statistics.fit(sidecar))
         return sidecar
-
-
-class _HashedFile(io.RawIOBase):
-    """Passes on what is written, and hashes it."""
-
-    def __init__(self, file: Any) -> None:
-        super().__init__()
-        self._file, self.digest, self.bytes = file, hashlib.sha256(), 0
-
-    def writable(self) -> bool:
-        return True
-
-    def write(self, data: Any) -> int:
-        view = memoryview(data).cast("B")
-        self._file.write(view)
-        self.digest.update(view)
-        self.bytes += len(view)
-        return len(view)
-
-    def tell(self) -> int:
-        return self.bytes
-
-    def close(self) -> None:
-        if not self.closed:
-            self._file.close()
-        super().close()
 
 
 class _Statistics:

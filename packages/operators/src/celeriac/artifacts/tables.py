@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
-import hashlib
 import json
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from functools import cached_property
 from typing import Any
 
 import pyarrow as pa
@@ -11,7 +13,8 @@ import pyarrow.parquet as pq
 
 from ..errors import ArtifactNotFound
 from . import commit, statistics, storage, uris
-from .columns import normalised
+from .columns import normalised, require
+from .parquet_writer import HashedFile, write_parquet
 
 TABLE_FILE = "table.parquet"
 SIDECAR_FILE = "sidecar.json"
@@ -42,8 +45,24 @@ class TableArtifact:
         names = self.sidecar.get("files", [TABLE_FILE])
         return [uris.join(self.uri, name) for name in names if name.endswith(".parquet")]
 
-    def read(self) -> pa.Table:
-        """The data. Raises ArtifactNotFound when the file is gone."""
+    @cached_property
+    def schema(self) -> pa.Schema:
+        """Names and types, without reading any row."""
+        with open_parquet(self.parts[0]) as file:
+            return file.schema_arrow
+
+    def read(self, columns: Sequence[str] | None = None) -> pa.Table:
+        """The data. Raises ArtifactNotFound when the file is gone, and InvalidInput for a column that it lacks.
+
+        The whole table is kept for the next call. Named columns are not, so that a caller can go column by column.
+        """
+        if columns is not None:
+            names = list(columns)
+            if any(self.schema.get_field_index(name) < 0 for name in names):
+                require(self.schema.empty_table(), names)
+            if self._table is not None:
+                return self._table.select(names)
+            return pa.concat_tables([read_parquet(part, names) for part in self.parts]).select(names)
         if self._table is None:
             self._table = pa.concat_tables([read_parquet(part) for part in self.parts])
         return self._table
@@ -58,13 +77,18 @@ def read_sidecar(uri: str) -> dict[str, Any]:
         raise ArtifactNotFound(f"the artifact {uri} has no {SIDECAR_FILE}", uri=uri) from problem
 
 
-def read_parquet(uri: str) -> pa.Table:
+def read_parquet(uri: str, columns: list[str] | None = None) -> pa.Table:
     """A Parquet file as a table, read without threads."""
+    with open_parquet(uri) as file:
+        return file.read(columns, use_threads=False)
+
+
+@contextmanager
+def open_parquet(uri: str) -> Iterator[pq.ParquetFile]:
+    """The file is neither mapped nor read ahead, because either would hold it in memory beside the table."""
     try:
-        if uris.is_local(uri):
-            return pq.ParquetFile(str(uris.to_path(uri)), memory_map=True).read(use_threads=False)
-        with storage.open_read(uri) as file:
-            return pq.ParquetFile(file).read(use_threads=False)
+        with pa.OSFile(str(uris.to_path(uri))) if uris.is_local(uri) else storage.open_read(uri) as file:
+            yield pq.ParquetFile(file, pre_buffer=False)
     except FileNotFoundError as problem:
         raise ArtifactNotFound(f"{uri} does not exist", uri=uri) from problem
 
@@ -75,10 +99,8 @@ def write_table(place: str, table: pa.Table, facts: dict[str, Any]) -> dict[str,
     `facts` is merged into the sidecar: transforms, created_by, column facts.
     """
     table = normalised(table)
-    sink = pa.BufferOutputStream()
-    pq.write_table(table, sink)
-    content = sink.getvalue()
-    storage.write_bytes(uris.join(place, TABLE_FILE), content)
+    with HashedFile(storage.open_write(uris.join(place, TABLE_FILE))) as file:
+        write_parquet(file, table)
     sidecar = {
         "format": 1,
         "type": "Table",
@@ -86,8 +108,8 @@ def write_table(place: str, table: pa.Table, facts: dict[str, Any]) -> dict[str,
         "columns": statistics.describe(table),
         "preview": statistics.preview(table),
         "files": [TABLE_FILE],
-        "bytes": content.size,
-        "data_hash": "sha256:" + hashlib.sha256(content).hexdigest(),
+        "bytes": file.bytes,
+        "data_hash": "sha256:" + file.digest.hexdigest(),
         "created_at": commit.utc_now(),
         **facts,
     }

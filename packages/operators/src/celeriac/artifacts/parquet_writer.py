@@ -1,0 +1,54 @@
+"""Parquet files that are hashed while they are written, so that none is ever held in memory."""
+
+from __future__ import annotations
+
+import hashlib
+import io
+from typing import Any
+
+import pyarrow as pa
+import pyarrow.compute as pc
+import pyarrow.parquet as pq
+
+SAMPLE_ROWS = 4_096
+
+
+def write_parquet(file: HashedFile, table: pa.Table) -> None:
+    """Measurements are stored as they are: a dictionary and compression cost much time on them and save little."""
+    packed = [name for name, column in zip(table.column_names, table.columns, strict=True) if not _is_measured(column)]
+    if len(packed) == table.num_columns:
+        pq.write_table(table, file)
+    else:
+        pq.write_table(table, file, use_dictionary=packed, compression=dict.fromkeys(packed, "snappy"))
+
+
+def _is_measured(column: pa.ChunkedArray) -> bool:
+    if not pa.types.is_floating(column.type) or len(column) < SAMPLE_ROWS:
+        return False
+    return pc.count_distinct(column.slice(0, SAMPLE_ROWS)).as_py() > 0.95 * SAMPLE_ROWS
+
+
+class HashedFile(io.RawIOBase):
+    """Passes on what is written, and hashes it."""
+
+    def __init__(self, file: Any) -> None:
+        super().__init__()
+        self._file, self.digest, self.bytes = file, hashlib.sha256(), 0
+
+    def writable(self) -> bool:
+        return True
+
+    def write(self, data: Any) -> int:
+        view = memoryview(data).cast("B")
+        self._file.write(view)
+        self.digest.update(view)
+        self.bytes += len(view)
+        return len(view)
+
+    def tell(self) -> int:
+        return self.bytes
+
+    def close(self) -> None:
+        if not self.closed:
+            self._file.close()
+        super().close()
