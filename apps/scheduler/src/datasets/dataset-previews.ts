@@ -20,20 +20,24 @@ export class DatasetPreviews {
 
   /** Throws LIMIT_DOCUMENTS while too many are wanted at once. */
   of(dataset: DatasetRecord): Promise<DatasetPreviewView> {
-    const known = this.#kept.get(dataset.uri)
+    // Data sets that share a file may name and read its columns differently.
+    const key = JSON.stringify([dataset.uri, dataset.columns, dataset.reading])
+    const known = this.#kept.get(key)
     if (known !== undefined) return known
     const made = this.#queue.add(() => preview(dataset))
-    this.#keep(dataset.uri, made)
+    this.#keep(key, made)
     return made
   }
 
-  #keep(uri: string, preview: Promise<DatasetPreviewView>): void {
-    this.#kept.set(uri, preview)
-    preview.catch(() => this.#kept.delete(uri))
+  #keep(key: string, preview: Promise<DatasetPreviewView>): void {
+    this.#kept.set(key, preview)
+    preview.catch(() => this.#kept.delete(key))
     const [oldest] = this.#kept.keys()
     if (this.#kept.size > mostKept && oldest !== undefined) this.#kept.delete(oldest)
   }
 }
+
+export const datasetPreviews = new DatasetPreviews()
 
 function preview(dataset: DatasetRecord): Promise<DatasetPreviewView> {
   const file = pathOf(dataset.uri)

@@ -7,7 +7,7 @@ import {
   pageQuerySchema,
   uploadQuerySchema,
 } from '@celeriac/contracts'
-import { DatasetPreviews } from './dataset-previews.ts'
+import { datasetPreviews } from './dataset-previews.ts'
 import { receiveDataset } from './receive-dataset.ts'
 import { removeDataset } from './remove-dataset.ts'
 import { uploadTypes } from './upload-parts.ts'
@@ -24,8 +24,6 @@ const upload: BodyReader<undefined> = {
   required: true,
   read: () => Promise.resolve(undefined),
 }
-
-const datasetPreviews = new DatasetPreviews()
 
 export const datasetRoutes: readonly Route[] = [
   defineRoute({
