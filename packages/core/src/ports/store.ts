@@ -1,3 +1,4 @@
+import type { DatasetReading } from './dataset-reading.ts'
 import type { EndedAttempt } from '../engine-event.ts'
 import type { Instant, JsonObject, JsonValue } from '../json.ts'
 import type { DagPlan, PlanOperator } from '../plan.ts'
@@ -194,6 +195,8 @@ export interface DatasetRecord {
   readonly sha256: string
   readonly rename: Readonly<Record<string, string>>
   readonly columns: readonly DatasetColumn[]
+  /** Parquet files describe themselves and have none. For a CSV file without it, operators infer the types. */
+  readonly reading?: DatasetReading | null
   readonly createdAt: Instant
 }
 

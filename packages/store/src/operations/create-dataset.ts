@@ -16,11 +16,12 @@ export type NewDataset = Omit<DatasetRecord, 'id' | 'createdAt'> & {
  * @throws AppError CONFLICT_DATASET_EXISTS when the pinned id is taken and `replace` is false
  */
 export async function createDataset(database: Database, dataset: NewDataset): Promise<DatasetRecord> {
-  const { id, replace, ...rest } = dataset
+  const { id, replace, reading = null, ...rest } = dataset
   const values = {
     ...rest,
     rename: storable(rest.rename),
     columns: storable(rest.columns),
+    reading: reading === null ? null : storable({ ...reading, sha256: rest.sha256 }),
     createdAt: sql`now()`,
   }
   if (id === undefined) return database.query((db) => insertUnderNextId(db, values))

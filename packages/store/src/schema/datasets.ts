@@ -1,6 +1,6 @@
 import { sql } from 'drizzle-orm'
 import { bigint, check, index, jsonb, pgSequence, pgTable, text } from 'drizzle-orm/pg-core'
-import type { DatasetColumn, DatasetRecord } from '@celeriac/core'
+import type { DatasetColumn, DatasetReading, DatasetRecord } from '@celeriac/core'
 import { instant, literals } from './columns.ts'
 
 const formats = ['csv', 'parquet'] as const satisfies readonly DatasetRecord['format'][]
@@ -21,6 +21,7 @@ export const datasets = pgTable(
     sha256: text('sha256').notNull(),
     rename: jsonb('rename').$type<Readonly<Record<string, string>>>().notNull(),
     columns: jsonb('columns').$type<readonly DatasetColumn[]>().notNull(),
+    reading: jsonb('reading').$type<DatasetReading & { readonly sha256: string }>(),
     createdAt: instant('created_at').notNull(),
   },
   (table) => [

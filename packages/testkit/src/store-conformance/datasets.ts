@@ -14,6 +14,25 @@ const aDataset = (over: Partial<NewDataset> = {}): NewDataset => ({
   sha256: 'ab'.repeat(32),
   rename: { 'default.payment.next.month': 'next_month' },
   columns: [{ name: '年龄', type: 'integer', nulls: 3 }],
+  reading: {
+    format: 'csv',
+    compression: 'gzip',
+    member: null,
+    sheet: null,
+    encoding: 'gbk',
+    delimiter: ';',
+    quote: '"',
+    header: true,
+    skipRows: 2,
+    skipFooter: 0,
+    decimal: ',',
+    thousands: '.',
+    dateFormat: null,
+    nullTokens: ['', '?'],
+    declared: ['年龄'],
+    isConverted: true,
+    doubts: [],
+  },
   replace: false,
   ...over,
 })
@@ -34,9 +53,13 @@ export function exerciseDatasets(use: () => StoreUnderTest): void {
       code: 'CONFLICT_DATASET_EXISTS',
       details: { id: 41 },
     })
-    const replaced = await store.createDataset({ ...aDataset({ rows: null, replace: true }), id: 41 })
+    const replaced = await store.createDataset({
+      ...aDataset({ rows: null, reading: null, replace: true }),
+      id: 41,
+    })
     expect(await store.findDatasets([41])).toEqual([replaced])
     expect(replaced.rows).toBeNull()
+    expect(replaced.reading).toBeNull()
   })
 
   test('a data set that is deleted is gone; its file is used as long as another data set or a run has it', async () => {

@@ -1,0 +1,72 @@
+import { datasetSourceFormats, readingDoubtCodes } from '@celeriac/core'
+import { z } from 'zod'
+import { countSchema, flagSchema, textSchema } from './common.ts'
+
+const doubtSchema = z.object({
+  code: z.enum(readingDoubtCodes),
+  column: z.string().nullable(),
+  line: z.number().int().nullable(),
+  value: z.string().describe('The cell, name or count that raised the doubt.'),
+  message: z.string(),
+  choices: z
+    .array(z.array(z.object({ name: z.string(), value: z.string() })))
+    .describe('Each choice is a set of upload options that settles the doubt.'),
+})
+export type ReadingDoubtView = z.output<typeof doubtSchema>
+
+export const datasetReadingSchema = z.object({
+  format: z.enum(datasetSourceFormats).describe('Of the uploaded file.'),
+  compression: z.enum(['gzip', 'zip']).nullable(),
+  member: z.string().nullable(),
+  sheet: z.string().nullable(),
+  encoding: z.string(),
+  delimiter: z.string(),
+  quote: z.string(),
+  header: z.boolean(),
+  skip_rows: z.number().int(),
+  skip_footer: z.number().int(),
+  decimal: z.string(),
+  thousands: z.string().nullable(),
+  date_format: z.string().nullable(),
+  null_tokens: z.array(z.string()),
+  declared: z.array(z.string()).describe('The columns whose type was given at upload.'),
+  is_converted: z
+    .boolean()
+    .describe('True: `uri`, `bytes` and `sha256` are those of a plain CSV copy of the table.'),
+  doubts: z.array(doubtSchema).describe('Where the file may mean something else than what was read.'),
+})
+export type DatasetReadingView = z.output<typeof datasetReadingSchema>
+
+const repeated = (item: z.ZodString, most: number) =>
+  z.union([item, z.array(item).max(most)]).transform((value) => [value].flat())
+
+/** The options of an upload that say how its file is read. The command line makes its flags from them. */
+export const readingOptionsSchema = z
+  .object({
+    encoding: textSchema(40).describe(
+      'Such as windows-1252 or gbk. Default: UTF-8, or UTF-16 by its byte order mark.',
+    ),
+    delimiter: z
+      .string()
+      .regex(/^(?:tab|[\t ,;|:^~])$/, { message: 'expected tab, a space, or one of , ; | : ^ ~' })
+      .describe('One character, or tab. Default: found from the first rows.'),
+    quote: z.enum(['"', "'", 'none']).describe('What encloses cells, or none. Default: the double quote.'),
+    header: flagSchema.describe('False: the first row is data, and columns are named c0, c1, …'),
+    skip_rows: countSchema(0, 10_000).describe('Lines above the header. Default: titles are found.'),
+    skip_footer: countSchema(0, 20).describe('Rows to leave out at the end, such as totals.'),
+    empty_rows: z.enum(['skip', 'keep']).describe('Whether to skip (default) or keep rows of empty cells.'),
+    decimal: z.enum(['.', ',']).describe('The decimal sign. Default: found from the first rows.'),
+    thousands: z.enum([',', '.', ' ', "'"]).describe('The sign between groups of digits.'),
+    date_format: textSchema(60).describe('How dates are written besides ISO 8601, such as %d/%m/%Y.'),
+    // oxlint-disable-next-line no-control-regex -- the database cannot store a NUL
+    null_tokens: repeated(z.string().regex(/^[^\u0000-\u001f]{0,100}$/), 50).describe(
+      'A cell that means "missing", in place of NA, null and the like; repeat for more.',
+    ),
+    types: repeated(z.string(), 1_000).describe(
+      'column:type, with int, float, bool, datetime or string; repeat for more.',
+    ),
+    sheet: textSchema(200).describe('Name or number (from 1) of a sheet. Default: the first visible one.'),
+    member: textSchema(1_000).describe('The file to read in a zip archive that holds several.'),
+  })
+  .partial()
+export type ReadingOptions = z.output<typeof readingOptionsSchema>

@@ -1,0 +1,54 @@
+export const datasetSourceFormats = ['csv', 'parquet', 'xlsx', 'jsonl'] as const
+
+export const readingDoubtCodes = [
+  'delimiter',
+  'title_rows',
+  'no_header',
+  'empty_rows',
+  'total_row',
+  'other_sheets',
+  'error_cells',
+  'stray_text',
+  'null_or_code',
+  'decimal_or_thousands',
+  'written_numbers',
+  'amounts',
+  'written_dates',
+  'day_or_month',
+  'written_booleans',
+  'codes',
+] as const
+
+/** A place where a file may mean something else than what was read. */
+export interface ReadingDoubt {
+  readonly code: (typeof readingDoubtCodes)[number]
+  readonly column: string | null
+  readonly line: number | null
+  readonly value: string
+  readonly message: string
+  /** Each choice is a set of upload options that settles the doubt. */
+  readonly choices: readonly (readonly { readonly name: string; readonly value: string }[])[]
+}
+
+/** How the uploaded file was read. It is decided once, and operators follow it. */
+export interface DatasetReading {
+  readonly format: (typeof datasetSourceFormats)[number]
+  readonly compression: 'gzip' | 'zip' | null
+  readonly member: string | null
+  readonly sheet: string | null
+  readonly encoding: string
+  readonly delimiter: string
+  readonly quote: string
+  readonly header: boolean
+  readonly skipRows: number
+  readonly skipFooter: number
+  readonly decimal: string
+  readonly thousands: string | null
+  readonly dateFormat: string | null
+  readonly nullTokens: readonly string[]
+  /** The columns whose type the user named. */
+  readonly declared: readonly string[]
+  /** True when the stored file is a plain copy of the table rather than the uploaded bytes. */
+  readonly isConverted: boolean
+  readonly doubts: readonly ReadingDoubt[]
+}
