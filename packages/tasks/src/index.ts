@@ -1,3 +1,56 @@
+export {
+  CalendarDate,
+  celeryTaskStates,
+  ChordError,
+  ClockTime,
+  createMessageCodec,
+  Decimal,
+  decodeMeta,
+  decodeTaskCall,
+  encodeException,
+  encodeMeta,
+  encodeTaskCall,
+  exceptionOf,
+  exceptionStates,
+  Ignore,
+  ImproperlyConfigured,
+  joinValues,
+  MaxRetriesExceededError,
+  NotRegistered,
+  pythonRepr,
+  readyStates,
+  Reject,
+  replacesState,
+  ResultTimeoutError,
+  Retry,
+  SoftTimeLimitExceeded,
+  TaskError,
+  taskIdsOf,
+  TaskRevokedError,
+  TimeLimitExceeded,
+  toTaskError,
+  tracebackOf,
+  Uuid,
+  WorkerLostError,
+  type CeleryTaskState,
+  type ExceptionInfo,
+  type MessageCodec,
+  type MessageCodecOptions,
+  type ReprOptions,
+  type ResultTuple,
+  type SignatureDict,
+  type SignatureOptions,
+  type SigningKey,
+  type StampingVisitor,
+  type Stamps,
+  type TaggedValue,
+  type TaskCall,
+  type TaskErrorDetails,
+  type TaskMeta,
+  type TaskObject,
+  type TaskRoute,
+  type TaskValue,
+} from '@celeriac/celery'
 export { noLogs, type LogSink } from './worker/log-sink.ts'
 export { taskWorkerMetricTable } from './worker/metrics.ts'
 export type { ScaleRange } from './worker/plain/autoscaler.ts'
@@ -22,11 +75,8 @@ export {
   type ResultStoreOptions,
 } from './result/backend-from-url.ts'
 export { createDisabledBackend } from './result/disabled-backend.ts'
-export { encodeException, toTaskError, tracebackOf } from './result/exception-info.ts'
-export { joinValues, taskIdsOf } from './result/join-results.ts'
 export { MemoryBackend, type MemoryBackendOptions } from './result/memory/memory-backend.ts'
 export { MemoryResults } from './result/memory/memory-results.ts'
-export { decodeMeta, encodeMeta, exceptionOf } from './result/meta-text.ts'
 export { PostgresBackend, type PostgresBackendOptions } from './result/postgres/postgres-backend.ts'
 export { RedisBackend, type RedisBackendOptions } from './result/redis/redis-backend.ts'
 export type {
@@ -38,16 +88,6 @@ export type {
 } from './result/result-backend.ts'
 export type { ResultRetention } from './result/retention.ts'
 export { RpcBackend, type RpcBackendOptions } from './result/rpc/rpc-backend.ts'
-export * from './result/task-errors.ts'
-export * from './result/task-meta.ts'
-export { createMessageCodec, type MessageCodec, type MessageCodecOptions } from './message/message-codec.ts'
-export { decodeTaskCall } from './message/decode-task-call.ts'
-export { encodeTaskCall } from './message/encode-task-call.ts'
-export { pythonRepr, type ReprOptions } from './message/python-repr.ts'
-export type { SigningKey } from './message/signature.ts'
-export type { TaskCall, TaskRoute } from './message/task-call.ts'
-export type { TaggedValue, TaskObject, TaskValue } from './message/task-value.ts'
-export { CalendarDate, ClockTime, Decimal, Uuid } from './serialization/tagged-values.ts'
 export type { AnyResult, GetOptions, RevokeOptions } from './app/any-result.ts'
 export type { CeleriacOptions, TaskQueue } from './app/app-options.ts'
 export { AsyncResult } from './app/async-result.ts'
@@ -58,7 +98,6 @@ export type { TaskSchema } from './app/parameters.ts'
 export type { Route, RouteFunction, RouteRule, Routes } from './app/routes.ts'
 export { ArgumentsError, type TaskDeclarationOptions, type TaskHandler } from './app/task-declaration.ts'
 export { Task } from './app/task.ts'
-export type { SignatureDict, SignatureOptions } from './canvas/signature-dict.ts'
 export {
   chain,
   chord,
@@ -73,7 +112,6 @@ export {
   type GroupSignature,
   type ResultOf,
 } from './canvas/signature.ts'
-export type { StampingVisitor, Stamps } from './canvas/stamp.ts'
 export {
   ControlClient,
   type CommandOptions,

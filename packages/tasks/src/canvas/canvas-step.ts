@@ -1,8 +1,8 @@
-export {
-  type CanvasStep,
-  type PublishStep,
-  type PlannedCall,
-  type DeliveryOptions,
-  type StoreStep,
-  type CanvasPlan,
+export type {
+  CanvasPlan,
+  CanvasStep,
+  DeliveryOptions,
+  PlannedCall,
+  PublishStep,
+  StoreStep,
 } from '@celeriac/celery'

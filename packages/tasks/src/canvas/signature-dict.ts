@@ -1,1 +1,1 @@
-export { type SignatureDict, type SubtaskType, type SignatureOptions } from '@celeriac/celery'
+export type { SignatureDict, SignatureOptions, SubtaskType } from '@celeriac/celery'

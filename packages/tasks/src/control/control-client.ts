@@ -1,5 +1,5 @@
+import type { TaskObject, TaskValue } from '@celeriac/celery'
 import { silentLogger } from '@celeriac/runtime'
-import type { TaskObject, TaskValue } from '../message/task-value.ts'
 import type { ControlTarget } from './control-message.ts'
 import {
   ControlRequests,

@@ -1,7 +1,6 @@
 /** Messages of kombu's pidbox, from the asking side. */
+import type { Serializers, TaskObject, TaskValue } from '@celeriac/celery'
 import { AppError, type Delivery, type JsonObject, type OutgoingMessage } from '@celeriac/core'
-import type { TaskObject, TaskValue } from '../message/task-value.ts'
-import type { Serializers } from '../serialization/serializers.ts'
 
 /** Which nodes a command is meant for. @default all */
 export interface ControlTarget {

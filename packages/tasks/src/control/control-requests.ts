@@ -1,9 +1,14 @@
 import { buildTopology, type Topology } from '@celeriac/broker'
+import {
+  createSerializers,
+  serializerNames,
+  type Serializers,
+  type TaskObject,
+  type TaskValue,
+} from '@celeriac/celery'
 import { AppError, type Broker, type Clock } from '@celeriac/core'
 import { newId, type Logger } from '@celeriac/runtime'
 import { assertKnownOptions } from '../known-options.ts'
-import type { TaskObject, TaskValue } from '../message/task-value.ts'
-import { createSerializers, serializerNames, type Serializers } from '../serialization/serializers.ts'
 import { LamportClock } from '../worker/node/lamport-clock.ts'
 import { encodeControlRequest, type ControlReply, type ControlTarget } from './control-message.ts'
 import { ReplyInbox } from './reply-inbox.ts'

@@ -1,6 +1,6 @@
+import type { TaskObject } from '@celeriac/celery'
 import type { Logger } from '@celeriac/runtime'
 import { z } from 'zod'
-import type { TaskObject } from '../message/task-value.ts'
 import type { ControlRequests, Replies, RequestOptions } from './control-requests.ts'
 import {
   queriedTasksSchema,

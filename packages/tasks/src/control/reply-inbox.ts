@@ -1,7 +1,7 @@
 import type { Topology } from '@celeriac/broker'
+import type { Serializers } from '@celeriac/celery'
 import { messageOf, type Broker, type Consumer, type Delivery } from '@celeriac/core'
 import { newId, type Logger } from '@celeriac/runtime'
-import type { Serializers } from '../serialization/serializers.ts'
 import { decodeControlReply, type ControlReply } from './control-message.ts'
 
 export interface ReplyInboxOptions {

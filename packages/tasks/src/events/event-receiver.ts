@@ -1,8 +1,8 @@
 import { buildTopology, type Topology } from '@celeriac/broker'
+import { createSerializers, serializerNames } from '@celeriac/celery'
 import { messageOf, type Broker, type Consumer, type Delivery } from '@celeriac/core'
 import { newId, silentLogger, type Logger } from '@celeriac/runtime'
 import { encodeControlRequest } from '../control/control-message.ts'
-import { createSerializers, serializerNames } from '../serialization/serializers.ts'
 import { LamportClock } from '../worker/node/lamport-clock.ts'
 import {
   parseCeleryEvent,

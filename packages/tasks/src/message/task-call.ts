@@ -1,1 +1,1 @@
-export { type TaskCall, type TaskRoute } from '@celeriac/celery'
+export type { TaskCall, TaskRoute } from '@celeriac/celery'

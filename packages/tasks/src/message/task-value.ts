@@ -1,1 +1,1 @@
-export { type TaskValue, type TaskObject, type TaggedValue } from '@celeriac/celery'
+export type { TaggedValue, TaskObject, TaskValue } from '@celeriac/celery'

@@ -1,8 +1,7 @@
 /** Celery's control and inspect commands, with Celery's answers. */
+import { pythonRepr, type TaskValue } from '@celeriac/celery'
 import { AppError, type JsonObject, type JsonValue } from '@celeriac/core'
 import { z } from 'zod'
-import { pythonRepr } from '../../message/python-repr.ts'
-import type { TaskValue } from '../../message/task-value.ts'
 import type { Autoscaler } from '../plain/autoscaler.ts'
 import type { PlainWorker } from '../plain/plain-worker.ts'
 import { tasksPerSecond } from '../plain/rate-limit.ts'

@@ -1,5 +1,4 @@
-import type { TaskCall } from '../../message/task-call.ts'
-import type { TaskValue } from '../../message/task-value.ts'
+import type { TaskCall, TaskValue } from '@celeriac/celery'
 
 /** A revocation by stamps names values of headers; any of them revokes. */
 export type StampsByHeader = Readonly<Record<string, readonly TaskValue[]>>

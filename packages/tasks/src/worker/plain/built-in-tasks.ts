@@ -1,16 +1,22 @@
 /** The tasks that every Celery worker has. */
-import { accumulate, planBuiltIn, sequenceCalls, unlockState } from '../../canvas/built-in-tasks.ts'
-import type { CompletedChord } from '../../canvas/complete-chord.ts'
-import { nodeFromDict } from '../../canvas/node.ts'
-import type { CanvasStep } from '../../canvas/canvas-step.ts'
-import type { PlanContext } from '../../canvas/plan-draft.ts'
-import type { TaskObject, TaskValue } from '../../message/task-value.ts'
+import {
+  accumulate,
+  nodeFromDict,
+  NotRegistered,
+  planBuiltIn,
+  readyStates,
+  sequenceCalls,
+  taskIdsOf,
+  unlockState,
+  type CanvasStep,
+  type CompletedChord,
+  type PlanContext,
+  type ResultTuple,
+  type SignatureDict,
+  type TaskObject,
+  type TaskValue,
+} from '@celeriac/celery'
 import type { ResultBackend } from '../../result/result-backend.ts'
-import type { ResultTuple } from '../../result/task-meta.ts'
-import { taskIdsOf } from '../../result/join-results.ts'
-import { readyStates } from '../../result/task-meta.ts'
-import { NotRegistered } from '../../result/task-errors.ts'
-import type { SignatureDict } from '../../canvas/signature-dict.ts'
 import type { RegisteredTask, TaskRegistry } from './registered-task.ts'
 import type { TaskContext } from './task-context.ts'
 

@@ -1,9 +1,17 @@
 /** How a handler ended, in a form that crosses between processes. */
-import type { SignatureDict, SignatureOptions } from '../../canvas/signature-dict.ts'
-import type { TaskFailure } from '../../canvas/after-task.ts'
-import type { TaskObject, TaskValue } from '../../message/task-value.ts'
-import { encodeException, tracebackOf } from '../../result/exception-info.ts'
-import { Ignore, MaxRetriesExceededError, Reject, Retry } from '../../result/task-errors.ts'
+import {
+  encodeException,
+  Ignore,
+  MaxRetriesExceededError,
+  Reject,
+  Retry,
+  tracebackOf,
+  type SignatureDict,
+  type SignatureOptions,
+  type TaskFailure,
+  type TaskObject,
+  type TaskValue,
+} from '@celeriac/celery'
 import type { RegisteredTask } from './registered-task.ts'
 import { automaticDelayS, defaultMaxRetries, hasRetriesLeft, retryDelayS } from './retry-policy.ts'
 import { runAsCurrentTask } from './current-task.ts'

@@ -1,5 +1,5 @@
+import type { TaskCall } from '@celeriac/celery'
 import type { Delivery } from '@celeriac/core'
-import type { TaskCall } from '../../message/task-call.ts'
 import { attemptOf, ReceivedTask } from './received-task.ts'
 import type { RegisteredTask } from './registered-task.ts'
 

@@ -1,11 +1,14 @@
 /** How what a canvas plan publishes becomes a message. */
 import { delayedRoute } from '@celeriac/broker'
+import {
+  encodeTaskCall,
+  type DeliveryOptions,
+  type MessageCodec,
+  type PublishStep,
+  type TaskCall,
+  type TaskValue,
+} from '@celeriac/celery'
 import { AppError, type Instant, type OutgoingMessage } from '@celeriac/core'
-import type { DeliveryOptions, PublishStep } from '../../canvas/canvas-step.ts'
-import { encodeTaskCall } from '../../message/encode-task-call.ts'
-import type { MessageCodec } from '../../message/message-codec.ts'
-import type { TaskCall } from '../../message/task-call.ts'
-import type { TaskValue } from '../../message/task-value.ts'
 
 export interface OutgoingCallOptions {
   readonly codec: MessageCodec

@@ -1,7 +1,7 @@
 import type { Topology } from '@celeriac/broker'
+import { pythonRepr } from '@celeriac/celery'
 import type { Broker, Clock, Delivery, JsonObject } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
-import { pythonRepr } from '../../message/python-repr.ts'
 import { carriesStamp, RevokedStamps, type StampsByHeader } from '../node/revoked-stamps.ts'
 import type { TaskEvents } from '../node/task-events.ts'
 import type { TaskPool } from '../pool/task-pool.ts'

@@ -1,7 +1,5 @@
+import { decodeTaskCall, type MessageCodec, type TaskCall } from '@celeriac/celery'
 import { isAppError, type AppError, type Delivery, type Instant } from '@celeriac/core'
-import { decodeTaskCall } from '../../message/decode-task-call.ts'
-import type { MessageCodec } from '../../message/message-codec.ts'
-import type { TaskCall } from '../../message/task-call.ts'
 import type { RegisteredTask, TaskRegistry } from './registered-task.ts'
 
 /** What a delivery on a queue of plain tasks asks for. */

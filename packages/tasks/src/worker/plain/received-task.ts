@@ -1,7 +1,5 @@
+import { pythonRepr, type ResultTuple, type TaskCall } from '@celeriac/celery'
 import type { Delivery, Instant, JsonObject, JsonValue } from '@celeriac/core'
-import { pythonRepr } from '../../message/python-repr.ts'
-import type { TaskCall } from '../../message/task-call.ts'
-import type { ResultTuple } from '../../result/task-meta.ts'
 import type { KillReason, RunningJob } from '../pool/task-pool.ts'
 import type { RegisteredTask } from './registered-task.ts'
 import { notedReturns, returnsOf } from './returned-delivery.ts'

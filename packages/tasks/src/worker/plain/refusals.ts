@@ -1,6 +1,6 @@
 import { parkMalformed, type Topology } from '@celeriac/broker'
+import { NotRegistered } from '@celeriac/celery'
 import type { AppError, Broker, Delivery } from '@celeriac/core'
-import { NotRegistered } from '../../result/task-errors.ts'
 import { failureOf } from './handler-outcome.ts'
 import type { ReceivedTask } from './received-task.ts'
 import type { RegisteredTask } from './registered-task.ts'

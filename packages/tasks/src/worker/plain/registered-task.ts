@@ -1,4 +1,4 @@
-import type { TaskObject, TaskValue } from '../../message/task-value.ts'
+import type { TaskObject, TaskValue } from '@celeriac/celery'
 import type { TaskContext } from './task-context.ts'
 
 /** Where handlers run. `inline`: in the worker's own event loop; the others can be killed. */

@@ -1,8 +1,12 @@
-import { afterFailure, afterRevoked, afterSuccess } from '../../canvas/after-task.ts'
-import type { CanvasStep } from '../../canvas/canvas-step.ts'
-import type { IsInline } from '../../canvas/errbacks.ts'
-import type { CanvasContext } from '../../canvas/freeze.ts'
-import { exceptionOf } from '../../result/meta-text.ts'
+import {
+  afterFailure,
+  afterRevoked,
+  afterSuccess,
+  exceptionOf,
+  type CanvasContext,
+  type CanvasStep,
+  type IsInline,
+} from '@celeriac/celery'
 import type { ResultBackend } from '../../result/result-backend.ts'
 import { endedTask, type SettledTask } from './settlement.ts'
 

@@ -1,5 +1,5 @@
+import { returnsHeader } from '@celeriac/celery'
 import type { Delivery } from '@celeriac/core'
-import { returnsHeader } from '../../message/task-headers.ts'
 
 /** What the copy says by which a task was sent back. */
 export function notedReturns({ headers }: Pick<Delivery, 'headers'>): number {

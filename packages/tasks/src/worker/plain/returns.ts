@@ -12,8 +12,8 @@
  *
  * A worker that dies hands nothing back: the broker delivers again, up to the delivery limit of the queue, if it has one.
  */
+import { returnsHeader } from '@celeriac/celery'
 import type { Logger } from '@celeriac/runtime'
-import { returnsHeader } from '../../message/task-headers.ts'
 import type { DelayedReturn } from './delayed-return.ts'
 import type { ReceivedTask } from './received-task.ts'
 import { Abandoned } from './result-writer.ts'

@@ -1,19 +1,22 @@
-import { isAppError } from '@celeriac/core'
 import {
   afterFailure,
+  afterRetry,
   afterRevoked,
   afterSuccess,
+  replaceTask,
+  TaskRevokedError,
+  TimeLimitExceeded,
+  WorkerLostError,
+  type CanvasContext,
+  type CanvasStep,
   type EndedTask,
+  type IsInline,
+  type ResultTuple,
+  type RetryRequest,
+  type TaskCall,
   type TaskFailure,
-} from '../../canvas/after-task.ts'
-import type { CanvasStep } from '../../canvas/canvas-step.ts'
-import type { IsInline } from '../../canvas/errbacks.ts'
-import type { CanvasContext } from '../../canvas/freeze.ts'
-import { replaceTask } from '../../canvas/replace.ts'
-import { afterRetry, type Retry } from '../../canvas/retry.ts'
-import type { TaskCall } from '../../message/task-call.ts'
-import { TaskRevokedError, TimeLimitExceeded, WorkerLostError } from '../../result/task-errors.ts'
-import type { ResultTuple } from '../../result/task-meta.ts'
+} from '@celeriac/celery'
+import { isAppError } from '@celeriac/core'
 import type { JobEnd } from '../pool/task-pool.ts'
 import { failureOf } from './handler-outcome.ts'
 import type { TaskOptions } from './registered-task.ts'
@@ -32,7 +35,7 @@ export interface SettledTask {
   readonly call: TaskCall
   readonly options: TaskOptions
   readonly children: readonly ResultTuple[]
-  readonly cameFrom: Retry['cameFrom']
+  readonly cameFrom: RetryRequest['cameFrom']
   /** Seconds; what it was allowed to take. */
   readonly timeLimit: number | null
   /** Whether the broker may deliver it again after the loss of its process. */

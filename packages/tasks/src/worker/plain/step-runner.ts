@@ -1,11 +1,17 @@
+import {
+  completeChord,
+  failChord,
+  wordsOf,
+  type CanvasStep,
+  type CompletedChord,
+  type CurrentTask,
+  type PublishStep,
+  type SignatureDict,
+  type StoreStep,
+  type TaskCall,
+} from '@celeriac/celery'
 import { isAppError, type Broker, type OutgoingMessage } from '@celeriac/core'
-import type { CanvasStep, PublishStep, StoreStep } from '../../canvas/canvas-step.ts'
-import { completeChord, failChord, type CompletedChord } from '../../canvas/complete-chord.ts'
-import type { CurrentTask } from '../../canvas/plan-draft.ts'
-import type { TaskCall } from '../../message/task-call.ts'
 import type { StoredResult } from '../../result/result-backend.ts'
-import type { SignatureDict } from '../../canvas/signature-dict.ts'
-import { wordsOf } from '../../result/exception-info.ts'
 import type { ResultPublisher } from '../result-publisher.ts'
 import type { DelayedReturn } from './delayed-return.ts'
 import type { TaskApp } from './task-app.ts'

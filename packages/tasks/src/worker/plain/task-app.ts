@@ -1,7 +1,5 @@
+import type { MessageCodec, PublishStep, TaskObject } from '@celeriac/celery'
 import type { Declaration, Instant, JsonValue, OutgoingMessage, QueueSpec } from '@celeriac/core'
-import type { PublishStep } from '../../canvas/canvas-step.ts'
-import type { MessageCodec } from '../../message/message-codec.ts'
-import type { TaskObject } from '../../message/task-value.ts'
 import type { ResultBackend } from '../../result/result-backend.ts'
 import type { TaskRegistry } from './registered-task.ts'
 

@@ -1,8 +1,13 @@
-import type { TaskCall } from '../../message/task-call.ts'
-import type { TaskObject, TaskValue } from '../../message/task-value.ts'
-import type { SignatureDict, SignatureOptions } from '../../canvas/signature-dict.ts'
-import { Ignore, Retry } from '../../result/task-errors.ts'
-import type { ResultTuple } from '../../result/task-meta.ts'
+import {
+  Ignore,
+  Retry,
+  type ResultTuple,
+  type SignatureDict,
+  type SignatureOptions,
+  type TaskCall,
+  type TaskObject,
+  type TaskValue,
+} from '@celeriac/celery'
 
 /** What a handler can know of its call: the message, and how it came. */
 export interface TaskRequest extends TaskCall {

@@ -1,16 +1,19 @@
 import { randomUUID } from 'node:crypto'
+import {
+  addToChord,
+  exceptionRepr,
+  planApply,
+  pythonRepr,
+  type CanvasContext,
+  type CanvasPlan,
+  type CurrentTask,
+  type ResultTuple,
+  type SignatureDict,
+  type SignatureOptions,
+  type TaskValue,
+} from '@celeriac/celery'
 import type { Clock } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
-import { planApply } from '../../canvas/plan.ts'
-import type { CanvasPlan } from '../../canvas/canvas-step.ts'
-import type { CanvasContext } from '../../canvas/freeze.ts'
-import type { CurrentTask } from '../../canvas/plan-draft.ts'
-import { addToChord } from '../../canvas/replace.ts'
-import type { SignatureDict, SignatureOptions } from '../../canvas/signature-dict.ts'
-import { exceptionRepr } from '../../canvas/exception-repr.ts'
-import { pythonRepr } from '../../message/python-repr.ts'
-import type { TaskValue } from '../../message/task-value.ts'
-import type { ResultTuple } from '../../result/task-meta.ts'
 import type { TaskEvents } from '../node/task-events.ts'
 import type { JobEnd, JobHost, TaskPool } from '../pool/task-pool.ts'
 import type { DelayedReturn } from './delayed-return.ts'

@@ -1,5 +1,5 @@
+import type { CanvasStep } from '@celeriac/celery'
 import { messageOf } from '@celeriac/core'
-import type { CanvasStep } from '../../canvas/canvas-step.ts'
 import type { TaskPool } from '../pool/task-pool.ts'
 import type { HeldTasks } from './held-tasks.ts'
 import { createTaskMeters, type PlainTaskMetrics, type TaskMeters } from './metrics.ts'

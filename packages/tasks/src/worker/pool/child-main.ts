@@ -1,9 +1,8 @@
 /** Entry of a child process or thread of a pool: loads the modules with the tasks, then runs one handler at a time. */
 import process from 'node:process'
 import { parentPort } from 'node:worker_threads'
+import { NotRegistered, type ResultTuple } from '@celeriac/celery'
 import { AppError, messageOf } from '@celeriac/core'
-import type { ResultTuple } from '../../result/task-meta.ts'
-import { NotRegistered } from '../../result/task-errors.ts'
 import { failureOf, runHandler, type HandlerOutcome } from '../plain/handler-outcome.ts'
 import { loadTaskApp } from '../plain/load-task-app.ts'
 import type { TaskApp } from '../plain/task-app.ts'

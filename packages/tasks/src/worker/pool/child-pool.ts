@@ -1,6 +1,6 @@
+import type { ResultTuple } from '@celeriac/celery'
 import { AppError, messageOf } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
-import type { ResultTuple } from '../../result/task-meta.ts'
 import { decodeFrame, encodeFrame, type ChildRequest, type FromChild } from './child-protocol.ts'
 import type { Child, SpawnChild } from './spawn-child.ts'
 import type { Job, JobEnd, JobHost, KillReason, RunningJob, TaskPool } from './task-pool.ts'

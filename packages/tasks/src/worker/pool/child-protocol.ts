@@ -1,8 +1,12 @@
 /** What a worker and the child that runs its handlers say to each other: JSON with kombu's tagged values. */
-import type { SignatureDict, SignatureOptions } from '../../canvas/signature-dict.ts'
-import type { TaskValue } from '../../message/task-value.ts'
-import type { ResultTuple } from '../../result/task-meta.ts'
-import { decodeJson, encodeJson } from '../../serialization/json.ts'
+import {
+  decodeJson,
+  encodeJson,
+  type ResultTuple,
+  type SignatureDict,
+  type SignatureOptions,
+  type TaskValue,
+} from '@celeriac/celery'
 import type { HandlerOutcome } from '../plain/handler-outcome.ts'
 import type { TaskRequest } from '../plain/task-context.ts'
 

@@ -1,5 +1,5 @@
+import { SoftTimeLimitExceeded, TaskRevokedError } from '@celeriac/celery'
 import { callSettings } from '../../canvas/call-settings.ts'
-import { SoftTimeLimitExceeded, TaskRevokedError } from '../../result/task-errors.ts'
 import {
   dictOf,
   Replaced,

@@ -1,6 +1,4 @@
-import type { SignatureDict, SignatureOptions } from '../../canvas/signature-dict.ts'
-import type { TaskValue } from '../../message/task-value.ts'
-import type { ResultTuple } from '../../result/task-meta.ts'
+import type { ResultTuple, SignatureDict, SignatureOptions, TaskValue } from '@celeriac/celery'
 import type { HandlerOutcome } from '../plain/handler-outcome.ts'
 import type { RegisteredTask } from '../plain/registered-task.ts'
 import type { TaskLogger, TaskRequest } from '../plain/task-context.ts'

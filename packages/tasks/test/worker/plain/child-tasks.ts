@@ -2,11 +2,10 @@
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
 import process from 'node:process'
 import { threadId } from 'node:worker_threads'
+import { createMessageCodec, type TaskValue } from '@celeriac/celery'
 import { signature } from '../../../src/canvas/signature.ts'
-import { createMessageCodec } from '../../../src/message/message-codec.ts'
 import { backendFromUrl } from '../../../src/result/backend-from-url.ts'
 import { outgoingCall } from '../../../src/worker/plain/outgoing-call.ts'
-import type { TaskValue } from '../../../src/message/task-value.ts'
 import type { RegisteredTask } from '../../../src/worker/plain/registered-task.ts'
 import type { TaskApp } from '../../../src/worker/plain/task-app.ts'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { TaskCall } from '../../../src/message/task-call.ts'
+import type { TaskCall } from '@celeriac/celery'
 import { derivedIds } from '../../../src/worker/plain/derived-ids.ts'
 import { HeldTasks } from '../../../src/worker/plain/held-tasks.ts'
 import { keyOf } from '../../../src/worker/plain/received-task.ts'

@@ -1,12 +1,11 @@
 import { randomUUID } from 'node:crypto'
 import { buildTopology, createMemoryBroker, createMemoryServer, type Topology } from '@celeriac/broker'
+import { planApply, type SignatureOptions } from '@celeriac/celery'
 import type { Broker, Clock, Delivery, JsonObject, OutgoingMessage, QueueDepth } from '@celeriac/core'
 import { silentLogger, systemClock } from '@celeriac/runtime'
 import { onTestFinished } from 'vitest'
 import { CallPublisher } from '../../../src/app/call-publisher.ts'
-import { planApply } from '../../../src/canvas/plan.ts'
 import { signature } from '../../../src/canvas/signature.ts'
-import type { SignatureOptions } from '../../../src/canvas/signature-dict.ts'
 import {
   createMessageCodec,
   createTaskWorker,

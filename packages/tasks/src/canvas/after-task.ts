@@ -1,8 +1,0 @@
-export {
-  type EndedTask,
-  type TaskFailure,
-  currentTask,
-  afterSuccess,
-  afterFailure,
-  afterRevoked,
-} from '@celeriac/celery'

@@ -1,1 +1,0 @@
-export { sequenceCalls, accumulate, planBuiltIn, type UnlockState, unlockState } from '@celeriac/celery'

@@ -1,1 +1,0 @@
-export { type CompletedChord, completeChord, type ChordFailure, failChord } from '@celeriac/celery'

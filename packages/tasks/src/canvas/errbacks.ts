@@ -1,1 +1,0 @@
-export { type IsInline, type FailedTask, applyErrbacks } from '@celeriac/celery'

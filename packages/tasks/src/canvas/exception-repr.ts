@@ -1,1 +1,0 @@
-export { exceptionRepr } from '@celeriac/celery'

@@ -1,1 +1,0 @@
-export { type CurrentTask, type PlanContext, PlanDraft } from '@celeriac/celery'

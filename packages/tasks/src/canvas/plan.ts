@@ -1,1 +1,0 @@
-export { planApply, planNode, applyNode } from '@celeriac/celery'

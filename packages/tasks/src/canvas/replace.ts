@@ -1,1 +1,0 @@
-export { replaceTask, addToChord, freezeSignature } from '@celeriac/celery'

@@ -1,1 +1,0 @@
-export { type RetryRequest as Retry, afterRetry } from '@celeriac/celery'

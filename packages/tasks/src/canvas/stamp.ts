@@ -1,1 +1,0 @@
-export { type Stamps, type StampingVisitor, type Stamping, stampNode } from '@celeriac/celery'

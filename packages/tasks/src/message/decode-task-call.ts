@@ -1,1 +1,0 @@
-export { decodeTaskCall } from '@celeriac/celery'

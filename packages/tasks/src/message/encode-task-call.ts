@@ -1,1 +1,0 @@
-export { encodeTaskCall } from '@celeriac/celery'

@@ -1,6 +1,0 @@
-export {
-  type MessageCodecOptions,
-  type MessageCodec,
-  type EncodedContent,
-  createMessageCodec,
-} from '@celeriac/celery'

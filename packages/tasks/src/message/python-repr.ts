@@ -1,1 +1,0 @@
-export { type ReprOptions, pythonRepr } from '@celeriac/celery'

@@ -1,7 +1,0 @@
-export {
-  type SigningKey,
-  type MessageSigner,
-  type SignedMessage,
-  signatureHeader,
-  createSigner,
-} from '@celeriac/celery'

@@ -1,7 +1,0 @@
-export {
-  returnsHeader,
-  protocolHeaders,
-  taskHeadersSchema,
-  type TaskHeaders,
-  arePlainHeaders,
-} from '@celeriac/celery'

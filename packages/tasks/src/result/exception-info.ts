@@ -1,1 +1,0 @@
-export { encodeException, wordsOf, tracebackOf, toTaskError } from '@celeriac/celery'

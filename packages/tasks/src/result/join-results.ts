@@ -1,1 +1,0 @@
-export { taskIdsOf, joinValues } from '@celeriac/celery'

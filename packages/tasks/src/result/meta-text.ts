@@ -1,1 +1,0 @@
-export { encodeMeta, decodeMeta, encodeGroup, decodeGroup, exceptionOf } from '@celeriac/celery'

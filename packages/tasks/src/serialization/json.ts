@@ -1,1 +1,0 @@
-export { type JsonEncodeOptions, encodeJson, decodeJson } from '@celeriac/celery'

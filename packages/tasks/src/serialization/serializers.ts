@@ -1,8 +1,0 @@
-export {
-  type EncodedBody,
-  type SerializersOptions,
-  type Serializers,
-  type SerializerName,
-  serializerNames,
-  createSerializers,
-} from '@celeriac/celery'

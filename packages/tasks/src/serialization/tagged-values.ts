@@ -1,1 +1,0 @@
-export { CalendarDate, ClockTime, Decimal, Uuid, isTaggedValue } from '@celeriac/celery'
