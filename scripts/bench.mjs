@@ -8,7 +8,7 @@ import { ensureChromium } from './chromium.mjs'
 import { build, ensurePackages, root } from './install.mjs'
 import { ensurePython } from './python-env.mjs'
 
-const programs = ['engine', 'tasks', 'predict', 'overload', 'responsiveness', 'console']
+const programs = ['engine', 'tasks', 'predict', 'overload', 'responsiveness', 'console', 'training']
 const [name = '', ...args] = process.argv.slice(2)
 if (!programs.includes(name)) fail(`there is no benchmark "${name}"; there are ${programs.join(', ')}`)
 if (args.includes('--help')) {
@@ -19,9 +19,10 @@ ensurePackages()
 build()
 const python = await ensurePython({ root, log: console.error })
 const { ensureServices } = await import('./services.mjs')
-const services = name === 'console' ? {} : await ensureServices()
+const isEmbedded = name === 'console' || name === 'training'
+const services = isEmbedded ? {} : await ensureServices()
 // Celery leaves exchanges and queues behind under names of its own: they go with the virtual host.
-const vhost = name === 'engine' || name === 'console' ? null : openVhost(services.TEST_AMQP_URL, 'bench')
+const vhost = name === 'engine' || isEmbedded ? null : openVhost(services.TEST_AMQP_URL, 'bench')
 if (name === 'predict' || name === 'overload') prepareLoad()
 const peers = name === 'predict' ? preparePeers() : {}
 const { status } = spawnSync(process.execPath, [join(root, 'test', 'bench', 'dist', `${name}.js`), ...args], {

@@ -12,7 +12,7 @@ import { parseArgs } from 'node:util'
 import { chromium, type Browser, type CDPSession, type Page } from 'playwright-core'
 import { z } from 'zod'
 import { gridDocument } from './console/grid-document.ts'
-import { withStandalone, type Standalone } from './console/standalone.ts'
+import { withStandalone, type Standalone } from './standalone.ts'
 
 const { values } = parseArgs({
   options: {

@@ -39,19 +39,19 @@ export function watchMemory(pids: readonly number[]): () => Promise<Memory> {
 const greater = (some: readonly number[], others: readonly number[]): number[] =>
   some.map((mib, index) => Math.max(mib, others[index] ?? 0))
 
-const treeOf = (pid: number): number[] => [
+export const treeOf = (pid: number): number[] => [
   pid,
-  ...read(`/proc/${pid}/task/${pid}/children`)
+  ...readProc(`/proc/${pid}/task/${pid}/children`)
     .split(' ')
     .filter((child) => child !== '')
     .flatMap((child) => treeOf(Number(child))),
 ]
 
 const residentKib = (pid: number): number =>
-  Number(/VmRSS:\s+(\d+) kB/.exec(read(`/proc/${pid}/status`))?.[1] ?? 0)
+  Number(/VmRSS:\s+(\d+) kB/.exec(readProc(`/proc/${pid}/status`))?.[1] ?? 0)
 
 /** '' where the process has ended. */
-function read(file: string): string {
+export function readProc(file: string): string {
   try {
     return readFileSync(file, 'utf8')
   } catch {

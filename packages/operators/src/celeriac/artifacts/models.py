@@ -17,7 +17,7 @@ import numpy as np
 import pyarrow as pa
 
 from ..errors import ArtifactNotFound, InvalidInput
-from ..extras import import_extra
+from ..extras import missing_module
 from . import commit, storage, strict_json, uris
 from .features import feature_matrix
 from .plain_model import NotNative, PlainModel, chosen_classes
@@ -153,10 +153,7 @@ def load_estimator(uri: str) -> Any:
     try:
         return joblib.load(io.BytesIO(content))
     except ModuleNotFoundError as problem:
-        library = (problem.name or "").partition(".")[0]
-        if library in ("lightgbm", "xgboost"):
-            import_extra(library)  # Its error says how to install the library.
-        raise
+        raise missing_module(problem.name or "of the model") from problem
 
 
 def numbers_of(estimator: Any, limit_bytes: int) -> dict[str, Any]:

@@ -8,14 +8,19 @@ import { createInterface } from 'node:readline'
 
 export interface Standalone {
   readonly url: string
-  readonly post: (path: string, document?: string) => Promise<unknown>
+  readonly pid: number
+  readonly get: (path: string) => Promise<unknown>
+  /** The body is a DAG document unless `type` says otherwise. */
+  readonly post: (path: string, body?: string | Blob, type?: string) => Promise<unknown>
 }
 
 /** Does the work with an embedded platform that has no data, and removes it afterwards. */
-export async function withStandalone(work: (platform: Standalone) => Promise<void>): Promise<void> {
+export async function withStandalone<T>(
+  work: (platform: Standalone) => Promise<T>,
+  command: string = join(import.meta.dirname, '../../../apps/cli/bin/celeriac.mjs'),
+): Promise<T> {
   const directory = mkdtempSync(join(tmpdir(), 'celeriac-bench-'))
   const token = randomUUID()
-  const command = join(import.meta.dirname, '../../../../apps/cli/bin/celeriac.mjs')
   const child = spawn(
     process.execPath,
     [command, 'standalone', '--http-port', '0', '--concurrency', '1', '--json'],
@@ -32,16 +37,21 @@ export async function withStandalone(work: (platform: Standalone) => Promise<voi
   const ended = once(child, 'exit')
   try {
     const first = await createInterface({ input: child.stdout })[Symbol.asyncIterator]().next()
-    if (first.done === true) throw new Error('the platform ended before it was ready')
+    if (first.done === true || child.pid === undefined)
+      throw new Error('the platform ended before it was ready')
     const { url } = JSON.parse(first.value) as { readonly url: string }
-    const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/yaml' }
-    await work({
+    const headers = { authorization: `Bearer ${token}` }
+    const call = async (path: string, request: RequestInit): Promise<unknown> => {
+      const answer = await fetch(url + path, request)
+      if (!answer.ok) throw new Error(`${path}: ${(await answer.text()).slice(0, 500)}`)
+      return answer.json()
+    }
+    return await work({
       url,
-      async post(path, document) {
-        const answer = await fetch(url + path, { method: 'POST', headers, body: document ?? null })
-        if (!answer.ok) throw new Error(`POST ${path}: ${(await answer.text()).slice(0, 500)}`)
-        return answer.json()
-      },
+      pid: child.pid,
+      get: (path) => call(path, { headers }),
+      post: (path, body, type = 'application/yaml') =>
+        call(path, { method: 'POST', headers: { ...headers, 'content-type': type }, body: body ?? null }),
     })
   } finally {
     child.kill('SIGTERM')
