@@ -5,8 +5,8 @@ import {
   disconnect,
   moveOperators,
 } from '../document/commands/index.ts'
-import type { DagDocument, Edge, Point } from '../document/document.ts'
-import { firstFit, fitsWith, reachedFrom, type Manifests } from '../document/ports.ts'
+import type { DagDocument, Edge, Point, Manifests } from '../document/document.ts'
+import { firstFit, fitsWith, reachedFrom } from '../document/ports.ts'
 import { operatorSize } from '../graph/graph-data.ts'
 import type { PortPlace } from '../graph/port.tsx'
 import type { Editor, Popup } from './editor-state.ts'

@@ -26,7 +26,7 @@ const shownOf = ({ document, text, isBehind, fault, history, failure, isRewritte
 /** The open document as canvas, form, list and text share it, with what is chosen in it. */
 export async function createEditor({ content, calls, host }: NewEditor): Promise<Editor> {
   const session = new DocumentSession(calls)
-  await calls.learn([...host.algorithms().values()])
+  await session.learn(host.algorithms())
   await (typeof content === 'string' ? session.open(content) : session.restore(content))
   const store = createStore<EditorState>(() => ({
     ...shownOf(session.getState()),

@@ -1,6 +1,8 @@
-import { dependencyKeys } from '@celeriac/contracts/dag-document'
+import { type AlgorithmManifest, dependencyKeys, shortEdgePorts } from '@celeriac/contracts/dag-document'
 import type { JsonObject, JsonValue } from '@celeriac/core'
 import { listIn, numberIn, objectIn, textIn } from './json.ts'
+
+export type Manifests = ReadonlyMap<string, AlgorithmManifest>
 
 export interface Point {
   readonly x: number
@@ -38,17 +40,22 @@ export interface DagDocument {
   readonly operators: ReadonlyMap<string, Operator>
   readonly edges: readonly Edge[]
   readonly data: JsonObject
+  /** The ports of an edge that is written as an id alone follow from these. */
+  readonly manifests: Manifests
 }
+
+type EdgeContext = Pick<DagDocument, 'operators' | 'manifests'>
 
 /**
  * What a canvas can show of a document, whatever else is wrong with it. Operators and edges that are as in `previous` are
- * the same objects, so that only what changed is drawn anew.
+ * the same objects, so that only what changed is drawn anew. The manifests are those of `previous`.
  */
 export function readDocument(data: JsonObject, previous?: DagDocument): DagDocument {
   const dag = objectIn(data['dag'])
   const details = objectIn(dag['operator_details'])
   const relations = objectIn(dag['operator_rels'])
   const operators = new Map<string, Operator>()
+  const manifests: Manifests = previous?.manifests ?? new Map()
   let isWiredAlike = objectIn(objectIn(previous?.data['dag'])['operator_rels']) === relations
   const take = (id: string): void => {
     if (operators.has(id)) return
@@ -61,19 +68,22 @@ export function readDocument(data: JsonObject, previous?: DagDocument): DagDocum
   for (const id of Object.keys(details)) take(id)
   const name = textIn(data['name']) ?? textIn(dag['name'])
   if (previous !== undefined && isWiredAlike && operators.size === previous.operators.size)
-    return { name, operators, edges: previous.edges, data }
-  const edges = readEdges(relations, operators)
+    return { name, operators, edges: previous.edges, data, manifests }
+  const edges = readEdges(relations, { operators, manifests })
   const isSame = previous !== undefined && areSameEdges(edges, previous.edges)
-  return { name, operators, edges: isSame ? previous.edges : edges, data }
+  return { name, operators, edges: isSame ? previous.edges : edges, data, manifests }
 }
 
 /** Nothing that edges are read from differs. */
 const areWiredAlike = (a: JsonObject, b: JsonObject): boolean =>
-  a === b || (a['task'] === b['task'] && dependencyKeys.every((key) => a[key] === b[key]))
+  a === b || (a['algo_name'] === b['algo_name'] && a['task'] === b['task'] && dependencyKeys.every((key) => a[key] === b[key]))
 
 export const emptyDocument: DagDocument = readDocument({
   dag: { operator_list: [], operator_rels: {}, operator_details: {} },
 })
+
+/** What the first reading of a document starts from, so that its short edges find their ports. */
+export const emptyDocumentWith = (manifests: Manifests): DagDocument => ({ ...emptyDocument, manifests })
 
 /** Where the parameters of an operator are written. */
 export const paramsKey = (details: JsonObject): 'params' | 'kwargs' =>
@@ -93,16 +103,15 @@ function readOperator(id: string, details: JsonObject): Operator {
   }
 }
 
-function readEdges(relations: JsonObject, operators: ReadonlyMap<string, Operator>): readonly Edge[] {
-  const isTask = (id: string): boolean => operators.get(id)?.taskName != null
+function readEdges(relations: JsonObject, context: EdgeContext): readonly Edge[] {
   const edges: Edge[] = []
   for (const [source, items] of Object.entries(relations)) {
     for (const item of listIn(items)) {
-      const edge = readEdge(source, item, isTask)
+      const edge = readEdge(source, item, context)
       if (edge !== null) edges.push(edge)
     }
   }
-  for (const { id, details } of operators.values()) {
+  for (const { id, details } of context.operators.values()) {
     for (const source of dependenciesOf(details)) edges.push(orderEdge(source, id))
   }
   return edges
@@ -115,12 +124,29 @@ const orderEdge = (source: string, target: string): Edge => ({
   targetPort: null,
 })
 
+/** The operator that an item of `operator_rels` leads to. */
+export const targetOf = (item: JsonValue): string | null => textIn(item) ?? textIn(objectIn(item)['target'])
+
+/** The item with another target, in the form that it was written in. */
+export const withTarget = (item: JsonValue, target: string): JsonValue =>
+  typeof item === 'string' ? target : { ...objectIn(item), target }
+
+/** A short edge whose ports are not clear is shown without any. */
+function shortEdge(source: string, target: string, { operators, manifests }: EdgeContext): Edge {
+  const [from, to] = [source, target].map((id) => manifests.get(operators.get(id)?.algoName ?? ''))
+  const [pair, another] = from === undefined || to === undefined ? [] : shortEdgePorts(from, to)
+  if (pair === undefined || another !== undefined) return orderEdge(source, target)
+  return { source, sourcePort: pair.output.index, target, targetPort: pair.input.index }
+}
+
 /** One item of `operator_rels`. What leads from or to a plain task carries nothing, whatever ports it names. */
-export function readEdge(source: string, item: JsonValue, isTask: (id: string) => boolean): Edge | null {
+export function readEdge(source: string, item: JsonValue, context: EdgeContext): Edge | null {
+  const isTask = (id: string): boolean => context.operators.get(id)?.taskName != null
   const edge = objectIn(item)
-  const target = textIn(edge['target'])
+  const target = targetOf(item)
   if (target === null) return null
   if (edge['order'] === true || isTask(source) || isTask(target)) return orderEdge(source, target)
+  if (typeof item === 'string') return shortEdge(source, target, context)
   return {
     source,
     sourcePort: numberIn(edge['source_index']) ?? 0,

@@ -1,7 +1,7 @@
 import { dumpDagDocument } from '@celeriac/contracts/dag-document'
 import type { JsonObject, JsonValue } from '@celeriac/core'
 import { withDependencies } from './commands/connect.ts'
-import type { DagDocument } from './document.ts'
+import { type DagDocument, targetOf, withTarget } from './document.ts'
 import { isObject, listIn, objectIn } from './json.ts'
 
 /** Gives operators other ids; those that it does not know are left out, with their edges. */
@@ -11,8 +11,9 @@ export type IdChange = (id: string) => string | null
 export function partOf({ data }: DagDocument, change: IdChange): JsonObject {
   const dag = objectIn(data['dag'])
   const relation = (item: JsonValue): JsonValue[] => {
-    const target = isObject(item) && typeof item['target'] === 'string' ? change(item['target']) : null
-    return target === null ? [] : [{ ...objectIn(item), target }]
+    const named = targetOf(item)
+    const target = named === null ? null : change(named)
+    return target === null ? [] : [withTarget(item, target)]
   }
   const entries = (
     section: JsonValue | undefined,

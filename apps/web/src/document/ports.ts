@@ -1,7 +1,5 @@
 import { type AlgorithmManifest, portFit } from '@celeriac/contracts/dag-document'
-import type { DagDocument, Edge } from './document.ts'
-
-export type Manifests = ReadonlyMap<string, AlgorithmManifest>
+import type { DagDocument, Edge, Manifests } from './document.ts'
 
 /** An end of an edge. `port` null: the edge is to say only what comes first. */
 export interface PortEnd {

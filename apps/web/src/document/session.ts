@@ -1,6 +1,6 @@
 import type { Problem } from '@celeriac/contracts/dag-document'
 import { applyChanges, changesBetween } from './changes.ts'
-import { type DagDocument, emptyDocument, readDocument } from './document.ts'
+import { type DagDocument, emptyDocument, emptyDocumentWith, type Manifests, readDocument } from './document.ts'
 import { type Draft, restoreHistory, saveHistory } from './draft.ts'
 import { emptyHistory, type History, record, redo, type Step, undo, withEdits } from './history.ts'
 import { applyEdits, editBetween, joinEdits, movedBy, reverseEdits, type TextEdit } from './text-edits.ts'
@@ -50,6 +50,7 @@ export class DocumentSession {
     history: emptyHistory,
     failure: null,
   }
+  #empty = emptyDocument
   #jobs: Job[] = []
   #isWorking = false
   /** What steps did to the text: also of steps that are out of the history while a job still needs them. */
@@ -75,6 +76,12 @@ export class DocumentSession {
     return () => this.#listeners.delete(listener)
   }
 
+  /** Tells the session the algorithms of the installation, before a text is opened. */
+  learn(manifests: Manifests): Promise<void> {
+    this.#empty = emptyDocumentWith(manifests)
+    return this.#calls.learn([...manifests.values()])
+  }
+
   /** Begins with a text. One that is no YAML opens with its fault. */
   open(text: string): Promise<void> {
     return this.#open(text, () => emptyHistory)
@@ -95,7 +102,7 @@ export class DocumentSession {
 
   async #open(text: string, historyOf: (document: DagDocument) => History): Promise<void> {
     const opened = await this.#calls.open(text)
-    const document = opened.ok ? readDocument(opened.data) : emptyDocument
+    const document = opened.ok ? readDocument(opened.data, this.#empty) : this.#empty
     const history = historyOf(document)
     this.#edits.clear()
     this.#unread = []

@@ -6,7 +6,7 @@ import { useMemo } from 'react'
 import { useAlgorithmName, useAlgorithms } from '../api/algorithms.ts'
 import { at } from '../api/client.ts'
 import { useRead } from '../api/queries.ts'
-import { readDocument, type DagDocument, type Operator } from '../document/document.ts'
+import { emptyDocumentWith, readDocument, type DagDocument, type Operator } from '../document/document.ts'
 import { graphOperator, operatorSize, type GraphData, type GraphOperator } from '../graph/graph-data.ts'
 import { LayoutClient, type Places } from '../workers/layout-client.ts'
 
@@ -27,8 +27,8 @@ export function useRunGraph({ dag_id: dag, dag_version: version }: Pick<RunView,
   const nameOf = useAlgorithmName()
   const document = read.data?.document
   const content = useMemo(
-    () => (document === undefined ? undefined : readDocument(document as JsonObject)),
-    [document],
+    () => (document === undefined ? undefined : readDocument(document as JsonObject, emptyDocumentWith(algorithms))),
+    [document, algorithms],
   )
   const places = usePlaces(`${dag} ${version}`, content)
   const graph = useMemo((): RunGraph | undefined => {

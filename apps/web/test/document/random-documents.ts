@@ -79,6 +79,7 @@ export const data: fc.Arbitrary<JsonObject> = fc
     const relations = ids.flatMap((id, at): [string, JsonValue][] => {
       const target = ids[at + 1 + ((operators[at]?.to ?? 0) % 3)]
       if (target === undefined) return []
+      if ((operators[at]?.to ?? 0) > 5) return [[id, [target]]]
       return [
         [
           id,

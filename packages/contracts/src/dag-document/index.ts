@@ -1,6 +1,7 @@
 /** What the console shares with the server: all rules of documents, without what compiles code. */
 export { checkDagDocument, type CheckDagOptions, type DagParseResult } from './check-dag-document.ts'
 export { portCoercions, type PortFit, portFit } from './checks/port-fit.ts'
+export { shortEdgePorts } from './checks/short-edge.ts'
 export type { PortColumn } from './columns/column-rules.ts'
 export { columnsAfter, type ColumnGraph, type Trail, trailTo } from './columns/column-trail.ts'
 export { dependencyKeys } from './document-keys.ts'

@@ -29,7 +29,7 @@ function subjectOfEdge(source: string, path: DocumentPath, document: unknown): P
     return typeof index === 'number' && Number.isSafeInteger(index) ? { port: { side, index } } : {}
   }
   if (key === 'source_index') return { operator_id: source, ...portAt('output') }
-  const target = valueAt(edge, ['target'])
+  const target = typeof edge === 'string' ? edge : valueAt(edge, ['target'])
   if (!isName(target) || valueAt(document, ['dag', 'operator_details', target]) === undefined)
     return { operator_id: source }
   return { operator_id: target, ...(key === 'target_index' && portAt('input')) }

@@ -28,13 +28,14 @@ export function connect(document: DagDocument, { edge: drawn, isMultiple = false
   return changeDag(freed, ({ relations }) => {
     const items = listIn(relations[source])
     const written = writtenEdge(edge, isTask)
-    const next =
-      inPlace === undefined
-        ? [...items, written]
-        : items.map((item) => {
-            const other = readEdge(source, item, isTask)
-            return other !== null && isSameEdge(other, inPlace) ? written : item
-          })
+    const isReplaced = (item: JsonValue): boolean => {
+      const other = readEdge(source, item, document)
+      if (other === null) return false
+      // Drawing the edge is the answer to a short one whose ports were not clear.
+      return inPlace === undefined ? item === target && other.targetPort === null : isSameEdge(other, inPlace)
+    }
+    const at = items.findIndex(isReplaced)
+    const next = at < 0 ? [...items, written] : items.with(at, written)
     return { relations: withKey(relations, source, next) }
   })
 }
@@ -60,11 +61,10 @@ function writtenEdge(
 /** Takes out all edges that the test names. */
 export function removeEdges(document: DagDocument, isRemoved: (edge: Edge) => boolean): DagDocument {
   if (!document.edges.some(isRemoved)) return document
-  const isTask = isTaskIn(document)
   return changeDag(document, ({ relations, details }) => {
     const left = Object.entries(relations).flatMap(([source, items]): [string, JsonValue][] => {
       const kept = listIn(items).filter((item) => {
-        const edge = readEdge(source, item, isTask)
+        const edge = readEdge(source, item, document)
         return edge === null || !isRemoved(edge)
       })
       if (kept.length === listIn(items).length) return [[source, items]]

@@ -1,7 +1,7 @@
 import { operatorIdFault } from '@celeriac/contracts/dag-document'
 import type { JsonObject, JsonValue } from '@celeriac/core'
-import type { DagDocument } from '../document.ts'
-import { isObject, listIn, withKey } from '../json.ts'
+import { type DagDocument, targetOf, withTarget } from '../document.ts'
+import { isObject, listIn } from '../json.ts'
 import { changeDag } from './change-dag.ts'
 import { withDependencies } from './connect.ts'
 
@@ -23,7 +23,7 @@ export function renameOperator(document: DagDocument, { from, to }: Renaming): D
   const renamed = (id: string): string => (id === from ? to : id)
   const key = ([id, value]: [string, JsonValue]): [string, JsonValue] => [renamed(id), value]
   const relation = (item: JsonValue): JsonValue =>
-    isObject(item) && item['target'] === from ? withKey(item, 'target', to) : item
+    targetOf(item) === from ? withTarget(item, to) : item
   return changeDag(document, ({ list, relations, details }) => ({
     list: list.map((id) => (id === from ? to : id)),
     relations: Object.fromEntries(

@@ -8,6 +8,8 @@ import { converted } from '../schema-problems.ts'
 import { tooManyEdges } from '../yaml/count-parts.ts'
 import type { YamlMapping, YamlNode } from '../yaml/yaml-tree.ts'
 import type { CheckedEdge, CheckedEdges, CheckedOperator } from './operator.ts'
+import { listOf } from './port-names.ts'
+import { shortEdgePorts } from './short-edge.ts'
 
 /** Reads `dag.operator_rels`, who feeds whom by which ports, and `depends_on` of the operators: who only comes first. */
 export function checkEdges(
@@ -101,15 +103,14 @@ class EdgeReader implements CheckedEdges {
   #relationsOf(node: YamlNode, path: DocumentPath): readonly YamlNode[] {
     if (node.kind === 'sequence') return node.items
     if (node.value === null) return []
-    const message = `the edges of an operator must be a list of {target, source_index, target_index}, got ${typeNameOf(node.value)} ${show(node.value)}`
+    const message = `the edges of an operator must be a list of ids or of {target, source_index, target_index}, got ${typeNameOf(node.value)} ${show(node.value)}`
     this.#problems.add({ code: 'wrong_type', message, path })
     return node.kind === 'mapping' ? [node] : []
   }
 
   #edge(from: CheckedOperator | null, node: YamlNode, path: DocumentPath): void {
     if (typeof node.value === 'string') {
-      const message = `an edge must be a mapping: write { target: ${node.value.slice(0, 80)} }`
-      this.#problems.add({ code: 'wrong_type', message, path })
+      this.#shortEdge(from, this.#operatorOf(node.value, path), path)
       return
     }
     const mapping = asMapping(node, path, 'an edge', this.#problems)
@@ -124,7 +125,40 @@ class EdgeReader implements CheckedEdges {
       this.#connect(from, to, { ports: isBare ? null : [fromPort, toPort], isOrder }, path)
       return
     }
-    // The input is not unwired: its edge is broken, and that is reported already.
+    this.#speakFor(to, toPort)
+  }
+
+  #shortEdge(from: CheckedOperator | null, to: FoundOperator, path: DocumentPath): void {
+    const target = to.operator
+    if (from === null || target === null) {
+      this.#speakFor(to, null)
+      return
+    }
+    const [outputs, inputs] = [from.manifest?.outputs ?? [], target.manifest?.inputs ?? []]
+    const pairs = shortEdgePorts({ outputs }, { inputs })
+    const [pair] = pairs
+    if (pair !== undefined && pairs.length === 1) {
+      this.#connect(from, to, { ports: [pair.output.index, pair.input.index], isOrder: false }, path)
+      return
+    }
+    // Whatever its ports are, the edge says what comes first, and may close a circle.
+    this.#connect(from, to, { ports: null, isOrder: true }, path)
+    if (from.manifest === null && !from.isPlainTask) this.#speakFor(to, null)
+    if (outputs.length === 0 || inputs.length === 0) return
+    this.#speakFor(to, null)
+    const choices = pairs.map(
+      ({ output, input }) =>
+        `{ target: ${show(target.id)}, source_index: ${output.index}, target_index: ${input.index} } (${output.name} to ${input.name})`,
+    )
+    const message =
+      pair === undefined
+        ? `no output of ${show(from.id)} has the type of an input of ${show(target.id)}; outputs: ${listOf(outputs)}; inputs: ${listOf(inputs)}; to say only what comes first, write { target: ${show(target.id)}, order: true }`
+        : `${show(from.id)} can feed ${show(target.id)} in ${pairs.length} ways; write ${choices.join(' or ')}`
+    this.#problems.add({ code: 'unclear_edge', message, path })
+  }
+
+  /** The input is not unwired: its edge is broken, and that is reported already. Without a port it may be any input. */
+  #speakFor(to: FoundOperator, toPort: number | null): void {
     const meant = to.operator ?? to.probably
     if (meant === null) return
     const ports = this.spokenFor.get(meant) ?? new Set()

@@ -4,6 +4,7 @@ import { show } from '../../show-value.ts'
 import type { ProblemList } from '../problem-list.ts'
 import type { CheckedEdge, CheckedEdges, CheckedOperator } from './operator.ts'
 import { portFit } from './port-fit.ts'
+import { listOf, nameOf } from './port-names.ts'
 
 /**
  * Checks the edges against the ports of the manifests, and that every required input has an edge. The result has the
@@ -42,12 +43,6 @@ const planInputs = (ports: ReadonlyMap<number, readonly CheckedEdge[]> | undefin
     .flatMap(([port, edges]) =>
       edges.map((edge) => ({ port, from: edge.from.ordinal, fromPort: edge.fromPort })),
     )
-
-const nameOf = (port: InputPort | OutputPort): string =>
-  `${port.index} (${port.name}: ${[port.type].flat().join(' or ')})`
-
-const listOf = (ports: readonly (InputPort | OutputPort)[]): string =>
-  ports.length === 0 ? 'none' : ports.map(nameOf).join(', ')
 
 const onlyIndex = (ports: readonly { readonly index: number }[]): string | undefined =>
   ports.length === 1 ? String(ports[0]?.index) : undefined
@@ -140,6 +135,7 @@ function checkOccupied(edge: CheckedEdge, first: CheckedEdge, problems: ProblemL
     code: 'port_occupied',
     message: `input ${nameOf(input)} of ${show(edge.to.id)} has an edge already, from ${show(first.from.id)}; it takes one${bareHint(edge, first)}`,
     path: [...edge.path, 'target_index'],
+    port: { side: 'input', index: input.index },
   })
 }
 
