@@ -8,6 +8,8 @@ export interface DataChange {
   readonly value?: JsonValue
   /** The order of the keys of the mapping at `path`, where it is not that of adding them. */
   readonly order?: readonly string[]
+  /** The new key takes the place of this one, wherever the receiver has it: page and worker may order keys differently. */
+  readonly replaces?: string
 }
 
 /** Parts that are the same object cost nothing. Lists are told as a whole. */
@@ -25,18 +27,23 @@ function compare(
 ): void {
   if (before === after) return
   const names = Object.keys(after)
-  for (const name of Object.keys(before))
-    if (!Object.hasOwn(after, name)) changes.push({ path: [...path, name] })
+  const oldNames = Object.keys(before)
+  const kept = oldNames.filter((name) => Object.hasOwn(after, name))
+  const added = names.filter((name) => !Object.hasOwn(before, name))
+  const others = oldNames.filter((name, at) => name !== names[at])
+  const isRenamed = names.length === oldNames.length && others.length === 1
+  const [replaces] = isRenamed ? others : []
+  for (const name of oldNames) if (!Object.hasOwn(after, name)) changes.push({ path: [...path, name] })
   for (const name of names) {
     const [old, value] = [Object.hasOwn(before, name) ? before[name] : undefined, after[name]]
     if (value === undefined || old === value) continue
     if (isObject(old) && isObject(value)) compare(old, value, [...path, name], changes)
+    else if (old === undefined && replaces !== undefined)
+      changes.push({ path: [...path, name], value, replaces })
     else if (!isEqual(old, value)) changes.push({ path: [...path, name], value })
   }
-  const kept = Object.keys(before).filter((name) => Object.hasOwn(after, name))
-  const added = names.filter((name) => !Object.hasOwn(before, name))
   const usual = [...kept, ...added]
-  if (names.some((name, at) => name !== usual[at])) changes.push({ path, order: names })
+  if (!isRenamed && names.some((name, at) => name !== usual[at])) changes.push({ path, order: names })
 }
 
 /** Each mapping is copied once, however many of its keys change. */
@@ -50,6 +57,8 @@ export function applyChanges(data: JsonObject, changes: readonly DataChange[], d
     else if (depth === change.path.length - 1 && change.order === undefined) {
       if (change.value === undefined) delete copy[name]
       else copy[name] = change.value
+      if (change.replaces !== undefined)
+        order = Object.keys(data).map((key) => (key === change.replaces ? name : key))
     } else {
       const known = inner.get(name)
       if (known === undefined) inner.set(name, [change])

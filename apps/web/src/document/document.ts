@@ -76,7 +76,10 @@ export function readDocument(data: JsonObject, previous?: DagDocument): DagDocum
 
 /** Nothing that edges are read from differs. */
 const areWiredAlike = (a: JsonObject, b: JsonObject): boolean =>
-  a === b || (a['algo_name'] === b['algo_name'] && a['task'] === b['task'] && dependencyKeys.every((key) => a[key] === b[key]))
+  a === b ||
+  (a['algo_name'] === b['algo_name'] &&
+    a['task'] === b['task'] &&
+    dependencyKeys.every((key) => a[key] === b[key]))
 
 export const emptyDocument: DagDocument = readDocument({
   dag: { operator_list: [], operator_rels: {}, operator_details: {} },

@@ -1,6 +1,12 @@
 import type { Problem } from '@celeriac/contracts/dag-document'
 import { applyChanges, changesBetween } from './changes.ts'
-import { type DagDocument, emptyDocument, emptyDocumentWith, type Manifests, readDocument } from './document.ts'
+import {
+  type DagDocument,
+  emptyDocument,
+  emptyDocumentWith,
+  type Manifests,
+  readDocument,
+} from './document.ts'
 import { type Draft, restoreHistory, saveHistory } from './draft.ts'
 import { emptyHistory, type History, record, redo, type Step, undo, withEdits } from './history.ts'
 import { applyEdits, editBetween, joinEdits, movedBy, reverseEdits, type TextEdit } from './text-edits.ts'

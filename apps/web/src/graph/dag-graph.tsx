@@ -1,4 +1,11 @@
-import { Background, ReactFlow, ReactFlowProvider, SelectionMode, type NodeChange } from '@xyflow/react'
+import {
+  Background,
+  ReactFlow,
+  ReactFlowProvider,
+  useStore,
+  SelectionMode,
+  type NodeChange,
+} from '@xyflow/react'
 import '@xyflow/react/dist/style.css'
 import { useContext, useEffect, useMemo, useState } from 'react'
 import { usePreferences } from '../app/preferences.ts'
@@ -56,16 +63,17 @@ function Graph(props: DagGraphProps) {
   const { theme } = usePreferences()
   const { clear, describe } = useContext(OperatorMarksContext)
   const view = useGraphView()
-  const window = useGraphWindow()
   const [drag, setDrag] = useState<{ readonly ids: ReadonlySet<string>; readonly by: Point } | null>(null)
   const byId = useMemo(() => new Map(operators.map((operator) => [operator.id, operator])), [operators])
-  const hasSize = window !== null
+  const hasSize = useStore(({ width }) => width > 0)
   useEffect(() => {
     if (hasSize) onReady?.(view)
     // Once.
     // oxlint-disable-next-line react/exhaustive-deps
   }, [hasSize])
   const onTouch = useFirstView({ view, operators, selected, start, hasSize })
+  // This comes after the first view, so that nothing is drawn for a place that nobody gets to see.
+  const window = useGraphWindow(hasSize)
 
   const part = useMemo(() => {
     if (window === null || window.isFar) return nothing
@@ -192,7 +200,7 @@ function Graph(props: DagGraphProps) {
           }}
           {...connecting}
         >
-          <Background gap={24} />
+          {window?.isFar === false && <Background gap={24} />}
           <ViewControls view={view} operators={operators} />
         </ReactFlow>
       </div>

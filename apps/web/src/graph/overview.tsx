@@ -109,7 +109,10 @@ export function Overview({ operators, byId, edges, selected }: OverviewProps) {
     }
     draw()
     const ends = [
-      store.subscribe(later),
+      store.subscribe((now, before) => {
+        if (now.transform !== before.transform || now.width !== before.width || now.height !== before.height)
+          later()
+      }),
       states.listenToAll(() => {
         isOutdated = true
         later()

@@ -19,10 +19,11 @@ const viewOf = ({ transform: [x, y, scale], width, height }: ReactFlowState): Re
 })
 
 /** Changes only when the view leaves the last area, so that most steps of a pan draw nothing anew. */
-export function useGraphWindow(): GraphWindow | null {
+export function useGraphWindow(hasSize: boolean): GraphWindow | null {
   const store = useStoreApi()
   const [window, setWindow] = useState<GraphWindow | null>(null)
   useEffect(() => {
+    if (!hasSize) return
     // React renders once more even for a state that stays the same, so it is told of real changes only.
     let previous: GraphWindow | null = null
     const look = (state: ReactFlowState): void => {
@@ -42,6 +43,6 @@ export function useGraphWindow(): GraphWindow | null {
     }
     look(store.getState())
     return store.subscribe(look)
-  }, [store])
+  }, [store, hasSize])
   return window
 }

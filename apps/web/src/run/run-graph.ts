@@ -27,7 +27,10 @@ export function useRunGraph({ dag_id: dag, dag_version: version }: Pick<RunView,
   const nameOf = useAlgorithmName()
   const document = read.data?.document
   const content = useMemo(
-    () => (document === undefined ? undefined : readDocument(document as JsonObject, emptyDocumentWith(algorithms))),
+    () =>
+      document === undefined
+        ? undefined
+        : readDocument(document as JsonObject, emptyDocumentWith(algorithms)),
     [document, algorithms],
   )
   const places = usePlaces(`${dag} ${version}`, content)

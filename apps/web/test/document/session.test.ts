@@ -1,6 +1,14 @@
+import type { JsonObject, JsonValue } from '@celeriac/core'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { moveOperators, removeOperators, setParam } from '../../src/document/commands/index.ts'
+import {
+  moveOperators,
+  removeOperators,
+  renameOperator,
+  setParam,
+} from '../../src/document/commands/index.ts'
+import { deferredCalls } from '../../src/document/deferred-calls.ts'
+import { isObject } from '../../src/document/json.ts'
 import { DocumentSession } from '../../src/document/session.ts'
 import { type TextCalls, TextService } from '../../src/document/text-service.ts'
 import { canonical, documentOf } from './documents.ts'
@@ -40,6 +48,31 @@ test('a command shows at once, and the text follows', async () => {
   expect(session.getState().isBehind).toBe(true)
   expect(await text(session)).toBe(canonical.replace('max_depth: 5', 'max_depth: 7'))
   expect(session.getState().isBehind).toBe(false)
+})
+
+test('a saved version is read at its first change, and written alike in whatever order its keys came', async () => {
+  const reversed = JSON.parse(JSON.stringify(documentOf(canonical).data), (_key, value: JsonValue) =>
+    isObject(value) ? Object.fromEntries(Object.entries(value).toReversed()) : value,
+  ) as JsonObject
+  const calls = inProcess()
+  let readings = 0
+  const open: TextCalls['open'] = (given) => {
+    readings += 1
+    return calls.open(given)
+  }
+  const deferred = new DocumentSession(deferredCalls({ ...calls, open }, reversed))
+  await deferred.open(canonical)
+  expect([readings, await text(deferred)]).toEqual([0, canonical])
+  const read = await opened()
+  for (const session of [deferred, read]) {
+    session.run('param', (document) => setParam(document, { id: gbdt, name: 'tol', value: 0.5 }))
+    expect(session.getState().document.operators.get(gbdt)?.params['tol']).toBe(0.5)
+    for (const from of session.getState().document.operators.keys())
+      session.run('rename', (document) => renameOperator(document, { from, to: `${from}_b` }))
+    session.run('remove', (document) => removeOperators(document, [...document.operators.keys()].slice(-1)))
+  }
+  expect(await text(deferred)).toBe(await text(read))
+  expect(readings).toBe(1)
 })
 
 test('what is undone comes back to the byte, comments too, even before the text was written', async () => {

@@ -22,8 +22,7 @@ export function renameOperator(document: DagDocument, { from, to }: Renaming): D
     return document
   const renamed = (id: string): string => (id === from ? to : id)
   const key = ([id, value]: [string, JsonValue]): [string, JsonValue] => [renamed(id), value]
-  const relation = (item: JsonValue): JsonValue =>
-    targetOf(item) === from ? withTarget(item, to) : item
+  const relation = (item: JsonValue): JsonValue => (targetOf(item) === from ? withTarget(item, to) : item)
   return changeDag(document, ({ list, relations, details }) => ({
     list: list.map((id) => (id === from ? to : id)),
     relations: Object.fromEntries(

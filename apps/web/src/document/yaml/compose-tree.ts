@@ -13,7 +13,7 @@ import {
   type SequenceEvent,
 } from 'js-yaml'
 import { closingBracket, lineStart, nextMeaning } from './source.ts'
-import type { ScalarForm, YamlEntry, YamlNode, YamlScalar, YamlTree } from './tree.ts'
+import type { ScalarForm, YamlEntry, YamlNode, YamlTree } from './tree.ts'
 
 interface Key {
   /** Null: a key that JSON cannot hold, or that is there already; its pair is left out. */
@@ -22,19 +22,26 @@ interface Key {
   readonly end: number
 }
 
+interface ListParts {
+  readonly kind: 'list'
+  readonly items: YamlNode[]
+}
+
+interface MappingParts {
+  readonly kind: 'mapping'
+  readonly entries: Map<string, YamlEntry>
+  readonly merges: YamlEntry[]
+  readonly value: Record<string, JsonValue>
+}
+
 interface Frame {
-  readonly isMapping: boolean
   readonly isFlow: boolean
   readonly start: number
   readonly outer: number
   readonly anchor: string | null
   /** A collection in the place of a key. */
   readonly isKey: boolean
-  readonly items: YamlNode[]
-  readonly list: JsonValue[]
-  readonly entries: Map<string, YamlEntry>
-  readonly merges: YamlEntry[]
-  readonly values: Record<string, JsonValue>
+  readonly parts: ListParts | MappingParts
   key: Key | null
   end: number
 }
@@ -50,6 +57,8 @@ const forms: Readonly<Record<number, ScalarForm>> = {
 /**
  * Builds the tree of a text from js-yaml's events. Values are those that the server reads; what it complains about is
  * passed over here, so that a canvas can show the rest.
+ *
+ * Nodes are written out field by field: a large document has 100,000 of them, and spreading costs several times as much.
  */
 export function composeTree(text: string, events: readonly Event[]): YamlTree {
   const composer = new Composer(text)
@@ -77,27 +86,25 @@ class Composer implements YamlTree {
 
   #scalar(event: ScalarEvent): void {
     const frame = this.#frames.at(-1)
-    const place = this.#placeOf(event)
-    if (frame?.isMapping === true && frame.key === null) {
-      this.#startPair(frame, getScalarValue(this.#text, event), place)
+    const form = event.valueStart < 0 ? 'empty' : (forms[event.style] ?? 'plain')
+    let { valueStart: start, valueEnd: end } = event
+    if (form === 'empty') {
+      start = Math.max(event.anchorEnd, event.tagEnd, this.#emptyPlace())
+      end = start
+    } else if (form === 'single' || form === 'double') {
+      start -= 1
+      end += 1
+    } else if (form !== 'plain') {
+      start = this.#headerOf(start)
+      end = this.#bodyEnd(event)
+    }
+    if (frame !== undefined && awaitsKey(frame)) {
+      startPair(frame, getScalarValue(this.#text, event), start, end)
       return
     }
     const { value } = scalarValue(this.#text, event)
-    this.#add({ kind: 'scalar', value, isAlias: false, ...place }, this.#anchorOf(event))
-  }
-
-  #placeOf(event: ScalarEvent): Pick<YamlScalar, 'start' | 'end' | 'outer' | 'form'> {
-    const properties = [event.anchorStart - 1, event.tagStart].filter((at) => at >= 0)
-    const form = event.valueStart < 0 ? 'empty' : (forms[event.style] ?? 'plain')
-    if (form === 'empty') {
-      const at = Math.max(event.anchorEnd, event.tagEnd, this.#emptyPlace())
-      return { start: at, end: at, outer: Math.min(at, ...properties), form }
-    }
-    const isQuoted = form === 'single' || form === 'double'
-    const isBlock = form === 'literal' || form === 'folded'
-    const start = isBlock ? this.#headerOf(event.valueStart) : event.valueStart - Number(isQuoted)
-    const end = isBlock ? this.#bodyEnd(event) : event.valueEnd + Number(isQuoted)
-    return { start, end, outer: Math.min(start, ...properties), form }
+    const outer = outerStart(event, start)
+    this.#add({ kind: 'scalar', value, start, end, outer, isAlias: false, form }, this.#anchorOf(event))
   }
 
   /** Where a value would stand that is not there. */
@@ -136,20 +143,16 @@ class Composer implements YamlTree {
 
   #open(event: SequenceEvent | MappingEvent): void {
     const frame = this.#frames.at(-1)
-    const isKey = frame?.isMapping === true && frame.key === null
-    const properties = [event.anchorStart - 1, event.tagStart].filter((at) => at >= 0)
     this.#frames.push({
-      isMapping: event.type === EVENT_ID.MAPPING,
       isFlow: event.style === COLLECTION_STYLE.FLOW,
       start: event.start,
-      outer: Math.min(event.start, ...properties),
+      outer: outerStart(event, event.start),
       anchor: this.#anchorOf(event),
-      isKey,
-      items: [],
-      list: [],
-      entries: new Map(),
-      merges: [],
-      values: {},
+      isKey: frame !== undefined && awaitsKey(frame),
+      parts:
+        event.type === EVENT_ID.MAPPING
+          ? { kind: 'mapping', entries: new Map(), merges: [], value: {} }
+          : { kind: 'list', items: [] },
       key: null,
       end: event.start + 1,
     })
@@ -158,17 +161,18 @@ class Composer implements YamlTree {
   #close(): void {
     const frame = this.#frames.pop()
     if (frame === undefined) return // the end of the document
-    const { isFlow, start, outer, anchor, isMapping } = frame
+    const { isFlow, start, outer, anchor, parts } = frame
     const end = isFlow ? closingBracket(this.#text, frame.end) + 1 : frame.end
-    const place = { start, end, outer, isAlias: false, isFlow }
     const parent = this.#frames.at(-1)
-    if (frame.isKey && parent !== undefined) this.#startPair(parent, null, place)
-    else if (isMapping)
-      this.#add(
-        { kind: 'mapping', value: frame.values, entries: frame.entries, merges: frame.merges, ...place },
-        anchor,
-      )
-    else this.#add({ kind: 'list', value: frame.list, items: frame.items, ...place }, anchor)
+    if (frame.isKey && parent !== undefined) startPair(parent, null, start, end)
+    else if (parts.kind === 'mapping') {
+      const { kind, value, entries, merges } = parts
+      this.#add({ kind, value, start, end, outer, isAlias: false, isFlow, entries, merges }, anchor)
+    } else {
+      const { kind, items } = parts
+      const value = items.map((item) => item.value)
+      this.#add({ kind, value, start, end, outer, isAlias: false, isFlow, items }, anchor)
+    }
   }
 
   #alias({ anchorStart, anchorEnd }: AliasEvent): void {
@@ -176,14 +180,9 @@ class Composer implements YamlTree {
     const target = this.#anchors.get(this.#text.slice(anchorStart, anchorEnd))
     if (target === undefined) this.brokenAliases += 1
     const frame = this.#frames.at(-1)
-    if (frame?.isMapping === true && frame.key === null)
-      this.#startPair(frame, target?.kind === 'scalar' ? String(target.value) : null, place)
+    if (frame !== undefined && awaitsKey(frame))
+      startPair(frame, target?.kind === 'scalar' ? String(target.value) : null, place.start, place.end)
     else this.#add({ ...(target ?? { kind: 'scalar', value: null, form: 'plain' }), ...place }, null)
-  }
-
-  #startPair(frame: Frame, name: string | null, { start, end }: { start: number; end: number }): void {
-    const isUsable = name !== null && name !== '__proto__' && !frame.entries.has(name)
-    frame.key = { name: isUsable ? name : null, start, end }
   }
 
   #add(node: YamlNode, anchor: string | null): void {
@@ -193,13 +192,12 @@ class Composer implements YamlTree {
       this.root ??= node
       return
     }
-    if (!frame.isMapping) {
+    const { key, parts } = frame
+    if (parts.kind === 'list') {
       frame.end = node.end
-      frame.items.push(node)
-      frame.list.push(node.value)
+      parts.items.push(node)
       return
     }
-    const { key } = frame
     frame.key = null
     if (key === null) return
     const colonEnd = this.#colonEnd(key)
@@ -207,12 +205,12 @@ class Composer implements YamlTree {
     if (key.name === null) return
     const entry = { name: key.name, keyStart: key.start, keyEnd: key.end, colonEnd, node }
     if (key.name === '<<') {
-      frame.merges.push(entry)
-      merge(frame, node)
+      parts.merges.push(entry)
+      merge(parts.value, node)
       return
     }
-    frame.entries.set(key.name, entry)
-    frame.values[key.name] = node.value
+    parts.entries.set(key.name, entry)
+    parts.value[key.name] = node.value
   }
 
   #anchorOf(event: { readonly anchorStart: number; readonly anchorEnd: number }): string | null {
@@ -220,8 +218,23 @@ class Composer implements YamlTree {
   }
 }
 
+const awaitsKey = ({ parts, key }: Frame): boolean => parts.kind === 'mapping' && key === null
+
+function startPair(frame: Frame, name: string | null, start: number, end: number): void {
+  const { parts } = frame
+  const isUsable =
+    name !== null && name !== '__proto__' && parts.kind === 'mapping' && !parts.entries.has(name)
+  frame.key = { name: isUsable ? name : null, start, end }
+}
+
+/** Where the anchor or the tag of a node begins, if it has one. */
+const outerStart = (
+  { anchorStart, tagStart }: ScalarEvent | SequenceEvent | MappingEvent,
+  start: number,
+): number => Math.min(start, anchorStart > 0 ? anchorStart - 1 : start, tagStart >= 0 ? tagStart : start)
+
 /** Brings in the keys of mappings, as far as none of the name is there. */
-function merge({ values }: Frame, node: YamlNode): void {
+function merge(values: Record<string, JsonValue>, node: YamlNode): void {
   for (const source of node.kind === 'list' ? node.items : [node]) {
     if (source.kind !== 'mapping') continue
     for (const [name, value] of Object.entries(source.value))

@@ -1,11 +1,19 @@
 import type { JsonValue } from '@celeriac/core'
-import { isEqual } from '../json.ts'
+import { isEqual, isObject } from '../json.ts'
 
 /** What becomes of a list: `old` is the position of an item that stays or is changed, null for a new one. */
 export interface ItemMatch {
   readonly old: number | null
   readonly value: JsonValue
 }
+
+/** Equal items have one key, in whatever order their own keys stand. */
+const keyOf = (item: JsonValue | undefined): string =>
+  JSON.stringify(item, (_key, value: JsonValue) =>
+    isObject(value)
+      ? Object.fromEntries(Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1)))
+      : value,
+  )
 
 /**
  * Finds the items that stay, in order. What lies between them is paired one by one: a changed item keeps its place and
@@ -22,7 +30,7 @@ export function matchItems(old: readonly JsonValue[], wanted: readonly JsonValue
   const oldEnd = old.length - tail
   const places = new Map<string, number[]>()
   for (let at = oldEnd - 1; at >= head; at -= 1) {
-    const name = JSON.stringify(old[at])
+    const name = keyOf(old[at])
     const known = places.get(name)
     if (known === undefined) places.set(name, [at])
     else known.push(at)
@@ -37,7 +45,7 @@ export function matchItems(old: readonly JsonValue[], wanted: readonly JsonValue
     waiting = []
   }
   for (const value of wanted.slice(head, wanted.length - tail)) {
-    const at = places.get(JSON.stringify(value))
+    const at = places.get(keyOf(value))
     while (at !== undefined && (at.at(-1) ?? next) < next) at.pop()
     const found = at?.pop()
     if (found === undefined) {

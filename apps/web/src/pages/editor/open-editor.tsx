@@ -4,6 +4,7 @@ import { useSearchState } from '../../app/search.ts'
 import { createEditor } from '../../canvas/create-editor.ts'
 import { EditorContext, type Editor, type EditorHost, type Shown } from '../../canvas/editor-state.ts'
 import { placeForViewing } from '../../canvas/lay-out.ts'
+import { deferredCalls } from '../../document/deferred-calls.ts'
 import type { GraphView } from '../../graph/graph-view.ts'
 import { Fault } from '../../ui/fault.tsx'
 import { startDocumentWorker } from '../../workers/document-client.ts'
@@ -24,6 +25,9 @@ export interface OpenEditorProps {
 
 /** What the frame does when a command asks for it. */
 export type FrameActions = Omit<EditorHost, 'algorithms' | 'nameOf' | 'view' | 'show'>
+
+/** A shorter text is read in no time, and then forms and copies have its keys in the order of their author. */
+const largeText = 100_000
 
 /** Makes the editor of one document, and tells it what the page can do for it. */
 export function OpenEditor(props: OpenEditorProps) {
@@ -56,7 +60,9 @@ export function OpenEditor(props: OpenEditorProps) {
   }, [])
   useEffect(() => {
     let isOver = false
-    const calls = startDocumentWorker()
+    const worker = startDocumentWorker()
+    const known = draft === null && opened.text.length > largeText ? opened.data : undefined
+    const calls = known === undefined ? worker : deferredCalls(worker, known)
     const make = async (): Promise<void> => {
       try {
         const made = await createEditor({ content: draft?.content ?? opened.text, calls, host })
@@ -69,7 +75,7 @@ export function OpenEditor(props: OpenEditorProps) {
     void make()
     return () => {
       isOver = true
-      calls.close()
+      worker.close()
     }
   }, [opened, draft, host])
   if (editor === null) return <Fault error={error} />

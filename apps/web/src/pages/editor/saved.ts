@@ -1,4 +1,5 @@
 import type { DagView, RegisteredDagView } from '@celeriac/contracts/http'
+import type { JsonObject } from '@celeriac/core'
 import { ApiError, call } from '../../api/client.ts'
 
 /** The version that the open document began from. */
@@ -9,17 +10,20 @@ export interface Saved {
   /** 0: none. */
   readonly version: number
   readonly text: string
+  /** What the server read in the text. The database does not keep the order of its keys. */
+  readonly data?: JsonObject
 }
 
 /** The first change writes the outline. */
 export const newText = ''
 export const nothingSaved: Saved = { id: null, name: null, version: 0, text: newText }
 
-export const savedOf = ({ id, name, version, source }: DagView): Saved => ({
+export const savedOf = ({ id, name, version, source, document }: DagView): Saved => ({
   id,
   name,
   version,
   text: source,
+  data: document as JsonObject,
 })
 
 /**

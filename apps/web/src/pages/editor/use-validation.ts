@@ -16,17 +16,24 @@ export const validate = (text: string, signal?: AbortSignal): Promise<Validation
 /**
  * Says what is wrong with the document: at once what the page finds by itself, soon after the last change what the server
  * finds, which knows the data sets too. One question at a time, and only the latest answer counts.
+ *
+ * On opening there is no typing to wait for: the server is asked at once, and the page checks only if no answer comes.
  */
 export function useValidation(editor: Editor): void {
   useEffect(() => {
     let timer: ReturnType<typeof setTimeout> | undefined
     let isAsking = false
+    let isChecked = false
     let isOver = false
     const show = (text: string, problems: readonly ProblemView[]): void => {
       // Nothing has been done yet: that is no error.
       const isEmpty = text.trim() === ''
       if (!isOver && editor.store.getState().typedText === text)
         editor.set({ problems: isEmpty ? [] : problems })
+    }
+    const check = (text: string): void => {
+      isChecked = true
+      void editor.check().then((problems) => show(text, problems))
     }
     const ask = async (): Promise<void> => {
       const { text } = editor.store.getState()
@@ -36,6 +43,7 @@ export function useValidation(editor: Editor): void {
         show(text, (await validate(text)).problems)
       } catch {
         // Without the server what the page found by itself stays.
+        if (!isChecked && !isOver) check(text)
       }
       isAsking = false
       if (!isOver && editor.store.getState().text !== text) later()
@@ -44,14 +52,11 @@ export function useValidation(editor: Editor): void {
       clearTimeout(timer)
       timer = setTimeout(() => void ask(), pauseMs)
     }
-    const look = (text: string | null): void => {
-      if (text === null) return
-      void editor.check().then((problems) => show(text, problems))
-      later()
-    }
-    look(editor.store.getState().text)
+    void ask()
     const end = editor.store.subscribe((state, previous) => {
-      if (state.text !== previous.text) look(state.text)
+      if (state.text === previous.text || state.text === null) return
+      check(state.text)
+      later()
     })
     return () => {
       isOver = true
