@@ -1,11 +1,6 @@
 /** What a worker can be asked for: functions of one argument, by name. */
 export type Service = Readonly<Record<string, (argument: never) => unknown>>
 
-/** The same from the other side: each answers by a promise. */
-export type CallsOf<S extends Service> = {
-  readonly [Name in keyof S]: (argument: Parameters<S[Name]>[0]) => Promise<Awaited<ReturnType<S[Name]>>>
-}
-
 interface Call {
   readonly id: number
   readonly name: string

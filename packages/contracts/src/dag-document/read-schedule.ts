@@ -1,33 +1,25 @@
 import { readDocumentSchedule, type DocumentSchedule } from '../schedule/document-schedule.ts'
+import type { DagSetting } from './dag-setting.ts'
 import type { ProblemList } from './problem-list.ts'
 import { usualSchedule, zoneKeys } from './usual-schedule.ts'
 import type { YamlMapping } from './yaml/yaml-tree.ts'
 
-/** `schedule` may stand at the top or below `dag`, like the name. Null: the document has none. */
+/** Null: the document has no schedule. Its time zone may stand at the top of the document. */
 export function readSchedule(
+  setting: DagSetting | undefined,
   document: YamlMapping,
-  dag: YamlMapping,
   problems: ProblemList,
 ): DocumentSchedule | null {
-  const places = [
-    { node: document.entries.get('schedule')?.node, path: ['schedule'] },
-    { node: dag.entries.get('schedule')?.node, path: ['dag', 'schedule'] },
-  ].filter(({ node }) => (node?.value ?? null) !== null)
-  const [first, second] = places
-  if (first?.node === undefined) return null
-  if (second !== undefined) {
-    const message = 'the document has two schedules, at the top and below dag; keep one'
-    problems.add({ code: 'duplicate_key', message, path: second.path, atKey: true })
-  }
+  if (setting === undefined) return null
   const zoneKey = (['timezone', 'tz'] as const).find(
     (key) => (document.entries.get(key)?.node.value ?? null) !== null,
   )
   const timezone = zoneKey === undefined ? null : (document.entries.get(zoneKey)?.node.value ?? null)
-  const usual = usualSchedule(first.node.value, timezone)
+  const usual = usualSchedule(setting.node.value, timezone)
   if (usual === null) return null
   const read = readDocumentSchedule(usual)
   if (!('problems' in read)) return read
-  const keys = first.node.kind === 'mapping' ? first.node.entries : null
+  const keys = setting.node.kind === 'mapping' ? setting.node.entries : null
   for (const [path, message] of read.problems) {
     const ownZone = zoneKeys.find((key) => keys?.has(key) === true)
     const isOfDocument = path[0] === 'timezone' && ownZone === undefined && zoneKey !== undefined
@@ -36,7 +28,7 @@ export function readSchedule(
     problems.add({
       code: 'invalid_value',
       message: `schedule: ${message}`,
-      path: isOfDocument ? [zoneKey] : [...first.path, ...place],
+      path: isOfDocument ? [zoneKey] : [...setting.path, ...place],
     })
   }
   return null

@@ -1,6 +1,7 @@
 import type { DocumentSchedule } from '../schedule/document-schedule.ts'
 import { show, typeNameOf } from '../show-value.ts'
 import { dagNameFault } from './dag-name.ts'
+import { type DagSetting, findSetting } from './dag-setting.ts'
 import { checkKeys, dagKeys, documentKeys } from './document-keys.ts'
 import type { DocumentPath } from './document-path.ts'
 import type { DagLimits } from './limits.ts'
@@ -48,10 +49,11 @@ export function readShape(root: YamlNode, limits: DagLimits, problems: ProblemLi
 
   const details = sectionOf(dag, 'operator_details', problems)
   const list = isPresent(dag, 'operator_list', problems) ? readOperatorList(dag, limits, problems) : null
+  const setting = (key: string) => findSetting(key, document, dag, problems)
   return {
-    name: readName(document, dag, problems),
-    schedule: readSchedule(document, dag, problems),
-    maxActiveRuns: readMaxActiveRuns(document, dag, problems),
+    name: readName(setting('name'), problems),
+    schedule: readSchedule(setting('schedule'), document, problems),
+    maxActiveRuns: readMaxActiveRuns(setting('max_active_runs'), problems),
     listed: list ?? describedOperators(details ?? nothing),
     details: details ?? nothing,
     hasDetails: details !== null,
@@ -96,28 +98,18 @@ function sectionOf(
   return node === undefined ? null : (asMapping(node, ['dag', key], key, problems)?.entries ?? null)
 }
 
-/** `name` may stand at the top or below `dag`. */
-function readName(document: YamlMapping, dag: YamlMapping, problems: ProblemList): string | null {
-  const places = [
-    { node: document.entries.get('name')?.node, path: ['name'] },
-    { node: dag.entries.get('name')?.node, path: ['dag', 'name'] },
-  ].filter(({ node }) => (node?.value ?? null) !== null)
-  const [first, second] = places
-  if (first?.node === undefined) return null
-  const { value } = first.node
-  if (second?.node !== undefined && second.node.value !== value) {
-    const message = 'the document has two names, at the top and below dag; keep one'
-    problems.add({ code: 'duplicate_key', message, path: second.path, atKey: true })
-  }
+function readName(setting: DagSetting | undefined, problems: ProblemList): string | null {
+  if (setting === undefined) return null
+  const { value } = setting.node
   if (typeof value !== 'string') {
     const message = `name must be a text, got ${typeNameOf(value)} ${show(value)}`
     const suggestion = typeof value === 'object' ? undefined : JSON.stringify(String(value))
-    problems.add({ code: 'wrong_type', message, path: first.path, suggestion })
+    problems.add({ code: 'wrong_type', message, path: setting.path, suggestion })
     return null
   }
   const fault = dagNameFault(value)
   if (fault !== null) {
-    problems.add({ code: 'invalid_value', message: `name ${fault}`, path: first.path })
+    problems.add({ code: 'invalid_value', message: `name ${fault}`, path: setting.path })
     return null
   }
   return value

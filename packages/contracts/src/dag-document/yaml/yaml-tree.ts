@@ -54,13 +54,3 @@ export function offsetOf(root: YamlNode, path: DocumentPath, part: 'key' | 'valu
   }
   return part === 'key' ? keyAt : node.at
 }
-
-/** The node at `path`. */
-export function nodeAt(root: YamlNode, path: DocumentPath): YamlNode | undefined {
-  let node: YamlNode | undefined = root
-  for (const step of path) {
-    if (typeof step === 'number') node = node?.kind === 'sequence' ? node.items[step] : undefined
-    else node = node?.kind === 'mapping' ? node.entries.get(step)?.node : undefined
-  }
-  return node
-}
