@@ -1,5 +1,5 @@
 import type { JsonObject, JsonValue } from '@celeriac/core'
-import type { Editing } from './edits.ts'
+import type { Editing } from './editing.ts'
 import { planMapping } from './mapping-plan.ts'
 import { matchItems } from './match-items.ts'
 import { printBlock, printEntry, printKey } from './print.ts'

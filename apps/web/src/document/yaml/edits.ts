@@ -3,23 +3,11 @@ import { isEqual, isList, isObject } from '../json.ts'
 import type { TextEdit } from '../text-edits.ts'
 import { changeBlockList, changeBlockMapping } from './block-edits.ts'
 import { EditList } from './edit-list.ts'
+import type { Editing } from './editing.ts'
 import { changeFlowList, changeFlowMapping } from './flow-edits.ts'
 import { printBlockText } from './print-block-text.ts'
-import { type FlowStyle, flowStyleOf, printLike, type Writing, writingOf } from './print.ts'
+import { flowStyleOf, printLike, writingOf } from './print.ts'
 import type { YamlNode, YamlScalar } from './tree.ts'
-
-/** What the changes of one text share. */
-export interface Editing {
-  readonly text: string
-  readonly writing: Writing
-  /** Of flow collections that tell nothing themselves. */
-  readonly flow: FlowStyle | null
-  /** The whole document is JSON, and has to stay so. */
-  readonly isJson: boolean
-  readonly edits: EditList
-  /** Changes a value where it stands; false when it has to be written anew as a whole. */
-  readonly change: (node: YamlNode, wanted: JsonValue) => boolean
-}
 
 /** The smallest edits that make the text say `wanted`; null when it cannot be done without writing it anew. */
 export function editsFor(text: string, root: YamlNode, wanted: JsonObject): readonly TextEdit[] | null {

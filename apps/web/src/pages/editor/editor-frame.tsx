@@ -5,8 +5,8 @@ import { useMay } from '../../api/session.ts'
 import { useAlgorithms } from '../../api/algorithms.ts'
 import { addEntry } from '../../canvas/add-entry.ts'
 import { DocumentPanel } from '../../canvas/document-panel.tsx'
-import { useEditor, useEditorState, type Shown } from '../../canvas/editor-state.ts'
-import { draftKey } from '../../canvas/drafts.ts'
+import { useEditor, useEditorState, type EditorHost, type Shown } from '../../canvas/editor-state.ts'
+import { draftKey, type KeptDraft } from '../../canvas/drafts.ts'
 import { EditorViews } from '../../canvas/editor-views.tsx'
 import { useKeys } from '../../canvas/keys.ts'
 import { OperatorPanel } from '../../canvas/operator-panel.tsx'
@@ -20,14 +20,28 @@ import { Page } from '../../ui/page.tsx'
 import { Notices } from './notices.tsx'
 import styles from './editor.module.css'
 import { HeaderActions } from './header-actions.tsx'
-import type { FrameActions, OpenEditorProps } from './open-editor.tsx'
 import { SaveDialogs } from './save-dialogs.tsx'
+import type { Saved } from './saved.ts'
 import { useDraft } from './use-draft.ts'
 import { useFiles } from './use-files.ts'
 import { useSaving } from './use-saving.ts'
 import { useTabLock } from './use-tab-lock.ts'
 import { useValidation } from './use-validation.ts'
 import { VersionsDialog } from './versions-dialog.tsx'
+
+export interface OpenEditorProps {
+  /** Whose draft it is. */
+  readonly user: string
+  readonly opened: Saved
+  readonly draft: KeptDraft | null
+  /** Of the DAG by now. */
+  readonly newest: number
+  /** A new document got its first version, and with it an id. */
+  readonly onFirstSave?: (id: string) => void
+}
+
+/** What the frame does when a command asks for it. */
+export type FrameActions = Omit<EditorHost, 'algorithms' | 'nameOf' | 'view' | 'show'>
 
 export interface EditorFrameProps extends OpenEditorProps {
   readonly shown: Shown

@@ -8,23 +8,7 @@ import { deferredCalls } from '../../document/deferred-calls.ts'
 import type { GraphView } from '../../graph/graph-view.ts'
 import { Fault } from '../../ui/fault.tsx'
 import { startDocumentWorker } from '../../workers/document-client.ts'
-import type { KeptDraft } from '../../canvas/drafts.ts'
-import { EditorFrame } from './editor-frame.tsx'
-import type { Saved } from './saved.ts'
-
-export interface OpenEditorProps {
-  /** Whose draft it is. */
-  readonly user: string
-  readonly opened: Saved
-  readonly draft: KeptDraft | null
-  /** Of the DAG by now. */
-  readonly newest: number
-  /** A new document got its first version, and with it an id. */
-  readonly onFirstSave?: (id: string) => void
-}
-
-/** What the frame does when a command asks for it. */
-export type FrameActions = Omit<EditorHost, 'algorithms' | 'nameOf' | 'view' | 'show'>
+import { EditorFrame, type FrameActions, type OpenEditorProps } from './editor-frame.tsx'
 
 /** A shorter text is read in no time, and then forms and copies have its keys in the order of their author. */
 const largeText = 100_000

@@ -6,7 +6,7 @@ import { at, call } from '../../api/client.ts'
 import { ActButton } from '../../learn/act-button.tsx'
 import { Select, TextField } from '../../ui/fields.tsx'
 import styles from './model.module.css'
-import type { TrafficProps } from './traffic.tsx'
+import type { TrafficProps } from './traffic-props.ts'
 
 interface Share {
   /** Empty: none. */

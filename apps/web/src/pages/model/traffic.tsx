@@ -1,14 +1,9 @@
-import type { ModelRouteView, ModelView } from '@celeriac/contracts/http'
 import { useTranslation } from 'react-i18next'
 import { useFormats } from '../../ui/format.tsx'
 import { Card } from '../../ui/page.tsx'
 import { SetTraffic } from './set-traffic.tsx'
+import type { TrafficProps } from './traffic-props.ts'
 import styles from './model.module.css'
-
-export interface TrafficProps {
-  readonly route: ModelRouteView
-  readonly versions: readonly ModelView[]
-}
 
 /** Who answers requests that name no version. */
 export function Traffic({ route, versions }: TrafficProps) {

@@ -8,7 +8,7 @@ import { TextField } from '../../ui/fields.tsx'
 import { Took, useFormats, When } from '../../ui/format.tsx'
 import { State } from '../../ui/state.tsx'
 import { Table } from '../../ui/table.tsx'
-import type { ChooseProps } from './run-page.tsx'
+import type { ChooseProps } from './choose-props.ts'
 import styles from './run.module.css'
 
 const urgency: readonly OperatorTaskView['state'][] = [

@@ -15,6 +15,7 @@ import { State } from '../../ui/state.tsx'
 import { Tabs } from '../../ui/tabs.tsx'
 import { Announcer } from './announcer.tsx'
 import { ExplainTab } from './explain-tab.tsx'
+import type { ChooseProps } from './choose-props.ts'
 import { ListTab } from './list-tab.tsx'
 import { OperatorPanel } from './operator-panel.tsx'
 import { RunActions } from './run-actions.tsx'
@@ -97,11 +98,6 @@ function RunView({ run }: { readonly run: RunView }) {
       </div>
     </Page>
   )
-}
-
-export interface ChooseProps {
-  readonly chosen: string
-  readonly choose: (id: string) => void
 }
 
 function LiveGraph({
