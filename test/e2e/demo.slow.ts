@@ -16,7 +16,7 @@ async function demoOn(node: string): Promise<void> {
   const printed = await projectCommand('demo.mjs', ['--data-dir', directory], { node })
   for (const line of [
     /✓ succeeded {2}deploy_gbdt/,
-    /^evaluate_gbdt +0\.99/m,
+    /^metric +evaluate_logistic_regression +evaluate_gbdt\nauc +0\.99\d+ +0\.99/m,
     /^breast-cancer-gbdt v1 +malignant +0\.9\d+ +malignant/m,
     /^done in /m,
   ])

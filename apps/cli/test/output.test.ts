@@ -119,6 +119,18 @@ test('evaluations are turned on their side where the terminal is narrow', () => 
       expect(widthOf(line)).toBeLessThanOrEqual(Math.max(columns, 26))
 })
 
+test.each([1, 2, 7])('the evaluation of %i operators is whole within 80 columns, also in a pipe', (count) => {
+  const names = ['auc', 'ks', 'ap', 'accuracy', 'precision', 'recall', 'f1', 'log_loss', 'brier']
+  const metrics = Object.fromEntries(names.map((name) => [name, 0.5]))
+  const operators = Array.from({ length: count }, (_, at) =>
+    anOperator({ id: `evaluate_model_${at}`, metrics }),
+  )
+  const table = metricsTable(aRun({ operators }), recordedIo({ columns: 120 }))
+  expect(Math.max(...table.split('\n').map((line) => widthOf(line)))).toBeLessThanOrEqual(80)
+  expect(table.match(/0\.5000/g)).toHaveLength(count * names.length)
+  for (const { id } of operators) expect(table).toContain(id)
+})
+
 test('a plain task stands in the table by its name, with what it returned', () => {
   const succeeded = { executor: 'celery', algo_name: '', state: 'succeeded' } as const
   const run = aRun({

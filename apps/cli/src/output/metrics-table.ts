@@ -4,8 +4,9 @@ import { fit, widthOf } from './text-width.ts'
 
 /** What people look at first, in this order; other metrics follow by name. */
 const metricOrder = ['auc', 'ks', 'ap', 'accuracy', 'precision', 'recall', 'f1', 'log_loss', 'brier']
-/** Columns of metrics that fit a terminal of 80 cells beside the operator. */
 const mostMetrics = 9
+/** The table is read in logs and pasted into messages, so it stays narrow where there is more room. */
+const widest = 80
 
 const rank = (metric: string): number => {
   const index = metricOrder.indexOf(metric)
@@ -30,9 +31,12 @@ export function metricsTable(run: RunView, io: TableRoom): string {
     .toSorted((a, b) => rank(a) - rank(b) || a.localeCompare(b))
     .slice(0, mostMetrics)
     .map((name): Metric => ({ name, isCount: isCount(name, operators) }))
-  return widthByOperator(operators, metrics) <= io.columns
-    ? byOperator(operators, metrics, io)
-    : byMetric(operators, metrics, io)
+  const room = { paint: io.paint, columns: Math.min(io.columns, widest) }
+  // Many operators have no room side by side: their table goes on below with the other metrics.
+  const fitsOnItsSide = operators.length <= Math.floor((room.columns - 12) / 14)
+  return widthByOperator(operators, metrics) > room.columns && fitsOnItsSide
+    ? byMetric(operators, metrics, room)
+    : byOperator(operators, metrics, room)
 }
 
 interface Metric {
@@ -61,7 +65,7 @@ const byOperator = (
 ): string =>
   renderTable<OperatorTaskView>(
     [
-      { title: 'operator', value: (operator) => operator.id, shrinksTo: 12 },
+      { title: 'operator', value: (operator) => operator.id, shrinksTo: Math.max(12, io.columns >> 1) },
       ...metrics.map((metric) => ({
         title: metric.name,
         align: 'right' as const,
@@ -72,17 +76,13 @@ const byOperator = (
     io,
   )
 
-/** The same table on its side, for narrow terminals; of many operators the first ones. */
+/** The same table on its side. */
 function byMetric(operators: readonly OperatorTaskView[], metrics: readonly Metric[], io: TableRoom): string {
-  const most = Math.max(1, Math.floor((io.columns - 12) / 14))
   return renderTable<Metric>(
     [
       { title: 'metric', value: (metric) => metric.name },
-      ...operators.slice(0, most).map((operator) => ({
-        title: fit(
-          operator.id,
-          Math.max(12, Math.floor((io.columns - 12) / Math.min(most, operators.length)) - gap),
-        ),
+      ...operators.map((operator) => ({
+        title: fit(operator.id, Math.max(12, Math.floor((io.columns - 12) / operators.length) - gap)),
         align: 'right' as const,
         value: (metric: Metric) => valueOf(operator, metric),
       })),
