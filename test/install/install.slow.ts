@@ -42,6 +42,12 @@ test('two that need the Python environment at once make one, and the demo runs i
   await runDemo(project)
 }, 900_000)
 
+test('the package has the templates and their data', async () => {
+  await projects.run(project, celeriac(project), ['init', 'credit', 'first'])
+  expect(await readdir(join(project, 'first'))).toEqual(['credit.csv', 'credit.yaml'])
+  await projects.run(project, celeriac(project), ['validate', 'first/credit.yaml'])
+})
+
 test('the package runs where it cannot be written to', async () => {
   const installed = join(projects.directory, 'read-only')
   await cp(project, installed, { recursive: true, verbatimSymlinks: true })

@@ -53,6 +53,7 @@ export const commandHelp: Readonly<Record<string, CommandHelp>> = {
     ],
   },
   console: { group: accounts, examples: ['celeriac console'] },
+  init: { group: runs, examples: ['celeriac init credit', 'celeriac init clustering flowers'] },
   validate: {
     group: runs,
     examples: ['celeriac validate examples/demo.yaml', 'celeriac validate - --json < examples/demo.yaml'],

@@ -12,6 +12,7 @@ import { dagCommands } from './commands/dags.ts'
 import { datasetCommands } from './commands/datasets.ts'
 import { explainCommand } from './commands/explain.ts'
 import { fleetCommands } from './commands/fleet.ts'
+import { initCommand } from './commands/init.ts'
 import { loginCommands } from './commands/login.ts'
 import { logsCommand } from './commands/logs.ts'
 import { modelCommands } from './commands/models.ts'
@@ -32,6 +33,7 @@ import { problemLines, rowProblemLines } from './output/problem-lines.ts'
 import { cliVersion } from './version.ts'
 
 const clientCommands = [
+  initCommand,
   validateCommand,
   runCommands,
   runChangeCommands,

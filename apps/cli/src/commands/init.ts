@@ -1,0 +1,49 @@
+import { Argument } from 'commander'
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { gunzipSync } from 'node:zlib'
+import { printJson, withJson, type AddCommands } from '../cli.ts'
+import { refuseExisting, shellWord, writeNewFile } from './new-file.ts'
+
+const folder = join(import.meta.dirname, '../../templates')
+
+/** The sample data of each template, and the id under which its document reads it. */
+const templates = {
+  credit: { sample: 'credit', id: 1001 },
+  iris: { sample: 'iris', id: 1002 },
+  regression: { sample: 'wine', id: 1003 },
+  clustering: { sample: 'iris', id: 1004 },
+} as const
+
+export const initCommand: AddCommands = (program, { io }) => {
+  withJson(program.command('init'))
+    .description('write a DAG document to start from, with sample data')
+    .addArgument(
+      new Argument('<template>', 'two classes, several, a number, or no labels').choices(
+        Object.keys(templates),
+      ),
+    )
+    .argument('[directory]', 'where the two files go', '.')
+    .action(async (name: keyof typeof templates, directory: string, flags: { readonly json?: boolean }) => {
+      const { sample, id } = templates[name]
+      const [document, data] = [join(directory, `${name}.yaml`), join(directory, `${name}.csv`)]
+      refuseExisting(document)
+      refuseExisting(data)
+      await writeNewFile(document, await readFile(join(folder, `${name}.yaml`)))
+      await writeNewFile(data, gunzipSync(await readFile(join(folder, `${sample}.csv.gz`))))
+      if (flags.json === true) {
+        printJson(io, { document, data, dataset_id: id })
+        return
+      }
+      for (const line of [
+        `wrote ${document} and ${data}`,
+        '',
+        'Next, with a platform running (celeriac standalone, in another terminal):',
+        `  celeriac datasets add ${shellWord(data)} --id ${id}`,
+        `  celeriac run ${shellWord(document)} --watch`,
+        '',
+        'For your own data, change data_id and the names of columns in the document.',
+      ])
+        io.out(line)
+    })
+}
