@@ -74,6 +74,7 @@ const logistic = 'train --algorithm algo_local_model_2c_l --dataset 569 --target
 const cases: readonly [name: Name, args: () => readonly string[], code?: number][] = [
   // First: both sleepers together leave no process for the others.
   ['task cancel', () => ['task', 'cancel', given.sleeps]],
+  ['init', () => ['init', 'iris', platform.dataDir]],
   ['validate', () => ['validate', demo]],
   ['validate', () => ['validate', given.file], 4],
   ['run', () => ['run', demo, '--name', 'once-more']],

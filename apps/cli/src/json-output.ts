@@ -76,6 +76,12 @@ export const downloadedModelSchema = z.object({
   version: z.int(),
 })
 
+const templateSchema = z.object({
+  document: z.string(),
+  data: z.string(),
+  dataset_id: z.int().describe('The id under which the document expects the data.'),
+})
+
 export const downloadedSchema = z.object({ file: z.string(), bytes: z.int() })
 
 export const outputListSchema = z.object({
@@ -272,6 +278,7 @@ export const jsonOutputs = {
   setup: document(setupSchema, 'What is done goes to standard error.'),
   'compute check': document(computeCheckSchema, 'Also when a step has failed (exit code 1).'),
   console: document(consoleLinkSchema),
+  init: document(templateSchema),
   validate: document(validationSchema, 'Also when the document has problems (exit code 4).'),
   run: document(submittedRunSchema),
   'run --watch': document(runSchema, 'The finished run.'),
