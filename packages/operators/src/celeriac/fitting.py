@@ -3,20 +3,51 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from typing import TypeVar, cast
 
 import pyarrow as pa
 
+from .artifacts.columns import require
 from .context import Context
+from .errors import InvalidInput
 from .transforms import Transform
 
+Fitted = TypeVar("Fitted", bound=Transform)
 
-def fit_or_apply(ctx: Context, fit: Callable[[Context, pa.Table], Transform]) -> None:
-    """Writes the transformed table (port 0) and the transform (port 1, passed on when it came in)."""
-    table = ctx.table(0).read()
-    transform, uri = fitted_or_wired(ctx, lambda: fit(ctx, table))
-    out = transform.apply(table)
-    ctx.write_table(0, out, transforms_added=[uri])
-    ctx.metric("rows", out.num_rows)
+MOST_PARTS = 16
+
+
+def fit_or_apply(
+    ctx: Context,
+    fit: Callable[[Context, pa.Table], Fitted],
+    *kinds: type[Fitted],
+    on_training_rows: Callable[[Context, Fitted, pa.Table], pa.Table] | None = None,
+) -> Fitted:
+    """Writes the transformed table (port 0) and the transform (port 1, passed on when it came in).
+
+    A wired transform must be of one of `kinds`, if any are named. `on_training_rows` takes the place of `apply` for the
+    rows that the transform has just been fitted on.
+    """
+    if kinds and ctx.has_input(1) and not isinstance(ctx.transform(1), kinds):
+        raise InvalidInput(f"input 1 is a {ctx.transform(1).kind} transform; wire one that {ctx.algo_name} has fitted")
+    ctx.progress(0, 3, "reading")
+    # Columns that are read by name are not kept by the artifact, so each is freed when it is replaced.
+    table = ctx.table(0).read(ctx.table(0).schema.names)
+    found, uri = fitted_or_wired(ctx, lambda: fit(ctx, table))
+    transform = cast(Fitted, found)
+    ctx.progress(1, 3, "transforming", at_once=True)
+    if on_training_rows is None or ctx.has_input(1):
+        require(table, transform.columns)
+        for part in _parts(transform):
+            table = part.apply(table)
+            pa.default_memory_pool().release_unused()
+    else:
+        table = on_training_rows(ctx, transform, table)
+    ctx.progress(2, 3, "writing", at_once=True)
+    ctx.write_table(0, table, transforms_added=[uri])
+    ctx.metric("rows", table.num_rows)
+    ctx.progress(3, 3, "written")
+    return transform
 
 
 def fitted_or_wired(ctx: Context, fit: Callable[[], Transform]) -> tuple[Transform, str]:
@@ -28,3 +59,12 @@ def fitted_or_wired(ctx: Context, fit: Callable[[], Transform]) -> tuple[Transfo
     transform = ctx.transform(1)
     ctx.pass_on(1, wired)
     return transform, wired["uri"]
+
+
+def _parts(transform: Transform) -> list[Transform]:
+    """The transform for a few columns at a time, so that the old and the new table are never both in memory."""
+    if not transform.is_by_column:
+        return [transform]
+    specs = transform.state["columns"]
+    count = min(len(specs), MOST_PARTS)
+    return [type(transform)(transform.state | {"columns": specs[start::count]}) for start in range(count)]

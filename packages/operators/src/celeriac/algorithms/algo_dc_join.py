@@ -4,19 +4,12 @@ from __future__ import annotations
 
 import functools
 import operator
-from typing import TYPE_CHECKING
 
-import pyarrow as pa
-
-from ..artifacts.columns import is_numeric, logical_type, require
 from ..context import Context
-from ..errors import InvalidInput
 from ..spark.columns import shape
 from ..spark.lazy import F
 from ..spark.tables import read_table, write_table
-
-if TYPE_CHECKING:
-    pass
+from .algo_local_join import paired_keys
 
 
 def run(ctx: Context) -> None:
@@ -38,25 +31,3 @@ def run(ctx: Context) -> None:
     ctx.metric("rows", write_table(ctx, 0, joined.select(*columns)).rows)
     ctx.metric("left_rows", ctx.table(0).rows)
     ctx.metric("right_rows", ctx.table(1).rows)
-
-
-def paired_keys(ctx: Context, left: pa.Table, right: pa.Table) -> dict[str, str]:
-    """The right table's key for each of the left one's."""
-    ours, theirs = ctx.params["keys"], ctx.params["right_keys"] or ctx.params["keys"]
-    if len(ours) != len(theirs):
-        raise ctx.invalid("right_keys", f"names {len(theirs)} columns, keys names {len(ours)}")
-    require(left, ours, "left key")
-    require(right, theirs, "right key")
-    keys = dict(zip(ours, theirs, strict=True))
-    for a, b in keys.items():
-        first, second = family(left.field(a).type), family(right.field(b).type)
-        if first != second:
-            raise InvalidInput(
-                f'the left key "{a}" is {first}, the right key "{b}" is {second}; give them one type (algo_dc_cast)',
-                column=a,
-            )
-    return keys
-
-
-def family(kind: pa.DataType) -> str:
-    return "numeric" if is_numeric(kind) and not pa.types.is_boolean(kind) else logical_type(kind)

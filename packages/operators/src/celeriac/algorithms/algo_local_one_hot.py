@@ -13,6 +13,7 @@ from ..artifacts.columns import is_numeric, is_text, logical_type, require
 from ..context import Context
 from ..errors import InvalidInput
 from ..fitting import fit_or_apply
+from ..preparation import decoded
 from ..training import label_text
 from ..transforms import OneHot
 
@@ -22,7 +23,15 @@ def run(ctx: Context) -> None:
 
 
 def fit(ctx: Context, table: pa.Table) -> OneHot:
-    return fit_values(ctx, table, lambda name, most: table.column(name).drop_null().unique()[:most].to_pylist())
+    def distinct(name: str, most: int) -> list[Any]:
+        column = decoded(table.column(name)).drop_null()
+        if not ctx.params["keep_frequent"]:
+            return column.unique()[:most].to_pylist()
+        counted = pa.Table.from_struct_array(column.value_counts())
+        ranked = counted.sort_by([("counts", "descending"), ("values", "ascending")])
+        return ranked["values"][: ctx.params["max_values"]].to_pylist()
+
+    return fit_values(ctx, table, distinct)
 
 
 def fit_values(ctx: Context, table: pa.Table, distinct: Callable[[str, int], list[Any]]) -> OneHot:

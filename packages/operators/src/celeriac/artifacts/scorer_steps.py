@@ -12,6 +12,8 @@ among the texts; booleans are 0 and 1. Each step reads one register and writes o
 {"op": "one_hot", "at", "to", "first", "count"}
     writes `count` registers from `to` on: the i-th is 1 where `at` holds `first` + i, else 0
 {"op": "standardize", "at", "to", "mean", "scale"}
+{"op": "bin", "at", "to", "edges"}              how many edges are less than the value; missing: len(edges) + 1
+{"op": "lookup", "at", "to", "values"}          the value at this index
 
 The transforms' own code decides what is compared with what and what is filled in, so nothing is decided twice: this
 module walks the chain once, with the types that a served row has, and writes down what would happen.
@@ -25,6 +27,9 @@ import pyarrow as pa
 
 from ..errors import InvalidParams
 from ..transforms import FillMissing, LabelEncode, OneHot, Rename, Standardize, Transform, fill_missing, label_encode
+from ..transforms.binning import Binning
+from ..transforms.select_features import SelectFeatures
+from ..transforms.target_encode import TargetEncode
 from .columns import is_numeric, is_text, logical_type
 from .plain_model import NotNative
 
@@ -56,6 +61,10 @@ class _Walk:
         self.count[family] += 1
         self.columns[name] = _Column(kind, register)
         return register
+
+    def present(self, state: dict[str, Any]) -> list[tuple[dict[str, Any], _Column]]:
+        """The columns of a transform that the row has. All are read before any is written, as in `ColumnTransform`."""
+        return [(spec, self.columns[spec["name"]]) for spec in state["columns"] if spec["name"] in self.columns]
 
     def step(self, op: str, at: int, **facts: Any) -> None:
         self.steps.append({"op": op, "at": at, **facts})
@@ -116,26 +125,22 @@ def _filled(name: str, value: Any, kind: pa.DataType) -> Any:
 
 def _label_encode(walk: _Walk, state: dict[str, Any]) -> None:
     suffix, refuses = state["suffix"] or "", state["unknown"] == "error"
-    for spec in state["columns"]:
-        column = walk.columns.get(spec["name"])
-        if column is None:
-            continue
+    for spec, column in walk.present(state):
         if state["inverse"]:
             raise NotNative(f'the column "{spec["name"]}" is decoded from indexes')
-        compared, template = label_encode.comparable(pa.chunked_array([], column.type), spec["values"])
-        if compared.type != column.type or template.null_count:
-            raise NotNative(f'the values of "{spec["name"]}" are compared as text')
-        is_label = is_text(column.type)
-        values = template.to_pylist() if is_label else [float(value) for value in template.to_pylist()]
-        to = walk.add(spec["name"] + suffix, pa.int64())
-        walk.step(
-            "encode_text" if is_label else "encode_number",
-            column.register,
-            to=to,
-            column=spec["name"],
-            values=values,
-            unknown=None if refuses else state["unknown_code"],
-        )
+        _encode(walk, column, spec, spec["name"] + suffix, None if refuses else state["unknown_code"])
+
+
+def _encode(walk: _Walk, column: _Column, spec: dict[str, Any], name: str, unknown: int | None) -> int:
+    """Makes the column `name` of the indexes in the spec's values, and gives its register."""
+    compared, template = label_encode.comparable(pa.chunked_array([], column.type), spec["values"])
+    if compared.type != column.type or template.null_count:
+        raise NotNative(f'the values of "{spec["name"]}" are compared as text')
+    is_label = is_text(column.type)
+    values = template.to_pylist() if is_label else [float(value) for value in template.to_pylist()]
+    op, to = "encode_text" if is_label else "encode_number", walk.add(name, pa.int64())
+    walk.step(op, column.register, to=to, column=spec["name"], values=values, unknown=unknown)
+    return to
 
 
 def _one_hot(walk: _Walk, state: dict[str, Any]) -> None:
@@ -153,13 +158,43 @@ def _one_hot(walk: _Walk, state: dict[str, Any]) -> None:
 
 
 def _standardize(walk: _Walk, state: dict[str, Any]) -> None:
-    # Columns are read before any is written, as in `Standardize.apply`.
-    found = [(spec, walk.columns[spec["name"]]) for spec in state["columns"] if spec["name"] in walk.columns]
-    for spec, column in found:
+    for spec, column in walk.present(state):
         if not is_numeric(column.type):
             raise NotNative(f'the column "{spec["name"]}" to be standardised is {logical_type(column.type)}')
         to = walk.add(spec["name"] + (state["suffix"] or ""), pa.float64())
         walk.step("standardize", column.register, to=to, mean=spec["mean"], scale=spec["scale"])
+
+
+def _binning(walk: _Walk, state: dict[str, Any]) -> None:
+    for spec, column in walk.present(state):
+        name = spec["name"] + (state["suffix"] or "")
+        if "values" in spec:
+            index = _encode(walk, column, spec, name, len(spec["values"]))
+        elif is_numeric(column.type):
+            index = walk.add(name, pa.int64())
+            walk.step("bin", column.register, to=index, edges=spec["edges"])
+        else:
+            raise NotNative(f'the column "{spec["name"]}" to be binned is {logical_type(column.type)}')
+        if state["output"] == "woe":
+            walk.step("lookup", index, to=walk.add(name, pa.float64()), values=[each["woe"] for each in spec["bins"]])
+
+
+def _target_encode(walk: _Walk, state: dict[str, Any]) -> None:
+    for spec, column in walk.present(state):
+        index = _encode(walk, column, spec, spec["name"], len(spec["values"]))
+        del walk.columns[spec["name"]]
+        if state["keep_original"]:
+            walk.columns[spec["name"]] = column
+        for name, means in spec["means"].items():
+            if means[-1] != means[-2]:  # An encoding step does not tell missing values from unknown ones.
+                raise NotNative(f'missing values of "{spec["name"]}" have a mean of their own; fill them first')
+            walk.step("lookup", index, to=walk.add(name, pa.float64()), values=means)
+
+
+def _select_features(walk: _Walk, state: dict[str, Any]) -> None:
+    for spec, _ in walk.present(state):
+        if spec["dropped"]:
+            del walk.columns[spec["name"]]
 
 
 def _rename(walk: _Walk, state: dict[str, Any]) -> None:
@@ -177,4 +212,7 @@ _DESCRIBERS = {
     OneHot: _one_hot,
     Standardize: _standardize,
     Rename: _rename,
+    Binning: _binning,
+    TargetEncode: _target_encode,
+    SelectFeatures: _select_features,
 }

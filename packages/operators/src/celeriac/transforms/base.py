@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import abc
+from collections.abc import Iterable
 from typing import Any, ClassVar
 
 import pyarrow as pa
@@ -45,6 +46,11 @@ class Transform(abc.ABC):
     def columns(self) -> list[str]:
         """Input columns this transform reads."""
 
+    @property
+    def is_by_column(self) -> bool:
+        """True where each entry of the state's `columns` only replaces its own column, and so can be applied alone."""
+        return False
+
     def _present(self, table: pa.Table, serving: bool) -> list[dict[str, Any]]:
         specs = self.state["columns"]
         if not serving:
@@ -52,3 +58,11 @@ class Transform(abc.ABC):
             return specs
         present = set(table.column_names)
         return [spec for spec in specs if spec["name"] in present]
+
+
+def merged(needs: Iterable[tuple[str, Need]]) -> dict[str, Need]:
+    """The needs by column. A column may be needed in several ways, and then the stricter need holds."""
+    out: dict[str, Need] = {}
+    for name, need in needs:
+        out[name] = need | {"nullable": need["nullable"] and out.get(name, need)["nullable"]}
+    return out

@@ -62,6 +62,10 @@ class FillMissing(Transform):
     def columns(self) -> list[str]:
         return [spec["name"] for spec in self.state["columns"]]
 
+    @property
+    def is_by_column(self) -> bool:
+        return not self.state["indicator"] and all(spec["strategy"] != "drop" for spec in self.state["columns"])
+
     def apply(self, table: pa.Table, *, serving: bool = False) -> pa.Table:
         keep = None
         for spec in self._present(table, serving):
@@ -76,7 +80,7 @@ class FillMissing(Transform):
             table = with_column(table, name, column)
             if self.state["indicator"]:
                 table = with_column(table, name + INDICATOR_SUFFIX, pc.cast(is_missing, pa.int64()))
-        return table if serving or keep is None else table.filter(keep)
+        return table if serving or keep is None or pc.all(keep).as_py() else table.filter(keep)
 
     def requires(self, needed: dict[str, Need]) -> dict[str, Need]:
         filled = {spec["name"]: spec for spec in self.state["columns"]}

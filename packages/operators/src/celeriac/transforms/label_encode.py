@@ -9,12 +9,13 @@ import numpy as np
 import pyarrow as pa
 import pyarrow.compute as pc
 
-from ..artifacts.columns import logical_type, refuse, require, with_column
+from ..artifacts.columns import logical_type, refuse, require
 from ..errors import InvalidInput
-from .base import Need, Transform
+from .base import Need
+from .by_column import Column, ColumnTransform, Spec
 
 
-class LabelEncode(Transform):
+class LabelEncode(ColumnTransform):
     """Index of each value in its column's template; unknown and missing values get `unknown_code`.
 
     State: {"columns": [{"name", "dtype", "values": [...]}], "unknown": "code" | "error", "unknown_code": int,
@@ -22,6 +23,7 @@ class LabelEncode(Transform):
     """
 
     kind = "label_encode"
+    overwrites = True
 
     @classmethod
     def fit(
@@ -49,34 +51,14 @@ class LabelEncode(Transform):
         state = {"unknown": unknown, "unknown_code": unknown_code, "inverse": inverse, "suffix": suffix}
         return cls({"columns": specs, **state})
 
-    @property
-    def columns(self) -> list[str]:
-        return [spec["name"] for spec in self.state["columns"]]
+    def compute(self, column: pa.ChunkedArray, spec: Spec) -> list[Column]:
+        return [self._decode(column, spec) if self.state["inverse"] else self._encode(column, spec)]
 
-    def apply(self, table: pa.Table, *, serving: bool = False) -> pa.Table:
-        suffix = self.state["suffix"] or ""
-        convert = self._decode if self.state["inverse"] else self._encode
-        for spec in self._present(table, serving):
-            table = with_column(table, spec["name"] + suffix, convert(table.column(spec["name"]), spec))
-        return table
-
-    def requires(self, needed: dict[str, Need]) -> dict[str, Need]:
-        suffix = self.state["suffix"] or ""
-        made = {spec["name"] + suffix: spec for spec in self.state["columns"]}
-        nullable = self.state["unknown"] == "code"
-        out: dict[str, Need] = {}
-        for name, need in needed.items():
-            if name in made:
-                out[made[name]["name"]] = {"dtype": made[name]["dtype"], "nullable": nullable}
-            else:
-                out.setdefault(name, need)
-        return out
+    def takes_missing(self, need: Need) -> bool:
+        return self.state["unknown"] == "code"
 
     def _encode(self, column: pa.ChunkedArray, spec: dict[str, Any]) -> pa.ChunkedArray:
-        column, template = comparable(column, spec["values"])
-        if pa.types.is_floating(column.type):  # Arrow's hash tells -0.0 from 0.0
-            column, template = pc.add(column, 0.0), pc.add(template, 0.0)
-        codes = pc.cast(pc.index_in(column, value_set=template), pa.int64())
+        codes = indexes_in(column, spec["values"])
         if self.state["unknown"] == "error" and codes.null_count:
             row = int(np.argmax(pc.is_null(codes).to_numpy()))
             value = column[row].as_py()
@@ -97,6 +79,14 @@ class LabelEncode(Transform):
         indexes = pc.cast(column, pa.int64())
         known = pc.and_(pc.greater_equal(indexes, 0), pc.less(indexes, len(spec["values"])))
         return pc.take(_template(spec["values"]), pc.if_else(known, indexes, pa.scalar(None, pa.int64())))
+
+
+def indexes_in(column: pa.ChunkedArray, values: list[Any]) -> pa.ChunkedArray:
+    """The index of each row's value among `values`; missing where it is none of them."""
+    column, template = comparable(column, values)
+    if pa.types.is_floating(column.type):  # Arrow's hash tells -0.0 from 0.0
+        column, template = pc.add(column, 0.0), pc.add(template, 0.0)
+    return pc.cast(pc.index_in(column, value_set=template), pa.int64())
 
 
 def _template(values: list[Any]) -> pa.Array:

@@ -7,12 +7,12 @@ from typing import Any
 import pyarrow as pa
 import pyarrow.compute as pc
 
-from ..artifacts.columns import refuse, with_columns
-from .base import Need, Transform
+from .base import Need
+from .by_column import Column, ColumnTransform, Spec
 from .label_encode import LabelEncode
 
 
-class OneHot(Transform):
+class OneHot(ColumnTransform):
     """Appends the columns `names` of each encoded column; each is 1 where the column has the value at its index.
 
     State: {"columns": [{"name", "dtype", "values": [...], "names": [...]}], "unknown": "zeros" | "error",
@@ -20,10 +20,6 @@ class OneHot(Transform):
     """
 
     kind = "one_hot"
-
-    @property
-    def columns(self) -> list[str]:
-        return [spec["name"] for spec in self.state["columns"]]
 
     @property
     def encoder(self) -> LabelEncode:
@@ -36,24 +32,12 @@ class OneHot(Transform):
         """The columns made of one column, each with the index of its value."""
         return {name: code for code, name in enumerate(spec["names"]) if code or not self.state["drop_first"]}
 
-    def apply(self, table: pa.Table, *, serving: bool = False) -> pa.Table:
-        specs = self._present(table, serving)
-        codes = self.encoder.apply(table, serving=serving)
-        made = {
-            name: pc.cast(pc.equal(codes.column(spec["name"]), code), pa.int8())
-            for spec in specs
-            for name, code in self.indicators(spec).items()
-        }
-        refuse(table, made, "one_hot")
-        table = with_columns(table, made)
-        return table if self.state["keep_original"] else table.drop_columns([spec["name"] for spec in specs])
+    def outputs(self, spec: Spec) -> list[str]:
+        return list(self.indicators(spec))
 
-    def requires(self, needed: dict[str, Need]) -> dict[str, Need]:
-        sources = {name: spec for spec in self.state["columns"] for name in self.indicators(spec)}
-        out: dict[str, Need] = {}
-        for name, need in needed.items():
-            if spec := sources.get(name):
-                name, need = spec["name"], {"dtype": spec["dtype"], "nullable": self.state["unknown"] == "zeros"}
-            # A column that is kept may be needed twice, and the stricter need holds.
-            out[name] = need | {"nullable": need["nullable"] and out.get(name, need)["nullable"]}
-        return out
+    def compute(self, column: pa.ChunkedArray, spec: Spec) -> list[Column]:
+        [codes] = self.encoder.compute(column, spec)
+        return [pc.cast(pc.equal(codes, code), pa.int8()) for code in self.indicators(spec).values()]
+
+    def takes_missing(self, need: Need) -> bool:
+        return self.state["unknown"] == "zeros"

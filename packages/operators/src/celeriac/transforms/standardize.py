@@ -8,9 +8,9 @@ from typing import Any, NamedTuple
 import numpy as np
 import pyarrow as pa
 
-from ..artifacts.columns import is_numeric, logical_type, numbers, refuse, require, with_columns
+from ..artifacts.columns import is_numeric, logical_type, numbers, refuse, require
 from ..errors import InvalidInput
-from .base import Need, Transform
+from .by_column import Column, ColumnTransform, Spec
 
 
 class Moments(NamedTuple):
@@ -26,7 +26,7 @@ class Moments(NamedTuple):
 Measure = Callable[[Sequence[str], int], Sequence[Moments]]
 
 
-class Standardize(Transform):
+class Standardize(ColumnTransform):
     """(value - mean) / scale per column; missing values stay missing.
 
     State: {"columns": [{"name", "dtype", "mean", "scale"}], "suffix": str | null}; with a suffix the result goes to
@@ -34,6 +34,7 @@ class Standardize(Transform):
     """
 
     kind = "standardize"
+    overwrites = True
 
     @classmethod
     def fit(
@@ -63,35 +64,18 @@ class Standardize(Transform):
         specs = [_fit(*each, with_mean, with_std, ddof) for each in zip(fields, measured, strict=True)]
         return cls({"columns": specs, "suffix": suffix})
 
-    @property
-    def columns(self) -> list[str]:
-        return [spec["name"] for spec in self.state["columns"]]
-
-    def apply(self, table: pa.Table, *, serving: bool = False) -> pa.Table:
-        suffix, made = self.state["suffix"] or "", {}
-        for spec in self._present(table, serving):
-            column = table.column(spec["name"])
-            if not is_numeric(column.type):
-                raise _not_numeric(spec["name"], column.type)
-            values = (numbers(column) - spec["mean"]) / spec["scale"]
-            made[spec["name"] + suffix] = pa.array(values, from_pandas=True)
-        return with_columns(table, made)
-
-    def requires(self, needed: dict[str, Need]) -> dict[str, Need]:
-        suffix = self.state["suffix"] or ""
-        made = {spec["name"] + suffix: spec for spec in self.state["columns"]}
-        out: dict[str, Need] = {}
-        for name, need in needed.items():
-            if name in made:
-                out[made[name]["name"]] = {**need, "dtype": made[name]["dtype"]}
-            else:
-                out.setdefault(name, need)
-        return out
+    def compute(self, column: pa.ChunkedArray, spec: Spec) -> list[Column]:
+        if not is_numeric(column.type):
+            raise _not_numeric(spec["name"], column.type)
+        values = numbers(column) - spec["mean"]
+        values /= spec["scale"]
+        return [pa.array(values, from_pandas=True)]
 
 
 def _moments(column: pa.ChunkedArray, ddof: int) -> Moments:
     values = numbers(column)
-    values = values[~np.isnan(values)]
+    if (is_missing := np.isnan(values)).any():
+        values = values[~is_missing]
     is_finite = bool(np.isfinite(values).all())
     if len(values) <= ddof or not is_finite:
         return Moments(len(values), is_finite, np.nan, np.nan)

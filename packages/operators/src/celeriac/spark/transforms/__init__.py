@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import importlib
+import importlib.util
 from typing import TYPE_CHECKING
 
+from ...errors import InvalidInput
 from ...transforms import Transform
 from ..columns import shape
 
@@ -14,5 +16,9 @@ if TYPE_CHECKING:
 
 def apply(transform: Transform, frame: DataFrame) -> DataFrame:
     """What `transform.apply` gives for a table, with the rows in the same order."""
+    if importlib.util.find_spec(f"{__name__}.{transform.kind}") is None:
+        raise InvalidInput(
+            f"Spark cannot apply a {transform.kind} transform; wire it to the local operator of its kind"
+        )
     transform.apply(shape(frame))  # This refuses absent columns and wrong types in the words of the local operators.
     return importlib.import_module(f"{__name__}.{transform.kind}").apply(transform, frame)
