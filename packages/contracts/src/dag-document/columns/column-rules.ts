@@ -1,46 +1,12 @@
 /** What the built-in algorithms do to the columns of a table, as far as their parameters tell before a run. */
-import type { JsonObject, JsonValue } from '@celeriac/core'
+import type { JsonValue } from '@celeriac/core'
+import { entriesIn, joined, made, namesIn, picked, without, type ColumnRule, type Columns } from './port-columns.ts'
+import { preparationRules } from './preparation-rules.ts'
 
-export interface PortColumn {
-  readonly name: string
-  /** As in the data set. Null for a column that an operator makes or changes, and so is `nulls`. */
-  readonly type: string | null
-  readonly nulls: number | null
-}
-
-export interface PortColumns {
-  readonly columns: readonly PortColumn[]
-  /** False: the names depend on the data or on an algorithm without a rule, so the list is a good guess. */
-  readonly isExact: boolean
-}
-
-type Columns = readonly PortColumn[]
-export type ColumnRule = (before: Columns, params: JsonObject) => PortColumns
-
-const namesIn = (value: JsonValue | undefined): readonly string[] | null =>
-  Array.isArray(value) ? value.filter((name) => typeof name === 'string') : null
-
-const made = (name: string): PortColumn => ({ name, type: null, nulls: null })
-
-/** Of two columns with one name the later one counts, in the place of the earlier one. */
-const joined = (...lists: readonly Columns[]): Columns => [
-  ...new Map(lists.flat().map((column) => [column.name, column])).values(),
-]
-
-/** In the order of the names. Without names, all. */
-function picked(columns: Columns, names: readonly string[] | null): Columns {
-  if (names === null) return columns
-  const byName = new Map(columns.map((column) => [column.name, column]))
-  return names.flatMap((name) => byName.get(name) ?? [])
-}
-
-function without(columns: Columns, names: JsonValue | undefined): Columns {
-  const excluded = new Set(namesIn(names))
-  return columns.filter(({ name }) => !excluded.has(name))
-}
+export type { ColumnRule, PortColumn, PortColumns } from './port-columns.ts'
 
 function renamed(columns: Columns, rename: JsonValue | undefined): Columns {
-  const names = new Map<string, unknown>(typeof rename === 'object' ? Object.entries(rename ?? {}) : [])
+  const names = entriesIn(rename)
   return columns.map((column) => {
     const name = names.get(column.name)
     return typeof name === 'string' ? { ...column, name } : column
@@ -69,10 +35,10 @@ const predict: ColumnRule = (before, { keep_cols: kept, result_col: result, scor
 })
 
 /** Without `columns` the operator chooses them by their types. */
-const transform: ColumnRule = (before, { columns, exclude, keep_original: keepsOriginal, suffix }) => {
+const transform: ColumnRule = (before, { columns, exclude, y_col: label, keep_original: keepsOriginal, suffix }) => {
   const names = namesIn(columns)
   const ending = keepsOriginal === true && typeof suffix === 'string' ? suffix : ''
-  const written = without(picked(before, names), exclude).map(({ name }) => made(name + ending))
+  const written = without(picked(without(before, [label ?? null]), names), exclude).map(({ name }) => made(name + ending))
   return { columns: joined(before, written), isExact: ending === '' || names !== null }
 }
 
@@ -80,6 +46,14 @@ const fill: ColumnRule = (before, params) => ({
   ...transform(before, params),
   isExact: params['indicator'] !== true,
 })
+
+/** A label of more than two classes gives a column for each, unless one of them is named. */
+const targetEncode: ColumnRule = (before, params) => {
+  const { columns, isExact } = transform(before, params)
+  return { columns, isExact: isExact && (params['task'] === 'regression' || params['pre_value'] !== null) }
+}
+
+const adding = (...names: readonly string[]): ColumnRule => (before) => ({ columns: joined(before, names.map(made)), isExact: true })
 
 export const keepColumns: ColumnRule = (columns) => ({ columns, isExact: true })
 const guess: ColumnRule = (columns) => ({ columns, isExact: false })
@@ -95,7 +69,14 @@ const rules = new Map<string, ColumnRule>([
   ['label_encode', transform],
   ['model_predict', predict],
   ['model_batch_predict', predict],
-  ['kmeans', (before) => ({ columns: joined(before, [made('cluster')]), isExact: true })],
+  ['kmeans', adding('cluster')],
+  ['dbscan', adding('cluster')],
+  ['isolation_forest', adding('anomaly', 'anomaly_score')],
+  ['sample', keepColumns],
+  ['scale', transform],
+  ['binning', transform],
+  ['target_encode', targetEncode],
+  ...Object.entries(preparationRules),
 ])
 
 /** `algo_dc_X` writes the same columns as `algo_local_X`. */
