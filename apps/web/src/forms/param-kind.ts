@@ -36,6 +36,7 @@ export function kindOf(spec: ParamSpec): ParamKind {
   if (only === 'array') {
     const items = objectIn(spec['items'])
     if (hasColumns) return 'columns'
+    if (items['type'] === 'object') return 'data'
     return items['enum'] === undefined ? 'texts' : 'choices'
   }
   if (types.includes('array')) return 'data'
