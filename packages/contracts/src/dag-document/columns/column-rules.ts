@@ -1,6 +1,15 @@
 /** What the built-in algorithms do to the columns of a table, as far as their parameters tell before a run. */
 import type { JsonValue } from '@celeriac/core'
-import { entriesIn, joined, made, namesIn, picked, without, type ColumnRule, type Columns } from './port-columns.ts'
+import {
+  entriesIn,
+  joined,
+  made,
+  namesIn,
+  picked,
+  without,
+  type ColumnRule,
+  type Columns,
+} from './port-columns.ts'
 import { preparationRules } from './preparation-rules.ts'
 
 export type { ColumnRule, PortColumn, PortColumns } from './port-columns.ts'
@@ -35,10 +44,15 @@ const predict: ColumnRule = (before, { keep_cols: kept, result_col: result, scor
 })
 
 /** Without `columns` the operator chooses them by their types. */
-const transform: ColumnRule = (before, { columns, exclude, y_col: label, keep_original: keepsOriginal, suffix }) => {
+const transform: ColumnRule = (
+  before,
+  { columns, exclude, y_col: label, keep_original: keepsOriginal, suffix },
+) => {
   const names = namesIn(columns)
   const ending = keepsOriginal === true && typeof suffix === 'string' ? suffix : ''
-  const written = without(picked(without(before, [label ?? null]), names), exclude).map(({ name }) => made(name + ending))
+  const written = without(picked(without(before, [label ?? null]), names), exclude).map(({ name }) =>
+    made(name + ending),
+  )
   return { columns: joined(before, written), isExact: ending === '' || names !== null }
 }
 
@@ -53,7 +67,9 @@ const targetEncode: ColumnRule = (before, params) => {
   return { columns, isExact: isExact && (params['task'] === 'regression' || params['pre_value'] !== null) }
 }
 
-const adding = (...names: readonly string[]): ColumnRule => (before) => ({ columns: joined(before, names.map(made)), isExact: true })
+const adding =
+  (...names: readonly string[]): ColumnRule =>
+  (before) => ({ columns: joined(before, names.map(made)), isExact: true })
 
 export const keepColumns: ColumnRule = (columns) => ({ columns, isExact: true })
 const guess: ColumnRule = (columns) => ({ columns, isExact: false })
