@@ -1,6 +1,7 @@
 import { statfs } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import type { Clock } from '@celeriac/core'
+import { Loop } from './loop.ts'
 
 /**
  * DESIGN
@@ -15,7 +16,7 @@ export type DiskState =
   | { readonly isFull: false }
   | { readonly isFull: true; readonly freeBytes: number; readonly minFreeBytes: number }
 
-/** `minFreeBytes` 0: never full. */
+/** With a minimum of 0 a disk is never full. */
 export function judgeDisk(before: DiskState, freeBytes: number, minFreeBytes: number): DiskState {
   const neededBytes = before.isFull ? minFreeBytes + minFreeBytes / 10 : minFreeBytes
   return freeBytes < neededBytes ? { isFull: true, freeBytes, minFreeBytes } : { isFull: false }
@@ -32,7 +33,7 @@ const inMib = (bytes: number): number => Math.floor(bytes / 1_048_576)
 export interface DiskGuardOptions {
   /** A directory on the disk; until it exists, the nearest one above it is read. */
   readonly path: string
-  /** Below it the disk counts as full. 0: nothing is watched. */
+  /** With less free space the disk counts as full. With 0 nothing is watched. */
   readonly minFreeBytes: number
   readonly clock: Clock
   /** Told when the disk has become full, and when it no longer is. Must not throw. */
@@ -50,8 +51,7 @@ export class DiskGuard {
   readonly #options: DiskGuardOptions
   readonly #readFree: (path: string) => Promise<number>
   #state: DiskState = { isFull: false }
-  #cancel: () => void = () => {}
-  #isStopped = false
+  readonly #loop = new Loop()
 
   constructor(options: DiskGuardOptions) {
     this.#options = options
@@ -64,15 +64,18 @@ export class DiskGuard {
 
   /** Resolves after the first reading. */
   async start(): Promise<void> {
-    if (this.#options.minFreeBytes > 0) await this.#watch()
+    const { minFreeBytes, clock, intervalMs = defaultIntervalMs } = this.#options
+    if (minFreeBytes <= 0) return
+    await this.check()
+    // Each reading waits for the last one, so a file system that hangs is asked only once.
+    this.#loop.start(clock, intervalMs, () => this.check().then(() => intervalMs))
   }
 
   stop(): void {
-    this.#isStopped = true
-    this.#cancel()
+    void this.#loop.stop()
   }
 
-  /** One reading. Never rejects. */
+  /** Reads the free space once, and never rejects. */
   async check(): Promise<DiskState> {
     const { path, minFreeBytes, onChange } = this.#options
     const before = this.#state
@@ -81,18 +84,8 @@ export class DiskGuard {
     } catch {
       return before
     }
-    if (before.isFull !== this.#state.isFull && !this.#isStopped) onChange?.(this.#state)
+    if (before.isFull !== this.#state.isFull && !this.#loop.signal.aborted) onChange?.(this.#state)
     return this.#state
-  }
-
-  async #watch(): Promise<void> {
-    await this.check()
-    // The next reading waits for the last one: a file system that hangs is asked once.
-    if (this.#isStopped) return
-    this.#cancel = this.#options.clock.after(
-      this.#options.intervalMs ?? defaultIntervalMs,
-      () => void this.#watch(),
-    )
   }
 }
 

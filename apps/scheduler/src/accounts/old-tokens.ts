@@ -1,5 +1,5 @@
 import type { AccountStore, Clock } from '@celeriac/core'
-import type { Logger, Service } from '@celeriac/runtime'
+import { Loop, type Logger, type Service } from '@celeriac/runtime'
 
 export interface OldTokensDeps {
   readonly store: Pick<AccountStore, 'deleteOldTokens'>
@@ -16,40 +16,29 @@ const batchSize = 1_000
 export class OldTokens implements Service {
   readonly name = 'old-tokens'
   readonly #deps: OldTokensDeps
-  #isStopped = false
-  #cancelTimer: () => void = () => {}
-  #pass: Promise<void> = Promise.resolve()
+  readonly #loop = new Loop()
 
   constructor(deps: OldTokensDeps) {
     this.#deps = deps
   }
 
   async start(): Promise<void> {
-    this.#schedule()
+    this.#loop.start(this.#deps.clock, hourMs, () => this.#passAndTell().then(() => hourMs))
   }
 
   async stop(): Promise<void> {
-    this.#isStopped = true
-    this.#cancelTimer()
-    await this.#pass
+    await this.#loop.stop()
   }
 
   /** Gives how many were deleted. */
   async runOnce(): Promise<number> {
     let deleted = 0
-    while (!this.#isStopped) {
+    while (!this.#loop.signal.aborted) {
       const batch = await this.#deps.store.deleteOldTokens({ olderThanMs: keptMs, limit: batchSize })
       deleted += batch
       if (batch < batchSize) break
     }
     return deleted
-  }
-
-  #schedule(): void {
-    if (this.#isStopped) return
-    this.#cancelTimer = this.#deps.clock.after(hourMs, () => {
-      this.#pass = this.#passAndTell().then(() => this.#schedule())
-    })
   }
 
   async #passAndTell(): Promise<void> {

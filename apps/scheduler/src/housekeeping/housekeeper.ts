@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { isInFlightTaskState, type Clock, type Store } from '@celeriac/core'
 import {
   JobFolder,
+  Loop,
   pathOf,
   type ArtifactLayout,
   type AttemptKey,
@@ -20,12 +21,12 @@ export interface HousekeeperDeps {
 
 export interface Sweep {
   readonly removed: number
-  /** Could not be removed; the next sweep tries again. */
+  /** How many could not be removed. The next sweep tries them again. */
   readonly failed: number
 }
 
 const hourMs = 3_600_000
-/** In every store: its time is that of the last sweep, by whichever scheduler. */
+/** The time of this file in the artifact store is that of the last sweep by any scheduler. */
 const markerName = '.last-sweep'
 /**
  * Nothing younger is touched. An upload without a byte for a minute is broken off, and an attempt that the engine has
@@ -41,9 +42,7 @@ const leastAgeMs = 24 * hourMs
 export class Housekeeper implements Service {
   readonly name = 'housekeeper'
   readonly #deps: HousekeeperDeps
-  readonly #stopping = new AbortController()
-  #cancelTimer: () => void = () => {}
-  #sweep: Promise<void> = Promise.resolve()
+  readonly #loop = new Loop()
 
   constructor(deps: HousekeeperDeps) {
     this.#deps = deps
@@ -51,33 +50,24 @@ export class Housekeeper implements Service {
 
   /** Does not wait for the first sweep. */
   async start(): Promise<void> {
-    this.#schedule(0)
+    this.#loop.start(this.#deps.clock, 0, () => this.#sweepAndTell().then(() => hourMs))
   }
 
   async stop(): Promise<void> {
-    this.#stopping.abort()
-    this.#cancelTimer()
-    await this.#sweep
+    await this.#loop.stop()
   }
 
-  /** One sweep; null when another scheduler has done it within the hour. Rejects when the store does not answer. */
+  /** Sweeps, or returns null if a scheduler has done so within the hour. Rejects if the store does not answer. */
   async sweepOnce(): Promise<Sweep | null> {
     if (!(await this.#isDue())) return null
     let removed = 0
     let failed = 0
-    for await (const leftover of findLeftovers(this.#deps.artifacts, this.#stopping.signal)) {
+    for await (const leftover of findLeftovers(this.#deps.artifacts, this.#loop.signal)) {
       if (!(await this.#isStale(leftover))) continue
       if (await this.#remove(leftover)) removed += 1
       else failed += 1
     }
     return { removed, failed }
-  }
-
-  #schedule(delayMs: number): void {
-    if (this.#stopping.signal.aborted) return
-    this.#cancelTimer = this.#deps.clock.after(delayMs, () => {
-      this.#sweep = this.#sweepAndTell().then(() => this.#schedule(hourMs))
-    })
   }
 
   async #sweepAndTell(): Promise<void> {
@@ -87,7 +77,7 @@ export class Housekeeper implements Service {
       if (sweep !== null && (sweep.removed > 0 || sweep.failed > 0))
         logger.info({ ...sweep }, 'leftovers of killed processes were removed')
     } catch (err) {
-      if (!this.#stopping.signal.aborted) logger.warn({ err }, 'the sweep of the artifact store failed')
+      if (!this.#loop.signal.aborted) logger.warn({ err }, 'the sweep of the artifact store failed')
     }
   }
 
@@ -100,7 +90,7 @@ export class Housekeeper implements Service {
       ({ mtimeMs }) => mtimeMs,
       () => Number.NEGATIVE_INFINITY,
     )
-    // Somewhat less than the hour, or the scheduler that made the marker would find its own a moment too young.
+    // The limit is a little under an hour, or the scheduler that made the marker would find it a moment too young.
     const now = clock.now()
     if (now - sweptAt < hourMs * 0.9) return false
     await mkdir(root, { recursive: true })

@@ -7,7 +7,7 @@ import {
   type RetentionState,
   type Store,
 } from '@celeriac/core'
-import type { ArtifactLayout, Logger, Service, SteadyClock } from '@celeriac/runtime'
+import { Loop, type ArtifactLayout, type Logger, type Service, type SteadyClock } from '@celeriac/runtime'
 import { countRemoved, type RetentionMetrics } from './retention-metrics.ts'
 import { defaultBatches, RetentionPass, type RetentionBatches } from './retention-pass.ts'
 import { limitsAt, type RetentionPolicy } from './retention-policy.ts'
@@ -21,10 +21,10 @@ export interface RetentionDeps {
   readonly logger: Logger
   readonly metrics: RetentionMetrics
   readonly policy: RetentionPolicy
-  /** Of this scheduler, unlike any other's. */
+  /** The name of this scheduler, which no other one has. */
   readonly name: string
   readonly batches?: RetentionBatches
-  /** Rest for the database between two batches. Default 100 ms. */
+  /** How long the database rests between two batches. The default is 100 ms. */
   readonly pauseMs?: number
 }
 
@@ -32,13 +32,13 @@ export interface RetentionDeps {
 export interface RetentionPreview {
   readonly limits: RetentionLimits
   readonly counts: ExpiredCounts
-  /** Of the files of the runs that were measured; there may be more. */
+  /** The size of the files of the runs that were measured. There may be more. */
   readonly bytes: number
   readonly measuredRuns: number
 }
 
 const minuteMs = 60_000
-/** After a start, so that short-lived services do nothing, and then again and again. */
+/** The first look comes a minute after the start, so that short-lived services delete nothing. */
 const lookEveryMs = 10 * minuteMs
 const firstLookMs = minuteMs
 /** After a pass that went well nobody begins another for this long. */
@@ -49,7 +49,7 @@ const restMs = 55 * minuteMs
  */
 const longMs = 7 * 24 * 60 * minuteMs
 const graceMs = 60 * minuteMs
-/** Longer than any step takes. */
+/** The right to delete lasts longer than any step takes. */
 const leaseMs = 2 * minuteMs
 /** Runs whose files a preview measures: enough for an estimate, and done in a second or so. */
 const mostMeasured = 200
@@ -62,8 +62,7 @@ const mostMeasured = 200
 export class Retention implements Service {
   readonly name = 'retention'
   readonly #deps: RetentionDeps
-  readonly #stopping = new AbortController()
-  #cancelTimer: () => void = () => {}
+  readonly #loop = new Loop()
   #pass: Promise<unknown> = Promise.resolve()
   #isRunning = false
   #startedAt = 0
@@ -78,12 +77,15 @@ export class Retention implements Service {
 
   async start(): Promise<void> {
     this.#startedAt = this.#deps.clock.monotonic()
-    this.#schedule(firstLookMs)
+    this.#loop.start(this.#deps.clock, firstLookMs, async () => {
+      this.#pass = this.#pass.then(() => this.#look())
+      await this.#pass
+      return lookEveryMs
+    })
   }
 
   async stop(): Promise<void> {
-    this.#stopping.abort(new AppError('STORE_UNAVAILABLE', 'the scheduler is stopping'))
-    this.#cancelTimer()
+    await this.#loop.stop(new AppError('STORE_UNAVAILABLE', 'the scheduler is stopping'))
     await this.#pass
   }
 
@@ -93,7 +95,7 @@ export class Retention implements Service {
 
   /** Begins a pass now, unless somebody is at it. It goes on after the answer. */
   async startNow(): Promise<'started' | 'running'> {
-    if (this.#isRunning || this.#stopping.signal.aborted) return 'running'
+    if (this.#isRunning || this.#loop.signal.aborted) return 'running'
     this.#isRunning = true
     const isOurs = await this.#claim(0).catch((error: unknown) => {
       this.#isRunning = false
@@ -107,7 +109,7 @@ export class Retention implements Service {
     return 'started'
   }
 
-  /** One pass. Null when it is not due or another scheduler is at it. Rejects when it could not come to its end. */
+  /** Makes a pass, or returns null if none is due or another scheduler is at it. Rejects if it cannot finish. */
   async passOnce(options: { readonly restMs?: number } = {}): Promise<RetentionCounts | null> {
     return !this.#isRunning && (await this.#claim(options.restMs ?? restMs)) ? this.#run() : null
   }
@@ -121,7 +123,7 @@ export class Retention implements Service {
       if (finishedBefore === null || measuredRuns >= mostMeasured) return
       const query = { kind, finishedBefore, limit: mostMeasured - measuredRuns }
       for (const runId of await store.listExpiredRuns(query)) {
-        bytes += await measureRunFiles({ runId, kind }, this.#deps, this.#stopping.signal)
+        bytes += await measureRunFiles({ runId, kind }, this.#deps, this.#loop.signal)
         measuredRuns += 1
       }
     }
@@ -132,13 +134,6 @@ export class Retention implements Service {
     return { limits, counts, bytes, measuredRuns }
   }
 
-  #schedule(delayMs: number): void {
-    if (this.#stopping.signal.aborted) return
-    this.#cancelTimer = this.#deps.clock.after(delayMs, () => {
-      this.#pass = this.#pass.then(() => this.#look()).then(() => this.#schedule(lookEveryMs))
-    })
-  }
-
   async #look(): Promise<void> {
     const { logger } = this.#deps
     try {
@@ -146,7 +141,7 @@ export class Retention implements Service {
       if (isDue) await this.#runAndTell()
       await this.#readLastSuccess()
     } catch (err) {
-      if (!this.#stopping.signal.aborted) logger.warn({ err }, 'old runs and files cannot be looked for')
+      if (!this.#loop.signal.aborted) logger.warn({ err }, 'old runs and files cannot be looked for')
     }
   }
 
@@ -164,18 +159,18 @@ export class Retention implements Service {
   async #runAndTell(): Promise<void> {
     const { logger } = this.#deps
     await this.#run().catch((err: unknown) => {
-      if (!this.#stopping.signal.aborted) logger.warn({ err }, 'old runs and files were not all removed')
+      if (!this.#loop.signal.aborted) logger.warn({ err }, 'old runs and files were not all removed')
     })
   }
 
-  /** The right is held. */
+  /** The caller must have claimed the right to delete. */
   async #run(): Promise<RetentionCounts> {
     const { clock, batches = defaultBatches } = this.#deps
     const startedAt = clock.monotonic()
     this.#isRunning = true
     try {
       const pass = new RetentionPass(
-        { ...this.#deps, batches, breathe: () => this.#breathe(), signal: this.#stopping.signal },
+        { ...this.#deps, batches, breathe: () => this.#breathe(), signal: this.#loop.signal },
         await this.#limits(),
       )
       let isSuccess = false
@@ -216,7 +211,7 @@ export class Retention implements Service {
     metrics.lastSuccess.set(succeededAt / 1_000)
   }
 
-  /** By the earlier of two clocks: one that was set to next year must not delete this one. */
+  /** The earlier of two clocks counts, so that one that was set to next year does not delete this year. */
   async #limits(): Promise<RetentionLimits> {
     const { store, clock, policy } = this.#deps
     return limitsAt(policy, Math.min(await store.readClock(), clock.now()))
@@ -224,7 +219,7 @@ export class Retention implements Service {
 
   async #breathe(): Promise<void> {
     const { clock, pauseMs = 100 } = this.#deps
-    const { signal } = this.#stopping
+    const { signal } = this.#loop
     signal.throwIfAborted()
     await new Promise<void>((resolve) => {
       const end = (): void => {

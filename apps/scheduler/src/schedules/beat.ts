@@ -14,7 +14,7 @@
  * no longer than a second, since entries are edited through other schedulers too.
  */
 import { createMessageCodec, type MessageCodec } from '@celeriac/tasks'
-import type { Service } from '@celeriac/runtime'
+import { Loop, type Service } from '@celeriac/runtime'
 import type { BeatDeps, Look } from './beat-deps.ts'
 import { fireDue } from './fire-due.ts'
 import { publishBatch, publishTasks } from './publish-tasks.ts'
@@ -49,9 +49,7 @@ export class Beat implements Service {
   readonly name = 'beat'
   readonly #deps: BeatDeps
   readonly #waiting: WaitingFirings
-  readonly #stopping = new AbortController()
-  #cancelTimer: () => void = () => {}
-  #pass: Promise<void> = Promise.resolve()
+  readonly #loop = new Loop()
   #codec: MessageCodec | null = null
   #cleanAt = Number.NEGATIVE_INFINITY
   #isFailing = false
@@ -63,19 +61,17 @@ export class Beat implements Service {
 
   /** Does not wait for the first pass. */
   async start(): Promise<void> {
-    this.#schedule(0)
+    this.#loop.start(this.#deps.clock, 0, () => this.#passAndTell())
   }
 
   /** Lets the transactions under way end; what is left is the next pass's, here or elsewhere. */
   async stop(): Promise<void> {
-    this.#stopping.abort()
-    this.#cancelTimer()
-    await this.#pass
+    await this.#loop.stop()
   }
 
   /** One pass. Rejects when the database does not answer. */
   async passOnce(): Promise<Pass> {
-    const { signal } = this.#stopping
+    const { signal } = this.#loop
     const look = await fireDue(this.#deps, signal)
     const waiting = await this.#waiting.startOnce(signal)
     this.#codec ??= await createMessageCodec()
@@ -84,13 +80,6 @@ export class Beat implements Service {
     const { started } = waiting
     const isMore = look.fired > 0 || started > 0 || published === publishBatch
     return { fired: look.fired, started, published, nextInMs: isMore ? 0 : sleepOf(look, waiting) }
-  }
-
-  #schedule(delayMs: number): void {
-    if (this.#stopping.signal.aborted) return
-    this.#cancelTimer = this.#deps.clock.after(delayMs, () => {
-      this.#pass = this.#passAndTell().then((nextInMs) => this.#schedule(nextInMs))
-    })
   }
 
   /** When the database is away, it is said once, not every second. */
