@@ -72,6 +72,7 @@ export function applyAdvance(run: Run, result: Extract<Advance, { kind: 'applied
 }
 
 function decide(draft: RunDraft, event: EngineEvent, ctx: AdvanceContext): IgnoredWhy | null {
+  if ('ordinal' in event) return decideAttempt(draft, event, ctx)
   switch (event.type) {
     case 'run_created':
       return onRunCreated(draft)
@@ -81,34 +82,39 @@ function decide(draft: RunDraft, event: EngineEvent, ctx: AdvanceContext): Ignor
       return onCancelDeadline(draft)
     case 'rerun_requested':
       return onRerunRequested(draft, event)
-    case 'published':
-      return onPublished(draft, draft.task(event.ordinal), event.attempt)
+  }
+}
+
+type AttemptEvent = Extract<EngineEvent, { ordinal: number }>
+
+function decideAttempt(draft: RunDraft, event: AttemptEvent, ctx: AdvanceContext): IgnoredWhy | null {
+  const task = draft.task(event.ordinal)
+  if (event.type === 'published') return onPublished(draft, task, event.attempt)
+  if (event.type === 'retry_due') return onRetryDue(draft, task, event.attempt)
+  // Every other event counts only for the attempt that is in flight.
+  const why = staleness(task, event.attempt)
+  if (why !== null) return why
+  switch (event.type) {
     case 'started':
-      return onStarted(draft, draft.task(event.ordinal), event, ctx)
-    case 'progressed': {
-      const task = draft.task(event.ordinal)
-      const why = staleness(task, event.attempt)
-      if (why !== null) return why
+      return onStarted(draft, task, event, ctx)
+    case 'progressed':
       if (task.state !== 'running') return 'nothing_to_do'
       draft.put({ ...task, progress: event.progress })
       return null
-    }
     case 'succeeded':
-      return onSucceeded(draft, draft.task(event.ordinal), event, ctx)
+      return onSucceeded(draft, task, event, ctx)
     case 'failed':
-      return onFailed(draft, draft.task(event.ordinal), event, ctx)
+      return onFailed(draft, task, event, ctx)
     case 'revoked':
-      return onRevoked(draft, draft.task(event.ordinal), event.attempt, event.reason, ctx)
-    case 'retry_due':
-      return onRetryDue(draft, draft.task(event.ordinal), event.attempt)
+      return onRevoked(draft, task, event.reason, ctx)
     case 'deadline_passed':
-      return onDeadlinePassed(draft, draft.task(event.ordinal), event.attempt, ctx)
+      return onDeadlinePassed(draft, task, ctx)
     case 'lease_expired':
-      return onLeaseExpired(draft, draft.task(event.ordinal), event.attempt, event.worker)
+      return onLeaseExpired(draft, task, event.worker)
     case 'returned':
-      return onReturned(draft, draft.task(event.ordinal), event)
+      return onReturned(draft, task, event.worker)
     case 'message_lost':
-      return onMessageLost(draft, draft.task(event.ordinal), event)
+      return task.state === event.from ? onMessageLost(draft, task) : 'nothing_to_do'
   }
 }
 
@@ -136,6 +142,7 @@ function onCancelRequested(draft: RunDraft, ctx: AdvanceContext): IgnoredWhy | n
   }
   if (running > 0) draft.startCancelling(ctx.now + ctx.cancelGraceMs)
   else draft.cancelRun()
+  // mutation point: cancel-revokes-nothing
   if (revoked.length > 0) draft.effects.push({ type: 'revoke', attemptIds: revoked })
   return null
 }
@@ -149,7 +156,7 @@ function onCancelDeadline(draft: RunDraft): IgnoredWhy | null {
     if (task.attemptId !== null) revoked.push(task.attemptId)
     draft.finish(task, 'cancelled', {})
   }
-  // No answer in time: the first revocation may have been lost, with a scheduler or with a connection.
+  // No answer came in time, so the first revocation may have been lost with a scheduler or a connection.
   if (revoked.length > 0) draft.effects.push({ type: 'revoke', attemptIds: revoked })
   return null
 }
@@ -164,7 +171,8 @@ function onRerunRequested(
   { from, only, version }: Extract<EngineEvent, { type: 'rerun_requested' }>,
 ): IgnoredWhy | null {
   if (!isFinalRunState(draft.head.state)) return 'not_final'
-  // Delivered again after the rerun has ended: it must not run a third time.
+  // A request that is delivered again after its rerun has ended must not start another one.
+  // mutation point: rerun-repeats
   if (version !== undefined && version !== draft.head.version) return 'duplicate'
   const chosen = new Set<number>()
   const pile: number[] = []
@@ -214,8 +222,6 @@ function onStarted(
   event: StartedEvent,
   ctx: AdvanceContext,
 ): IgnoredWhy | null {
-  const why = staleness(task, event.attempt)
-  if (why !== null) return why
   const startedAt = startOf(task, event.startedAt, ctx)
   const { worker } = event
   // Once leased, the attempt stays so: a late STARTED of somebody else must not hide that no delivery guards it.
@@ -230,14 +236,7 @@ function onStarted(
   return null
 }
 
-function onSucceeded(
-  draft: RunDraft,
-  task: OperatorTask,
-  event: SucceededEvent,
-  ctx: AdvanceContext,
-): IgnoredWhy | null {
-  const why = staleness(task, event.attempt)
-  if (why !== null) return why
+function onSucceeded(draft: RunDraft, task: OperatorTask, event: SucceededEvent, ctx: AdvanceContext): null {
   const { result } = event
   draft.finish(task, result.skipped === undefined ? 'succeeded' : 'skipped', {
     result,
@@ -251,11 +250,9 @@ function onSucceeded(
 function onFailed(
   draft: RunDraft,
   task: OperatorTask,
-  event: FailedEvent,
+  event: Pick<FailedEvent, 'failure' | 'retryable' | 'worker' | 'startedAt'>,
   ctx: AdvanceContext,
-): IgnoredWhy | null {
-  const why = staleness(task, event.attempt)
-  if (why !== null) return why
+): null {
   const seen: OperatorTask = {
     ...task,
     error: event.failure,
@@ -278,27 +275,13 @@ function onFailed(
 }
 
 /** A worker dropped or stopped the attempt. Outside a cancelled run that is a failure like any other. */
-function onRevoked(
-  draft: RunDraft,
-  task: OperatorTask,
-  attempt: number,
-  reason: string,
-  ctx: AdvanceContext,
-): IgnoredWhy | null {
-  const why = staleness(task, attempt)
-  if (why !== null) return why
+function onRevoked(draft: RunDraft, task: OperatorTask, reason: string, ctx: AdvanceContext): null {
   if (draft.head.state === 'cancelling') {
     draft.finish(task, 'cancelled', {})
     return null
   }
   const failure = { code: 'TASK_CANCELLED', message: `the attempt was revoked: ${reason}` } as const
-  const { ordinal, worker } = task
-  return onFailed(
-    draft,
-    task,
-    { type: 'failed', ordinal, attempt, failure, retryable: true, worker, startedAt: null },
-    ctx,
-  )
+  return onFailed(draft, task, { failure, retryable: true, worker: null, startedAt: null }, ctx)
 }
 
 function onRetryDue(draft: RunDraft, task: OperatorTask, attempt: number): IgnoredWhy | null {
@@ -308,14 +291,7 @@ function onRetryDue(draft: RunDraft, task: OperatorTask, attempt: number): Ignor
   return null
 }
 
-function onDeadlinePassed(
-  draft: RunDraft,
-  task: OperatorTask,
-  attempt: number,
-  ctx: AdvanceContext,
-): IgnoredWhy | null {
-  const why = staleness(task, attempt)
-  if (why !== null) return why
+function onDeadlinePassed(draft: RunDraft, task: OperatorTask, ctx: AdvanceContext): IgnoredWhy | null {
   // The attempt may have started anew since, on another worker: then this deadline was the first start's.
   const wake = wakeOfTask(draft, task)
   if (wake === null || ctx.now < wake.at) return 'nothing_to_do'
@@ -324,23 +300,10 @@ function onDeadlinePassed(
     code: 'TASK_TIMED_OUT',
     message: 'no result within the time limit and its grace',
   } as const
-  const { ordinal, worker } = task
-  return onFailed(
-    draft,
-    task,
-    { type: 'failed', ordinal, attempt, failure, retryable: true, worker, startedAt: null },
-    ctx,
-  )
+  return onFailed(draft, task, { failure, retryable: true, worker: null, startedAt: null }, ctx)
 }
 
-function onMessageLost(
-  draft: RunDraft,
-  task: OperatorTask,
-  { attempt, from }: Extract<EngineEvent, { type: 'message_lost' }>,
-): IgnoredWhy | null {
-  const why = staleness(task, attempt)
-  if (why !== null) return why
-  if (task.state !== from) return 'nothing_to_do'
+function onMessageLost(draft: RunDraft, task: OperatorTask): null {
   // What was to be stopped has ended with the process that it ran in.
   if (draft.head.state === 'cancelling') draft.finish(task, 'cancelled', {})
   else if (task.state === 'ready') draft.effects.push({ type: 'dispatch', ordinal: task.ordinal })

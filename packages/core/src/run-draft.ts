@@ -77,6 +77,7 @@ export class RunDraft {
 
   /** A new attempt, to be dispatched. */
   makeReady(task: OperatorTask): void {
+    // mutation point: retry-keeps-number (task)
     this.move(task, {
       state: 'ready',
       attempt: task.attempt + 1,

@@ -35,6 +35,7 @@ export function decideTrigger(rule: TriggerRule, upstream: readonly OperatorTask
     case 'all_done':
       return allFinal ? 'run' : 'wait'
     case 'one_success':
+      // mutation point: one-success-any-end (upstream)
       if (upstream.includes('succeeded')) return 'run'
       if (!allFinal) return 'wait'
       return anyFailed ? 'upstream_failed' : 'skip'

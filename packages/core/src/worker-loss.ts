@@ -1,24 +1,16 @@
-import type { EngineEvent } from './engine-event.ts'
 import type { OperatorTask } from './run.ts'
 import type { RunDraft } from './run-draft.ts'
-import { staleness, type IgnoredWhy } from './staleness.ts'
+import type { IgnoredWhy } from './staleness.ts'
 
-/** New attempts that an operator task gets for workers that were lost with it; at the next loss it has failed. */
+/** An operator task gets this many new attempts for workers that were lost with it, and fails at the next loss. */
 export const maxWorkerLosses = 5
 
 /**
- * The worker is lost. What it held by an unacked delivery, the broker hands to another worker: the same attempt waits in
- * its queue again. What it held by its lease alone nobody has any more: a new attempt, which costs no retry, but only so
- * often: it may be what kills its workers.
+ * If the lost worker held an unacked delivery, the broker hands it on and the same attempt waits in its queue again. If
+ * it held only a lease, a new attempt is made. That costs no retry, but is bounded, because the operator may be what
+ * kills its workers.
  */
-export function onLeaseExpired(
-  draft: RunDraft,
-  task: OperatorTask,
-  attempt: number,
-  worker: string,
-): IgnoredWhy | null {
-  const why = staleness(task, attempt)
-  if (why !== null) return why
+export function onLeaseExpired(draft: RunDraft, task: OperatorTask, worker: string): IgnoredWhy | null {
   if (task.state !== 'running' || task.worker !== worker) return 'duplicate'
   const error = {
     code: 'TASK_WORKER_LOST',
@@ -31,6 +23,7 @@ export function onLeaseExpired(
   else if (task.losses >= maxWorkerLosses) draft.finish(task, 'failed', { error })
   else {
     draft.archive({ ...task, error })
+    // mutation point: lost-lease-keeps-attempt (draft, task)
     draft.makeReady({ ...task, losses: task.losses + 1 })
   }
   if (task.isLeased && task.attemptId !== null)
@@ -38,14 +31,8 @@ export function onLeaseExpired(
   return null
 }
 
-/** Its delivery is acked, so the broker cannot hand it on: a new attempt. */
-export function onReturned(
-  draft: RunDraft,
-  task: OperatorTask,
-  { attempt, worker }: Extract<EngineEvent, { type: 'returned' }>,
-): IgnoredWhy | null {
-  const why = staleness(task, attempt)
-  if (why !== null) return why
+/** The delivery of a returned attempt was acked, so the broker cannot hand it on and a new attempt is made. */
+export function onReturned(draft: RunDraft, task: OperatorTask, worker: string | null): IgnoredWhy | null {
   // The broker still has its delivery, or another worker holds it meanwhile.
   if (!task.isLeased) return 'duplicate'
   if (worker !== null && task.worker !== null && worker !== task.worker) return 'stale_attempt'

@@ -1,6 +1,6 @@
 import type { Grant, Role } from '../access.ts'
 import type { Instant, JsonObject } from '../json.ts'
-import type { Page } from './store.ts'
+import type { Page } from './page.ts'
 
 export interface UserRecord {
   readonly id: string

@@ -1,5 +1,5 @@
 import type { Instant, JsonObject } from '../json.ts'
-import type { Page } from './store.ts'
+import type { Page } from './page.ts'
 
 /** The version that `champion` names serves what asks for no version in particular; without one, the newest does. */
 export const championAlias = 'champion'

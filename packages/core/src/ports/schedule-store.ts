@@ -8,7 +8,7 @@ import type {
   TaskTarget,
 } from '../schedule.ts'
 import type { SubmissionGate } from './admission-store.ts'
-import type { Page } from './store.ts'
+import type { Page } from './page.ts'
 
 export interface NewSchedule extends ScheduleSettings {
   readonly name: string

@@ -9,6 +9,7 @@ import type { AccountStore } from './account-store.ts'
 import type { AdmissionStore, SubmissionGate } from './admission-store.ts'
 import type { IrisStore } from './iris-store.ts'
 import type { ModelRegistry } from './model-registry.ts'
+import type { Page } from './page.ts'
 import type { RetentionStore } from './retention-store.ts'
 import type { ScheduleStore } from './schedule-store.ts'
 import type { TaskResultStore } from './task-result-store.ts'
@@ -75,15 +76,6 @@ export interface NewRun {
   /** Who asks for it: the name of a user or a token, `schedule:<name>`. Left out: nobody knows. */
   readonly submittedBy?: string | null
   readonly gate?: SubmissionGate
-}
-
-/**
- * A page of a list, newest first. `cursor` of the last page is null. What is added while someone pages comes before the
- * pages already read and moves none of them; a DAG or data set that is registered anew goes there too.
- */
-export interface Page<T> {
-  readonly items: readonly T[]
-  readonly cursor: string | null
 }
 
 export interface RunListQuery {
