@@ -1,7 +1,7 @@
 import type { Topology } from '@celeriac/broker'
 import { openRunStates, operatorTaskStates, type Broker, type Clock, type Store } from '@celeriac/core'
 import { CachedReading, type MetricsOf, type MetricsRegistry, type MetricTable } from '@celeriac/runtime'
-import type { FleetCounts } from './engine/worker-registry.ts'
+import type { FleetCounts } from './engine/leases/worker-registry.ts'
 
 /**
  * Metrics of the installation as a whole. Every scheduler reports the same, so queries take the `max` over them. What

@@ -1,8 +1,9 @@
 import type { AlgorithmCatalog } from '@celeriac/contracts'
-import type { Broker, Instant, Store } from '@celeriac/core'
+import type { Broker, Store } from '@celeriac/core'
 import type { ArtifactLayout } from '@celeriac/runtime'
 import type { Topology } from '@celeriac/broker'
 import type { Accounts } from '../accounts/accounts.ts'
+import type { WorkerInfo } from '../engine/leases/worker-registry.ts'
 import type { Retention } from '../housekeeping/retention.ts'
 import type { ExplainView } from '../explain/gather-facts.ts'
 import type { LiveFeed } from '../live/live-feed.ts'
@@ -16,20 +17,6 @@ import type { Readiness } from '../readiness.ts'
 import type { Admission } from '../runs/admission.ts'
 import type { DocumentChecks } from '../dags/document-work.ts'
 import type { Intake } from '../runs/intake.ts'
-
-/** A worker as its heartbeats show it. */
-export interface WorkerInfo {
-  readonly name: string
-  readonly alive: boolean
-  readonly pid: number | null
-  readonly queues: readonly string[]
-  readonly concurrency: number | null
-  readonly active: number | null
-  readonly processed: number | null
-  /** Name and version of the worker's software. */
-  readonly software: string | null
-  readonly lastSeenAt: Instant
-}
 
 /** Prometheus text and its content type. */
 export interface MetricsSource {

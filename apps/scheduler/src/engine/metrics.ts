@@ -4,21 +4,21 @@ import {
   finalRunStates,
   isFinalTaskState,
   isInFlightTaskState,
-  partitionCount,
   type Clock,
   type EngineEvent,
+  type Instant,
   type RunHead,
 } from '@celeriac/core'
 import { executorNames } from '@celeriac/broker'
 import type { AlgorithmManifest } from '@celeriac/contracts'
 import type { MetricsRegistry, MetricTable } from '@celeriac/runtime'
-import type { EventDisposition, TaskMove } from './batch-draft.ts'
-import type { EngineLoad } from './engine-deps.ts'
+import type { EventDisposition, TaskMove } from './batch/batch-draft.ts'
+import { allPartitions } from './partitions/ownership.ts'
 import { Tally } from './tally.ts'
 
 /**
- * What the engine receives; `stale`: about an attempt that is not in flight any more, `malformed`: not to be read,
- * `unknown_version`: to be read by newer code only.
+ * Besides core's events, the engine counts messages about an attempt that is no longer in flight (`stale`), messages
+ * that cannot be read (`malformed`), and those that only newer code can read (`unknown_version`).
  */
 type EventName = EngineEvent['type'] | 'stale' | 'malformed' | 'unknown_version'
 
@@ -50,11 +50,11 @@ const retryReasons = Object.entries(errorCodes)
   .map(([code]) => code)
 const other = 'other'
 
-/** From a no-op operator to a training that takes a night. */
+/** The buckets reach from a no-op operator to a training that takes a night. */
 const attemptBuckets = [0.01, 0.05, 0.1, 0.5, 1, 5, 10, 30, 60, 300, 1_800, 7_200, 28_800]
 const runBuckets = [0.1, 0.5, 1, 5, 10, 30, 60, 300, 1_800, 7_200, 28_800, 86_400]
 
-/** Metrics of the engine; `docs/reference/metrics.md` lists the same (test-synced). */
+/** A test compares this table with `docs/reference/metrics.md`. */
 export const engineMetricTable = {
   events: {
     type: 'counter',
@@ -82,7 +82,7 @@ export const engineMetricTable = {
     type: 'gauge',
     name: 'scheduler_is_leader',
     help: 'Whether this scheduler owns the partition: 1 or 0. Over all schedulers each partition should sum to 1.',
-    labels: { partition: Array.from({ length: partitionCount }, (_, partition) => String(partition)) },
+    labels: { partition: allPartitions.map(String) },
   },
   openRuns: {
     type: 'gauge',
@@ -166,7 +166,7 @@ export const engineMetricTable = {
   },
 } as const satisfies MetricTable
 
-/** What the engine reports; durations in milliseconds. */
+/** What the engine reports. Durations are in milliseconds. */
 export interface EngineMetrics {
   event(type: EventName, disposition: EventDisposition | 'parked'): void
   batch(events: number, durationMs: number): void
@@ -179,7 +179,7 @@ export interface EngineMetrics {
   steppedDown(): void
 }
 
-/** @param algorithms those whose names may become label values, with the executor that runs them by default */
+/** Only the names of `algorithms` become label values, which keeps the number of series bounded. */
 export function createEngineMetrics(
   registry: MetricsRegistry,
   algorithms: readonly Pick<AlgorithmManifest, 'algo_name' | 'executor'>[] = [],
@@ -233,6 +233,26 @@ export function createEngineMetrics(
   }
 }
 
+/** What an engine holds at a moment. */
+export interface EngineLoad {
+  /** Runs in memory: the unfinished ones of the partitions that it owns. */
+  readonly openRuns: number
+  /** Events that wait for a batch. */
+  readonly backlog: number
+  /** When the oldest event that is not committed yet was received; null when there is none. */
+  readonly oldestEventAt: Instant | null
+  /** Since when runs are left `queued` because the engine is behind; null while none is. */
+  readonly waitingSince: Instant | null
+  /** Since when the database does not answer; null while it does. */
+  readonly databaseAwaySince: Instant | null
+  /** Leases of attempts that are kept. */
+  readonly leases: number
+  /** Runs that can be neither loaded nor stored. */
+  readonly setAside: number
+  /** Ready operator tasks that the broker has not confirmed yet. */
+  readonly unpublished: number
+}
+
 /** Sets the gauges whenever somebody looks. */
 export function reportEngine(
   registry: MetricsRegistry,
@@ -253,7 +273,7 @@ export function reportEngine(
     )
     metrics.leases.set(held.leases)
     metrics.setAside.set(held.setAside)
-    for (let partition = 0; partition < partitionCount; partition++)
+    for (const partition of allPartitions)
       metrics.isLeader.set({ partition: String(partition) }, Number(owned.has(partition)))
   })
 }

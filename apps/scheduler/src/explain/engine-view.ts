@@ -1,5 +1,5 @@
 import type { Instant } from '@celeriac/core'
-import type { WorkerRegistry } from '../engine/worker-registry.ts'
+import type { WorkerRegistry } from '../engine/leases/worker-registry.ts'
 import type { ExplainView } from './gather-facts.ts'
 
 /** What explanations ask an engine for. */

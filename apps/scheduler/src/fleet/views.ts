@@ -1,5 +1,5 @@
 import type { WorkerView } from '@celeriac/contracts'
-import type { WorkerInfo } from '../api/api-deps.ts'
+import type { WorkerInfo } from '../engine/leases/worker-registry.ts'
 import { isoOf } from '../http/instant.ts'
 
 export const workerView = (worker: WorkerInfo): WorkerView => ({

@@ -17,7 +17,7 @@ import {
   type Store,
 } from '@celeriac/core'
 import type { ArtifactLayout, Logger } from '@celeriac/runtime'
-import { isOutage } from '../engine/commit-until-reached.ts'
+import { isOutage } from '../outage.ts'
 import { hasRunFiles, removeRunFiles, type RunFilesDeps } from './run-files.ts'
 
 /** Sizes of the batches: each takes some ten milliseconds, so that nothing else waits for the database because of them. */

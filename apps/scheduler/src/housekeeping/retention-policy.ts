@@ -86,15 +86,6 @@ export const retentionPolicyOf = (config: {
   modelVersionsMs: keptFor(config.retentionModelVersions),
 })
 
-/** Nothing is ever deleted. */
-export const keepAll: RetentionPolicy = {
-  runsMs: null,
-  logsMs: null,
-  artifactsMs: null,
-  auditMs: null,
-  modelVersionsMs: null,
-}
-
 export function limitsAt(policy: RetentionPolicy, now: Instant): RetentionLimits {
   const before = (ms: number | null): Instant | null => (ms === null ? null : now - ms)
   return {

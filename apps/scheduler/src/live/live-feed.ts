@@ -18,11 +18,12 @@ import {
 } from '@celeriac/contracts'
 import { AppError, messageOf, type Broker, type Clock, type Delivery } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
+import { listenToBroadcasts } from '../listen-to-broadcasts.ts'
 import { ChangeInbox } from './change-inbox.ts'
 
 /** Each watcher holds a connection, and as much as a run has operators. */
 const defaultMostWatchers = 256
-/** Well below the time for which a publisher believes it. */
+/** Watched runs are announced again well before a publisher forgets them. */
 const announceMs = 5_000
 
 export interface LiveFeedDeps {
@@ -34,7 +35,7 @@ export interface LiveFeedDeps {
   readonly name: string
   /** Somebody watches these runs, here or elsewhere. */
   readonly onWatched: (runIds: readonly string[]) => void
-  /** Most watchers at a time. Default 256. */
+  /** The limit of watchers at a time. The default is 256. */
   readonly mostWatchers?: number
 }
 
@@ -49,23 +50,16 @@ export class LiveFeed {
     this.#deps = deps
   }
 
-  /** Watchers now. */
+  /** How many watchers there are now. */
   get size(): number {
     return this.#count
   }
 
   async start(): Promise<void> {
     const { broker, topology, name } = this.#deps
-    const queue = `${topology.liveExchange}.${name}.watch`
-    await broker.declarePrivateQueue({
-      name: queue,
-      bindings: [{ exchange: topology.liveExchange, routingKey: '' }],
-      messageTtlMs: 5_000,
-    })
-    await broker.consume({
-      queue,
-      prefetch: 0,
-      noAck: true,
+    const binding = { exchange: topology.liveExchange, routingKey: '' }
+    await listenToBroadcasts(broker, binding, {
+      queue: `${topology.liveExchange}.${name}.watch`,
       onDelivery: (delivery) => this.#onDelivery(delivery),
       // What was broadcast while the subscription was lost did not reach this scheduler.
       onState: (state) => {
@@ -116,7 +110,7 @@ export class LiveFeed {
       for (const changes of decodeRunChanges(delivery, (runId) => this.#watchers.has(runId)))
         for (const inbox of this.#watchers.get(changes.run.id) ?? []) inbox.put(changes)
     } catch (error) {
-      // Of a newer version, perhaps. The watchers find in the database what it said.
+      // A newer version may have sent it. The watchers find what it said in the database.
       this.#deps.logger.debug({ err: messageOf(error) }, 'broadcast of changes not understood')
     }
   }
@@ -129,7 +123,7 @@ export class LiveFeed {
     })
   }
 
-  /** Again and again while somebody watches. */
+  /** Repeats the announcement for as long as somebody watches. */
   #announceLater(): void {
     if (this.#cancelTimer !== null || this.#isClosed) return
     this.#cancelTimer = this.#deps.clock.after(announceMs, () => {

@@ -20,7 +20,7 @@ import {
   type RunHead,
 } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
-import type { ChangedRun } from '../engine/batch-draft.ts'
+import type { ChangedRun } from '../engine/runs/run-cache.ts'
 import { operatorChangeOf, runChangeOf } from './changes.ts'
 import { packRunChanges } from './pack-run-changes.ts'
 

@@ -2,7 +2,7 @@ import { AppError } from '@celeriac/core'
 import { silentLogger } from '@celeriac/runtime'
 import { FakeClock } from '@celeriac/testkit'
 import { expect, onTestFinished, test } from 'vitest'
-import { DatabaseWatch } from '../../src/engine/database-watch.ts'
+import { DatabaseWatch } from '../../src/engine/partitions/database-watch.ts'
 
 type Answer = 'ok' | 'error' | 'never'
 

@@ -37,8 +37,8 @@ import {
 } from '@celeriac/testkit'
 import { expect } from 'vitest'
 import { createEngineMetrics, Engine } from '../../src/index.ts'
-import { UndeliveredConsumer } from '../../src/engine/undelivered-consumer.ts'
-import { WorkerRegistry } from '../../src/engine/worker-registry.ts'
+import { UndeliveredConsumer } from '../../src/engine/outbox/undelivered-consumer.ts'
+import { WorkerRegistry } from '../../src/engine/leases/worker-registry.ts'
 
 export const topology = buildTopology()
 

@@ -4,10 +4,10 @@ import { partitionCount, type Broker, type ConsumeOptions, type Delivery, type S
 import { silentLogger } from '@celeriac/runtime'
 import { FakeClock } from '@celeriac/testkit'
 import { expect, onTestFinished, test } from 'vitest'
-import type { DatabaseWatch } from '../../src/engine/database-watch.ts'
-import { EventConsumers } from '../../src/engine/event-consumers.ts'
-import { Ownership } from '../../src/engine/ownership.ts'
-import { encodeSchedulerBeat } from '../../src/engine/peers.ts'
+import type { DatabaseWatch } from '../../src/engine/partitions/database-watch.ts'
+import { EventConsumers } from '../../src/engine/partitions/event-consumers.ts'
+import { Ownership } from '../../src/engine/partitions/ownership.ts'
+import { encodeSchedulerBeat } from '../../src/engine/partitions/peers.ts'
 
 const topology = buildTopology()
 const partitions = Array.from({ length: partitionCount }, (_, partition) => partition)

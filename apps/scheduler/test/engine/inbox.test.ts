@@ -1,6 +1,6 @@
 import { FakeClock } from '@celeriac/testkit'
 import { expect, test } from 'vitest'
-import { Inbox } from '../../src/engine/inbox.ts'
+import { Inbox } from '../../src/engine/batch/inbox.ts'
 
 const anEvent = (runId: string) => ({ kind: 'event', runId, event: { type: 'run_created' } }) as const
 

@@ -1,7 +1,7 @@
 import { encodeEngineMessage, encodeOutcome, encodeProgress, encodeStarted } from '@celeriac/contracts'
 import { partitionOf, type Delivery, type OutgoingMessage } from '@celeriac/core'
 import { expect, test } from 'vitest'
-import { readIncoming } from '../../src/engine/incoming.ts'
+import { readIncoming } from '../../src/engine/batch/incoming.ts'
 
 const place = { runId: 'run-1', ordinal: 3, attempt: 2, isPlainTask: false }
 const find = (id: string) => (id === 'task-1' ? place : undefined)

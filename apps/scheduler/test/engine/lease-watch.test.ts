@@ -4,11 +4,11 @@ import { partitionOf, type Delivery, type EngineEvent, type OperatorTask } from 
 import { createMetrics, silentLogger } from '@celeriac/runtime'
 import { FakeClock } from '@celeriac/testkit'
 import { expect, onTestFinished, test } from 'vitest'
-import { LeaseWatch } from '../../src/engine/lease-watch.ts'
-import { leaseTtlMs } from '../../src/engine/leases.ts'
+import { LeaseWatch } from '../../src/engine/leases/lease-watch.ts'
+import { leaseTtlMs } from '../../src/engine/leases/leases.ts'
 import { createEngineMetrics } from '../../src/engine/metrics.ts'
-import { Ownership } from '../../src/engine/ownership.ts'
-import type { CachedRun, RunCache } from '../../src/engine/run-cache.ts'
+import { Ownership } from '../../src/engine/partitions/ownership.ts'
+import type { CachedRun, RunCache } from '../../src/engine/runs/run-cache.ts'
 
 const runId = 'run-1'
 const partition = partitionOf(runId)

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import fc from 'fast-check'
-import { Leases, leaseTtlMs } from '../../src/engine/leases.ts'
+import { Leases, leaseTtlMs } from '../../src/engine/leases/leases.ts'
 
 /** Leases of somebody who has looked twice by now, at 0: the first look is that of somebody who was away. */
 function listening(): Leases {

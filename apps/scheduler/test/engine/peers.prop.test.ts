@@ -1,7 +1,7 @@
 import { partitionCount } from '@celeriac/core'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { SchedulerPeers, surplusPartition } from '../../src/engine/peers.ts'
+import { SchedulerPeers, surplusPartition } from '../../src/engine/partitions/peers.ts'
 
 test('from any spread, handing over one partition at a time ends in an even one and then stops', () => {
   fc.assert(

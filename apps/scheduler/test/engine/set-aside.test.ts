@@ -2,7 +2,7 @@ import { partitionOf } from '@celeriac/core'
 import { silentLogger } from '@celeriac/runtime'
 import { FakeClock } from '@celeriac/testkit'
 import { expect, test } from 'vitest'
-import { SetAside } from '../../src/engine/set-aside.ts'
+import { SetAside } from '../../src/engine/runs/set-aside.ts'
 
 test('a run that is set aside is tried every minute, and mended when it does not come back', () => {
   const clock = new FakeClock()

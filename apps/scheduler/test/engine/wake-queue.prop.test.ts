@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { WakeQueue } from '../../src/engine/wake-queue.ts'
+import { WakeQueue } from '../../src/engine/runs/wake-queue.ts'
 
 const event = { type: 'cancel_deadline' } as const
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { WakeTimer } from '../../src/engine/wake-timer.ts'
+import { WakeTimer } from '../../src/engine/runs/wake-timer.ts'
 
 test('the same wake asked for again and again is kept once, and can be asked for again when it was due', () => {
   let now = 0

@@ -2,7 +2,7 @@ import { buildTopology, createMemoryBroker, createMemoryServer } from '@celeriac
 import { encodeWorkerEvent, type WorkerEvent } from '@celeriac/contracts'
 import { FakeClock } from '@celeriac/testkit'
 import { expect, onTestFinished, test } from 'vitest'
-import { WorkerRegistry } from '../../src/engine/worker-registry.ts'
+import { WorkerRegistry } from '../../src/engine/leases/worker-registry.ts'
 
 async function setup() {
   const clock = new FakeClock()

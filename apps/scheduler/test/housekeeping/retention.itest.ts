@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
 import { retentionMetricTable } from '../../src/housekeeping/retention-metrics.ts'
 import { defaultBatches } from '../../src/housekeeping/retention-pass.ts'
-import { keepAll } from '../../src/housekeeping/retention-policy.ts'
+import { keepAll } from './keep-all.ts'
 import { dayMs, operatorIds, policy, RetentionHarness } from './retention-harness.ts'
 
 let harness: RetentionHarness

@@ -1,0 +1,162 @@
+import { AppError, isFinalRunState, partitionOf, type EngineEvent } from '@celeriac/core'
+import { newId } from '@celeriac/runtime'
+import type { EngineState } from '../engine-state.ts'
+import type { Partitions } from '../partitions/partitions.ts'
+import type { CachedRun } from '../runs/run-cache.ts'
+import type { Runs } from '../runs/runs.ts'
+import type { BatchDraft } from './batch-draft.ts'
+import type { DeliveryItem, EventItem, InboxItem, StrayItem } from './inbox.ts'
+import { readIncoming, type RunRequest } from './incoming.ts'
+
+const cancelGraceMs = 15_000
+
+export interface BatchDeps extends EngineState {
+  readonly partitions: Partitions
+  readonly runs: Runs
+}
+
+/** Applies the items of the inbox to a batch: it reads each one, loads the run that it needs, and advances that run. */
+export class EventApplier {
+  readonly #deps: BatchDeps
+
+  constructor(deps: BatchDeps) {
+    this.#deps = deps
+  }
+
+  /**
+   * Returns false for a delivery that belongs to another scheduler by now, and a promise only if the store is needed.
+   * Throws BROKER_MESSAGE_MALFORMED and whatever the store throws.
+   */
+  take(draft: BatchDraft, item: InboxItem): boolean | Promise<boolean> {
+    if (item.kind === 'event') return this.#takeEvent(draft, item)
+    if (item.kind === 'stray') return this.#takeStray(draft, item)
+    if (!this.#isOurs(item)) return false
+    return this.#deps.ownership.owns(item.partition)
+      ? this.#takeDelivery(draft, item)
+      : this.#takeOverFor(draft, item)
+  }
+
+  /** What a lost subscription delivered goes to the active consumer. A takeover for its sake would rob that one. */
+  #isOurs({ partition, term }: DeliveryItem): boolean {
+    return term === this.#deps.ownership.termOf(partition)
+  }
+
+  async #takeOverFor(draft: BatchDraft, item: DeliveryItem): Promise<boolean> {
+    await this.#deps.partitions.takeOver(item.partition)
+    if (this.#isOurs(item)) return this.#takeDelivery(draft, item)
+    this.#deps.partitions.giveUp(item.partition)
+    return false
+  }
+
+  #takeDelivery(draft: BatchDraft, item: DeliveryItem): boolean | Promise<boolean> {
+    const { ownership, cache, setAside, runs, inbox, metrics, name } = this.#deps
+    const { partition, delivery } = item
+    const incoming = readIncoming(delivery, partition, cache.findAttempt)
+    if (incoming.kind !== 'probe') draft.fence(partition, ownership.epochOf(partition))
+    switch (incoming.kind) {
+      case 'probe':
+        // A mark proves nothing while an item that came before it is put off.
+        if (incoming.mark?.sender === name && !inbox.hasPutOff)
+          runs.leases.marked(partition, incoming.mark.mark)
+        return true
+      case 'stale':
+        metrics.event('stale', 'ignored')
+        if (incoming.startedAttemptId !== undefined && !setAside.concerns(partition))
+          draft.revoke(incoming.startedAttemptId)
+        return true
+      case 'attempt': {
+        const cached = cache.get(incoming.place.runId)
+        if (cached !== undefined) this.#advance(draft, cached, incoming.event)
+        if (incoming.unreadable !== undefined) draft.unreadable.set(delivery, incoming.unreadable)
+        return true
+      }
+      case 'run':
+        // An announcement may be dropped, because the scan finds the row when there is room for the run.
+        if (incoming.isCreation && !runs.backpressure.mayTakeUp(incoming.runId)) return true
+        return this.#takeRequest(draft, incoming).then(() => this.#isOurs(item))
+    }
+  }
+
+  async #takeRequest(draft: BatchDraft, { runId, isCreation, toEvent }: RunRequest): Promise<void> {
+    const { cache, runs, setAside } = this.#deps
+    const known = cache.get(runId)
+    const cached = known ?? (await runs.load(runId, { evenWaiting: !isCreation }))
+    if (cached !== null) {
+      const event = toEvent(cached.run)
+      if (event !== null) this.#advance(draft, cached, event)
+      this.#forgetIfFinal(draft, cached)
+      // A run that still waits for its admission does so in the database.
+      if (known === undefined && !isCreation && cached.run.head.state === 'queued') runs.forget(runId)
+    }
+    if (!isCreation && setAside.has(runId)) throw brokenRun(runId)
+  }
+
+  #takeEvent(draft: BatchDraft, item: EventItem): boolean | Promise<boolean> {
+    const { ownership, cache, runs, setAside } = this.#deps
+    const { runId, event } = item
+    const partition = partitionOf(runId)
+    if (!ownership.owns(partition)) return true
+    const cached = cache.get(runId)
+    if (cached === undefined) {
+      if (event.type !== 'run_created') return true
+      if (!setAside.isTried(runId) && !runs.backpressure.mayTakeUp(runId)) return true
+      return runs.load(runId).then((loaded) => loaded === null || this.#takeEvent(draft, item))
+    }
+    // mutation point: late-renewal-ignored
+    if (event.type === 'lease_expired') {
+      const attemptId = cached.run.tasks[event.ordinal]?.attemptId
+      if (attemptId == null || !runs.leases.isLost(attemptId)) return true
+    }
+    draft.fence(partition, ownership.epochOf(partition))
+    this.#advance(draft, cached, event)
+    this.#forgetIfFinal(draft, cached)
+    return true
+  }
+
+  /** A stray waits its turn in the inbox, so that a worker is told to stop only what the database knows to be over. */
+  #takeStray(draft: BatchDraft, { runId, attemptId }: StrayItem): true {
+    const { ownership, setAside, cache, logger } = this.#deps
+    const partition = partitionOf(runId)
+    // A run that is being tried again may not be in memory yet.
+    if (!ownership.owns(partition) || setAside.has(runId) || setAside.isTried(runId)) return true
+    if (cache.findAttempt(attemptId) !== undefined) return true
+    draft.fence(partition, ownership.epochOf(partition))
+    draft.revoke(attemptId)
+    logger.info({ run_id: runId, task_id: attemptId }, 'replaced attempt is told to stop')
+    return true
+  }
+
+  #advance(draft: BatchDraft, cached: CachedRun, event: EngineEvent): void {
+    const { cache, runs, clock, random, metrics, logger } = this.#deps
+    const { head, plan, tasks } = cached.run
+    let disposition
+    try {
+      const context = { now: clock.now(), draw: random(), newAttemptId: newId, cancelGraceMs }
+      disposition = draft.apply(cache, cached, event, context)
+    } catch (error) {
+      runs.setAside(head.id, error)
+      throw brokenRun(head.id, error)
+    }
+    if (event.type === 'started' && event.isLeased && disposition === 'applied') {
+      const attemptId = tasks[event.ordinal]?.attemptId
+      if (attemptId != null) runs.leases.handedOver(attemptId, event.worker)
+    }
+    metrics.event(event.type, disposition)
+    if (disposition !== 'illegal') return
+    const task =
+      'ordinal' in event ? { operator_id: plan.operators[event.ordinal]?.id, attempt: event.attempt } : {}
+    logger.error({ run_id: head.id, ...task, event: event.type }, 'illegal transition refused')
+  }
+
+  /** A final run that an event did not bring back to life needs no place in memory. */
+  #forgetIfFinal(draft: BatchDraft, { run: { head } }: CachedRun): void {
+    if (isFinalRunState(head.state) && !draft.runIds().includes(head.id)) this.#deps.runs.forget(head.id)
+  }
+}
+
+/** The fault lies in the database. The message is parked, so that it can be sent again once the run is mended. */
+const brokenRun = (runId: string, cause?: unknown): AppError =>
+  new AppError('BROKER_MESSAGE_MALFORMED', 'the run it is about cannot be loaded or advanced', {
+    details: { run_id: runId },
+    cause,
+  })

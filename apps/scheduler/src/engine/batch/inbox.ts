@@ -1,0 +1,115 @@
+import type { Clock, Delivery, EngineEvent, Instant } from '@celeriac/core'
+
+/** A delivery on the event queue of a partition. */
+export interface DeliveryItem {
+  readonly kind: 'delivery'
+  readonly partition: number
+  readonly delivery: Delivery
+  /** Which subscription of the partition it came by; see `Ownership.termOf`. */
+  readonly term: number
+}
+
+/** An event that the engine sends itself: a wake, a confirm, what a loaded run is owed. */
+export interface EventItem {
+  readonly kind: 'event'
+  readonly runId: string
+  readonly event: EngineEvent
+}
+
+/** A worker runs an attempt of the run that is not in flight any more, unless something that waits here says otherwise. */
+export interface StrayItem {
+  readonly kind: 'stray'
+  readonly runId: string
+  readonly attemptId: string
+}
+
+/** An item that waits for the engine, with the time of its arrival. */
+export type InboxItem = (DeliveryItem | EventItem | StrayItem) & { readonly receivedAt: Instant }
+
+/**
+ * What the engine has received and not committed yet: waiting, in the batch in progress, or put off because the database
+ * or the broker could not be reached.
+ */
+export class Inbox {
+  readonly #clock: Clock
+  readonly #onWaiting: () => void
+  readonly #waiting: InboxItem[] = []
+  #inProgress: readonly InboxItem[] = []
+  /** Each item that is put off maps to the function that cancels its timer. */
+  readonly #putOff = new Map<InboxItem, () => void>()
+
+  /** `onWaiting` is called whenever there is a new item for a batch. */
+  constructor(clock: Clock, onWaiting: () => void = () => {}) {
+    this.#onWaiting = onWaiting
+    this.#clock = clock
+  }
+
+  /** How many items wait for a batch. */
+  get size(): number {
+    return this.#waiting.length
+  }
+
+  /** When the oldest uncommitted item arrived, or null if there is none. */
+  get oldestAt(): Instant | null {
+    let oldest: Instant | null = null
+    for (const items of [this.#waiting, this.#inProgress, this.#putOff.keys()])
+      for (const { receivedAt } of items) if (oldest === null || receivedAt < oldest) oldest = receivedAt
+    return oldest
+  }
+
+  /** When the next item arrived. Unlike `oldestAt` this costs nothing, but overlooks items that were put off. */
+  get nextAt(): Instant | null {
+    return this.#waiting[0]?.receivedAt ?? null
+  }
+
+  /** Whether an item is put off, so that later ones may overtake it. */
+  get hasPutOff(): boolean {
+    return this.#putOff.size > 0
+  }
+
+  add(item: DeliveryItem | EventItem | StrayItem): void {
+    // The item is not copied, because a spread of several kinds of objects is slow and thousands come each second.
+    this.#waiting.push(Object.assign(item, { receivedAt: this.#clock.now() }))
+    this.#onWaiting()
+  }
+
+  send(runId: string, event: EngineEvent): void {
+    this.add({ kind: 'event', runId, event })
+  }
+
+  /** Takes the next batch, which counts as in progress until `settle`. */
+  take(limit: number): readonly InboxItem[] {
+    this.#inProgress = this.#waiting.splice(0, limit)
+    return this.#inProgress
+  }
+
+  /** The batch in progress is committed, given back or put off. */
+  settle(): void {
+    this.#inProgress = []
+  }
+
+  /** The item waits again after this time; `onDue` is called then. */
+  putOff(item: InboxItem, delayMs: number, onDue = this.#onWaiting): void {
+    const cancel = this.#clock.after(delayMs, () => {
+      this.#putOff.delete(item)
+      this.#waiting.push(item)
+      onDue()
+    })
+    this.#putOff.set(item, cancel)
+  }
+
+  /** Puts the item back without asking for a batch. */
+  hold(item: InboxItem): void {
+    this.#waiting.push(item)
+  }
+
+  /** Takes everything that waits or is put off. */
+  empty(): readonly InboxItem[] {
+    for (const [item, cancel] of this.#putOff) {
+      cancel()
+      this.#waiting.push(item)
+    }
+    this.#putOff.clear()
+    return this.#waiting.splice(0)
+  }
+}

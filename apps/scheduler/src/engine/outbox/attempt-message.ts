@@ -1,0 +1,73 @@
+import { encodeTaskMessage, operatorTaskMessage, plainTaskMessage } from '@celeriac/contracts'
+import { AppError, maxMessageBytes } from '@celeriac/core'
+import type { ArtifactRef, JsonObject, OutgoingMessage, Run } from '@celeriac/core'
+import type { EngineDeps } from '../engine-deps.ts'
+
+/** A task is asked to end at its soft limit, and its process is killed this much later. */
+const hardLimitGraceS = 5
+
+/**
+ * Builds the Celery task of an operator's current attempt, or returns null if there is no attempt. Throws
+ * BROKER_MESSAGE_TOO_LARGE, and CONFIG_INVALID for an executor without a queue.
+ */
+export function attemptMessage(run: Run, ordinal: number, deps: EngineDeps): OutgoingMessage | null {
+  const { topology, artifacts, name: origin } = deps
+  const state = run.tasks[ordinal]
+  const operator = run.plan.operators[ordinal]
+  if (state === undefined || operator === undefined || state.attemptId === null) return null
+  const { attemptId, attempt } = state
+  const { id: runId, partition, datasets } = run.head
+  const replyTo = topology.eventQueue(partition)
+  const timeoutS = operator.timeoutMs === null ? null : operator.timeoutMs / 1_000
+  const limits = {
+    softTimeLimitS: timeoutS,
+    timeLimitS: timeoutS === null ? null : timeoutS + hardLimitGraceS,
+  }
+  const { task } = operator
+  if (task !== undefined) {
+    const { answerExchange } = topology
+    const message = plainTaskMessage(
+      { attemptId, runId, task, ...limits },
+      { replyTo, answerExchange, origin },
+    )
+    return withinLimit(encodeTaskMessage(message, task.queue ?? topology.celeryQueue))
+  }
+  const outputPrefix = artifacts.attemptPrefix({ runId, operatorId: operator.id, attempt })
+  const message = operatorTaskMessage(
+    {
+      attemptId,
+      runId,
+      operatorId: operator.id,
+      attempt,
+      algoName: operator.algoName,
+      params: operator.params,
+      inputs: inputsOf(run, ordinal),
+      outputPrefix,
+      artifactRoot: artifacts.root,
+      datasets,
+      ...limits,
+      ...(operator.platform === undefined ? {} : { platform: operator.platform }),
+      // The version of the head stays the same from the start of a run, or of a rerun, until it is cancelled or ends.
+      ...(operator.executor === 'dc' ? { workKey: `${run.head.version}.${state.retries}` } : {}),
+    },
+    { replyTo, origin },
+  )
+  return withinLimit(encodeTaskMessage(message, topology.executorQueue(operator.executor)))
+}
+
+function withinLimit(message: OutgoingMessage): OutgoingMessage {
+  const bytes = message.body.byteLength
+  if (bytes <= maxMessageBytes) return message
+  const advice = 'the task message is too large; pass large parameters as a data set'
+  throw new AppError('BROKER_MESSAGE_TOO_LARGE', advice, { details: { bytes, limit: maxMessageBytes } })
+}
+
+/** Lists the upstream artifacts of each input port. The outputs of a failed upstream do not exist and are left out. */
+function inputsOf(run: Run, ordinal: number): Record<string, JsonObject[]> {
+  const inputs: Record<string, JsonObject[]> = {}
+  for (const { port, from, fromPort } of run.plan.operators[ordinal]?.inputs ?? []) {
+    const artifact: ArtifactRef | undefined = run.tasks[from]?.result?.outputs[String(fromPort)]
+    if (artifact !== undefined) (inputs[String(port)] ??= []).push({ uri: artifact.uri, type: artifact.type })
+  }
+  return inputs
+}

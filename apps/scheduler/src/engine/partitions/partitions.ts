@@ -1,0 +1,108 @@
+import { messageOf, partitionOf } from '@celeriac/core'
+import type { EngineState } from '../engine-state.ts'
+import type { Runs } from '../runs/runs.ts'
+import { EventConsumers } from './event-consumers.ts'
+import { allPartitions } from './ownership.ts'
+
+/**
+ * Takes partitions over and gives them up. A partition is owned with all of its started runs or not at all, because the
+ * results of a missing run would be dropped as stale. Giving one up is always safe: the next delivery or probe makes
+ * its receiver take the partition over, with the runs as the database has them.
+ */
+export class Partitions {
+  readonly #state: EngineState
+  readonly #runs: Runs
+  readonly #consumers: EventConsumers
+
+  constructor(state: EngineState, runs: Runs) {
+    const { broker, inbox, ownership, cache, setAside } = state
+    this.#state = state
+    this.#runs = runs
+    this.#consumers = new EventConsumers({
+      ...state,
+      onDelivery: (partition, delivery) =>
+        inbox.add({ kind: 'delivery', partition, delivery, term: ownership.termOf(partition) }),
+      onLost: (partition) => this.#giveUpWithDeliveries(partition),
+      // What was sent to a broker inside this process is gone with it, and is sent again in any case.
+      hasUnsettled: (partition) => broker.isDurable && cache.hasReady(partition),
+      mayTakeUp: () => !runs.backpressure.isBehind(),
+      setAside: () => setAside.size,
+      onQueuedRuns: (runIds, isAll) => runs.takeUp(runIds, isAll),
+      onBeat: () => runs.retrySetAside(),
+    })
+  }
+
+  start(): Promise<void> {
+    return this.#consumers.start()
+  }
+
+  stop(): Promise<void> {
+    return this.#consumers.stop()
+  }
+
+  ownerOf(partition: number): string | null {
+    return this.#consumers.ownerOf(partition)
+  }
+
+  async takeOver(partition: number): Promise<void> {
+    const { store, name, logger, database, ownership } = this.#state
+    const { epoch } = await database.whileThere(() => store.claimPartition({ partition, owner: name }))
+    this.#runs.forgetPartition(partition)
+    // Runs that are still `queued` wait for the scan, which takes up as many as there is room for.
+    const runIds = await database.whileThere(() => store.listOpenRuns({ partition, startedOnly: true }))
+    ownership.gain(partition, epoch)
+    try {
+      // mutation point: takeover-without-loading
+      await this.#runs.loadAll(runIds)
+    } catch (error) {
+      this.giveUp(partition)
+      throw error
+    }
+    logger.info({ partition, epoch, open_runs: runIds.length }, 'partition taken over')
+    this.scan()
+  }
+
+  giveUp(partition: number): void {
+    if (!this.#state.ownership.lose(partition)) return
+    this.#runs.forgetPartition(partition)
+    this.#state.logger.info({ partition }, 'partition given up')
+  }
+
+  /** Gives every partition up at once, and takes none over until `resume`. */
+  async giveUpAll(): Promise<void> {
+    for (const partition of allPartitions) this.#giveUpWithDeliveries(partition)
+    await this.#consumers.suspend()
+  }
+
+  resume(): Promise<void> {
+    return this.#consumers.resume()
+  }
+
+  /** Looks for queued runs in the owned partitions without waiting for the next beat. */
+  scan(): void {
+    this.#consumers
+      .scan()
+      .catch((error: unknown) => this.#state.logger.warn({ err: messageOf(error) }, 'queued runs not read'))
+  }
+
+  /** Reads runs again whose memory differs from the database. Where that fails, the partition is given up. */
+  async reload(runIds: readonly string[]): Promise<void> {
+    const { cache, ownership, logger } = this.#state
+    for (const runId of runIds) {
+      if (cache.get(runId) === undefined) continue
+      this.#runs.forget(runId)
+      try {
+        if (ownership.owns(partitionOf(runId))) await this.#runs.load(runId)
+      } catch (error) {
+        logger.warn({ err: messageOf(error), run_id: runId }, 'run not loaded again')
+        this.giveUp(partitionOf(runId))
+      }
+    }
+  }
+
+  /** The subscription ends, so what it has delivered belongs to the next active consumer. */
+  #giveUpWithDeliveries(partition: number): void {
+    this.#state.ownership.nextTerm(partition)
+    this.giveUp(partition)
+  }
+}
