@@ -1,25 +1,14 @@
-// Bundles the simulation with the real sources of the platform, some of them mutated on the way.
+// Bundles the simulation with the real sources of the platform.
 import { readFileSync, rmSync } from 'node:fs'
-import { dirname, join } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { join } from 'node:path'
 import { build } from 'esbuild'
+import { faultsOfPoints, plantBugs, pointsIn, root } from './mutation-points.mjs'
 
-const root = join(dirname(fileURLToPath(import.meta.url)), '..', '..')
-
-const written = new Set()
-process.once('exit', () => {
-  for (const file of written) rmSync(file, { force: true })
-})
-
-/**
- * Writes `test/simulation/dist/<name>.mjs`, which goes with this process, and gives its path.
- * @param {string} name
- * @param {readonly { file: string, find: string, replace: string }[]} [changes] each must be found exactly once
- */
-export async function bundleSimulation(name, changes = []) {
-  const applied = new Set()
-  const outfile = join(root, 'test', 'simulation', 'dist', `${name}-${process.pid}.mjs`)
-  written.add(outfile)
+/** Writes a program that is removed when this process ends, and returns its path. `hasBugs` plants all bugs, switched off. */
+export async function bundleSimulation({ hasBugs }) {
+  const points = []
+  const outfile = join(root, 'test', 'simulation', 'dist', `simulation-${process.pid}.mjs`)
+  process.once('exit', () => rmSync(outfile, { force: true }))
   await build({
     entryPoints: [join(root, 'test', 'simulation', 'src', 'main.ts')],
     outfile,
@@ -35,32 +24,21 @@ export async function bundleSimulation(name, changes = []) {
         name: 'own-sources',
         setup(context) {
           context.onResolve({ filter: /^[^./]/ }, ({ path, kind }) => {
-            if (kind === 'entry-point') return undefined
-            const own = /^@celeriac\/(\w+)$/.exec(path)?.[1]
-            // The store is real in other tests: here is one of our own.
-            if (own === undefined || own === 'store') return { path, external: true }
-            const folder = ['scheduler', 'worker', 'cli'].includes(own) ? 'apps' : 'packages'
-            return { path: join(root, folder, own, 'src', 'index.ts') }
+            // The real store is for other tests. The simulation has one of its own.
+            const isOwn = path.startsWith('@celeriac/') && path !== '@celeriac/store'
+            return isOwn || kind === 'entry-point' ? undefined : { path, external: true }
           })
+          if (!hasBugs) return
           context.onLoad({ filter: /\.ts$/ }, ({ path }) => {
-            const mine = changes.filter(({ file }) => path === join(root, file))
-            if (mine.length === 0) return undefined
-            let contents = readFileSync(path, 'utf8')
-            for (const change of mine) {
-              const found = contents.split(change.find).length - 1
-              if (found !== 1)
-                throw new Error(`${change.file}: the text to mutate occurs ${found} times: ${change.find}`)
-              contents = contents.replace(change.find, () => change.replace)
-              applied.add(change)
-            }
-            return { contents, loader: 'ts' }
+            const source = readFileSync(path, 'utf8')
+            points.push(...pointsIn(source))
+            return { contents: plantBugs(source), loader: 'ts' }
           })
         },
       },
     ],
   })
-  const missed = changes.filter((change) => !applied.has(change))
-  if (missed.length > 0)
-    throw new Error(`not part of the simulation: ${missed.map(({ file }) => file).join(', ')}`)
+  const faults = hasBugs ? faultsOfPoints(points) : []
+  if (faults.length > 0) throw new Error(`in the sources that are simulated, ${faults.join('; ')}`)
   return outfile
 }

@@ -1,10 +1,11 @@
-// `npm run simulate [-- --seeds 10000]`: the engine and the workers under one seeded scheduler (test/simulation, docs/simulation.md).
-import { spawn, spawnSync } from 'node:child_process'
+// Reads the options of `npm run simulate`, bundles the simulation and runs it.
+import { spawnSync } from 'node:child_process'
 import { parseArgs } from 'node:util'
+import { mutations } from './mutations.mjs'
 
 const usage = `npm run simulate -- [options]
-  --seeds N        how many seeds (default 1000; of mutations: at most so many each, default 2000)
-  --from N         the first of them (default 1)
+  --seeds N        how many seeds (default 1000; of mutations: at most so many each, default 5000)
+  --from N         the first of them (default 1; of mutations: a seed that is known to find each)
   --jobs N         processes (default 2)
   --keep-going     do not end at the first violation
   --seed N         one seed alone; with --trace its whole story
@@ -15,7 +16,7 @@ const usage = `npm run simulate -- [options]
 const { values } = parseArgs({
   options: {
     seeds: { type: 'string' },
-    from: { type: 'string', default: '1' },
+    from: { type: 'string' },
     jobs: { type: 'string', default: '2' },
     seed: { type: 'string' },
     trace: { type: 'boolean', default: false },
@@ -34,29 +35,6 @@ for (const name of ['seeds', 'from', 'jobs', 'seed'])
     console.error(`--${name} takes a whole number from 1 on\n\n${usage}`)
     process.exit(2)
   }
-const { bundleSimulation } = await import('./bundle.mjs')
-const { mutations } = await import('./mutations.mjs')
-
-/** Options for the simulation itself. */
-const options = (seeds) => [
-  '--from',
-  values.from,
-  '--seeds',
-  values.seeds ?? seeds,
-  '--jobs',
-  values.jobs,
-  ...(values.seed === undefined ? [] : ['--seed', values.seed]),
-  ...(values.trace ? ['--trace'] : []),
-  ...(values['keep-going'] ? ['--keep-going'] : []),
-]
-const node = ['--enable-source-maps']
-
-if (!values.mutations) {
-  const program = await bundleSimulation('simulation')
-  const { status } = spawnSync(process.execPath, [...node, program, ...options('1000')], { stdio: 'inherit' })
-  process.exit(status ?? 1)
-}
-
 const chosen = mutations.filter(({ name }) => values.only === undefined || values.only === name)
 if (chosen.length === 0) {
   console.error(
@@ -64,32 +42,23 @@ if (chosen.length === 0) {
   )
   process.exit(2)
 }
-let missed = 0
-for (const { name, what, changes } of chosen) {
-  const program = await bundleSimulation(`mutated-${name}`, changes)
-  if (values.seed !== undefined) {
-    spawnSync(process.execPath, [...node, program, ...options('1')], { stdio: 'inherit' })
-    continue
-  }
-  const { seeds, elapsedS, failures } = JSON.parse(await outputOf([program, ...options('2000'), '--json']))
-  const [failure] = failures
-  if (failure === undefined) missed++
-  const verdict =
-    failure === undefined
-      ? `NOT FOUND in ${seeds} seeds`
-      : `found after ${seeds} seeds (${elapsedS.toFixed(1)} s) by seed ${failure.seed}: ${failure.violation.invariant}`
-  console.log(`${name.padEnd(26)} ${verdict}\n${' '.repeat(27)}${what}`)
-}
-if (values.seed === undefined) console.log(`${chosen.length - missed} of ${chosen.length} mutations found`)
-process.exit(missed > 0 ? 1 : 0)
 
-/** A violation is an answer here, so the exit code says nothing. */
-function outputOf(args) {
-  return new Promise((resolve, reject) => {
-    const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] })
-    let output = ''
-    child.stdout.on('data', (chunk) => (output += chunk))
-    child.on('error', reject)
-    child.on('close', () => resolve(output))
-  })
+// The bundler is imported late, so that `--help` works before anything is installed.
+const { bundleSimulation } = await import('./bundle.mjs')
+const program = await bundleSimulation({ hasBugs: values.mutations })
+const request = {
+  from: Number(values.from ?? 1),
+  seeds: Number(values.seeds ?? (values.mutations ? 5_000 : 1_000)),
+  jobs: Number(values.jobs),
+  replay: values.seed === undefined ? null : Number(values.seed),
+  isTraced: values.trace,
+  keepsGoing: values['keep-going'],
+  bugs: values.mutations
+    ? chosen.map(({ name, what, seed }) => ({ name, what, from: Number(values.from ?? seed) }))
+    : [],
 }
+// Nearly all that a seed allocates dies with it, so a large young generation saves most collections. Source maps make
+// each stack trace slow, and only a replay needs them.
+const flags = request.replay === null ? ['--min-semi-space-size=32'] : ['--enable-source-maps']
+const { status } = spawnSync(process.execPath, [...flags, program, JSON.stringify(request)], { stdio: 'inherit' })
+process.exit(status ?? 1)

@@ -29,7 +29,7 @@ interface Step {
 
 const realSetImmediate = globalThis.setImmediate
 const realRandom = Math.random
-const turn = (): Promise<void> => new Promise((resolve) => realSetImmediate(resolve))
+const settled = Promise.resolve()
 
 export class EventLoop {
   readonly random: Random
@@ -73,22 +73,43 @@ export class EventLoop {
   async run(untilMs: number, isDone: () => boolean): Promise<void> {
     const restore = this.#divert()
     try {
-      for (;;) {
-        const step = this.#heap[0]
-        if (isDone()) return
-        if (step === undefined || step.at > untilMs) {
-          this.now = Math.max(this.now, untilMs)
-          return
+      await new Promise<void>((resolve, reject) => {
+        const goOn = (): void => {
+          try {
+            if (this.#runToNextProgram(untilMs, isDone)) void settled.then(afterMicrotasks)
+            else resolve()
+          } catch (error) {
+            reject(error)
+          }
         }
-        this.#pop()
-        if (await this.#runStep(step)) for (const listener of this.#afterStep) listener(step.owner)
-      }
+        // A tick that a microtask asks for runs when no microtask is left, and costs far less than a turn of Node's loop.
+        const afterMicrotasks = (): void => process.nextTick(goOn)
+        goOn()
+      })
     } finally {
       restore()
     }
   }
 
-  async #runStep(step: Step): Promise<boolean> {
+  /** Returns true once a step of a process has begun, whose promises have to settle. The world outside has none. */
+  #runToNextProgram(untilMs: number, isDone: () => boolean): boolean {
+    for (;;) {
+      if (this.#isInStep) {
+        this.#isInStep = false
+        for (const listener of this.#afterStep) listener(this.#current)
+      }
+      const step = this.#heap[0]
+      if (isDone()) return false
+      if (step === undefined || step.at > untilMs) {
+        this.now = Math.max(this.now, untilMs)
+        return false
+      }
+      this.#pop()
+      if (this.#begin(step) && step.owner !== null) return true
+    }
+  }
+
+  #begin(step: Step): boolean {
     const { owner } = step
     if (step.isCancelled || owner?.isAlive === false) return false
     this.now = Math.max(this.now, step.at)
@@ -104,10 +125,6 @@ export class EventLoop {
     this.#current = owner
     this.#isInStep = true
     step.action()
-    // The world outside has no promises of its own to settle.
-    if (owner !== null) await turn()
-    this.#isInStep = false
-    this.#current = null
     return true
   }
 

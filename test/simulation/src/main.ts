@@ -1,40 +1,40 @@
-/**
- * The program behind `npm run simulate`: runs a range of seeds, spread over processes, and reports what it finds. Talks in
- * lines of JSON with `--json`, so that the mutations can be counted by another program.
- */
+/** The program behind `npm run simulate` spreads seeds over processes and reports what they find. */
 import { fork } from 'node:child_process'
-import { parseArgs } from 'node:util'
-import { simulateSeed, type SeedResult } from './simulate-seed.ts'
+import { once } from 'node:events'
+import { syncBuiltinESMExports } from 'node:module'
+import os from 'node:os'
+import { simulateSeed, type SeedOptions, type SeedResult } from './simulate-seed.ts'
 
-const { values } = parseArgs({
-  options: {
-    from: { type: 'string', default: '1' },
-    seeds: { type: 'string', default: '1000' },
-    jobs: { type: 'string', default: '2' },
-    seed: { type: 'string' },
-    trace: { type: 'boolean', default: false },
-    'keep-going': { type: 'boolean', default: false },
-    json: { type: 'boolean', default: false },
-    /** Set for the processes that run the seeds: first one, distance, one past the last. */
-    child: { type: 'string' },
-  },
-})
+/** What command.mjs asks for. */
+interface Request {
+  readonly from: number
+  readonly seeds: number
+  readonly jobs: number
+  readonly replay: number | null
+  readonly isTraced: boolean
+  readonly keepsGoing: boolean
+  readonly bugs: readonly { readonly name: string; readonly what: string; readonly from: number }[]
+}
 
-interface Totals {
-  seeds: number
-  steps: number
-  virtualMs: number
-  faults: number
-  executions: number
-  failures: SeedResult[]
+interface Trial {
+  readonly seed: number
+  readonly bug?: string
 }
 
 const seconds = (ms: number): string => (ms / 1_000).toFixed(3)
 const print = (line: string): void => void process.stdout.write(`${line}\n`)
 
-async function replay(seed: number): Promise<void> {
+function runTrial({ seed, bug }: Trial, options?: SeedOptions): Promise<SeedResult> {
+  Object.assign(globalThis, { plantedBug: bug })
+  return simulateSeed(seed, options)
+}
+
+async function replay(seed: number, { isTraced, bugs }: Request): Promise<void> {
   const story = (at: number, what: string): void => print(`${seconds(at).padStart(9)}  ${what}`)
-  const result = await simulateSeed(seed, values.trace ? { story } : {})
+  const options = isTraced ? { story } : {}
+  for (const { name } of bugs) print(summaryOf(await runTrial({ seed, bug: name }, options)))
+  if (bugs.length > 0) return
+  const result = await runTrial({ seed }, options)
   print(summaryOf(result))
   process.exitCode = result.violation === null ? 0 : 1
 }
@@ -49,68 +49,82 @@ function summaryOf({ seed, violation, steps, virtualMs, digest, faults, executio
   ].join('\n')
 }
 
-async function runChild(range: string): Promise<void> {
-  const [first = 0, distance = 1, end = 0] = range.split(',').map(Number)
-  for (let seed = first; seed < end; seed += distance)
-    await new Promise<void>((resolve, reject) => {
-      simulateSeed(seed).then(
-        (result) => process.send?.(result, undefined, undefined, () => resolve()),
-        reject,
-      )
+/** Runs `job` so many times side by side, each with a process of its own that stays warm from trial to trial. */
+async function inProcesses(
+  count: number,
+  job: (run: (trial: Trial) => Promise<SeedResult>) => Promise<void>,
+): Promise<void> {
+  const inProcess = async (): Promise<void> => {
+    const child = fork(process.argv[1] ?? '', [])
+    child.on('exit', (code, signal) => {
+      if (code !== 0) throw new Error(`a process ended with ${code ?? signal}`)
     })
-  process.disconnect()
-}
-
-async function runAll(from: number, seeds: number, jobs: number): Promise<Totals> {
-  const totals: Totals = { seeds: 0, steps: 0, virtualMs: 0, faults: 0, executions: 0, failures: [] }
-  const startedAt = Date.now()
-  let toldAt = startedAt
-  const children = Array.from({ length: jobs }, (_, job) =>
-    fork(process.argv[1] ?? '', ['--child', `${from + job},${jobs},${from + seeds}`]),
-  )
-  const onResult = (result: SeedResult): void => {
-    totals.seeds++
-    totals.steps += result.steps
-    totals.virtualMs += result.virtualMs
-    totals.faults += result.faults
-    totals.executions += result.executions
-    if (result.violation !== null) totals.failures.push(result)
-    if (result.violation !== null && !values.json) print(summaryOf(result))
-    if (result.violation !== null && !values['keep-going']) for (const child of children) child.kill()
-    if (Date.now() - toldAt < 5_000 || values.json) return
-    toldAt = Date.now()
-    const elapsedS = (toldAt - startedAt) / 1_000
-    print(`${totals.seeds} of ${seeds} seeds, ${elapsedS.toFixed(0)} s, ${totals.failures.length} violations`)
+    await job(async (trial) => {
+      child.send(trial)
+      return (await once(child, 'message'))[0] as SeedResult
+    })
+    child.disconnect()
   }
-  await Promise.all(
-    children.map(
-      (child) =>
-        new Promise<void>((resolve, reject) => {
-          child.on('message', (message) => onResult(message as SeedResult))
-          child.on('exit', (code, signal) =>
-            code === 0 || signal === 'SIGTERM'
-              ? resolve()
-              : reject(new Error(`a process ended with ${code ?? signal}`)),
-          )
-        }),
-    ),
-  )
-  return totals
+  await Promise.all(Array.from({ length: count }, inProcess))
 }
 
-async function main(): Promise<void> {
-  if (values.child !== undefined) return await runChild(values.child)
-  if (values.seed !== undefined) return await replay(Number(values.seed))
+async function runSeeds({ from, seeds, jobs, keepsGoing }: Request): Promise<void> {
+  const totals = { seeds: 0, violations: 0, steps: 0, virtualMs: 0, faults: 0, executions: 0, digest: 0 }
   const startedAt = Date.now()
-  const { failures, ...totals } = await runAll(Number(values.from), Number(values.seeds), Number(values.jobs))
-  const elapsedS = (Date.now() - startedAt) / 1_000
-  failures.sort((a, b) => a.seed - b.seed)
-  process.exitCode = failures.length > 0 ? 1 : 0
-  if (values.json) return print(JSON.stringify({ ...totals, elapsedS, failures }))
+  const elapsed = (): string => `${((Date.now() - startedAt) / 1_000).toFixed(1)} s`
+  const progress = setInterval(
+    () => print(`${totals.seeds} of ${seeds} seeds, ${elapsed()}, ${totals.violations} violations`),
+    5_000,
+  ).unref()
+  let next = from
+  await inProcesses(jobs, async (run) => {
+    while (next < from + seeds && (keepsGoing || totals.violations === 0)) {
+      const result = await run({ seed: next++ })
+      totals.seeds++
+      totals.digest ^= result.digest
+      for (const sum of ['steps', 'virtualMs', 'faults', 'executions'] as const) totals[sum] += result[sum]
+      if (result.violation === null) continue
+      totals.violations++
+      print(summaryOf(result))
+    }
+  })
+  clearInterval(progress)
+  process.exitCode = totals.violations > 0 ? 1 : 0
   print(
-    `${totals.seeds} seeds in ${elapsedS.toFixed(1)} s: ${failures.length} violations; ${totals.steps} steps, ` +
-      `${(totals.virtualMs / 3_600_000).toFixed(1)} virtual hours, ${totals.faults} faults, ${totals.executions} executions`,
+    `${totals.seeds} seeds in ${elapsed()}: ${totals.violations} violations; ${totals.steps} steps, ` +
+      `${(totals.virtualMs / 3_600_000).toFixed(1)} virtual hours, ${totals.faults} faults, ` +
+      `${totals.executions} executions, digest ${totals.digest}`,
   )
 }
 
-await main()
+async function findBugs({ bugs, seeds, jobs }: Request): Promise<void> {
+  const waiting = bugs.values()
+  let found = 0
+  await inProcesses(Math.min(jobs, bugs.length), async (run) => {
+    for (const { name, what, from } of waiting) {
+      let verdict = `NOT FOUND in ${seeds} seeds`
+      for (let seed = from; seed < from + seeds; seed++) {
+        const { violation } = await run({ seed, bug: name })
+        // A seed that fails without the bug as well says nothing about the bug.
+        if (violation === null || (await run({ seed })).violation !== null) continue
+        verdict = `found after ${seed - from + 1} seeds by seed ${seed}: ${violation.invariant}`
+        found++
+        break
+      }
+      print(`${name.padEnd(26)} ${verdict}\n${' '.repeat(27)}${what}`)
+    }
+  })
+  print(`${found} of ${bugs.length} mutations found`)
+  process.exitCode = found < bugs.length ? 1 : 0
+}
+
+// Each heartbeat reports the load of its machine. Reading the real one costs a system call and means nothing here.
+os.loadavg = () => [0.5, 0.25, 0]
+syncBuiltinESMExports()
+
+const request = JSON.parse(process.argv[2] ?? 'null') as Request | null
+if (request === null)
+  process.on('message', (trial) => void runTrial(trial as Trial).then((result) => process.send?.(result)))
+else if (request.replay !== null) await replay(request.replay, request)
+else if (request.bugs.length > 0) await findBugs(request)
+else await runSeeds(request)

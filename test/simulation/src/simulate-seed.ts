@@ -36,20 +36,21 @@ export async function simulateSeed(seed: number, { story }: SeedOptions = {}): P
   for (const machine of world.machines) machine.start(world.random.between(0, 500))
   users.start()
   faults.start()
-  const isOver = (): boolean =>
-    users.isDone &&
-    !world.isFaulty &&
-    database.runs.size > 0 &&
-    [...database.runs.values()].every(({ head }) => isFinalRunState(head.state))
+  // This is asked after every step, so it builds no lists.
+  const isOver = (): boolean => {
+    if (!users.isDone || world.isFaulty) return false
+    for (const { head } of database.runs.values()) if (!isFinalRunState(head.state)) return false
+    return database.runs.size > 0
+  }
   let overAt: number | null = null
   await loop.run(weather.faultyMs + patienceMs, () => {
     if (watch.violation !== null) return true
     if (!isOver()) overAt = null
     else overAt ??= loop.now
-    if (overAt === null) return false
+    if (overAt === null || loop.now - overAt <= aftermathMs) return false
     // Copies of a message that kills its worker outlive their run, each up to its delivery limit, and a queue does not
     // drain while its worker is dead. Deaths without an end use up the patience, and their message is a leftover then.
-    return loop.now - Math.max(overAt, ...world.machines.map(({ endedAt }) => endedAt)) > aftermathMs
+    return world.machines.every(({ endedAt }) => loop.now - endedAt > aftermathMs)
   })
   if (watch.violation === null) judgeEnd(world, users, overAt !== null)
   for (const line of world.standings()) world.tell(() => line)

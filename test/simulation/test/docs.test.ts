@@ -17,19 +17,27 @@ test('the page lists the invariants that are checked', () => {
   expect(namesUnder('What must always hold').toSorted()).toEqual(Object.keys(invariants).toSorted())
 })
 
-interface Mutation {
-  readonly name: string
-  readonly changes: readonly { readonly file: string; readonly find: string }[]
+const load = (name: string): Promise<unknown> => import(pathToFileURL(join(root, 'test', 'simulation', name)).href)
+const { mutations } = (await load('mutations.mjs')) as { mutations: readonly { name: string }[] }
+const { pointsInSources, faultsOfPoints } = (await load('mutation-points.mjs')) as {
+  pointsInSources: () => string[]
+  faultsOfPoints: (found: readonly string[]) => string[]
 }
-const file = pathToFileURL(join(root, 'test', 'simulation', 'mutations.mjs')).href
-const { mutations } = (await import(file)) as { mutations: readonly Mutation[] }
 
 test('the page lists the bugs that are planted', () => {
   expect(namesUnder('Planted bugs').toSorted()).toEqual(mutations.map(({ name }) => name).toSorted())
 })
 
 // Whoever changes the sources hears of it here, and not from the long run that plants them.
-test.each(mutations)('the sources have the place where $name is planted once', ({ changes }) => {
-  for (const { file: source, find } of changes)
-    expect(readFileSync(join(root, source), 'utf8').split(find)).toHaveLength(2)
+test('the sources have each mutation point once', () => {
+  expect(faultsOfPoints(pointsInSources())).toEqual([])
+})
+
+test('a mutation point that is lost, doubled or misspelt is named', () => {
+  const others = pointsInSources().filter((name) => name !== 'no-fence')
+  expect(faultsOfPoints([...others, 'no-scan', 'no-fense'])).toEqual([
+    '"// mutation point: no-fence" occurs 0 times instead of once',
+    '"// mutation point: no-scan" occurs 2 times instead of once',
+    'no mutation uses the point no-fense',
+  ])
 })
