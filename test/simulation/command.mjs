@@ -60,5 +60,7 @@ const request = {
 // Nearly all that a seed allocates dies with it, so a large young generation saves most collections. Source maps make
 // each stack trace slow, and only a replay needs them.
 const flags = request.replay === null ? ['--min-semi-space-size=32'] : ['--enable-source-maps']
-const { status } = spawnSync(process.execPath, [...flags, program, JSON.stringify(request)], { stdio: 'inherit' })
+const { status } = spawnSync(process.execPath, [...flags, program, JSON.stringify(request)], {
+  stdio: 'inherit',
+})
 process.exit(status ?? 1)

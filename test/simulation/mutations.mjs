@@ -80,13 +80,19 @@ export const mutations = [
     name: 'retry-keeps-number',
     what: 'a new attempt has the number of the one before',
     seed: 1,
-    points: { 'retry-keeps-number': { before: (task) => `${task} = { ...${task}, attempt: Math.max(0, ${task}.attempt - 1) }` } },
+    points: {
+      'retry-keeps-number': {
+        before: (task) => `${task} = { ...${task}, attempt: Math.max(0, ${task}.attempt - 1) }`,
+      },
+    },
   },
   {
     name: 'one-success-any-end',
     what: 'one_success is content with an upstream operator that ended, however',
     seed: 1,
-    points: { 'one-success-any-end': { instead: (states) => `if (${states}.some(isFinalTaskState)) return 'run'` } },
+    points: {
+      'one-success-any-end': { instead: (states) => `if (${states}.some(isFinalTaskState)) return 'run'` },
+    },
   },
   {
     name: 'cancel-revokes-nothing',
@@ -104,13 +110,24 @@ export const mutations = [
     name: 'lost-lease-keeps-attempt',
     what: 'a lease that expires leads to the same attempt once more',
     seed: 1,
-    points: { 'lost-lease-keeps-attempt': { instead: (draft, task) => `${draft}.resend({ ...${task}, losses: ${task}.losses + 1 })` } },
+    points: {
+      'lost-lease-keeps-attempt': {
+        instead: (draft, task) => `${draft}.resend({ ...${task}, losses: ${task}.losses + 1 })`,
+      },
+    },
   },
   {
     name: 'lease-judged-by-the-deaf',
     what: 'leases expire at once although their renewals could not be heard, or wait to be read',
     seed: 1,
-    points: { 'deafness-ignored': { before: () => 'return true' }, 'mark-not-awaited': { instead: (overdue, now) => `for (const id of [...${overdue}.values()].flat()) this.#expire(id, ${now})` }, 'late-renewal-ignored': skip },
+    points: {
+      'deafness-ignored': { before: () => 'return true' },
+      'mark-not-awaited': {
+        instead: (overdue, now) =>
+          `for (const id of [...${overdue}.values()].flat()) this.#expire(id, ${now})`,
+      },
+      'late-renewal-ignored': skip,
+    },
   },
   {
     name: 'leases-never-expire',

@@ -17,7 +17,8 @@ test('the page lists the invariants that are checked', () => {
   expect(namesUnder('What must always hold').toSorted()).toEqual(Object.keys(invariants).toSorted())
 })
 
-const load = (name: string): Promise<unknown> => import(pathToFileURL(join(root, 'test', 'simulation', name)).href)
+const load = (name: string): Promise<unknown> =>
+  import(pathToFileURL(join(root, 'test', 'simulation', name)).href)
 const { mutations } = (await load('mutations.mjs')) as { mutations: readonly { name: string }[] }
 const { pointsInSources, faultsOfPoints } = (await load('mutation-points.mjs')) as {
   pointsInSources: () => string[]

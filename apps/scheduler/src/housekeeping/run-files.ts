@@ -66,6 +66,8 @@ async function* filesOf(
     // A link that someone put there leads out of the run, perhaps into another one.
     if (!(await isDirectory(dirname(directory))) || !(await isDirectory(directory))) continue
     for (const name of await namesIn(directory)) {
+      // The file that was sent for this operator, such as a model to import, goes with the artifacts.
+      if (name === 'upload' && kind === 'artifacts') yield join(directory, name)
       const [, number, rest] = attemptName.exec(name) ?? []
       if (number === undefined || Number(number) > attempt) continue
       if ((rest === '.log.jsonl') === (kind === 'logs')) yield join(directory, name)
