@@ -1,5 +1,4 @@
-export * from './call/decode-task-call.ts'
-export * from './call/encode-task-call.ts'
+export * from './call/call-message.ts'
 export * from './call/message-codec.ts'
 export * from './call/python-repr.ts'
 export * from './call/signing.ts'

@@ -1,4 +1,9 @@
-export * from './messages/control-message.ts'
+export {
+  decodeControlMessage,
+  encodeControlReply,
+  encodeRevoke,
+  type ControlMessage,
+} from '@celeriac/celery/protocol'
 export * from './messages/engine-message.ts'
 export * from './messages/json-body.ts'
 export * from './messages/model-changed.ts'

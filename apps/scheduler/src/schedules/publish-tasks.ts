@@ -1,5 +1,5 @@
+import { encodeTaskCall, newCall, type MessageCodec } from '@celeriac/celery'
 import { isAppError, type OutgoingMessage, type PublishOutcome, type ScheduledTask } from '@celeriac/core'
-import { encodeTaskCall, type MessageCodec } from '@celeriac/tasks'
 import { declareMissingQueues } from '../declare-missing-queues.ts'
 import type { BeatDeps } from './beat-deps.ts'
 
@@ -91,42 +91,15 @@ function messageOf(
   { topology, clock, name }: Pick<BeatDeps, 'topology' | 'clock' | 'name'>,
 ): OutgoingMessage {
   const expires = task.expiresS === null ? null : new Date(createdAt + task.expiresS * 1_000)
-  return encodeTaskCall(
-    {
-      id,
-      task: task.task,
-      args: task.args,
-      kwargs: task.kwargs,
-      rootId: id,
-      parentId: null,
-      group: null,
-      groupIndex: null,
-      retries: 0,
-      eta: null,
-      expires: expires === null ? null : expires.toISOString().replace('Z', '+00:00'),
-      timelimit: [task.timeLimitS, task.softTimeLimitS],
-      shadow: null,
-      origin: name,
-      ignoreResult: task.ignoreResult,
-      replacedTaskNesting: 0,
-      stampedHeaders: null,
-      stamps: {},
-      headers: {},
-      replyTo: null,
-      priority: task.priority,
-      properties: {},
-      callbacks: null,
-      errbacks: null,
-      chain: null,
-      chord: null,
-    },
-    {
-      exchange: '',
-      routingKey: task.queue ?? topology.celeryQueue,
-      serializer: 'json',
-      compression: null,
-    },
-    codec,
-    clock.now(),
-  )
+  const call = {
+    ...newCall(id, task.task, task.args, task.kwargs),
+    expires: expires === null ? null : expires.toISOString().replace('Z', '+00:00'),
+    timelimit: [task.timeLimitS, task.softTimeLimitS] as const,
+    origin: name,
+    ignoreResult: task.ignoreResult,
+    priority: task.priority,
+  }
+  const routingKey = task.queue ?? topology.celeryQueue
+  const route = { exchange: '', routingKey, serializer: 'json', compression: null }
+  return encodeTaskCall(call, route, codec, clock.now())
 }

@@ -1,8 +1,9 @@
 import { AppError, maxTaskBytes, type Delivery } from '@celeriac/core'
 import { compressorOf, decompress, prepareCompression } from '../serializers/compression.ts'
 import { defaultSerializationLimits, type SerializationLimits } from '../serializers/limits.ts'
-import { createSerializers, type EncodedBody, type SerializersOptions } from '../serializers/serializers.ts'
+import { createSerializers, type SerializersOptions } from '../serializers/serializers.ts'
 import type { TaskRoute } from '../protocol/task-call.ts'
+import type { EncodedBody } from '../protocol/write-task.ts'
 import { createSigner, type MessageSigner, type SigningKey } from './signing.ts'
 import type { TaskValue } from '../protocol/task-value.ts'
 

@@ -13,6 +13,7 @@
  */
 import { createHmac, timingSafeEqual } from 'node:crypto'
 import { AppError, type JsonValue, type MessageProperties } from '@celeriac/core'
+import { signatureHeader } from '../protocol/task-headers.ts'
 
 export interface SigningKey {
   /** Names the key in messages; letters, digits, `-` and `_`. */
@@ -32,8 +33,6 @@ export type SignedMessage = Pick<
   MessageProperties,
   'contentType' | 'contentEncoding' | 'replyTo' | 'headers'
 > & { readonly body: Uint8Array }
-
-export const signatureHeader = 'celeriac-signature'
 
 const signedHeaders = [
   'compression',

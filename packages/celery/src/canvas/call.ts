@@ -1,4 +1,5 @@
 /** How a call changes a node: Celery's rules of partial application. */
+import { hasNone } from '../protocol/defined.ts'
 import type { TaskObject, TaskValue } from '../protocol/task-value.ts'
 import type { ChordNode, Node, TaskNode } from './node.ts'
 import type { SignatureDict, SignatureOptions } from '../protocol/signature-dict.ts'
@@ -30,12 +31,6 @@ export function mergedOptions(own: SignatureOptions, called: SignatureOptions): 
   return merged
 }
 
-/** Whether an object has no entries. */
-export function hasNone(entries: object): boolean {
-  for (const _ in entries) return false
-  return true
-}
-
 export const hasOption = (options: SignatureOptions, name: string): boolean =>
   options[name] !== undefined && options[name] !== null
 
@@ -62,7 +57,7 @@ export function withCall<N extends TaskNode | ChordNode>(node: N, call: Call): N
 
 /** A node that has the partial arguments of its caller: those of a group go to each member, of a chain to the first step. */
 export function withArguments(node: Node, args: readonly TaskValue[], kwargs: TaskObject): Node {
-  if (args.length === 0 && Object.keys(kwargs).length === 0) return node
+  if (args.length === 0 && hasNone(kwargs)) return node
   const call = { args, kwargs, options: {} }
   switch (node.kind) {
     case 'task':
@@ -81,9 +76,5 @@ export function withArguments(node: Node, args: readonly TaskValue[], kwargs: Ta
 export function listOption(
   value: SignatureDict | readonly SignatureDict[] | null | undefined,
 ): readonly SignatureDict[] {
-  if (value === undefined || value === null) return []
-  return isList(value) ? value : [value]
+  return value === undefined || value === null ? [] : [value].flat()
 }
-
-const isList = (value: SignatureDict | readonly SignatureDict[]): value is readonly SignatureDict[] =>
-  Array.isArray(value)

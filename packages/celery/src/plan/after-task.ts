@@ -106,7 +106,7 @@ function endedBadly(
   ]
 }
 
-function stored(
+export function stored(
   ended: EndedTask,
   what: Pick<StoreStep, 'state' | 'result' | 'traceback'>,
   children: readonly ResultTuple[],

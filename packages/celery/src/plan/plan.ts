@@ -5,7 +5,6 @@
  *   group   every member is published
  *   chord   every header member is published with the body; the size is set before the last of them
  */
-import type { TaskValue } from '../protocol/task-value.ts'
 import {
   emptyCall,
   hasOption,
@@ -23,7 +22,7 @@ import { FrozenResult } from '../canvas/frozen-result.ts'
 import { extendOption, withChordLinks } from '../canvas/links.ts'
 import {
   canvasError,
-  headerMembers,
+  headerGroup,
   nodeFromDict,
   nodeToDict,
   withOptions,
@@ -75,13 +74,9 @@ export function applyNode(node: Node, call: Call, draft: PlanDraft, isChild = tr
 }
 
 function applyTask(node: TaskNode, call: Call, draft: PlanDraft, isChild: boolean): FrozenResult {
-  const { context } = draft
-  const { task, args, kwargs, options } = withCall(node, call)
-  const id = options.task_id ?? context.newId()
-  draft.steps.push(
-    publishStep({ task, args, kwargs, options, id, replyTo: context.replyTo }, context.current),
-  )
-  const result = new FrozenResult(id)
+  const step = publishStep(withCall(node, call), draft.context)
+  draft.steps.push(step)
+  const result = new FrozenResult(step.call.id)
   if (isChild) draft.addChild(result)
   return result
 }
@@ -174,11 +169,7 @@ function applyChord(given: ChordNode, call: Call, draft: PlanDraft, isChild: boo
   )
   const bodyNode = withoutHeaderCopies(body.node)
 
-  const headerNode: GroupNode = {
-    kind: 'group',
-    members: headerMembers(node),
-    options: { ...('kind' in node.header ? node.header.options : {}), task_id: groupId },
-  }
+  const headerNode = withOptions(headerGroup(node), { task_id: groupId })
   const header = freezeGroup(headerNode, { groupId, rootId, chord: reportedTo(bodyNode) }, context)
   if (header.node.members.length > 0 && !isEmptyGroup(bodyNode) && chordSize(header.node) === 0)
     throw canvasError('no task of the header reports to the chord: its body would never run')
@@ -214,8 +205,5 @@ const headerId = (node: ChordNode): string | null =>
   ('kind' in node.header ? node.header.options.task_id : node.options.task_id) ?? null
 
 /** What a chord's options mean for its body: the delay is the header's, and the parent is whoever completes the header. */
-const optionsOfBody = (options: SignatureOptions): Record<string, TaskValue> =>
-  without(options, 'countdown', 'eta', 'link', 'link_error', 'parent_id', 'task_id') as Record<
-    string,
-    TaskValue
-  >
+const optionsOfBody = (options: SignatureOptions): SignatureOptions =>
+  without(options, 'countdown', 'eta', 'link', 'link_error', 'parent_id', 'task_id')

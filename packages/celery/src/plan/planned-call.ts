@@ -1,94 +1,85 @@
-import type { TaskObject, TaskValue } from '../protocol/task-value.ts'
-import { hasNone, listOption, without } from '../canvas/call.ts'
-import type { PublishStep } from './canvas-step.ts'
-import type { CurrentTask } from './plan-draft.ts'
-import type { SignatureOptions } from '../protocol/signature-dict.ts'
+import { listOption } from '../canvas/call.ts'
+import type { TaskNode } from '../canvas/node.ts'
+import {
+  newCall,
+  type Mutable,
+  type SignatureOptions,
+  type TaskCall,
+  type TaskValue,
+} from '../protocol/index.ts'
+import type { PlannedCall, PublishStep } from './canvas-step.ts'
+import type { PlanContext } from './plan-draft.ts'
 
-/** Options that the message itself carries; the others say how and when it is delivered. */
-const messageOptions = [
-  'task_id',
-  'root_id',
-  'parent_id',
-  'group_id',
-  'group_index',
-  'chord',
-  'chain',
-  'link',
-  'link_error',
-  'reply_to',
-  'retries',
-  'shadow',
-  'headers',
-  'ignore_result',
-  'replaced_task_nesting',
-  'stamped_headers',
-  'origin',
-  'argsrepr',
-  'kwargsrepr',
-] as const
+/** These options of a signature become fields of its call. All others say how and when the call is delivered. */
+const fieldOfOption = new Map<string, keyof TaskCall>([
+  ['task_id', 'id'],
+  ['root_id', 'rootId'],
+  ['parent_id', 'parentId'],
+  ['group_id', 'group'],
+  ['group_index', 'groupIndex'],
+  ['chord', 'chord'],
+  ['chain', 'chain'],
+  ['link', 'callbacks'],
+  ['link_error', 'errbacks'],
+  ['reply_to', 'replyTo'],
+  ['retries', 'retries'],
+  ['shadow', 'shadow'],
+  ['headers', 'headers'],
+  ['ignore_result', 'ignoreResult'],
+  ['replaced_task_nesting', 'replacedTaskNesting'],
+  ['stamped_headers', 'stampedHeaders'],
+  ['origin', 'origin'],
+  ['argsrepr', 'argsrepr'],
+  ['kwargsrepr', 'kwargsrepr'],
+])
 
-export interface ReadyCall {
-  readonly task: string
-  readonly args: readonly TaskValue[]
-  readonly kwargs: TaskObject
-  readonly options: SignatureOptions
-  /** Used when the options name none. */
-  readonly id: string
-  readonly replyTo: string | null
-}
+/** Gives the options with which {@link publishStep} makes the same call again. */
+export const optionsOfCall = (call: TaskCall): SignatureOptions => ({
+  ...(call.stampedHeaders === null ? {} : call.stamps),
+  ...Object.fromEntries([...fieldOfOption].map(([option, field]) => [option, call[field] ?? null])),
+  expires: call.expires,
+  time_limit: call.timelimit[0],
+  soft_time_limit: call.timelimit[1],
+  priority: call.priority,
+  ...call.properties,
+})
 
 /**
- * The publication of one task. A task that is published while another runs has that as its parent, and its root; but no
- * task is its own parent, as a retry or a replacement would be.
+ * Plans the publication of one task. A task that is published while another runs becomes its child and shares its root.
+ * A retry or a replacement has the id of the running task, so it keeps the parent of that task instead.
  */
-export function publishStep(ready: ReadyCall, current: CurrentTask | null): PublishStep {
-  const { options } = ready
-  const id = options.task_id ?? ready.id
-  const parentId = options.parent_id ?? current?.id ?? null
-  const stampedHeaders = options.stamped_headers ?? null
-  const stamps: Record<string, TaskValue> = {}
-  for (const name of stampedHeaders ?? []) {
-    const stamp = options[name]
-    if (stamp !== undefined) stamps[name] = stamp
-  }
-  const delivery = hasNone(options) ? options : without(options, ...messageOptions, ...(stampedHeaders ?? []))
+export function publishStep({ task, args, kwargs, options }: TaskNode, context: PlanContext): PublishStep {
+  const { current } = context
+  const call: Mutable<PlannedCall> = newCall(options.task_id ?? context.newId(), task, args, kwargs)
+  call.ignoreResult = null
+  call.replyTo = context.replyTo
+  call.rootId = current?.rootId ?? call.id
+  call.parentId = current?.id ?? null
+  const delivery = assignOptions(call, options)
+  if (call.parentId === call.id) call.parentId = current?.parentId ?? null
   const inherited = current?.priority ?? null
-  const calledFromTask = current !== null && (!options.root_id || !options.parent_id)
-  return {
-    kind: 'publish',
-    call: {
-      id,
-      task: ready.task,
-      args: ready.args,
-      kwargs: ready.kwargs,
-      rootId: options.root_id ?? current?.rootId ?? id,
-      parentId: parentId === id ? (current?.parentId ?? null) : parentId,
-      group: options.group_id ?? null,
-      groupIndex: options.group_index ?? null,
-      retries: options.retries ?? 0,
-      shadow: options.shadow ?? null,
-      origin: textOption(options, 'origin'),
-      argsrepr: textOption(options, 'argsrepr'),
-      kwargsrepr: textOption(options, 'kwargsrepr'),
-      ignoreResult: options.ignore_result ?? null,
-      replacedTaskNesting: options.replaced_task_nesting ?? 0,
-      stampedHeaders,
-      stamps,
-      headers: options.headers ?? {},
-      replyTo: options.reply_to ?? ready.replyTo,
-      callbacks: options.link ? listOption(options.link) : null,
-      errbacks: options.link_error ? listOption(options.link_error) : null,
-      chain: options.chain ?? null,
-      chord: options.chord ?? null,
-    },
-    delivery:
-      calledFromTask && inherited !== null && delivery['priority'] === undefined
-        ? { ...delivery, priority: inherited }
-        : delivery,
-  }
+  if (inherited !== null && (!options.root_id || !options.parent_id)) delivery['priority'] ??= inherited
+  return { kind: 'publish', call, delivery }
 }
 
-function textOption(options: SignatureOptions, name: string): string | null {
-  const value = options[name]
-  return typeof value === 'string' ? value : null
+/** Sorts the options into fields of the call and stamps, and returns the rest. */
+function assignOptions(call: Mutable<PlannedCall>, options: SignatureOptions): Record<string, TaskValue> {
+  const fields: Record<string, TaskValue> = call
+  const rest: Record<string, TaskValue> = {}
+  for (const name in options) {
+    const value = options[name] ?? null
+    const field = fieldOfOption.get(name)
+    // Options come over the wire unchecked, and a worker would refuse a call in which these are not texts.
+    if (value === null || (textOptions.has(name) && typeof value !== 'string')) continue
+    if (field !== undefined) fields[field] = value
+    else if (!options.stamped_headers?.includes(name)) rest[name] = value
+  }
+  const stamps: Record<string, TaskValue> = call.stamps
+  for (const name of options.stamped_headers ?? [])
+    if (options[name] !== undefined) stamps[name] = options[name]
+  call.callbacks = options.link ? listOption(options.link) : null
+  call.errbacks = options.link_error ? listOption(options.link_error) : null
+  return rest
 }
+
+const textOptions: ReadonlySet<string> = new Set(['origin', 'argsrepr', 'kwargsrepr'])

@@ -1,12 +1,12 @@
-import type { TaskObject, TaskValue } from '../protocol/task-value.ts'
-import { currentTask, type EndedTask, type TaskFailure } from './after-task.ts'
+import { isDeathHeader, type SignatureOptions, type TaskObject, type TaskValue } from '../protocol/index.ts'
+import { currentTask, stored, type EndedTask, type TaskFailure } from './after-task.ts'
 import { emptyCall } from '../canvas/call.ts'
 import type { CanvasStep } from './canvas-step.ts'
 import type { CanvasContext } from '../canvas/freeze.ts'
 import { taskNode } from '../canvas/node.ts'
 import { applyNode } from './plan.ts'
+import { optionsOfCall } from './planned-call.ts'
 import { PlanDraft } from './plan-draft.ts'
-import type { SignatureOptions } from '../protocol/signature-dict.ts'
 
 export interface RetryRequest {
   /** In place of those of the call. */
@@ -32,32 +32,11 @@ export function afterRetry(
 ): readonly CanvasStep[] {
   const { call } = ended
   const { exchange, routingKey } = retry.cameFrom
-  const [hard, soft] = call.timelimit
-  const stamps = call.stampedHeaders === null ? {} : { ...call.stamps, stamped_headers: call.stampedHeaders }
   const options: SignatureOptions = {
-    ...stamps,
-    task_id: call.id,
-    root_id: call.rootId,
-    parent_id: call.parentId,
-    group_id: call.group,
-    group_index: call.groupIndex,
-    shadow: call.shadow,
-    chord: call.chord,
-    chain: call.chain,
-    link: call.callbacks,
-    link_error: call.errbacks,
-    expires: call.expires,
-    time_limit: hard,
-    soft_time_limit: soft,
+    ...optionsOfCall(call),
     headers: withoutDeaths(call.headers),
-    reply_to: call.replyTo,
-    ignore_result: call.ignoreResult,
-    replaced_task_nesting: call.replacedTaskNesting,
-    origin: call.origin,
     argsrepr: retry.args === undefined ? (call.argsrepr ?? null) : null,
     kwargsrepr: retry.kwargs === undefined ? (call.kwargsrepr ?? null) : null,
-    priority: call.priority,
-    ...call.properties,
     ...(exchange === '' ? { queue: routingKey } : { exchange, routing_key: routingKey }),
     ...retry.options,
     retries: call.retries + 1,
@@ -69,25 +48,11 @@ export function afterRetry(
     options,
   })
   applyNode(node, emptyCall, draft)
-  if (!ended.storesResult) return draft.steps
-  return [
-    ...draft.steps,
-    {
-      kind: 'store',
-      taskId: call.id,
-      state: 'RETRY',
-      result: failure === null ? null : { ...failure.exception },
-      traceback: failure?.traceback ?? null,
-      children: [...ended.children, ...draft.children],
-      groupId: call.group,
-      parentId: call.parentId,
-      replyTo: call.replyTo,
-    },
-  ]
+  const result = failure === null ? null : { ...failure.exception }
+  const state = { state: 'RETRY', result, traceback: failure?.traceback ?? null } as const
+  return [...draft.steps, ...stored(ended, state, draft.children)]
 }
 
 /** RabbitMQ takes a message that carries the marks of its own dead-lettering for one that goes in circles. */
-function withoutDeaths(headers: TaskObject): TaskObject {
-  const isDeath = (name: string): boolean => /^x-(first-|last-)?death/.test(name)
-  return Object.fromEntries(Object.entries(headers).filter(([name]) => !isDeath(name)))
-}
+const withoutDeaths = (headers: TaskObject): TaskObject =>
+  Object.fromEntries(Object.entries(headers).filter(([name]) => !isDeathHeader(name)))

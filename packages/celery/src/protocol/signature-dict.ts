@@ -9,11 +9,11 @@ export type SignatureDict = {
   readonly args: readonly TaskValue[]
   readonly kwargs: TaskObject
   readonly options: SignatureOptions
-  readonly subtask_type: SubtaskType | null
+  readonly subtask_type: (typeof subtaskTypes)[number] | null
   readonly immutable: boolean
 }
 
-export type SubtaskType = 'chain' | 'group' | 'chord' | 'chunks' | 'xmap' | 'xstarmap'
+export const subtaskTypes = ['chain', 'group', 'chord', 'chunks', 'xmap', 'xstarmap'] as const
 
 /**
  * Options of a signature, under Celery's names. Unknown ones are kept, stamps among them. Times are seconds.

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import type { SignatureDict, SignatureOptions } from './signature-dict.ts'
+import { subtaskTypes, type SignatureDict, type SignatureOptions } from './signature-dict.ts'
 import type { TaskObject, TaskValue } from './task-value.ts'
 
 /** A JSON-like object: no Date, no bytes, no tagged value, no list. */
@@ -12,8 +12,6 @@ export function isTaskObject(value: unknown): value is TaskObject {
 // What the serializer gave are task values; checking each of them again is most of what a message would cost.
 const values = z.custom<readonly TaskValue[]>(Array.isArray, 'a list is expected')
 const object = z.custom<TaskObject>(isTaskObject, 'a mapping is expected')
-
-const subtaskTypes = ['chain', 'group', 'chord', 'chunks', 'xmap', 'xstarmap'] as const
 
 /** A signature; further keys are kept. */
 const signature: z.ZodType<SignatureDict> = z
@@ -46,12 +44,13 @@ const embedSchema = z.object({
 
 /** Protocol 2. */
 export const bodyV2Schema = z.tuple([values, object.nullable(), embedSchema.nullable()])
+export type TaskBody = z.output<typeof bodyV2Schema>
 
 /**
  * Whether the schema would give this body back as it is: one that nothing follows. As with headers, so that the schema need
  * not be asked about most messages.
  */
-export function isPlainBodyV2(body: unknown): body is z.output<typeof bodyV2Schema> {
+export function isPlainBodyV2(body: unknown): body is TaskBody {
   if (!Array.isArray(body) || body.length !== 3) return false
   const [args, kwargs, embed] = body as readonly unknown[]
   return (
@@ -62,18 +61,10 @@ export function isPlainBodyV2(body: unknown): body is z.output<typeof bodyV2Sche
 }
 
 const isPlainEmbed = ({ callbacks, errbacks, chain, chord }: TaskObject): boolean =>
-  (callbacks ?? null) === null &&
-  (errbacks ?? null) === null &&
-  (chain ?? null) === null &&
-  (chord ?? null) === null
+  (callbacks ?? errbacks ?? chain ?? chord ?? null) === null
 
 /** Protocol 1: what has become headers since is in the body. */
-export const bodyV1Schema = z.looseObject({
-  args: values.nullish(),
-  kwargs: object.nullish(),
-  callbacks: signatures,
-  errbacks: signatures,
-  chord: signature.nullish(),
-})
-
-export type TaskEmbed = z.output<typeof embedSchema>
+export const bodyV1Schema = embedSchema
+  .omit({ chain: true })
+  .extend({ args: values.nullish(), kwargs: object.nullish() })
+  .transform(({ args, kwargs, ...embed }): TaskBody => [args ?? [], kwargs ?? null, embed])

@@ -7,31 +7,7 @@ import { isTaskObject } from './task-body.ts'
  */
 export const returnsHeader = 'celeriac_returns'
 
-/** Headers that the protocol names, and our own; all others belong to the user. */
-export const protocolHeaders: ReadonlySet<string> = new Set([
-  'lang',
-  'task',
-  'id',
-  'shadow',
-  'eta',
-  'expires',
-  'group',
-  'group_index',
-  'retries',
-  'timelimit',
-  'root_id',
-  'parent_id',
-  'argsrepr',
-  'kwargsrepr',
-  'origin',
-  'ignore_result',
-  'replaced_task_nesting',
-  'stamped_headers',
-  'stamps',
-  'compression',
-  'meth',
-  returnsHeader,
-])
+export const signatureHeader = 'celeriac-signature'
 
 const name = z.string().min(1).max(255)
 const text = z.string().nullish()
@@ -41,12 +17,8 @@ const count = z.number().int().nonnegative()
 /** A time in Python's words; one without a zone is UTC, in which Celery writes unless it is told otherwise. */
 const moment = z
   .string()
-  .transform((value, context) => {
-    const at = Date.parse(withZone(value))
-    if (!Number.isNaN(at)) return withZone(value)
-    context.addIssue({ code: 'custom', message: 'not an ISO 8601 time' })
-    return z.NEVER
-  })
+  .transform(withZone)
+  .refine((value) => !Number.isNaN(Date.parse(value)), 'not an ISO 8601 time')
   .nullish()
 
 function withZone(value: string): string {
@@ -77,11 +49,39 @@ export const taskHeadersSchema = z.looseObject({
 
 export type TaskHeaders = z.output<typeof taskHeadersSchema>
 
+type WireHeaders = Readonly<Record<string, unknown>>
+
+/** These headers belong to the protocol or to our workers. All others belong to the user. */
+export const protocolHeaders: ReadonlySet<string> = new Set([
+  ...Object.keys(taskHeadersSchema.shape),
+  'lang',
+  'compression',
+  'meth',
+  returnsHeader,
+  signatureHeader,
+])
+
 /**
- * Whether the schema would give these headers back as they are. Nearly all messages have such, and each of them is asked
- * about: this costs a tenth of the schema, which has the last word on all others.
+ * Gives the checked headers, or null when they are not those of a task. The schema would return nearly all headers
+ * unchanged. Recognising those by hand costs a tenth as much, and the schema has the last word on all others.
  */
-export const arePlainHeaders = (headers: Readonly<Record<string, unknown>>): headers is TaskHeaders =>
+export function readHeaders(headers: WireHeaders): TaskHeaders | null {
+  if (arePlainHeaders(headers) || arePlainTimedHeaders(headers)) return headers
+  return taskHeadersSchema.safeParse(headers).data ?? null
+}
+
+export const arePlainHeaders = (headers: WireHeaders): headers is TaskHeaders =>
+  isAbsent(headers['eta']) && isAbsent(headers['expires']) && arePlainApartFromTimes(headers)
+
+const arePlainTimedHeaders = (headers: WireHeaders): headers is TaskHeaders =>
+  isUtc(headers['eta']) && isUtc(headers['expires']) && arePlainApartFromTimes(headers)
+
+const utcPattern =
+  /^\d{4}-(?:0[1-9]|1[0-2])-(?:0[1-9]|[12]\d|3[01])T(?:[01]\d|2[0-3]):[0-5]\d:[0-5]\d(?:\.\d+)?(?:Z|\+00:00)$/
+const isUtc = (value: unknown): boolean =>
+  isAbsent(value) || (typeof value === 'string' && utcPattern.test(value))
+
+const arePlainApartFromTimes = (headers: WireHeaders): boolean =>
   isName(headers['task']) &&
   isName(headers['id']) &&
   isAbsentOr(headers['root_id'], 'string') &&
@@ -89,8 +89,6 @@ export const arePlainHeaders = (headers: Readonly<Record<string, unknown>>): hea
   isAbsentOr(headers['group'], 'string') &&
   isCount(headers['group_index']) &&
   isCount(headers['retries']) &&
-  isAbsent(headers['eta']) &&
-  isAbsent(headers['expires']) &&
   isTimeLimit(headers['timelimit']) &&
   isAbsentOr(headers['shadow'], 'string') &&
   isAbsentOr(headers['origin'], 'string') &&

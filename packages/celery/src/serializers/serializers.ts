@@ -1,17 +1,11 @@
 import { isUtf8 } from 'node:buffer'
 import { AppError } from '@celeriac/core'
 import type { TaskValue } from '../protocol/task-value.ts'
+import type { EncodedBody } from '../protocol/write-task.ts'
 import { decodeJson, encodeJson, type JsonEncodeOptions } from './json.ts'
 import { defaultSerializationLimits, unreadable, type SerializationLimits } from './limits.ts'
 import { decodeMsgpack, encodeMsgpack } from './msgpack.ts'
 import { decodeYaml, encodeYaml } from './yaml.ts'
-
-/** A body and the two properties that say what it is. */
-export interface EncodedBody {
-  readonly contentType: string
-  readonly contentEncoding: string
-  readonly body: Uint8Array
-}
 
 export interface SerializersOptions {
   /** Formats to read, by name or content type, as Celery's `accept_content`. Default: json. */
@@ -38,6 +32,9 @@ const contentTypes = {
 export type SerializerName = keyof typeof contentTypes
 export const serializerNames = Object.keys(contentTypes) as readonly SerializerName[]
 
+const byContentType = new Map<string | undefined, SerializerName>(
+  serializerNames.map((name) => [contentTypes[name], name]),
+)
 const isSerializerName = (name: string): name is SerializerName => Object.hasOwn(contentTypes, name)
 
 /** Who can put a pickle into a queue runs code of their own in every worker that reads it. */
@@ -72,7 +69,7 @@ export function createSerializers(options: SerializersOptions = {}): Serializers
       return { contentType: contentTypes[name], contentEncoding, body: encode(value) }
     },
     decode(body, contentType) {
-      const name = serializerNames.find((known) => contentTypes[known] === essenceOf(contentType))
+      const name = byContentType.get(contentType) ?? byContentType.get(essenceOf(contentType))
       if (name === undefined || !accepted.has(name)) throw refusedContent(contentType, [...accepted])
       if (body.byteLength > limits.maxBytes) throw unreadable(`it is larger than ${limits.maxBytes} bytes`)
       return formats[name].decode(body)
@@ -97,9 +94,7 @@ const essenceOf = (contentType: string | undefined): string | undefined =>
   contentType?.split(';', 1)[0]?.trim().toLowerCase()
 
 function nameOf(format: string): SerializerName {
-  const name = isSerializerName(format)
-    ? format
-    : serializerNames.find((known) => contentTypes[known] === format)
+  const name = isSerializerName(format) ? format : byContentType.get(format)
   if (name === undefined) throw unknownSerializer(format)
   return name
 }

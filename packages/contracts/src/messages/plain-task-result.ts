@@ -27,12 +27,7 @@ export const returnedResult = (value: JsonValue): TaskResult => ({
 })
 
 /** Of a success whose value cannot be read: there is nothing to show of it. */
-export const unreadResult: TaskResult = {
-  outputs: {},
-  metrics: {},
-  compat: [],
-  returned: { value: null, isCutOff: true },
-}
+export const unreadResult: TaskResult = { ...returnedResult(null), returned: { value: null, isCutOff: true } }
 
 /** The event of a plain task's result. States beyond Celery's own, and progress in another form, are no end. */
 export function plainTaskEvent(meta: ResultMeta): ResultEvent {

@@ -25,7 +25,8 @@ export function failureOf(result: unknown, traceback: string | null): ReadFailur
     return { failure: { code: 'TASK_FAILED', message: 'failed without an error' }, retryable: true }
   const { exc_type, exc_message, code, message, retryable, details } = parsed.data
   const text = message ?? textOf(exc_message)
-  const known = code !== undefined && isErrorCode(code) ? code : codeOfException(exc_type)
+  const known =
+    code !== undefined && isErrorCode(code) ? code : (operatorCodes.get(exc_type) ?? 'TASK_FAILED')
   return {
     failure: {
       code: known,
@@ -43,18 +44,9 @@ export function failureOf(result: unknown, traceback: string | null): ReadFailur
  * package; only Celery's do. What the task itself raised may be tried again.
  */
 export function plainFailureOf(result: unknown, traceback: string | null): ReadFailure {
-  const { failure } = failureOf(result, traceback)
-  const code = failure.excType === undefined ? failure.code : codeOfCelery(failure.excType)
-  const { excType, message } = failure
-  return {
-    failure: {
-      code,
-      message,
-      ...(excType === undefined ? {} : { excType }),
-      ...(failure.traceback === undefined ? {} : { traceback: failure.traceback }),
-    },
-    retryable: errorCodes[code].retryable,
-  }
+  const { details: _, ...failure } = failureOf(result, traceback).failure
+  const code = celeryCodes.get(failure.excType ?? '') ?? 'TASK_FAILED'
+  return { failure: { ...failure, code }, retryable: errorCodes[code].retryable }
 }
 
 /** Celery sends an exception's arguments as a list. */
@@ -63,39 +55,21 @@ function textOf(args: JsonValue): string {
   return parts.map((part) => (typeof part === 'string' ? part : JSON.stringify(part))).join(', ')
 }
 
-/** What the exceptions of Celery mean here. */
-function codeOfCelery(excType: string): ErrorCode {
-  switch (excType) {
-    case 'WorkerLostError':
-      return 'TASK_WORKER_LOST'
-    case 'TimeLimitExceeded':
-    case 'SoftTimeLimitExceeded':
-      return 'TASK_TIMED_OUT'
-    case 'NotRegistered':
-      return 'TASK_ALGORITHM_NOT_FOUND'
-    case 'MemoryError':
-      return 'TASK_OUT_OF_MEMORY'
-    case 'TaskRevokedError':
-      return 'TASK_CANCELLED'
-    default:
-      return 'TASK_FAILED'
-  }
-}
+const celeryCodes = new Map<string, ErrorCode>([
+  ['WorkerLostError', 'TASK_WORKER_LOST'],
+  ['TimeLimitExceeded', 'TASK_TIMED_OUT'],
+  ['SoftTimeLimitExceeded', 'TASK_TIMED_OUT'],
+  ['NotRegistered', 'TASK_ALGORITHM_NOT_FOUND'],
+  ['MemoryError', 'TASK_OUT_OF_MEMORY'],
+  ['TaskRevokedError', 'TASK_CANCELLED'],
+])
 
-/** What those of our Python package mean besides, inside a stock Celery worker. */
-function codeOfException(excType: string): ErrorCode {
-  switch (excType) {
-    case 'AlgorithmNotFound':
-      return 'TASK_ALGORITHM_NOT_FOUND'
-    case 'InvalidParams':
-      return 'TASK_INVALID_PARAMS'
-    case 'InvalidInput':
-      return 'TASK_INVALID_INPUT'
-    case 'ArtifactNotFound':
-      return 'TASK_ARTIFACT_NOT_FOUND'
-    case 'Cancelled':
-      return 'TASK_CANCELLED'
-    default:
-      return codeOfCelery(excType)
-  }
-}
+/** Inside a stock Celery worker, an operator may also raise the exceptions of our Python package. */
+const operatorCodes = new Map<string, ErrorCode>([
+  ...celeryCodes,
+  ['AlgorithmNotFound', 'TASK_ALGORITHM_NOT_FOUND'],
+  ['InvalidParams', 'TASK_INVALID_PARAMS'],
+  ['InvalidInput', 'TASK_INVALID_INPUT'],
+  ['ArtifactNotFound', 'TASK_ARTIFACT_NOT_FOUND'],
+  ['Cancelled', 'TASK_CANCELLED'],
+])

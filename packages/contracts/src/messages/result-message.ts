@@ -1,3 +1,4 @@
+import { writeResult } from '@celeriac/celery/protocol'
 import {
   type AttemptOutcome,
   type Delivery,
@@ -13,7 +14,14 @@ import { decodePythonJson, encodeJson, jsonObject, parseWith } from './json-body
 import { celeryStates, returnedState } from './names.ts'
 import { plainTaskEvent } from './plain-task-result.ts'
 import { failureOf } from './result-failure.ts'
-import { resultSchema, startedEvent, taskProgressSchema, type TaskEvent } from './result-meta.ts'
+import {
+  resultSchema,
+  startedEvent,
+  taskProgressSchema,
+  type ResultEvent,
+  type ResultMeta,
+  type TaskEvent,
+} from './result-meta.ts'
 import { requireKnownVersion, unknownVersion, versionHeaders } from './versions.ts'
 
 const states = [...celeryStates, returnedState] as const
@@ -49,7 +57,13 @@ export function decodeResultMessage(
 ): TaskEvent {
   requireKnownVersion('result', delivery)
   const meta = parseWith(resultSchema, decodePythonJson(delivery.body), 'result')
-  if (isPlainTask(meta.task_id)) return { taskId: meta.task_id, event: plainTaskEvent(meta) }
+  return {
+    taskId: meta.task_id,
+    event: isPlainTask(meta.task_id) ? plainTaskEvent(meta) : attemptEvent(meta),
+  }
+}
+
+function attemptEvent(meta: ResultMeta): ResultEvent {
   const worker = meta.worker ?? null
   const startedAt = meta.started_at ?? null
   const status = states.find((state) => state === meta.status)
@@ -57,21 +71,14 @@ export function decodeResultMessage(
     throw unknownVersion('the state of the attempt is not known', { status: meta.status.slice(0, 100) })
   switch (status) {
     case 'STARTED':
-      return { taskId: meta.task_id, event: startedEvent(meta) }
+      return startedEvent(meta)
     case 'PROGRESS':
-      return {
-        taskId: meta.task_id,
-        event: { status: 'PROGRESS', progress: parseWith(taskProgressSchema, meta.result, 'result.result') },
-      }
+      return { status: 'PROGRESS', progress: parseWith(taskProgressSchema, meta.result, 'result.result') }
     case 'RETRY':
-      return { taskId: meta.task_id, event: { status: 'RETRY' } }
+      return { status: 'RETRY' }
     case 'SUCCESS': {
       const result = taskResultSchema.safeParse(meta.result)
-      if (result.success)
-        return {
-          taskId: meta.task_id,
-          event: { status: 'SUCCESS', result: result.data as TaskResult, worker, startedAt },
-        }
+      if (result.success) return { status: 'SUCCESS', result: result.data as TaskResult, worker, startedAt }
       // The attempt did end, so that the operator task must not wait for ever: its result is what is wrong.
       const failure: TaskFailure = {
         code: 'TASK_MALFORMED_RESULT',
@@ -82,20 +89,17 @@ export function decodeResultMessage(
             .map((issue) => `${issue.path.join('.')}: ${issue.message}`),
         },
       }
-      return {
-        taskId: meta.task_id,
-        event: { status: 'FAILURE', failure, retryable: false, worker, startedAt },
-      }
+      return { status: 'FAILURE', failure, retryable: false, worker, startedAt }
     }
     case 'FAILURE': {
       const { failure, retryable } = failureOf(meta.result, meta.traceback ?? null)
-      return { taskId: meta.task_id, event: { status: 'FAILURE', failure, retryable, worker, startedAt } }
+      return { status: 'FAILURE', failure, retryable, worker, startedAt }
     }
     case 'RETURNED':
-      return { taskId: meta.task_id, event: { status: 'RETURNED', worker } }
+      return { status: 'RETURNED', worker }
     case 'REVOKED': {
       const { failure } = failureOf(meta.result, null)
-      return { taskId: meta.task_id, event: { status: 'REVOKED', reason: failure.message } }
+      return { status: 'REVOKED', reason: failure.message }
     }
   }
 }
@@ -167,25 +171,10 @@ function encodeMeta(
   status: string,
   result: JsonObject,
   traceback: string | null,
-  runner: AttemptRunner,
+  { worker, startedAt }: AttemptRunner,
 ): OutgoingMessage {
-  return {
-    exchange: '',
-    routingKey: replyTo,
-    contentType: 'application/json',
-    contentEncoding: 'utf-8',
-    persistent: true,
-    priority: 0,
-    correlationId: taskId,
-    headers: versionHeaders('result'),
-    body: encodeJson({
-      task_id: taskId,
-      status,
-      result,
-      traceback,
-      children: [],
-      worker: runner.worker,
-      started_at: runner.startedAt,
-    }),
-  }
+  const meta = { task_id: taskId, status, result, traceback, children: [], worker, started_at: startedAt }
+  const message = writeResult(taskId, replyTo, encodeJson(meta))
+  message.headers = versionHeaders('result')
+  return message
 }

@@ -1,4 +1,13 @@
 import {
+  bodyOf,
+  decodeTaskJson,
+  jsonContent,
+  newCall,
+  readTask,
+  writeTask,
+  type TaskCall,
+} from '@celeriac/celery/protocol'
+import {
   AppError,
   type Delivery,
   type JsonObject,
@@ -6,24 +15,17 @@ import {
   type OutgoingMessage,
 } from '@celeriac/core'
 import { z } from 'zod'
-import { decodeJson, encodeJson, jsonArray, jsonObject, parseWith } from './json-body.ts'
+import { jsonObject, parseWith } from './json-body.ts'
 import { leaseHeader } from './names.ts'
 import { versionHeader } from './versions.ts'
 
-/** A Celery task, protocol v2: what a producer says. Source: reference of Celery's `as_task_v2`. */
-export interface TaskMessage {
-  readonly id: string
-  readonly task: string
+type SharedField = 'id' | 'task' | 'rootId' | 'parentId' | 'retries' | 'timelimit' | 'eta' | 'expires'
+
+/** The engine and its workers use this part of a Celery call. Its arguments are plain JSON. */
+export interface TaskMessage extends Pick<TaskCall, SharedField> {
   readonly args: readonly JsonValue[]
   readonly kwargs: JsonObject
-  readonly rootId: string
-  readonly parentId: string | null
   readonly replyTo: string
-  readonly retries: number
-  /** [hard, soft] in seconds, in this order on the wire. */
-  readonly timelimit: readonly [number | null, number | null]
-  readonly eta: string | null
-  readonly expires: string | null
   readonly origin: string
   readonly expirationMs?: number
   /** The sender knows leases: a worker may ack the task while it runs. @default false */
@@ -46,74 +48,36 @@ export interface TaskSignature {
   readonly immutable: boolean
 }
 
-/** Headers that are not here are nobody's business, and dropped: to carry them along costs as much as the rest. */
-const headersSchema = z.object({
-  lang: z.string(),
-  task: z.string().min(1).max(255),
-  id: z.string().min(1).max(255),
-  root_id: z.string().nullish(),
-  parent_id: z.string().nullish(),
-  retries: z.number().int().nonnegative().default(0),
-  timelimit: z.tuple([z.number().nullable(), z.number().nullable()]).nullish(),
-  eta: z.string().nullish(),
-  expires: z.string().nullish(),
-  origin: z.string().nullish(),
+const ownHeadersSchema = z.object({
   [leaseHeader]: z.boolean().nullish(),
   [versionHeader]: z.number().nullish(),
 })
 
-const bodySchema = z.tuple([jsonArray, jsonObject, z.object({})])
-
 const reprLimit = 1_024
 
-/**
- * The AMQP message of a task, addressed to `queue` through the default exchange. Without Celery's headers of stamps, which
- * producers before 5.3 do not send either: of a table of more than 19 entries, read one by one, V8 makes a dictionary,
- * which costs its reader several times as much.
- */
-export function encodeTaskMessage(message: TaskMessage, queue: string): OutgoingMessage {
-  return {
-    exchange: '',
-    routingKey: queue,
-    contentType: 'application/json',
-    contentEncoding: 'utf-8',
-    persistent: true,
-    priority: 0,
-    correlationId: message.id,
-    replyTo: message.replyTo,
-    ...(message.expirationMs === undefined ? {} : { expirationMs: message.expirationMs }),
-    headers: {
-      lang: 'py',
-      task: message.task,
-      id: message.id,
-      shadow: null,
-      eta: message.eta,
-      expires: message.expires,
-      group: null,
-      group_index: null,
-      retries: message.retries,
-      timelimit: [...message.timelimit],
-      root_id: message.rootId,
-      parent_id: message.parentId,
-      argsrepr: JSON.stringify(message.args).slice(0, reprLimit),
-      kwargsrepr: kwargsRepr(message.kwargs),
-      origin: message.origin,
-      ignore_result: false,
-      replaced_task_nesting: 0,
-      ...(message.isLeasable === true ? { [leaseHeader]: true } : {}),
-      ...(message.version === undefined ? {} : { [versionHeader]: message.version }),
-    },
-    body: encodeJson([
-      message.args,
-      message.kwargs,
-      {
-        callbacks: message.callbacks ?? null,
-        errbacks: message.errbacks ?? null,
-        chain: null,
-        chord: null,
-      },
-    ]),
+/** Addresses a task to `queue` through the default exchange. */
+export function encodeTaskMessage(task: TaskMessage, queue: string): OutgoingMessage {
+  const call: TaskCall = {
+    ...newCall(task.id, task.task, task.args, task.kwargs),
+    rootId: task.rootId,
+    parentId: task.parentId,
+    replyTo: task.replyTo,
+    retries: task.retries,
+    timelimit: task.timelimit,
+    eta: task.eta,
+    expires: task.expires,
+    origin: task.origin,
+    argsrepr: task.args.length === 0 ? '[]' : JSON.stringify(task.args).slice(0, reprLimit),
+    kwargsrepr: kwargsRepr(task.kwargs),
+    callbacks: (task.callbacks ?? null) as TaskCall['callbacks'],
+    errbacks: (task.errbacks ?? null) as TaskCall['errbacks'],
   }
+  const content = jsonContent(JSON.stringify(bodyOf(call)))
+  const message = writeTask(call, { exchange: '', routingKey: queue }, content)
+  if (task.expirationMs !== undefined) message.expirationMs = task.expirationMs
+  if (task.isLeasable === true) message.headers[leaseHeader] = true
+  if (task.version !== undefined) message.headers[versionHeader] = task.version
+  return message
 }
 
 /** Names only: values may be large or private, and monitors show the repr to everyone. */
@@ -124,26 +88,26 @@ const kwargsRepr = (kwargs: JsonObject): string =>
 
 /** Reads a delivery as a task. Throws BROKER_MESSAGE_MALFORMED with every problem. */
 export function decodeTaskMessage(delivery: Delivery): TaskMessage {
-  const headers = parseWith(headersSchema, delivery.headers ?? {}, 'headers')
+  const headers = parseWith(ownHeadersSchema, delivery.headers ?? {}, 'headers')
   if (delivery.contentType !== 'application/json')
     throw new AppError('BROKER_MESSAGE_MALFORMED', 'the content type of the task is not accepted', {
       details: { content_type: delivery.contentType ?? null, accepted: ['application/json'] },
     })
-  const [args, kwargs] = parseWith(bodySchema, decodeJson(delivery.body), 'body')
+  const call = readTask(delivery, decodeTaskJson(delivery.body))
   const version = headers[versionHeader]
   return {
-    id: headers.id,
-    task: headers.task,
-    args,
-    kwargs,
-    rootId: headers.root_id ?? headers.id,
-    parentId: headers.parent_id ?? null,
-    replyTo: delivery.replyTo ?? '',
-    retries: headers.retries,
-    timelimit: headers.timelimit ?? [null, null],
-    eta: headers.eta ?? null,
-    expires: headers.expires ?? null,
-    origin: headers.origin ?? '',
+    id: call.id,
+    task: call.task,
+    args: call.args as readonly JsonValue[],
+    kwargs: parseWith(jsonObject, call.kwargs, 'kwargs'),
+    rootId: call.rootId,
+    parentId: call.parentId,
+    replyTo: call.replyTo ?? '',
+    retries: call.retries,
+    timelimit: call.timelimit,
+    eta: call.eta,
+    expires: call.expires,
+    origin: call.origin ?? '',
     isLeasable: headers[leaseHeader] === true,
     ...(version == null ? {} : { version }),
   }

@@ -1,3 +1,4 @@
+import { isTaskObject } from '@celeriac/celery/protocol'
 import { AppError, isErrorCode, type Delivery, type JsonObject } from '@celeriac/core'
 import { z } from 'zod'
 import { decodePythonJson, jsonObject, parseWith } from '../messages/json-body.ts'
@@ -50,16 +51,14 @@ export function decodePredictAnswer(delivery: Pick<Delivery, 'body'>): PredictOu
 
 /** Predictions that fit the schema, which takes as long as everything else; null for what it has to look at. */
 function plainPredictions(answer: unknown): PredictOutcome | null {
-  if (!isObject(answer) || answer['status'] !== 'SUCCESS') return null
+  if (!isTaskObject(answer) || answer['status'] !== 'SUCCESS') return null
   const result = answer['result']
-  if (!isObject(result) || !Array.isArray(result['predictions']) || !isObject(result['timing'])) return null
+  if (!isTaskObject(result) || !Array.isArray(result['predictions']) || !isTaskObject(result['timing']))
+    return null
   const { queue_ms: queueMs, compute_ms: computeMs } = result['timing']
   if (!isDuration(queueMs) || !isDuration(computeMs)) return null
   return { kind: 'predictions', predictions: result['predictions'], timing: { queueMs, computeMs } }
 }
-
-const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
 
 const isDuration = (value: unknown): value is number => Number.isFinite(value) && (value as number) >= 0
 

@@ -3,8 +3,16 @@
  * on the hot path of every prediction, so its body is put together as text: the rows of many requests, each encoded
  * once, become the rows of one message.
  */
-import type { Delivery, JsonObject, JsonValue, OutgoingMessage } from '@celeriac/core'
-import { decodeJson } from '../messages/json-body.ts'
+import {
+  bodyTextOf,
+  decodeTaskJson,
+  isPlainBodyV2,
+  jsonContent,
+  newCall,
+  readHeaders,
+  writeTask,
+} from '@celeriac/celery/protocol'
+import type { Delivery, JsonValue, OutgoingMessage } from '@celeriac/core'
 import { leaseHeader, predictTaskName } from '../messages/names.ts'
 import { versionHeader } from '../messages/versions.ts'
 
@@ -21,40 +29,25 @@ export interface PredictCall {
   readonly expiresAt: number
 }
 
-const encoder = new TextEncoder()
-const noOptions = '{"callbacks":null,"errbacks":null,"chain":null,"chord":null}'
 /** Bytes of a message's body beside its rows and its URI, at most. */
 export const predictCallOverhead = 256
 
 /** The AMQP message, for `queue` through the default exchange. Rows are lists in the order of the signature. */
-export const encodePredictCall = (call: PredictCall, queue: string): OutgoingMessage => ({
-  exchange: '',
-  routingKey: queue,
-  contentType: 'application/json',
-  contentEncoding: 'utf-8',
-  persistent: false,
-  correlationId: call.id,
-  replyTo: call.replyTo,
-  expirationMs: call.remainingMs,
-  headers: {
-    lang: 'py',
-    task: predictTaskName,
-    id: call.id,
-    root_id: call.id,
-    parent_id: null,
-    group: null,
-    retries: 0,
-    timelimit: [call.remainingMs / 1_000, null],
-    eta: null,
-    expires: new Date(call.expiresAt).toISOString(),
-    argsrepr: '[]',
-    kwargsrepr: "{'model_uri': …, 'rows': …, 'columns': …}",
-    origin: call.origin,
-  },
-  body: encoder.encode(
-    `[[],{"model_uri":${JSON.stringify(call.modelUri)},"rows":[${call.rowTexts.join(',')}],"columns":null},${noOptions}]`,
-  ),
-})
+export function encodePredictCall(prediction: PredictCall, queue: string): OutgoingMessage {
+  const { id, modelUri, rowTexts, remainingMs } = prediction
+  const call = newCall(id, predictTaskName, [], {})
+  call.replyTo = prediction.replyTo
+  call.origin = prediction.origin
+  call.timelimit = [remainingMs / 1_000, null]
+  call.expires = new Date(prediction.expiresAt).toISOString()
+  call.argsrepr = '[]'
+  call.kwargsrepr = "{'model_uri': …, 'rows': …, 'columns': …}"
+  const kwargs = `{"model_uri":${JSON.stringify(modelUri)},"rows":[${rowTexts.join(',')}],"columns":null}`
+  const content = jsonContent(bodyTextOf(kwargs))
+  const message = writeTask(call, { exchange: '', routingKey: queue }, content, 'transient')
+  message.expirationMs = remainingMs
+  return message
+}
 
 /** A call as its worker reads it. Rows are not looked at. */
 export interface PlainPredictCall {
@@ -78,49 +71,16 @@ export function plainPredictCall({
   replyTo = '',
   body,
 }: Pick<Delivery, 'headers' | 'contentType' | 'replyTo' | 'body'>): PlainPredictCall | null {
-  const { task, id, expires = null } = headers
-  if (task !== predictTaskName || contentType !== 'application/json' || !hasPlainHeaders(headers)) return null
-  const content = decodeJson(body)
-  if (!Array.isArray(content) || content.length !== 3) return null
-  const [args, kwargs, options] = content as readonly unknown[]
-  if (!Array.isArray(args) || !isObject(kwargs) || !isObject(options)) return null
-  const { model_uri: modelUri, rows, columns = null } = kwargs
+  if (headers[leaseHeader] !== undefined || headers[versionHeader] !== undefined) return null
+  const checked = readHeaders(headers)
+  if (checked?.task !== predictTaskName || contentType !== 'application/json') return null
+  const content = decodeTaskJson(body)
+  if (!isPlainBodyV2(content)) return null
+  const { model_uri: modelUri, rows, columns = null } = content[1] ?? {}
   if (typeof modelUri !== 'string' || modelUri === '' || !Array.isArray(rows)) return null
   if (columns !== null && !isListOfTexts(columns)) return null
-  return { id: id as string, replyTo, modelUri, rows, columns, expires: expires as string | null }
+  return { id: checked.id, replyTo, modelUri, rows, columns, expires: checked.expires ?? null }
 }
 
-/** Whether `decodeTaskMessage` would find nothing wrong with them, nor anything that matters here but id and expiry. */
-function hasPlainHeaders(headers: Readonly<Record<string, JsonValue>>): boolean {
-  const { lang, id, retries = 0, timelimit = null } = headers
-  return (
-    typeof lang === 'string' &&
-    typeof id === 'string' &&
-    id !== '' &&
-    id.length <= 255 &&
-    Number.isSafeInteger(retries) &&
-    (retries as number) >= 0 &&
-    (timelimit === null || isTimeLimit(timelimit)) &&
-    isTextOrNothing(headers['root_id']) &&
-    isTextOrNothing(headers['parent_id']) &&
-    isTextOrNothing(headers['eta']) &&
-    isTextOrNothing(headers['expires']) &&
-    isTextOrNothing(headers['origin']) &&
-    headers[leaseHeader] === undefined &&
-    headers[versionHeader] === undefined
-  )
-}
-
-const isTextOrNothing = (value: JsonValue | undefined): boolean =>
-  value === undefined || value === null || typeof value === 'string'
-
-const isTimeLimit = (value: JsonValue): boolean =>
-  Array.isArray(value) && value.length === 2 && isNumberOrNull(value[0]) && isNumberOrNull(value[1])
-
-const isNumberOrNull = (value: unknown): boolean => value === null || Number.isFinite(value)
-
-const isListOfTexts = (value: JsonValue): value is string[] =>
+const isListOfTexts = (value: unknown): value is string[] =>
   Array.isArray(value) && value.every((item) => typeof item === 'string')
-
-const isObject = (value: unknown): value is JsonObject =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)

@@ -35,36 +35,18 @@ export function outgoingCall(
   unsaid: UnsaidOfCall = {},
 ): OutgoingMessage {
   const eta = dueAt(delivery, now)
-  // Field by field: a spread of so many is a tenth of what publishing costs.
+  // The planned call has all of these keys already (see `newCall`), which keeps the spread fast.
   const call: TaskCall = {
-    id: planned.id,
-    task: planned.task,
-    args: planned.args,
-    kwargs: planned.kwargs,
-    rootId: planned.rootId,
-    parentId: planned.parentId,
-    group: planned.group,
-    groupIndex: planned.groupIndex,
-    retries: planned.retries,
+    ...planned,
     eta: eta === null ? null : isoOf(eta),
     expires: expiryOf(delivery.expires, now),
     timelimit: [delivery.time_limit ?? null, delivery.soft_time_limit ?? null],
-    shadow: planned.shadow,
     origin: planned.origin ?? options.origin,
     argsrepr: planned.argsrepr ?? unsaid.argsrepr ?? null,
     kwargsrepr: planned.kwargsrepr ?? unsaid.kwargsrepr ?? null,
     ignoreResult: planned.ignoreResult ?? unsaid.ignoreResult ?? false,
-    replacedTaskNesting: planned.replacedTaskNesting,
-    stampedHeaders: planned.stampedHeaders,
-    stamps: planned.stamps,
-    headers: planned.headers,
-    replyTo: planned.replyTo,
     priority: delivery.priority ?? 0,
     properties: propertiesOf(delivery),
-    callbacks: planned.callbacks,
-    errbacks: planned.errbacks,
-    chain: planned.chain,
-    chord: planned.chord,
   }
   const target =
     typeof delivery.exchange === 'string' && delivery.exchange !== ''

@@ -6,7 +6,7 @@ import {
   type OutgoingMessage,
 } from '@celeriac/core'
 import { z } from 'zod'
-import { decodeJson, encodeJson, jsonObject, parseWith } from './json-body.ts'
+import { decodeJsonBody, encodeJsonBody, jsonObject, parseWith } from './json-body.ts'
 
 /** Celery's remote control (kombu's pidbox), as far as the platform itself uses it. */
 const controlSchema = z.looseObject({
@@ -39,7 +39,7 @@ export const encodeRevoke = (exchange: string, taskIds: readonly string[]): Outg
   contentType: 'application/json',
   contentEncoding: 'utf-8',
   headers: { clock: 0, expires: 0 },
-  body: encodeJson({
+  body: encodeJsonBody({
     method: 'revoke',
     arguments: { task_id: [...taskIds], terminate: true, signal: 'SIGTERM' },
     destination: null,
@@ -50,7 +50,7 @@ export const encodeRevoke = (exchange: string, taskIds: readonly string[]): Outg
 
 /** Throws BROKER_MESSAGE_MALFORMED. */
 export function decodeControlMessage(delivery: Delivery): ControlMessage {
-  const message = parseWith(controlSchema, decodeJson(delivery.body), 'control')
+  const message = parseWith(controlSchema, decodeJsonBody(delivery.body), 'control')
   return {
     method: message.method,
     arguments: message.arguments ?? {},
@@ -78,7 +78,7 @@ export const encodeControlReply = (
   contentType: 'application/json',
   contentEncoding: 'utf-8',
   headers: { ticket, clock },
-  body: encodeJson({ [node]: reply }),
+  body: encodeJsonBody({ [node]: reply }),
   // What a worker holds, or has heard of revocations, can be much.
   maxBytes: maxTaskBytes,
 })

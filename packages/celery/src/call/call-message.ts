@@ -1,9 +1,16 @@
-import { maxTtlMs, type Instant, type JsonObject, type JsonValue, type OutgoingMessage } from '@celeriac/core'
+import {
+  maxTtlMs,
+  type Delivery,
+  type Instant,
+  type JsonObject,
+  type JsonValue,
+  type OutgoingMessage,
+} from '@celeriac/core'
 import { isoTextOf } from '../serializers/iso-date.ts'
 import { isTaggedValue } from '../serializers/tagged-values.ts'
 import type { MessageCodec } from './message-codec.ts'
 import { pythonRepr } from './python-repr.ts'
-import { signatureHeader } from './signing.ts'
+import { bodyOf, hasNone, readTask, signatureHeader, writeTask } from '../protocol/index.ts'
 import type { TaskCall, TaskRoute } from '../protocol/task-call.ts'
 import type { TaskObject, TaskValue } from '../protocol/task-value.ts'
 
@@ -21,61 +28,27 @@ export function encodeTaskCall(
   codec: MessageCodec,
   now: Instant,
 ): OutgoingMessage {
-  const { callbacks, errbacks, chain, chord } = call
-  const embed = { callbacks, errbacks, chain, chord } as unknown as TaskObject
-  const content = codec.encodeBody([call.args, call.kwargs, embed], route)
-  const headers = headersOf(call)
+  const content = codec.encodeBody(bodyOf(call), route)
+  const message = writeTask(call, route, content)
+  message.maxBytes = codec.maxBytes
+  const { headers } = message
+  headers['argsrepr'] ??= call.args.length === 0 ? '()' : pythonRepr(call.args, { isTuple: true })
+  headers['kwargsrepr'] ??= hasNone(call.kwargs) ? '{}' : pythonRepr(call.kwargs)
+  headers['stamped_headers'] = call.stampedHeaders
+  headers['stamps'] = hasNone(call.stamps) ? {} : jsonHeaders(call.stamps)
   if (content.compression !== null) headers['compression'] = content.compression
   for (const name in call.headers) headers[name] = headerValue(call.headers[name] as TaskValue)
-  // Written into: a spread for each of the rare properties is half of what a message costs.
-  const message: Mutable<OutgoingMessage> = {
-    exchange: route.exchange,
-    routingKey: route.routingKey,
-    contentType: content.contentType,
-    contentEncoding: content.contentEncoding,
-    body: content.body,
-    persistent: true,
-    priority: call.priority,
-    correlationId: call.id,
-    headers,
-    maxBytes: codec.maxBytes,
-  }
-  if (call.replyTo !== null) message.replyTo = call.replyTo
   if (call.expires !== null && call.eta === null) {
     const expirationMs = Math.max(0, Math.ceil(Date.parse(call.expires) - now))
     if (expirationMs <= maxTtlMs) message.expirationMs = expirationMs
   }
-  const { app_id: appId, message_id: messageId, type } = call.properties
-  if (appId !== undefined) message.appId = appId
-  if (messageId !== undefined) message.messageId = messageId
-  if (type !== undefined) message.type = type
   if (codec.signer !== null) headers[signatureHeader] = codec.signer.sign(message)
   return message
 }
 
-type Mutable<T> = { -readonly [Key in keyof T]: T[Key] }
-
-const headersOf = (call: TaskCall): Mutable<JsonObject> => ({
-  lang: 'py',
-  task: call.task,
-  id: call.id,
-  shadow: call.shadow,
-  eta: call.eta,
-  expires: call.expires,
-  group: call.group,
-  group_index: call.groupIndex,
-  retries: call.retries,
-  timelimit: call.timelimit,
-  root_id: call.rootId,
-  parent_id: call.parentId,
-  argsrepr: call.argsrepr ?? (call.args.length === 0 ? '()' : pythonRepr(call.args, { isTuple: true })),
-  kwargsrepr: call.kwargsrepr ?? pythonRepr(call.kwargs),
-  origin: call.origin,
-  ignore_result: call.ignoreResult,
-  replaced_task_nesting: call.replacedTaskNesting,
-  stamped_headers: call.stampedHeaders,
-  stamps: jsonHeaders(call.stamps),
-})
+/** @throws AppError BROKER_MESSAGE_MALFORMED with every problem, BROKER_CONTENT_REFUSED, BROKER_SIGNATURE_INVALID */
+export const decodeTaskCall = (delivery: Delivery, codec: MessageCodec): TaskCall =>
+  readTask(delivery, codec.decodeBody(delivery))
 
 const jsonHeaders = (headers: TaskObject): JsonObject =>
   Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, headerValue(value)]))

@@ -1,8 +1,0 @@
-export type {
-  CanvasPlan,
-  CanvasStep,
-  DeliveryOptions,
-  PlannedCall,
-  PublishStep,
-  StoreStep,
-} from '@celeriac/celery'

@@ -1,1 +1,0 @@
-export type { SignatureDict, SignatureOptions, SubtaskType } from '@celeriac/celery'

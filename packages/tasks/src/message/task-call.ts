@@ -1,1 +1,0 @@
-export type { TaskCall, TaskRoute } from '@celeriac/celery'

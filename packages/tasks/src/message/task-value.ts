@@ -1,1 +1,0 @@
-export type { TaggedValue, TaskObject, TaskValue } from '@celeriac/celery'
