@@ -95,7 +95,7 @@ async function commit({ file, staging, staged, root, format, hash }: Commit) {
 const isFull: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT', 'EFBIG'])
 
 /** A file system that refuses (full, read-only, gone) is a store that is full or not available. */
-async function guard<T>(action: () => Promise<T>): Promise<T> {
+export async function guard<T>(action: () => Promise<T>): Promise<T> {
   try {
     return await action()
   } catch (cause) {
