@@ -1,5 +1,5 @@
 import type { MetricsRegistry, MetricTable } from '@celeriac/runtime'
-import type { PoolCounts, ReplacementReason } from './local/child-pool.ts'
+import type { PoolCounts, ReplacementReason } from './local/python-pool.ts'
 
 const replacementReasons = [
   'recycled',

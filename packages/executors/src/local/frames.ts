@@ -3,7 +3,7 @@ import { z } from 'zod'
 
 /**
  * The runner protocol, version 1: what the Python parent and its children say, and what they are told.
- * One connection per parent, three per child (control, stdout, stderr); the last two carry raw bytes after their hello.
+ * A parent has one connection. A child has control, stdout and stderr; the last two carry raw bytes after their hello.
  */
 export const maxFrameBytes = 1_048_576
 /** A hello is a few hundred bytes; nobody unauthenticated gets to fill a larger buffer. */
@@ -12,23 +12,13 @@ export const maxHelloBytes = 8_192
 const v = z.literal(1)
 const pid = z.number().int().min(2)
 
+const anyHello = z.looseObject({ v, type: z.literal('hello'), token: z.string(), pid })
 const helloSchema = z.discriminatedUnion('role', [
-  z.looseObject({
-    v,
-    type: z.literal('hello'),
+  anyHello.extend({
     role: z.literal('parent'),
-    token: z.string(),
-    pid,
     versions: z.record(z.string(), z.string().nullable()).default({}),
   }),
-  z.looseObject({
-    v,
-    type: z.literal('hello'),
-    role: z.enum(['control', 'stdout', 'stderr']),
-    token: z.string(),
-    child_id: z.string().min(1).max(64),
-    pid,
-  }),
+  anyHello.extend({ role: z.enum(['control', 'stdout', 'stderr']), child_id: z.string().min(1).max(64) }),
 ])
 export type HelloFrame = z.output<typeof helloSchema>
 export type ChildRole = 'control' | 'stdout' | 'stderr'
@@ -65,24 +55,11 @@ const progressSchema = z.looseObject({
 })
 /** The process ends after this: the operator had left others behind, which were ended. */
 const isLast = z.boolean().optional()
+const anyResult = z.looseObject({ v, type: z.literal('result'), delivery_id: z.string(), is_last: isLast })
 const resultSchema = z.discriminatedUnion('status', [
-  z.looseObject({
-    v,
-    type: z.literal('result'),
-    delivery_id: z.string(),
-    is_last: isLast,
-    status: z.literal('SUCCESS'),
-    /** Checked by whoever asked: an operator's result and a prediction look different. */
-    result: z.unknown(),
-  }),
-  z.looseObject({
-    v,
-    type: z.literal('result'),
-    delivery_id: z.string(),
-    is_last: isLast,
-    status: z.literal('FAILURE'),
-    error: errorSchema,
-  }),
+  // Whoever asked checks the result, because that of an operator and a prediction look different.
+  anyResult.extend({ status: z.literal('SUCCESS'), result: z.unknown() }),
+  anyResult.extend({ status: z.literal('FAILURE'), error: errorSchema }),
 ])
 const childFrameSchema = z.union([resultSchema, readySchema, progressSchema])
 export type ChildFrame = z.output<typeof childFrameSchema>

@@ -1,27 +1,21 @@
-import type {
-  AttemptHandle,
-  AttemptListener,
-  AttemptStatus,
-  Clock,
-  Executor,
-  OperatorAttempt,
-} from '@celeriac/core'
+import type { AttemptHandle, AttemptListener, Clock, Executor, OperatorAttempt } from '@celeriac/core'
 import { systemClock, type Logger, type MetricsRegistry } from '@celeriac/runtime'
 import { availableParallelism } from 'node:os'
-import { LocalAttempt } from './attempt.ts'
+import { Attempts } from '../attempts.ts'
 import { executorMeter, type ExecutorCounts } from '../metrics.ts'
-import { ChildPool } from './child-pool.ts'
+import { LocalAttempt } from './local-attempt.ts'
 import { defaultLogLimits, type LogLimits } from './log-budget.ts'
+import { PythonPool } from './python-pool.ts'
 import type { PythonCommand } from './runner-parent.ts'
 
 export interface LocalExecutorLimits {
-  /** Memory an attempt may take beyond what its process had; null = no limit. @default null */
+  /** The memory that an attempt may take beyond what its process had. Null sets no limit. @default null */
   readonly memoryBytes: number | null
   /** A process is replaced after this many attempts. @default 200 */
   readonly maxTasksPerChild: number
-  /** Between the request to end and SIGKILL. @default 5,000 */
+  /** The time between the request to end and SIGKILL. @default 5,000 */
   readonly cancelGraceMs: number
-  /** For the parent (which imports the scientific stack) and for each child. @default 60,000 */
+  /** It holds for the parent, which imports the scientific stack, and for each child. @default 60,000 */
   readonly startTimeoutMs: number
   readonly logs: LogLimits
 }
@@ -38,7 +32,7 @@ export interface LocalExecutorOptions {
   /** Name of the executor. @default 'local' */
   readonly name?: string
   readonly python: PythonCommand
-  /** Python processes. @default CPUs × 2 */
+  /** The number of Python processes. @default CPUs × 2 */
   readonly poolSize?: number
   readonly logger: Logger
   readonly clock?: Clock
@@ -54,11 +48,8 @@ export interface LocalExecutor extends Executor {
   readonly parentPid: number | undefined
 }
 
-/** Ended attempts whose status is still known. */
-const rememberedAttempts = 1_000
-
 /**
- * Runs attempts in a pool of warm Python processes on this machine; see `child-pool.ts` for how it heals and
+ * Runs attempts in a pool of warm Python processes on this machine; see `python-pool.ts` for how it heals and
  * `pool-child.ts` for what one process goes through. Running the same attempt id again while it runs gives the running
  * handle. A local attempt does not outlive its worker, so there is never one to adopt.
  */
@@ -68,7 +59,7 @@ export function createLocalExecutor(options: LocalExecutorOptions): LocalExecuto
   const name = options.name ?? 'local'
   const meter = options.metrics === undefined ? null : executorMeter(options.metrics, name)
   const counts = (): ExecutorCounts => ({ ...pool.counts, waiting: pool.waiting })
-  const pool = new ChildPool({
+  const pool = new PythonPool({
     python: options.python,
     size: options.poolSize ?? availableParallelism() * 2,
     maxJobsPerChild: limits.maxTasksPerChild,
@@ -80,34 +71,23 @@ export function createLocalExecutor(options: LocalExecutorOptions): LocalExecuto
     onChange: () => meter?.set(counts()),
     onReplaced: (why) => meter?.replaced(why),
   })
-  const attempts = new Map<string, LocalAttempt>()
-  const ended = new Set<string>()
+  const attempts = new Attempts<LocalAttempt>()
   let deliveries = 0
-
-  const forget = (attemptId: string): void => {
-    attempts.delete(attemptId)
-    ended.add(attemptId)
-    const [oldest] = ended
-    if (ended.size > rememberedAttempts && oldest !== undefined) ended.delete(oldest)
-  }
 
   const run = (attempt: OperatorAttempt, listener: AttemptListener): AttemptHandle => {
     const running = attempts.get(attempt.attemptId)
     if (running !== undefined) return running
-    const started = new LocalAttempt({
+    const local = new LocalAttempt({
       attempt,
       listener,
       deliveryId: `d${++deliveries}`,
       pool,
       clock,
       memoryBytes: limits.memoryBytes,
-      cancelGraceMs: limits.cancelGraceMs,
+      graceMs: limits.cancelGraceMs,
       logs: limits.logs,
     })
-    attempts.set(attempt.attemptId, started)
-    void started.outcome.then(() => forget(attempt.attemptId))
-    started.start()
-    return started
+    return attempts.start(local)
   }
 
   const stop = async (): Promise<void> => {
@@ -117,26 +97,18 @@ export function createLocalExecutor(options: LocalExecutorOptions): LocalExecuto
 
   return {
     name,
-    start: async () => {
-      try {
-        await pool.start()
-      } catch (error) {
-        await pool.stop()
-        throw error
-      }
-    },
+    start: () => pool.start(),
     stop,
     run,
-    status: (attemptId): AttemptStatus =>
-      attempts.get(attemptId)?.status ?? (ended.has(attemptId) ? 'finished' : 'unknown'),
+    status: (attemptId) => attempts.status(attemptId),
     cancel: (attemptId, reason) => attempts.get(attemptId)?.cancel(reason),
     adopt: () => Promise.resolve(null),
     counts,
     get versions() {
-      return pool.versions
+      return pool.runner.versions
     },
     get parentPid() {
-      return pool.parentPid
+      return pool.runner.parentPid
     },
   }
 }

@@ -2,7 +2,7 @@ import { messageOf, type Clock } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
 import { randomBytes, timingSafeEqual } from 'node:crypto'
 import { mkdtemp, rm } from 'node:fs/promises'
-import { createServer, type Server, type Socket } from 'node:net'
+import { createServer, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { FrameDecoder } from './frame-codec.ts'
@@ -11,8 +11,14 @@ import { maxHelloBytes, parseHello, type HelloFrame } from './frames.ts'
 /** A connection whose peer proved to know the token. */
 export interface Handshake {
   readonly hello: HelloFrame
-  /** Paused, with what arrived behind the hello still in it: `resume` it once listeners are there. */
+  /** It is paused and still holds what arrived behind the hello. Resume it once listeners are there. */
   readonly socket: Socket
+}
+
+interface RunnerSocketOptions {
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly onHandshake: (handshake: Handshake) => void
 }
 
 /** A Unix socket's path has room for 107 bytes on Linux and 103 on macOS. */
@@ -25,26 +31,20 @@ const helloTimeoutMs = 10_000
  */
 export class RunnerSocket {
   readonly path: string
-  readonly token: string
+  readonly token = randomBytes(24).toString('base64url')
   readonly #directory: string
-  readonly #server: Server
+  readonly #server = createServer()
   readonly #connections = new Set<Socket>()
 
-  private constructor(directory: string, server: Server, token: string) {
+  private constructor(directory: string) {
     this.#directory = directory
     this.path = path.join(directory, 'runner.sock')
-    this.#server = server
-    this.token = token
   }
 
-  static async open(options: {
-    readonly clock: Clock
-    readonly logger: Logger
-    readonly onHandshake: (handshake: Handshake) => void
-  }): Promise<RunnerSocket> {
+  static async open(options: RunnerSocketOptions): Promise<RunnerSocket> {
     const directory = await mkdtemp(path.join(socketRoot(), 'celeriac-'))
-    const server = createServer()
-    const socket = new RunnerSocket(directory, server, randomBytes(24).toString('base64url'))
+    const socket = new RunnerSocket(directory)
+    const server = socket.#server
     server.on('connection', (connection) => socket.#greet(connection, options))
     await new Promise<void>((resolve, reject) => {
       server.once('error', reject)
@@ -62,14 +62,7 @@ export class RunnerSocket {
     await rm(this.#directory, { recursive: true, force: true })
   }
 
-  #greet(
-    connection: Socket,
-    options: {
-      readonly clock: Clock
-      readonly logger: Logger
-      readonly onHandshake: (handshake: Handshake) => void
-    },
-  ): void {
+  #greet(connection: Socket, options: RunnerSocketOptions): void {
     this.#connections.add(connection)
     connection.on('close', () => this.#connections.delete(connection))
     // A reset connection is a closed one; 'close' follows.

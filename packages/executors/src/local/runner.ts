@@ -1,5 +1,5 @@
 import { AppError, type Clock } from '@celeriac/core'
-import type { Logger } from '@celeriac/runtime'
+import { backoffMs, type Logger } from '@celeriac/runtime'
 import type { Socket } from 'node:net'
 import type { ChildRole, ExitedFrame } from './frames.ts'
 import { RunnerParent, type PythonCommand } from './runner-parent.ts'
@@ -8,18 +8,18 @@ import { RunnerSocket, type Handshake } from './runner-socket.ts'
 /**
  * DESIGN
  *
- * Runner = socket + at most one Python parent. States:
+ * A runner is the socket and at most one Python parent. These are its states:
  *   stopped ── start ──▶ starting ── hello ──▶ up ── lost ──▶ waiting (backoff) ──▶ starting …
  *                            └── lost or no hello in time ──▶ waiting
  * - `start` rejects when the first parent does not come up; later losses heal by themselves.
- * - A parent that is lost takes its children with it. `generation` grows with each parent: connections of children of an
+ * - A parent that is lost takes its children with it. Connections of children of an
  *   earlier one are refused, since their ids are not expected any more.
  * - A child is announced (`onChild`) when all three of its connections are there, in whatever order they came.
  */
 export interface ChildConnection {
   readonly childId: string
   readonly pid: number
-  /** Paused sockets. */
+  /** The three sockets are paused. */
   readonly control: Socket
   readonly stdout: Socket
   readonly stderr: Socket
@@ -42,10 +42,10 @@ export interface RunnerOptions {
   readonly listener: RunnerListener
 }
 
-const backoffMs = { first: 100, max: 10_000 }
+const restartBackoff = { firstMs: 100, longestMs: 10_000 }
 
 interface Expected {
-  readonly connections: Map<ChildRole, Socket>
+  readonly connections: Partial<Record<ChildRole, Socket>>
   pid: number | null
 }
 
@@ -111,7 +111,7 @@ export class Runner {
   /** Asks for a child; false when there is no parent to fork it. */
   fork(childId: string): boolean {
     if (!this.#isUp || this.#parent === null) return false
-    this.#expected.set(childId, { connections: new Map(), pid: null })
+    this.#expected.set(childId, { connections: {}, pid: null })
     this.#parent.fork(childId)
     return true
   }
@@ -120,7 +120,7 @@ export class Runner {
   abandon(childId: string): void {
     const expected = this.#expected.get(childId)
     this.#expected.delete(childId)
-    for (const socket of expected?.connections.values() ?? []) socket.destroy()
+    for (const socket of Object.values(expected?.connections ?? {})) socket.destroy()
     if (expected?.pid) killGroup(expected.pid)
   }
 
@@ -158,8 +158,7 @@ export class Runner {
       this.#first = null
       return
     }
-    const delayMs = Math.min(backoffMs.max, backoffMs.first * 2 ** this.#losses)
-    this.#losses += 1
+    const delayMs = backoffMs(restartBackoff, this.#losses++)
     this.#options.logger.warn(
       { err: error, details: error.details, delay_ms: delayMs },
       'the Python parent was lost; it is started again',
@@ -168,8 +167,7 @@ export class Runner {
     this.#options.listener.onDown(error)
   }
 
-  #onHandshake(handshake: Handshake): void {
-    const { hello, socket } = handshake
+  #onHandshake({ hello, socket }: Handshake): void {
     if (hello.role === 'parent') {
       const parent = this.#parent
       if (parent === null || this.#isUp) return this.#refuse(socket, 'parent')
@@ -183,16 +181,12 @@ export class Runner {
       return
     }
     const expected = this.#expected.get(hello.child_id)
-    const isOdd = expected?.connections.has(hello.role) || (expected?.pid ?? hello.pid) !== hello.pid
+    const isOdd =
+      expected?.connections[hello.role] !== undefined || (expected?.pid ?? hello.pid) !== hello.pid
     if (expected === undefined || isOdd) return this.#refuse(socket, hello.role)
     expected.pid = hello.pid
-    expected.connections.set(hello.role, socket)
-    const { connections } = expected
-    const [control, stdout, stderr] = [
-      connections.get('control'),
-      connections.get('stdout'),
-      connections.get('stderr'),
-    ]
+    expected.connections[hello.role] = socket
+    const { control, stdout, stderr } = expected.connections
     if (control === undefined || stdout === undefined || stderr === undefined) return
     this.#expected.delete(hello.child_id)
     // A child came up: whatever was wrong before is over, so that the next loss is met without delay.
@@ -207,9 +201,9 @@ export class Runner {
 }
 
 /** Kills a child and all that it started in its process group. A group that is gone already is no fault. */
-export function killGroup(pid: number, signal: NodeJS.Signals = 'SIGKILL'): void {
+export function killGroup(pid: number): void {
   try {
-    process.kill(-pid, signal)
+    process.kill(-pid, 'SIGKILL')
   } catch (error) {
     if (!(error instanceof Error && 'code' in error && error.code === 'ESRCH')) throw error
   }

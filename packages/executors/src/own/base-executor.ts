@@ -9,6 +9,7 @@ import {
   type OperatorAttempt,
 } from '@celeriac/core'
 import { systemClock, type Logger } from '@celeriac/runtime'
+import { Attempts } from '../attempts.ts'
 import { defaultLogLimits, type LogLimits } from '../local/log-budget.ts'
 import type { ExecutorBehaviour } from './behaviour.ts'
 import { OwnAttempt } from './own-attempt.ts'
@@ -18,14 +19,12 @@ export interface BaseExecutorOptions {
   readonly behaviour: ExecutorBehaviour
   readonly logger: Logger
   readonly clock?: Clock
-  /** Between the two signals of a cancel, and again until an attempt that ignores both is given up. @default 5,000 */
+  /** The time between the two signals of a cancel, and again until an attempt that ignores both is given up. @default 5,000 */
   readonly graceMs?: number
   readonly logs?: LogLimits
 }
 
 const defaultGraceMs = 5_000
-/** Ended attempts whose status is still known. */
-const rememberedAttempts = 1_000
 
 /**
  * Makes an executor of a behaviour: the rules that every executor has to keep are kept here, once.
@@ -37,15 +36,12 @@ const rememberedAttempts = 1_000
 export class BaseExecutor implements Executor {
   readonly name: string
   readonly #options: BaseExecutorOptions
-  readonly #clock: Clock
-  readonly #attempts = new Map<string, OwnAttempt>()
-  readonly #ended = new Set<string>()
+  readonly #attempts = new Attempts<OwnAttempt>()
   #stopping: Promise<void> | null = null
 
   constructor(options: BaseExecutorOptions) {
     this.name = options.name
     this.#options = options
-    this.#clock = options.clock ?? systemClock
   }
 
   async start(): Promise<void> {
@@ -69,7 +65,7 @@ export class BaseExecutor implements Executor {
   }
 
   status(attemptId: string): AttemptStatus {
-    return this.#attempts.get(attemptId)?.status ?? (this.#ended.has(attemptId) ? 'finished' : 'unknown')
+    return this.#attempts.status(attemptId)
   }
 
   cancel(attemptId: string, reason: string): void {
@@ -88,11 +84,17 @@ export class BaseExecutor implements Executor {
   }
 
   #begin(attempt: OperatorAttempt, listener: AttemptListener, adopted: object | null): AttemptHandle {
-    const { behaviour, graceMs = defaultGraceMs, logs = defaultLogLimits } = this.#options
+    const {
+      behaviour,
+      clock = systemClock,
+      graceMs = defaultGraceMs,
+      logs = defaultLogLimits,
+    } = this.#options
     const begun = new OwnAttempt({
       attempt,
       listener,
-      clock: this.#clock,
+      clock,
+      isStopped: this.#stopping !== null,
       graceMs,
       logs,
       execute: (job) => behaviour.execute(attempt, job, adopted),
@@ -102,17 +104,7 @@ export class BaseExecutor implements Executor {
           'the executor did not end an attempt that it was told to kill',
         ),
     })
-    this.#attempts.set(attempt.attemptId, begun)
-    void begun.outcome.then(() => this.#forget(attempt.attemptId))
-    begun.start(this.#stopping !== null)
-    return begun
-  }
-
-  #forget(attemptId: string): void {
-    this.#attempts.delete(attemptId)
-    this.#ended.add(attemptId)
-    const [oldest] = this.#ended
-    if (this.#ended.size > rememberedAttempts && oldest !== undefined) this.#ended.delete(oldest)
+    return this.#attempts.start(begun)
   }
 
   async #stop(): Promise<void> {

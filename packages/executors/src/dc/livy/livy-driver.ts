@@ -1,12 +1,12 @@
 import { AppError } from '@celeriac/core'
 import { z } from 'zod'
+import { RecentMap } from '@celeriac/runtime'
 import { CodeServer, codeNotFetched, withoutCodeSecrets, type CodeOffer } from '../code-server.ts'
 import type { ComputeDriver, JobOutput, JobRequest, JobStatus, Room } from '../driver.ts'
 import { platformHttp, type PlatformHttp } from '../platform-http.ts'
 import { isFetchFailure, javaError } from '../spark/java-error.ts'
 import { jobProgram } from '../spark/job-program.ts'
 import { jobProperties, jobSize, type SparkJobOptions } from '../spark/job-properties.ts'
-import { RecentJobs } from '../spark/recent-jobs.ts'
 import { logParts, outputFrom, slide, type LogWindow } from './batch-log.ts'
 
 const STARVING = 'Initial job has not accepted any resources'
@@ -47,10 +47,11 @@ class LivyDriver implements ComputeDriver {
   readonly #options: LivyDriverOptions
   readonly #http: PlatformHttp
   readonly #code: CodeServer
-  readonly #offers = new RecentJobs<CodeOffer>()
-  readonly #windows = new RecentJobs<LogWindow>()
+  // Nobody tells a driver when a job is done with, so its oldest notes make way.
+  readonly #offers = new RecentMap<string, CodeOffer>(1_000)
+  readonly #windows = new RecentMap<string, LogWindow>(1_000)
   /** Livy stops a batch only by deleting it. */
-  readonly #stopped = new RecentJobs<true>()
+  readonly #stopped = new RecentMap<string, true>(1_000)
 
   constructor(options: LivyDriverOptions) {
     this.#options = options

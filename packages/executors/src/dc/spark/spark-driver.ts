@@ -1,3 +1,4 @@
+import { RecentMap } from '@celeriac/runtime'
 import { CodeServer, codeNotFetched, type CodeOffer } from '../code-server.ts'
 import type { ComputeDriver, JobOutput, JobRequest, JobStatus, Room } from '../driver.ts'
 import { clusterRoom, counted } from './cluster-room.ts'
@@ -16,7 +17,6 @@ import {
   type JobLabel,
   type MasterState,
 } from './master-state.ts'
-import { RecentJobs } from './recent-jobs.ts'
 import { SparkMaster, SUBMIT_CLASS } from './spark-master.ts'
 import { logPageUrl, readWorkerLog } from './worker-log.ts'
 
@@ -35,9 +35,10 @@ class SparkDriver implements ComputeDriver {
   readonly #options: SparkDriverOptions
   readonly #master: SparkMaster
   readonly #code: CodeServer
-  readonly #offers = new RecentJobs<CodeOffer>()
+  // Nobody tells a driver when a job is done with, so its oldest notes make way.
+  readonly #offers = new RecentMap<string, CodeOffer>(1_000)
   /** Null marks a job that is not Celeriac's. */
-  readonly #labels = new RecentJobs<JobLabel | null>()
+  readonly #labels = new RecentMap<string, JobLabel | null>(1_000)
 
   constructor(options: SparkDriverOptions) {
     this.#options = options

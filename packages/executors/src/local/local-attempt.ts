@@ -1,0 +1,72 @@
+import { isAppError } from '@celeriac/core'
+import { Attempt, type AttemptOptions } from '../attempts.ts'
+import { operatorTaskOf } from '../operator-task.ts'
+import { LogBudget } from './log-budget.ts'
+import { isTainted, ofError, outcomeOf } from './outcome.ts'
+import type { JobEnd, PoolChild } from './pool-child.ts'
+import type { PythonPool } from './python-pool.ts'
+
+interface LocalAttemptOptions extends AttemptOptions {
+  readonly deliveryId: string
+  readonly pool: PythonPool
+  readonly memoryBytes: number | null
+}
+
+/** An attempt that waits for a Python process of the pool and runs in it. While it waits, a cancel ends it at once. */
+export class LocalAttempt extends Attempt<LocalAttemptOptions> {
+  #child: PoolChild | null = null
+  #withdraw?: () => void
+
+  start(): void {
+    this.#withdraw = this.options.pool.acquire({
+      onChild: (child) => this.#run(child),
+      onUnavailable: (error) => this.finish(ofError(error)),
+    })
+  }
+
+  protected askToEnd(reason: string): void {
+    if (this.#child !== null) return this.#child.interrupt()
+    this.#withdraw?.()
+    this.finish({ status: 'revoked', reason })
+  }
+
+  protected forceToEnd(): void {
+    this.#child?.kill()
+  }
+
+  #run(child: PoolChild): void {
+    const { attempt, listener, clock, deliveryId, memoryBytes, logs, pool } = this.options
+    try {
+      child.begin({
+        request: {
+          type: 'run',
+          delivery_id: deliveryId,
+          task: operatorTaskOf(attempt),
+          soft_time_limit_s: attempt.softTimeLimitS,
+          memory_limit_bytes: memoryBytes,
+        },
+        logs: {
+          budget: new LogBudget(logs, clock),
+          onLines: (lines) => listener.onLog(lines),
+        },
+        onProgress: ({ current, total, message }) =>
+          listener.onProgress({ current, total, message: (message ?? '').slice(0, 1_000) }),
+        onEnd: (end) => this.#onEnd(child, end),
+      })
+    } catch (error) {
+      if (!isAppError(error)) throw error
+      // The request is too large for a frame, so the child was not touched.
+      pool.giveBack(child)
+      return this.finish(ofError(error))
+    }
+    this.#child = child
+    this.started()
+  }
+
+  #onEnd(child: PoolChild, end: JobEnd): void {
+    this.#child = null
+    if (this.decided !== null || isTainted(end)) this.options.pool.remove(child)
+    else this.options.pool.release(child)
+    this.finish(outcomeOf(end, this.decided))
+  }
+}
