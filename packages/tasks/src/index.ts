@@ -51,8 +51,8 @@ export {
   type TaskRoute,
   type TaskValue,
 } from '@celeriac/celery'
-export { noLogs, type LogSink } from './worker/log-sink.ts'
-export { taskWorkerMetricTable } from './worker/metrics.ts'
+export { noLogs, type LogSink } from './worker/operators/log-sink.ts'
+export { taskWorkerMetricTable } from './worker/operators/metrics.ts'
 export type { ScaleRange } from './worker/plain/autoscaler.ts'
 export { loadTaskApp, type HasTaskApp } from './worker/plain/load-task-app.ts'
 export { plainTaskMetricTable } from './worker/plain/metrics.ts'
@@ -63,9 +63,9 @@ export { ChildPool, type ChildPoolOptions } from './worker/pool/child-pool.ts'
 export { InlinePool } from './worker/pool/inline-pool.ts'
 export { spawnProcess, spawnThread, type SpawnOptions } from './worker/pool/spawn-child.ts'
 export type { TaskPool } from './worker/pool/task-pool.ts'
-export { logFields } from './worker/running-attempt.ts'
-export type { Predict, PredictAnswer, PredictRuntime } from './worker/predict-worker.ts'
-export type { ReceivedCall } from './worker/prediction-call.ts'
+export { logFields } from './worker/operators/running-attempt.ts'
+export type { Predict, PredictAnswer, PredictRuntime } from './worker/predict/predict-runtime.ts'
+export type { ReceivedCall } from './worker/predict/prediction-call.ts'
 export { createTaskWorker } from './worker/task-worker.ts'
 export type { TaskWorker, TaskWorkerOptions } from './worker/task-worker-options.ts'
 export {

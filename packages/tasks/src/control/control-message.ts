@@ -1,12 +1,14 @@
 /** Messages of kombu's pidbox, from the asking side. */
-import type { Serializers, TaskObject, TaskValue } from '@celeriac/celery'
+import { createSerializers, serializerNames, type TaskObject, type TaskValue } from '@celeriac/celery'
 import { AppError, type Delivery, type JsonObject, type OutgoingMessage } from '@celeriac/core'
+
+const { encode, decode } = createSerializers({ accept: serializerNames, nonFinite: 'write' })
 
 /** Which nodes a command is meant for. @default all */
 export interface ControlTarget {
   /** Node names, as `celery@host`. */
   readonly destination?: readonly string[]
-  /** Instead of a destination: nodes whose names fit. */
+  /** Without a destination, the command is for the nodes whose names fit this. */
   readonly pattern?: string
   /** What the pattern is. @default `glob` */
   readonly matcher?: 'glob' | 'pcre'
@@ -15,11 +17,11 @@ export interface ControlTarget {
 export interface ControlRequest {
   readonly method: string
   readonly arguments: TaskObject
-  readonly target: ControlTarget
-  /** Where answers go; null: none are wanted. */
-  readonly replyTo: { readonly exchange: string; readonly routingKey: string; readonly ticket: string } | null
-  /** Unix time in seconds after which nobody needs to answer; 0: never. */
-  readonly expires: number
+  readonly target?: ControlTarget
+  /** Answers go here. Without it none are wanted. */
+  readonly replyTo?: { readonly exchange: string; readonly routingKey: string; readonly ticket: string }
+  /** Nobody needs to answer after this Unix time in seconds. @default no limit */
+  readonly expires?: number
   readonly clock: number
 }
 
@@ -27,10 +29,9 @@ export interface ControlRequest {
 export function encodeControlRequest(
   exchange: string,
   request: ControlRequest,
-  { encode }: Serializers,
-  serializer: string,
+  serializer = 'json',
 ): OutgoingMessage {
-  const { method, target, replyTo, expires, clock } = request
+  const { method, target = {}, replyTo = null, expires = 0, clock } = request
   const { destination, pattern, matcher = 'glob' } = target
   const body: TaskObject = {
     method,
@@ -58,15 +59,12 @@ export function encodeControlRequest(
 export interface ControlReply {
   readonly ticket: string
   readonly clock: number | null
-  /** By node; one, from Celery and from us. */
+  /** The format allows several nodes, but Celery and Celeriac send one. */
   readonly answers: readonly (readonly [node: string, answer: TaskValue])[]
 }
 
 /** @throws AppError BROKER_MESSAGE_MALFORMED, BROKER_CONTENT_REFUSED */
-export function decodeControlReply(
-  { body, contentType, headers = {} }: Pick<Delivery, 'body' | 'contentType' | 'headers'>,
-  { decode }: Serializers,
-): ControlReply {
+export function decodeControlReply({ body, contentType, headers = {} }: Delivery): ControlReply {
   const { ticket, clock }: JsonObject = headers
   const answers = decode(body, contentType)
   if (typeof ticket !== 'string' || !isObject(answers))

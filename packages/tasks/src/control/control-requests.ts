@@ -1,46 +1,53 @@
 import { buildTopology, type Topology } from '@celeriac/broker'
-import {
-  createSerializers,
-  serializerNames,
-  type Serializers,
-  type TaskObject,
-  type TaskValue,
-} from '@celeriac/celery'
-import { AppError, type Broker, type Clock } from '@celeriac/core'
-import { newId, type Logger } from '@celeriac/runtime'
+import type { TaskObject, TaskValue } from '@celeriac/celery'
+import { AppError, messageOf, type Broker, type Clock } from '@celeriac/core'
+import { newId, within, type Logger } from '@celeriac/runtime'
 import { assertKnownOptions } from '../known-options.ts'
-import { LamportClock } from '../worker/node/lamport-clock.ts'
-import { encodeControlRequest, type ControlReply, type ControlTarget } from './control-message.ts'
-import { ReplyInbox } from './reply-inbox.ts'
+import { LamportClock } from './lamport-clock.ts'
+import {
+  decodeControlReply,
+  encodeControlRequest,
+  type ControlReply,
+  type ControlRequest,
+  type ControlTarget,
+} from './control-message.ts'
+import { listenPrivately, type StopListening } from './private-queue.ts'
 
 export interface ControlRequestsOptions {
-  /** Started; asked for with every request. */
+  /** Gives a broker that is started. */
   readonly broker: () => Promise<Broker>
   readonly prefix: string
-  /** Of requests; answers are read in all formats but pickle. */
+  /** Requests are written in this format. Answers are read in all formats but pickle. */
   readonly serializer: string
   readonly clock: Clock
   readonly logger: Logger
 }
 
 export interface RequestOptions extends ControlTarget {
-  /** Seconds in which answers must come: how many nodes there are is not known. @default 1 */
+  /** Answers must come within so many seconds, because the number of nodes is not known. @default 1 */
   readonly timeout?: number
-  /** Answers after which nothing more is waited for. @default one from each node of `destination` */
+  /** The wait ends after so many answers. @default one from each node of `destination` */
   readonly limit?: number
   readonly signal?: AbortSignal
-  /** Called with each answer as it comes. */
+  /** It is called with each answer as it comes. */
   readonly onReply?: (node: string, answer: TaskValue) => void
 }
 
 /** Answers by node name, in the order in which they came. */
 export type Replies<Answer = TaskValue> = ReadonlyMap<string, Answer>
 
+/** The private queue that answers come to. */
+interface ReplyInbox {
+  readonly routingKey: string
+  readonly stop: StopListening
+}
+
 /** Celery's remote control, from the asking side: a command to all nodes, and what they answer. */
 export class ControlRequests {
   readonly #options: ControlRequestsOptions
   readonly #topology: Topology
-  readonly #serializers: Serializers
+  /** Who waits is found by the ticket of the request. Replies that come later are dropped. */
+  readonly #waiting = new Map<string, (reply: ControlReply) => void>()
   readonly #logicalClock = new LamportClock()
   #declared: Promise<Broker> | null = null
   #inbox: Promise<ReplyInbox> | null = null
@@ -48,13 +55,12 @@ export class ControlRequests {
   constructor(options: ControlRequestsOptions) {
     this.#options = options
     this.#topology = buildTopology({ prefix: options.prefix })
-    this.#serializers = createSerializers({ accept: serializerNames, nonFinite: 'write' })
   }
 
   /** Resolves when the broker has the command; nobody is asked to answer. @throws AppError BROKER_UNAVAILABLE */
   async broadcast(method: string, given: TaskObject, target: ControlTarget = {}): Promise<void> {
     assertTarget(target)
-    await this.#send(await this.#broker(), { method, arguments: given, target, replyTo: null, expires: 0 })
+    await this.#send(await this.#broker(), { method, arguments: given, target })
   }
 
   /** Collects answers until the time is over or all have come. @throws AppError BROKER_UNAVAILABLE; the signal's reason */
@@ -63,14 +69,14 @@ export class ControlRequests {
     const { timeout = 1, destination, limit = destination?.length, signal, onReply } = options
     signal?.throwIfAborted()
     const broker = await this.#broker()
-    const inbox = await this.#repliesFrom(broker)
+    const inbox = await (this.#inbox ??= this.#openInbox(broker))
     const ticket = newId()
     const answers = new Map<string, TaskValue>()
     const { clock } = this.#options
     let end = (): void => undefined
     const ended = new Promise<void>((resolve) => (end = resolve))
-    const ignore = inbox.listen(ticket, (reply) => {
-      this.#hear(reply)
+    this.#waiting.set(ticket, (reply) => {
+      if (reply.clock !== null) this.#logicalClock.adjust(reply.clock)
       for (const [node, answer] of reply.answers) {
         answers.set(node, answer)
         onReply?.(node, answer)
@@ -78,7 +84,6 @@ export class ControlRequests {
       if (limit !== undefined && answers.size >= limit) end()
     })
     signal?.addEventListener('abort', end)
-    let cancel = (): void => undefined
     try {
       await this.#send(broker, {
         method,
@@ -87,13 +92,11 @@ export class ControlRequests {
         replyTo: { exchange: this.#topology.controlReplyExchange, routingKey: inbox.routingKey, ticket },
         expires: clock.now() / 1_000 + timeout,
       })
-      cancel = clock.after(timeout * 1_000, end)
-      await ended
+      await within(timeout * 1_000, ended, clock)
       signal?.throwIfAborted()
       return answers
     } finally {
-      cancel()
-      ignore()
+      this.#waiting.delete(ticket)
       signal?.removeEventListener('abort', end)
     }
   }
@@ -102,14 +105,11 @@ export class ControlRequests {
   async stop(): Promise<void> {
     const inbox = this.#inbox
     this.#inbox = this.#declared = null
+    this.#waiting.clear()
     await inbox?.then(
       (started) => started.stop(),
       () => undefined,
     )
-  }
-
-  #hear({ clock }: ControlReply): void {
-    if (clock !== null) this.#logicalClock.adjust(clock)
   }
 
   /** The exchanges may not exist yet: no worker has ever run. */
@@ -133,48 +133,45 @@ export class ControlRequests {
     return broker
   }
 
-  #repliesFrom(broker: Broker): Promise<ReplyInbox> {
-    const { logger } = this.#options
-    const started = async (): Promise<ReplyInbox> => {
-      const inbox = new ReplyInbox({
-        broker,
-        topology: this.#topology,
-        serializers: this.#serializers,
-        logger,
-      })
-      await inbox.start()
-      return inbox
-    }
-    this.#inbox ??= started().catch((error: unknown) => {
+  async #openInbox(broker: Broker): Promise<ReplyInbox> {
+    const routingKey = newId()
+    const stop = await listenPrivately(broker, {
+      name: `${this.#topology.prefix}${routingKey}.reply.celery.pidbox`,
+      bindings: [{ exchange: this.#topology.controlReplyExchange, routingKey }],
+      // These are Celery's `control_queue_ttl` and `control_queue_expires`.
+      messageTtlMs: 300_000,
+      expiresMs: 10_000,
+      onDelivery: (delivery) => {
+        try {
+          const reply = decodeControlReply(delivery)
+          this.#waiting.get(reply.ticket)?.(reply)
+        } catch (error) {
+          this.#options.logger.warn(
+            { reason: messageOf(error) },
+            'a reply to remote control could not be read',
+          )
+        }
+      },
+    }).catch((error: unknown) => {
       this.#inbox = null
       throw error
     })
-    return this.#inbox
+    return { routingKey, stop }
   }
 
-  async #send(
-    broker: Broker,
-    request: Omit<Parameters<typeof encodeControlRequest>[1], 'clock'>,
-  ): Promise<void> {
-    const { serializer } = this.#options
-    const { controlExchange } = this.#topology
-    const [outcome] = await broker.publish([
-      encodeControlRequest(
-        controlExchange,
-        { ...request, clock: this.#logicalClock.forward() },
-        this.#serializers,
-        serializer,
-      ),
-    ])
-    // Unroutable: there is no worker. That is an answer, and it is the empty one.
-    if (outcome === 'unknown' || outcome === 'rejected')
-      throw new AppError(
-        'BROKER_UNAVAILABLE',
-        'the broker did not confirm the command; it may have been sent',
-        {
-          details: { method: request.method },
-        },
-      )
+  async #send(broker: Broker, request: Omit<ControlRequest, 'clock'>): Promise<void> {
+    const timed = { ...request, clock: this.#logicalClock.forward() }
+    const message = encodeControlRequest(this.#topology.controlExchange, timed, this.#options.serializer)
+    const [outcome] = await broker.publish([message])
+    // An unroutable command has found no worker. That is an answer, and it is the empty one.
+    if (outcome === 'confirmed' || outcome === 'unroutable') return
+    throw new AppError(
+      'BROKER_UNAVAILABLE',
+      'the broker did not confirm the command; it may have been sent',
+      {
+        details: { method: request.method },
+      },
+    )
   }
 }
 

@@ -1,9 +1,10 @@
-import { buildTopology, type Topology } from '@celeriac/broker'
+import { buildTopology } from '@celeriac/broker'
 import { createSerializers, serializerNames } from '@celeriac/celery'
-import { messageOf, type Broker, type Consumer, type Delivery } from '@celeriac/core'
+import { messageOf, type Broker, type Delivery } from '@celeriac/core'
 import { newId, silentLogger, type Logger } from '@celeriac/runtime'
 import { encodeControlRequest } from '../control/control-message.ts'
-import { LamportClock } from '../worker/node/lamport-clock.ts'
+import { LamportClock } from '../control/lamport-clock.ts'
+import { listenPrivately } from '../control/private-queue.ts'
 import {
   parseCeleryEvent,
   type CeleryEvent,
@@ -11,13 +12,13 @@ import {
   type CeleryEventType,
 } from './celery-event.ts'
 
-/** By type; `*` gets the events that no other handler is for. A handler must not throw. */
+/** The handlers by the type of event. `*` gets the events that no other handler is for. A handler must not throw. */
 export type EventHandlers = {
   readonly [Type in CeleryEventType]?: (event: CeleryEventOf<Type>) => void
 } & { readonly '*'?: (event: CeleryEvent) => void }
 
 export interface EventReceiverOptions {
-  /** Started. */
+  /** It must be started. */
   readonly broker: Broker
   readonly prefix: string
   readonly handlers: EventHandlers
@@ -29,11 +30,11 @@ export interface EventReceiverOptions {
 }
 
 export interface EventReceiver {
-  /** Idempotent. */
+  /** It may be called more than once. */
   stop(): Promise<void>
 }
 
-/** As Celery's `event_queue_ttl` and `event_queue_expires`: a monitor that is slow misses events, and workers do not suffer. */
+/** These are Celery's `event_queue_ttl` and `event_queue_expires`. A slow monitor misses events, and workers do not suffer. */
 const messageTtlMs = 5_000
 const expiresMs = 60_000
 
@@ -46,40 +47,31 @@ const serializers = createSerializers({ accept: serializerNames })
  */
 export async function receiveEvents(options: EventReceiverOptions): Promise<EventReceiver> {
   const { broker, prefix, handlers, routingKey = '#', wakeUp = true, logger = silentLogger() } = options
-  const topology = buildTopology({ prefix })
-  const { eventExchange, controlExchange } = topology
+  const { eventExchange, controlExchange } = buildTopology({ prefix })
   const logicalClock = new LamportClock()
-  const queue = `${eventExchange}.${newId()}`
   await broker.declare({
     exchanges: [
       { name: eventExchange, type: 'topic', isDurable: true },
       { name: controlExchange, type: 'fanout', isDurable: false },
     ],
   })
-  await broker.declarePrivateQueue({
-    name: queue,
+  const stop = await listenPrivately(broker, {
+    name: `${eventExchange}.${newId()}`,
     bindings: [{ exchange: eventExchange, routingKey }],
     messageTtlMs,
     expiresMs,
-  })
-  const consumer: Consumer = await broker.consume({
-    queue,
-    prefetch: 0,
-    noAck: true,
     onDelivery: (delivery) => {
       for (const event of readEvents(delivery, logger)) handle(ordered(event, logicalClock), handlers)
     },
-    onState: (state) => {
-      if (state === 'active' && wakeUp) void askForHeartbeats(broker, topology, logicalClock, logger)
+    onActive: () => {
+      if (!wakeUp) return
+      const request = { method: 'heartbeat', arguments: {}, clock: logicalClock.forward() }
+      broker.publish([encodeControlRequest(controlExchange, request)]).catch((error: unknown) => {
+        logger.debug({ reason: messageOf(error) }, 'workers could not be asked for heartbeats')
+      })
     },
   })
-  return {
-    async stop() {
-      await consumer.cancel()
-      // On a broken connection the queue is gone already.
-      await broker.deleteQueue(queue).catch(() => undefined)
-    },
-  }
+  return { stop }
 }
 
 /** One event that cannot be read does not spoil those beside it. */
@@ -112,25 +104,4 @@ function handle(event: CeleryEvent, handlers: EventHandlers): void {
   const own = Object.hasOwn(handlers, event.type) ? handlers[event.type as CeleryEventType] : undefined
   const handler = (own ?? handlers['*']) as ((given: CeleryEvent) => void) | undefined
   handler?.(event)
-}
-
-async function askForHeartbeats(
-  broker: Broker,
-  { controlExchange }: Topology,
-  logicalClock: LamportClock,
-  logger: Logger,
-): Promise<void> {
-  const heartbeat = {
-    method: 'heartbeat',
-    arguments: {},
-    target: {},
-    replyTo: null,
-    expires: 0,
-    clock: logicalClock.forward(),
-  }
-  try {
-    await broker.publish([encodeControlRequest(controlExchange, heartbeat, serializers, 'json')])
-  } catch (error) {
-    logger.debug({ reason: messageOf(error) }, 'workers could not be asked for heartbeats')
-  }
 }

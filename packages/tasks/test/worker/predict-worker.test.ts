@@ -10,7 +10,7 @@ import { AppError, type JsonObject } from '@celeriac/core'
 import { silentLogger, systemClock } from '@celeriac/runtime'
 import { expect, test } from 'vitest'
 import type { Predict, PredictAnswer, PredictRuntime } from '../../src/index.ts'
-import { PredictWorker } from '../../src/worker/predict-worker.ts'
+import { PredictWorker } from '../../src/worker/predict/predict-worker.ts'
 import { FakeExecutor } from './fake-executor.ts'
 import { setup, withPublish } from './setup.ts'
 

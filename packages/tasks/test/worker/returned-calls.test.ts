@@ -1,6 +1,6 @@
 import type { Delivery, JsonObject } from '@celeriac/core'
 import { expect, test } from 'vitest'
-import { lostWorkersHeader, lostWorkersOf, notedCopy } from '../../src/worker/returned-calls.ts'
+import { lostWorkersHeader, lostWorkersOf, notedCopy } from '../../src/worker/predict/returned-calls.ts'
 
 const aDelivery = (over: Partial<Delivery> = {}): Delivery => ({
   queue: 'predict',

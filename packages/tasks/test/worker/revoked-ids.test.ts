@@ -1,6 +1,6 @@
 import { FakeClock } from '@celeriac/testkit'
 import { expect, test } from 'vitest'
-import { RevokedIds } from '../../src/worker/revoked-ids.ts'
+import { RevokedIds } from '../../src/worker/node/revoked-ids.ts'
 
 test('revoked ids are forgotten after their time', () => {
   const clock = new FakeClock()

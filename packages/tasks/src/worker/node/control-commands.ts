@@ -1,49 +1,34 @@
 /** Celery's control and inspect commands, with Celery's answers. */
 import { pythonRepr, type TaskValue } from '@celeriac/celery'
-import { AppError, type JsonObject, type JsonValue } from '@celeriac/core'
+import { operatorTaskName } from '@celeriac/contracts'
+import { AppError, messageOf, type JsonObject, type JsonValue } from '@celeriac/core'
 import { z } from 'zod'
-import type { Autoscaler } from '../plain/autoscaler.ts'
+import type { Consumers } from '../consumers.ts'
 import type { PlainWorker } from '../plain/plain-worker.ts'
 import { tasksPerSecond } from '../plain/rate-limit.ts'
 import type { TaskOptions } from '../plain/registered-task.ts'
-import type { ControlCommand } from '../remote-control.ts'
-import type { RevokedIds } from '../revoked-ids.ts'
-import type { LamportClock } from './lamport-clock.ts'
-import { revokedList, revokedListSchema } from './revoked-list.ts'
-import type { StampsByHeader } from './revoked-stamps.ts'
-import type { TaskEvents } from './task-events.ts'
+import type { TaskApp } from '../plain/task-app.ts'
+import type { Heartbeat } from './heartbeat.ts'
+import type { ControlCommand } from './remote-control.ts'
+import { revokedListSchema } from './revoked-ids.ts'
+import { carriesStamp, type StampsByHeader } from './revoked-stamps.ts'
+import type { WorkerNode } from './worker-node.ts'
 
 /** What a node offers to remote control. */
-export interface ControlledNode {
-  readonly nodeName: string
-  readonly version: string
-  readonly plain: PlainWorker | null
-  readonly autoscaler: Autoscaler | null
-  readonly events: TaskEvents
-  readonly revoked: RevokedIds
-  readonly logicalClock: LamportClock
-  /** Operators, in Celery's shape for requests. */
-  operators(state: 'active' | 'reserved'): readonly JsonObject[]
-  readonly operatorQueues: readonly string[]
-  readonly operatorTasks: readonly string[]
-  /** Of operators and plain tasks, ended since the start. */
-  readonly concurrency: number
-  totals(): Readonly<Record<string, number>>
-  uptimeS(): number
-  conf(): JsonObject
-  /** Gives the ids of those that were running and are ended. */
-  revoke(ids: readonly string[], terminate: boolean): readonly string[]
-  beat(): void
+export interface ControlledNode extends WorkerNode {
+  readonly consumers: Consumers
+  readonly heartbeat: Heartbeat
+  readonly app: TaskApp | undefined
+  readonly startedAt: number
   /** The worker is to stop as if told by a signal. */
-  shutDown(): void
-  readonly userCommands: ReadonlyMap<string, ControlCommand>
+  readonly shutDown: () => void
 }
 
 const ok = (text: string): JsonObject => ({ ok: text })
 const nok = (text: string): JsonObject => ({ error: text })
 
 const idsSchema = z.union([z.string().min(1), z.array(z.string().min(1))]).transform((ids) => [ids].flat())
-/** True as Python means it: Flower sends 1 and 0. */
+/** A flag is true as Python means it, because Flower sends 1 and 0. */
 const flag = z
   .union([z.boolean(), z.number()])
   .nullish()
@@ -81,24 +66,21 @@ export function controlCommands(node: ControlledNode): ReadonlyMap<string, Contr
   const inspect = inspectCommands(node)
   return new Map<string, ControlCommand>([
     ...Object.entries({ ...inspect, ...revocations(node), ...taskCommands(node), ...poolCommands(node) }),
-    ...node.userCommands,
+    ...(node.app?.controlCommands ?? []),
   ])
 }
 
 type Commands = Readonly<Record<string, ControlCommand>>
 
 function inspectCommands(node: ControlledNode): Commands {
-  const { plain, logicalClock, revoked } = node
-  const requests = (state: 'active' | 'reserved'): JsonValue => [
-    ...(plain?.held.all(state).map((received) => received.info()) ?? []),
-    ...node.operators(state),
-  ]
-  const active: ControlCommand = () => requests('active')
-  const reserved: ControlCommand = () => requests('reserved')
+  const { consumers, logicalClock, revoked } = node
+  const { plain } = consumers
+  const active: ControlCommand = () => consumers.held('active').map((task) => task.info())
+  const reserved: ControlCommand = () => consumers.held('reserved').map((task) => task.info())
   const scheduled: ControlCommand = () => [...(plain?.scheduled() ?? [])]
-  const registered: ControlCommand = (given) => registeredTasks(node, registeredSchema.parse(given))
+  const registered: ControlCommand = (given) => registeredTasks(consumers, registeredSchema.parse(given))
   const revokedIds: ControlCommand = () => revoked.all()
-  const conf: ControlCommand = () => node.conf()
+  const conf: ControlCommand = () => ({ ...node.app?.conf, worker_concurrency: consumers.concurrency })
   return {
     ping: () => ok('pong'),
     active,
@@ -117,9 +99,9 @@ function inspectCommands(node: ControlledNode): Commands {
     report: () => ok(`celeriac:${node.version} node:${process.version} platform:${process.platform}`),
     clock: () => ({ clock: logicalClock.value }),
     active_queues: () => [
-      // Celery's convention: an exchange of the queue's name, though senders use the default one.
-      ...(plain?.queues.names ?? []).map((name) => queueInfo(name, name)),
-      ...node.operatorQueues.map((name) => queueInfo(name, '')),
+      // By Celery's convention there is an exchange of the queue's name, though senders use the default one.
+      ...(plain?.queues ?? []).map((name) => queueInfo(name, name)),
+      ...consumers.executorQueues.map((name) => queueInfo(name, '')),
     ],
     query_task: (given) => queryTask(node, idsSchema.parse(given['ids'])),
     memsample: () => `${Math.round(process.memoryUsage.rss() / 1_048_576)}MB`,
@@ -127,19 +109,20 @@ function inspectCommands(node: ControlledNode): Commands {
     objgraph: () => nok('objgraph is a tool of Python; use a heap snapshot of Node'),
     hello: (given) => {
       const { from_node: from, revoked: theirs } = helloSchema.parse(given)
-      if (from === node.nodeName) return null
+      if (from === node.worker) return null
       for (const id of theirs) revoked.add(id)
-      return { revoked: revokedList(revoked), clock: logicalClock.forward() }
+      return { revoked: revoked.byTime(), clock: logicalClock.forward() }
     },
   }
 }
 
-function revocations(node: ControlledNode): Commands {
+function revocations({ consumers, revoked }: ControlledNode): Commands {
   const revoke: ControlCommand = (given) => {
     const parsed = revokeSchema.safeParse(given)
     if (!parsed.success) return nok('revoke needs a task_id: a string or a list of strings')
     const { task_id: ids, terminate } = parsed.data
-    const terminated = node.revoke(ids, terminate)
+    for (const id of ids) revoked.add(id)
+    const terminated = consumers.revoke(new Set(ids), terminate)
     if (!terminate) return ok(`tasks ${ids.join(', ')} flagged as revoked`)
     return ok(terminated.length === 0 ? 'terminate: tasks unknown' : `terminate: ${terminated.join(', ')}`)
   }
@@ -151,9 +134,10 @@ function revocations(node: ControlledNode): Commands {
       const stamps: StampsByHeader = Object.fromEntries(
         Object.entries(headers).map(([name, value]) => [name, [value].flat() as readonly TaskValue[]]),
       )
-      // Celery's answer, letter for letter: its clients compare it.
+      // This is Celery's answer letter for letter, because its clients compare it.
       const text = pythonRepr(headers)
-      const terminated = node.plain?.revokeByStamps(stamps, terminate) ?? []
+      consumers.plain?.stamps.add(stamps)
+      const terminated = consumers.plain?.revoke(({ call }) => carriesStamp(call, stamps), terminate) ?? []
       if (!terminate) return ok(`headers ${text} flagged as revoked, but not terminated`)
       return ok(terminated.length === 0 ? `headers ${text} were not terminated` : `headers ${text} revoked`)
     },
@@ -161,8 +145,8 @@ function revocations(node: ControlledNode): Commands {
 }
 
 function taskCommands(node: ControlledNode): Commands {
-  const { plain, events } = node
-  const isKnown = (name: string): boolean => plain !== null && plain.tasks.find(name) !== null
+  const { plain, events } = node.consumers
+  const isKnown = (name: string): boolean => Boolean(plain?.tasks.find(name))
   return {
     rate_limit: (given) => {
       const { task_name: name, rate_limit: limit } = rateSchema.parse(given)
@@ -170,7 +154,7 @@ function taskCommands(node: ControlledNode): Commands {
       try {
         perSecond = tasksPerSecond(limit)
       } catch (error) {
-        return nok(`Invalid rate limit string: ${error instanceof AppError ? error.message : String(error)}`)
+        return nok(`Invalid rate limit string: ${messageOf(error)}`)
       }
       if (!isKnown(name)) return nok('unknown task')
       plain?.rates.set(name, limit)
@@ -179,13 +163,13 @@ function taskCommands(node: ControlledNode): Commands {
     time_limit: (given) => {
       const { task_name: name, hard, soft } = limitsSchema.parse(given)
       if (!isKnown(name)) return nok('unknown task')
-      plain?.slots.setLimits(name, { hard: hard ?? null, soft: soft ?? null })
+      plain?.timeLimits.set(name, { hard: hard ?? null, soft: soft ?? null })
       return ok('time limits set successfully')
     },
     enable_events: () => ok(events.enable(true) ? 'task events enabled' : 'task events already enabled'),
     disable_events: () => ok(events.enable(false) ? 'task events disabled' : 'task events already disabled'),
     heartbeat: () => {
-      node.beat()
+      void node.heartbeat.tell('worker-heartbeat')
       return null
     },
     // Celeriac elects nobody: what needs one leader is the scheduler's.
@@ -197,14 +181,15 @@ function taskCommands(node: ControlledNode): Commands {
   }
 }
 
-function poolCommands({ plain, autoscaler }: ControlledNode): Commands {
+function poolCommands({ consumers: { plain } }: ControlledNode): Commands {
+  const autoscaler = plain?.autoscaler
   const worker = (): PlainWorker => {
-    if (plain !== null) return plain
+    if (plain !== undefined) return plain
     throw new AppError('CONFIG_INVALID', 'this worker takes no plain tasks')
   }
   const resize = (by: 1 | -1, text: string): ControlCommand => {
     return (given) => {
-      if (autoscaler !== null)
+      if (autoscaler !== undefined)
         return nok(`${text} is not supported with autoscale. Adjust autoscale range instead.`)
       const { n } = countSchema.parse(given)
       inBackground(worker().resize(worker().slots.concurrency + by * n))
@@ -216,7 +201,7 @@ function poolCommands({ plain, autoscaler }: ControlledNode): Commands {
     pool_shrink: resize(-1, 'pool_shrink'),
     pool_restart: () => nok("ValueError('Pool restarts not enabled')"),
     autoscale: (given) => {
-      if (autoscaler === null) return nok("ValueError('Autoscale not enabled')")
+      if (autoscaler === undefined) return nok("ValueError('Autoscale not enabled')")
       const { max, min } = autoscaleSchema.parse(given)
       const range = autoscaler.update({
         ...(typeof max === 'number' ? { max } : {}),
@@ -226,12 +211,12 @@ function poolCommands({ plain, autoscaler }: ControlledNode): Commands {
     },
     add_consumer: async (given) => {
       const { queue } = queueSchema.parse(given)
-      await worker().queues.add(queue)
+      await worker().addQueue(queue)
       return ok(`add consumer ${queue}`)
     },
     cancel_consumer: async (given) => {
       const { queue } = queueSchema.parse(given)
-      await worker().queues.cancel(queue)
+      await worker().cancel(queue)
       return ok(`no longer consuming from ${queue}`)
     },
   }
@@ -241,13 +226,11 @@ function poolCommands({ plain, autoscaler }: ControlledNode): Commands {
 const inBackground = (work: Promise<void>): void => void work.catch(() => undefined)
 
 function registeredTasks(
-  { plain, operatorTasks }: ControlledNode,
+  { plain, operators }: Consumers,
   { taskinfoitems, builtins }: z.output<typeof registeredSchema>,
 ): JsonValue {
   const items = taskinfoitems ?? ['rate_limit']
-  const names = (plain?.tasks.names() ?? []).filter(
-    (name) => builtins === true || !name.startsWith('celery.'),
-  )
+  const names = (plain?.tasks.names() ?? []).filter((name) => builtins || !name.startsWith('celery.'))
   const info = (name: string): string => {
     const attributes = attributesOf(name, plain?.tasks.find(name)?.options ?? {})
     const shown = items.flatMap((item) => {
@@ -258,7 +241,7 @@ function registeredTasks(
     })
     return shown.length === 0 ? name : `${name} [${shown.join(' ')}]`
   }
-  return [...operatorTasks, ...names.map(info)].sort()
+  return [...(operators.length > 0 ? [operatorTaskName] : []), ...names.map(info)].sort()
 }
 
 /** What Celery's clients can ask of a task (`inspect registered rate_limit max_retries`), under Celery's names. */
@@ -278,33 +261,26 @@ const attributesOf = (
   soft_time_limit: options.softTimeLimit,
 })
 
-function queryTask(node: ControlledNode, ids: readonly string[]): JsonValue {
-  const { plain } = node
+function queryTask({ consumers }: ControlledNode, ids: readonly string[]): JsonValue {
   const found: Record<string, JsonValue> = {}
-  for (const received of plain?.held.all() ?? [])
-    if (ids.includes(received.call.id))
-      found[received.call.id] = [received.state === 'active' ? 'active' : 'reserved', received.info()]
-  for (const state of ['active', 'reserved'] as const)
-    for (const request of node.operators(state)) {
-      const { id } = request
-      if (typeof id === 'string' && ids.includes(id)) found[id] = [state, request]
-    }
+  for (const task of consumers.held())
+    if (ids.includes(task.id)) found[task.id] = [task.state === 'active' ? 'active' : 'reserved', task.info()]
   return found
 }
 
-function statsOf(node: ControlledNode): JsonValue {
-  const { plain, logicalClock } = node
+function statsOf({ consumers, logicalClock, clock, startedAt }: ControlledNode): JsonValue {
+  const { plain, totals, concurrency } = consumers
   const { userCPUTime, systemCPUTime, maxRSS } = process.resourceUsage()
   return {
-    total: node.totals(),
+    total: Object.fromEntries(totals),
     pid: process.pid,
     clock: String(logicalClock.value),
-    uptime: Math.round(node.uptimeS()),
+    uptime: Math.round((clock.now() - startedAt) / 1_000),
     pool: {
       implementation: 'celeriac',
-      'max-concurrency': plain?.slots.concurrency ?? node.concurrency,
+      'max-concurrency': concurrency,
       // Without children the worker's own process runs the tasks, as in Celery's solo pool.
-      processes: plain === null || plain.pids.length === 0 ? [process.pid] : [...plain.pids],
+      processes: plain === undefined || plain.pids.length === 0 ? [process.pid] : [...plain.pids],
       'max-tasks-per-child': 'N/A',
       'put-guarded-by-semaphore': false,
       timeouts: [0, 0],

@@ -1,31 +1,11 @@
 import { randomUUID } from 'node:crypto'
-import type { Topology } from '@celeriac/broker'
-import {
-  maxTaskBytes,
-  messageOf,
-  type Broker,
-  type Clock,
-  type Delivery,
-  type PublishOutcome,
-} from '@celeriac/core'
-import type { Logger } from '@celeriac/runtime'
+import { maxTaskBytes, messageOf, type Delivery, type PublishOutcome } from '@celeriac/core'
+import { within } from '@celeriac/runtime'
 import { z } from 'zod'
-import type { ResultPublisher } from '../result-publisher.ts'
-import type { RevokedIds } from '../revoked-ids.ts'
-import type { LamportClock } from './lamport-clock.ts'
-import { NodeQueue } from './node-queue.ts'
-import { revokedList, revokedListSchema } from './revoked-list.ts'
-
-export interface MingleOptions {
-  readonly nodeName: string
-  readonly broker: Broker
-  readonly topology: Topology
-  readonly publisher: ResultPublisher
-  readonly revoked: RevokedIds
-  readonly logicalClock: LamportClock
-  readonly clock: Clock
-  readonly logger: Logger
-}
+import { encodeControlRequest } from '../../control/control-message.ts'
+import { listenPrivately, type StopListening } from '../../control/private-queue.ts'
+import { revokedListSchema } from './revoked-ids.ts'
+import type { WorkerNode } from './worker-node.ts'
 
 const replySchema = z.record(
   z.string(),
@@ -35,7 +15,7 @@ const replySchema = z.record(
   }),
 )
 
-/** Milliseconds to wait for an answer of others that are there but do not answer; Celery waits as long in any case. */
+/** Workers that are there but do not answer are waited for this long. Celery waits as long in any case. */
 const patienceMs = 1_000
 
 /**
@@ -43,70 +23,53 @@ const patienceMs = 1_000
  * repeat it. All have heard of the same revocations, so the first answer will do; a worker that is alone does not wait.
  */
 export class Mingle {
-  readonly #options: MingleOptions
-  readonly #queue: NodeQueue
+  readonly #node: WorkerNode
   readonly #replyKey = randomUUID()
   readonly #ticket = randomUUID()
   #onAnswer: () => void = () => {}
+  #stopListening?: StopListening
 
-  constructor(options: MingleOptions) {
-    this.#options = options
-    const { broker, topology } = options
-    this.#queue = new NodeQueue(broker, {
-      name: `${topology.prefix}${this.#replyKey}.reply.celery.pidbox`,
-      bindings: [{ exchange: topology.controlReplyExchange, routingKey: this.#replyKey }],
-    })
+  constructor(node: WorkerNode) {
+    this.#node = node
   }
 
-  /** Before this worker listens to remote control itself. Tells whether there are others. */
+  /** Tells whether there are other workers. It must be called before this one listens to remote control itself. */
   async start(): Promise<boolean> {
-    await this.#queue.listen((delivery) => this.#onReply(delivery))
+    const { broker, topology } = this.#node
+    this.#stopListening = await listenPrivately(broker, {
+      name: `${topology.prefix}${this.#replyKey}.reply.celery.pidbox`,
+      bindings: [{ exchange: topology.controlReplyExchange, routingKey: this.#replyKey }],
+      onDelivery: (delivery) => this.#onReply(delivery),
+    })
     return (await this.#greet(randomUUID())) !== 'unroutable'
   }
 
-  /** Once this worker listens to remote control: what others are told from now on, it hears itself. */
+  /** It is called once this worker listens to remote control, so that no revocation falls between the two. */
   async catchUp(): Promise<void> {
-    const { clock, logger } = this.#options
-    let cancel = (): void => {}
-    const isAnswered = new Promise<boolean>((resolve) => {
-      cancel = clock.after(patienceMs, () => resolve(false))
-      this.#onAnswer = () => resolve(true)
-    })
-    await this.#greet(this.#ticket)
-    if (!(await isAnswered)) logger.warn('no other worker has told what is revoked')
-    cancel()
+    const { clock, logger } = this.#node
+    const answer = new Promise<true>((resolve) => (this.#onAnswer = () => resolve(true)))
+    const [isAnswered] = await Promise.all([within(patienceMs, answer, clock), this.#greet(this.#ticket)])
+    if (!isAnswered) logger.warn('no other worker has told what is revoked')
   }
 
   async stop(): Promise<void> {
     this.#onAnswer()
-    await this.#queue.close()
+    await this.#stopListening?.()
   }
 
   #greet(ticket: string): Promise<PublishOutcome> {
-    const { nodeName, topology, publisher, revoked, logicalClock } = this.#options
-    return publisher.send({
-      exchange: topology.controlExchange,
-      routingKey: '',
-      contentType: 'application/json',
-      contentEncoding: 'utf-8',
-      headers: { clock: logicalClock.forward(), expires: 0 },
-      maxBytes: maxTaskBytes,
-      body: Buffer.from(
-        JSON.stringify({
-          method: 'hello',
-          arguments: { from_node: nodeName, revoked: revokedList(revoked) },
-          destination: null,
-          pattern: null,
-          matcher: null,
-          ticket,
-          reply_to: { exchange: topology.controlReplyExchange, routing_key: this.#replyKey },
-        }),
-      ),
+    const { worker, topology, publisher, revoked, logicalClock } = this.#node
+    const hello = encodeControlRequest(topology.controlExchange, {
+      method: 'hello',
+      arguments: { from_node: worker, revoked: revoked.byTime() },
+      replyTo: { exchange: topology.controlReplyExchange, routingKey: this.#replyKey, ticket },
+      clock: logicalClock.forward(),
     })
+    return publisher.send({ ...hello, mandatory: true, maxBytes: maxTaskBytes })
   }
 
   #onReply({ body, headers }: Delivery): void {
-    const { revoked, logicalClock, logger } = this.#options
+    const { revoked, logicalClock, logger } = this.#node
     try {
       const replies = replySchema.parse(JSON.parse(Buffer.from(body).toString('utf8')))
       for (const { revoked: theirs, clock } of Object.values(replies)) {

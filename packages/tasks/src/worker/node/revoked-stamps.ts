@@ -1,23 +1,20 @@
 import type { TaskCall, TaskValue } from '@celeriac/celery'
+import { RecentMap } from '@celeriac/runtime'
 
 /** A revocation by stamps names values of headers; any of them revokes. */
 export type StampsByHeader = Readonly<Record<string, readonly TaskValue[]>>
 
-/** Stamps remembered for each header; the oldest are forgotten. */
+/** So many stamps are remembered for each header. The oldest are forgotten. */
 const maxStampsPerHeader = 10_000
 
 /** Stamps whose tasks this worker does not run. */
 export class RevokedStamps {
-  readonly #stamps = new Map<string, Set<TaskValue>>()
+  readonly #stamps = new Map<string, Map<TaskValue, true>>()
 
   add(headers: StampsByHeader): void {
     for (const [header, stamps] of Object.entries(headers)) {
-      const known = this.#stamps.get(header) ?? new Set()
-      for (const stamp of stamps) {
-        known.add(stamp)
-        const [oldest] = known
-        if (known.size > maxStampsPerHeader && oldest !== undefined) known.delete(oldest)
-      }
+      const known = this.#stamps.get(header) ?? new RecentMap<TaskValue, true>(maxStampsPerHeader)
+      for (const stamp of stamps) known.set(stamp, true)
       this.#stamps.set(header, known)
     }
   }

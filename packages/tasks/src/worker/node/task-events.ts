@@ -1,29 +1,10 @@
-import type { Clock, JsonObject } from '@celeriac/core'
-import type { ResultPublisher } from '../result-publisher.ts'
-import type { LamportClock } from './lamport-clock.ts'
+import type { JsonObject } from '@celeriac/core'
+import type { TaskEvent as CeleryTaskEvent } from '../../events/celery-event.ts'
+import type { WorkerNode } from './worker-node.ts'
 
-export type TaskEventType =
-  | 'task-received'
-  | 'task-started'
-  | 'task-succeeded'
-  | 'task-failed'
-  | 'task-retried'
-  | 'task-rejected'
-  | 'task-revoked'
+type TaskEvent = JsonObject & Pick<CeleryTaskEvent, 'type'>
 
-type TaskEvent = JsonObject & { readonly type: TaskEventType }
-
-export interface TaskEventsOptions {
-  readonly nodeName: string
-  readonly exchange: string
-  readonly publisher: ResultPublisher
-  readonly logicalClock: LamportClock
-  readonly clock: Clock
-  /** Sends from the start (`-E`). */
-  readonly isEnabled: boolean
-}
-
-/** Events in one message at most; Celery's own. */
+/** One message holds at most so many events, as in Celery. */
 const batchLimit = 24
 
 /**
@@ -31,36 +12,32 @@ const batchLimit = 24
  * nothing waits for them.
  */
 export class TaskEvents {
-  readonly #options: TaskEventsOptions
-  #isEnabled: boolean
-  #batch: TaskEvent[] = []
+  /** A caller looks here before it makes fields that are costly. */
+  isEnabled: boolean
+  readonly #node: WorkerNode
+  readonly #batch: TaskEvent[] = []
 
-  constructor(options: TaskEventsOptions) {
-    this.#options = options
-    this.#isEnabled = options.isEnabled
-  }
-
-  get isEnabled(): boolean {
-    return this.#isEnabled
+  constructor(node: WorkerNode, isEnabled: boolean) {
+    this.#node = node
+    this.isEnabled = isEnabled
   }
 
   /** Tells whether this changes anything. */
   enable(isEnabled: boolean): boolean {
-    const isNew = this.#isEnabled !== isEnabled
-    this.#isEnabled = isEnabled
+    const isNew = this.isEnabled !== isEnabled
+    this.isEnabled = isEnabled
     return isNew
   }
 
-  /** The fields are made only when somebody may listen. */
-  send(type: TaskEventType, uuid: string, fields?: () => JsonObject): void {
-    if (!this.#isEnabled) return
-    const { nodeName, clock, logicalClock } = this.#options
+  send(type: TaskEvent['type'], uuid: string, fields?: JsonObject): void {
+    if (!this.isEnabled) return
+    const { worker, clock, logicalClock } = this.#node
     if (this.#batch.length === 0) setImmediate(() => this.#flush())
     this.#batch.push({
       type,
       uuid,
-      ...fields?.(),
-      hostname: nodeName,
+      ...fields,
+      hostname: worker,
       timestamp: clock.now() / 1_000,
       utcoffset: 0,
       pid: process.pid,
@@ -69,24 +46,21 @@ export class TaskEvents {
   }
 
   #flush(): void {
-    const events = this.#batch
-    this.#batch = []
-    for (let from = 0; from < events.length; from += batchLimit)
-      this.#publish(events.slice(from, from + batchLimit))
+    while (this.#batch.length > 0) this.#publish(this.#batch.splice(0, batchLimit))
   }
 
   #publish(events: readonly TaskEvent[]): void {
-    const { publisher, exchange, nodeName } = this.#options
+    const { publisher, topology, worker } = this.#node
     const [only] = events
     const isOne = events.length === 1 && only !== undefined
     void publisher.send({
-      exchange,
+      exchange: topology.eventExchange,
       routingKey: isOne ? only.type.replace('-', '.') : 'task.multi',
       mandatory: false,
       persistent: false,
       contentType: 'application/json',
       contentEncoding: 'utf-8',
-      headers: { hostname: nodeName },
+      headers: { hostname: worker },
       body: Buffer.from(JSON.stringify(isOne ? only : events)),
     })
   }

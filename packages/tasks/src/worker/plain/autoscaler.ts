@@ -1,10 +1,10 @@
 import type { Clock } from '@celeriac/core'
-import type { PlainWorker } from './plain-worker.ts'
+import { every } from '@celeriac/runtime'
 
 /** What the autoscaler looks at, and turns. */
 export interface ScaledWorker {
-  readonly slots: Pick<PlainWorker['slots'], 'concurrency' | 'active'>
-  readonly held: Pick<PlainWorker['held'], 'reserved'>
+  readonly slots: { readonly concurrency: number; readonly active: number }
+  readonly held: { readonly reserved: number }
   resize(concurrency: number): Promise<void>
 }
 
@@ -16,10 +16,6 @@ export interface ScaleRange {
 const checkMs = 1_000
 /** Idle slots are kept this long: work that comes in bursts must not start processes anew each time. */
 const keepAliveMs = 30_000
-
-/** Slots that the work of a worker needs. */
-export const neededSlots = ({ min, max }: ScaleRange, active: number, waiting: number): number =>
-  Math.min(max, Math.max(min, active + waiting))
 
 /** Grows the pool at once when tasks wait for a slot, shrinks it when slots have been idle for a while. */
 export class Autoscaler {
@@ -35,46 +31,29 @@ export class Autoscaler {
     this.#range = range
   }
 
-  get range(): ScaleRange {
-    return this.#range
-  }
-
   update(range: Partial<ScaleRange>): ScaleRange {
     const { min, max } = { ...this.#range, ...range }
     this.#range = { min: Math.max(1, Math.min(min, max)), max: Math.max(1, max) }
-    this.#scaleInBackground()
+    this.#scale()
     return this.#range
   }
 
   start(): void {
-    this.#cancel = this.#clock.after(checkMs, () => {
-      this.#scaleInBackground()
-      this.start()
-    })
+    this.#cancel = every(checkMs, this.#clock, () => this.#scale())
   }
 
   stop(): void {
     this.#cancel()
   }
 
-  /** What the children fail at is logged by their pool; the next check tries again. */
-  #scaleInBackground(): void {
-    this.#scale().catch(() => undefined)
-  }
-
-  async #scale(): Promise<void> {
-    const {
-      slots: { concurrency: slots, active },
-      held,
-    } = this.#worker
-    const wanted = neededSlots(this.#range, active, held.reserved)
+  #scale(): void {
+    const { concurrency, active } = this.#worker.slots
+    const { min, max } = this.#range
+    const wanted = Math.min(max, Math.max(min, active + this.#worker.held.reserved))
     const now = this.#clock.now()
-    if (wanted >= slots || slots > this.#range.max) {
-      this.#idleSince = null
-      if (wanted !== slots) await this.#worker.resize(wanted)
-      return
-    }
-    this.#idleSince ??= now
-    if (now - this.#idleSince >= keepAliveMs) await this.#worker.resize(wanted)
+    this.#idleSince = wanted >= concurrency || concurrency > max ? null : (this.#idleSince ?? now)
+    const isDue = this.#idleSince === null || now - this.#idleSince >= keepAliveMs
+    // The pool logs what its children fail at, and the next check tries again.
+    if (isDue && wanted !== concurrency) this.#worker.resize(wanted).catch(() => undefined)
   }
 }

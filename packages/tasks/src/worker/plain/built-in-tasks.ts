@@ -8,63 +8,41 @@ import {
   sequenceCalls,
   taskIdsOf,
   unlockState,
-  type CanvasStep,
-  type CompletedChord,
-  type PlanContext,
   type ResultTuple,
   type SignatureDict,
   type TaskObject,
   type TaskValue,
 } from '@celeriac/celery'
-import type { ResultBackend } from '../../result/result-backend.ts'
 import type { RegisteredTask, TaskRegistry } from './registered-task.ts'
+import { StepRunner, type StepDeps } from './step-runner.ts'
 import type { TaskContext } from './task-context.ts'
 
-/** What built-in tasks do beyond their arguments; only in the process of the worker. */
-export interface BuiltInHost {
-  readonly backend: ResultBackend
-  /** Carries out steps in the name of the running task. */
-  carryOut(plan: (context: PlanContext) => readonly CanvasStep[], task: TaskContext): Promise<void>
-  /** Calls the body, or ends it with a ChordError. */
-  completeChord(chord: CompletedChord, task: TaskContext): Promise<void>
-  /** As `ResultBackend.find`, however long the backend is away. */
-  find: ResultBackend['find']
-}
+type Run = RegisteredTask['run']
 
-/** The user's tasks and the built-in ones; a task of the user's wins. */
-export function withBuiltIns(tasks: TaskRegistry, host: BuiltInHost): TaskRegistry {
-  const builtIns = new Map(builtInTasks(tasks, host).map((task) => [task.name, task]))
+/** Adds the built-in tasks, which run in the process of the worker. A user's task of the same name wins. */
+export function withBuiltIns(tasks: TaskRegistry, deps: () => StepDeps): TaskRegistry {
+  const runs: Readonly<Record<string, Run>> = {
+    'celery.ping': () => 'pong',
+    'celery.accumulate': (args, kwargs) => accumulate(args, kwargs),
+    'celery.backend_cleanup': async () => void (await deps().app.backend.removeExpired()),
+    'celery.map': sequence('celery.map', tasks),
+    'celery.starmap': sequence('celery.starmap', tasks),
+    'celery.chunks': planned('celery.chunks', deps),
+    'celery.group': planned('celery.group', deps),
+    'celery.chord': planned('celery.chord', deps),
+    'celery.chain': async (_args, kwargs, context) => void (await context.apply(chainDict(kwargs))),
+    'celery.chord_unlock': (args, kwargs, context) => unlockChord(args, kwargs, context, deps()),
+  }
+  const options = { isolation: 'inline' } as const
+  const builtIns = new Map(Object.entries(runs).map(([name, run]) => [name, { name, run, options }]))
   return {
     find: (name) => tasks.find(name) ?? builtIns.get(name) ?? null,
     names: () => [...new Set([...tasks.names(), ...builtIns.keys()])].sort(),
   }
 }
 
-type Run = RegisteredTask['run']
-
-function builtInTasks(tasks: TaskRegistry, host: BuiltInHost): readonly RegisteredTask[] {
-  const builtIn = (name: string, run: Run): RegisteredTask => ({
-    name,
-    run,
-    options: { isolation: 'inline' },
-  })
-  return [
-    builtIn('celery.ping', () => 'pong'),
-    builtIn('celery.accumulate', (args, kwargs) => accumulate(args, kwargs)),
-    builtIn('celery.backend_cleanup', async () => {
-      await host.backend.removeExpired()
-    }),
-    builtIn('celery.map', sequence('celery.map', tasks)),
-    builtIn('celery.starmap', sequence('celery.starmap', tasks)),
-    builtIn('celery.chunks', planned('celery.chunks', host)),
-    builtIn('celery.group', planned('celery.group', host)),
-    builtIn('celery.chord', planned('celery.chord', host)),
-    builtIn('celery.chain', async (_args, kwargs, context) => {
-      await context.apply(chainDict(kwargs))
-    }),
-    builtIn('celery.chord_unlock', (args, kwargs, context) => unlockChord(args, kwargs, context, host)),
-  ]
-}
+const stepsOf = ({ request }: TaskContext, deps: StepDeps): StepRunner =>
+  new StepRunner(deps, request, request.deliveryInfo.queue, true)
 
 const sequence =
   (name: 'celery.map' | 'celery.starmap', tasks: TaskRegistry): Run =>
@@ -78,15 +56,10 @@ const sequence =
   }
 
 const planned =
-  (name: 'celery.chunks' | 'celery.group' | 'celery.chord', host: BuiltInHost): Run =>
+  (name: 'celery.chunks' | 'celery.group' | 'celery.chord', deps: () => StepDeps): Run =>
   async (args, kwargs, task) => {
-    let result: ResultTuple | null = null
-    await host.carryOut((context) => {
-      const plan = planBuiltIn(name, args, kwargs, context)
-      result = plan.result
-      return plan.steps
-    }, task)
-    return result
+    const steps = stepsOf(task, deps())
+    return steps.carryOut(planBuiltIn(name, args, kwargs, steps.context))
   }
 
 const chainDict = (kwargs: TaskObject): SignatureDict => ({
@@ -98,12 +71,12 @@ const chainDict = (kwargs: TaskObject): SignatureDict => ({
   immutable: false,
 })
 
-/** `celery.chord_unlock(group_id, callback, interval, max_retries, result)`: for publishers whose backend does not count. */
+/** `celery.chord_unlock(group_id, callback, interval, max_retries, result)` serves publishers whose backend does not count. */
 async function unlockChord(
   args: readonly TaskValue[],
   kwargs: TaskObject,
   task: TaskContext,
-  host: BuiltInHost,
+  deps: StepDeps,
 ): Promise<void> {
   const names = ['group_id', 'callback', 'interval', 'max_retries', 'result']
   const given: TaskObject = {
@@ -115,7 +88,7 @@ async function unlockChord(
   const results = (given['result'] ?? []) as unknown as readonly ResultTuple[]
   const body = given['callback'] as unknown as SignatureDict
   nodeFromDict(body)
-  const found = await host.find(results.flatMap(taskIdsOf))
+  const found = await deps.writer.find(results.flatMap(taskIdsOf))
   const ended = new Map([...found].filter(([, { status }]) => readyStates.has(status)))
   const state = unlockState(groupId, results, ended)
   if (state.kind === 'wait')
@@ -123,7 +96,7 @@ async function unlockChord(
       countdown: numberOr(given['interval'], 1),
       maxRetries: numberOr(given['max_retries'], null),
     })
-  await host.completeChord({ groupId, parts: state.parts, body, header: null }, task)
+  await stepsOf(task, deps).completeChord({ groupId, parts: state.parts, body, header: null })
 }
 
 const numberOr = <Other>(value: TaskValue | undefined, other: Other): number | Other =>

@@ -3,19 +3,15 @@ import {
   delayedDeliveryTopology,
   delayedRoute,
   undelayedRoutingKey,
-  headersSentAgain,
-  sentAgain,
 } from '@celeriac/broker'
-import {
-  isAppError,
-  messageOf,
-  type Broker,
-  type Delivery,
-  type OutgoingMessage,
-  type QueueSpec,
-} from '@celeriac/core'
-import type { Logger } from '@celeriac/runtime'
-import type { ResultPublisher } from '../result-publisher.ts'
+import { returnsHeader } from '@celeriac/celery'
+import { isAppError, messageOf, type Declaration, type Delivery, type OutgoingMessage } from '@celeriac/core'
+import { backoffMs } from '@celeriac/runtime'
+import { copyOf, rejectionBackoff } from '../delivery/redelivery.ts'
+import type { DeliveryReport } from '../delivery/result-publisher.ts'
+import type { WorkerNode } from '../node/worker-node.ts'
+import type { PlainTask } from './plain-task.ts'
+import type { TaskApp } from './task-app.ts'
 
 /**
  * Native delayed delivery as a worker uses it. Tasks that are not due are sent back to the broker, to wait there: they take
@@ -23,101 +19,71 @@ import type { ResultPublisher } from '../result-publisher.ts'
  * other arguments), tasks are held instead, and what is called with a delay goes to its queue at once, with its eta.
  */
 export class DelayedReturn {
-  readonly #broker: Broker
-  readonly #publisher: ResultPublisher
-  readonly #prefix: string
-  readonly #queueType: QueueSpec['type']
-  readonly #logger: Logger
+  readonly #node: WorkerNode
   readonly #bound = new Set<string>()
   #isAvailable = false
 
-  constructor(options: {
-    broker: Broker
-    publisher: ResultPublisher
-    prefix: string
-    queueType: QueueSpec['type']
-    logger: Logger
-  }) {
-    this.#broker = options.broker
-    this.#publisher = options.publisher
-    this.#prefix = options.prefix
-    this.#queueType = options.queueType
-    this.#logger = options.logger
+  constructor(node: WorkerNode) {
+    this.#node = node
   }
 
-  async declare(): Promise<void> {
+  async declare({ delayQueueType: queueType = 'quorum' }: TaskApp): Promise<void> {
+    const { broker, topology, logger } = this.#node
     try {
-      await this.#broker.declare(
-        delayedDeliveryTopology({ prefix: this.#prefix, queueType: this.#queueType }),
-      )
+      await broker.declare(delayedDeliveryTopology({ prefix: topology.prefix, queueType }))
       this.#isAvailable = true
     } catch (error) {
-      this.#logger.warn(
+      logger.warn(
         { reason: messageOf(error) },
         'the queues of delayed delivery cannot be declared; tasks that are not due are held in memory',
       )
     }
   }
 
-  async bind(queue: string): Promise<void> {
+  /** Makes sure that the queue exists, and that delayed messages find it. */
+  async prepareQueue(queue: string, declaration?: Declaration): Promise<void> {
+    const { broker, topology } = this.#node
+    const [existing] = await broker.depths([queue])
+    // A queue that is there may have arguments that we do not know, so it is taken as it is.
+    if (existing === undefined)
+      await broker.declare(declaration ?? { queues: [{ name: queue, type: 'classic' }] })
     if (!this.#isAvailable || this.#bound.has(queue)) return
-    await this.#broker.declare({ bindings: [delayedDeliveryBinding(queue, { prefix: this.#prefix })] })
+    await broker.declare({ bindings: [delayedDeliveryBinding(queue, { prefix: topology.prefix })] })
     this.#bound.add(queue)
   }
 
   /**
-   * The message as it can be published: what waits at the broker must find its queue afterwards, also where no worker has
-   * bound it yet. Rejects with BROKER_UNAVAILABLE.
+   * Gives the message as it can be published. What waits at the broker must find its queue afterwards, also where no worker
+   * has bound it yet. Rejects with BROKER_UNAVAILABLE.
    */
   async prepared(message: OutgoingMessage): Promise<OutgoingMessage> {
-    if (message.exchange !== delayedRoute(1_000, '', this.#prefix)?.exchange) return message
+    if (message.exchange !== delayedRoute(1_000, '', this.#node.topology.prefix)?.exchange) return message
     const queue = undelayedRoutingKey(message.routingKey)
-    if (!this.#isAvailable) return { ...message, exchange: '', routingKey: queue }
-    if (this.#bound.has(queue)) return message
     try {
-      const [existing] = await this.#broker.depths([queue])
-      if (existing === undefined) await this.#broker.declare({ queues: [{ name: queue, type: 'classic' }] })
-      await this.bind(queue)
-      return message
+      if (this.#isAvailable && !this.#bound.has(queue)) await this.prepareQueue(queue)
     } catch (error) {
-      // A declaration that the broker refuses is refused again; a connection that broke comes back.
+      // A declaration that the broker refuses is refused again, but a connection that broke comes back.
       if (!isAppError(error) || error.details['reply_code'] === undefined) throw error
-      this.#logger.warn({ queue, reason: error.message }, 'a queue cannot be bound to delayed delivery')
-      return { ...message, exchange: '', routingKey: queue }
+      this.#node.logger.warn({ queue, reason: error.message }, 'a queue cannot be bound to delayed delivery')
     }
+    return this.#bound.has(queue) ? message : { ...message, exchange: '', routingKey: queue }
   }
 
-  /** Tells whether the broker has it now; the delivery is acknowledged then. `noted`: further headers. */
-  async send(
-    delivery: Delivery,
-    delayMs: number,
-    noted: OutgoingMessage['headers'] = {},
-  ): Promise<'returned' | 'hold' | 'abandoned'> {
-    const route = this.#isAvailable ? delayedRoute(delayMs, delivery.queue, this.#prefix) : null
-    return route === null ? 'hold' : this.#sendAgain(delivery, route, noted)
+  /** Publishes a copy with the `noted` headers that arrives after the delay. It is `unroutable` where it cannot wait. */
+  async send(delivery: Delivery, delayMs: number, noted = {}): Promise<DeliveryReport> {
+    const { publisher, topology } = this.#node
+    const route = this.#isAvailable ? delayedRoute(delayMs, delivery.queue, topology.prefix) : null
+    return route === null ? 'unroutable' : publisher.deliver({ ...copyOf(delivery, noted), ...route })
   }
 
-  /** The same, without a delay. */
-  sendNow(
-    delivery: Delivery,
-    noted: OutgoingMessage['headers'] = {},
-  ): Promise<'returned' | 'hold' | 'abandoned'> {
-    return this.#sendAgain(delivery, { exchange: '', routingKey: delivery.queue }, noted)
-  }
-
-  async #sendAgain(
-    delivery: Delivery,
-    route: Pick<OutgoingMessage, 'exchange' | 'routingKey'>,
-    noted: OutgoingMessage['headers'],
-  ): Promise<'returned' | 'hold' | 'abandoned'> {
-    const report = await this.#publisher.deliver({
-      ...sentAgain(delivery, delivery.queue, { ...headersSentAgain(delivery.headers), ...noted }),
-      ...route,
-      ...(delivery.priority === undefined ? {} : { priority: delivery.priority }),
-    })
-    if (report === 'unroutable') return 'hold'
-    if (report === 'abandoned') return 'abandoned'
-    delivery.ack()
-    return 'returned'
+  /** A task that has rejected itself returns at once, then after 1, 2, 4 … seconds. The copies count, so the queue need not. */
+  async returnRejected(received: PlainTask): Promise<void> {
+    const { returns, deliveries } = received
+    if (returns === 0) return received.acknowledge('requeue')
+    const noted = { [returnsHeader]: returns + 1 }
+    let report = await this.send(deliveries[0], backoffMs(rejectionBackoff, returns - 1), noted)
+    // Where nothing can wait at the broker, it comes again at once.
+    if (report === 'unroutable') report = await this.#node.publisher.deliver(copyOf(deliveries[0], noted))
+    received.acknowledge(report === 'confirmed' ? 'ack' : 'requeue')
   }
 }

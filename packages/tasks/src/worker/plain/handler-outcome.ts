@@ -12,8 +12,7 @@ import {
   type TaskObject,
   type TaskValue,
 } from '@celeriac/celery'
-import type { RegisteredTask } from './registered-task.ts'
-import { automaticDelayS, defaultMaxRetries, hasRetriesLeft, retryDelayS } from './retry-policy.ts'
+import type { RegisteredTask, TaskOptions } from './registered-task.ts'
 import { runAsCurrentTask } from './current-task.ts'
 import { Replaced, RetryRequested, type RetryOptions, type TaskContext } from './task-context.ts'
 
@@ -25,30 +24,33 @@ export type HandlerOutcome =
       readonly failure: TaskFailure | null
       readonly args?: readonly TaskValue[]
       readonly kwargs?: TaskObject
-      /** With `countdown` or `eta`. */
+      /** They hold `countdown` or `eta`. */
       readonly options: SignatureOptions
     }
   | { readonly kind: 'replaced'; readonly signature: SignatureDict }
   | { readonly kind: 'ignored' }
   | { readonly kind: 'rejected'; readonly requeue: boolean; readonly failure: TaskFailure }
 
+const defaultMaxRetries = 3
+const defaultRetryDelayS = 180
+const defaultBackoffMaxS = 600
+
 export const failureOf = (thrown: unknown): TaskFailure => ({
   exception: encodeException(thrown),
   traceback: tracebackOf(thrown),
 })
 
-/** Runs a handler; whatever it throws becomes an outcome. At once, unless the handler gives a promise; never rejects. */
+/** Whatever the handler throws becomes an outcome. It gives a promise only if the handler does, and never rejects. */
 export function runHandler(
   task: RegisteredTask,
   context: TaskContext,
-  random: () => number = Math.random,
 ): HandlerOutcome | Promise<HandlerOutcome> {
   try {
     const { args, kwargs } = context.request
     const value = runAsCurrentTask(context, () => task.run(args, kwargs, context))
-    return isThenable(value) ? outcomeOfPromise(value, task, context, random) : returned(value)
+    return isThenable(value) ? outcomeOfPromise(value, task, context) : returned(value)
   } catch (thrown) {
-    return outcomeOfThrown(thrown, task, context, random)
+    return outcomeOfThrown(thrown, task, context)
   }
 }
 
@@ -56,12 +58,11 @@ async function outcomeOfPromise(
   promise: PromiseLike<unknown>,
   task: RegisteredTask,
   context: TaskContext,
-  random: () => number,
 ): Promise<HandlerOutcome> {
   try {
     return returned(await promise)
   } catch (thrown) {
-    return outcomeOfThrown(thrown, task, context, random)
+    return outcomeOfThrown(thrown, task, context)
   }
 }
 
@@ -76,12 +77,7 @@ const isThenable = (value: unknown): value is PromiseLike<unknown> =>
   'then' in value &&
   typeof value.then === 'function'
 
-function outcomeOfThrown(
-  thrown: unknown,
-  task: RegisteredTask,
-  context: TaskContext,
-  random: () => number,
-): HandlerOutcome {
+function outcomeOfThrown(thrown: unknown, task: RegisteredTask, context: TaskContext): HandlerOutcome {
   const { request } = context
   if (thrown instanceof Replaced) return { kind: 'replaced', signature: thrown.signature }
   if (thrown instanceof Retry) {
@@ -94,10 +90,8 @@ function outcomeOfThrown(
   const { signal } = context
   // An API that was given the signal may wrap its reason in an AbortError.
   const cause = signal.aborted && isAbortError(thrown) ? (signal.reason as unknown) : thrown
-  if (task.options.retryFor?.(cause) === true) {
-    const countdown = automaticDelayS(task.options, request.retries, random)
-    return retried({ cause, countdown }, task, request.retries)
-  }
+  if (task.options.retryFor?.(cause) === true)
+    return retried({ cause, ...backoffOf(task.options, request.retries) }, task, request.retries)
   return { kind: 'failed', failure: failureOf(cause) }
 }
 
@@ -112,13 +106,13 @@ function retryOptionsOf({ when, cause }: Retry): RetryOptions {
 
 function retried(asked: RetryOptions, task: RegisteredTask, retries: number): HandlerOutcome {
   const { countdown, eta, cause, args, kwargs, options = {} } = asked
-  const { maxRetries: ownMaximum = defaultMaxRetries } = task.options
+  const { maxRetries: ownMaximum = defaultMaxRetries, defaultRetryDelay = defaultRetryDelayS } = task.options
   const maxRetries = asked.maxRetries === undefined ? ownMaximum : asked.maxRetries
-  if (!hasRetriesLeft(maxRetries, retries)) {
+  if (maxRetries !== null && retries >= maxRetries) {
     const text = `Can't retry ${task.name}: it has had its ${maxRetries} retries`
     return { kind: 'failed', failure: failureOf(cause ?? new MaxRetriesExceededError([text])) }
   }
-  const when = eta === undefined ? { countdown: countdown ?? retryDelayS(task.options) } : { eta }
+  const when = eta === undefined ? { countdown: countdown ?? defaultRetryDelay } : { eta }
   return {
     kind: 'retry',
     failure: cause === undefined ? null : failureOf(cause),
@@ -126,4 +120,12 @@ function retried(asked: RetryOptions, task: RegisteredTask, retries: number): Ha
     ...(kwargs === undefined ? {} : { kwargs }),
     options: { ...options, ...when },
   }
+}
+
+/** When an automatic retry is due. Without a backoff it has the default delay, as any retry that does not say when. */
+function backoffOf(options: TaskOptions, retries: number): RetryOptions {
+  const { retryBackoff = false, retryBackoffMax = defaultBackoffMaxS, retryJitter = true } = options
+  if (retryBackoff === false) return {}
+  const ceiling = Math.max(0, Math.min(retryBackoffMax, retryBackoff * 2 ** retries))
+  return { countdown: retryJitter ? Math.floor(Math.random() * (ceiling + 1)) : ceiling }
 }

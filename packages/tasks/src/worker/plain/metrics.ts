@@ -1,5 +1,4 @@
 import type { MetricsOf } from '@celeriac/runtime'
-import type { Settlement } from './settlement.ts'
 
 const outcomes = [
   'succeeded',
@@ -10,7 +9,8 @@ const outcomes = [
   'replaced',
   'rejected',
   'returned',
-] as const satisfies readonly Settlement['outcome'][]
+] as const
+export type TaskOutcome = (typeof outcomes)[number]
 
 /** Metrics of plain tasks; the reference page lists the same (test-synced). */
 export const plainTaskMetricTable = {
@@ -54,10 +54,10 @@ export type PlainTaskMetrics = MetricsOf<typeof plainTaskMetricTable>
 /** The metrics of the tasks of one queue. */
 export interface TaskMeters {
   executed(durationMs: number): void
-  finished(outcome: Settlement['outcome']): void
+  finished(outcome: TaskOutcome): void
 }
 
-/** Gives the meters of a queue, with their labels looked up once: a task must not pay for it. */
+/** Gives the meters of a queue. Their labels are looked up once, so that no task pays for it. */
 export function createTaskMeters({ finished, runDuration }: PlainTaskMetrics): (queue: string) => TaskMeters {
   const byQueue = new Map<string, TaskMeters>()
   const metersOf = (queue: string): TaskMeters => {

@@ -1,358 +1,229 @@
-import type { Topology } from '@celeriac/broker'
-import { pythonRepr } from '@celeriac/celery'
-import type { Broker, Clock, Delivery, JsonObject } from '@celeriac/core'
-import type { Logger } from '@celeriac/runtime'
-import { carriesStamp, RevokedStamps, type StampsByHeader } from '../node/revoked-stamps.ts'
+import { decodeTaskCall, pythonRepr, type TaskCall } from '@celeriac/celery'
+import type { Delivery, JsonObject } from '@celeriac/core'
+import { instantOf } from '../delivery/message-times.ts'
+import type { Room } from '../delivery/paced-consumer.ts'
+import { SlotConsumer } from '../delivery/slot-consumer.ts'
+import { RevokedStamps } from '../node/revoked-stamps.ts'
 import type { TaskEvents } from '../node/task-events.ts'
-import type { TaskPool } from '../pool/task-pool.ts'
-import type { ResultPublisher } from '../result-publisher.ts'
-import type { RevokedIds } from '../revoked-ids.ts'
+import type { WorkerNode } from '../node/worker-node.ts'
+import { InlinePool } from '../pool/inline-pool.ts'
+import { Autoscaler } from './autoscaler.ts'
 import { withBuiltIns } from './built-in-tasks.ts'
 import { DelayedReturn } from './delayed-return.ts'
-import { derivedIds } from './derived-ids.ts'
-import { callErrback } from './errback-call.ts'
 import { HeldTasks } from './held-tasks.ts'
-import type { PlainTaskMetrics } from './metrics.ts'
-import { RateLimits } from './rate-limits.ts'
-import { readTask, type TaskIntake, type TaskReader } from './read-task.ts'
+import { createTaskMeters, type PlainTaskMetrics } from './metrics.ts'
+import type { PlainTask } from './plain-task.ts'
+import type { PlainTasksOptions } from './plain-tasks-options.ts'
 import { PostponedTasks } from './postponed-tasks.ts'
-import { keyOf, type ReceivedTask } from './received-task.ts'
-import { parkTask, refuseTask, unregistered } from './refusals.ts'
-import type { Isolation, TaskRegistry } from './registered-task.ts'
+import { RateLimits } from './rate-limit.ts'
+import type { TaskRegistry } from './registered-task.ts'
 import { ResultWriter } from './result-writer.ts'
-import { StepRunner, type StepsAbout } from './step-runner.ts'
-import type { TaskApp } from './task-app.ts'
-import type { TaskRequest } from './task-context.ts'
-import { TaskQueues } from './task-queues.ts'
-import type { TaskRunDeps } from './task-run.ts'
-import { TaskSlots } from './task-slots.ts'
+import type { RefusalReason } from './settlement.ts'
+import { TaskRun, type TaskRunDeps, type TimeLimits } from './task-run.ts'
+
+export interface PlainWorkerOptions extends WorkerNode, PlainTasksOptions {
+  readonly concurrency: number
+  readonly events: TaskEvents
+  readonly metrics: PlainTaskMetrics
+}
 
 /**
- * DESIGN
- *
- * Plain tasks of one node, from any number of queues:
- *   delivered ─▶ read ─┬─ malformed: parked ─ expired, revoked, unknown: told, acknowledged
- *                      ├─ not due, or beyond its rate limit: back to the broker; for less than a second: scheduled
- *                      └─▶ reserved ─▶ active (at most `concurrency`) ─▶ settled ─▶ acknowledged
- * - Reserved and scheduled tasks cost nothing to give back; when their consumer is lost, they are dropped. What leaves
- *   already (a refusal is being told, the message is on its way back) is settled by whoever sends it.
- * - A task is known by its id and its number of retries, and runs once at a time: a repeated delivery is attached to it,
- *   or answered when it has ended here or the result backend knows its end.
+ * Runs the plain tasks of one node, from any number of queues.
+ * - A task that is expired, revoked or unknown is refused.
+ * - A task that is not due, or beyond its rate limit, goes back to the broker. For less than a second it is scheduled here.
+ * - A task is known by its id and its number of retries, and runs once at a time. A repeated delivery is attached to it,
+ *   or answered when the task has ended here or the result backend knows its end.
  */
-export interface PlainWorkerOptions {
-  readonly app: TaskApp
-  readonly queues: readonly string[]
-  readonly broker: Broker
-  readonly topology: Topology
-  readonly publisher: ResultPublisher
-  readonly events: TaskEvents
-  readonly revoked: RevokedIds
-  readonly pools: ReadonlyMap<Isolation, TaskPool>
-  /** Where tasks run that do not say. */
-  readonly isolation: Isolation
-  readonly concurrency: number
-  /** Deliveries held per slot and queue. @default 4 */
-  readonly prefetchMultiplier?: number
-  /** Limits of tasks that have none, seconds. */
-  readonly timeLimit?: number | null
-  readonly softTimeLimit?: number | null
-  readonly clock: Clock
-  readonly logger: Logger
-  readonly metrics: PlainTaskMetrics
-  readonly nodeName: string
-}
-
-/** On whose behalf a built-in task calls others. */
-function aboutBuiltIn(request: TaskRequest): StepsAbout {
-  const { id, rootId, parentId, deliveryInfo } = request
-  const current = { id, rootId, parentId, priority: null }
-  return {
-    call: request,
-    queue: deliveryInfo.queue,
-    current,
-    newId: derivedIds(`${keyOf(request)}/built-in`),
-  }
-}
-
-/** Returns of a task whose process is lost, where the queue counts them. */
-const maxReturns = 5
-
-export class PlainWorker {
-  readonly #options: PlainWorkerOptions
-  readonly #tasks: TaskRegistry
-  readonly #metrics: PlainTaskMetrics
-  readonly #queues: TaskQueues
-  readonly #delays: DelayedReturn
-  readonly #steps: StepRunner
-  readonly #runDeps: TaskRunDeps
-  readonly #abandon = new AbortController()
-  readonly #held: HeldTasks
-  readonly #pending = new Set<Promise<unknown>>()
-  readonly #rates = new RateLimits()
-  readonly #slots: TaskSlots
-  readonly #postponed = new PostponedTasks()
+export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOptions> {
+  readonly held = new HeldTasks(this.options.worker)
+  readonly tasks: TaskRegistry = withBuiltIns(this.options.app.tasks, () => this.#deps)
+  readonly rates = new RateLimits()
   readonly stamps = new RevokedStamps()
-  readonly #reader: TaskReader
-  #isStopping = false
-
-  constructor(options: PlainWorkerOptions) {
-    this.#options = options
-    this.#held = new HeldTasks(options.nodeName)
-    const { app, broker, publisher, clock, logger, nodeName, events, topology } = options
-    this.#metrics = options.metrics
-    const patience = { clock, logger, abandoned: this.#abandon.signal }
-    const writer = new ResultWriter(app.backend, patience)
-    this.#tasks = withBuiltIns(app.tasks, {
-      backend: app.backend,
-      find: (taskIds) => writer.find(taskIds),
-      carryOut: async (plan, { request }) => {
-        const about = aboutBuiltIn(request)
-        const { newId, current } = about
-        await this.#steps.run(plan({ newId, replyTo: app.backend.replyTo, current }), about)
-      },
-      completeChord: (chord, { request }) => this.#steps.completeChord(chord, aboutBuiltIn(request)),
-    })
-    this.#reader = {
-      codec: app.codec,
-      tasks: this.#tasks,
-      isRevoked: (call) => options.revoked.has(call.id) || this.stamps.has(call),
-    }
-    const errbackDeps = { app, tasks: this.#tasks, steps: () => this.#steps, logger, nodeName }
-    const { delayQueueType: queueType = 'quorum' } = app
-    this.#delays = new DelayedReturn({ broker, publisher, prefix: topology.prefix, queueType, logger })
-    this.#steps = new StepRunner({
-      ...patience,
-      delays: this.#delays,
-      app: { ...app, tasks: this.#tasks },
-      broker,
-      publisher,
-      writer,
-      nodeName,
-      callErrback: (step, about) => callErrback(step, about, errbackDeps),
-    })
-    this.#runDeps = {
-      app,
-      steps: this.#steps,
-      delays: this.#delays,
-      writer,
-      events,
-      clock,
-      logger,
-      nodeName,
-      maxReturns,
-    }
-    this.#slots = new TaskSlots({
-      held: this.#held,
-      runDeps: this.#runDeps,
-      pools: options.pools,
-      isolation: options.isolation,
-      concurrency: options.concurrency,
-      timeLimit: options.timeLimit ?? null,
-      softTimeLimit: options.softTimeLimit ?? null,
-      metrics: this.#metrics,
-      track: (work) => this.#track(work),
-      onExpired: (received) => this.#refuse(received, 'expired'),
-    })
-    this.#queues = new TaskQueues(
-      {
-        broker,
-        delays: this.#delays,
-        declarations: app.queueDeclarations ?? new Map(),
-        logger,
-        onDelivery: (delivery) => this.#onDelivery(delivery),
-        onLost: (queue) => this.#dropWaiting(queue),
-      },
-      this.prefetch,
-    )
+  /** Remote control sets these by the name of a task. They hold for later runs whose call sets none. */
+  readonly timeLimits = new Map<string, TimeLimits>()
+  readonly autoscaler =
+    this.options.autoscale && new Autoscaler(this, this.options.clock, this.options.autoscale)
+  readonly #pools = new Map(
+    [new InlinePool(), ...(this.options.pools ?? [])].map((pool) => [pool.isolation, pool]),
+  )
+  readonly #postponed = new PostponedTasks()
+  readonly #metersOf = createTaskMeters(this.options.metrics)
+  readonly #deps: TaskRunDeps = {
+    ...this.options,
+    tasks: this.tasks,
+    isInline: (errback) => this.tasks.find(errback.task)?.takesFailure === true,
+    delays: new DelayedReturn(this.options),
+    writer: new ResultWriter(this.options.app.backend, this.options.patience),
+    onExecuted: (received, durationMs) => {
+      this.#metersOf(received.queue).executed(durationMs)
+      this.free(received)
+    },
+    onEnded: (received, outcome) => {
+      this.ended(received)
+      this.#metersOf(received.queue).finished(outcome)
+      if (outcome !== 'returned' && outcome !== 'rejected') this.held.remember(received)
+    },
   }
 
-  get tasks(): TaskRegistry {
-    return this.#tasks
+  get queues(): readonly string[] {
+    return this.isStopping ? [] : [...this.subscriptions.keys()]
   }
 
-  get queues(): TaskQueues {
-    return this.#queues
-  }
-
-  get rates(): RateLimits {
-    return this.#rates
-  }
-
-  get slots(): TaskSlots {
-    return this.#slots
-  }
-
-  get held(): HeldTasks {
-    return this.#held
-  }
-
-  /** Tasks that are not due, as Celery's `inspect scheduled` shows them: those held here, and those sent back to wait. */
-  scheduled(): readonly JsonObject[] {
-    const held = this.#held.all('scheduled').map((received) => received.scheduledInfo())
-    return [...held, ...this.#postponed.list(this.#options.clock.now())]
+  /** At most so many deliveries are held per queue. */
+  get prefetch(): number {
+    return this.concurrency * (this.options.prefetchMultiplier ?? 4)
   }
 
   get pids(): readonly number[] {
-    return [...this.#options.pools.values()].flatMap(({ children }) => children)
+    return [...this.#pools.values()].flatMap(({ children }) => children)
+  }
+
+  /** The tasks that are not due, as Celery's `inspect scheduled` shows them: those held here and those sent back to wait. */
+  scheduled(): readonly JsonObject[] {
+    const held = this.held.all('scheduled').map((received) => received.scheduledInfo())
+    return [...held, ...this.#postponed.list(this.options.clock.now())]
   }
 
   async start(): Promise<void> {
-    await this.#options.app.backend.start()
-    await Promise.all([...this.#options.pools.values()].map((pool) => pool.resize(this.#slots.concurrency)))
-    await this.#delays.declare()
-    for (const queue of this.#options.queues) if (!this.#isStopping) await this.#queues.add(queue)
+    await this.options.app.backend.start()
+    await this.resize(this.concurrency)
+    await this.#deps.delays.declare(this.options.app)
+    for (const queue of this.options.queues) await this.addQueue(queue)
   }
 
-  /** Takes no more tasks and gives back those that did not start. */
-  async stopTaking(): Promise<void> {
-    this.#isStopping = true
-    this.#slots.close()
-    await this.#queues.cancelAll()
-    this.#dropWaiting(null)
+  /** Declares the queue if it is not there, and consumes it. Rejects with BROKER_UNAVAILABLE. */
+  async addQueue(queue: string): Promise<void> {
+    if (this.isStopping || this.subscriptions.has(queue)) return
+    await this.#deps.delays.prepareQueue(queue, this.options.app.queueDeclarations?.get(queue))
+    await this.consume(queue)
   }
 
-  /** Resolves when nothing runs and nothing is left to tell. */
-  async drained(): Promise<void> {
-    while (this.#pending.size > 0) await Promise.allSettled(this.#pending)
-  }
-
-  /** Ends what runs; it goes back to its queue. */
-  handBackAll(): void {
-    this.#abandon.abort()
-    for (const received of this.#held.all('active')) received.kill('handed_back')
-  }
-
-  /** After `drained`. */
+  /** Ends the pools and the backend, once the worker is drained. */
   async close(): Promise<void> {
-    await Promise.all([...this.#options.pools.values()].map((pool) => pool.stop()))
-    await this.#options.app.backend.stop()
+    await Promise.all([...this.#pools.values()].map((pool) => pool.stop()))
+    await this.options.app.backend.stop()
   }
 
-  /** Gives the ids of those that were running. */
-  revoke(ids: readonly string[], terminate: boolean): readonly string[] {
-    const revokedIds = new Set(ids)
-    return this.#revokeWhere(({ call }) => revokedIds.has(call.id), terminate)
-  }
-
-  revokeByStamps(headers: StampsByHeader, terminate: boolean): readonly string[] {
-    this.stamps.add(headers)
-    return this.#revokeWhere(({ call }) => carriesStamp(call, headers), terminate)
-  }
-
-  /** More or fewer tasks at a time; those that run are not touched. */
+  /** Runs more or fewer tasks at a time. Those that run are not touched. */
   async resize(concurrency: number): Promise<void> {
-    await this.#slots.resize(concurrency)
-    await this.#queues.setPrefetch(this.prefetch)
+    this.concurrency = Math.max(1, concurrency)
+    this.pump()
+    await Promise.all([...this.#pools.values()].map((pool) => pool.resize(this.concurrency)))
+    await this.adjusted()
   }
 
-  /** Deliveries held per queue at most. */
-  get prefetch(): number {
-    return this.#slots.concurrency * (this.#options.prefetchMultiplier ?? 4)
+  protected room(): Room {
+    return { kind: 'steady', prefetch: this.prefetch }
   }
 
-  #revokeWhere(isRevoked: (received: ReceivedTask) => boolean, terminate: boolean): readonly string[] {
-    const terminated: string[] = []
-    for (const received of this.#held.all()) {
-      if (received.state === 'leaving' || !isRevoked(received)) continue
-      if (received.state !== 'active') this.#refuse(received, 'revoked')
-      else if (terminate) {
-        terminated.push(received.call.id)
-        received.kill('terminated')
-      }
-    }
-    return terminated
+  protected read(delivery: Delivery): TaskCall {
+    return decodeTaskCall(delivery, this.options.app.codec)
   }
 
-  #onDelivery(delivery: Delivery): void {
-    if (this.#isStopping) return delivery.requeue()
-    const { clock, logger } = this.#options
-    let intake: TaskIntake
-    try {
-      intake = readTask(delivery, this.#reader, clock.now())
-    } catch (err) {
-      logger.error({ err }, 'a delivery could not be read')
-      return delivery.reject()
-    }
-    if (intake.kind === 'malformed') {
-      this.#metrics.malformed.inc()
-      return this.#track(parkTask(delivery, intake.error, this.#options))
-    }
-    const { call } = intake
-    if (this.#held.isRepeated(delivery, call)) return this.#metrics.duplicates.inc()
-    const task = intake.kind === 'task' ? intake.task : unregistered(call.task)
-    const received = this.#held.hold(delivery, call, task)
-    if (intake.kind !== 'task') this.#refuse(received, intake.kind === 'unknown' ? 'unknown' : intake.reason)
-    else if (intake.waitMs > 0) this.#track(this.#postpone(received, intake.waitMs, 'eta'))
+  protected onMalformed(): void {
+    this.options.metrics.malformed.inc()
+  }
+
+  protected take(delivery: Delivery, call: TaskCall): void {
+    const { metrics, revoked, clock } = this.options
+    if (this.held.isRepeated(delivery, call)) return metrics.duplicates.inc()
+    if (revoked.has(call.id) || this.stamps.has(call)) return this.#refuseCall(delivery, call, 'revoked')
+    if (this.#isExpired(call)) return this.#refuseCall(delivery, call, 'expired')
+    const task = this.tasks.find(call.task)
+    if (task === null) return this.#refuseCall(delivery, call, 'unknown')
+    const received = this.held.hold(delivery, call, task)
+    const waitMs = call.eta === null ? 0 : instantOf(call.eta) - clock.now()
+    if (waitMs > 0) this.track(this.#postpone(received, waitMs, 'eta'))
     else this.#admit(received)
   }
 
-  #refuse(received: ReceivedTask, reason: 'revoked' | 'expired' | 'unknown'): void {
-    this.#held.withdraw(received)
-    received.state = 'leaving'
-    this.#track(
-      refuseTask(received, reason, this.#runDeps).then((outcome) => this.#slots.ended(received, outcome)),
-    )
-  }
-
-  /** A task that is due. */
-  #admit(received: ReceivedTask): void {
-    const { call, task } = received
-    this.#options.events.send('task-received', call.id, () => ({
-      name: call.task,
-      args: call.argsrepr ?? pythonRepr(call.args, { isTuple: true }),
-      kwargs: call.kwargsrepr ?? pythonRepr(call.kwargs),
-      retries: call.retries,
-      eta: call.eta,
-      expires: call.expires,
-      root_id: call.rootId,
-      parent_id: call.parentId,
-    }))
-    const turn = this.#rates.take(task, this.#options.clock.now())
-    if (turn.kind === 'now') return this.#slots.reserve(received)
-    if (turn.kind === 'hold')
-      return this.#schedule(received, turn.waitMs, () => this.#slots.reserve(received))
-    // Rounded up: one that comes back early would lose its place.
-    this.#track(this.#postpone(received, Math.ceil(turn.waitMs / 1_000) * 1_000, 'rate_limit'))
-  }
-
-  async #postpone(received: ReceivedTask, waitMs: number, reason: 'eta' | 'rate_limit'): Promise<void> {
-    received.state = 'leaving'
-    const { id } = received.call
-    // Before it is sent: the broker takes its time, and the task is shown meanwhile.
-    if (reason === 'eta')
-      this.#postponed.add(id, this.#options.clock.now() + waitMs, received.scheduledInfo())
-    const [delivery] = received.deliveries
-    const report = delivery === undefined ? 'hold' : await this.#delays.send(delivery, waitMs)
-    if (report !== 'returned') this.#postponed.delete(id)
-    if (report === 'hold') return this.#schedule(received, waitMs, () => this.#admit(received))
-    this.#held.release(received)
-    if (report === 'abandoned') return received.acknowledge('requeue')
-    this.#metrics.delayed.inc({ reason })
-    received.acknowledge('ack')
-  }
-
-  #schedule(received: ReceivedTask, waitMs: number, then: () => void): void {
-    if (this.#isStopping) return this.#giveBack(received)
-    received.state = 'scheduled'
-    received.cancelTimer = this.#options.clock.after(waitMs, then)
-  }
-
-  /** What has not started goes back: everything, or what came by a consumer that is lost. */
-  #dropWaiting(queue: string | null): void {
-    for (const received of this.#held.all()) {
-      const isWaiting = received.state === 'reserved' || received.state === 'scheduled'
-      if (isWaiting && (queue === null || received.queue === queue)) this.#giveBack(received)
+  protected execute(received: PlainTask): void | Promise<void> {
+    if (this.#isExpired(received.call)) {
+      this.free(received)
+      return this.refuse(received, 'expired')
     }
+    const mayHaveEnded = received.returns > 0 && received.task.options.deduplicate !== false
+    return mayHaveEnded ? this.#runUnlessEnded(received) : this.#run(received)
   }
 
-  #giveBack(received: ReceivedTask): void {
-    received.acknowledge('requeue')
-    this.#held.release(received)
+  protected refuse(received: PlainTask, reason: RefusalReason): void {
+    this.held.withdraw(received)
+    this.track(new TaskRun(received, this.#deps).settle({ kind: 'refused', reason }))
   }
 
-  #track(work: Promise<unknown>): void {
-    this.#pending.add(work)
-    const forget = (): void => void this.#pending.delete(work)
-    work.then(forget, forget)
+  protected giveBack(delivery: Delivery): void {
+    delivery.requeue()
+  }
+
+  /** A call that is refused on arrival is held under a task without options, which never runs. */
+  #refuseCall(delivery: Delivery, call: TaskCall, reason: RefusalReason): void {
+    this.refuse(this.held.hold(delivery, call, { name: call.task, options: {}, run: () => null }), reason)
+  }
+
+  #isExpired({ expires }: TaskCall): boolean {
+    return expires !== null && instantOf(expires) <= this.options.clock.now()
+  }
+
+  /** Lets in a task that is due, as soon as its rate limit allows. */
+  #admit(received: PlainTask): void {
+    const { call, task } = received
+    const { events, clock } = this.options
+    if (events.isEnabled)
+      events.send('task-received', call.id, {
+        name: call.task,
+        args: call.argsrepr ?? pythonRepr(call.args, { isTuple: true }),
+        kwargs: call.kwargsrepr ?? pythonRepr(call.kwargs),
+        retries: call.retries,
+        eta: call.eta,
+        expires: call.expires,
+        root_id: call.rootId,
+        parent_id: call.parentId,
+      })
+    const turn = this.rates.take(task, clock.now())
+    if (turn.kind === 'now') return this.reserve(received)
+    if (turn.kind === 'hold') return this.#schedule(received, turn.waitMs, () => this.reserve(received))
+    // The wait is rounded up, because a task that comes back early would lose its place.
+    this.track(this.#postpone(received, Math.ceil(turn.waitMs / 1_000) * 1_000, 'rate_limit'))
+  }
+
+  async #postpone(received: PlainTask, waitMs: number, reason: 'eta' | 'rate_limit'): Promise<void> {
+    const { clock, metrics } = this.options
+    this.held.withdraw(received)
+    // It is noted before it is sent, so that it is shown while the broker takes its time.
+    if (reason === 'eta') this.#postponed.add(received.id, clock.now() + waitMs, received.scheduledInfo())
+    const report = await this.#deps.delays.send(received.deliveries[0], waitMs)
+    if (report === 'confirmed') metrics.delayed.inc({ reason })
+    else this.#postponed.delete(received.id)
+    if (report === 'unroutable') return this.#schedule(received, waitMs, () => this.#admit(received))
+    this.held.release(received)
+    received.acknowledge(report === 'confirmed' ? 'ack' : 'requeue')
+  }
+
+  #schedule(received: PlainTask, waitMs: number, then: () => void): void {
+    received.state = 'scheduled'
+    if (this.isStopping) this.giveBackWaiting((each) => each === received)
+    else received.cancelTimer = this.options.clock.after(waitMs, then)
+  }
+
+  /** A task that was delivered before may have ended before its worker could acknowledge it. */
+  async #runUnlessEnded(received: PlainTask): Promise<void> {
+    const acknowledgement = await new TaskRun(received, this.#deps).repeatStoredEnd()
+    if (acknowledgement === null) return this.#run(received)
+    received.acknowledge(acknowledgement)
+    if (acknowledgement === 'ack') this.options.metrics.duplicates.inc()
+    this.free(received)
+    this.held.release(received)
+  }
+
+  #run(received: PlainTask): void | Promise<void> {
+    const { call, task } = received
+    const { isolation = 'inline', timeLimit = null, softTimeLimit = null } = this.options
+    const pool = this.#pools.get(task.options.isolation ?? isolation) ?? this.#pools.get(isolation)
+    if (pool === undefined) throw new TypeError('a worker has the pool of its isolation')
+    const set = this.timeLimits.get(task.name)
+    return new TaskRun(received, this.#deps).run(pool, {
+      hard: call.timelimit[0] ?? set?.hard ?? task.options.timeLimit ?? timeLimit,
+      soft: call.timelimit[1] ?? set?.soft ?? task.options.softTimeLimit ?? softTimeLimit,
+    })
   }
 }

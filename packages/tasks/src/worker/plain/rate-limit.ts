@@ -1,8 +1,9 @@
 import { AppError, type Instant } from '@celeriac/core'
+import type { RegisteredTask } from './registered-task.ts'
 
 const secondsOf = { s: 1, m: 60, h: 3_600 } as const
 
-/** Tasks per second that `10/s`, `100/m`, `5/h` or a number mean; null: no limit. @throws AppError CONFIG_INVALID */
+/** Reads `10/s`, `100/m`, `5/h` or a number, and gives null for no limit. @throws AppError CONFIG_INVALID */
 export function tasksPerSecond(limit: string | number | null | undefined): number | null {
   if (limit === null || limit === undefined || limit === '' || limit === 0) return null
   const [, count = '', unit = 's'] = /^\s*(\d+(?:\.\d+)?)\s*(?:\/\s*([smh]))?\s*$/.exec(String(limit)) ?? []
@@ -19,17 +20,19 @@ const longestHoldMs = 1_000
 
 export type Turn =
   | { readonly kind: 'now' }
-  /** Held here; the turn is taken. */
+  /** The task has its turn and is held here until then. */
   | { readonly kind: 'hold'; readonly waitMs: number }
-  /** Too long to hold: the turn is not taken, ask again after this time. */
+  /** The wait is too long to hold the task. It has no turn, and asks again after this time. */
   | { readonly kind: 'later'; readonly waitMs: number }
+
+const atOnce: Turn = { kind: 'now' }
 
 /**
  * The turns of one type of tasks on this worker, evenly spaced, one at once after a pause. Turns are given out for the
  * next second only. What comes beyond that is sent away for as long as it would stand in line, without a place in it: a
  * message that comes back to another worker then has taken nothing from this one.
  */
-export class RateLimit {
+class RateLimit {
   readonly #intervalMs: number
   #nextTurnAt: Instant = 0
   #sentAwayUntil: Instant = 0
@@ -45,6 +48,26 @@ export class RateLimit {
       return { kind: 'later', waitMs: this.#sentAwayUntil - now }
     }
     this.#nextTurnAt = at + this.#intervalMs
-    return at === now ? { kind: 'now' } : { kind: 'hold', waitMs: at - now }
+    return at === now ? atOnce : { kind: 'hold', waitMs: at - now }
+  }
+}
+
+/** The rate limits of this worker: those of the tasks, until remote control sets others. */
+export class RateLimits {
+  readonly #byTask = new Map<string, RateLimit | null>()
+
+  /** @throws AppError CONFIG_INVALID for a limit that cannot be read */
+  take({ name, options }: RegisteredTask, at: Instant): Turn {
+    let limit = this.#byTask.get(name)
+    if (limit === undefined) limit = this.set(name, options.rateLimit)
+    return limit === null ? atOnce : limit.take(at)
+  }
+
+  /** @throws AppError CONFIG_INVALID */
+  set(task: string, text: string | number | null | undefined): RateLimit | null {
+    const perSecond = tasksPerSecond(text)
+    const limit = perSecond === null ? null : new RateLimit(perSecond)
+    this.#byTask.set(task, limit)
+    return limit
   }
 }

@@ -3,134 +3,115 @@ import {
   afterRetry,
   afterRevoked,
   afterSuccess,
+  exceptionOf,
+  NotRegistered,
   replaceTask,
   TaskRevokedError,
   TimeLimitExceeded,
   WorkerLostError,
-  type CanvasContext,
   type CanvasStep,
   type EndedTask,
-  type IsInline,
-  type ResultTuple,
-  type RetryRequest,
-  type TaskCall,
   type TaskFailure,
+  type TaskMeta,
 } from '@celeriac/celery'
 import { isAppError } from '@celeriac/core'
+import type { Acknowledgement } from '../delivery/received-task.ts'
+import { mostLostProcesses, mostRejections } from '../delivery/redelivery.ts'
 import type { JobEnd } from '../pool/task-pool.ts'
 import { failureOf } from './handler-outcome.ts'
-import type { TaskOptions } from './registered-task.ts'
+import type { TaskOutcome } from './metrics.ts'
+import type { PlainTask } from './plain-task.ts'
+import type { StepRunner } from './step-runner.ts'
 
-/** How the end of a job ends its task. */
+export type RefusalReason = 'revoked' | 'expired' | 'unknown'
+export type TaskEnd = JobEnd | { readonly kind: 'refused'; readonly reason: RefusalReason }
+
+/** What follows from the end of a task. The functions of this file plan it and touch nothing. */
 export interface Settlement {
-  readonly outcome:
-    'succeeded' | 'failed' | 'retried' | 'revoked' | 'ignored' | 'replaced' | 'rejected' | 'returned'
-  /** To be carried out, in order, before the message is acknowledged. */
+  readonly outcome: TaskOutcome
+  /** They are carried out in order, before the message is acknowledged. */
   readonly steps: readonly CanvasStep[]
-  readonly acknowledgement: 'ack' | 'reject' | 'requeue'
-  readonly failure: TaskFailure | null
+  /** @default `ack` */
+  readonly acknowledgement?: Acknowledgement
+  readonly failure?: TaskFailure | null
 }
 
-export interface SettledTask {
-  readonly call: TaskCall
-  readonly options: TaskOptions
-  readonly children: readonly ResultTuple[]
-  readonly cameFrom: RetryRequest['cameFrom']
-  /** Seconds; what it was allowed to take. */
-  readonly timeLimit: number | null
-  /** Whether the broker may deliver it again after the loss of its process. */
-  readonly mayReturn: boolean
-  /** Whether it may still send itself back. */
-  readonly mayReject: boolean
-  readonly inheritsPriority: boolean
-}
+type Planner = Pick<StepRunner, 'context' | 'isInline'>
 
-/** @throws AppError TASK_CANVAS_INVALID when what follows cannot be carried out: the task then has failed */
-export function settle(
-  end: JobEnd,
-  task: SettledTask,
-  context: CanvasContext,
-  isInline: IsInline,
-): Settlement {
+const returned: Settlement = { outcome: 'returned', steps: [], acknowledgement: 'requeue' }
+
+/** @throws AppError TASK_CANVAS_INVALID when what follows cannot be carried out; the task has then failed */
+export function settle(end: TaskEnd, task: PlainTask, planner: Planner, limitS: number | null): Settlement {
+  const { context } = planner
+  const ended = endedTask(task, planner)
   switch (end.kind) {
-    case 'returned': {
-      const steps = afterSuccess(endedTask(task), end.value, context)
-      return { outcome: 'succeeded', steps, acknowledgement: 'ack', failure: null }
-    }
+    case 'returned':
+      return { outcome: 'succeeded', steps: afterSuccess(ended, end.value, context) }
     case 'failed':
-      return failed(end.failure, task, context, isInline)
+      return failed(end.failure, task, planner)
     case 'retry': {
-      const { failure, args, kwargs, options } = end
-      const { cameFrom } = task
-      const retry = {
-        options,
-        cameFrom,
-        ...(args === undefined ? {} : { args }),
-        ...(kwargs === undefined ? {} : { kwargs }),
-      }
-      const steps = afterRetry(endedTask(task), retry, failure, context)
-      return { outcome: 'retried', steps, acknowledgement: 'ack', failure }
+      const { failure } = end
+      const retry = { ...end, cameFrom: { exchange: '', routingKey: task.queue } }
+      return { outcome: 'retried', steps: afterRetry(ended, retry, failure, context), failure }
     }
-    case 'replaced': {
-      const { steps } = replaceTask(endedTask(task), end.signature, context)
-      return { outcome: 'replaced', steps, acknowledgement: 'ack', failure: null }
-    }
+    case 'replaced':
+      return { outcome: 'replaced', steps: replaceTask(ended, end.signature, context).steps }
     case 'ignored':
-      return { outcome: 'ignored', steps: [], acknowledgement: 'ack', failure: null }
+      return { outcome: 'ignored', steps: [] }
     case 'rejected':
-      if (end.requeue && task.mayReject) return { ...returned, outcome: 'rejected' }
-      if (end.requeue) return failed(end.failure, task, context, isInline)
-      return {
-        ...failed(end.failure, task, context, isInline),
-        outcome: 'rejected',
-        acknowledgement: 'reject',
-      }
-    case 'lost':
-      if (task.mayReturn) return returned
-      return failed(
-        failureOf(new WorkerLostError([`Worker exited prematurely: ${end.detail}`])),
-        task,
-        context,
-        isInline,
-      )
+      if (end.requeue && task.returns < mostRejections) return { ...returned, outcome: 'rejected' }
+      if (end.requeue) return failed(end.failure, task, planner)
+      return { ...failed(end.failure, task, planner), outcome: 'rejected', acknowledgement: 'reject' }
+    case 'lost': {
+      const error = new WorkerLostError([`Worker exited prematurely: ${end.detail}`])
+      return mayReturn(task) ? returned : failed(failureOf(error), task, planner)
+    }
     case 'killed':
-      switch (end.reason) {
-        case 'handed_back':
-          return returned
-        case 'terminated':
-          return revoked('terminated', task)
-        case 'time_limit':
-          return failed(failureOf(new TimeLimitExceeded([task.timeLimit])), task, context, isInline)
-      }
+      if (end.reason === 'handed_back') return returned
+      if (end.reason === 'terminated') return revoked(end.reason, ended)
+      return failed(failureOf(new TimeLimitExceeded([limitS])), task, planner)
+    case 'refused':
+      if (end.reason !== 'unknown') return revoked(end.reason, ended)
+      return { ...failed(untraced(new NotRegistered([task.name])), task, planner), acknowledgement: 'reject' }
   }
 }
 
-const returned: Settlement = { outcome: 'returned', steps: [], acknowledgement: 'requeue', failure: null }
-
-export function failed(
-  failure: TaskFailure,
-  task: SettledTask,
-  context: CanvasContext,
-  isInline: IsInline,
-): Settlement {
-  const { options } = task
-  const ended = endedTask(task)
-  const storesResult = ended.storesResult || options.storeErrorsEvenIfIgnored === true
+export function failed(failure: TaskFailure, received: PlainTask, planner: Planner): Settlement {
+  const ended = endedTask(received, planner)
+  const storesResult = ended.storesResult || received.task.options.storeErrorsEvenIfIgnored === true
   const steps = withReadable({ ...ended, storesResult }, (each) =>
-    afterFailure(each, failure, context, isInline),
+    afterFailure(each, failure, planner.context, planner.isInline),
   )
-  return { outcome: 'failed', steps, acknowledgement: 'ack', failure }
+  return { outcome: 'failed', steps, failure }
 }
 
-export function revoked(reason: 'revoked' | 'expired' | 'terminated', task: SettledTask): Settlement {
-  const error = new TaskRevokedError([reason])
-  const failure = { ...failureOf(error), traceback: null }
-  return {
-    outcome: 'revoked',
-    steps: withReadable(endedTask(task), (each) => afterRevoked(each, failure)),
-    acknowledgement: 'ack',
-    failure,
-  }
+/**
+ * What is left to do for a redelivered task with this stored state, or null when it has not ended. What follows a success
+ * was published before it was stored, so only its chord may not have heard of it. A failure may have told nobody.
+ */
+export function stepsLeft(meta: TaskMeta, task: PlainTask, planner: Planner): readonly CanvasStep[] | null {
+  const { status, result, traceback } = meta
+  const { context, isInline } = planner
+  const ended = endedTask(task, planner)
+  if (status === 'SUCCESS')
+    return afterSuccess(ended, result, context).filter(({ kind }) => kind === 'return_part')
+  if (status !== 'FAILURE' && status !== 'REVOKED') return null
+  const failure = { exception: exceptionOf(meta), traceback }
+  return status === 'FAILURE' ? afterFailure(ended, failure, context, isInline) : afterRevoked(ended, failure)
+}
+
+export function endedTask({ call, children, storesResult }: PlainTask, { context }: Planner): EndedTask {
+  return { call, children, storesResult, priority: context.current.priority }
+}
+
+const mayReturn = ({ task, isAcknowledged, returns, deliveries }: PlainTask): boolean =>
+  task.options.rejectOnWorkerLost === true && !isAcknowledged && returns < mostLostProcesses(deliveries)
+
+const untraced = (error: Error): TaskFailure => ({ ...failureOf(error), traceback: null })
+
+function revoked(reason: 'revoked' | 'expired' | 'terminated', ended: EndedTask): Settlement {
+  const failure = untraced(new TaskRevokedError([reason]))
+  return { outcome: 'revoked', steps: withReadable(ended, (each) => afterRevoked(each, failure)), failure }
 }
 
 /** What was to follow may be no canvas at all. Then nobody waits for it, and only the task itself ends. */
@@ -145,10 +126,3 @@ function withReadable(
     return stepsOf({ ...ended, call: { ...ended.call, chain: null, errbacks: null } })
   }
 }
-
-export const endedTask = ({ call, options, children, inheritsPriority }: SettledTask): EndedTask => ({
-  call,
-  children,
-  storesResult: !call.ignoreResult && options.ignoreResult !== true,
-  priority: inheritsPriority ? call.priority : null,
-})

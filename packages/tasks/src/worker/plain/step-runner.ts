@@ -1,26 +1,48 @@
+import { randomUUID } from 'node:crypto'
 import {
   completeChord,
   failChord,
+  planApply,
   wordsOf,
+  type CanvasPlan,
   type CanvasStep,
   type CompletedChord,
   type CurrentTask,
+  type IsInline,
+  type PlanContext,
   type PublishStep,
-  type SignatureDict,
+  type ResultTuple,
   type StoreStep,
   type TaskCall,
 } from '@celeriac/celery'
-import { isAppError, type Broker, type OutgoingMessage } from '@celeriac/core'
+import { AppError, isAppError, type OutgoingMessage } from '@celeriac/core'
 import type { StoredResult } from '../../result/result-backend.ts'
-import type { ResultPublisher } from '../result-publisher.ts'
+import { Abandoned } from '../delivery/patience.ts'
+import type { DeliveryReport } from '../delivery/result-publisher.ts'
+import type { WorkerNode } from '../node/worker-node.ts'
+import { jobContext } from '../pool/job-context.ts'
+import { JobSignal } from '../pool/job-signal.ts'
+import type { JobHost } from '../pool/task-pool.ts'
+import { runAsCurrentTask } from './current-task.ts'
 import type { DelayedReturn } from './delayed-return.ts'
+import { derivedIds } from './derived-ids.ts'
+import { keyOf } from './plain-task.ts'
+import type { TaskRegistry } from './registered-task.ts'
+import type { ResultWriter } from './result-writer.ts'
 import type { TaskApp } from './task-app.ts'
-import { Abandoned, patiently, pause, type PatientOptions, type ResultWriter } from './result-writer.ts'
+
+export interface StepDeps extends WorkerNode {
+  readonly app: TaskApp
+  /** The tasks of the application and the built-in ones. */
+  readonly tasks: TaskRegistry
+  /** Tells whether this worker calls an errback itself. */
+  readonly isInline: IsInline
+  readonly delays: DelayedReturn
+  readonly writer: ResultWriter
+}
 
 /**
- * DESIGN
- *
- * Carries the steps of a plan out, in order, each until it is done for good: a message is confirmed, a result stored, a
+ * Carries out steps on behalf of one task, in order, each until it is done for good: a message confirmed, a result stored, a
  * part counted. Only then the caller acknowledges the task; a worker that dies before leads to the same steps once more,
  * with the same ids. Consecutive publications go out together.
  *
@@ -28,58 +50,61 @@ import { Abandoned, patiently, pause, type PatientOptions, type ResultWriter } f
  * form on the wire) would fail again after every redelivery, so it never leads to one: `run` throws, and the caller tells
  * a failure instead with `tell`, which leaves out what cannot be told either, with an error in the log.
  */
-export interface StepRunnerOptions extends PatientOptions {
-  readonly app: TaskApp
-  readonly broker: Broker
-  readonly delays: DelayedReturn
-  readonly publisher: ResultPublisher
-  readonly writer: ResultWriter
-  readonly nodeName: string
-  /** Calls an errback of this process. */
-  readonly callErrback: (
-    step: Extract<CanvasStep, { kind: 'call_errback' }>,
-    about: StepsAbout,
-  ) => Promise<void>
-}
-
-/** On whose behalf. */
-export interface StepsAbout {
-  readonly call: TaskCall
-  readonly queue: string
-  readonly current: CurrentTask
-  readonly newId: () => string
-}
-
 export class StepRunner {
-  readonly #options: StepRunnerOptions
+  /** What is planned in this context gets the same ids whenever the task is delivered. */
+  readonly context: PlanContext & { readonly current: CurrentTask }
+  readonly isInline: IsInline
+  readonly #deps: StepDeps
+  readonly #call: TaskCall
+  readonly #queue: string
 
-  constructor(options: StepRunnerOptions) {
-    this.#options = options
+  /** What a built-in task plans while it runs inherits no priority, and has other ids than what follows its end. */
+  constructor(deps: StepDeps, call: TaskCall, queue: string, isBuiltIn = false) {
+    this.isInline = deps.isInline
+    this.#deps = deps
+    this.#call = call
+    this.#queue = queue
+    const { id, rootId, parentId } = call
+    const priority = deps.app.inheritPriority === true && !isBuiltIn ? call.priority : null
+    const newId = derivedIds(isBuiltIn ? `${keyOf(call)}/built-in` : keyOf(call))
+    this.context = { newId, replyTo: deps.app.backend.replyTo, current: { id, rootId, parentId, priority } }
+  }
+
+  /** What a handler calls gets random ids, because another run of it may call something else. */
+  get handlerContext(): PlanContext {
+    return { ...this.context, newId: randomUUID }
   }
 
   /** @throws Abandoned; AppError when something cannot be written: nothing of its step has happened then. */
-  async run(steps: readonly CanvasStep[], about: StepsAbout): Promise<void> {
+  async run(steps: readonly CanvasStep[]): Promise<void> {
     for (let index = 0; index < steps.length; index++) {
       const step = steps[index] as CanvasStep
       if (step.kind !== 'publish') {
-        await this.#perform(step, about)
+        await this.#perform(step)
         continue
       }
       const batch: PublishStep[] = [step]
       for (let next = steps[index + 1]; next?.kind === 'publish'; next = steps[++index + 1]) batch.push(next)
-      await this.#publish(batch, about)
+      await this.#publish(batch)
     }
   }
 
-  /** Carries out what can be: for the end of a task when nobody is left to hear of a fault. @throws Abandoned */
-  async tell(steps: readonly CanvasStep[], about: StepsAbout): Promise<void> {
+  /** Runs the steps of a plan and gives its result. What it has called is added to `children`. */
+  async carryOut(plan: CanvasPlan, children: ResultTuple[] = []): Promise<ResultTuple | null> {
+    await this.run(plan.steps)
+    for (const child of plan.children) children.push(child)
+    return plan.result
+  }
+
+  /** Carries out what it can. This is for the end of a task, when nobody is left to hear of a fault. @throws Abandoned */
+  async tell(steps: readonly CanvasStep[]): Promise<void> {
     for (const step of steps) {
       try {
-        await this.run([step], about)
+        await this.run([step])
       } catch (error) {
         if (error instanceof Abandoned) throw error
-        const { task, id: taskId } = about.call
-        this.#options.logger.error(
+        const { task, id: taskId } = this.#call
+        this.#deps.logger.error(
           { err: error, task, task_id: taskId, step: step.kind },
           'a part of the end of a task cannot be told; it is left out',
         )
@@ -91,79 +116,73 @@ export class StepRunner {
    * Calls the body of a chord, or ends it with a ChordError where that is not possible. Its parts are counted, and counting
    * one of them again would change nothing: so no fault of the body may fail the member that came in last. @throws Abandoned
    */
-  async completeChord(chord: CompletedChord, about: StepsAbout): Promise<void> {
-    const { app } = this.#options
-    const context = { newId: about.newId, replyTo: app.backend.replyTo, current: about.current }
+  async completeChord(chord: CompletedChord): Promise<void> {
     try {
-      await this.run(completeChord(chord, context, this.isInline), about)
+      await this.run(completeChord(chord, this.context, this.isInline))
     } catch (error) {
       if (error instanceof Abandoned) throw error
-      await this.#failChord(chord, error, about)
+      await this.#failChord(chord, error)
     }
   }
 
-  async #failChord(
-    chord: Pick<CompletedChord, 'groupId' | 'body'>,
-    error: unknown,
-    about: StepsAbout,
-  ): Promise<void> {
-    const { app, logger } = this.#options
+  async #failChord(chord: Pick<CompletedChord, 'groupId' | 'body'>, error: unknown): Promise<void> {
+    const { logger } = this.#deps
     logger.warn(
       { err: error, group_id: chord.groupId },
       'the body of a chord cannot be called; it has failed',
     )
-    const context = { newId: about.newId, replyTo: app.backend.replyTo, current: about.current }
     const failure = { message: `The body cannot be called: ${wordsOf(error)}` }
-    await this.tell(failChord(chord, failure, context, this.isInline), about)
+    await this.tell(failChord(chord, failure, this.context, this.isInline))
   }
 
-  async #perform(step: Exclude<CanvasStep, PublishStep>, about: StepsAbout): Promise<void> {
-    const { backend } = this.#options.app
+  async #perform(step: Exclude<CanvasStep, PublishStep>): Promise<void> {
+    const { app, patience, writer } = this.#deps
     switch (step.kind) {
       case 'store':
-        return this.#options.writer.store(this.#storedResult(step, about))
+        return writer.store(this.#storedResult(step))
       case 'return_part':
-        return this.#returnPart(step, about)
+        return this.#returnPart(step)
       case 'call_errback':
-        return this.#options.callErrback(step, about)
+        return this.#callErrback(step)
       case 'save_group':
-        return patiently(() => backend.saveGroup(step.groupId, step.result), this.#options)
+        return patience.call(() => app.backend.saveGroup(step.groupId, step.result))
       case 'set_chord_size':
-        return patiently(() => backend.setChordSize(step.groupId, step.size), this.#options)
+        return patience.call(() => app.backend.setChordSize(step.groupId, step.size))
       case 'grow_chord':
-        return patiently(() => backend.growChord(step.groupId, step.members), this.#options)
+        return patience.call(() => app.backend.growChord(step.groupId, step.members))
       case 'end_chord':
-        return patiently(() => backend.endChord(step.groupId, step.outcome), this.#options)
+        return patience.call(() => app.backend.endChord(step.groupId, step.outcome))
     }
   }
 
-  async #publish(steps: readonly PublishStep[], { call }: StepsAbout): Promise<void> {
-    const { app, clock, logger } = this.#options
+  async #publish(steps: readonly PublishStep[]): Promise<void> {
+    const { app, clock, logger } = this.#deps
     const messages = steps.map((step) => app.messageOf(step, clock.now()))
-    const reports = await Promise.all(messages.map((message) => this.#deliver(message, call.id)))
+    const reports = await Promise.all(messages.map((message) => this.#deliver(message)))
     for (const [index, report] of reports.entries()) {
       if (report === 'abandoned') throw new Abandoned()
       if (report === 'unroutable')
         logger.error(
-          { task_id: call.id, published: steps[index]?.call.task, queue: messages[index]?.routingKey },
+          { task_id: this.#call.id, published: steps[index]?.call.task, queue: messages[index]?.routingKey },
           'what follows a task has no queue; it is lost',
         )
     }
   }
 
   /** A queue that does not exist yet is made, as Celery does (`task_create_missing_queues`). */
-  async #deliver(given: OutgoingMessage, taskId: string): Promise<'confirmed' | 'unroutable' | 'abandoned'> {
-    const { publisher, broker, delays } = this.#options
-    const about = { task_id: taskId }
-    const message = await patiently(() => delays.prepared(given), this.#options)
+  async #deliver(given: OutgoingMessage): Promise<DeliveryReport> {
+    const { publisher, broker, delays, patience } = this.#deps
+    const about = { task_id: this.#call.id }
+    const message = await patience.call(() => delays.prepared(given))
     const report = await publisher.deliver(message, about)
     if (report !== 'unroutable' || message.exchange !== '') return report
     await broker.declare({ queues: [{ name: message.routingKey, type: 'classic' }] })
     return publisher.deliver(message, about)
   }
 
-  #storedResult(step: StoreStep, { call, queue }: StepsAbout): StoredResult {
-    const { app, clock, nodeName } = this.#options
+  #storedResult(step: StoreStep): StoredResult {
+    const { app, clock, worker } = this.#deps
+    const isExtended = app.resultExtended === true && step.taskId === this.#call.id
     return {
       replyTo: step.replyTo,
       meta: {
@@ -175,13 +194,13 @@ export class StepRunner {
         date_done: new Date(clock.now()).toISOString().replace('Z', '+00:00'),
         group_id: step.groupId,
         parent_id: step.parentId,
-        ...(app.resultExtended === true && step.taskId === call.id ? extended(call, nodeName, queue) : {}),
+        ...(isExtended ? extended(this.#call, worker, this.#queue) : {}),
       },
     }
   }
 
-  async #returnPart(step: Extract<CanvasStep, { kind: 'return_part' }>, about: StepsAbout): Promise<void> {
-    const { app, clock, abandoned, logger } = this.#options
+  async #returnPart(step: Extract<CanvasStep, { kind: 'return_part' }>): Promise<void> {
+    const { app, patience, logger } = this.#deps
     const { part, body } = step
     if (!app.backend.hasChords) {
       logger.error({ task_id: part.taskId, backend: app.backend.name }, 'this result backend has no chords')
@@ -190,25 +209,47 @@ export class StepRunner {
     const { groupId } = part
     try {
       for (;;) {
-        const progress = await patiently(() => app.backend.addChordPart(part), this.#options)
+        const progress = await patience.call(() => app.backend.addChordPart(part))
         if (progress.kind === 'waiting' || progress.kind === 'ended') return
         if (progress.kind === 'claimed') {
-          await pause(progress.retryAfterMs, clock, abandoned)
+          await patience.pause(progress.retryAfterMs)
           continue
         }
-        const header = await patiently(() => app.backend.findGroup(groupId), this.#options)
-        return await this.completeChord({ groupId, parts: progress.parts, body, header }, about)
+        const header = await patience.call(() => app.backend.findGroup(groupId))
+        return await this.completeChord({ groupId, parts: progress.parts, body, header })
       }
     } catch (error) {
       // What another member has left cannot be read: this one has not failed for it.
       if (!isAppError(error) || error.code !== 'BROKER_MESSAGE_MALFORMED') throw error
-      await this.#failChord({ groupId, body }, error, about)
+      await this.#failChord({ groupId, body }, error)
     }
   }
 
-  /** Whether this worker calls an errback itself. */
-  readonly isInline = (errback: SignatureDict): boolean =>
-    this.#options.app.tasks.find(errback.task)?.takesFailure === true
+  /** An errback of this process gets `(request, exception, traceback)` before its own arguments. A failure is only logged. */
+  async #callErrback(step: Extract<CanvasStep, { kind: 'call_errback' }>): Promise<void> {
+    const { errback, taskId, exception, traceback } = step
+    const { tasks, logger, worker } = this.#deps
+    const call = this.#call
+    const refuse = (): Promise<never> =>
+      Promise.reject(new AppError('TASK_CANVAS_INVALID', 'an errback has neither a state nor a chord'))
+    const host: JobHost = {
+      logger: logger.child({ task: errback.task, task_id: taskId }),
+      updateState: refuse,
+      addToChord: refuse,
+      apply: async (signature, options) =>
+        this.carryOut(planApply(signature, { options }, this.handlerContext)),
+    }
+    const deliveryInfo = { exchange: '', routingKey: this.#queue, queue: this.#queue }
+    const request = { ...call, hostname: worker, redelivered: false, deliveryInfo }
+    const context = jobContext(request, host, new JobSignal())
+    const failed = { id: taskId, task: call.task, root_id: call.rootId, parent_id: call.parentId }
+    const args = errback.immutable ? errback.args : [failed, { ...exception }, traceback, ...errback.args]
+    try {
+      await runAsCurrentTask(context, () => tasks.find(errback.task)?.run(args, errback.kwargs, context))
+    } catch (err) {
+      host.logger.error({ err }, 'an errback failed')
+    }
+  }
 }
 
 const extended = (call: TaskCall, worker: string, queue: string): Partial<StoredResult['meta']> => ({

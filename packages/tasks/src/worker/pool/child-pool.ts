@@ -1,20 +1,10 @@
 import type { ResultTuple } from '@celeriac/celery'
 import { AppError, messageOf } from '@celeriac/core'
-import type { Logger } from '@celeriac/runtime'
+import { ProcessPool, systemClock, type Logger, type PooledChild } from '@celeriac/runtime'
 import { decodeFrame, encodeFrame, type ChildRequest, type FromChild } from './child-protocol.ts'
 import type { Child, SpawnChild } from './spawn-child.ts'
-import type { Job, JobEnd, JobHost, KillReason, RunningJob, TaskPool } from './task-pool.ts'
+import type { Job, JobEnd, JobHost, RunningJob, TaskPool } from './task-pool.ts'
 
-/**
- * DESIGN
- *
- * Children (processes or threads) that run one handler each.
- *   starting ── ready ──▶ idle ⇄ busy ── killed, or it ended by itself ──▶ gone, replaced while the pool needs it
- *                           └── too many tasks, too much memory, pool too large ──▶ gone
- * - A kill hits the child of that job and no other: a child has one job, and a job that waits for a child has none.
- * - A child that dies before it was ready is started again after a pause; `resize` waits for the children only at first,
- *   so that tasks that cannot be loaded end the start of the worker.
- */
 export interface ChildPoolOptions {
   readonly isolation: 'process' | 'thread'
   readonly spawn: SpawnChild
@@ -26,9 +16,9 @@ export interface ChildPoolOptions {
   readonly logger: Logger
 }
 
-interface Slot {
-  readonly child: Child
-  state: 'starting' | 'idle' | 'busy' | 'gone'
+interface Slot extends Child, PooledChild {
+  state: PooledChild['state']
+  isReady: boolean
   tasks: number
   assignment: Assignment | null
 }
@@ -38,221 +28,172 @@ interface Assignment {
   readonly job: Job
   readonly settle: (end: JobEnd) => void
   slot: Slot | null
-  killed: KillReason | null
+  /** It outweighs an end that comes at the same moment, because whoever asked for the kill was told of it. */
+  killed: JobEnd | null
 }
 
-/** A child that cannot load its tasks must not be started in a tight loop. */
-const restartPauseMs = 1_000
+const handedBack: JobEnd = { kind: 'killed', reason: 'handed_back' }
 
-export class ChildPool implements TaskPool {
+/**
+ * Runs handlers in child processes or threads.
+ * - A kill hits the child of that job and no other: a child has one job, and a job that waits for a child has none.
+ * - `resize` waits for a child only at first, so that tasks that cannot be loaded end the start of the worker.
+ */
+export class ChildPool extends ProcessPool<Slot> implements TaskPool {
   readonly isolation: 'process' | 'thread'
   readonly #options: ChildPoolOptions
-  readonly #slots = new Set<Slot>()
-  readonly #waiting: Assignment[] = []
   #size = 0
   #jobs = 0
-  #isStopped = false
-  #restart: NodeJS.Timeout | null = null
-  #started: { resolve: () => void; reject: (error: Error) => void } | null = null
+  #started?: { resolve: () => void; reject: (error: Error) => void }
   #isReady = false
-  #onEmpty: () => void = () => {}
 
   constructor(options: ChildPoolOptions) {
+    super(systemClock, { firstMs: 1_000, longestMs: 1_000 })
     this.#options = options
     this.isolation = options.isolation
   }
 
   get children(): readonly number[] {
-    return [...this.#slots].map(({ child }) => child.pid)
+    return this.live.map(({ pid }) => pid)
   }
 
-  /** At first rejects with EXECUTOR_UNAVAILABLE when the children cannot load the tasks. */
+  /** The first call rejects with EXECUTOR_UNAVAILABLE when the children cannot load the tasks. */
   async resize(size: number): Promise<void> {
-    if (this.#isStopped) throw stoppedEarly()
+    if (this.isStopped) throw stoppedEarly()
     this.#size = size
-    const started = this.#isReady
-      ? null
-      : new Promise<void>((resolve, reject) => (this.#started = { resolve, reject }))
-    this.#fill()
-    for (const slot of this.#slots) this.#retireSpare(slot)
-    await started
+    this.startMissing()
+    for (const slot of this.members) if (slot.state === 'idle' && this.#hasSpare) this.remove(slot)
+    if (!this.#isReady) await new Promise<void>((resolve, reject) => (this.#started = { resolve, reject }))
   }
 
-  /** Resolves when no child is left. */
-  async stop(): Promise<void> {
-    this.#isStopped = true
+  override stop(): Promise<void> {
     this.#started?.reject(stoppedEarly())
-    if (this.#restart !== null) clearTimeout(this.#restart)
-    for (const assignment of this.#waiting.splice(0))
-      assignment.settle({ kind: 'killed', reason: 'handed_back' })
-    for (const slot of this.#slots) {
-      if (slot.assignment !== null) slot.assignment.killed ??= 'handed_back'
-      slot.child.kill()
-    }
-    if (this.#slots.size > 0) await new Promise<void>((resolve) => (this.#onEmpty = resolve))
+    for (const { assignment } of this.members) if (assignment !== null) assignment.killed ??= handedBack
+    return super.stop()
   }
 
   run(job: Job): RunningJob {
-    let settle: (end: JobEnd) => void = () => {}
+    let settle!: (end: JobEnd) => void
     const end = new Promise<JobEnd>((resolve) => (settle = resolve))
     const assignment: Assignment = { id: ++this.#jobs, job, settle, slot: null, killed: null }
-    if (this.#isStopped) settle({ kind: 'killed', reason: 'handed_back' })
-    else {
-      this.#waiting.push(assignment)
-      this.#assign()
-    }
+    const withdraw = this.acquire({
+      onChild: (slot) => this.#assign(slot, assignment),
+      onUnavailable: () => settle(handedBack),
+    })
     return {
       get pid() {
-        return assignment.slot?.child.pid ?? 0
+        return assignment.slot?.pid ?? 0
       },
       end,
-      abort: () => this.#send(assignment.slot, { kind: 'abort', job: assignment.id }),
-      kill: (reason) => this.#kill(assignment, reason),
+      abort: () => assignment.slot?.send(encodeFrame({ kind: 'abort', job: assignment.id })),
+      kill: (reason) => {
+        assignment.killed ??= { kind: 'killed', reason }
+        withdraw()
+        if (assignment.slot === null) settle(assignment.killed)
+        else if (assignment.slot.assignment === assignment) assignment.slot.kill()
+      },
     }
   }
 
-  #kill(assignment: Assignment, reason: KillReason): void {
-    assignment.killed ??= reason
-    const place = this.#waiting.indexOf(assignment)
-    if (place >= 0) {
-      this.#waiting.splice(place, 1)
-      assignment.settle({ kind: 'killed', reason })
-    } else if (assignment.slot?.assignment === assignment) assignment.slot.child.kill()
-  }
-
-  #fill(): void {
-    while (!this.#isStopped && this.#slots.size < this.#size) this.#spawn()
-  }
-
-  #spawn(): void {
-    const slot: Slot = {
-      state: 'starting',
-      tasks: 0,
-      assignment: null,
-      child: this.#options.spawn({
+  protected startMissing(): void {
+    while (this.live.length < this.#size) {
+      const child = this.#options.spawn({
         onFrame: (text) => this.#onFrame(slot, decodeFrame<FromChild>(text)),
         onExit: (detail) => this.#onExit(slot, detail),
-      }),
+      })
+      const slot: Slot = {
+        pid: child.pid,
+        state: 'busy',
+        isReady: false,
+        tasks: 0,
+        assignment: null,
+        send: (frame) => (slot.state === 'dead' ? undefined : child.send(frame)),
+        kill: () => {
+          slot.state = 'dead'
+          child.kill()
+        },
+      }
+      this.members.add(slot)
+      slot.send(encodeFrame({ kind: 'load', modules: this.#options.modules }))
     }
-    this.#slots.add(slot)
-    this.#send(slot, { kind: 'load', modules: this.#options.modules })
+  }
+
+  protected override onIdle(slot: Slot): void {
+    if (slot.state === 'dead' || this.#hasSpare) return this.remove(slot)
+    slot.state = 'idle'
+    super.onIdle(slot)
+  }
+
+  /** The members are counted first, so that the end of a task does not make a list. */
+  get #hasSpare(): boolean {
+    return this.members.size > this.#size && this.live.length > this.#size
+  }
+
+  #assign(slot: Slot, assignment: Assignment): void {
+    slot.state = 'busy'
+    slot.assignment = assignment
+    assignment.slot = slot
+    try {
+      assignment.job.onStarted(slot.pid)
+      slot.send(encodeFrame({ kind: 'run', job: assignment.id, request: assignment.job.request }))
+    } catch (error) {
+      endJob(slot, { kind: 'lost', detail: messageOf(error) })
+      this.onIdle(slot)
+    }
   }
 
   #onFrame(slot: Slot, frame: FromChild): void {
-    switch (frame.kind) {
-      case 'ready':
-        slot.state = 'idle'
-        this.#isReady = true
-        this.#started?.resolve()
-        this.#retireSpare(slot)
-        return this.#assign()
-      case 'broken':
-        return this.#onBroken(slot, frame.message)
-      case 'end':
-        return this.#onEnd(slot, frame)
-      case 'ask':
-        if (slot.assignment?.id === frame.job) void this.#answer(slot, slot.assignment.job.host, frame)
-        return
-      case 'log':
-        if (slot.assignment?.id === frame.job)
-          slot.assignment.job.host.logger[frame.level](JSON.parse(frame.fields) as object, frame.message)
-        return
+    if (frame.kind === 'ready') {
+      slot.isReady = this.#isReady = true
+      this.#started?.resolve()
+      return this.onIdle(slot)
     }
+    if (frame.kind === 'broken') {
+      this.#onStartFailed('a child of the pool cannot load the tasks', { reason: frame.message })
+      return slot.kill()
+    }
+    if (slot.assignment?.id !== frame.job) return
+    const { host } = slot.assignment.job
+    if (frame.kind === 'ask') void answer(slot, host, frame)
+    else if (frame.kind === 'log') host.logger[frame.level](JSON.parse(frame.fields) as object, frame.message)
+    else this.#onEnd(slot, frame)
   }
 
-  #onBroken(slot: Slot, message: string): void {
-    this.#options.logger.error({ reason: message }, 'a child of the pool cannot load the tasks')
-    this.#started?.reject(
-      new AppError('EXECUTOR_UNAVAILABLE', 'a child of the pool cannot load the tasks', {
-        details: { reason: message },
-      }),
-    )
-    slot.child.kill()
-  }
-
-  #onEnd(slot: Slot, { job, outcome, rssBytes }: Extract<FromChild, { kind: 'end' }>): void {
-    const { assignment } = slot
-    if (assignment === null || assignment.id !== job) return
-    slot.assignment = null
-    slot.tasks += 1
-    slot.state = 'idle'
-    // What was killed while it ended is as good as killed: whoever asked for it was told so.
-    assignment.settle(assignment.killed === null ? outcome : { kind: 'killed', reason: assignment.killed })
+  #onEnd(slot: Slot, { outcome, rssBytes }: Extract<FromChild, { kind: 'end' }>): void {
+    endJob(slot, outcome)
     const { maxTasksPerChild, maxMemoryBytes } = this.#options
-    const isUsedUp = typeof maxTasksPerChild === 'number' && slot.tasks >= maxTasksPerChild
-    const isTooLarge =
-      this.isolation === 'process' && typeof maxMemoryBytes === 'number' && rssBytes > maxMemoryBytes
-    if (isUsedUp || isTooLarge || assignment.killed !== null) this.#retire(slot)
-    else this.#retireSpare(slot)
-    this.#assign()
+    const isUsedUp = ++slot.tasks >= (maxTasksPerChild ?? Infinity)
+    const isTooLarge = this.isolation === 'process' && rssBytes > (maxMemoryBytes ?? Infinity)
+    if (isUsedUp || isTooLarge) this.remove(slot)
+    else this.onIdle(slot)
   }
 
   #onExit(slot: Slot, detail: string): void {
-    const wasStarting = slot.state === 'starting'
-    const { assignment } = slot
-    this.#slots.delete(slot)
-    slot.state = 'gone'
-    slot.assignment = null
-    assignment?.settle(
-      assignment.killed === null ? { kind: 'lost', detail } : { kind: 'killed', reason: assignment.killed },
-    )
-    if (this.#isStopped) {
-      if (this.#slots.size === 0) this.#onEmpty()
-      return
-    }
-    if (!wasStarting) return this.#fill()
-    this.#options.logger.error({ detail }, 'a child of the pool ended before it was ready')
-    this.#started?.reject(
-      new AppError('EXECUTOR_UNAVAILABLE', 'a child of the pool ended at its start', { details: { detail } }),
-    )
-    this.#restart = setTimeout(() => this.#fill(), restartPauseMs)
+    slot.state = 'dead'
+    endJob(slot, { kind: 'lost', detail })
+    if (!slot.isReady && !this.isStopped)
+      this.#onStartFailed('a child of the pool ended at its start', { detail })
+    this.onGone(slot)
   }
 
-  #assign(): void {
-    for (const slot of this.#slots) {
-      if (slot.state !== 'idle') continue
-      const assignment = this.#waiting.shift()
-      if (assignment === undefined) return
-      slot.state = 'busy'
-      slot.assignment = assignment
-      assignment.slot = slot
-      try {
-        assignment.job.onStarted(slot.child.pid)
-        this.#send(slot, { kind: 'run', job: assignment.id, request: assignment.job.request })
-      } catch (error) {
-        slot.state = 'idle'
-        slot.assignment = null
-        assignment.settle({ kind: 'lost', detail: messageOf(error) })
-      }
-    }
+  #onStartFailed(message: string, details: Readonly<Record<string, string>>): void {
+    this.failedStarts += 1
+    this.#options.logger.error(details, message)
+    this.#started?.reject(new AppError('EXECUTOR_UNAVAILABLE', message, { details }))
   }
+}
 
-  /** Its place is taken at once; the kill of an idle child costs nobody anything. */
-  #retire(slot: Slot): void {
-    slot.state = 'gone'
-    this.#slots.delete(slot)
-    slot.child.kill()
-    this.#fill()
-  }
+function endJob(slot: Slot, end: JobEnd): void {
+  slot.assignment?.settle(slot.assignment.killed ?? end)
+  slot.assignment = null
+}
 
-  #retireSpare(slot: Slot): void {
-    if (slot.state === 'idle' && this.#slots.size > this.#size) this.#retire(slot)
-  }
-
-  async #answer(
-    slot: Slot,
-    host: JobHost,
-    { ask, what }: Extract<FromChild, { kind: 'ask' }>,
-  ): Promise<void> {
-    try {
-      this.#send(slot, { kind: 'reply', ask, result: await perform(host, what) })
-    } catch (error) {
-      this.#send(slot, { kind: 'refusal', ask, message: messageOf(error) })
-    }
-  }
-
-  #send(slot: Slot | null, frame: Parameters<typeof encodeFrame>[0]): void {
-    if (slot !== null && slot.state !== 'gone') slot.child.send(encodeFrame(frame))
+async function answer(slot: Slot, host: JobHost, frame: Extract<FromChild, { kind: 'ask' }>): Promise<void> {
+  const { ask, what } = frame
+  try {
+    slot.send(encodeFrame({ kind: 'reply', ask, result: await perform(host, what) }))
+  } catch (error) {
+    slot.send(encodeFrame({ kind: 'refusal', ask, message: messageOf(error) }))
   }
 }
 

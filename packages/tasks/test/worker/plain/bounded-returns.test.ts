@@ -3,7 +3,7 @@ import { Reject } from '@celeriac/tasks'
 import { FakeClock } from '@celeriac/testkit'
 import { expect, test } from 'vitest'
 import { chord, signature } from '../../../src/canvas/signature.ts'
-import { mostRejections } from '../../../src/worker/plain/returns.ts'
+import { mostRejections } from '../../../src/worker/delivery/redelivery.ts'
 import { gate, inMemory, plainSetup } from './plain-setup.ts'
 
 /** Tasks whose values are as large as they are told, and one that counts what it gets. */

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import type { TaskCall } from '@celeriac/celery'
 import { derivedIds } from '../../../src/worker/plain/derived-ids.ts'
 import { HeldTasks } from '../../../src/worker/plain/held-tasks.ts'
-import { keyOf } from '../../../src/worker/plain/received-task.ts'
+import { keyOf } from '../../../src/worker/plain/plain-task.ts'
 import type { TaskOptions } from '../../../src/worker/plain/registered-task.ts'
 import { aTaskCall, aTaskRoute, delivered } from '../../message/a-task-call.ts'
 

@@ -1,14 +1,21 @@
 import type { Clock, Instant } from '@celeriac/core'
+import { z } from 'zod'
+
+/** Celery 5.7 tells other workers a list of revoked ids. Older versions and ours tell the time of each by its id. */
+export const revokedListSchema = z
+  .union([z.array(z.string()), z.record(z.string(), z.unknown())])
+  .nullish()
+  .transform((given) => (Array.isArray(given) ? given : Object.keys(given ?? {})))
 
 /**
- * Ids of revoked tasks that this worker may yet receive. Bounded in number and age, as in Celery: a revocation is a
- * hint to workers, the engine remembers for itself that it cancelled.
+ * The ids of revoked tasks that may yet arrive. They are bounded in number and age, as in Celery: a revocation is a
+ * hint to workers, and the engine remembers for itself that it cancelled.
  */
 export class RevokedIds {
   readonly #clock: Clock
   readonly #maxIds: number
   readonly #maxAgeMs: number
-  /** In order of revocation, so that the oldest come first. */
+  /** They are in order of revocation, so that the oldest come first. */
   readonly #ids = new Map<string, Instant>()
 
   constructor(clock: Clock, limits: { readonly maxIds?: number; readonly maxAgeMs?: number } = {}) {
@@ -31,14 +38,18 @@ export class RevokedIds {
     }
   }
 
-  /** Those that are still remembered. */
+  /** Lists those that are still remembered. */
   all(): readonly string[] {
     return [...this.#ids.keys()].filter((id) => this.has(id))
   }
 
-  /** Seconds since the epoch, by id; what workers tell each other. */
+  /**
+   * Gives the seconds since the epoch by id, the form that workers of all versions read. Celery before 5.7 refuses a time
+   * that is a whole number, as JSON writes one of a full second.
+   */
   byTime(): Readonly<Record<string, number>> {
-    return Object.fromEntries(this.all().map((id) => [id, (this.#ids.get(id) ?? 0) / 1_000]))
+    const remembered = [...this.#ids].filter(([id]) => this.has(id))
+    return Object.fromEntries(remembered.map(([id, at]) => [id, (at % 1_000 === 0 ? at + 1 : at) / 1_000]))
   }
 
   has(id: string): boolean {

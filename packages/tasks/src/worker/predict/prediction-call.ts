@@ -9,11 +9,12 @@ import {
 } from '@celeriac/contracts'
 import { AppError, type Delivery, type Instant } from '@celeriac/core'
 import { z } from 'zod'
+import { expiryOf } from '../delivery/message-times.ts'
 
 /** A call of `celeriac.predict`, by whoever made it: the gateway, or any Celery client. */
 export interface ReceivedCall {
   readonly modelUri: string
-  /** Of the right kind, each an object or a list; whether they fit the model is the runtime's question. */
+  /** Each is an object or a list. Whether they fit the model is the runtime's question. */
   readonly rows: readonly GivenRow[]
   readonly columns: readonly string[] | null
   readonly deadlineAt: Instant
@@ -25,23 +26,23 @@ const kwargsSchema = z.looseObject({
   columns: z.array(z.string()).nullable().default(null),
 })
 
-/** For a caller that set no deadline. */
+/** This holds for a caller that set no deadline. */
 const defaultDeadlineMs = 30_000
 /** Nobody keeps a process, or a worker that wants to stop, busy for longer. */
 const longestDeadlineMs = 600_000
 
 /** A task that came to the queue of predictions. */
-export interface ReceivedTask {
+export interface PredictMessage {
   readonly id: string
   readonly task: string
-  /** '' when nobody wants an answer. */
+  /** It is empty when nobody wants an answer. */
   readonly replyTo: string
-  /** Null: it is another task. */
+  /** It is null when the message is for another task. */
   readonly call: ReceivedCall | null
 }
 
 /** Throws BROKER_MESSAGE_MALFORMED. */
-export function receivedTaskOf(delivery: Delivery, now: Instant): ReceivedTask {
+export function readPrediction(delivery: Delivery, now: Instant): PredictMessage {
   const plain = plainPredictCall(delivery)
   if (plain !== null) {
     const { id, replyTo } = plain
@@ -64,8 +65,7 @@ function callOf(
   if (rows.length === 0) throw malformed('kwargs.rows', 'expected one row at least')
   const odd = rows.findIndex((row) => typeof row !== 'object' || row === null)
   if (odd >= 0) throw malformed(`kwargs.rows.${odd}`, 'expected an object or a list')
-  const expiresAt = expires === null ? now + defaultDeadlineMs : Date.parse(expires)
-  if (Number.isNaN(expiresAt)) throw malformed('headers.expires', 'Invalid ISO datetime')
+  const expiresAt = expires === null ? now + defaultDeadlineMs : expiryOf(expires)
   const deadlineAt = Math.min(expiresAt, now + longestDeadlineMs)
   return { modelUri, rows: rows as readonly GivenRow[], columns, deadlineAt }
 }

@@ -56,7 +56,7 @@ export type TaskWorkerMetrics = MetricsOf<typeof taskWorkerMetricTable>
 
 type Outcome = AttemptOutcome['status']
 
-/** The metrics of one queue, with their labels looked up once: an attempt must not pay for it. Milliseconds. */
+/** The metrics of one queue. Their labels are looked up once, so that no attempt pays for it. */
 export interface QueueMeters {
   /** Attempts that run, and attempts that could run besides. */
   slots(counts: SlotCounts): void

@@ -1,10 +1,10 @@
 import { encodeJson, encodeOutcome, type TaskMessage } from '@celeriac/contracts'
 import { AppError, maxMessageBytes, type OutgoingMessage, type TaskFailure } from '@celeriac/core'
-import type { PredictAnswer } from './predict-worker.ts'
+import type { PredictAnswer } from './predict-runtime.ts'
 
 const keptTextChars = 4_096
 
-/** The caller may be gone, and what it does not get in time it does not want: dropped rather than kept. */
+/** Answers are dropped rather than kept, because the caller may be gone and wants none that is late. */
 const passing = { mandatory: false, persistent: false } as const
 
 /**
@@ -53,7 +53,7 @@ export function predictionMessage(
   }
 }
 
-/** The failure; of one that is larger than a message the code, and the beginning of the text. */
+/** A failure that is larger than a message keeps its code and the beginning of its text. */
 export function failureMessage(
   taskId: string,
   replyTo: string,
@@ -69,5 +69,5 @@ export function failureMessage(
   return encode({ code, message: message.slice(0, keptTextChars) })
 }
 
-/** Microseconds: more is noise. */
+/** Rounds to microseconds, because further digits are noise. */
 const rounded = (milliseconds: number): number => Math.round(milliseconds * 1_000) / 1_000

@@ -2,15 +2,15 @@ import { messageOf, type Broker, type Consumer, type Delivery } from '@celeriac/
 import type { Logger } from '@celeriac/runtime'
 
 /**
- * What a consumer may hold: `steady`, as many unacked deliveries as `prefetch` at any time; `exact`, as many more as
- * `prefetch` from now on; null, none: it is not subscribed.
+ * What a consumer may hold. With `steady` it has up to `prefetch` unacked deliveries at any time, with `exact` it gets
+ * `prefetch` more from now on, and with null it is not subscribed.
  */
 export type Room = { readonly kind: 'steady' | 'exact'; readonly prefetch: number } | null
 
 export interface PacedConsumerOptions {
   readonly broker: Broker
   readonly queue: string
-  /** Asked again whenever `adjust` is called. */
+  /** It is asked again whenever the subscription is told to follow. */
   readonly room: () => Room
   readonly onDelivery: (delivery: Delivery) => void
   /** The broker delivers again, here or elsewhere, what the consumer got and has not acked. */
@@ -23,9 +23,11 @@ export interface PacedConsumerOptions {
  * subscription, so another count is another subscription; what was delivered on the last one can still be settled.
  */
 export class PacedConsumer {
+  /** Whether the broker had the subscription when it last said so. */
+  isActive = false
   readonly #options: PacedConsumerOptions
   #current: { readonly consumer: Consumer; readonly room: NonNullable<Room> } | null = null
-  /** Deliveries of the current subscription, or of its last resumption. */
+  /** The number of deliveries since the subscription began or was last resumed. */
   #taken = 0
   #adjusting: Promise<void> | null = null
   /** The broker has been asked for a consumer; while it is away, this takes as long as it is. */
@@ -35,39 +37,31 @@ export class PacedConsumer {
     this.#options = options
   }
 
-  /** Subscribes. Rejects as `Broker.consume` does. */
-  start(): Promise<void> {
-    return this.#adjust()
-  }
-
-  /** The room may have changed. The subscription follows; a cancel is on its way before this returns. */
-  adjust(): void {
-    this.#adjust().catch((error: unknown) =>
-      this.#options.logger.warn(
-        { reason: messageOf(error) },
-        'the queue cannot be consumed; it is tried again',
-      ),
-    )
-  }
-
-  /** As `adjust`; resolves when no subscription is left that asks for more than there is room for. */
-  async settled(): Promise<void> {
-    const adjusted = this.#adjust().catch(() => undefined)
-    // One that is yet to come is cancelled when it comes; what it delivers meanwhile, its owner gives back.
-    if (!this.#isSubscribing) await adjusted
-  }
-
-  #adjust(): Promise<void> {
+  /** Lets the subscription follow the room. A cancel is on its way before this returns. Rejects as `Broker.consume` does. */
+  follow(): Promise<void> {
     if (this.#adjusting === null && this.#wanted() !== 'same') this.#adjusting = this.#follow()
     return this.#adjusting ?? Promise.resolve()
   }
 
+  /** Follows the room, and resolves when no subscription is left that asks for more. A failure is logged. */
+  async settled(): Promise<void> {
+    const { logger, room } = this.#options
+    const followed = this.follow().catch((error: unknown) =>
+      logger.warn({ reason: messageOf(error) }, 'the subscription of a queue was not changed'),
+    )
+    // A subscription that is yet to come is cancelled when it comes. Its owner gives back what it delivers meanwhile.
+    if (!this.#isSubscribing) await followed
+    else if (room() === null) await this.#current?.consumer.cancel()
+  }
+
   async #follow(): Promise<void> {
     try {
-      // Synchronous up to its end when all is right: a change of the room either comes before it or finds it done.
+      // The last check and the end are one synchronous step, so a change of the room either comes before it or finds it done.
       for (let wanted = this.#wanted(); wanted !== 'same'; wanted = this.#wanted()) {
         const old = this.#current
-        this.#current = null
+        // A queue that deletes itself with its last consumer must keep one while a steady count changes.
+        if (old?.room.kind === 'steady' && wanted?.kind === 'steady') await this.#subscribe(wanted)
+        else this.#current = null
         if (old !== null) await old.consumer.cancel()
         else if (wanted !== null) await this.#subscribe(wanted)
       }
@@ -98,6 +92,7 @@ export class PacedConsumer {
           onDelivery(delivery)
         },
         onState: (state) => {
+          this.isActive = state === 'active'
           if (state === 'lost') onLost()
           else this.#taken = 0
         },

@@ -1,6 +1,6 @@
 import { encodeOutcome, type AttemptRunner } from '@celeriac/contracts'
 import { maxMessageBytes, type AttemptOutcome, type OutgoingMessage } from '@celeriac/core'
-import type { Answer } from './intake.ts'
+import { failedForGood, type Answer } from './read-attempt.ts'
 
 const keptTextChars = 4_096
 
@@ -22,14 +22,10 @@ export function outcomeMessage(
 function shortened(outcome: AttemptOutcome): AttemptOutcome {
   switch (outcome.status) {
     case 'succeeded':
-      return {
-        status: 'failed',
-        failure: {
-          code: 'TASK_MALFORMED_RESULT',
-          message: `the result of the operator is larger than ${maxMessageBytes} bytes; put data into its outputs`,
-        },
-        retryable: false,
-      }
+      return failedForGood({
+        code: 'TASK_MALFORMED_RESULT',
+        message: `the result of the operator is larger than ${maxMessageBytes} bytes; put data into its outputs`,
+      })
     case 'failed': {
       const { code, message, excType, traceback } = outcome.failure
       return {

@@ -1,0 +1,51 @@
+/**
+ * This is everything that brings a task back to its queue, with what bounds it.
+ * - A worker stops or loses its subscription. That is no fault of the task, and the next worker has it.
+ * - A worker dies. The broker delivers again up to the delivery limit of the queue, if it has one. The queue of predictions
+ *   has none, so they are bounded by {@link mostLostWorkers}.
+ * - A plain task rejects itself with `requeue`, {@link mostRejections} times at most and later each time. Then it has failed.
+ * - The process of a task with `rejectOnWorkerLost` is lost, {@link mostLostProcesses} times at most. Then it has failed.
+ * - A malformed message cannot be parked. `parkMalformed` of the broker package bounds that.
+ * No other fault does: a service that is away is waited for, and what can never be told is left out.
+ */
+import { headersSentAgain, sentAgain } from '@celeriac/broker'
+import type { Delivery, JsonObject, OutgoingMessage } from '@celeriac/core'
+import type { ResultPublisher } from './result-publisher.ts'
+
+/** This is below the limit of RabbitMQ 4's quorum queues, which drop a message after 20 returns and tell nobody. */
+export const mostRejections = 15
+export const rejectionBackoff = { firstMs: 1_000, longestMs: 60_000 }
+/** It is more than one, because a harmless call comes back too when it was beside one that ends workers. */
+export const mostLostWorkers = 3
+/** The last delivery that the limit of an executor queue allows. */
+const lastDelivery = 5
+
+/** A classic queue does not count deliveries, so only a single return can be bounded there. */
+export const mostLostProcesses = (deliveries: readonly Delivery[]): number =>
+  deliveries.some(({ deliveryCount }) => deliveryCount > 0) ? 5 : 1
+
+/** The count that a worker wrote into a header when it replaced the message with a copy. */
+export function notedReturns({ headers }: Delivery, header: string): number {
+  const noted = headers?.[header]
+  return typeof noted === 'number' && Number.isSafeInteger(noted) && noted > 0 ? noted : 0
+}
+
+/** How often a worker had the task before. A classic queue tells that a message came before, but not how often. */
+export const returnsOf = (delivery: Delivery, header: string): number =>
+  notedReturns(delivery, header) + (delivery.redelivered ? Math.max(delivery.deliveryCount, 1) : 0)
+
+/** The message once more, for the same queue and with further headers. */
+export const copyOf = (delivery: Delivery, noted: JsonObject = {}): OutgoingMessage => ({
+  ...sentAgain(delivery, delivery.queue, { ...headersSentAgain(delivery.headers), ...noted }),
+  ...(delivery.priority === undefined ? {} : { priority: delivery.priority }),
+})
+
+/**
+ * Returns a task to an executor queue without using up its delivery limit. RabbitMQ before 4.3 counts each return as it
+ * counts a lost worker, so the last one allowed is a copy, whose count begins anew. The delivery's connection must be open.
+ */
+export async function returnUnspent(delivery: Delivery, publisher: ResultPublisher): Promise<void> {
+  const isLast = delivery.deliveryCount >= lastDelivery
+  if (isLast && (await publisher.offer(sentAgain(delivery, delivery.queue)))) delivery.ack()
+  else delivery.requeue()
+}

@@ -1,0 +1,78 @@
+import { RecentMap } from '@celeriac/runtime'
+import type { ReceivedTask } from './received-task.ts'
+
+/** The line is copied without its used places when there are this many. */
+const lineCut = 1_024
+
+/** The tasks that a consumer holds, the line of those that wait for a slot, and how the last ones have ended. */
+export class Reservations<Task extends ReceivedTask, End> {
+  /** A repeated delivery is answered from here, by its key, instead of being run. */
+  readonly ends: Map<string, End>
+  /** The number of tasks that wait for a slot. */
+  reserved = 0
+  readonly #byKey = new Map<string, Task>()
+  /** These are further calls with the key of one that is here. */
+  readonly #copies = new Set<Task>()
+  /** Withdrawn tasks stay in it and are skipped. A Set would walk over all it has forgotten before it finds its first. */
+  #line: (Task | undefined)[] = []
+  #nextInLine = 0
+
+  constructor(rememberedEnds: number) {
+    this.ends = new RecentMap(rememberedEnds)
+  }
+
+  find(key: string): Task | undefined {
+    return this.#byKey.get(key)
+  }
+
+  all(state?: ReceivedTask['state']): readonly Task[] {
+    const all = [...this.#byKey.values(), ...this.#copies]
+    return state === undefined ? all : all.filter((task) => task.state === state)
+  }
+
+  add(task: Task): Task {
+    if (this.#byKey.has(task.key)) this.#copies.add(task)
+    else this.#byKey.set(task.key, task)
+    return task
+  }
+
+  reserve(task: Task): void {
+    task.state = 'reserved'
+    this.reserved += 1
+    this.#line.push(task)
+  }
+
+  /** Takes the first task out of the line and makes it active. */
+  next(): Task | null {
+    while (this.#nextInLine < this.#line.length) {
+      const first = this.#line[this.#nextInLine]
+      // Messages are large, so the line must not keep those alive that have left it.
+      this.#line[this.#nextInLine++] = undefined
+      if (this.#nextInLine >= lineCut) this.#restartLine(this.#line.slice(this.#nextInLine))
+      if (first?.state !== 'reserved') continue
+      this.reserved -= 1
+      first.state = 'active'
+      return first
+    }
+    return null
+  }
+
+  /** The task waits no longer, neither for a slot nor for its time. */
+  withdraw(task: Task): void {
+    task.cancelTimer?.()
+    // While all slots are busy nobody calls `next`, and withdrawn tasks would pile up in the line.
+    if (task.state === 'reserved' && --this.reserved === 0) this.#restartLine([])
+    task.state = 'leaving'
+  }
+
+  release(task: Task): void {
+    this.withdraw(task)
+    if (this.#byKey.get(task.key) === task) this.#byKey.delete(task.key)
+    else this.#copies.delete(task)
+  }
+
+  #restartLine(line: (Task | undefined)[]): void {
+    this.#line = line
+    this.#nextInLine = 0
+  }
+}

@@ -1,0 +1,57 @@
+import { parkMalformed } from '@celeriac/broker'
+import { decodeControlMessage, encodeControlReply, type ControlMessage } from '@celeriac/contracts'
+import { isAppError, type Delivery, type JsonObject, type JsonValue } from '@celeriac/core'
+import { listenPrivately, type StopListening } from '../../control/private-queue.ts'
+import { isMeantFor } from './node-pattern.ts'
+import type { WorkerNode } from './worker-node.ts'
+
+/** Performs a command; what it gives is the answer, and null is none. Throws what is answered as an error. */
+export type ControlCommand = (given: JsonObject) => JsonValue | Promise<JsonValue>
+type Commands = ReadonlyMap<string, ControlCommand>
+
+/** Celery keeps control messages this long for a worker that is slow to read them. */
+const messageTtlMs = 300_000
+
+/** Obeys Celery's remote control. Methods that the node does not know are left unanswered, as in Celery. */
+export function listenToControl(node: WorkerNode, commands: Commands): Promise<StopListening> {
+  const { broker, topology, worker } = node
+  return listenPrivately(broker, {
+    name: `${topology.prefix}${worker}.celery.pidbox`,
+    bindings: [{ exchange: topology.controlExchange, routingKey: '' }],
+    messageTtlMs,
+    onDelivery: (delivery) => void obey(delivery, commands, node),
+  })
+}
+
+async function obey(delivery: Delivery, commands: Commands, node: WorkerNode): Promise<void> {
+  const { broker, topology, publisher, worker, logger, logicalClock } = node
+  try {
+    const message = decodeControlMessage(delivery)
+    logicalClock.adjust(Number(delivery.headers?.['clock'] ?? 0))
+    const expiresAt = Number(delivery.headers?.['expires'] ?? 0) * 1_000
+    if (!isMeantFor(message, worker) || (expiresAt > 0 && expiresAt < node.clock.now())) return
+    const reply = await perform(message, commands, node)
+    if (reply === null || message.replyTo === null) return
+    const clock = logicalClock.forward()
+    void publisher.send(encodeControlReply(message.replyTo, message.ticket, worker, reply, clock))
+  } catch (error) {
+    logger.warn({ err: error }, 'a malformed control message is parked')
+    if (isAppError(error)) await parkMalformed(broker, topology, delivery, error, logger)
+  }
+}
+
+async function perform(call: ControlMessage, commands: Commands, { logger }: WorkerNode): Promise<JsonValue> {
+  const { method, arguments: given } = call
+  const command = commands.get(method)
+  if (command === undefined) {
+    logger.debug({ method }, 'an unknown control method was ignored')
+    return null
+  }
+  try {
+    return await command(given)
+  } catch (error) {
+    logger.warn({ method, err: error }, 'a control command failed')
+    const [name, message] = error instanceof Error ? [error.name, error.message] : ['Error', String(error)]
+    return { error: `${name}(${JSON.stringify(message)})` }
+  }
+}

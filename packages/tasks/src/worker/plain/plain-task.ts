@@ -1,0 +1,126 @@
+import { pythonRepr, returnsHeader, type ResultTuple, type TaskCall } from '@celeriac/celery'
+import type { Delivery, JsonObject, JsonValue } from '@celeriac/core'
+import { ReceivedTask } from '../delivery/received-task.ts'
+import { notedReturns, returnsOf } from '../delivery/redelivery.ts'
+import type { RunningJob } from '../pool/task-pool.ts'
+import type { RegisteredTask } from './registered-task.ts'
+import type { TaskRequest } from './task-context.ts'
+
+/** A call of a registered task that this worker holds. */
+export class PlainTask extends ReceivedTask {
+  readonly id: string
+  readonly name: string
+  readonly call: TaskCall
+  readonly task: RegisteredTask
+  readonly children: ResultTuple[] = []
+  running: RunningJob | null = null
+
+  constructor(call: TaskCall, task: RegisteredTask, delivery: Delivery, worker: string) {
+    super(attemptOf(delivery, call), delivery, worker)
+    this.id = call.id
+    this.name = call.task
+    this.call = call
+    this.task = task
+  }
+
+  /** How often it was in the hands of a worker before, as far as its queue or its sender knows. */
+  get returns(): number {
+    let most = 0
+    for (const delivery of this.deliveries) most = Math.max(most, returnsOf(delivery, returnsHeader))
+    return most
+  }
+
+  get storesResult(): boolean {
+    return !this.call.ignoreResult && this.task.options.ignoreResult !== true
+  }
+
+  /** Its success is told to nobody: no result is stored, nothing follows, and no chord waits for it. */
+  get succeedsSilently(): boolean {
+    const { callbacks, chain, chord } = this.call
+    return !this.storesResult && !callbacks?.length && !chain?.length && chord === null
+  }
+
+  terminate(): void {
+    this.running?.kill('terminated')
+  }
+
+  handBack(): void {
+    this.running?.kill('handed_back')
+  }
+
+  /** The fields are copied one by one, because a spread of so many costs a tenth of all that a task costs. */
+  request(): TaskRequest {
+    const { call, queue } = this
+    return {
+      id: call.id,
+      task: call.task,
+      args: call.args,
+      kwargs: call.kwargs,
+      rootId: call.rootId,
+      parentId: call.parentId,
+      group: call.group,
+      groupIndex: call.groupIndex,
+      retries: call.retries,
+      eta: call.eta,
+      expires: call.expires,
+      timelimit: call.timelimit,
+      shadow: call.shadow,
+      origin: call.origin,
+      argsrepr: call.argsrepr ?? null,
+      kwargsrepr: call.kwargsrepr ?? null,
+      ignoreResult: call.ignoreResult,
+      replacedTaskNesting: call.replacedTaskNesting,
+      stampedHeaders: call.stampedHeaders,
+      stamps: call.stamps,
+      headers: call.headers,
+      replyTo: call.replyTo,
+      priority: call.priority,
+      properties: call.properties,
+      callbacks: call.callbacks,
+      errbacks: call.errbacks,
+      chain: call.chain,
+      chord: call.chord,
+      hostname: this.worker,
+      redelivered: this.returns > 0,
+      deliveryInfo: { exchange: this.deliveries[0].exchange, routingKey: queue, queue },
+    }
+  }
+
+  /** The task as Celery's `inspect scheduled` shows it. The priority is that of Celery's timer. */
+  scheduledInfo(): JsonObject {
+    return { eta: this.call.eta, priority: 6, request: this.info() }
+  }
+
+  override info(): JsonObject {
+    const { args, kwargs, priority } = this.call
+    const [{ exchange }] = this.deliveries
+    return {
+      ...super.info(),
+      args: jsonOr(args, () => pythonRepr(args, { isTuple: true })),
+      kwargs: jsonOr(kwargs, () => pythonRepr(kwargs)),
+      delivery_info: { exchange, routing_key: this.queue, priority, redelivered: this.returns > 0 },
+      worker_pid: this.running?.pid ?? null,
+    }
+  }
+}
+
+/**
+ * The key tells one attempt from another. A retry has the id of its task, and so has whatever replaces it: without the nesting,
+ * the replacement would count as one more delivery of the task that it replaces, and be acknowledged with it.
+ */
+export const keyOf = (call: TaskCall): string => `${call.id}/${call.retries}/${call.replacedTaskNesting}`
+
+/** A copy by which a task was sent back has a key of its own, because it may come before its predecessor is settled. */
+export function attemptOf(delivery: Delivery, call: TaskCall): string {
+  const noted = notedReturns(delivery, returnsHeader)
+  return noted === 0 ? keyOf(call) : `${keyOf(call)}/${noted}`
+}
+
+/** Values that JSON has no form for are shown as Python would. */
+function jsonOr(value: unknown, text: () => string): JsonValue {
+  try {
+    return JSON.parse(JSON.stringify(value)) as JsonValue
+  } catch {
+    return text()
+  }
+}

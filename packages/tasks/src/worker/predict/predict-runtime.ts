@@ -1,0 +1,33 @@
+import type { Executor } from '@celeriac/core'
+import type { ReceivedCall } from './prediction-call.ts'
+
+/** Scores the rows of a call. It rejects with AppErrors that the caller is told. */
+export type Predict = (call: ReceivedCall) => Promise<PredictAnswer>
+
+/** What a call is answered with. */
+export interface PredictAnswer {
+  readonly predictions: readonly object[]
+  readonly model: { readonly name: string }
+  /** Who scored them: `native` or `python`. */
+  readonly runtime: string
+  readonly timing: { readonly queueMs: number; readonly computeMs: number; readonly batchRows: number }
+}
+
+/** What answers predictions. The worker starts and stops it. */
+export interface PredictRuntime extends Pick<Executor, 'name' | 'start' | 'stop'> {
+  readonly predict: Predict
+  /** Hears which versions the traffic of a model goes to, so that it can have them ready. It must not reject. */
+  readonly route?: (routed: {
+    readonly name: string
+    readonly uris: readonly string[]
+    /** Versions that are not to stay in memory. */
+    readonly unload: readonly string[]
+  }) => Promise<void>
+}
+
+export interface PredictOptions {
+  readonly queue: string
+  readonly runtime: PredictRuntime
+  /** So many calls are taken at a time. */
+  readonly prefetch: number
+}
