@@ -6,6 +6,7 @@ export {
   type PgliteStoreOptions,
   type PgStoreOptions,
 } from './create-store.ts'
+export { lockDataDir } from './data-dir-lock.ts'
 export type { StoreLogger } from './database.ts'
 export { storeMeter, storeMetricTable } from './metrics.ts'
 export { migrate, migrationStatus, type MigrationTarget } from './migration/migrate-target.ts'

@@ -19,6 +19,7 @@ import { noteServer } from '../client/admin-token-file.ts'
 import { readSettings } from '../config.ts'
 import { installedAlgorithms } from '../installed-algorithms.ts'
 import type { Io } from '../io.ts'
+import { backupCommands } from './backup.ts'
 import { consoleLink } from './console.ts'
 import { closeNewFiles, dataDirectoryService } from '../services/data-directory.ts'
 import { migrateConfigSchema } from '../services/migrate-config.ts'
@@ -192,6 +193,8 @@ export const serviceCommands: AddCommands = (program, cli) => {
       if (flags['json'] === true) printJson(io, { applied })
       else io.out(applied.length === 0 ? 'the database is up to date' : `migrated: ${applied.join(', ')}`)
     })
+
+  backupCommands(program, cli)
 }
 
 /** What modules of tasks have left open (connections, timers) does not keep the process when its worker has stopped. */

@@ -1,0 +1,126 @@
+import { fileUrlOf, isBelow, pathOf } from '@celeriac/runtime'
+import { execFile } from 'node:child_process'
+import { existsSync } from 'node:fs'
+import { chmod, mkdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { CliFault, usageFault } from '../cli-fault.ts'
+import { cliVersion } from '../version.ts'
+import { copyArtifacts } from './artifact-copy.ts'
+import type { DatabaseCopy } from './database-copy.ts'
+import { copyTree, isEmpty, sizeOfTrees, unlessGone } from './file-tree.ts'
+import { backupSchema, type Backup } from './manifest.ts'
+
+export interface Installation {
+  readonly database: DatabaseCopy
+  readonly artifactUrl: string
+}
+
+export interface BackupProgress {
+  readonly onStep: (step: string) => void
+  readonly onFile: (bytes: number) => void
+}
+
+const partsOf = (folder: string): Record<'manifest' | 'dump' | 'artifacts', string> => ({
+  manifest: join(folder, 'backup.json'),
+  dump: join(folder, 'database'),
+  artifacts: join(folder, 'artifacts'),
+})
+
+/**
+ * The files are copied on both sides of the dump. The first pass saves those that retention or a user removes while the
+ * backup is made. The second adds those that were finished in between, which the dump may name.
+ */
+export async function makeBackup(
+  folder: string,
+  { database, artifactUrl }: Installation,
+  { onStep, onFile }: BackupProgress,
+): Promise<Backup> {
+  const { manifest, dump, artifacts } = partsOf(folder)
+  const source = pathOf(artifactUrl)
+  if (isBelow(artifactUrl, fileUrlOf(artifacts))) throw usageFault(`${folder} lies in the artifact store`)
+  if (!(await isEmpty(folder)))
+    throw new CliFault('conflict', `${folder} is not empty`, { hint: 'next: name a new folder' })
+  const hint = 'next: give this command the settings of the scheduler'
+  if (!(await database.holdsData()))
+    throw new CliFault('notFound', `the ${database.kind} database holds no installation`, { hint })
+  if (!existsSync(source)) throw new CliFault('notFound', `there is no artifact store at ${source}`, { hint })
+  await mkdir(folder, { recursive: true })
+  await chmod(folder, 0o700)
+  try {
+    onStep('copying files')
+    await copyArtifacts(source, artifacts, onFile)
+    onStep('dumping the database')
+    const createdAt = new Date().toISOString()
+    await database.dump(dump)
+    onStep('copying files that are new')
+    await copyArtifacts(source, artifacts, onFile)
+    await flush(folder)
+    const backup: Backup = {
+      format: 1,
+      version: cliVersion,
+      created_at: createdAt,
+      database: database.kind,
+      artifact_url: artifactUrl,
+      ...(await sizeOfTrees([dump, artifacts])),
+    }
+    await writeFile(manifest, `${JSON.stringify(backup, null, 2)}\n`, { flush: true })
+    return backup
+  } catch (error) {
+    for (const part of [manifest, dump, artifacts]) await rm(part, { recursive: true, force: true })
+    throw error
+  }
+}
+
+/** The files go first and the database last, in one step. So a restore that was interrupted can be started again. */
+export async function restoreBackup(
+  folder: string,
+  { database, artifactUrl }: Installation,
+  { onStep, onFile }: BackupProgress,
+): Promise<Backup> {
+  const { dump, artifacts } = partsOf(folder)
+  onStep('checking the backup')
+  const backup = await readBackup(folder)
+  if (backup.database !== database.kind)
+    throw new CliFault('config', `the backup's database is ${backup.database}, this one ${database.kind}`, {
+      hint: `next: ${backup.database === 'embedded' ? 'unset' : 'set'} CELERIAC_DATABASE_URL`,
+    })
+  if (backup.artifact_url !== artifactUrl)
+    throw new CliFault('config', 'the database names its files by their whole path, so they cannot move', {
+      hint: `next: set CELERIAC_ARTIFACT_URL=${backup.artifact_url}; that path may be a link`,
+    })
+  if (await database.holdsData())
+    throw new CliFault('conflict', 'the database holds an installation, which a restore never overwrites', {
+      hint: 'next: name an empty database that was not migrated, or move the data directory away',
+    })
+  onStep('copying files')
+  await copyTree(artifacts, pathOf(artifactUrl), { onFile })
+  await flush(pathOf(artifactUrl))
+  onStep('loading the database')
+  await database.load(dump)
+  return backup
+}
+
+async function readBackup(folder: string): Promise<Backup> {
+  const { manifest, dump, artifacts } = partsOf(folder)
+  const text = await unlessGone(readFile(manifest, 'utf8'))
+  if (text === null) throw new CliFault('notFound', `${folder} is no finished backup: it has no backup.json`)
+  let backup: Backup
+  try {
+    backup = backupSchema.parse(JSON.parse(text))
+  } catch (cause) {
+    throw new CliFault('invalid', `${manifest} is damaged, or of a newer version of Celeriac`, { cause })
+  }
+  const { files, bytes } = await sizeOfTrees([dump, artifacts])
+  if (files < backup.files || bytes < backup.bytes)
+    throw new CliFault(
+      'invalid',
+      `${folder} is incomplete: ${files} of ${backup.files} files, ${bytes} of ${backup.bytes} bytes`,
+    )
+  return backup
+}
+
+/** One call for the whole file system costs far less than one for each file. */
+async function flush(folder: string): Promise<void> {
+  await promisify(execFile)('sync', ['-f', folder])
+}

@@ -1,0 +1,78 @@
+/** Folders are read and copied here while other processes add files to them and remove files from them. */
+import { constants, type Stats } from 'node:fs'
+import { copyFile, mkdir, readdir, stat, utimes } from 'node:fs/promises'
+import { join } from 'node:path'
+import { Readable } from 'node:stream'
+
+export interface TreeSize {
+  readonly files: number
+  readonly bytes: number
+}
+
+export interface CopyOptions {
+  /** Decides by its path below the source whether a folder is entered. */
+  readonly takes?: (path: string) => boolean | Promise<boolean>
+  readonly onFile?: (bytes: number) => void
+}
+
+interface Entry {
+  readonly path: string
+  readonly stats: Stats
+}
+
+/** Artifacts are mostly small files, and network storage answers slowly, so several are copied at once. */
+const concurrency = 8
+/** `utimes` takes a floating-point number, which cannot hold the nanoseconds of the original. */
+const roundingMs = 2
+
+/** Copies the files that the target lacks or has in an older or shorter form. It never removes one. */
+export async function copyTree(source: string, target: string, options: CopyOptions = {}): Promise<void> {
+  async function* files(): AsyncGenerator<Entry> {
+    for await (const entry of walk(source, '', options.takes))
+      if (entry.stats.isFile()) yield entry
+      else await mkdir(join(target, entry.path), { recursive: true })
+  }
+  const copy = async ({ path, stats }: Entry): Promise<void> => {
+    const to = join(target, path)
+    const there = await unlessGone(stat(to))
+    if (there !== null && there.size >= stats.size && there.mtimeMs + roundingMs >= stats.mtimeMs) return
+    if ((await unlessGone(copyFile(join(source, path), to, constants.COPYFILE_FICLONE))) === null) return
+    await utimes(to, stats.atime, stats.mtime)
+    options.onFile?.(stats.size)
+  }
+  await Readable.from(files()).forEach(copy, { concurrency })
+}
+
+export async function sizeOfTrees(roots: readonly string[]): Promise<TreeSize> {
+  const size = { files: 0, bytes: 0 }
+  for (const root of roots)
+    for await (const { stats } of walk(root, ''))
+      if (stats.isFile()) {
+        size.files += 1
+        size.bytes += stats.size
+      }
+  return size
+}
+
+export const isEmpty = async (folder: string): Promise<boolean> =>
+  ((await unlessGone(readdir(folder))) ?? []).length === 0
+
+/** Gives null where the file does not exist, or no longer. */
+export async function unlessGone<T>(work: Promise<T>): Promise<T | null> {
+  try {
+    return await work
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null
+    throw error
+  }
+}
+
+/** Links are followed, because a part of the artifact store may have been moved to another disk. */
+async function* walk(root: string, path: string, takes?: CopyOptions['takes']): AsyncGenerator<Entry> {
+  const stats = await unlessGone(stat(join(root, path)))
+  if (stats?.isFile() === true) yield { path, stats }
+  if (stats?.isDirectory() !== true || (await takes?.(path)) === false) return
+  yield { path, stats }
+  for (const name of (await unlessGone(readdir(join(root, path)))) ?? [])
+    yield* walk(root, join(path, name), takes)
+}

@@ -1,0 +1,87 @@
+import { artifactLayout, artifactRootUrl, serviceSettings } from '@celeriac/runtime'
+import { join, resolve } from 'node:path'
+import type { BackupProgress } from '../backup/backup.ts'
+import type { Backup } from '../backup/manifest.ts'
+import { CliFault } from '../cli-fault.ts'
+import { printJson, withJson, type AddCommands } from '../cli.ts'
+import { readSettings } from '../config.ts'
+import type { Io } from '../io.ts'
+import { closeNewFiles } from '../services/data-directory.ts'
+import { migrateConfigSchema } from '../services/migrate-config.ts'
+import { withSettings } from '../setting-options.ts'
+
+type Flags = Readonly<Record<string, unknown>>
+
+const settings = {
+  databaseUrl: migrateConfigSchema.databaseUrl,
+  dataDir: serviceSettings.dataDir,
+  artifactUrl: serviceSettings.artifactUrl,
+} as const
+const progressEveryMs = 5_000
+
+export const backupCommands: AddCommands = (program, { io }) => {
+  withSettings(withJson(program.command('backup')), settings)
+    .description('copy database and files into a folder; on PostgreSQL while runs go on')
+    .argument('<folder>', 'a new or empty folder')
+    .action(async (folder: string, flags: Flags) => {
+      const backup = await carryOut('makeBackup', folder, flags, io)
+      if (flags['json'] === true) printJson(io, backup)
+      else io.out(`backed up ${sizeText(backup)} to ${folder}`)
+    })
+
+  withSettings(withJson(program.command('restore')), settings)
+    .description('load a backup into an empty database, and put its files back')
+    .argument('<folder>', 'a folder that `celeriac backup` made')
+    .action(async (folder: string, flags: Flags) => {
+      const backup = await carryOut('restoreBackup', folder, flags, io)
+      if (flags['json'] === true) printJson(io, backup)
+      else {
+        io.out(`restored ${sizeText(backup)}, as of ${backup.created_at}`)
+        io.out('next: celeriac migrate, then start the services')
+      }
+    })
+}
+
+async function carryOut(
+  action: 'makeBackup' | 'restoreBackup',
+  folder: string,
+  flags: Flags,
+  io: Io,
+): Promise<Backup> {
+  const { config } = await readSettings(settings, flags)
+  closeNewFiles(config)
+  // The store takes long to load, and the other commands of services do not all need it.
+  const { embeddedCopy, postgresCopy } = await import('../backup/database-copy.ts')
+  const actions = await import('../backup/backup.ts')
+  const { databaseUrl, dataDir } = config
+  const database = databaseUrl === null ? embeddedCopy(join(dataDir, 'pglite')) : postgresCopy(databaseUrl)
+  const artifactUrl = artifactLayout(artifactRootUrl(config)).root
+  const progress = progressTo((line) => (flags['json'] === true ? undefined : io.err(line)))
+  try {
+    return await actions[action](resolve(folder), { database, artifactUrl }, progress)
+  } catch (cause) {
+    // A full disk or a missing right is no defect of ours, and Node's message names the file.
+    if (cause instanceof Error && 'syscall' in cause)
+      throw new CliFault('runFailed', cause.message, { cause })
+    throw cause
+  }
+}
+
+/** Progress is told in whole lines, because backups mostly write to the log of a timer. */
+function progressTo(tell: (line: string) => void): BackupProgress {
+  const copied = { files: 0, bytes: 0 }
+  let toldAt = Date.now()
+  return {
+    onStep: tell,
+    onFile: (bytes) => {
+      copied.files += 1
+      copied.bytes += bytes
+      if (Date.now() - toldAt < progressEveryMs) return
+      toldAt = Date.now()
+      tell(`  ${sizeText(copied)}`)
+    },
+  }
+}
+
+const sizeText = ({ files, bytes }: Pick<Backup, 'files' | 'bytes'>): string =>
+  `${files.toLocaleString('en')} files (${(bytes / 1_048_576).toFixed(1)} MiB)`

@@ -1,0 +1,62 @@
+import { dataSet } from '@celeriac/testkit'
+import { rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { finalStates } from '../support/api-client.ts'
+import { Platform, type Mode } from '../support/platform.ts'
+import { runCommand } from '../support/processes.ts'
+
+const training = `
+name: kept
+dag:
+  operator_list: [read, train, deploy]
+  operator_rels:
+    read: [{target: train, source_index: 0, target_index: 0}]
+    train: [{target: deploy, source_index: 0, target_index: 0}]
+  operator_details:
+    read: {algo_name: algo_local_read_file, params: {data_id: 1}}
+    train: {algo_name: algo_local_model_linear, params: {x_cols: [AGE], y_col: LIMIT_BAL}}
+    deploy: {algo_name: algo_local_model_deploy, params: {name: kept}}
+`
+
+async function setup(mode: Mode) {
+  const platform = await Platform.create(mode)
+  onTestFinished(() => platform.destroy())
+  await platform.start({ concurrency: 1 })
+  await platform.api.uploadFile('id=1&name=credit', dataSet('UCI_Credit_Card'))
+  const run = await platform.api.waitFor((await platform.api.submit(training)).id, finalStates)
+  expect(run.state).toBe('succeeded')
+  const stop = async () => {
+    for (const each of [...platform.workers, ...platform.schedulers.map(({ process }) => process)])
+      await each.stop()
+  }
+  const succeed = async (command: string) => {
+    const { code, stderr } = await runCommand([command, join(platform.scratchDir, 'copy')], platform.env)
+    expect(code, stderr).toBe(0)
+  }
+  const predict = async () => {
+    const body = JSON.stringify({ rows: [{ AGE: 30 }], version: 1 })
+    return (await platform.api.json<{ predictions: unknown[] }>('POST', '/api/v1/models/kept/predict', body))
+      .predictions
+  }
+  return { platform, run, stop, succeed, predict }
+}
+
+test.each<Mode>(['distributed', 'embedded'])('%s: runs, data and models outlast their loss', async (mode) => {
+  const { platform, run, stop, succeed, predict } = await setup(mode)
+  const predictions = await predict()
+  if (mode === 'embedded') await stop()
+  await succeed('backup')
+  await stop()
+
+  await rm(platform.dataDir, { recursive: true })
+  if (mode === 'distributed')
+    await platform.withDatabase((client) => client.query('drop schema public cascade; create schema public'))
+  await succeed('restore')
+  await platform.start({ concurrency: 1 })
+
+  expect(await platform.api.run(run.id)).toEqual(run)
+  expect(await predict()).toEqual(predictions)
+  const again = await platform.api.waitFor((await platform.api.submit(training)).id, finalStates)
+  expect(again.state).toBe('succeeded')
+})
