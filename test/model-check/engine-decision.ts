@@ -1,4 +1,4 @@
-/** The pure middle of the engine: what apps/scheduler/src/engine/{incoming,batch-draft,recovery}.ts do with one event. */
+/** The pure middle of the engine: what apps/scheduler/src/engine/batch and runs/recovery.ts do with one event. */
 import { advance, applyAdvance, assembleRun, type Effect, type EngineEvent } from '@celeriac/core'
 import { recoveryEvents } from '../../apps/scheduler/src/engine/runs/recovery.ts'
 import { chainOf, currentTask, type EventMessage, type Lease, type Rows } from './state.ts'

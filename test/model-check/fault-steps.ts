@@ -1,5 +1,5 @@
 /** What goes wrong, and what the broker does about it. The last scheduler and the last worker are always spared from standing still. */
-import { disowned, givenBack } from './scheduler-steps.ts'
+import { partitionGivenUp, givenBack } from './scheduler-steps.ts'
 import { withEvent, withScheduler, withWorker, type Scheduler, type State, type Worker } from './state.ts'
 import { afterFault, canFault, type Rules, type Step } from './step.ts'
 
@@ -25,7 +25,7 @@ function* schedulerFaults(state: State, index: number, scheduler: Scheduler, rul
       fairness: 'fault',
       next: afterFault(
         connected(
-          withScheduler(disowned(dropped(state, index), index), index, { isFrozen: false, owed: [] }),
+          withScheduler(partitionGivenUp(dropped(state, index), index), index, { isFrozen: false, owed: [] }),
           index,
         ),
         'crash scheduler',
@@ -61,7 +61,7 @@ function* schedulerFaults(state: State, index: number, scheduler: Scheduler, rul
     yield {
       label: `scheduler ${name} notices that its connection is gone`,
       fairness: 'fair',
-      next: withScheduler(disowned(state, index), index, { link: 'off', batch: scheduler.batch }),
+      next: withScheduler(partitionGivenUp(state, index), index, { link: 'off', batch: scheduler.batch }),
     }
   if (link === 'off' && !isFrozen && hasDatabase)
     yield { label: `scheduler ${name} subscribes again`, fairness: 'unfair', next: connected(state, index) }
@@ -76,7 +76,7 @@ function* schedulerFaults(state: State, index: number, scheduler: Scheduler, rul
       yield {
         label: `scheduler ${name} steps down`,
         fairness: 'fair',
-        next: withScheduler(disowned(dropped(state, index), index), index, { link: 'off' }),
+        next: withScheduler(partitionGivenUp(dropped(state, index), index), index, { link: 'off' }),
       }
     yield {
       label: `scheduler ${name} reaches the database again`,
@@ -91,7 +91,7 @@ function* schedulerFaults(state: State, index: number, scheduler: Scheduler, rul
       // What is on its way goes on: its delivery can still be acked or given back.
       next: afterFault(
         withScheduler({ ...state, active: 1 - index }, index, {
-          ...disowned(state, index).schedulers[index],
+          ...partitionGivenUp(state, index).schedulers[index],
           batch: scheduler.batch,
         }),
         'hand partition over',

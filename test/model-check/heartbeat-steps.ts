@@ -1,4 +1,4 @@
-/** Heartbeats on the broadcast exchange, and what the owner of the partition makes of them (engine/leases.ts). */
+/** Heartbeats on the broadcast exchange, and what the owner of the partition makes of them (engine/leases/leases.ts). */
 import { decideEvent } from './scheduler-steps.ts'
 import { currentTask, withScheduler, withWorker, type Heartbeat, type State, type Worker } from './state.ts'
 import { afterFault, canFault, type Rules, type Step } from './step.ts'

@@ -1,5 +1,5 @@
 /**
- * The schedulers: apps/scheduler/src/engine/engine.ts and outbox.ts, one event per batch. Between each two steps anything
+ * The schedulers: apps/scheduler/src/engine/batch/batch-loop.ts and outbox.ts, one event per batch. Between each two steps anything
  * else may happen, a crash included.
  */
 import type { Effect, EngineEvent } from '@celeriac/core'
@@ -190,7 +190,7 @@ function* commit(state: State, index: number, scheduler: Scheduler, rules: Rules
     yield {
       label: `scheduler ${name}: its commit is fenced off; it gives the partition up`,
       fairness: 'fair',
-      next: disowned(givenBack(state, index), index),
+      next: partitionGivenUp(givenBack(state, index), index),
     }
     return
   }
@@ -277,7 +277,7 @@ function sent(state: State, index: number): State {
   )
 }
 
-/** `Dispatcher`: only what is `ready` in memory by now. */
+/** `Outbox` sends only what is `ready` in memory by now. */
 const dispatched = ({ memory }: Scheduler, { effects }: Batch): readonly string[] =>
   effects.flatMap((effect) => {
     const task = effect.type === 'dispatch' ? memory?.tasks[effect.ordinal] : undefined
@@ -302,7 +302,7 @@ function* acknowledge(state: State, index: number, { name, batch }: Scheduler): 
 }
 
 /**
- * engine/leases.ts: the worker of a covered attempt does not list it (any more). Its owner sends itself a mark through
+ * engine/leases/leases.ts: the worker of a covered attempt does not list it (any more). Its owner sends itself a mark through
  * the event queue; what the queue held before, a result above all, is seen before the lease counts as expired.
  */
 function* overdue(state: State, index: number, scheduler: Scheduler, rules: Rules): Generator<Step> {
@@ -350,8 +350,8 @@ export function givenBack(state: State, index: number): State {
   return { ...state, events: [batch.delivery, ...state.events] }
 }
 
-/** `#disown`: the memory of the partition is dropped. */
-export const disowned = (state: State, index: number): State =>
+/** `Partitions.giveUp` drops the memory of the partition. */
+export const partitionGivenUp = (state: State, index: number): State =>
   withScheduler(state, index, {
     epoch: null,
     memory: null,

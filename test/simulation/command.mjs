@@ -13,6 +13,11 @@ const usage = `npm run simulate -- [options]
   --only NAME      that mutation alone; with --seed and --trace the story of how it is found
   --help`
 
+function refuse(problem) {
+  process.stderr.write(`${problem}\n`)
+  process.exit(2)
+}
+
 const { values } = parseArgs({
   options: {
     seeds: { type: 'string' },
@@ -27,20 +32,16 @@ const { values } = parseArgs({
   },
 })
 if (values.help) {
-  console.log(usage)
+  process.stdout.write(`${usage}\n`)
   process.exit(0)
 }
 for (const name of ['seeds', 'from', 'jobs', 'seed'])
   if (values[name] !== undefined && !/^[1-9]\d{0,8}$/.test(values[name])) {
-    console.error(`--${name} takes a whole number from 1 on\n\n${usage}`)
-    process.exit(2)
+    refuse(`--${name} takes a whole number from 1 on\n\n${usage}`)
   }
 const chosen = mutations.filter(({ name }) => values.only === undefined || values.only === name)
 if (chosen.length === 0) {
-  console.error(
-    `there is no mutation ${values.only}; there are ${mutations.map(({ name }) => name).join(', ')}`,
-  )
-  process.exit(2)
+  refuse(`there is no mutation ${values.only}; there are ${mutations.map(({ name }) => name).join(', ')}`)
 }
 
 // The bundler is imported late, so that `--help` works before anything is installed.
