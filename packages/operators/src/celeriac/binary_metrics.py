@@ -89,7 +89,7 @@ def threshold_charts(fpr: Array, tpr: Array, thresholds: Array, recall: Array, p
 
 
 def _score_measures(truth: Array, score: Array, weights: Array | None, weight: Array) -> dict[str, Any]:
-    from sklearn.metrics import average_precision_score, roc_auc_score, roc_curve
+    from sklearn.metrics import auc, average_precision_score, roc_curve
 
     clipped = np.clip(score, LOG_LOSS_EPSILON, 1 - LOG_LOSS_EPSILON)
     losses = -np.log(np.where(truth, clipped, 1 - clipped))
@@ -99,7 +99,7 @@ def _score_measures(truth: Array, score: Array, weights: Array | None, weight: A
     }
     if _has_both(truth, weight):
         fpr, tpr, _ = roc_curve(truth, score, sample_weight=weights)
-        out["auc"] = float(roc_auc_score(truth, score, sample_weight=weights))
+        out["auc"] = float(auc(fpr, tpr))
         out["ks"] = float(np.max(tpr - fpr))
         out["ap"] = float(average_precision_score(truth, score, sample_weight=weights))
     return out

@@ -44,6 +44,13 @@ def measure(x: Array, clusters: Array, *, centres: Array | None, sample: int, se
     return out
 
 
+def measure_with_noise(x: Array, clusters: Array, noise: int, *, sample: int, seed: int) -> dict[str, Any]:
+    """The measures of the rows that are in a cluster, and noise_share: the share of those that are in none."""
+    kept = clusters != noise
+    measured = measure(x[kept], clusters[kept], centres=None, sample=sample, seed=seed)
+    return measured | {"rows": len(x), "noise_share": float(1 - kept.mean())}
+
+
 def silhouette(x: Array, clusters: Array, sample: int, seed: int) -> float | None:
     """Mean silhouette, of at most `sample` rows drawn with `seed`; null when the draw has fewer than 2 clusters."""
     from sklearn.metrics import silhouette_score

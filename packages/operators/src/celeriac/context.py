@@ -280,7 +280,7 @@ class Context:
             return {}
         sidecar = self.table(0).sidecar
         facts = {k: sidecar[k] for k in tables.COLUMN_FACTS if sidecar.get(k) in names}
-        for key in ("positive", "clustered_by", "task", "classes"):
+        for key in ("positive", "clustered_by", "noise_cluster", "task", "classes"):
             if facts and key in sidecar:
                 facts[key] = sidecar[key]
         if "reading" in sidecar:

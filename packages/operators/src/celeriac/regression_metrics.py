@@ -18,6 +18,7 @@ from .artifacts.distribution import histogram
 Array = np.ndarray
 QUANTILES = (0, 0.01, 0.05, 0.25, 0.5, 0.75, 0.95, 0.99, 1)
 SPREAD = (0.1, 0.5, 0.9)
+BATCH_ROWS = 65_536  # Estimators copy what they are given to predict.
 
 
 def measure(truth: Array, predicted: Array, weights: Array | None) -> dict[str, Any]:
@@ -58,9 +59,11 @@ def measure(truth: Array, predicted: Array, weights: Array | None) -> dict[str, 
 
 def training_measures(model: Any, data: Any) -> dict[str, float | None]:
     """How a fitted model does on the TrainingSet `data`: train_accuracy, or train_r2, train_mae and train_rmse."""
+    starts = range(0, len(data.x), BATCH_ROWS)
+    predicted = np.concatenate([model.predict(data.x[start : start + BATCH_ROWS]) for start in starts])
     if data.task == "classification":
-        return {"train_accuracy": float(model.score(data.x, data.y, data.weights))}
-    measured = measure(data.y, np.asarray(model.predict(data.x), dtype=np.float64), data.weights)
+        return {"train_accuracy": float(np.average(predicted == data.y, weights=data.weights))}
+    measured = measure(data.y, np.asarray(predicted, dtype=np.float64), data.weights)
     return {f"train_{name}": measured[name] for name in ("r2", "mae", "rmse")}
 
 

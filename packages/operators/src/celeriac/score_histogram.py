@@ -14,6 +14,7 @@ from .errors import ArtifactNotFound, InvalidInput
 
 ROWS = 20_000
 BINS = 10
+MAX_BINS = 1_000  # The histogram travels in a message, and DBSCAN can find any number of clusters.
 
 # (table, columns, those of them that must not be missing, most rows) -> rows from all over the table
 Sampler = Callable[[TableArtifact, list[str], list[str], int], pa.Table]
@@ -51,6 +52,7 @@ def _scores(model: ModelArtifact, features: np.ndarray) -> tuple[str, np.ndarray
 
 def _edges(model: ModelArtifact, scores: np.ndarray) -> np.ndarray:
     if model.is_clustering:
-        return np.arange(len(model.estimator.cluster_centers_) + 1, dtype=np.float64)
+        numbers = getattr(model.estimator, "cluster_numbers_", None) or range(len(model.estimator.cluster_centers_))
+        return np.arange(numbers.start, numbers.stop + 1, dtype=np.float64)[: MAX_BINS + 1]
     edges = np.unique(np.quantile(scores, np.linspace(0, 1, BINS + 1)))
     return edges if len(edges) > 1 else np.array([edges[0], edges[0]])

@@ -13,9 +13,11 @@ from typing import Any, NamedTuple
 import numpy as np
 import pyarrow as pa
 
-from .artifacts.columns import is_numeric, labels, logical_type, matrix, numbers, require
+from .artifacts.columns import is_numeric, labels, logical_type, matrix, numbers, numeric_names, require
+from .artifacts.features import Describe, Feature, plain_feature
 from .context import Context
 from .errors import InvalidInput
+from .partial_reads import read_features
 
 AUTO_CLASSES = 20
 MAX_CLASSES = 1000
@@ -29,8 +31,8 @@ FLOAT32_MAX = float(np.finfo(np.float32).max)
 class TrainingSet(NamedTuple):
     """A table as a learner takes it."""
 
-    features: list[dict[str, str]]  # name and dtype, in column order
-    x: np.ndarray  # (rows, features), float64, finite
+    features: list[Feature]  # in column order
+    x: np.ndarray  # (rows, features), float64; finite, or NaN where a feature is nullable
     y: np.ndarray  # (rows,) labels; float64, finite for a regression
     weights: np.ndarray | None  # (rows,), finite, >= 0
     task: str = "classification"  # or "regression"
@@ -39,30 +41,55 @@ class TrainingSet(NamedTuple):
     def names(self) -> list[str]:
         return [feature["name"] for feature in self.features]
 
+    def take(self, rows: np.ndarray) -> TrainingSet:
+        return self._replace(
+            x=self.x[rows], y=self.y[rows], weights=None if self.weights is None else self.weights[rows]
+        )
 
-def training_set(ctx: Context, task: str = "classification") -> TrainingSet:
+
+def training_set(
+    ctx: Context,
+    task: str = "classification",
+    *,
+    describe: Describe = plain_feature,
+    candidates: Sequence[str] | None = None,
+) -> TrainingSet:
     """Reads input 0 by the parameters x_cols, y_col and weight_col. Raises InvalidInput.
 
-    `task`: classification, regression or auto.
+    `task`: classification, regression or auto. `candidates`: the features where x_cols is null, if not all columns.
     """
-    table = ctx.table(0).read()
-    target, weight = ctx.params["y_col"], ctx.params["weight_col"]
-    names = feature_names(ctx, table, table.num_rows)
+    source = ctx.table(0)
+    target, weight = ctx.params["y_col"], ctx.params.get("weight_col")
+    shape = source.schema.empty_table()
+    names = feature_names(ctx, shape, source.rows, candidates)
+    require(shape, [weight] if weight else [], "weight column")
+    table = source.read(list({target, weight or target}))
     weights = row_weights(table, weight)
     if task == "auto":
         task = guessed_task(table, target)
         print(f"{task}, by the values of the label column")
     y = target_values(table, target) if task == "regression" else class_values(table, target)
-    return TrainingSet(feature_specs(table, names), matrix(table, names), y, weights, task)
+    return TrainingSet(*read_features(source, names, describe), y, weights, task)
 
 
-def feature_names(ctx: Context, table: pa.Table, rows: int) -> list[str]:
+def unlabelled_set(ctx: Context) -> TrainingSet:
+    """Reads the columns x_cols of input 0, or else its numeric ones. Raises InvalidInput."""
+    source = ctx.table(0)
+    names = ctx.params["x_cols"] or numeric_names(source.schema.empty_table())
+    if not names:
+        raise InvalidInput("the table has no numeric columns to learn from")
+    if source.rows == 0:
+        raise InvalidInput("the table has no rows to train on")
+    return TrainingSet(*read_features(source, names, plain_feature), np.empty(0), None)
+
+
+def feature_names(ctx: Context, table: pa.Table, rows: int, candidates: Sequence[str] | None = None) -> list[str]:
     """The columns to learn from. Only the column names of `table` are read."""
-    target, weight = ctx.params["y_col"], ctx.params["weight_col"]
+    target, weight = ctx.params["y_col"], ctx.params.get("weight_col")
     if rows == 0:
         raise InvalidInput("the table has no rows to train on")
     require(table, [target], "label column")
-    names = ctx.params["x_cols"] or [n for n in table.column_names if n not in (target, weight)]
+    names = ctx.params["x_cols"] or [n for n in candidates or table.column_names if n not in (target, weight)]
     if target in names:
         raise ctx.invalid("x_cols", f'contains the label column "{target}"')
     if not names:
@@ -127,13 +154,29 @@ def class_values(table: pa.Table, target: str) -> np.ndarray:
     return values
 
 
+def distinct_labels(values: np.ndarray) -> list[Any]:
+    """The labels in ascending order. Of text, numpy would sort every row by Python's comparison."""
+    return sorted(set(values)) if values.dtype == object else np.unique(values).tolist()
+
+
+def label_facts(ctx: Context, data: TrainingSet) -> dict[str, Any]:
+    """task, classes and positive of the model. Raises InvalidInput or InvalidParams for labels that do not do."""
+    if data.task == "regression":
+        for name in ("pre_value", "class_weight"):
+            if ctx.params.get(name) is not None:
+                raise ctx.invalid(name, "a regression has no classes")
+        return {"task": "regression", "classes": None, "positive": None}
+    classes, positive = class_labels(ctx, data)
+    return {"task": class_task(classes), "classes": classes, "positive": positive}
+
+
 def class_labels(ctx: Context, data: TrainingSet) -> tuple[list[Any], Any]:
     """The labels, ascending, and the positive one by pre_value (None: of two the greater, of more there is none).
 
     Raises InvalidInput unless there are 2 to 1,000 labels, two of them on rows that weigh something.
     """
     target, wanted = ctx.params["y_col"], ctx.params["pre_value"]
-    classes = np.unique(data.y).tolist()
+    classes = distinct_labels(data.y)
     if len(classes) < 2:
         raise InvalidInput(f'label column "{target}" has one value only; at least 2 are needed', column=target)
     if len(classes) > MAX_CLASSES:
@@ -192,7 +235,7 @@ def require_within(data: TrainingSet, limit: float, why: str) -> None:
     """Raises InvalidInput naming the first feature with a value beyond ±limit."""
     if not len(data.x):
         return
-    too_great = np.maximum(data.x.max(axis=0), -data.x.min(axis=0)) > limit
+    too_great = np.fmax(np.fmax.reduce(data.x), -np.fmin.reduce(data.x)) > limit
     if too_great.any():
         name = data.names[int(np.argmax(too_great))]
         raise InvalidInput(f'feature "{name}" has values beyond ±{limit:.2g}, {why}', column=name)
@@ -209,6 +252,10 @@ def require_float32(data: TrainingSet) -> None:
     require_within(data, FLOAT32_MAX, "the range of float32 in trees")
 
 
+def require_squares(data: TrainingSet) -> None:
+    require_within(data, SQUARE_MAX, "too large for squares; standardise the features first")
+
+
 def require_liblinear(data: TrainingSet) -> None:
     """Raises InvalidInput for features with which liblinear does not end."""
     require_within(data, LIBLINEAR_MAX, "with which solver liblinear does not end; standardise the features first")
@@ -216,7 +263,7 @@ def require_liblinear(data: TrainingSet) -> None:
 
 def feature_specs(table: pa.Table, names: Sequence[str]) -> list[dict[str, str]]:
     require(table, names, "feature")
-    return [{"name": name, "dtype": logical_type(table.schema.field(name).type)} for name in names]
+    return [plain_feature(name, table.column(name)) for name in names]
 
 
 def row_weights(table: pa.Table, name: str | None) -> np.ndarray | None:

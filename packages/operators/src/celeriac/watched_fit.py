@@ -25,7 +25,7 @@ class WatchedFit:
 
 
 @contextlib.contextmanager
-def watched_fit() -> Iterator[WatchedFit]:
+def watched_fit(library: str = "scikit-learn") -> Iterator[WatchedFit]:
     """Times the block and notes scikit-learn's warning that a solver did not converge; the log has it all the same.
 
     Raises InvalidInput for what scikit-learn refuses and no check before has seen: another attempt would not help.
@@ -36,7 +36,7 @@ def watched_fit() -> Iterator[WatchedFit]:
         try:
             yield fit
         except (ValueError, ZeroDivisionError) as error:
-            raise InvalidInput(f"scikit-learn cannot learn from this table: {error}") from error
+            raise InvalidInput(f"{library} cannot learn from this table: {error}") from error
     fit.seconds = time.monotonic() - started
     fit.converged = not any(issubclass(warning.category, ConvergenceWarning) for warning in caught)
     for warning in caught:

@@ -7,6 +7,8 @@ from typing import TYPE_CHECKING
 
 from ..artifacts.models import ModelArtifact
 from ..context import Context
+from ..errors import InvalidInput
+from ..learning import estimators
 from ..spark.columns import column, shape, spark_type, unused_name
 from ..spark.lazy import F
 from ..spark.ml.checked_columns import number, number_ranges
@@ -20,7 +22,9 @@ if TYPE_CHECKING:
 
 
 def run(ctx: Context) -> None:
-    frame, model = read_table(ctx), ctx.model(1).portable()
+    model = ctx.model(1).portable()
+    require_portable(model)
+    frame = read_table(ctx)
     # On a table without rows the local operator checks the parameters, and gives the columns and their types.
     empty, facts = scored_table(ctx, model, shape(frame))
     number_ranges(frame, model.features, limit=FLOAT32_MAX if model.takes_float32 else math.inf)
@@ -39,6 +43,13 @@ def run(ctx: Context) -> None:
         for field in empty.schema
     ]
     ctx.metric("rows", write_table(ctx, 0, frame.withColumn(working, answered).select(*out), facts=facts).rows)
+
+
+def require_portable(model: ModelArtifact) -> None:
+    """Executors get plain numbers and have no Celeriac, so they cannot encode categories or load our estimators."""
+    takes_raw_values = any(feature.get("nullable") for feature in model.sidecar["features"])
+    if takes_raw_values or type(model.estimator).__module__ == estimators.__name__:
+        raise InvalidInput(f"Spark cannot score a model of {model.sidecar['algorithm']}; use algo_local_model_predict")
 
 
 def answer_columns(ctx: Context, model: ModelArtifact, answered: Column) -> dict[str, Column]:

@@ -7,7 +7,7 @@ import pyarrow as pa
 
 from ..artifacts.columns import labels, logical_type, matrix, numeric_names, require
 from ..artifacts.models import ModelArtifact
-from ..cluster_metrics import agreement, charts, cross_table, measure
+from ..cluster_metrics import agreement, charts, cross_table, measure, measure_with_noise
 from ..context import Context
 from ..errors import InvalidInput
 
@@ -23,7 +23,11 @@ def run(ctx: Context) -> None:
     clusters = assigned(ctx, table, model)
     centres = usable_centres(model, names, clusters)
     sample, seed = params["silhouette_sample"], params["random_state"] or 0
-    metrics = measure(x, clusters, centres=centres, sample=sample, seed=seed)
+    noise = (model or source).sidecar.get("noise_cluster")
+    if noise is None:
+        metrics = measure(x, clusters, centres=centres, sample=sample, seed=seed)
+    else:
+        metrics = measure_with_noise(x, clusters, noise, sample=sample, seed=seed)
     shown = charts(x, clusters, names)
     if params["label_col"] is not None:
         truth = labels(table, params["label_col"])
@@ -56,7 +60,7 @@ def assigned(ctx: Context, table: pa.Table, model: ModelArtifact | None) -> np.n
     """The cluster of each row: from the column, else from the model."""
     name = ctx.params["cluster_col"]
     if name not in table.column_names and model is not None:
-        return model.score(matrix(table, model.features)).labels
+        return model.score(model.matrix(table)).labels
     require(table, [name], "cluster column")
     column = table.column(name)
     if column.null_count or not pa.types.is_integer(column.type):
@@ -67,7 +71,7 @@ def assigned(ctx: Context, table: pa.Table, model: ModelArtifact | None) -> np.n
 
 def usable_centres(model: ModelArtifact | None, names: list[str], clusters: np.ndarray) -> np.ndarray | None:
     """The centres of the model, where they are centres of these columns and clusters; else the means are used."""
-    if model is None or names != model.features:
+    if model is None or names != model.features or not hasattr(model.estimator, "cluster_centers_"):
         return None
     centres = np.asarray(model.estimator.cluster_centers_, dtype=np.float64)
     return centres if clusters.min() >= 0 and clusters.max() < len(centres) else None

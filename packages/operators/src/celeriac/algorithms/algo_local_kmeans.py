@@ -15,7 +15,7 @@ from ..context import Context
 from ..errors import InvalidInput
 from ..kmeans_iterations import iterations_heard
 from ..sklearn_compat import map_kmeans, parse_version
-from ..training import SQUARE_MAX, TrainingSet, counts_to_try, feature_specs, model_facts, require_within
+from ..training import TrainingSet, counts_to_try, feature_specs, model_facts, require_squares
 from ..watched_fit import WatchedFit, watched_fit
 
 OWN = ("x_cols", "n_clusters", "k_max", "mini_batch", "batch_size", "silhouette_sample")
@@ -57,7 +57,7 @@ def run(ctx: Context) -> None:
         raise InvalidInput("the table has no numeric columns to cluster by")
     x = matrix(table, names)
     rows = TrainingSet(feature_specs(table, names), x, np.empty(0), None)
-    require_within(rows, SQUARE_MAX, "too large for squares; standardise the features first")
+    require_squares(rows)
     given = {name: value for name, value in ctx.params.items() if name not in OWN}
     mapping = map_kmeans(given, parse_version(sklearn.__version__))
     ctx.compat(mapping.records)

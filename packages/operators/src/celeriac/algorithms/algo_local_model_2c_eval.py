@@ -13,7 +13,8 @@ from ..artifacts.columns import labels, matrix, require
 from ..binary_metrics import charts, measure
 from ..context import Context
 from ..errors import InvalidInput, InvalidParams
-from ..training import label_text, match_label, row_weights
+from ..partial_reads import evaluated_columns
+from ..training import distinct_labels, label_text, match_label, row_weights
 
 MAX_GROUPS = 50
 GROUP_MEASURES = ("auc", "ks", "accuracy", "precision", "recall", "f1")
@@ -33,7 +34,7 @@ class Scored(NamedTuple):
 
 def run(ctx: Context) -> None:
     source = ctx.table(0)
-    table = source.read()
+    table = evaluated_columns(ctx)
     if table.num_rows == 0:
         raise InvalidInput("the table has no rows to evaluate")
     scored, positive, threshold = read_scored(ctx, table, source.sidecar)
@@ -87,7 +88,7 @@ def used_threshold(ctx: Context, table: pa.Table, *, has_scores: bool) -> float 
 
 
 def positive_label(ctx: Context, truth: np.ndarray, sidecar: dict[str, Any]) -> Any:
-    classes = np.unique(truth).tolist()
+    classes = distinct_labels(truth)
     wanted = ctx.params["pre_value"]
     if wanted is None:
         wanted = sidecar.get("positive")

@@ -8,9 +8,11 @@ from sklearn.linear_model import LogisticRegression
 
 from ..coefficients import binary_coefficients
 from ..context import Context
+from ..regression_metrics import training_measures
 from ..sklearn_compat import map_logistic, parse_version
 from ..training import (
     class_labels,
+    distinct_labels,
     label_weights,
     model_facts,
     require_finite,
@@ -27,7 +29,7 @@ OWN = ("x_cols", "y_col", "pre_value", "weight_col")
 def run(ctx: Context) -> None:
     ctx.progress(0, STAGES, "reading")
     data = training_set(ctx)
-    classes = np.unique(data.y).tolist()
+    classes = distinct_labels(data.y)
     require_two_classes(ctx, classes)
     _, positive = class_labels(ctx, data)
     if ctx.params["solver"] == "liblinear":
@@ -52,7 +54,7 @@ def run(ctx: Context) -> None:
         compat=mapping.records,
         metrics={
             "iterations": iterations,
-            "train_accuracy": float(model.score(data.x, data.y, data.weights)),
+            **training_measures(model, data),
             **fit.metrics(),
         },
         summary=binary_coefficients(model.coef_, model.intercept_, data.names),

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import time
 import warnings
 from typing import Any
@@ -12,11 +11,11 @@ from sklearn.ensemble import RandomForestClassifier, RandomForestRegressor
 
 from ..context import Context
 from ..importances import importance_chart, importances
+from ..learning.processors import usable_jobs
 from ..regression_metrics import training_measures
 from ..training import (
     TrainingSet,
-    class_labels,
-    class_task,
+    label_facts,
     label_weights,
     model_facts,
     require_float32,
@@ -60,22 +59,18 @@ def prepared(ctx: Context, data: TrainingSet) -> tuple[Model, dict[str, Any], np
     criterion = given["criterion"]
     if criterion is not None and (criterion in CLASS_CRITERIA) != (data.task == "classification"):
         raise ctx.invalid("criterion", f"{criterion} is no criterion of a {data.task}")
+    labels = label_facts(ctx, data)
     if data.task == "regression":
-        for name in ("pre_value", "class_weight"):
-            if ctx.params[name] is not None:
-                raise ctx.invalid(name, "a regression has no classes")
         given.pop("class_weight")
         given |= {"criterion": criterion or "squared_error"}
         if given["max_features"] is None:
             given["max_features"] = 1.0
         if criterion == "poisson" and (data.y.min() < 0 or data.y.sum() <= 0):
             raise ctx.invalid("criterion", "poisson needs labels that are not negative and not all 0")
-        return RandomForestRegressor(**given), {"task": "regression", "classes": None, "positive": None}, data.weights
-    classes, positive = class_labels(ctx, data)
-    class_weight, weights = label_weights(ctx, data, classes, balances_here=True)
+        return RandomForestRegressor(**given), labels, data.weights
+    class_weight, weights = label_weights(ctx, data, labels["classes"], balances_here=True)
     given |= {"criterion": criterion or "gini", "class_weight": class_weight}
     given["max_features"] = given["max_features"] or "sqrt"
-    labels = {"task": class_task(classes), "classes": classes, "positive": positive}
     return RandomForestClassifier(**given), labels, weights
 
 
@@ -113,11 +108,3 @@ def measures(ctx: Context, model: Model, data: TrainingSet) -> dict[str, float |
     if ctx.params["oob_score"]:
         out["oob_score"] = float(model.oob_score_)
     return out
-
-
-def usable_jobs(wanted: int | None) -> int:
-    """Threads to grow trees with: what is asked for, at most the processors this process may use; -1: all of them."""
-    available = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
-    if wanted is None:
-        return 1
-    return available if wanted == -1 else min(wanted, available)

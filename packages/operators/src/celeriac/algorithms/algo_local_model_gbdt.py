@@ -16,8 +16,7 @@ from ..regression_metrics import training_measures
 from ..sklearn_compat import map_gbdt, parse_version
 from ..training import (
     TrainingSet,
-    class_labels,
-    class_task,
+    label_facts,
     model_facts,
     require_float32,
     require_split,
@@ -38,6 +37,8 @@ def run(ctx: Context) -> None:
     require_float32(data)
     check_loss(ctx, data)
     labels = label_facts(ctx, data)
+    if ctx.params["loss"] == "exponential" and len(labels["classes"]) > 2:
+        raise ctx.invalid("loss", f"exponential needs two classes, the data has {len(labels['classes'])}")
     if ctx.params["n_iter_no_change"] is not None:
         require_split(data, ctx.params["validation_fraction"], ctx.params["y_col"], "n_iter_no_change")
     given = {name: value for name, value in ctx.params.items() if name not in OWN}
@@ -81,18 +82,6 @@ def check_loss(ctx: Context, data: TrainingSet) -> None:
     loss = ctx.params["loss"]
     if loss is not None and (loss in CLASS_LOSSES) != (data.task == "classification"):
         raise ctx.invalid("loss", f"{loss} is no loss of a {data.task}")
-
-
-def label_facts(ctx: Context, data: TrainingSet) -> dict[str, Any]:
-    """task, classes and positive of the model. Raises InvalidInput or InvalidParams for labels that do not do."""
-    if data.task == "regression":
-        if ctx.params["pre_value"] is not None:
-            raise ctx.invalid("pre_value", "a regression has no positive label")
-        return {"task": "regression", "classes": None, "positive": None}
-    classes, positive = class_labels(ctx, data)
-    if len(classes) > 2 and ctx.params["loss"] == "exponential":
-        raise ctx.invalid("loss", f"exponential needs two classes, the data has {len(classes)}")
-    return {"task": class_task(classes), "classes": classes, "positive": positive}
 
 
 def summary(model: Model, names: list[str]) -> dict[str, Any]:

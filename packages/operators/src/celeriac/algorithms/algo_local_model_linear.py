@@ -11,7 +11,7 @@ from ..artifacts import reports
 from ..context import Context
 from ..least_squares import coefficient_errors
 from ..regression_metrics import charts, measure, training_measures
-from ..training import SQUARE_MAX, TrainingSet, model_facts, require_finite, require_within, training_set
+from ..training import TrainingSet, model_facts, require_finite, require_squares, training_set
 from ..watched_fit import watched_fit
 
 STAGES = 3  # reading, fitting, writing: the solvers tell nothing while they run
@@ -23,7 +23,7 @@ Model = LinearRegression | Ridge | Lasso | ElasticNet
 def run(ctx: Context) -> None:
     ctx.progress(0, STAGES, "reading")
     data = training_set(ctx, "regression")
-    require_within(data, SQUARE_MAX, "too large for squares; standardise the features first")
+    require_squares(data)
     model = estimator(ctx)
     ctx.progress(1, STAGES, f"fitting {len(data.x)} rows, {len(data.names)} features", at_once=True)
     with watched_fit() as fit:

@@ -13,6 +13,7 @@ from ..artifacts.columns import labels, matrix, require
 from ..context import Context
 from ..errors import InvalidInput
 from ..multiclass_metrics import against_rest, charts, confusion, measure
+from ..partial_reads import evaluated_columns
 from ..training import MAX_CLASSES, label_text, row_weights
 
 MAX_GROUPS = 50
@@ -34,7 +35,7 @@ class Scored(NamedTuple):
 
 def run(ctx: Context) -> None:
     source = ctx.table(0)
-    table = source.read()
+    table = evaluated_columns(ctx)
     if table.num_rows == 0:
         raise InvalidInput("the table has no rows to evaluate")
     scored = read_scored(ctx, table, source.sidecar)

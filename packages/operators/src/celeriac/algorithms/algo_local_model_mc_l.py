@@ -11,6 +11,7 @@ from sklearn.multiclass import OneVsRestClassifier
 
 from ..coefficients import class_coefficients
 from ..context import Context
+from ..regression_metrics import training_measures
 from ..sklearn_compat import map_logistic, parse_version
 from ..training import (
     TrainingSet,
@@ -59,7 +60,7 @@ def run(ctx: Context) -> None:
         compat=[],
         metrics={
             "iterations": iterations,
-            "train_accuracy": float(model.score(data.x, data.y, data.weights)),
+            **training_measures(model, data),
             **fit.metrics(),
         },
         summary=summary(model, classes, data),

@@ -14,6 +14,7 @@ from ..errors import InvalidInput, did_you_mean
 from ..training import label_text
 
 CLUSTER_COLUMN = "cluster"
+POINTS_COLUMN = "predict_points"
 
 
 def run(ctx: Context) -> None:
@@ -37,6 +38,7 @@ def scored_table(ctx: Context, model: ModelArtifact, table: pa.Table) -> tuple[p
     if model.is_clustering:
         out = with_column(out, CLUSTER_COLUMN, pa.array(labels))
         facts |= {"cluster_column": CLUSTER_COLUMN, "clustered_by": model.features}
+        facts["noise_cluster"] = model.sidecar.get("noise_cluster")
     elif probabilities is not None:
         out = add_probabilities(ctx, model, out, probabilities)
         facts |= {"score_column": ctx.params["score_col"], "positive": model.positive}
@@ -83,6 +85,8 @@ def score(ctx: Context, model: ModelArtifact, table: pa.Table) -> tuple[np.ndarr
 
 def no_rows(model: ModelArtifact) -> tuple[np.ndarray, np.ndarray | None]:
     """Labels and probabilities of a table without rows."""
+    if "imported" in model.sidecar:
+        return model.no_scores()
     if model.is_clustering:
         return np.empty(0, dtype=np.int64), None
     if model.is_regression:
@@ -96,6 +100,8 @@ def add_probabilities(ctx: Context, model: ModelArtifact, table: pa.Table, proba
     name, positive = ctx.params["score_col"], model.positive_index
     scores = probabilities[:, positive] if positive is not None else probabilities.max(axis=1, initial=0.0)
     table = with_column(table, name, pa.array(scores))
+    if model.has_points:
+        table = with_column(table, POINTS_COLUMN, pa.array(model.points(probabilities)))
     if ctx.params["class_probabilities"]:
         for index, label in enumerate(model.classes):
             column = f"{name}_{label_text(label)}"

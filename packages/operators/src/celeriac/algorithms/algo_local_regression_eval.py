@@ -12,6 +12,7 @@ from ..artifacts import reports
 from ..artifacts.columns import matrix, require
 from ..context import Context
 from ..errors import InvalidInput
+from ..partial_reads import evaluated_columns
 from ..regression_metrics import charts, measure
 from ..training import label_text, row_weights, target_values
 
@@ -21,7 +22,7 @@ GROUP_MEASURES = ("mae", "rmse", "r2", "bias")
 
 def run(ctx: Context) -> None:
     source = ctx.table(0)
-    table = source.read()
+    table = evaluated_columns(ctx)
     if table.num_rows == 0:
         raise InvalidInput("the table has no rows to evaluate")
     target = ctx.params["y_col"]

@@ -10,22 +10,36 @@ import pyarrow as pa
 import pyarrow.compute as pc
 
 from ..artifacts.columns import is_numeric, logical_type, numbers, require
+from ..artifacts.tables import TableArtifact
 from ..context import Context
 from ..errors import InvalidInput
+from ..partial_reads import column_groups
 
 RATIO, THRESHOLD, MODULO = 1, 2, 3
 
 
 def run(ctx: Context) -> None:
-    table = ctx.table(0).read()
-    kind = ctx.params["split_type"]
-    choose = {RATIO: by_ratio, THRESHOLD: by_threshold, MODULO: by_modulo}[kind]
-    first = choose(ctx, table)
-    ctx.write_table(0, table.filter(pa.array(first)))
-    ctx.write_table(1, table.filter(pa.array(~first)))
+    source = ctx.table(0)
+    choose = {RATIO: by_ratio, THRESHOLD: by_threshold, MODULO: by_modulo}[ctx.params["split_type"]]
+    first = choose(ctx, deciding_column(ctx, source))
+    masks, names = (pa.array(first), pa.array(~first)), source.schema.names
+    parts: tuple[list[pa.ChunkedArray], ...] = ([], [])
+    for group in column_groups(source, names):
+        for columns, mask in zip(parts, masks, strict=True):
+            columns.extend(group.filter(mask).columns)
+    for port, columns in enumerate(parts):
+        ctx.write_table(port, pa.Table.from_arrays(columns, schema=source.schema))
     rows = int(first.sum())
     ctx.metric("first_rows", rows)
-    ctx.metric("second_rows", table.num_rows - rows)
+    ctx.metric("second_rows", source.rows - rows)
+
+
+def deciding_column(ctx: Context, source: TableArtifact) -> pa.Table:
+    """The column that the split goes by. A plain share needs only the number of rows, which any column tells."""
+    param, what = ("stratify", "stratify column") if ctx.params["split_type"] == RATIO else ("ext1", "column (ext1)")
+    names = source.schema.names[:1] if ctx.params[param] is None else [ctx.params[param]]
+    require(source.schema.empty_table(), names, what)
+    return source.read(names)
 
 
 def share_of(ctx: Context) -> float:

@@ -7,7 +7,7 @@ their numbers here, so they cannot differ.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import Any
 
 import numpy as np
@@ -18,6 +18,12 @@ from ..errors import InvalidInput
 from .columns import is_numeric, is_text, logical_type, matrix, numbers, require
 
 Feature = dict[str, Any]
+Describe = Callable[[str, pa.ChunkedArray], Feature]
+
+
+def plain_feature(name: str, column: pa.ChunkedArray) -> Feature:
+    """A feature that must be a finite number in every row."""
+    return {"name": name, "dtype": logical_type(column.type)}
 
 
 def feature_matrix(table: pa.Table, features: Sequence[Feature]) -> np.ndarray:
@@ -28,12 +34,11 @@ def feature_matrix(table: pa.Table, features: Sequence[Feature]) -> np.ndarray:
     require(table, names, "feature")
     out = np.empty((table.num_rows, len(names)))
     for index, feature in enumerate(features):
-        out[:, index] = feature_values(table, feature)
+        out[:, index] = _values(table, feature)
     return out
 
 
-def feature_values(table: pa.Table, feature: Feature) -> np.ndarray:
-    """One column of `feature_matrix`."""
+def _values(table: pa.Table, feature: Feature) -> np.ndarray:
     name, categories = feature["name"], feature.get("categories")
     if not feature.get("nullable"):
         return matrix(table, [name])[:, 0]

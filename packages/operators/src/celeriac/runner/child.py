@@ -119,6 +119,7 @@ class Child:
             return False
         if time.monotonic() - started > COLLECT_AFTER_S:
             gc.collect()
+            limits.release_free_memory()
         return True
 
     def _serve_model(self, frame: dict[str, Any]) -> None:

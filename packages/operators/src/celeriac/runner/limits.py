@@ -133,6 +133,12 @@ def memory(limit_bytes: int | None) -> Iterator[None]:
         resource.setrlimit(resource.RLIMIT_AS, (soft, hard))
 
 
+def memory_left() -> int | None:
+    """By how many bytes this process may still grow; None without a limit."""
+    bound, _ = resource.getrlimit(resource.RLIMIT_AS)
+    return None if bound == resource.RLIM_INFINITY else bound - address_space_bytes()
+
+
 def address_space_bytes() -> int:
     """Size of this process's address space; 0 where the system does not tell."""
     try:
@@ -140,6 +146,12 @@ def address_space_bytes() -> int:
             return int(file.read().split()[0]) * resource.getpagesize()
     except (OSError, ValueError):
         return 0
+
+
+def release_free_memory() -> None:
+    """Gives freed pages back to the system. glibc keeps them, and the next task's large arrays would come on top."""
+    with contextlib.suppress(OSError, AttributeError):
+        ctypes.CDLL(None).malloc_trim(0)
 
 
 def die_with_parent(parent_pid: int) -> None:

@@ -1,0 +1,1 @@
+"""What the trainers share beyond reading a training set."""

@@ -1,0 +1,47 @@
+"""Reads of some columns of a table, so that an operator does not hold the table beside what it makes of it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+import numpy as np
+import pyarrow as pa
+
+from .artifacts.columns import require
+from .artifacts.features import Describe, Feature, feature_matrix
+from .artifacts.tables import TableArtifact
+from .context import Context
+
+# Every read parses the file's footer, so a wide table is not read one column at a time.
+GROUP_CELLS = 4_000_000
+
+
+def column_groups(source: TableArtifact, names: Sequence[str]) -> Iterator[pa.Table]:
+    """The named columns in order, a few at a time."""
+    step = max(1, GROUP_CELLS // max(1, source.rows))
+    for start in range(0, len(names), step):
+        yield source.read(names[start : start + step])
+
+
+def read_features(source: TableArtifact, names: Sequence[str], describe: Describe) -> tuple[list[Feature], np.ndarray]:
+    """The features as `describe` sees the columns, and their matrix. Raises InvalidInput."""
+    require(source.schema.empty_table(), names, "feature")
+    features: list[Feature] = []
+    x = np.empty((source.rows, len(names)))
+    for group in column_groups(source, names):
+        described = list(map(describe, group.column_names, group.columns))
+        x[:, len(features) : len(features) + len(described)] = feature_matrix(group, described)
+        features += described
+    return features, x
+
+
+def evaluated_columns(ctx: Context) -> pa.Table:
+    """The labels, predictions, scores, weights and groups of the scored table at input 0."""
+    source, params = ctx.table(0), ctx.params
+    score = params.get("score_col") or source.sidecar.get("score_column")
+    predicted = params["pre_col"] or source.sidecar.get("prediction_column") or "predict_result"
+    wanted = {params["y_col"], params["weight_col"], params["group_by"], predicted, score} - {None}
+    present = source.schema.names
+    if not wanted.issubset(present):
+        return source.read()  # The message about an absent column lists all that the table has.
+    return source.read([name for name in present if name in wanted or (score and name.startswith(f"{score}_"))])
