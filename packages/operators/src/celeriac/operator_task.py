@@ -36,6 +36,8 @@ def execute(
     if earlier is not None:
         return earlier
     ctx = Context(task, manifest, given, report)
+    if manifest.get("executor") == "local" and manifest.get("category") in ("preprocess", "feature"):
+        ctx.outputs.task = {"algo_name": algorithm.name, "params": given, "inputs": task.get("inputs") or {}}
     for port in manifest["inputs"]:
         if port["required"] and not ctx.has_input(port["index"]):
             raise InvalidInput(f"{algorithm.name}: input {port['index']} ({port['name']}) is not wired")

@@ -14,7 +14,8 @@ Object stores have no rename: everything is written to `<prefix>/<token>`, its `
 cannot, two executions that commit in the same instant may both believe that they were first; each then reports a whole
 folder, and the engine takes the report that comes first.
 
-`_committed.json` holds the result, so that a redelivery after the commit answers without running again.
+`_committed.json` holds the result, so that a redelivery after the commit answers without running again. Of an
+operator that prepares a table it also holds the task, so that cross-validation can repeat it on each fold.
 """
 
 from __future__ import annotations
@@ -40,6 +41,11 @@ def stored_result(prefix: str) -> dict[str, Any] | None:
         return json.loads(storage.read_bytes(uris.join(prefix, MARKER)))["result"]
     except FileNotFoundError:
         return None
+
+
+def stored_task(uri: str) -> dict[str, Any] | None:
+    """{"algo_name", "params", "inputs"} of the task that made the committed artifact `uri`, where that was kept."""
+    return json.loads(storage.read_bytes(uris.join(uris.parent(uri), MARKER))).get("task")
 
 
 def require_committed(uri: str) -> None:
@@ -70,6 +76,7 @@ class Outputs:
         self._token = secrets.token_hex(8)
         self._folder = f"{self.prefix}.staging-{self._token}" if self._is_local else uris.join(self.prefix, self._token)
         self._is_empty = True
+        self.task: dict[str, Any] | None = None  # kept for `stored_task`
 
     @property
     def is_empty(self) -> bool:
@@ -89,6 +96,8 @@ class Outputs:
         if self._is_empty:
             return result
         marker = {"format": 1, "committed_at": utc_now(), "result": result}
+        if self.task is not None:
+            marker["task"] = self.task
         return self._rename(marker) if self._is_local else self._name(marker | {"folder": self._token})
 
     def discard(self) -> None:

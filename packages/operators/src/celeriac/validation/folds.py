@@ -1,0 +1,56 @@
+"""Which rows each fold trains on and holds out."""
+
+from __future__ import annotations
+
+import numpy as np
+import pyarrow.compute as pc
+from sklearn.model_selection import GroupKFold, KFold, StratifiedGroupKFold, StratifiedKFold, TimeSeriesSplit
+
+from ..artifacts.tables import TableArtifact
+from ..context import Context
+from ..errors import InvalidInput
+from ..training import MAX_CLASSES
+
+
+def fold_masks(ctx: Context, table: TableArtifact, *, has_classes: bool) -> list[tuple[np.ndarray, np.ndarray]]:
+    """For each fold, the masks of its training rows and of its held-out rows."""
+    count, splitting, group = (ctx.params[name] for name in ("folds", "splitting", "group_col"))
+    if splitting == "time" and group is not None:
+        raise ctx.invalid("group_col", "cannot be combined with splitting time")
+    if table.rows < count + (splitting == "time"):
+        raise ctx.invalid("folds", f"{count} are too many for the {table.rows} rows of the table")
+    groups = None if group is None else _groups(ctx, table, group)
+    strata = _strata(table, ctx.params["y_col"], count) if has_classes and splitting == "auto" else None
+    drawn = {"shuffle": True, "random_state": ctx.params["random_state"]}
+    if splitting == "time":
+        splitter = TimeSeriesSplit(count)
+    elif groups is not None:
+        splitter = GroupKFold(count) if strata is None else StratifiedGroupKFold(count, **drawn)
+    else:
+        splitter = (KFold if strata is None else StratifiedKFold)(count, **drawn)
+    print(f"{count} folds of {table.rows} rows by {type(splitter).__name__}")
+    parts = splitter.split(np.empty((table.rows, 0)), strata, groups)
+    return [(_mask(training, table.rows), _mask(held, table.rows)) for training, held in parts]
+
+
+def _groups(ctx: Context, table: TableArtifact, name: str) -> np.ndarray:
+    column = table.read([name]).column(0)
+    if column.null_count:
+        raise InvalidInput(f'group column "{name}" has {column.null_count} missing values; leave those rows out')
+    values, codes = np.unique(column.to_numpy(), return_inverse=True)
+    if len(values) < ctx.params["folds"]:
+        raise ctx.invalid("folds", f'must be at most the {len(values)} groups of column "{name}"')
+    return codes
+
+
+def _strata(table: TableArtifact, target: str, folds: int) -> np.ndarray | None:
+    """None where the labels are made only by a later step, or are too rare to be shared out."""
+    if target not in table.schema.names:
+        return None
+    encoded = pc.dictionary_encode(table.read([target]).column(0).combine_chunks())
+    codes = encoded.indices.cast("int64").fill_null(len(encoded.dictionary)).to_numpy()
+    return codes if codes.max() <= MAX_CLASSES and np.bincount(codes).max() >= folds else None
+
+
+def _mask(chosen: np.ndarray, rows: int) -> np.ndarray:
+    return np.bincount(chosen, minlength=rows) > 0

@@ -1,0 +1,82 @@
+"""The trainer that the parameter `algorithm` names, and the parameters that its fits get."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from .. import params, registry
+from ..artifacts.columns import numeric_names, require
+from ..artifacts.models import ModelArtifact
+from ..artifacts.tables import TableArtifact
+from ..context import Context, Reporter
+from ..errors import did_you_mean
+from ..training import guessed_task
+from .scratch import Reference, Scratch
+
+COLUMN_PARAMS = ("x_cols", "y_col", "pre_value", "weight_col")
+
+
+class Trainer:
+    def __init__(self, ctx: Context) -> None:
+        self._ctx = ctx
+        self.name: str = ctx.params["algorithm"]
+        trainers = {each["algo_name"]: each for each in registry.manifests(include_hidden=True) if _trains(each)}
+        if self.name not in trainers:
+            raise ctx.invalid("algorithm", f'"{self.name}" is no local trainer{did_you_mean(self.name, trainers)}')
+        self.schema: dict[str, Any] = trainers[self.name]["params"]
+        self._known: dict[str, Any] = self.schema["properties"]
+        for place in ("params", "space"):
+            for name in set(COLUMN_PARAMS).intersection(ctx.params.get(place, {})):
+                raise ctx.invalid(place, f"{name} is a parameter of this operator itself; move it there")
+        named = [ctx.params["y_col"], ctx.params["weight_col"], *(ctx.params["x_cols"] or [])]
+        require(ctx.table(0).schema.empty_table(), filter(None, named))
+        columns = {name: ctx.params[name] for name in COLUMN_PARAMS if ctx.params[name] is not None}
+        if "y_col" not in self._known:
+            columns.pop("y_col", None)
+        self._fixed = columns | ctx.params["params"]
+        self.has_classes = self._settle_task() == "classification"
+
+    def _settle_task(self) -> str | None:
+        """`auto` is decided once, because a fold with fewer distinct values could decide otherwise."""
+        target = self._ctx.params["y_col"]
+        if target is None or self.name == "algo_local_model_linear":
+            return None
+        task = self._fixed.get("task", self._known.get("task", {}).get("default"))
+        if task not in (None, "auto"):
+            return task
+        guessed = guessed_task(self._ctx.table(0).read([target]), target)
+        if task == "auto":
+            self._fixed["task"] = guessed
+        return guessed
+
+    def check(self, candidate: dict[str, Any]) -> None:
+        """Raises InvalidParams for what the trainer's manifest refuses."""
+        params.prepare(self.name, self.schema, self._fixed | candidate)
+
+    def fit(
+        self, scratch: Scratch, table: Reference, candidate: dict[str, Any], report: Reporter | None = None
+    ) -> ModelArtifact:
+        """The final fit has a `report`. Trials have none, and one thread each, since they run side by side."""
+        given = self._fixed | candidate
+        if "x_cols" in self._known and (names := self._features(TableArtifact(table["uri"]))) is not None:
+            given["x_cols"] = names
+        if report is None and "n_jobs" in given:
+            given["n_jobs"] = 1
+        return ModelArtifact(scratch.run(self.name, given, table, report=report)["0"]["uri"])
+
+    def _features(self, table: TableArtifact) -> list[str] | None:
+        """None leaves the choice to the trainer."""
+        own, present = self._ctx.params, table.schema.names
+        if own["x_cols"] is not None:
+            # One-hot encoding makes no column for a value that the training part of a fold lacks.
+            return [name for name in own["x_cols"] if name in present]
+        others = (own["y_col"], own["weight_col"], own["group_col"])
+        if "y_col" not in self._known:
+            return numeric_names(table.schema.empty_table(), without=others)
+        return [name for name in present if name not in others] if own["group_col"] in present else None
+
+
+def _trains(manifest: dict[str, Any]) -> bool:
+    is_local_trainer = manifest.get("category") == "train" and manifest.get("executor") == "local"
+    gives_model = [port["type"] for port in manifest["outputs"][:1]] == ["Model"]
+    return is_local_trainer and gives_model and manifest["algo_name"] != "algo_local_param_search"

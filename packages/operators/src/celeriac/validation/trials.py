@@ -1,0 +1,120 @@
+"""Trials: each is one set of parameters, trained and measured on every fold."""
+
+from __future__ import annotations
+
+import itertools
+from collections.abc import Callable
+from typing import Any, NamedTuple
+
+import numpy as np
+
+from ..artifacts import reports
+from ..artifacts.tables import TableArtifact
+from ..context import Context
+from ..errors import InvalidInput, InvalidParams, OperatorError
+from ..learning.processors import usable_jobs
+from .folds import fold_masks
+from .measures import METRICS, measured, read_truth
+from .parallel import parallel_map
+from .scratch import Reference, scratch_of
+from .trainer import Trainer
+from .upstream import not_refitted, prepared, preparing_steps
+
+
+class Fold(NamedTuple):
+    number: int
+    training: Reference
+    held: Reference
+
+
+class Outcome(NamedTuple):
+    """One fit. A refusal of its parameters or rows is a value, since other trials may do well."""
+
+    metrics: dict[str, float]
+    task: str = ""
+    rows: int = 0
+    error: OperatorError | None = None
+
+
+class Trial(NamedTuple):
+    candidate: dict[str, Any]
+    outcomes: list[Outcome]
+
+    @property
+    def error(self) -> OperatorError | None:
+        return next((outcome.error for outcome in self.outcomes if outcome.error), None)
+
+    def summary(self) -> dict[str, float]:
+        """The mean and, as `<name>_std`, the standard deviation of each metric that all folds have."""
+        out = {}
+        for name in METRICS:
+            values = [outcome.metrics.get(name) for outcome in self.outcomes]
+            if None not in values:
+                out |= {name: float(np.mean(values)), f"{name}_std": float(np.std(values))}
+        return out
+
+    def chart(self) -> dict[str, Any]:
+        names = [name for name in METRICS if any(name in outcome.metrics for outcome in self.outcomes)]
+        rows = [[number, each.rows, *map(each.metrics.get, names)] for number, each in enumerate(self.outcomes, 1)]
+        return reports.table("folds", "Folds", ["fold", "rows", *names], rows)
+
+
+def total_steps(ctx: Context, trials: int) -> int:
+    """Progress counts the preparation of each fold, each fit, and what the operator does afterwards."""
+    return ctx.params["folds"] * (1 + trials) + 1
+
+
+def run_trials(
+    ctx: Context,
+    trainer: Trainer,
+    candidates: list[dict[str, Any]],
+    watch: Callable[[Outcome], None] | None = None,
+) -> list[Trial]:
+    """`watch` sees each fit as it ends, and stops all by raising."""
+    for candidate in candidates:
+        trainer.check(candidate)
+    total, done = total_steps(ctx, len(candidates)), itertools.count(1)
+    ctx.progress(0, total, "preparing folds")
+    folds = _prepare_folds(ctx, trainer, lambda _: ctx.progress(next(done), total, "preparing folds", at_once=True))
+    fits = list(itertools.product(candidates, folds))
+
+    def heard(outcome: Outcome) -> None:
+        step = next(done)
+        ctx.progress(step, total, f"fit {step - len(folds)} of {len(fits)}")
+        if watch is not None:
+            watch(outcome)
+
+    outcomes = iter(parallel_map(lambda fit: _try(ctx, trainer, *fit), fits, usable_jobs(ctx.params["n_jobs"]), heard))
+    return [Trial(candidate, [next(outcomes) for _ in folds]) for candidate in candidates]
+
+
+def _prepare_folds(ctx: Context, trainer: Trainer, on_fold: Callable[[Fold], None]) -> list[Fold]:
+    steps = preparing_steps(ctx.table(0)) if ctx.params["refit_steps"] else []
+    base = steps[0].source if steps else ctx.table(0)
+    if steps:
+        print(f"run again for each fold: {', '.join(step.algo_name for step in steps)}")
+    if shared := not_refitted(base, steps):
+        print(f"warning: not fitted again for each fold, so the metrics may be too good: {', '.join(shared)}")
+        ctx.metric("steps_not_refitted", len(shared))
+    masks, scratch = fold_masks(ctx, base, has_classes=trainer.has_classes), ctx.hold(scratch_of)
+    facts = {key: base.sidecar[key] for key in ("transforms", "reading") if key in base.sidecar}
+
+    def prepare(number: int) -> Fold:
+        parts = [scratch.table(base.read(base.schema.names).filter(mask), facts) for mask in masks[number - 1]]
+        try:
+            return Fold(number, *prepared(scratch, steps, *parts))
+        except (InvalidInput, InvalidParams) as error:
+            raise type(error)(f"preparing fold {number} (see refit_steps): {error}") from error
+
+    return parallel_map(prepare, range(1, len(masks) + 1), usable_jobs(ctx.params["n_jobs"]), on_fold)
+
+
+def _try(ctx: Context, trainer: Trainer, candidate: dict[str, Any], fold: Fold) -> Outcome:
+    try:
+        with ctx.hold(scratch_of).briefly() as scratch:
+            model = trainer.fit(scratch, fold.training, candidate)
+            held = TableArtifact(fold.held["uri"]).read()
+            truth = read_truth(model, held, ctx.params["y_col"], ctx.params["weight_col"])
+            return Outcome(measured(model, model.matrix(held), truth), model.sidecar["task"], held.num_rows)
+    except (InvalidInput, InvalidParams) as error:
+        return Outcome({}, error=type(error)(f"fold {fold.number}: {error}"))
