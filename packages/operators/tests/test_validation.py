@@ -101,7 +101,10 @@ def test_a_clustering_is_measured_against_labels_that_it_does_not_see(workspace:
 
 @pytest.mark.parametrize(
     ("step", "params"),
-    [("binning", {"y_col": "y", "bins": 50, "min_share": 0.001}), ("sample", {"method": "oversample", "stratify": "y"})],
+    [
+        ("binning", {"y_col": "y", "bins": 50, "min_share": 0.001}),
+        ("sample", {"method": "oversample", "stratify": "y"}),
+    ],
 )
 def test_a_step_that_saw_the_labels_does_not_make_noise_look_good(
     workspace: Workspace, step: str, params: dict
