@@ -18,6 +18,7 @@ import library_steps
 from celeriac.artifacts.deployments import Deployment
 from celeriac.artifacts.transforms import read_transform
 from celeriac.errors import InvalidInput, InvalidParams
+from celeriac.operator_task import execute
 from credit_rows import assert_table, credit, parts, stored
 from model_tables import iris
 from workspace import Workspace
@@ -132,7 +133,7 @@ def test_a_served_time_is_read_in_the_zone_of_the_training_table(workspace: Work
 def test_what_cannot_be_fitted_is_refused(
     workspace: Workspace, name: str, params: dict[str, Any], message: str
 ) -> None:
-    columns = {"n": [1, 2, 3], "y": [0, 1, 0], "text": [*"abc"], "endless": [np.inf, 1, 2], "at_day": [1] * 3}
+    columns = {"n": [1, 2, 3], "y": [0, 1, 0], "text": [*"abc"], "endless": [1e308, -1e308, 2], "at_day": [1] * 3}
     with pytest.raises((InvalidInput, InvalidParams), match=message):
         workspace.run(
             f"algo_local_{name}", params, workspace.table(columns | {"at": [datetime.datetime(2024, 1, 1)] * 3})
@@ -143,3 +144,11 @@ def test_the_transform_of_another_operator_is_refused(workspace: Workspace) -> N
     scaled = workspace.run("algo_local_scale", {"method": "log"}, workspace.table({"n": [1]}))
     with pytest.raises(InvalidInput, match="input 1 is a log_scale transform"):
         workspace.run("algo_local_pca", {}, scaled.out(), scaled.out(1))
+
+
+def test_progress_goes_forward_through_the_stages(workspace: Workspace) -> None:
+    told: list[tuple[float, str]] = []
+    task = workspace.task("algo_local_scale", {}, workspace.table({"a": [1, 2], "b": [3, 5]}))
+    execute(task, report=lambda done, total, message: told.append((done / total, message)))
+    assert told[-3:] == [(1 / 3, "transforming"), (2 / 3, "writing"), (1, "written")]
+    assert all(share < 1 / 3 for share, _ in told[:-3])

@@ -50,6 +50,12 @@ def test_join(workspace: Workspace, how: str) -> None:
         assert_table(result, merged.sort_values(["row", "row_right"]))
 
 
+def test_hashes_of_64_bits_are_compared_and_encoded(workspace: Workspace) -> None:
+    table = workspace.table({"h": np.array([2**64 - 1, 1], np.uint64)})
+    assert workspace.run("algo_local_filter", where(("h", ">", 1)), table).columns() == {"h": [2**64 - 1]}
+    assert workspace.run("algo_local_one_hot", {"columns": ["h"]}, table).columns()["h_1"] == [0, 1]
+
+
 def test_missing_keys_match_nothing(workspace: Workspace) -> None:
     table = workspace.table({"k": ["a", None]})
     assert workspace.run("algo_local_join", {"keys": ["k"]}, table, table).columns() == {"k": ["a"]}
@@ -126,6 +132,7 @@ def test_describe(workspace: Workspace, method: str) -> None:
         ("append", {}, 't2 has no column "text"'),
         ("append", {"unmatched": "drop"}, '"n" is int64 and string'),
         ("group_by", {"keys": ["n"], "aggregates": {"text": ["mean"]}}, "not a number as mean needs"),
+        ("sample", {"rows": 1, "stratify": "list"}, "choose one of numbers"),
         ("sample", {}, "either rows or fraction"),
         ("sample", {"rows": 2}, "set replace"),
         ("sample", {"method": "oversample"}, "needs stratify"),
@@ -134,4 +141,4 @@ def test_describe(workspace: Workspace, method: str) -> None:
 def test_refusals_say_why(workspace: Workspace, name: str, params: dict[str, Any], message: str) -> None:
     second = workspace.table({"n": ["1"]}) if name in ("join", "append") else None
     with pytest.raises((InvalidInput, InvalidParams), match=message):
-        workspace.run(f"algo_local_{name}", params, workspace.table({"n": [1], "text": ["a"]}), second)
+        workspace.run(f"algo_local_{name}", params, workspace.table({"n": [1], "text": ["a"], "list": [[1]]}), second)

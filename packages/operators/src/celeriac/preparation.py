@@ -67,6 +67,14 @@ def decoded(column: pa.ChunkedArray) -> pa.ChunkedArray:
     return column.cast(column.type.value_type) if pa.types.is_dictionary(column.type) else column
 
 
+def key_column(table: pa.Table, name: str) -> pa.ChunkedArray:
+    """A column whose values can be looked up by their hash."""
+    require(table, [name])
+    if pa.types.is_nested(kind := table.field(name).type):
+        raise InvalidInput(f'column "{name}" is {kind}; choose one of numbers, text, booleans or dates', column=name)
+    return decoded(table.column(name))
+
+
 def in_one_type(name: str, columns: Sequence[pa.ChunkedArray]) -> list[pa.ChunkedArray]:
     """The columns in a type that holds all their values. The type of a column without values does not count."""
     columns = [decoded(column) for column in columns]

@@ -59,6 +59,8 @@ def is_met(ctx: Context, table: pa.Table, name: str, op: str, value: Any) -> pa.
     other = operand(ctx, pa.field(name, column.type), value)
     if op in TEXT_TESTS:
         return TEXT_TESTS[op](column, value)
+    if pa.types.is_uint64(column.type):  # Arrow would compare as int64, which holds only half of these.
+        column = column.cast(pa.decimal128(20, 0))
     if pa.types.is_decimal(column.type):  # Arrow's direct cast does not always give the nearest double.
         column = column.cast(pa.string()) if pa.types.is_floating(other.type) else column
     if pa.types.is_timestamp(other.type) or pa.types.is_floating(other.type):

@@ -9,7 +9,7 @@ import pyarrow.compute as pc
 from ..artifacts.columns import require, with_column
 from ..context import Context
 from ..errors import InvalidInput
-from ..preparation import family, in_one_type, write_rows
+from ..preparation import family, in_one_type, key_column, write_rows
 
 JOINS = {
     "inner": "inner",
@@ -25,7 +25,7 @@ def run(ctx: Context) -> None:
     ctx.progress(0, 2, "joining")
     left, right, how = ctx.table(0).read(), ctx.table(1).read(), ctx.params["how"]
     keys = paired_keys(ctx, left, right)
-    values = {ours: in_one_type(ours, [left.column(ours), right.column(theirs)]) for ours, theirs in keys.items()}
+    values = {a: in_one_type(a, [key_column(left, a), key_column(right, b)]) for a, b in keys.items()}
     rows = matched_rows(list(values.values()), how)
     out, adds_columns = left.take(rows["left"]), how not in ("semi", "anti")
     if how in ("right", "full"):

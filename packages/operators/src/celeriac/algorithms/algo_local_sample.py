@@ -5,10 +5,9 @@ from __future__ import annotations
 import numpy as np
 import pyarrow as pa
 
-from ..artifacts.columns import require
 from ..context import Context
 from ..errors import InvalidInput
-from ..preparation import decoded, write_rows
+from ..preparation import key_column, write_rows
 
 
 def run(ctx: Context) -> None:
@@ -30,8 +29,7 @@ def groups_of(table: pa.Table, name: str | None) -> list[np.ndarray]:
     """The numbers of the rows of each class. Missing values are a class of their own."""
     if name is None:
         return [np.arange(table.num_rows)]
-    require(table, [name], "stratify column")
-    codes = decoded(table.column(name)).combine_chunks().dictionary_encode(null_encoding="encode").indices.to_numpy()
+    codes = key_column(table, name).combine_chunks().dictionary_encode(null_encoding="encode").indices.to_numpy()
     return np.split(np.argsort(codes, kind="stable"), np.cumsum(np.bincount(codes))[:-1])
 
 

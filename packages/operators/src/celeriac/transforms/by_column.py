@@ -97,6 +97,6 @@ def finite_numbers(name: str, column: pa.ChunkedArray) -> np.ndarray:
     values = numbers_of(name, column.drop_null())
     if len(values) == 0:
         raise InvalidInput(f'column "{name}" is missing in every row; leave it out', column=name)
-    if not np.isfinite(values).all():
-        raise InvalidInput(f'column "{name}" has infinite values; replace them first', column=name)
+    if not np.isfinite(float(values.max()) - float(values.min())):
+        raise InvalidInput(f'column "{name}" has huge or infinite values; replace them first', column=name)
     return values

@@ -35,7 +35,9 @@ class DateParts(ColumnTransform):
         return [f"{spec['name']}_{part}" for part in self.state["parts"]]
 
     def compute(self, column: pa.ChunkedArray, spec: Spec) -> list[Column]:
-        if logical_type(column.type) != "datetime" and column.null_count < len(column):
+        if column.null_count == len(column):
+            return [pa.nulls(len(column), pa.int64())] * len(self.state["parts"])
+        if logical_type(column.type) != "datetime":
             raise wrong_type(spec["name"], column.type, "a date")
         moments = column.cast(pa.timestamp("us", spec["time_zone"]), safe=False)
         return [PARTS[part](moments) for part in self.state["parts"]]

@@ -101,7 +101,7 @@ def comparable(column: pa.ChunkedArray, values: list[Any]) -> tuple[pa.ChunkedAr
         column = pc.cast(column, column.type.value_type)
     try:
         return column, pc.cast(_template(values), column.type)
-    except (pa.ArrowInvalid, pa.ArrowNotImplementedError):
+    except (pa.ArrowInvalid, pa.ArrowNotImplementedError, OverflowError):
         return pc.cast(column, pa.string()), pa.array([_text(v) for v in values], pa.string())
 
 
