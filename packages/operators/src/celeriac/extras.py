@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import importlib
+import os
 from types import ModuleType
 
 from celeriac.errors import AlgorithmNotFound
@@ -19,6 +20,8 @@ def missing_module(name: str) -> AlgorithmNotFound:
 
 def import_extra(name: str) -> ModuleType:
     """Imports an optional library, or says how to get it."""
+    # ONNX Runtime reports its use to Microsoft unless this is set before it is loaded.
+    os.environ.setdefault("ORT_DISABLE_TELEMETRY", "1")
     try:
         return importlib.import_module(name)
     except ModuleNotFoundError as problem:

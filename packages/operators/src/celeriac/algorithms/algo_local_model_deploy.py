@@ -109,7 +109,7 @@ def spaced_rows(source: TableArtifact, names: list[str], required: list[str], mo
     return table.take(pa.array(usable[np.linspace(0, len(usable) - 1, count).astype(int)] if count else usable[:0]))
 
 
-def verify(model: ModelArtifact, chain: list[Transform], sample: pa.Table) -> None:
+def verify(model: ModelArtifact, chain: list[Transform], sample: pa.Table, tolerance: float = ANSWER_TOLERANCE) -> None:
     """Raises OperatorError unless rows of the sample give the same answer alone as together."""
     if sample.num_rows == 0:
         return
@@ -119,9 +119,9 @@ def verify(model: ModelArtifact, chain: list[Transform], sample: pa.Table) -> No
         alone = model.score(model.matrix(row))
         same = alone.labels[0] == together.labels[index]
         if model.is_regression:  # sums over features may be taken in another order
-            same = np.isclose(alone.labels[0], together.labels[index], rtol=ANSWER_TOLERANCE, atol=ANSWER_TOLERANCE)
+            same = np.isclose(alone.labels[0], together.labels[index], rtol=tolerance, atol=tolerance)
         if same and alone.probabilities is not None and together.probabilities is not None:
-            same = np.allclose(alone.probabilities[0], together.probabilities[index], rtol=0, atol=ANSWER_TOLERANCE)
+            same = np.allclose(alone.probabilities[0], together.probabilities[index], rtol=0, atol=tolerance)
         if not same:
             raise OperatorError(f"sample row {index} has another answer alone than among others; refusing to deploy")
 

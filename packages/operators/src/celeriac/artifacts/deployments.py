@@ -1,7 +1,7 @@
 """Deployment artifacts: everything needed to serve a model, in one directory.
 
 sidecar.json     name, signature, features, classes, chain (kinds and files), lineage
-model.joblib     the estimator; model.json in its place for one of plain numbers
+model.joblib     the estimator; model.json in its place for one of plain numbers, imported.<ending> for an upload
 transform-<i>.json   the chain, in order
 scorer.json      the same without Python, where the model and its chain convert exactly; see `scorers`
 sample.json      up to 50 raw rows with Python's answers, to check any other scorer against
@@ -49,7 +49,12 @@ class Deployment:
         """Reads a deployment. Raises ArtifactNotFound. `committed=False` reads one that is being written."""
         sidecar = read_sidecar(uri) if committed else json.loads(storage.read_bytes(uris.join(uri, SIDECAR_FILE)))
         chain = [parse(storage.read_bytes(uris.join(uri, name))) for name in sidecar["chain"]]
-        model = ModelArtifact(uri, sidecar)
+        if "imported" in sidecar:
+            from ..imported.model import ImportedModel
+
+            model: ModelArtifact = ImportedModel(uri, sidecar)
+        else:
+            model = ModelArtifact(uri, sidecar)
         model.estimator  # noqa: B018  loaded now, not at the first request
         return cls(sidecar, model, chain)
 
@@ -76,10 +81,10 @@ class Deployment:
         scores = model.score(x)
         self._require_finite(scores)
         labels = scores.labels.tolist()
-        if model.is_regression:
-            return [{"predict_result": value} for value in labels]
-        if scores.probabilities is None:
+        if model.is_clustering:
             return [{"predict_result": label, "cluster": label} for label in labels]
+        if scores.probabilities is None:
+            return [{"predict_result": value} for value in labels]
         names, positive = [_label(c) for c in model.classes], model.positive_index
         out = []
         for label, row in zip(labels, scores.probabilities.tolist(), strict=True):
@@ -126,7 +131,7 @@ class Deployment:
         if problems:
             raise _row_problems(problems)
         return pa.table(
-            {s["name"]: pa.array(values[s["name"]], _TYPES.get(s["type"], pa.float64())) for s in self.signature}
+            {s["name"]: pa.array(values[s["name"]], arrow_type(s["type"])) for s in self.signature}
         )
 
     def _record(
@@ -186,18 +191,23 @@ def signature(model: ModelArtifact, chain: list[Transform]) -> dict[str, Any]:
     for transform in reversed(chain):
         needed = transform.requires(needed)
     inputs = [
-        {"name": name, "type": _kind(need["dtype"]), "nullable": need["nullable"]} for name, need in needed.items()
+        {"name": name, "type": signature_type(need["dtype"]), "nullable": need["nullable"]} for name, need in needed.items()
     ]
+    return {"inputs": inputs, "outputs": output_signature(model)}
+
+
+def output_signature(model: ModelArtifact, *, has_probabilities: bool = True) -> list[dict[str, str]]:
     if model.is_clustering or model.is_regression:
         names = ["predict_result", "cluster"] if model.is_clustering else ["predict_result"]
-        return {"inputs": inputs, "outputs": [{"name": name, "type": "number"} for name in names]}
-    kind = (
-        "boolean" if isinstance(model.classes[0], bool) else "string" if isinstance(model.classes[0], str) else "number"
-    )
-    outputs = [{"name": "predict_result", "type": kind}, {"name": "predict_probability", "type": "number"}]
+        return [{"name": name, "type": "number"} for name in names]
+    label = model.classes[0]
+    kind = "boolean" if isinstance(label, bool) else "string" if isinstance(label, str) else "number"
+    outputs = [{"name": "predict_result", "type": kind}]
+    if has_probabilities:
+        outputs.append({"name": "predict_probability", "type": "number"})
     if model.has_points:
         outputs.append({"name": "predict_points", "type": "number"})
-    return {"inputs": inputs, "outputs": outputs}
+    return outputs
 
 
 def write_deployment(
@@ -213,7 +223,8 @@ def write_deployment(
     `runtime`: `auto` adds a `scorer.json` where that is exact, `native` raises InvalidParams where it is not, `python`
     adds none. The sidecar's `scorer` is {"file": its name or null, "reason": why there is none}.
     """
-    storage.write_bytes(uris.join(place, model.file), storage.read_bytes(uris.join(model.uri, model.file)))
+    if model.uri != place:
+        storage.write_bytes(uris.join(place, model.file), storage.read_bytes(uris.join(model.uri, model.file)))
     files = []
     for index, uri in enumerate(chain_uris):
         files.append(f"transform-{index}.json")
@@ -295,8 +306,12 @@ def _shown(value: Any) -> str:
     return text if len(text) <= 100 else text[:99] + "…"
 
 
-def _kind(dtype: str) -> str:
+def signature_type(dtype: str) -> str:
     return dtype if dtype in _TYPES else "number"
+
+
+def arrow_type(kind: str) -> pa.DataType:
+    return _TYPES.get(kind, pa.float64())
 
 
 def _label(value: Any) -> str:

@@ -1,0 +1,156 @@
+"""Checks an uploaded model, packs it for serving, and asks the scheduler to register it as a model version.
+
+No parameter names the file or grants a right. Both come from `upload` in this operator's directory of this run, which
+only the scheduler writes. So a document that names this algorithm has nothing to load.
+"""
+
+from __future__ import annotations
+
+import json
+import platform
+import shutil
+from typing import Any
+
+import pyarrow as pa
+
+from ..artifacts import storage, uris
+from ..artifacts.deployments import SAMPLE_CELLS, output_signature, write_deployment
+from ..context import Context
+from ..errors import InvalidInput, did_you_mean
+from ..imported.formats import read_model
+from ..imported.inputs import Inputs, find_inputs, given_column, trial_row, typed_rows
+from ..imported.model import ImportedModel
+from ..imported.predictor import Predictor
+from ..imported.sample_check import nullable_inputs, require_expected, sample_scores
+from ..score_histogram import ROWS, score_histogram
+from ..training import label_text
+from .algo_local_model_deploy import description, verify
+
+STORED_ROWS = 50
+LEAST_HISTOGRAM_ROWS = 100
+
+
+def run(ctx: Context) -> None:
+    upload = uris.join(ctx.artifact_root or "", "runs", ctx.run_id, ctx.operator_id, "upload")
+    may_run_code = read_grant(upload)
+    ctx.progress(0, 3, "loading")
+    predictor, ending = read_model(uris.join(upload, "model"), may_run_code=may_run_code)
+    require_version(ctx, predictor)
+
+    ctx.progress(1, 3, "checking", at_once=True)
+    sample, expected = read_sample(ctx, predictor)
+    inputs = find_inputs(predictor, [given_column(text) for text in ctx.params["inputs"] or []], sample)
+    imported = {"file": f"imported.{ending}", "may_run_code": may_run_code}
+    model = ImportedModel(upload, model_facts(ctx, predictor, inputs) | {"imported": imported}, predictor)
+    rows = trial_row(inputs.columns) if sample is None else typed_rows(sample, inputs.columns)
+    scores = sample_scores(model, rows, is_made_up=sample is None)
+    if expected is not None:
+        require_expected(model, scores, expected, ctx.params["tolerance"])
+    stored = rows.slice(0, min(STORED_ROWS, max(1, SAMPLE_CELLS // rows.num_columns)))
+    verify(model, [], stored, ctx.params["tolerance"])
+    facts = lineage(ctx, model, inputs, rows) | {"imported": imported}
+
+    def write(place: str) -> None:
+        source, target = uris.join(upload, "model"), uris.join(place, model.file)
+        with storage.open_read(source) as original, storage.open_write(target) as copy:
+            shutil.copyfileobj(original, copy)
+        scorer = {"file": None, "reason": f"an imported model is run by {predictor.library}"}
+        write_deployment(place, ImportedModel(place, model.sidecar), [], facts | {"scorer": scorer}, stored, "python")
+
+    ctx.progress(2, 3, "packing", at_once=True)
+    ctx.deployment(description(ctx, ctx.write_deployment(0, write), facts))
+    tried = "a made-up row" if sample is None else f"{rows.num_rows} rows"
+    print(f"packed {facts['name']}: {predictor.algorithm}, {rows.num_columns} inputs, tried on {tried}")
+
+
+def read_grant(upload: str) -> bool:
+    try:
+        return json.loads(storage.read_bytes(uris.join(upload, "grant.json")))["may_run_code"] is True
+    except FileNotFoundError:
+        raise InvalidInput("this run has no uploaded model; send one with `celeriac models register NAME FILE`") from None
+
+
+def require_version(ctx: Context, predictor: Predictor) -> None:
+    if predictor.other_version is not None and not ctx.params["allow_other_version"]:
+        raise InvalidInput(
+            f"the model was saved with {predictor.library} {predictor.other_version} and may answer differently with "
+            f"the worker's {predictor.version}; train it with that version, or pass --allow-other-version"
+        )
+
+
+def read_sample(ctx: Context, predictor: Predictor) -> tuple[pa.Table | None, pa.ChunkedArray | None]:
+    """The rows to try the model on, and the answers that are expected for them."""
+    name = ctx.params["expected_col"]
+    if not ctx.has_input(0):
+        if name is not None:
+            raise ctx.invalid("expected_col", "there is no sample to take it from")
+        return None if predictor.example is None else pa.Table.from_pandas(predictor.example), None
+    sample = ctx.table(0).read().slice(0, ROWS)
+    if sample.num_rows == 0:
+        raise InvalidInput("the sample has no rows")
+    if name is None:
+        return sample, None
+    if name not in sample.column_names:
+        raise InvalidInput(f'the sample has no column "{name}"{did_you_mean(name, sample.column_names)}')
+    return sample.drop_columns(name), sample.column(name)
+
+
+def model_facts(ctx: Context, predictor: Predictor, inputs: Inputs) -> dict[str, Any]:
+    classes = class_names(predictor, ctx.params["classes"])
+    types = {column.name: column.type for column in inputs.columns}
+    return {
+        "task": predictor.task,
+        "algorithm": predictor.algorithm,
+        "library": predictor.library,
+        "library_version": predictor.version,
+        "features": [{"name": name, "dtype": types[name]} for name in inputs.features],
+        "classes": classes or None,
+        "positive": positive_class(classes, ctx.params["positive"]),
+        "fitted_on": ctx.table(0).uri if ctx.has_input(0) else None,
+    }
+
+
+def class_names(predictor: Predictor, given: list[str] | None) -> list[Any]:
+    count = len(predictor.classes)
+    if given is None and not predictor.needs_class_names:
+        return predictor.classes
+    if count == 0:
+        raise InvalidInput(f"classes were given, but the model is one of {predictor.task}")
+    if given is None or len(given) != count or len(set(given)) != count:
+        raise InvalidInput(f"the model has {count} classes; name each once, in the order of its probabilities (--class)")
+    return given
+
+
+def positive_class(classes: list[Any], given: str | None) -> Any:
+    if given is None:
+        return classes[1] if len(classes) == 2 else None
+    by_text = {label_text(label): label for label in classes}
+    if given not in by_text:
+        raise InvalidInput(f'the model has no class "{given}"; it has {", ".join(by_text) or "none"}')
+    return by_text[given]
+
+
+def lineage(ctx: Context, model: ImportedModel, inputs: Inputs, rows: pa.Table) -> dict[str, Any]:
+    predictor, nullable = model.estimator, nullable_inputs(model, rows)
+    has_scores = model.is_regression or predictor.has_probabilities
+    has_histogram = has_scores and ctx.has_input(0) and rows.num_rows >= LEAST_HISTOGRAM_ROWS
+    return {
+        "name": ctx.params["name"],
+        "description": ctx.params["description"],
+        "signature": {
+            "inputs": [{"name": c.name, "type": c.type, "nullable": c.name in nullable} for c in inputs.columns],
+            "outputs": output_signature(model, has_probabilities=predictor.has_probabilities),
+        },
+        "classes": model.sidecar["classes"],
+        "metrics": {},
+        "algorithm": predictor.algorithm,
+        "params": {"sha256": ctx.params["sha256"]},
+        "data_hash": None,
+        "library_versions": {
+            "python": platform.python_version(),
+            predictor.library.replace("-", "_"): predictor.version,
+            **({"trained_with": predictor.other_version} if predictor.other_version else {}),
+        },
+        "tolerance": ctx.params["tolerance"],
+        "score_histogram": score_histogram(model, lambda *_: rows) if has_histogram else None,
+    }

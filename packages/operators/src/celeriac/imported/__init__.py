@@ -1,0 +1,1 @@
+"""Models that were trained elsewhere: reading their files, finding their signature, and scoring with them."""

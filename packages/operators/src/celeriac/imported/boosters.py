@@ -1,0 +1,150 @@
+"""The own formats of XGBoost and LightGBM, which hold numbers and no code."""
+
+from __future__ import annotations
+
+import json
+import re
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+import numpy as np
+import pandas as pd
+from scipy.special import softmax
+
+from ..artifacts.models import Scores
+from ..errors import InvalidInput
+from ..extras import import_extra
+from .predictor import Column, Predictor, by_probabilities, column_of, numbered, one_per_row
+
+# The version is the last key of the file. A loaded booster reports the version of the library instead.
+_JSON_VERSION = re.compile(rb'"version"\s*:\s*\[\s*(\d+)\s*,\s*(\d+)')
+_UBJSON_VERSION = re.compile(rb"version\[#L\0{7}\x03i(.)i(.)", re.DOTALL)
+
+
+def read_xgboost(path: Path) -> Predictor:
+    xgboost = import_extra("xgboost")
+    content = bytearray(path.read_bytes())
+    if not content.rstrip().endswith(b"}"):
+        raise ValueError("it is cut off")
+    saved: tuple[int, ...] = ()
+    if found := _JSON_VERSION.search(content[-200:]):
+        saved = tuple(map(int, found.groups()))
+    elif found := _UBJSON_VERSION.search(content[-200:]):
+        saved = tuple(map(ord, found.groups()))
+    return _saved_with(xgboost_predictor(xgboost.Booster(model_file=content)), saved)
+
+
+def read_lightgbm(path: Path) -> Predictor:
+    lightgbm = import_extra("lightgbm")
+    text = path.read_text(encoding="utf-8")
+    # LightGBM ends the whole process when a tree is incomplete.
+    if "\nend of trees" not in text:
+        raise ValueError("it is cut off")
+    saved = tuple(map(int, re.findall(r"^version=v(\d+)", text[:100], re.MULTILINE)))
+    return _saved_with(lightgbm_predictor(lightgbm.Booster(model_str=text)), saved)
+
+
+def _saved_with(predictor: Predictor, saved: tuple[int, ...]) -> Predictor:
+    """Both libraries read the files of their older versions, so only a newer one counts as different."""
+    installed = tuple(map(int, re.findall(r"\d+", predictor.version)))
+    return replace(predictor, other_version=".".join(map(str, saved))) if saved > installed else predictor
+
+
+def xgboost_predictor(booster: Any) -> Predictor:
+    xgboost = import_extra("xgboost")
+    learner = json.loads(booster.save_config())["learner"]
+    objective = learner["objective"]["name"]
+    count = 2 if objective == "binary:logistic" else int(learner["learner_model_param"]["num_class"])
+    names = booster.feature_names or numbered(booster.num_features())
+    categories = _xgboost_categories(booster)
+    columns = [column_of(name, categories.get(index)) for index, name in enumerate(names)]
+    # After early stopping, XGBClassifier and XGBRegressor stop at the best round; a plain Booster uses all of them.
+    best = booster.attr("best_iteration") if booster.attr("scikit_learn") else None
+    rounds = (0, 0 if best is None else int(best) + 1)
+
+    def predict(frame: pd.DataFrame) -> Scores:
+        rows = xgboost.DMatrix(_codes(frame, columns), feature_types=booster.feature_types, enable_categorical=True)
+        is_margin = objective == "multi:softmax"
+        raw = booster.predict(rows, output_margin=is_margin, iteration_range=rounds, validate_features=False)
+        if objective == "binary:logistic":
+            raw = one_per_row(raw)
+        return _scores(softmax(raw, axis=1) if is_margin else raw, count)
+
+    is_named = bool(booster.feature_names)
+    return _predictor(xgboost, f"XGBoost {objective}", count, columns=columns, is_named=is_named, predict=predict)
+
+
+def _xgboost_categories(booster: Any) -> dict[int, list[Any]]:
+    """XGBoost stores categories from version 3.1 on. Older models take their codes."""
+    if "c" not in (booster.feature_types or []) or not hasattr(booster, "get_categories"):
+        return {}
+    stored = booster.get_categories(export_to_arrow=True)
+    pairs = [] if stored.empty() else stored.to_arrow()
+    return {index: values.to_pylist() for index, (_, values) in enumerate(pairs) if values is not None}
+
+
+def lightgbm_predictor(booster: Any) -> Predictor:
+    lightgbm = import_extra("lightgbm")
+    head = booster.model_to_string(num_iteration=1)
+    objective = next(iter(re.findall(r"^objective=(\S+)", head, re.MULTILINE)), "custom")
+    outputs = booster.num_model_per_iteration()
+    count = {"binary": 2, "multiclass": outputs, "multiclassova": outputs}.get(objective, 0)
+    names = booster.feature_name()
+    is_named = names != numbered(len(names), "Column_")
+    categories = _lightgbm_categories(booster, head)
+    columns = [column_of(name, categories.get(at)) for at, name in enumerate(names if is_named else numbered(len(names)))]
+
+    def predict(frame: pd.DataFrame) -> Scores:
+        return _scores(booster.predict(_codes(frame, columns)), count)
+
+    return _predictor(lightgbm, f"LightGBM {objective}", count, columns=columns, is_named=is_named, predict=predict)
+
+
+def _lightgbm_categories(booster: Any, text: str) -> dict[int, list[Any]]:
+    """The file lists the categories of each pandas column, and elsewhere the positions of categorical features."""
+    if not booster.pandas_categorical:
+        return {}
+    listed = "".join(re.findall(r"^\[categorical_feature: ([\d,]*)\]", text, re.MULTILINE))
+    positions = sorted(map(int, re.findall(r"\d+", listed)))
+    if len(positions) != len(booster.pandas_categorical):
+        raise InvalidInput(
+            "the LightGBM model does not say which columns its categories belong to; "
+            "train it with every pandas category column, and no other, in categorical_feature"
+        )
+    return dict(zip(positions, booster.pandas_categorical, strict=True))
+
+
+def with_categories(frame: pd.DataFrame, columns: list[Column]) -> pd.DataFrame:
+    """The frame with the categories of the training. A value that was never seen is a missing one."""
+    typed = frame.copy(deep=False)
+    for column in columns:
+        if column.categories:
+            known = pd.Index(column.categories)
+            typed[column.name] = pd.Categorical.from_codes(known.get_indexer(frame[column.name]), known)
+    return typed
+
+
+def _codes(frame: pd.DataFrame, columns: list[Column]) -> np.ndarray:
+    typed = with_categories(frame, columns)
+    for column in columns:
+        if column.categories:
+            codes = typed[column.name].cat.codes
+            typed[column.name] = codes.where(codes >= 0)
+    return typed.to_numpy(dtype=np.float64)
+
+
+def _scores(raw: np.ndarray, classes: int) -> Scores:
+    return by_probabilities(raw) if classes else Scores(one_per_row(raw), None)
+
+
+def _predictor(library: Any, algorithm: str, classes: int, **facts: Any) -> Predictor:
+    return Predictor(
+        library=library.__name__,
+        version=library.__version__,
+        algorithm=algorithm,
+        task="classification" if classes else "regression",
+        classes=list(range(classes)),
+        has_probabilities=classes > 0,
+        **facts,
+    )

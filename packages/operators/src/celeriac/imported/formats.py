@@ -1,0 +1,103 @@
+"""Tells the format of a model file by its content, and reads it if its sender was allowed to bring that format."""
+
+from __future__ import annotations
+
+import re
+import shutil
+import tarfile
+import tempfile
+import zipfile
+from collections.abc import Callable
+from dataclasses import replace
+from pathlib import Path
+from typing import NamedTuple
+
+from ..artifacts import storage
+from ..errors import InvalidInput, OperatorError
+from ..extras import missing_module
+from .archives import unpack
+from .boosters import read_lightgbm, read_xgboost
+from .estimators import read_joblib, read_skops
+from .mlflow_directory import MlflowDirectory
+from .onnx_graphs import read_onnx
+from .predictor import Predictor, reason_of
+
+
+class Format(NamedTuple):
+    title: str
+    read: Callable[[Path], Predictor]
+    runs_code: bool
+
+
+# The keys are the endings of the files. `tar` and `zip` are the other two, and hold one of these.
+_FORMATS = {
+    "joblib": Format("joblib or pickle", read_joblib, runs_code=True),
+    "skops": Format("skops", read_skops, runs_code=True),
+    "onnx": Format("ONNX", read_onnx, runs_code=False),
+    "json": Format("XGBoost", read_xgboost, runs_code=False),
+    "ubj": Format("XGBoost", read_xgboost, runs_code=False),
+    "txt": Format("LightGBM", read_lightgbm, runs_code=False),
+}
+_BEGINNINGS = {
+    "zip": rb"PK\x03\x04",
+    "json": rb'\s*\{\s*"learner"',
+    "ubj": rb"\{.{2,9}learner",
+    "txt": rb"tree\r?\n",
+    "onnx": rb"\x08[\x01-\x7f]",
+    # A pickle, or what joblib compresses one with: zlib, gzip, bz2, xz, lzma or lz4.
+    "joblib": rb"\x80[\x02-\x05]|\x78[\x01\x5e\x9c\xda]|\x1f\x8b|BZh|\xfd7zXZ|\x5d\x00|\x04\x22\x4d\x18",
+}
+
+
+def read_model(uri: str, *, may_run_code: bool) -> tuple[Predictor, str]:
+    """The model and the ending that suits its file. Raises InvalidInput, or AlgorithmNotFound for a missing library."""
+    # An ONNX graph may name files beside it, so the model is read in a directory that holds nothing else.
+    with tempfile.TemporaryDirectory(prefix="celeriac-model-") as scratch:
+        path = Path(scratch, "model")
+        with storage.open_read(uri) as source, path.open("wb") as copy:
+            shutil.copyfileobj(source, copy)
+        title = "an archive"
+        try:
+            ending = inner = _ending_of(path)
+            packed = {}
+            if ending in ("tar", "zip"):
+                title = "an MLflow model"
+                unpack(path, Path(scratch, "files"), is_zip=ending == "zip")
+                directory = MlflowDirectory(Path(scratch, "files"))
+                path, packed = directory.model_file(), {"declared": directory.columns(), "example": directory.example()}
+                inner = _ending_of(path)
+            title, read, _ = _allowed_format(inner, may_run_code)
+            return replace(read(path), **packed), ending
+        except ModuleNotFoundError as problem:
+            raise missing_module(problem.name or "") from None
+        except Exception as problem:
+            if isinstance(problem, OperatorError | MemoryError) or getattr(problem, "errno", None):
+                raise
+            reason = reason_of(problem).replace(f"{scratch}/", "")
+            raise InvalidInput(f"the file cannot be read as {title} ({reason}); save the model again") from problem
+
+
+def _allowed_format(ending: str, may_run_code: bool) -> Format:
+    found = _FORMATS.get(ending)
+    if found is None:
+        raise InvalidInput(
+            "the file is not a model in a known format; send skops, joblib, ONNX, "
+            "XGBoost's JSON or UBJSON, LightGBM's text, or an MLflow model directory"
+        )
+    if found.runs_code and not may_run_code:
+        raise InvalidInput(
+            f"loading a {found.title} file can run code, so only an admin may register it; "
+            "ask one, or save the model as ONNX or in the own format of XGBoost or LightGBM"
+        )
+    return found
+
+
+def _ending_of(path: Path) -> str:
+    with path.open("rb") as file:
+        head = file.read(64)
+    ending = next((name for name, pattern in _BEGINNINGS.items() if re.match(pattern, head, re.DOTALL)), "")
+    if ending == "zip":
+        with zipfile.ZipFile(path) as archive:
+            names = archive.namelist()
+        return "skops" if "schema.json" in names and "MLmodel" not in names else "zip"
+    return "tar" if ending in ("", "joblib") and tarfile.is_tarfile(path) else ending

@@ -1,0 +1,87 @@
+"""The inputs of an imported model. What was given counts first, then MLflow's signature, the model, and the sample."""
+
+from __future__ import annotations
+
+import datetime
+from dataclasses import replace
+from typing import NamedTuple
+
+import pyarrow as pa
+
+from ..artifacts.columns import logical_type
+from ..artifacts.deployments import arrow_type, signature_type
+from ..errors import InvalidInput, did_you_mean
+from .predictor import Column, Predictor
+
+_TRIAL_VALUES = {"number": 1.0, "string": "a", "boolean": True, "datetime": datetime.datetime(2000, 1, 1)}
+
+
+class Inputs(NamedTuple):
+    columns: list[Column]  # What a request brings, each with its type.
+    features: list[str]  # Those of them that the model reads, in its order.
+
+
+def given_column(text: str) -> Column:
+    """Reads `name` or `name:type`. A name may have colons of its own."""
+    name, _, kind = text.rpartition(":")
+    return Column(name, kind) if name and kind in _TRIAL_VALUES else Column(text)
+
+
+def find_inputs(predictor: Predictor, given: list[Column], sample: pa.Table | None) -> Inputs:
+    sampled = [] if sample is None else [Column(field.name, _type_of(field.type)) for field in sample.schema]
+    if predictor.is_named:
+        features = _spelt_as(predictor.columns, [*given, *predictor.declared, *sampled])
+    else:
+        features = _by_position(predictor, given or predictor.declared or sampled or predictor.columns)
+    declared = [column.name for column in predictor.declared]
+    names = declared if set(features) <= set(declared) else features
+    for column in given:
+        if column.name not in names:
+            hint = did_you_mean(column.name, names) or f"; write NAME or NAME:{'|'.join(_TRIAL_VALUES)}"
+            raise InvalidInput(f'the model has no input "{column.name}"{hint}')
+    own = {name: replace(column, name=name) for name, column in zip(features, predictor.columns, strict=True)}
+    types = {each.name: each.type for each in (*sampled, *own.values(), *predictor.declared, *given) if each.type}
+    return Inputs([replace(own.get(name, Column(name)), type=types.get(name, "number")) for name in names], features)
+
+
+def _spelt_as(columns: list[Column], known: list[Column]) -> list[str]:
+    """LightGBM stores names with underscores for blanks; requests should use those of the data."""
+    spellings = {each.name.replace(" ", "_"): each.name for each in known} | {each.name: each.name for each in known}
+    return [spellings.get(column.name, column.name) for column in columns]
+
+
+def _by_position(predictor: Predictor, offered: list[Column]) -> list[str]:
+    names = list(dict.fromkeys(column.name for column in offered))
+    if len(names) != len(predictor.columns):
+        raise InvalidInput(
+            f"the model takes {len(predictor.columns)} columns without names, but {len(names)} are offered; "
+            "name each of its inputs, in the order of the training (--input)"
+        )
+    return names
+
+
+def typed_rows(sample: pa.Table, columns: list[Column]) -> pa.Table:
+    """The sample as requests would bring it."""
+    typed = {}
+    for column in columns:
+        if column.name not in sample.column_names:
+            hint = did_you_mean(column.name, set(sample.column_names) - {each.name for each in columns})
+            raise InvalidInput(f'the sample has no column "{column.name}", which the model needs{hint}')
+        values = sample.column(column.name)
+        try:
+            typed[column.name] = values.cast(arrow_type(column.type), safe=False)
+        except (pa.ArrowInvalid, pa.ArrowNotImplementedError):
+            raise InvalidInput(
+                f'the column "{column.name}" of the sample is a {_type_of(values.type)}, not a {column.type}'
+            ) from None
+    return pa.table(typed)
+
+
+def trial_row(columns: list[Column]) -> pa.Table:
+    """A made-up row, for a model that comes without a sample."""
+    values = {each.name: [each.categories[0] if each.categories else _TRIAL_VALUES[each.type]] for each in columns}
+    return typed_rows(pa.table(values), columns)
+
+
+def _type_of(kind: pa.DataType) -> str:
+    return signature_type(logical_type(kind))

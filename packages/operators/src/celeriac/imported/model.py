@@ -1,0 +1,95 @@
+"""An imported model behind the interface of trained ones, so that serving and batch scoring treat both alike."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import numpy as np
+import pandas as pd
+import pyarrow as pa
+
+from ..artifacts import uris
+from ..artifacts.models import ModelArtifact, Scores
+from ..errors import ArtifactNotFound, InvalidInput, OperatorError
+from .formats import read_model
+from .predictor import Predictor, reason_of
+
+
+class RowRefused(InvalidInput):
+    """The model's library raised an error for this row."""
+
+    def __init__(self, row: int, reason: str) -> None:
+        problem = {"path": f"rows[{row}]", "expected": "a row that the model takes", "got": reason}
+        super().__init__(f"the model refuses rows[{row}]: {reason}", details=[problem])
+        self.row, self.reason = row, reason
+
+
+class ImportedModel(ModelArtifact):
+    """The sidecar's `imported` is {"file", "may_run_code"}, and its `features` are in the model's own order."""
+
+    def __init__(self, uri: str, sidecar: dict[str, Any], predictor: Predictor | None = None) -> None:
+        super().__init__(uri, sidecar)
+        self._estimator = predictor
+
+    @property
+    def file(self) -> str:
+        return self.sidecar["imported"]["file"]
+
+    @property
+    def estimator(self) -> Predictor:
+        if self._estimator is None:
+            uri = uris.join(self.uri, self.file)
+            try:
+                self._estimator, _ = read_model(uri, may_run_code=self.sidecar["imported"]["may_run_code"])
+            except FileNotFoundError as problem:
+                raise ArtifactNotFound(f"{uri} does not exist", uri=uri) from problem
+            except InvalidInput as problem:
+                # It was readable when it was registered. Callers must not be told that their rows are wrong.
+                raise OperatorError(problem.message) from problem
+        return self._estimator
+
+    def matrix(self, table: pa.Table) -> pd.DataFrame:
+        """The rows as pandas would have read them for the training: whatever is missing is NaN."""
+        columns = zip(self.estimator.columns, self.features, strict=True)
+        return pd.DataFrame({column.name: _values(table.column(name)) for column, name in columns})
+
+    def score(self, features: pd.DataFrame, threshold: float | None = None) -> Scores:
+        """Raises RowRefused for the first row that the library does not take."""
+        found = self._attempt(features)
+        if isinstance(found, Scores):
+            return found
+        low, high = 0, len(features)
+        while high - low > 1:
+            middle = (low + high) // 2
+            is_taken = isinstance(self._attempt(features.iloc[low:middle]), Scores)
+            low, high = (middle, high) if is_taken else (low, middle)
+        # The rows may be those of several callers, and the first error may quote values of them all.
+        alone = self._attempt(features.iloc[low:high])
+        raise RowRefused(low, alone if isinstance(alone, str) else "it fails among other rows, but not alone")
+
+    def no_scores(self) -> Scores:
+        probabilities = np.empty((0, len(self.classes))) if self.estimator.has_probabilities else None
+        return Scores(self._labels(np.empty(0)), probabilities)
+
+    def _attempt(self, frame: pd.DataFrame) -> Scores | str:
+        try:
+            labels, probabilities = self.estimator.predict(frame)
+            return Scores(self._labels(labels), None if probabilities is None else np.asarray(probabilities, np.float64))
+        except (OperatorError, MemoryError):
+            raise
+        except Exception as problem:
+            return reason_of(problem)
+
+    def _labels(self, given: np.ndarray) -> np.ndarray:
+        if not self.classes:
+            return given.astype(np.int64 if self.is_clustering else np.float64)
+        positions = {label: index for index, label in enumerate(self.estimator.classes)}
+        names = np.array(self.classes, dtype=object if isinstance(self.classes[0], str) else None)
+        return names[[positions[label] for label in given.tolist()]]
+
+
+def _values(column: pa.ChunkedArray) -> np.ndarray:
+    values = column.to_numpy()
+    if column.null_count and values.dtype == object:
+        return np.where(column.is_null().to_numpy(), np.nan, values)
+    return values

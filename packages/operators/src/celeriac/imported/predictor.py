@@ -1,0 +1,79 @@
+"""What every format's reader makes of a file."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field
+from typing import Any
+
+import numpy as np
+import pandas as pd
+
+from ..artifacts.models import Scores
+
+
+@dataclass(frozen=True)
+class Column:
+    """An input as far as the file describes it. `type` is a type of signatures, or None where the file is silent."""
+
+    name: str
+    type: str | None = None
+    categories: Sequence[Any] = ()
+
+
+@dataclass(frozen=True)
+class Predictor:
+    """A loaded model. `predict` takes a frame with exactly `columns`."""
+
+    library: str
+    version: str
+    algorithm: str
+    task: str
+    columns: list[Column]
+    is_named: bool  # False when the model takes its columns by position and their names are made up.
+    predict: Callable[[pd.DataFrame], Scores]
+    classes: list[Any] = field(default_factory=list)
+    has_probabilities: bool = False
+    needs_class_names: bool = False  # The file has labels that cannot be read, so `classes` holds positions.
+    other_version: str | None = None  # The version that saved the file, if `version` may read it differently.
+    declared: list[Column] = field(default_factory=list)  # The signature that was packed beside the model.
+    example: pd.DataFrame | None = None
+
+
+def numbered(count: int, prefix: str = "x") -> list[str]:
+    return [f"{prefix}{index}" for index in range(count)]
+
+
+def column_of(name: str, categories: Sequence[Any] | None) -> Column:
+    """A column whose type follows from the categories that the model has learnt for it."""
+    known = [value for value in pd.Series(categories, dtype=object).tolist() if not pd.isna(value)]
+    if not known:
+        return Column(name)
+    return Column(name, type_of(known[0]), known)
+
+
+def type_of(value: Any) -> str:
+    if isinstance(value, bool | np.bool_):
+        return "boolean"
+    return "string" if isinstance(value, str) else "number"
+
+
+def by_probabilities(probabilities: np.ndarray) -> Scores:
+    """Scores of the classes 0, 1 and so on. A single column holds the probability of class 1."""
+    chances = np.asarray(probabilities, dtype=np.float64)
+    if chances.ndim == 1:
+        chances = np.column_stack([1 - chances, chances])
+    return Scores(chances.argmax(axis=1), chances)
+
+
+def one_per_row(answers: Any) -> np.ndarray:
+    values = np.asarray(answers)
+    if values.size != len(values):
+        raise ValueError(f"it gives {values.size // len(values)} values for a row, and only one can be served")
+    return values.reshape(-1)
+
+
+def reason_of(problem: BaseException) -> str:
+    """The first line of a library's error; native libraries append their stack."""
+    lines = str(problem).strip().splitlines()
+    return lines[0][:400].rstrip(". ") if lines else type(problem).__name__
