@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import Any
 
 import numpy as np
@@ -19,6 +20,7 @@ from ..score_histogram import Sampler, score_histogram
 from ..transforms import Transform
 
 ANSWER_TOLERANCE = 1e-9
+CELLS_AT_ONCE = 4_000_000
 MESSAGE_BYTES = 48 * 1024
 
 
@@ -98,15 +100,22 @@ def require_raw_columns(uri: str, present: list[str], names: list[str]) -> None:
 
 
 def spaced_rows(source: TableArtifact, names: list[str], required: list[str], most: int) -> pa.Table:
-    """The Sampler of a table that fits in memory: its rows are evenly spaced."""
-    require_raw_columns(source.uri, source.read().column_names, names)
-    table = source.read().select(names)
-    complete = np.ones(table.num_rows, dtype=bool)
-    for column in required:
-        complete &= table.column(column).is_valid().to_numpy()
+    """The Sampler of a local table: its rows are evenly spaced."""
+    require_raw_columns(source.uri, source.schema.names, names)
+    complete = np.ones(source.rows, dtype=bool)
+    for column in columns_in_turn(source, required):
+        complete &= column.is_valid().to_numpy()
     usable = np.flatnonzero(complete)
     count = min(most, len(usable))
-    return table.take(pa.array(usable[np.linspace(0, len(usable) - 1, count).astype(int)] if count else usable[:0]))
+    chosen = pa.array(usable[np.linspace(0, len(usable) - 1, count).astype(int)] if count else usable[:0])
+    return pa.table([column.take(chosen) for column in columns_in_turn(source, names)], names)
+
+
+def columns_in_turn(source: TableArtifact, names: list[str]) -> Iterator[pa.ChunkedArray]:
+    """A long table is read one column at a time; a short and wide one would be opened too often for that."""
+    step = max(1, CELLS_AT_ONCE // max(1, source.rows))
+    for start in range(0, len(names), step):
+        yield from source.read(names[start : start + step]).columns
 
 
 def verify(model: ModelArtifact, chain: list[Transform], sample: pa.Table, tolerance: float = ANSWER_TOLERANCE) -> None:
