@@ -64,9 +64,14 @@ def read_onnx(path: Path) -> Predictor:
         return [np.concatenate(output) for output in zip(*parts, strict=True)]
 
     classes = _class_labels(path)
-    labels, numbers = _split(run(pd.DataFrame({c.name: ["" if c.type == "string" else 0] for c in columns})), classes)
+    try:
+        trial = run(pd.DataFrame({column.name: ["" if column.type == "string" else 0] for column in columns}))
+    except Exception:
+        # An encoder in the graph may refuse a made-up category. Any other cause comes up again with the sample.
+        trial = [_declared_output(spec, classes) for spec in session.get_outputs()]
+    labels, numbers = _split(trial, classes)
     width = 0 if numbers is None else numbers.shape[1]
-    has_probabilities = width > 1 and numbers.min() >= -1e-6 and abs(numbers.sum() - 1) < 1e-3
+    has_probabilities = width > 1 and _are_probabilities(numbers)
     if labels is None and width > 1 and not has_probabilities:
         raise InvalidInput(f"the model gives {width} numbers for a row, which are no probabilities; end it with Softmax")
     is_by_position = has_probabilities and len(classes) != width
@@ -74,6 +79,8 @@ def read_onnx(path: Path) -> Predictor:
 
     def predict(frame: pd.DataFrame) -> Scores:
         labels, numbers = _split(run(frame), classes)
+        if has_probabilities and not _are_probabilities(numbers):
+            raise ValueError("its scores are not probabilities")
         if has_probabilities and (is_by_position or labels is None):
             labels = np.asarray(served)[numbers.argmax(axis=1)]
         return Scores(one_per_row(numbers if labels is None else labels), numbers if has_probabilities else None)
@@ -87,9 +94,21 @@ def read_onnx(path: Path) -> Predictor:
         is_named=len(inputs) == len(columns) > 1,
         predict=predict,
         classes=served,
-        has_probabilities=bool(has_probabilities),
-        needs_class_names=bool(is_by_position) and labels is not None,
+        has_probabilities=has_probabilities,
+        needs_class_names=is_by_position and labels is not None,
     )
+
+
+def _are_probabilities(numbers: np.ndarray) -> bool:
+    return bool(numbers.min() >= -1e-4 and np.abs(numbers.sum(axis=1) - 1).max() < 1e-2)
+
+
+def _declared_output(spec: Any, classes: list[Any]) -> np.ndarray:
+    """What an output would hold for one row, judged by its type and its name."""
+    if "float" not in spec.type and "double" not in spec.type:
+        return np.zeros(1, dtype=np.int64)
+    width = len(classes) or math.prod(size for size in spec.shape[1:] if isinstance(size, int))
+    return np.full((1, width), 1 / width if "prob" in spec.name else 0.0)
 
 
 def _split(outputs: list[np.ndarray], classes: list[Any]) -> tuple[np.ndarray | None, np.ndarray | None]:

@@ -1,0 +1,140 @@
+"""An imported model answers as its library does, and its signature says what it takes."""
+
+from __future__ import annotations
+
+import shutil
+from pathlib import Path
+from typing import Any
+
+import numpy as np
+import pandas as pd
+import pytest
+from sklearn.cluster import KMeans
+from sklearn.compose import make_column_transformer
+from sklearn.ensemble import HistGradientBoostingRegressor, IsolationForest
+from sklearn.feature_extraction.text import TfidfVectorizer
+from sklearn.impute import SimpleImputer
+from sklearn.linear_model import LogisticRegression, Ridge
+from sklearn.model_selection import FixedThresholdClassifier, GridSearchCV
+from sklearn.pipeline import make_pipeline
+from sklearn.preprocessing import OneHotEncoder, StandardScaler
+from sklearn.svm import SVC
+
+from celeriac.artifacts.deployments import Deployment
+from celeriac.errors import InvalidInput
+from celeriac.extras import import_extra
+from uploads import CODES, IS_WIDE, MIXED, MODELS, SPECIES, X, imported
+from workspace import Workspace
+
+# The order of the categories is not the alphabet's, so that codes made anew would be wrong.
+CATEGORICAL = MIXED.astype({"species": pd.CategoricalDtype(["virginica", "setosa", "versicolor"])})
+WITH_GAPS = CATEGORICAL.mask(np.arange(600).reshape(150, 4) % 7 == 0)
+
+
+def assert_answers(deployment: Deployment, rows: pd.DataFrame, labels: Any, probabilities: Any = None) -> None:
+    answers = deployment.predict(rows.to_dict("records"))
+    assert [answer["predict_result"] for answer in answers] == pytest.approx(np.ravel(labels).tolist(), abs=1e-12)
+    if probabilities is not None:
+        served = [list(answer["probabilities"].values()) for answer in answers]
+        np.testing.assert_allclose(served, probabilities, rtol=0, atol=1e-7)
+
+
+def inputs_of(deployment: Deployment) -> list[tuple[Any, ...]]:
+    return [tuple(spec.values()) for spec in deployment.signature]
+
+
+def test_a_pipeline_tells_its_text_columns_and_those_it_imputes_or_drops(workspace: Workspace) -> None:
+    text = make_pipeline(SimpleImputer(strategy="most_frequent"), OneHotEncoder())
+    columns = make_column_transformer((text, ["species"]), (StandardScaler(), [2]))
+    pipeline = make_pipeline(columns, LogisticRegression()).fit(MIXED, IS_WIDE)
+    deployment = imported(workspace, pipeline)
+    assert inputs_of(deployment) == [("petal_length", "number", False), ("species", "string", True)]
+    rows = MIXED.assign(species=MIXED.species.mask(MIXED.index % 5 == 0))
+    assert_answers(deployment, rows, pipeline.predict(rows), pipeline.predict_proba(rows))
+    with pytest.raises(InvalidInput, match=r"rows\[1\]: Found unknown categories \['rose'\]"):
+        deployment.predict([[1, "setosa"], [1, "rose"], [1, "tulip"]])
+
+
+@pytest.mark.parametrize(
+    ("estimator", "rows", "target", "keys"),
+    [
+        (SVC(), X, SPECIES, []),
+        (KMeans(3, random_state=0), X, None, ["cluster"]),
+        (IsolationForest(n_estimators=2, random_state=0), X, None, []),
+        (GridSearchCV(Ridge(), {"alpha": [1]}, cv=2), X, CODES, []),
+        (HistGradientBoostingRegressor(max_iter=3), WITH_GAPS, X.petal_width, []),
+        (FixedThresholdClassifier(LogisticRegression(), threshold=0.9), X, IS_WIDE > 0, ["predict_probability", "probabilities"]),
+    ],
+)
+def test_every_kind_of_estimator_is_served(
+    workspace: Workspace, estimator: Any, rows: pd.DataFrame, target: Any, keys: list[str]
+) -> None:
+    deployment = imported(workspace, estimator.fit(rows, target))
+    assert_answers(deployment, rows, estimator.predict(rows))
+    assert list(deployment.predict(rows[:1].to_dict("records"))[0]) == ["predict_result", *keys]
+
+
+def test_a_pipeline_on_raw_text_takes_one_column(workspace: Workspace) -> None:
+    pipeline = make_pipeline(TfidfVectorizer(), LogisticRegression()).fit(SPECIES, IS_WIDE)
+    deployment = imported(workspace, pipeline, inputs=["species"])
+    assert_answers(deployment, MIXED, pipeline.predict(SPECIES), pipeline.predict_proba(SPECIES))
+
+
+def test_a_sample_names_the_columns_and_is_the_reference_of_drift(workspace: Workspace) -> None:
+    model = LogisticRegression().fit(X.to_numpy(), IS_WIDE)
+    sample = X.assign(score=model.predict_proba(X.to_numpy())[:, 0])
+    deployment = imported(workspace, model, sample, expected_col="score", classes=["thin", "wide"], positive="thin")
+    assert_answers(deployment, X, np.array(["thin", "wide"])[model.predict(X.to_numpy())])
+    assert deployment.model.sidecar["score_histogram"]["rows"] == 150
+
+
+@pytest.mark.parametrize(("objective", "ending"), [("binary:logistic", "json"), ("multi:softmax", "ubj")])
+def test_xgboost_keeps_its_categories_and_its_best_round(
+    workspace: Workspace, tmp_path: Path, objective: str, ending: str
+) -> None:
+    target = IS_WIDE.to_numpy() if ending == "json" else CODES
+    model = import_extra("xgboost").XGBClassifier(objective=objective, enable_categorical=True, early_stopping_rounds=2)
+    model.fit(WITH_GAPS, target, eval_set=[(WITH_GAPS, target[::-1])], verbose=False)
+    model.save_model(tmp_path / f"model.{ending}")
+    for deployment in imported(workspace, tmp_path / f"model.{ending}", may_run_code=False), imported(workspace, model):
+        assert_answers(deployment, WITH_GAPS, model.predict(WITH_GAPS), model.predict_proba(WITH_GAPS))
+
+
+def test_lightgbm_keeps_its_categories_and_the_blanks_in_names(workspace: Workspace) -> None:
+    rows = WITH_GAPS.rename(columns={"sepal_width": "sepal width"})
+    model = import_extra("lightgbm").LGBMRegressor(n_estimators=5, verbose=-1, n_jobs=1).fit(rows, X.petal_width)
+    assert model.feature_importances_[3] > 0
+    for saved in model.booster_.model_to_string().encode(), model:
+        assert_answers(imported(workspace, saved, rows[:5].astype({"species": object})), rows, model.predict(rows))
+
+
+def test_onnx_with_an_input_for_each_column(workspace: Workspace) -> None:
+    deployment = imported(workspace, MODELS / "columns.onnx", MIXED[:3], may_run_code=False)
+    assert inputs_of(deployment)[2:] == [("petal_length", "number", False), ("species", "string", False)]
+    feed = {name: MIXED[[name]].to_numpy(object if name == "species" else np.float32) for name in MIXED}
+    session = import_extra("onnxruntime").InferenceSession(MODELS / "columns.onnx")
+    assert_answers(deployment, MIXED, *session.run(None, feed))
+
+
+def test_a_network_of_mlflow_with_external_weights_that_takes_one_row(workspace: Workspace) -> None:
+    deployment = imported(workspace, MODELS / "mlflow-onnx", inputs=list(X), may_run_code=False)
+    session = import_extra("onnxruntime").InferenceSession(MODELS / "mlflow-onnx" / "model.onnx")
+    assert_answers(deployment, X, [session.run(None, {"x": [row]}) for row in X.to_numpy(np.float32)])
+
+
+def test_the_signature_of_mlflow_names_the_columns(workspace: Workspace, tmp_path: Path) -> None:
+    directory = shutil.copytree(MODELS / "mlflow-sklearn", tmp_path / "top" / "model")
+    columns = make_column_transformer((OneHotEncoder(), [3]), remainder="passthrough")
+    pipeline = make_pipeline(columns, Ridge()).fit(MIXED.to_numpy(), X.petal_width)
+    import_extra("skops.io").dump(pipeline, directory / "model.skops")
+    archive = Path(shutil.make_archive(str(tmp_path / "model"), "zip", directory.parent))
+    assert_answers(imported(workspace, archive), MIXED, pipeline.predict(MIXED.to_numpy()))
+
+
+@pytest.mark.parametrize("count", [0, 150])
+def test_a_data_set_is_scored_in_a_batch(workspace: Workspace, count: int) -> None:
+    model = SVC().fit(X, SPECIES)
+    data_id = workspace.dataset("iris", X[:count].to_csv(index=False))
+    params = {"data_id": data_id, "deployment": imported(workspace, model).model.uri}
+    scored = workspace.run("algo_local_model_batch_predict", params).columns()
+    assert scored["predict_result"] == model.predict(X)[:count].tolist()
