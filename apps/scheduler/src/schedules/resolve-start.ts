@@ -1,5 +1,5 @@
 import { isAppError, type FiringStart, type ScheduleTarget, type Store } from '@celeriac/core'
-import type { AlgorithmCatalog } from '@celeriac/contracts'
+import { operatorTaskName, type AlgorithmCatalog } from '@celeriac/contracts'
 import type { Admission } from '../runs/admission.ts'
 import { pinDatasets } from '../dags/dataset-pins.ts'
 
@@ -11,6 +11,9 @@ export async function resolveStart(
   target: ScheduleTarget,
   deps: { readonly store: Store; readonly algorithms: AlgorithmCatalog },
 ): Promise<FiringStart> {
+  // Workers trust the arguments of an operator task, such as the artifact root, because only the engine writes them.
+  if (target.kind === 'task' && target.task === operatorTaskName)
+    return { kind: 'refused', code: 'VALIDATION_SCHEDULE_INVALID', message: `only the engine sends ${operatorTaskName}; schedule a DAG instead` }
   if (target.kind === 'task') return { kind: 'task', task: target }
   const { dag: idOrName, version } = target
   const dag = await deps.store.findDagVersion({ idOrName, ...(version === null ? {} : { version }) })
