@@ -64,6 +64,8 @@ export interface ApiDeps extends TransportDeps {
   readonly documents?: DocumentChecks
   /** Largest data set file. Default 4 GiB. */
   readonly maxDatasetBytes?: number
+  /** Largest uploaded model. Default 1 GiB. */
+  readonly maxModelBytes?: number
   /** Origins whose pages may use the API, or `*`. Default: none. */
   readonly corsOrigins?: readonly string[]
   /** Whether `X-Forwarded-For` comes from a proxy of ours. Default: no. */

@@ -18,6 +18,7 @@ import { logRoutes } from '../runs/routes/logs.ts'
 import { mlflowRoutes } from '../compat/mlflow/routes.ts'
 import { modelChangeRoutes } from '../models/routes/model-changes.ts'
 import { modelDriftRoutes } from '../models/routes/model-drift.ts'
+import { modelImportRoutes } from '../models/routes/model-import.ts'
 import { modelRoutes } from '../models/routes/models.ts'
 import { outputDownloadRoutes } from '../runs/routes/output-download.ts'
 import { outputRowRoutes } from '../runs/routes/output-rows.ts'
@@ -55,6 +56,7 @@ export const routes: readonly Route[] = [
   ...datasetRoutes,
   ...algorithmRoutes,
   ...modelRoutes,
+  ...modelImportRoutes,
   ...modelChangeRoutes,
   ...modelDriftRoutes,
   ...predictRoutes,

@@ -19,6 +19,8 @@ export interface SubmissionDeps {
 }
 
 export interface Submission {
+  /** Given when files for the run were stored under its id beforehand. */
+  readonly runId?: string
   readonly dag: DagVersionRecord
   readonly idempotencyKey: string | null
   /** True when the caller named this very version, so that a retry must mean it too. */
@@ -38,7 +40,7 @@ export async function submitRun(
 ): Promise<{ readonly head: RunHead; readonly isNew: boolean }> {
   const { dag, idempotencyKey, submittedBy } = submission
   const { head, isNew, isAdmitted } = await deps.store.createRun({
-    id: deps.newId(),
+    id: submission.runId ?? deps.newId(),
     dagId: dag.dagId,
     dagVersion: dag.version,
     datasets: await pinDatasets(dag.plan, deps),

@@ -44,6 +44,13 @@ export const taskRouteCases: Readonly<Record<string, RouteCase>> = {
       ['a column that is none', 422, json('{"dataset":40,"keep":["x"]}')],
     ],
   },
+  importModel: {
+    good: () => ({ path: '/api/v1/models/own/versions?input=a&input=b:string', status: 202, options: { type: 'application/octet-stream', body: 'a model' } }),
+    bad: [
+      ['another type', 415, json('{}')],
+      ['an empty file', 400, { type: 'application/octet-stream', body: '' }],
+    ],
+  },
   getTask: { good: ({ runId }) => ({ path: `/api/v1/tasks/${runId}`, status: 200 }) },
   getTaskResult: { good: ({ runId }) => ({ path: `/api/v1/tasks/${runId}/result`, status: 200 }) },
   watchTask: { good: ({ runId }) => ({ path: `/api/v1/tasks/${runId}/events`, status: 200 }) },

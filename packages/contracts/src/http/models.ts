@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { countSchema, instantSchema, jsonObjectSchema, pageSchema, textSchema } from './common.ts'
+import { columnNameSchema, countSchema, flagSchema, instantSchema, jsonObjectSchema, pageSchema, proseSchema, textSchema } from './common.ts'
 import { named } from './schema-registry.ts'
 
 export const modelSchema = named(
@@ -143,3 +143,48 @@ export const modelTrafficBodySchema = named(
   }),
 )
 export type ModelTrafficBody = z.output<typeof modelTrafficBodySchema>
+
+export const newModelParamsSchema = z.object({
+  name: z
+    .string()
+    .regex(/^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$/, {
+      message: 'a name has up to 100 letters, digits, dots, dashes and underscores',
+    })
+    .describe('Name of the model; a new name makes a new model.'),
+})
+
+const repeatedNames = z.union([columnNameSchema, z.array(columnNameSchema)]).transform((value) => [value].flat())
+
+/** What may be said about an uploaded model. The body of the request is its file. */
+export const importModelQuerySchema = z
+  .strictObject({
+    alias: z
+      .string()
+      .regex(/^[a-z][a-z0-9_-]{0,62}$/, { message: 'an alias begins with a letter and is in lower case' })
+      .optional()
+      .describe('Alias to move to the new version. Default: `candidate`.'),
+    description: proseSchema(2_000).optional().describe('Free text stored with the version.'),
+    sample: countSchema(1).optional().describe('Id of a data set with rows to try the model on.'),
+    expect: columnNameSchema
+      .optional()
+      .describe('Column of the sample with the labels, values or probabilities that the model must give.'),
+    tolerance: z.coerce
+      .number()
+      .min(0)
+      .max(0.1)
+      .optional()
+      .describe('Largest difference from an expected number. Default: 0.00001.'),
+    input: repeatedNames
+      .optional()
+      .describe('`name` or `name:type` (number, string, boolean, datetime), repeated for each input.'),
+    class: repeatedNames.optional().describe('Name of a class, repeated in the order of the probabilities.'),
+    positive: columnNameSchema.optional().describe('The class whose probability is `predict_probability`.'),
+    allow_other_version: flagSchema
+      .optional()
+      .describe('True: takes a model that another version of its library has saved.'),
+  })
+  .refine((query) => query.expect === undefined || query.sample !== undefined, {
+    path: ['expect'],
+    message: 'it names a column of the sample, so give a sample too',
+  })
+export type ImportModelQuery = z.output<typeof importModelQuerySchema>

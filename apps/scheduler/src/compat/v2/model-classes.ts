@@ -25,6 +25,7 @@ export function probabilitiesOf(prediction: Prediction, classes: readonly string
 
 /** How the model says that it is served, in the words of the protocol: `<project>_<format>`. */
 export function platformOf({ deployment }: Pick<ModelVersionRecord, 'deployment'>): string {
+  if (deployment['imported'] !== undefined) return 'celeriac_imported'
   const { runtime } = objectOf(deployment['serving'])
   return runtime === 'native' ? 'celeriac_native' : 'sklearn_joblib'
 }

@@ -2,6 +2,7 @@ import { rerunBodySchema, runSchema } from '@celeriac/contracts'
 import { requestCancel, requestRerun } from '../change-run.ts'
 import { jsonBody } from '../../http/body-readers.ts'
 import { defineRoute, type Route } from '../../http/route.ts'
+import { refuseImportRerun } from '../../models/registry/import-rights.ts'
 import { requireRunId } from './operator-task.ts'
 import { runParams } from '../../http/path-params.ts'
 import { readRun } from './runs.ts'
@@ -39,8 +40,9 @@ export const runChangeRoutes: readonly Route[] = [
     answers: { 202: accepted },
     errors: ['NOT_FOUND_RUN', 'NOT_FOUND_OPERATOR', 'CONFLICT_RUN_ACTIVE', 'CONFLICT_RUN_FINISHED'],
     takesWork: true,
-    async handle({ params, body }, deps) {
+    async handle({ params, body, caller }, deps) {
       requireRunId(params.id)
+      await refuseImportRerun(params.id, caller, deps)
       await requestRerun({ runId: params.id, from: body.from, only: body.only }, deps)
       return changed(params.id, await readRun(params.id, deps))
     },
