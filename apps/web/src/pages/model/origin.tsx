@@ -30,7 +30,7 @@ export function Origin({ model }: { readonly model: ModelView }) {
         facts={[
           [t('algorithm'), manifest === undefined ? algorithm : nameOf(manifest)],
           [
-            t('origin.data'),
+            t('imported' in deployment ? 'origin.sample' : 'origin.data'),
             datasets.length === 0 ? '–' : datasets.map((id) => <DatasetLink key={id} id={id} />),
           ],
           [

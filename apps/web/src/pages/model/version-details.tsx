@@ -33,7 +33,9 @@ export function VersionDetails({ model }: { readonly model: ModelView }) {
 }
 
 function Quality({ model }: { readonly model: ModelView }) {
+  const { t } = useTranslation('models')
   const charts = useReports(model.run_id, model.operator_id)
+  if ('imported' in model.deployment) return <p>{t('origin.imported')}</p>
   return (
     <Stack>
       <Measures metrics={model.metrics} />

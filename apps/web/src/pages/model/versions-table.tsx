@@ -17,7 +17,9 @@ export function VersionsTable({ versions, chosen, onChoose }: VersionsTableProps
   const { t } = useTranslation('models')
   const { t: common } = useTranslation()
   const { number } = useFormats()
-  const measures = measuresOf(versions[0]?.metrics ?? {}).slice(0, 4)
+  // An imported version has no measures, and must not hide those of the others.
+  const measured = versions.find(({ metrics }) => Object.keys(metrics).length > 0)
+  const measures = measuresOf(measured?.metrics ?? {}).slice(0, 4)
   return (
     <Table
       label={t('versions')}
