@@ -1,6 +1,7 @@
 /** The articles' system as its own client uses it, on real workers: its numbers are those of scikit-learn. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { Platform, type Mode } from '../support/platform.ts'
+import { describeOwnModels } from './own-models.ts'
 
 interface Row {
   readonly sepal_len: number
@@ -157,4 +158,6 @@ describe.each<Mode>(['embedded', 'distributed'])('%s', (mode) => {
     const { status, body } = await old.send<{ predicted_cluster: number }>('POST', '/api/predict', flower)
     expect([status, body]).toEqual([201, { predicted_cluster: expect.any(Number) }])
   })
+
+  if (mode === 'distributed') describeOwnModels(() => platform)
 })

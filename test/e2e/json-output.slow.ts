@@ -139,6 +139,7 @@ const cases: readonly [name: Name, args: () => readonly string[], code?: number]
     'models download',
     () => ['models', 'download', model, '--version', '1', '-o', join(platform.dataDir, 'model.tar.gz')],
   ],
+  ['models register', () => ['models', 'register', 'own', join(root, 'test/data/models/iris.onnx')]],
   ['train', () => logistic],
   ['train --watch', () => [...logistic, '--watch']],
   ['batch-predict', () => ['batch-predict', 'breast-cancer-gbdt', '--dataset', '569']],

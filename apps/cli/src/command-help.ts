@@ -138,6 +138,10 @@ export const commandHelp: Readonly<Record<string, CommandHelp>> = {
   algorithms: { group: data, examples: ['celeriac algorithms', 'celeriac algorithms algo_local_model_gbdt'] },
   models: { group: data, examples: ['celeriac models --name breast-cancer-gbdt'] },
   'models list': { group: data, examples: ['celeriac models list --name breast-cancer-gbdt'] },
+  'models register': {
+    group: data,
+    examples: ['celeriac models register churn churn.skops --sample rows.csv --expect score', 'celeriac models register churn mlflow-model/ --alias champion'],
+  },
   'models show': {
     group: data,
     examples: ['celeriac models show credit', 'celeriac models show credit --alias champion --json'],

@@ -322,6 +322,7 @@ export const jsonOutputs = {
   'algorithms <name>': document(algorithmSchema),
   models: document(modelPageSchema),
   'models list': document(modelPageSchema),
+  'models register': document(taskSchema, 'The task when it has ended.'),
   'models show': document(modelSchema),
   'models promote': document(modelStateAnswerSchema),
   'models rollback': document(modelStateAnswerSchema),

@@ -5,9 +5,9 @@ import { CliFault } from '../cli-fault.ts'
 import { exitReasonOf, type ExitReason } from '../exit-codes.ts'
 import { receivedEvents } from './event-stream.ts'
 
-/** A body that is not JSON: whole, or as it is read, with its size said ahead. */
+/** A body that is not JSON: whole, or as it is read, with its size said ahead where it is known. */
 export type Content =
-  | { readonly type: string; readonly data: string }
+  | { readonly type: string; readonly data: string | AsyncIterable<Uint8Array> }
   | { readonly type: string; readonly data: AsyncIterable<Uint8Array>; readonly bytes: number }
 
 export interface RequestOptions {

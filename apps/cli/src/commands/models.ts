@@ -4,8 +4,10 @@ import { printJson, withServer, type AddCommands, type RemoteFlags } from '../cl
 import { usageFault } from '../cli-fault.ts'
 import { connect } from '../client/connect.ts'
 import type { Io } from '../io.ts'
+import { cellText } from '../output/cell-text.ts'
 import { modelTable } from '../output/model-tables.ts'
 import { renderTable } from '../output/table.ts'
+import { addRegisterCommand } from './model-register.ts'
 import { addRegistryCommands } from './model-registry.ts'
 import { readInput } from './read-input.ts'
 import { wholeNumber } from './runs.ts'
@@ -34,6 +36,7 @@ export const modelCommands: AddCommands = (program, cli) => {
     'list model versions, newest first; the commands below do more',
   )
   listing(models.command('list')).description('list model versions, newest first')
+  addRegisterCommand(models, cli)
   addRegistryCommands(models, cli)
 
   withServer(program.command('predict'))
@@ -92,13 +95,3 @@ export function predictionTable(predictions: readonly Readonly<Record<string, un
   )
 }
 
-/** A value of an answer, for people. */
-export function cellText(value: unknown): string {
-  if (typeof value === 'number') return Number.isInteger(value) ? String(value) : value.toFixed(6)
-  if (typeof value === 'object' && value !== null)
-    return Object.entries(value)
-      .map(([key, inner]) => `${key}: ${cellText(inner)}`)
-      .join(', ')
-  if (value === undefined || value === null) return ''
-  return typeof value === 'string' ? value : JSON.stringify(value)
-}

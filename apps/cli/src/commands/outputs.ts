@@ -12,7 +12,7 @@ import { asFileName, writeWhole } from '../client/download-file.ts'
 import { runArgument, runIdOf } from '../client/run-reference.ts'
 import type { Io } from '../io.ts'
 import { renderTable } from '../output/table.ts'
-import { cellText } from './models.ts'
+import { cellText } from '../output/cell-text.ts'
 import { wholeNumber } from './runs.ts'
 
 interface OutputFlags extends RemoteFlags {

@@ -1,6 +1,6 @@
 import { isEndTaskState, type TaskStageView, type TaskView } from '@celeriac/contracts/http'
 import type { Io } from '../io.ts'
-import { cellText } from '../commands/models.ts'
+import { cellText } from './cell-text.ts'
 import { stateSign, stateStyle } from './state-style.ts'
 import { renderTable } from './table.ts'
 

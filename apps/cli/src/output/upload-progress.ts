@@ -9,7 +9,7 @@ const mebibyte = 1_048_576
 
 /** What of a file has been sent, as one line: `credit.csv  [=====     ]  50 %  2.1 of 4.2 MiB`. */
 export function progressLine(name: string, sent: number, total: number): string {
-  const share = total === 0 ? 1 : sent / total
+  const share = total === 0 ? 1 : Math.min(1, sent / total)
   const filled = Math.round(share * 10)
   const bar = `[${'='.repeat(filled)}${' '.repeat(10 - filled)}]`
   const sizes = `${(sent / mebibyte).toFixed(1)} of ${(total / mebibyte).toFixed(1)} MiB`
