@@ -37,6 +37,9 @@ from celeriac.artifacts.models import ModelArtifact, write_model
 from celeriac.artifacts.transforms import write_transform
 from celeriac.errors import OperatorError
 from celeriac.transforms import FillMissing, LabelEncode, OneHot, Rename, Standardize, Transform
+from celeriac.transforms.binning import Binning
+from celeriac.transforms.select_features import SelectFeatures
+from celeriac.transforms.target_encode import TargetEncode
 
 ROWS, UNSEEN = 160, 40
 TEXTS = ["red", "green", "blue", "ünï", "10", " spaced "]
@@ -111,6 +114,12 @@ def random_chain(random: np.random.Generator, table: pa.Table) -> tuple[list[Tra
     def one_of(*values: Any) -> Any:
         return values[random.integers(len(values))]
 
+    binned, is_positive = ["amount", "grade", "is_new", "age"], random.random(table.num_rows) < 0.3
+    add(Binning.fit(table, binned, is_positive, output=one_of("woe", "index"), suffix="_bin"))
+    means = {"grade_mean": [0.1, 0.7, 0.4, 0.4], "unwanted": [1.0, 2.0, 3.0, 3.0]}
+    encoded = {"name": "grade", "dtype": "string", "values": TEXTS[:2], "means": means}
+    add(TargetEncode({"columns": [encoded], "keep_original": True}))
+    add(SelectFeatures({"columns": [{"name": "unwanted", "score": 0, "dropped": "constant"}], "method": "variance"}))
     plan = [
         ("amount", one_of("mean", "median", "min", "constant", "ffill"), 1.25),
         ("grade", one_of("mode", "constant"), "other"),
@@ -143,6 +152,7 @@ def random_chain(random: np.random.Generator, table: pa.Table) -> tuple[list[Tra
     add(Standardize.fit(table, [ratio], suffix="_z", **spread))
     made = [age, "amount", "grade", "is_new", f"{ratio}_z", ratio, "code_index", "grade_1", "grade_2", "code_3"]
     made += [name for name in ("amount_missing", "grade_missing") if name in table.column_names]
+    made += ["grade_mean", *(f"{name}_bin" for name in binned)]
     order = random.permutation(len(made))
     return chain, table, [made[i] for i in order[: random.integers(1, len(made) + 1)]]
 
