@@ -2,7 +2,7 @@ import { checkRows, type CheckedRow, type GivenRow, type Prediction } from '@cel
 import { isAppError, messageOf, type Clock, type ErrorCode, type Instant } from '@celeriac/core'
 import { systemClock, within, type Logger, type MetricsRegistry } from '@celeriac/runtime'
 import { executorMeter, type ExecutorCounts } from '../../metrics.ts'
-import { ChildPool } from '../../local/child-pool.ts'
+import { PythonPool } from '../../local/python-pool.ts'
 import { defaultLogLimits } from '../../local/log-budget.ts'
 import type { PythonCommand } from '../../local/runner-parent.ts'
 import type { LoadedDeployment } from '../scorer.ts'
@@ -109,7 +109,7 @@ export class ModelServer {
     const isRouted = (uri: string): boolean => this.#isRouted(uri)
     this.#python = new PythonServing({
       createPool: ({ onReady }) => {
-        const pool = new ChildPool({
+        const pool = new PythonPool({
           python: options.python,
           size: options.processes ?? 1,
           // A new process would have to load its models again.

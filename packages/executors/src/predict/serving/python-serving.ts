@@ -1,6 +1,6 @@
 import { AppError, isAppError, type Clock } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
-import type { ChildPool } from '../../local/child-pool.ts'
+import type { PythonPool } from '../../local/python-pool.ts'
 import type { RequestFrame } from '../../local/frames.ts'
 import type { JobEnd, PoolChild } from '../../local/pool-child.ts'
 import type { LoadedDeployment } from '../scorer.ts'
@@ -26,7 +26,7 @@ import { ResidentModels, type ResidencyLimits } from './resident-models.ts'
  * - A process that is not done at the last deadline of its batch is given `overrunMs`, then killed.
  */
 export interface PythonServingOptions {
-  readonly createPool: (listener: { readonly onReady: (child: PoolChild) => void }) => ChildPool
+  readonly createPool: (listener: { readonly onReady: (child: PoolChild) => void }) => PythonPool
   readonly clock: Clock
   readonly logger: Logger
   readonly limits: BatchQueueOptions & { readonly residency: ResidencyLimits; readonly overrunMs: number }
@@ -45,7 +45,7 @@ export class PythonServing {
   readonly #options: PythonServingOptions
   readonly #models = new Map<string, PythonModel>()
   readonly #residents = new Map<PoolChild, Residents>()
-  #pool: ChildPool | null = null
+  #pool: PythonPool | null = null
   #starting: Promise<void> | null = null
   #isStopped = false
   #jobs = 0
@@ -72,7 +72,7 @@ export class PythonServing {
   }
 
   /** The pool; null as long as no model needed it. */
-  get pool(): ChildPool | null {
+  get pool(): PythonPool | null {
     return this.#pool
   }
 

@@ -1,1 +1,0 @@
-export { PythonPool as ChildPool } from './python-pool.ts'
