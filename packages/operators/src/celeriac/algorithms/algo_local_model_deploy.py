@@ -8,6 +8,7 @@ from typing import Any
 import numpy as np
 import pyarrow as pa
 
+from ..answerable import answerable_rows
 from ..artifacts.deployments import SAMPLE_CELLS, signature, write_deployment
 from ..artifacts.models import PLAIN_FILE, ModelArtifact
 from ..artifacts.strict_json import dumps
@@ -36,7 +37,7 @@ def deploy(ctx: Context, model: ModelArtifact, sampler: Sampler) -> None:
     if ctx.has_input(1):
         metrics |= ctx.report_input(1)["metrics"]
     accepted = signature(model, chain)
-    sample = sample_rows(ctx, model, chain_uris, accepted, sampler)
+    sample = sample_rows(ctx, model, chain, chain_uris, accepted, sampler)
     versions = library_versions(model)
     lineage: dict[str, Any] = {
         "name": name,
@@ -82,7 +83,7 @@ def write(
 
 
 def sample_rows(
-    ctx: Context, model: ModelArtifact, chain_uris: list[str], accepted: dict[str, Any], sampler: Sampler
+    ctx: Context, model: ModelArtifact, chain: list[Transform], chain_uris: list[str], accepted: dict[str, Any], sampler: Sampler
 ) -> pa.Table:
     """Raw rows: from the table the first transform was fitted on, else from the training table."""
     source = read_sidecar(chain_uris[0])["fitted_on"] if chain_uris else model.sidecar["fitted_on"]
@@ -90,7 +91,8 @@ def sample_rows(
     required = [spec["name"] for spec in accepted["inputs"] if not spec["nullable"]]
     # Workers read the sample whenever they load the model.
     most = min(ctx.params["sample_rows"], max(1, SAMPLE_CELLS // max(1, len(names))))
-    return sampler(TableArtifact(source), names, required, most)
+    table = TableArtifact(source)
+    return answerable_rows(model, chain, lambda count: sampler(table, names, required, count), most)
 
 
 def require_raw_columns(uri: str, present: list[str], names: list[str]) -> None:
