@@ -201,6 +201,8 @@ export const commandHelp: Readonly<Record<string, CommandHelp>> = {
   'task logs': { group: runs, examples: [`celeriac task logs ${exampleRun} -f --stage train`] },
   workers: { group: fleet, examples: ['celeriac workers'] },
   queues: { group: fleet, examples: ['celeriac queues --json'] },
+  backup: { group: services, examples: ['celeriac backup /backups/monday'] },
+  restore: { group: services, examples: ['celeriac restore /backups/monday'] },
   retention: { group: services, examples: ['celeriac retention --dry-run', 'celeriac retention --json'] },
   context: { group: accounts, examples: ['celeriac context list'] },
   'context list': { group: accounts, examples: ['celeriac context list --json'] },

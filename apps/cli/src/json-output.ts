@@ -48,6 +48,7 @@ import {
   workerListSchema,
 } from '@celeriac/contracts/http'
 import { z } from 'zod'
+import { backupSchema } from './backup/manifest.ts'
 import { exitCodes, type ExitReason } from './exit-codes.ts'
 
 export interface JsonOutput {
@@ -273,6 +274,8 @@ export const jsonOutputs = {
   worker: ready,
   migrate: document(migratedSchema),
   'migrate --status': document(migrationStatusSchema),
+  backup: document(backupSchema),
+  restore: document(backupSchema),
   completion: document(z.object({ shell: z.string(), script: z.string() })),
   demo: document(demoSchema, 'The narrative goes to standard error.'),
   setup: document(setupSchema, 'What is done goes to standard error.'),
