@@ -14,6 +14,7 @@ import {
 } from '@celeriac/contracts'
 import { isAppError, messageOf, type Broker, type Delivery, type ModelRoute } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
+import { listenToBroadcasts } from '../../listen-to-broadcasts.ts'
 import type { ModelRoutes } from './model-routes.ts'
 
 export interface ModelChangesDeps {
@@ -35,15 +36,9 @@ export class ModelChanges {
   async start(): Promise<void> {
     const { broker, topology, routes, name } = this.#deps
     const queue = `${topology.modelExchange}.${name}`
-    await broker.declarePrivateQueue({
-      name: queue,
-      bindings: [{ exchange: topology.modelExchange, routingKey: '' }],
-      messageTtlMs: 5_000,
-    })
-    await broker.consume({
+    const binding = { exchange: topology.modelExchange, routingKey: '' }
+    await listenToBroadcasts(broker, binding, {
       queue,
-      prefetch: 0,
-      noAck: true,
       onDelivery: (delivery) => this.#onDelivery(delivery),
       // What was told while the subscription was lost did not reach this scheduler.
       onState: (state) => {

@@ -136,12 +136,7 @@ export class PythonServing {
 
   async #start(): Promise<void> {
     const pool = this.#options.createPool({ onReady: (child) => this.#onReady(child) })
-    try {
-      await pool.start()
-    } catch (error) {
-      await pool.stop()
-      throw error
-    }
+    await pool.start()
     this.#pool = pool
   }
 
