@@ -65,7 +65,6 @@ test('a schedule cannot send an operator task, whose arguments would say where t
   const target = { task: 'celeriac.run_operator', queue: 'celeriac.local' }
   const body = JSON.stringify({ when: { every: '1h' }, target })
   await api.call('PUT', '/api/v1/schedules/operator', { type: 'application/json', body })
-  await api.call('POST', '/api/v1/schedules/operator/trigger')
-  const { body: firings } = await api.call('GET', '/api/v1/schedules/operator/firings')
-  expect(firings.items).toMatchObject([{ state: 'failed', reason: 'VALIDATION_SCHEDULE_INVALID', task_id: null }])
+  const refused = await api.call('POST', '/api/v1/schedules/operator/trigger')
+  expect(refused.body.code).toBe('VALIDATION_SCHEDULE_INVALID')
 })
