@@ -35,7 +35,18 @@ export function describeOwnModels(platform: () => Platform): void {
   describe('models from elsewhere', () => {
     let directory: string
     let direct: Record<string, Direct>
-    const post = (path: string, body: unknown) => platform().api.json<Answer>('POST', path, JSON.stringify(body))
+    const post = async (path: string, body: unknown): Promise<Answer> => {
+      const { url, token } = platform().api
+      // The first request for a model may wait for Python to start and to import the model's library.
+      const headers = {
+        authorization: `Bearer ${token}`,
+        'content-type': 'application/json',
+        'x-request-timeout': '60',
+      }
+      const response = await fetch(url + path, { method: 'POST', headers, body: JSON.stringify(body) })
+      if (!response.ok) throw new Error(`${response.status} ${await response.text()}`)
+      return (await response.json()) as Answer
+    }
     const cli = async (...args: string[]): Promise<string> => {
       const { code, stdout, stderr } = await inProcessCli(platform(), ...args)
       expect(code, stdout + stderr).toBe(0)
@@ -62,7 +73,9 @@ export function describeOwnModels(platform: () => Platform): void {
       expect(predictions.flatMap((each) => Object.values(each.probabilities))).toEqual(close)
       const { outputs } = await post(`/v2/models/${file}/infer`, { inputs: tensorsOf(rows) })
       expect(outputs.find(({ name }) => name === 'probabilities')?.data).toEqual(close)
-      expect((await post(`/invocations?model=${file}`, { dataframe_records: rows })).predictions).toEqual(labels)
+      expect((await post(`/invocations?model=${file}`, { dataframe_records: rows })).predictions).toEqual(
+        labels,
+      )
 
       const out = join(directory, `${file}.csv`)
       await cli('batch-predict', file, '--dataset', '53', '--keep', 'species', '--format', 'csv', '-o', out)
@@ -93,9 +106,14 @@ export function describeOwnModels(platform: () => Platform): void {
       const { secret } = await api.json<{ secret: string }>('POST', '/api/v1/tokens', body)
       const asEditor = (...args: string[]) =>
         inProcessCommand(args, { CELERIAC_SERVER: api.url, CELERIAC_API_TOKEN: secret })
-      expect(await asEditor('models', 'register', 'own', join(directory, 'iris.onnx'))).toMatchObject({ code: 0 })
+      expect(await asEditor('models', 'register', 'own', join(directory, 'iris.onnx'))).toMatchObject({
+        code: 0,
+      })
       const refused = await asEditor('models', 'register', 'own', join(directory, 'model.joblib'))
-      expect(refused).toMatchObject({ code: 1, stdout: expect.stringContaining('only an admin may register it') })
+      expect(refused).toMatchObject({
+        code: 1,
+        stdout: expect.stringContaining('only an admin may register it'),
+      })
       const { stdout } = await asEditor('dags', 'run', 'import-model.joblib', '--json')
       const run = await api.waitFor((JSON.parse(stdout) as { id: string }).id, finalStates)
       expect(run.operators[0]?.error?.message).toContain('this run has no uploaded model')

@@ -140,7 +140,10 @@ export const commandHelp: Readonly<Record<string, CommandHelp>> = {
   'models list': { group: data, examples: ['celeriac models list --name breast-cancer-gbdt'] },
   'models register': {
     group: data,
-    examples: ['celeriac models register churn churn.skops --sample rows.csv --expect score', 'celeriac models register churn mlflow-model/ --alias champion'],
+    examples: [
+      'celeriac models register churn churn.skops --sample rows.csv --expect score',
+      'celeriac models register churn mlflow-model/ --alias champion',
+    ],
   },
   'models show': {
     group: data,

@@ -63,7 +63,12 @@ def test_a_pipeline_tells_its_text_columns_and_those_it_imputes_or_drops(workspa
         (IsolationForest(n_estimators=2, random_state=0), X, None, []),
         (GridSearchCV(Ridge(), {"alpha": [1]}, cv=2), X, CODES, []),
         (HistGradientBoostingRegressor(max_iter=3), WITH_GAPS, X.petal_width, []),
-        (FixedThresholdClassifier(LogisticRegression(), threshold=0.9), X, IS_WIDE > 0, ["predict_probability", "probabilities"]),
+        (
+            FixedThresholdClassifier(LogisticRegression(), threshold=0.9),
+            X,
+            IS_WIDE > 0,
+            ["predict_probability", "probabilities"],
+        ),
     ],
 )
 def test_every_kind_of_estimator_is_served(

@@ -116,7 +116,10 @@ def test_an_archive_is_not_unpacked_beyond_the_limit(workspace: Workspace, monke
 
 
 def test_a_missing_extra_names_the_command(workspace: Workspace, monkeypatch: pytest.MonkeyPatch) -> None:
-    for content, module, extra in (ONNX, "onnxruntime", "onnx"), (b"\x80\x02cxgboost\nBooster\n.", "xgboost", "boosting"):
+    for content, module, extra in (
+        (ONNX, "onnxruntime", "onnx"),
+        (b"\x80\x02cxgboost\nBooster\n.", "xgboost", "boosting"),
+    ):
         monkeypatch.setitem(sys.modules, module, None)
         with pytest.raises(AlgorithmNotFound, match=f"celeriac setup --extra {extra}"):
             imported(workspace, content)

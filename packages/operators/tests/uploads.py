@@ -39,4 +39,6 @@ def imported(
     else:
         joblib.dump(model, upload / "model", compress=3)
     table = None if sample is None else workspace.table(pa.Table.from_pandas(sample, preserve_index=False))
-    return Deployment.load(workspace.run("algo_local_model_import", params, table, operator_id=operator_id).out()["uri"])
+    return Deployment.load(
+        workspace.run("algo_local_model_import", params, table, operator_id=operator_id).out()["uri"]
+    )

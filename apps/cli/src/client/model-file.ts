@@ -15,10 +15,14 @@ export interface ModelFile {
 export async function openModelFile(path: string): Promise<ModelFile> {
   await access(path, constants.R_OK)
   const found = await stat(path)
-  if (!found.isDirectory()) return { bytes: found.size, isSizeExact: found.isFile(), chunks: () => createReadStream(path) }
+  if (!found.isDirectory())
+    return { bytes: found.size, isSizeExact: found.isFile(), chunks: () => createReadStream(path) }
   // A mistyped path must not send a whole project to the server.
   if (!(await readdir(path)).includes('MLmodel'))
-    throw new CliFault('invalid', `${path} has no file MLmodel; name the directory of an MLflow model, or a file`)
+    throw new CliFault(
+      'invalid',
+      `${path} has no file MLmodel; name the directory of an MLflow model, or a file`,
+    )
   const sizes = new Map<string, number>()
   for (const name of (await readdir(path, { recursive: true })).toSorted()) {
     await access(join(path, name), constants.R_OK)

@@ -32,7 +32,11 @@ export function addRegisterCommand(models: Command, cli: Cli): void {
     .option('--sample <table>', 'rows to try the model on: a file, or the id of a data set')
     .option('--expect <column>', 'column of the sample with the answers that the model must give')
     .option('--tolerance <number>', 'largest difference from an expected number (default: 0.00001)')
-    .option('--input <name[:type]>', 'an input: number, string, boolean or datetime; repeat for more', collect)
+    .option(
+      '--input <name[:type]>',
+      'an input: number, string, boolean or datetime; repeat for more',
+      collect,
+    )
     .option('--class <name>', 'name of a class; repeat in the order of the probabilities', collect)
     .option('--positive <class>', 'class of predict_probability (default: the second of two)')
     .option('--allow-other-version', 'take a model that another version of its library has saved')

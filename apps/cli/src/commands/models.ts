@@ -94,4 +94,3 @@ export function predictionTable(predictions: readonly Readonly<Record<string, un
     io,
   )
 }
-

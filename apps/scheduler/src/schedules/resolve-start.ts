@@ -13,7 +13,11 @@ export async function resolveStart(
 ): Promise<FiringStart> {
   // Workers trust the arguments of an operator task, such as the artifact root, because only the engine writes them.
   if (target.kind === 'task' && target.task === operatorTaskName)
-    return { kind: 'refused', code: 'VALIDATION_SCHEDULE_INVALID', message: `only the engine sends ${operatorTaskName}; schedule a DAG instead` }
+    return {
+      kind: 'refused',
+      code: 'VALIDATION_SCHEDULE_INVALID',
+      message: `only the engine sends ${operatorTaskName}; schedule a DAG instead`,
+    }
   if (target.kind === 'task') return { kind: 'task', task: target }
   const { dag: idOrName, version } = target
   const dag = await deps.store.findDagVersion({ idOrName, ...(version === null ? {} : { version }) })

@@ -18,7 +18,8 @@ const path = '/api/v1/models/own/versions'
 const type = 'application/octet-stream'
 const upload = (options: CallOptions = {}, query = '') =>
   api.call('POST', path + query, { type, body: 'a model', ...options })
-const uploadOf = (runId: string): string => join(pathOf(api.deps.artifacts.runPrefix(runId)), 'import', 'upload')
+const uploadOf = (runId: string): string =>
+  join(pathOf(api.deps.artifacts.runPrefix(runId)), 'import', 'upload')
 const entries = async () => (await readdir(api.directory, { recursive: true })).toSorted()
 
 test.each<[Role, readonly TokenScope[], boolean]>([
@@ -51,7 +52,12 @@ test('an upload that makes no run leaves no file', async () => {
 test('retention removes the upload with the artifacts of its run, and not with its logs', async () => {
   const runId: string = (await upload()).body.run_id
   const run = (await api.store.findRun(runId))!
-  const failed = { ...run, state: 'failed' as const, finishedAt: 1, tasks: [{ ...run.tasks[0]!, attempt: 1 }] }
+  const failed = {
+    ...run,
+    state: 'failed' as const,
+    finishedAt: 1,
+    tasks: [{ ...run.tasks[0]!, attempt: 1 }],
+  }
   const find = () => Promise.resolve(failed)
   const deps = { store: { findRun: find, findRunHead: find }, artifacts: api.deps.artifacts }
   const limits = { runs: null, logs: 2, artifacts: 2 }

@@ -45,7 +45,11 @@ export const taskRouteCases: Readonly<Record<string, RouteCase>> = {
     ],
   },
   importModel: {
-    good: () => ({ path: '/api/v1/models/own/versions?input=a&input=b:string', status: 202, options: { type: 'application/octet-stream', body: 'a model' } }),
+    good: () => ({
+      path: '/api/v1/models/own/versions?input=a&input=b:string',
+      status: 202,
+      options: { type: 'application/octet-stream', body: 'a model' },
+    }),
     bad: [
       ['another type', 415, json('{}')],
       ['an empty file', 400, { type: 'application/octet-stream', body: '' }],

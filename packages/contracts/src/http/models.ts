@@ -1,5 +1,14 @@
 import { z } from 'zod'
-import { columnNameSchema, countSchema, flagSchema, instantSchema, jsonObjectSchema, pageSchema, proseSchema, textSchema } from './common.ts'
+import {
+  columnNameSchema,
+  countSchema,
+  flagSchema,
+  instantSchema,
+  jsonObjectSchema,
+  pageSchema,
+  proseSchema,
+  textSchema,
+} from './common.ts'
 import { named } from './schema-registry.ts'
 
 export const modelSchema = named(
@@ -153,7 +162,9 @@ export const newModelParamsSchema = z.object({
     .describe('Name of the model; a new name makes a new model.'),
 })
 
-const repeatedNames = z.union([columnNameSchema, z.array(columnNameSchema)]).transform((value) => [value].flat())
+const repeatedNames = z
+  .union([columnNameSchema, z.array(columnNameSchema)])
+  .transform((value) => [value].flat())
 
 /** What may be said about an uploaded model. The body of the request is its file. */
 export const importModelQuerySchema = z

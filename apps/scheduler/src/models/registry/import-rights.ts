@@ -14,5 +14,8 @@ export async function refuseImportRerun(
   if (mayRunCode(caller)) return
   const run = await store.findRun(runId)
   if (run?.plan.operators.some(({ algoName }) => algoName === importAlgorithm) === true)
-    throw new AppError('AUTH_FORBIDDEN', 'only an admin may rerun the import of a model; register the file again')
+    throw new AppError(
+      'AUTH_FORBIDDEN',
+      'only an admin may rerun the import of a model; register the file again',
+    )
 }

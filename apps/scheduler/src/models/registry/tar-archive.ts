@@ -18,7 +18,9 @@ const mostBytes = 8 ** 11 - 1
  *
  * @throws AppError INTERNAL_ERROR when an entry is too large or not as long as it says; the archive is useless then
  */
-export async function* tarArchive(entries: AsyncIterable<TarEntry> | Iterable<TarEntry>): AsyncGenerator<Uint8Array> {
+export async function* tarArchive(
+  entries: AsyncIterable<TarEntry> | Iterable<TarEntry>,
+): AsyncGenerator<Uint8Array> {
   for await (const { path, size, content } of entries) {
     const isPlain = /^[\x20-\x7e]{1,100}$/.test(path)
     if (!isPlain) {

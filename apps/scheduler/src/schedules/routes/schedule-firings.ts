@@ -20,7 +20,13 @@ export const scheduleFiringRoutes: readonly Route[] = [
     audit: { action: 'schedule.trigger', target: ({ name }) => name },
     params: scheduleParams,
     answers: { 202: { description: 'What was started', schema: firingSchema } },
-    errors: ['NOT_FOUND_SCHEDULE', 'NOT_FOUND_DAG', 'VALIDATION_DATASET_MISSING', 'VALIDATION_SCHEDULE_INVALID', 'LIMIT_OPEN_RUNS'],
+    errors: [
+      'NOT_FOUND_SCHEDULE',
+      'NOT_FOUND_DAG',
+      'VALIDATION_DATASET_MISSING',
+      'VALIDATION_SCHEDULE_INVALID',
+      'LIMIT_OPEN_RUNS',
+    ],
     takesWork: true,
     async handle({ params }, deps) {
       const { store, newId } = deps

@@ -83,7 +83,12 @@ def write(
 
 
 def sample_rows(
-    ctx: Context, model: ModelArtifact, chain: list[Transform], chain_uris: list[str], accepted: dict[str, Any], sampler: Sampler
+    ctx: Context,
+    model: ModelArtifact,
+    chain: list[Transform],
+    chain_uris: list[str],
+    accepted: dict[str, Any],
+    sampler: Sampler,
 ) -> pa.Table:
     """Raw rows: from the table the first transform was fitted on, else from the training table."""
     source = read_sidecar(chain_uris[0])["fitted_on"] if chain_uris else model.sidecar["fitted_on"]

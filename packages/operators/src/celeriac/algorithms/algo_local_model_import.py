@@ -67,7 +67,9 @@ def read_grant(upload: str) -> bool:
     try:
         return json.loads(storage.read_bytes(uris.join(upload, "grant.json")))["may_run_code"] is True
     except FileNotFoundError:
-        raise InvalidInput("this run has no uploaded model; send one with `celeriac models register NAME FILE`") from None
+        raise InvalidInput(
+            "this run has no uploaded model; send one with `celeriac models register NAME FILE`"
+        ) from None
 
 
 def require_version(ctx: Context, predictor: Predictor) -> None:
@@ -117,7 +119,9 @@ def class_names(predictor: Predictor, given: list[str] | None) -> list[Any]:
     if count == 0:
         raise InvalidInput(f"classes were given, but the model is one of {predictor.task}")
     if given is None or len(given) != count or len(set(given)) != count:
-        raise InvalidInput(f"the model has {count} classes; name each once, in the order of its probabilities (--class)")
+        raise InvalidInput(
+            f"the model has {count} classes; name each once, in the order of its probabilities (--class)"
+        )
     return given
 
 

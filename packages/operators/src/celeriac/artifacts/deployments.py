@@ -130,9 +130,7 @@ class Deployment:
         }
         if problems:
             raise _row_problems(problems)
-        return pa.table(
-            {s["name"]: pa.array(values[s["name"]], arrow_type(s["type"])) for s in self.signature}
-        )
+        return pa.table({s["name"]: pa.array(values[s["name"]], arrow_type(s["type"])) for s in self.signature})
 
     def _record(
         self, row: Any, columns: list[str] | None, path: str, problems: list[dict[str, Any]]
@@ -191,7 +189,8 @@ def signature(model: ModelArtifact, chain: list[Transform]) -> dict[str, Any]:
     for transform in reversed(chain):
         needed = transform.requires(needed)
     inputs = [
-        {"name": name, "type": signature_type(need["dtype"]), "nullable": need["nullable"]} for name, need in needed.items()
+        {"name": name, "type": signature_type(need["dtype"]), "nullable": need["nullable"]}
+        for name, need in needed.items()
     ]
     return {"inputs": inputs, "outputs": output_signature(model)}
 

@@ -93,7 +93,9 @@ def lightgbm_predictor(booster: Any) -> Predictor:
     names = booster.feature_name()
     is_named = names != numbered(len(names), "Column_")
     categories = _lightgbm_categories(booster, head)
-    columns = [column_of(name, categories.get(at)) for at, name in enumerate(names if is_named else numbered(len(names)))]
+    columns = [
+        column_of(name, categories.get(at)) for at, name in enumerate(names if is_named else numbered(len(names)))
+    ]
 
     def predict(frame: pd.DataFrame) -> Scores:
         return _scores(booster.predict(_codes(frame, columns)), count)

@@ -62,7 +62,9 @@ def _predictor(estimator: Any) -> Predictor:
         return xgboost_predictor(estimator) if hasattr(estimator, "save_config") else lightgbm_predictor(estimator)
     last = steps_of(estimator)[-1]
     if not hasattr(estimator, "predict"):
-        raise InvalidInput(f"the file holds a {type(last).__name__}, which cannot predict; save the fitted model itself")
+        raise InvalidInput(
+            f"the file holds a {type(last).__name__}, which cannot predict; save the fitted model itself"
+        )
     columns, is_named, prepare = _inputs(estimator)
     task, classes = _task(estimator, last)
     has_probabilities = bool(classes) and hasattr(estimator, "predict_proba")

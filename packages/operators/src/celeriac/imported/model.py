@@ -74,7 +74,9 @@ class ImportedModel(ModelArtifact):
     def _attempt(self, frame: pd.DataFrame) -> Scores | str:
         try:
             labels, probabilities = self.estimator.predict(frame)
-            return Scores(self._labels(labels), None if probabilities is None else np.asarray(probabilities, np.float64))
+            return Scores(
+                self._labels(labels), None if probabilities is None else np.asarray(probabilities, np.float64)
+            )
         except (OperatorError, MemoryError):
             raise
         except Exception as problem:

@@ -73,7 +73,9 @@ def read_onnx(path: Path) -> Predictor:
     width = 0 if numbers is None else numbers.shape[1]
     has_probabilities = width > 1 and _are_probabilities(numbers)
     if labels is None and width > 1 and not has_probabilities:
-        raise InvalidInput(f"the model gives {width} numbers for a row, which are no probabilities; end it with Softmax")
+        raise InvalidInput(
+            f"the model gives {width} numbers for a row, which are no probabilities; end it with Softmax"
+        )
     is_by_position = has_probabilities and len(classes) != width
     served = list(range(width)) if is_by_position else classes
 
@@ -122,7 +124,9 @@ def _split(outputs: list[np.ndarray], classes: list[Any]) -> tuple[np.ndarray | 
         else:
             labels.append(output)
     if len(labels) > 1 or len(numbers) > 1:
-        raise InvalidInput(f"the model has {len(outputs)} outputs; export it with one value, or with label and probabilities")
+        raise InvalidInput(
+            f"the model has {len(outputs)} outputs; export it with one value, or with label and probabilities"
+        )
     return next(iter(labels), None), next(iter(numbers), None)
 
 
