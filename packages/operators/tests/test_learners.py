@@ -77,17 +77,18 @@ def test_boosting_reports_rounds_and_stops_early(
     monkeypatch.setattr(context, "PROGRESS_INTERVAL_S", 0)
     params = {"y_col": "y", "n_estimators": 200, "n_iter_no_change": 2}
     heard: list[str] = []
-    task = workspace.task(f"algo_local_model_{name}", params, stored(workspace, wine()))
+    task = workspace.task(f"algo_local_model_{name}", params, stored(workspace, credit()))
     model = Result(execute(task, lambda _current, _total, message: heard.append(message)))
     assert heard[2:4] == ["round 1 of 200", "round 2 of 200"]
     assert model.metrics["rounds"] < 200
-    x, y = xy(wine())
-    direct = booster(name, regression=True, rounds=model.metrics["rounds"])
+    x, y = xy(credit().assign(y=credit()["y"] == "good"))
+    direct = booster(name, rounds=model.metrics["rounds"])
     if name == "hist_gbdt":
         direct.set_params(early_stopping=True, n_iter_no_change=2, max_iter=200).fit(x, y)
     else:
-        direct.fit(*train_test_split(x, y, test_size=0.1, random_state=0)[::2])
-    assert model.metrics["train_r2"] == pytest.approx(direct.score(x, y))
+        direct.fit(*train_test_split(x, y, test_size=0.1, stratify=y, random_state=0)[::2])
+    assert model.metrics["train_accuracy"] == pytest.approx(direct.score(x, y))
+    assert_answers(workspace.run("algo_local_model_predict", {}, model.out(), model.out()), direct, x)
 
 
 def test_rare_and_unknown_categories_count_as_missing(workspace: Workspace) -> None:

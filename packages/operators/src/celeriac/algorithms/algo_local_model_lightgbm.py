@@ -7,7 +7,7 @@ from typing import Any
 
 from ..context import Context
 from ..extras import import_extra
-from ..learning.boosting import categorical, report_round, set_aside, train_boosted, with_gains
+from ..learning.boosting import boosted_model, categorical, report_round, set_aside, train_boosted
 from ..learning.processors import usable_jobs
 from ..learning.supervised import Fitted, arguments
 from ..training import TrainingSet
@@ -51,7 +51,7 @@ def fit(ctx: Context, data: TrainingSet) -> Fitted:
         raise (MemoryError if "bad_alloc" in str(error) else ValueError)(str(error)) from error
     model.set_params(n_jobs=1)
     rounds = model.booster_.current_iteration()
-    return with_gains(model, rounds, model.feature_importances_, data.names, lightgbm.__version__)
+    return boosted_model(model, data, rounds, lightgbm.__version__)
 
 
 def validation(model: Any, aside: TrainingSet | None) -> dict[str, Any]:

@@ -4,12 +4,9 @@ from __future__ import annotations
 
 from typing import Any
 
-import numpy as np
-
 from ..context import Context
 from ..extras import import_extra
-from ..learning.boosting import report_round, set_aside, train_boosted, with_gains
-from ..learning.estimators import Relabelled
+from ..learning.boosting import boosted_model, report_round, set_aside, train_boosted
 from ..learning.processors import usable_jobs
 from ..learning.supervised import Fitted, arguments
 from ..training import TrainingSet
@@ -28,8 +25,7 @@ def fit(ctx: Context, data: TrainingSet) -> Fitted:
             report_round(ctx, epoch + 1)
             return False
 
-    classes, y = (None, data.y) if data.task == "regression" else np.unique(data.y, return_inverse=True)
-    make = xgboost.XGBRegressor if classes is None else xgboost.XGBClassifier
+    make = xgboost.XGBRegressor if data.task == "regression" else xgboost.XGBClassifier
     model = make(
         **arguments(ctx, "n_estimators", "learning_rate", "min_child_weight", "gamma", "random_state"),
         **arguments(ctx, "subsample", "colsample_bytree", "reg_alpha", "reg_lambda"),
@@ -41,7 +37,7 @@ def fit(ctx: Context, data: TrainingSet) -> Fitted:
         importance_type="total_gain",
         callbacks=[Progress()],
     )
-    fitted, aside = set_aside(ctx, data._replace(y=y))
+    fitted, aside = set_aside(ctx, data)
     validation = {} if aside is None else {"eval_set": [(aside.x, aside.y)], "sample_weight_eval_set": [aside.weights]}
     try:
         model.fit(fitted.x, fitted.y, sample_weight=fitted.weights, verbose=False, **validation)
@@ -50,5 +46,4 @@ def fit(ctx: Context, data: TrainingSet) -> Fitted:
         raise (MemoryError if "bad_" in reason and "alloc" in reason else ValueError)(reason) from error
     model.set_params(callbacks=None, n_jobs=1)  # The callback holds the context, which must not be stored.
     rounds = ctx.params["n_estimators"] if aside is None else model.best_iteration + 1
-    estimator = model if classes is None else Relabelled(model, classes)
-    return with_gains(estimator, rounds, model.feature_importances_, data.names, xgboost.__version__)
+    return boosted_model(model, data, rounds, xgboost.__version__)

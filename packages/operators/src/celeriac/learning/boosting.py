@@ -14,7 +14,8 @@ from ..artifacts.features import Feature, frequent_categories
 from ..context import Context
 from ..errors import InvalidInput
 from ..importances import importance_chart, importances
-from ..training import FLOAT32_MAX, TrainingSet, require_float32, require_split, training_set
+from ..training import FLOAT32_MAX, TrainingSet, distinct_labels, require_float32, require_split, training_set
+from .estimators import Relabelled
 from .supervised import Fitted, train
 
 
@@ -55,7 +56,12 @@ def categorical(data: TrainingSet) -> list[int]:
 
 
 def set_aside(ctx: Context, data: TrainingSet) -> tuple[TrainingSet, TrainingSet | None]:
-    """The rows to fit, and with early stopping those that tell when to stop."""
+    """The rows to fit, and with early stopping those that tell when to stop.
+
+    Labels become their indexes. XGBoost takes no others, and LightGBM 4.7 does not encode those of the rows set aside.
+    """
+    if data.task != "regression":
+        data = data._replace(y=np.searchsorted(_classes(data), data.y))
     if ctx.params["n_iter_no_change"] is None:
         return data, None
     fitted, aside = train_test_split(
@@ -69,13 +75,19 @@ def set_aside(ctx: Context, data: TrainingSet) -> tuple[TrainingSet, TrainingSet
     return data.take(fitted), data.take(aside)
 
 
+def _classes(data: TrainingSet) -> np.ndarray:
+    return np.array(distinct_labels(data.y), dtype=data.y.dtype)
+
+
 def report_round(ctx: Context, number: int) -> None:
     rounds = ctx.params["n_estimators"]
     ctx.progress(number, rounds, f"round {number} of {rounds}")
 
 
-def with_gains(estimator: Any, rounds: int, gains: np.ndarray, names: list[str], version: str) -> Fitted:
-    """A model of LightGBM or XGBoost, with each feature's share of the gain of all splits."""
-    listed = importances(gains / (gains.sum() or 1), names)
+def boosted_model(model: Any, data: TrainingSet, rounds: int, version: str) -> Fitted:
+    """A model of LightGBM or XGBoost with its labels, and each feature's share of the gain of all splits."""
+    estimator = model if data.task == "regression" else Relabelled(model, _classes(data))
+    gains = model.feature_importances_
+    listed = importances(gains / (gains.sum() or 1), data.names)
     facts = {"summary": {"importances": listed}, "library_version": version}
     return Fitted(estimator, {"rounds": rounds}, [importance_chart(listed)], facts)

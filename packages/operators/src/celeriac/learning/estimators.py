@@ -17,7 +17,7 @@ QUERY_ROWS = 256  # A row can have every core point as a neighbour, so few are l
 
 @dataclass
 class Relabelled:
-    """A classifier that has learnt the indexes of its labels, because XGBoost takes no other labels."""
+    """A classifier that has learnt the indexes of its labels."""
 
     wrapped: Any
     classes_: np.ndarray
