@@ -16,7 +16,7 @@ dag:
   operator_details:
     read: {algo_name: algo_local_read_file, params: {data_id: 1}}
     train: {algo_name: algo_local_model_linear, params: {x_cols: [AGE], y_col: LIMIT_BAL}}
-    deploy: {algo_name: algo_local_model_deploy, params: {name: kept}}
+    deploy: {algo_name: algo_local_model_deploy, params: {name: kept, alias: champion}}
 `
 
 async function setup(mode: Mode) {
@@ -35,7 +35,7 @@ async function setup(mode: Mode) {
     expect(code, stderr).toBe(0)
   }
   const predict = async () => {
-    const body = JSON.stringify({ rows: [{ AGE: 30 }], version: 1 })
+    const body = JSON.stringify({ rows: [{ AGE: 30 }] })
     return (await platform.api.json<{ predictions: unknown[] }>('POST', '/api/v1/models/kept/predict', body))
       .predictions
   }
