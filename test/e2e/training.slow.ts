@@ -6,11 +6,14 @@ import {
   type TaskEventView,
   type TaskView,
 } from '@celeriac/contracts'
-import { eventsUntil, receivedEvents } from '@celeriac/testkit'
+import { dataSet, eventsUntil, receivedEvents } from '@celeriac/testkit'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import type { RunView } from '../support/api-client.ts'
+import { inProcessCli } from '../support/in-process-cli.ts'
 import { Platform, type Mode } from '../support/platform.ts'
+import { referencePipeline } from '../support/reference-pipeline.ts'
 import { tumours } from '../support/tumours.ts'
 import { until } from '../support/until.ts'
 
@@ -173,6 +176,57 @@ describe.each<Mode>(['embedded', 'distributed'])('%s', (mode) => {
     expect(Object.keys(result!.metrics)).toContain(metric)
   })
 
+  async function runFile(file: string): Promise<RunView> {
+    const { code, stdout, stderr } = await inProcessCli(platform, 'run', file, '--watch', '--json')
+    expect(code, stdout + stderr).toBe(0)
+    return JSON.parse(stdout) as RunView
+  }
+  const operatorOf = ({ operators }: RunView, id: string) => operators.find((each) => each.id === id)!
+
+  test('text and gaps are prepared as by a pipeline of scikit-learn: in training, in the saved DAG and in serving', async () => {
+    await platform.api.uploadFile('id=1309', dataSet('titanic'))
+    const file = join(platform.dataDir, 'titanic.yaml')
+    const words =
+      'train --algorithm algo_local_model_2c_l --dataset 1309 --target survived --split 0.2 --deploy titanic'
+    const trained = await inProcessCli(platform, ...words.split(' '), '--save', file, '--watch', '--json')
+    expect(trained.code, trained.stdout + trained.stderr).toBe(0)
+    const again = await runFile(file)
+    const expected = await referencePipeline(operatorOf(again, 'split'))
+    for (const { metrics } of [
+      taskSchema.parse(JSON.parse(trained.stdout)).result!,
+      operatorOf(again, 'evaluate'),
+    ]) {
+      expect(metrics['auc']).toBeCloseTo(expected.auc, 12)
+      expect(metrics['log_loss']).toBeCloseTo(expected.log_loss, 9)
+    }
+    const { predictions } = await platform.api.json<{ predictions: Record<string, number>[] }>(
+      'POST',
+      '/api/v1/models/titanic/predict?timeout=60',
+      JSON.stringify({ rows: expected.rows }),
+    )
+    expect(predictions.map((row) => row['predict_probability'])).toEqual(
+      expected.scores.map((score) => expect.closeTo(score, 9)),
+    )
+  })
+
+  test.each([
+    ['credit', 'auc', 0.7],
+    ['iris', 'accuracy', 0.85],
+    ['regression', 'r2', 0.25],
+    ['clustering', 'silhouette', 0.4],
+  ])(
+    'the template %s runs by the commands that init prints, and is not overwritten',
+    async (name, metric, least) => {
+      const { stdout } = await inProcessCli(platform, 'init', name, platform.dataDir)
+      const [upload, run] = [...stdout.matchAll(/^ {2}celeriac (.*)$/gm)].map(([, line]) => line!.split(' '))
+      expect(await inProcessCli(platform, ...upload!)).toMatchObject({ code: 0 })
+      expect(operatorOf(await runFile(run![1]!), 'evaluate').metrics[metric]).toBeGreaterThan(least)
+      expect((await inProcessCli(platform, 'init', name, platform.dataDir)).stderr).toContain(
+        'is there already',
+      )
+    },
+  )
+
   test('the commands train, watch and download', async () => {
     const trained = await celeriac(
       'train --algorithm algo_local_model_2c_l --dataset 569 --target diagnosis -p pre_value=malignant',
@@ -183,6 +237,7 @@ describe.each<Mode>(['embedded', 'distributed'])('%s', (mode) => {
       expect.stringContaining('auc = 0.9'),
       '',
     ])
+    expect(trained.stdout).toContain('\n    read: [split]\n')
     expect(trained.stdout).toContain('model by-hand v1')
     const file = join(platform.dataDir, 'scored.csv')
     const scored = await celeriac(

@@ -8,7 +8,7 @@ import type { OperatorView } from './api-client.ts'
 import { root } from './processes.ts'
 
 const venv = join(root, '.venv', 'bin', 'python')
-const python = process.env['CELERIAC_PYTHON'] ?? (existsSync(venv) ? venv : 'python3')
+export const python = process.env['CELERIAC_PYTHON'] ?? (existsSync(venv) ? venv : 'python3')
 
 export const features =
   'LIMIT_BAL,SEX,EDUCATION,MARRIAGE,AGE,PAY_0,PAY_2,PAY_3,PAY_4,PAY_5,PAY_6,BILL_AMT1,BILL_AMT2,BILL_AMT3,BILL_AMT4,' +

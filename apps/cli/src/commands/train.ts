@@ -13,6 +13,7 @@ import { connect } from '../client/connect.ts'
 import { problemLines } from '../output/problem-lines.ts'
 import { endLines, taskLines } from '../output/task-lines.ts'
 import { followRun } from '../watch/watch-run.ts'
+import { refuseExisting, shellWord, writeNewFile } from './new-file.ts'
 import { wholeNumber } from './runs.ts'
 
 interface TrainFlags extends RemoteFlags {
@@ -26,6 +27,7 @@ interface TrainFlags extends RemoteFlags {
   readonly evaluate?: boolean
   readonly deploy?: string
   readonly alias?: string
+  readonly save?: string
   readonly name?: string
   readonly idempotencyKey?: string
   readonly watch?: boolean
@@ -40,8 +42,11 @@ export const trainCommand: AddCommands = (program, cli) => {
     .option('--feature <column>', 'column to learn from; repeat for more (default: all others)', collect)
     .option('-p, --param <name=value>', 'parameter of the algorithm, its value as JSON or text', collect)
     .addOption(
-      new Option('--transform <step>', `step before training; repeat for more: ${trainTransforms.join(', ')}`)
-        .choices([...trainTransforms])
+      new Option(
+        '--transform <step>',
+        'step before training; repeat for more. Without any they are chosen by column type where needed, with auto always',
+      )
+        .choices(['auto', 'none', ...trainTransforms])
         .argParser(collect),
     )
     .option('--split <share>', 'rows to hold out: a share (0.2), or column%modulus (ID%5)')
@@ -50,17 +55,40 @@ export const trainCommand: AddCommands = (program, cli) => {
     .option('--deploy <model>', 'register the model under this name')
     .option('--alias <alias>', 'alias of the new version (default: candidate)')
     .option('--name <name>', 'the DAG is called train-<name>')
+    .option('--save <file>', 'write the DAG to this new file instead of printing it')
     .option('--idempotency-key <key>', 'makes a repeated submission safe')
     .option('-w, --watch', 'follow the training to its end; exit code 1 when it does not succeed')
     .action(async (flags: TrainFlags) => {
       const body = trainBody(flags)
+      if (flags.save !== undefined) refuseExisting(flags.save)
       const client = await connect(flags)
       const task = await client.post('/api/v1/train', submittedTaskSchema, {
         headers: flags.idempotencyKey === undefined ? {} : { 'idempotency-key': flags.idempotencyKey },
         body,
       })
-      await showSubmitted(client, task, cli, flags)
+      await showSubmitted(client, task, cli, flags, () => handOverDag(task, flags, cli))
     })
+}
+
+async function handOverDag(task: SubmittedTaskView, { save, json }: TrainFlags, { io }: Cli): Promise<void> {
+  const { dag_source: source } = task
+  if (source === undefined) {
+    io.err(`the server sent no DAG; get it with: celeriac dags show ${shellWord(task.dag_name)} --source`)
+    return
+  }
+  if (save !== undefined) await writeNewFile(save, source)
+  if (json === true) return
+  if (save !== undefined) io.out(`wrote its DAG; after a change: celeriac run ${shellWord(save)} --watch`)
+  else
+    for (const line of ['', '# Its DAG; --save FILE keeps it for celeriac run.', ...source.split('\n')])
+      io.out(line)
+}
+
+function transformsOf(steps: readonly string[]): 'auto' | readonly string[] {
+  const whole = steps.find((step) => step === 'auto' || step === 'none')
+  if (whole === undefined) return steps
+  if (steps.length > 1) throw usageFault(`--transform ${whole} stands alone: leave it or the other steps out`)
+  return whole === 'auto' ? whole : []
 }
 
 export function collect(value: string, values: readonly string[] = []): readonly string[] {
@@ -68,7 +96,7 @@ export function collect(value: string, values: readonly string[] = []): readonly
 }
 
 function trainBody(flags: TrainFlags): object {
-  const { algorithm, dataset, target, feature: features, transform: transforms, evaluate, name } = flags
+  const { algorithm, dataset, target, feature: features, transform, evaluate, name } = flags
   if (flags.alias !== undefined && flags.deploy === undefined)
     throw usageFault('--alias is that of the model which --deploy names')
   const alias = flags.alias === undefined ? {} : { alias: flags.alias }
@@ -77,7 +105,7 @@ function trainBody(flags: TrainFlags): object {
     dataset,
     target,
     features,
-    transforms,
+    transforms: transform === undefined ? undefined : transformsOf(transform),
     evaluate,
     name,
     params: Object.fromEntries((flags.param ?? []).map(paramOf)),
@@ -113,6 +141,7 @@ export async function showSubmitted(
   task: SubmittedTaskView,
   cli: Cli,
   flags: RemoteFlags & { readonly watch?: boolean },
+  afterHeadline?: () => Promise<void>,
 ): Promise<TaskView | null> {
   const { io } = cli
   if (flags.json !== true) {
@@ -120,6 +149,7 @@ export async function showSubmitted(
     const model = task.model === null ? '' : `, with ${task.model.name} v${task.model.version}`
     io.out(`task ${task.task_id}: run of ${task.dag_name} v${task.dag_version}${model}`)
   }
+  await afterHeadline?.()
   if (flags.watch !== true) {
     if (flags.json === true) printJson(io, task)
     else io.out(`follow it with: celeriac task watch ${task.task_id}`)

@@ -12,8 +12,8 @@ export interface TrainingChoice {
   readonly target: string | null
   /** Null: those that {@link usualFeatures} finds. */
   readonly features: readonly string[] | null
-  /** Only what was changed by hand. */
-  readonly prepare: Readonly<Partial<Record<Preparation, boolean>>>
+  /** `auto`: the server chooses by the types of the columns. Else only what was changed by hand. */
+  readonly prepare: 'auto' | Readonly<Partial<Record<Preparation, boolean>>>
   /** Percent of the rows that are held out, as it was typed. */
   readonly test: string
   /** Name to ask it by; empty: none. Null: that of the data set, so that whoever just presses Train has a model to ask. */
@@ -55,7 +55,7 @@ export function usualPreparations(
   return {
     fill_missing: used.some(({ nulls }) => nulls !== 0),
     label_encode: used.some(({ type }) => type === 'string' || type === 'boolean'),
-    standardize: /_(2c_l|mc_l|linear|kmeans)$/.test(algorithm),
+    standardize: /_(2c_l|mc_l|linear|kmeans|knn|svm|dbscan)$/.test(algorithm),
   }
 }
 
@@ -67,7 +67,8 @@ export function trainBody(
   const supervised = isSupervised(manifest)
   const target = supervised ? choice.target : null
   const features = choice.features ?? usualFeatures(dataset.columns, target, supervised)
-  const prepare = { ...usualPreparations(dataset.columns, features, choice.algorithm), ...choice.prepare }
+  const { prepare } = choice
+  const usual = usualPreparations(dataset.columns, features, choice.algorithm)
   const type = dataset.columns.find(({ name }) => name === target)?.type
   const isLabel = type === 'string' || type === 'boolean'
   const test = Number(choice.test) / 100
@@ -78,7 +79,7 @@ export function trainBody(
     params: paramValues(manifest, choice.params),
     ...(target !== null && { target }),
     features: [...features],
-    transforms: preparations.filter((each) => prepare[each]),
+    transforms: prepare === 'auto' ? prepare : preparations.filter((each) => prepare[each] ?? usual[each]),
     // Rare labels are in both parts, or the measures say nothing about them.
     ...(test !== 0 && { split: { test, seed: 0, ...(isLabel && target !== null && { stratify: target }) } }),
     ...(model !== '' && { deploy: { name: model, ...(choice.serves && { alias: 'champion' }) } }),

@@ -49,6 +49,10 @@ it('makes a sensible request of a choice of nothing but the data', () => {
   })
 })
 
+it('leaves the preparation to the server when asked to', () => {
+  expect(trainBody({ ...choice, prepare: 'auto' }, dataset, trees).transforms).toBe('auto')
+})
+
 it('takes parameters by their types, and leaves out what equals the default', () => {
   const params = { task: 'classification', depth: '5' }
   expect(trainBody({ ...choice, params }, dataset, trees).params).toEqual({ depth: 5 })

@@ -1,4 +1,4 @@
-import { COLLECTION_STYLE, dump, type Node, visit } from 'js-yaml'
+import { COLLECTION_STYLE, dump, type DumpOptions, type Node, visit } from 'js-yaml'
 import type { DagDocument } from './check-dag-document.ts'
 
 const isScalar = (node: Node): boolean => node.kind === 'scalar'
@@ -17,13 +17,18 @@ function flatten(node: Node): void {
   }
 }
 
+const options: DumpOptions = {
+  noRefs: true,
+  lineWidth: -1,
+  transform: (documents) => visit(documents, flatten),
+}
+
 /**
  * The document as YAML: every key, number and text is kept, comments and aliases are not. Reading it again gives an
  * equal document. Texts that YAML 1.1 readers would take for something else (yes, 1_000, 2020-01-01) are quoted.
  */
-export const dumpDagDocument = (document: DagDocument): string =>
-  dump(document, {
-    noRefs: true,
-    lineWidth: -1,
-    transform: (documents) => visit(documents, flatten),
-  })
+export const dumpDagDocument = (document: DagDocument): string => dump(document, options)
+
+/** As `dumpDagDocument`, with one line for each operator and one for its edges. */
+export const dumpCompactDagDocument = (document: DagDocument): string =>
+  dump(document, { ...options, flowLevel: 3 })

@@ -16,7 +16,15 @@ export const outputFormats = ['parquet', 'csv'] as const
 export const downloadFormats = [...outputFormats, 'spreadsheet'] as const
 
 /** Steps that may stand in front of a trainer; each is the algorithm `algo_local_<step>`. */
-export const trainTransforms = ['fill_missing', 'label_encode', 'standardize'] as const
+export const trainTransforms = [
+  'fill_missing',
+  'label_encode',
+  'standardize',
+  'one_hot',
+  'date_parts',
+  'tfidf',
+  'binning',
+] as const
 export type TrainTransform = (typeof trainTransforms)[number]
 
 const nameSchema = textSchema(150)
@@ -39,6 +47,11 @@ const byRemainderSchema = z.strictObject({
   remainder: z.int().min(0).default(0).describe('Rows with this remainder are held out.'),
 })
 
+const transformSchema = z.union([
+  z.enum(trainTransforms),
+  z.strictObject({ type: z.enum(trainTransforms), params: jsonObjectSchema.default({}) }),
+])
+
 export const trainBodySchema = named(
   'TrainBody',
   z.strictObject({
@@ -53,15 +66,11 @@ export const trainBodySchema = named(
       .optional()
       .describe('Columns to learn from. Default: all but the target (of cluster models: all numeric ones).'),
     transforms: z
-      .array(
-        z.union([
-          z.enum(trainTransforms),
-          z.strictObject({ type: z.enum(trainTransforms), params: jsonObjectSchema.default({}) }),
-        ]),
-      )
-      .max(10)
-      .default([])
-      .describe('Steps before training, in order, fitted on the training rows; they travel with the model.'),
+      .union([z.literal('auto'), z.array(transformSchema).max(10)])
+      .optional()
+      .describe(
+        'Steps before training, in order, fitted on the training rows; they travel with the model. `auto`: chosen by the types of the columns; `[]`: none. Default: `auto`, but linear models, k-means, GBDT and forests take numbers without gaps as they are.',
+      ),
     split: z
       .union([shareSchema, byShareSchema, byRemainderSchema])
       .optional()
@@ -118,6 +127,10 @@ export const submittedTaskSchema = named(
     run_id: z.string(),
     dag_name: z.string(),
     dag_version: z.int(),
+    dag_source: z
+      .string()
+      .optional()
+      .describe('Of a training: its DAG as short YAML, to be kept, changed and run.'),
     state: z.enum(taskStates),
     model: z
       .object({ name: z.string(), version: z.int() })

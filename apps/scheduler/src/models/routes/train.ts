@@ -21,7 +21,7 @@ export const trainRoutes: readonly Route[] = [
       'Trains an algorithm on a data set: holds rows out, prepares, fits, measures and deploys, as asked.',
     description: [
       'The request becomes a DAG, `train-<name>`, which is registered and run as if it had been sent; `GET /api/v1/dags`',
-      'has it. All problems are listed at once: algorithms, parameters and columns that do not exist, with the nearest',
+      'has it, and `dag_source` of the answer is its short form. All problems are listed at once: algorithms, parameters and columns that do not exist, with the nearest',
       'names.',
     ].join('\n'),
     access: 'editor',
@@ -34,6 +34,7 @@ export const trainRoutes: readonly Route[] = [
       'VALIDATION_DATASET_MISSING',
       'CONFLICT_DAG_SETTINGS',
       'CONFLICT_IDEMPOTENCY_KEY',
+      'LIMIT_DOCUMENTS',
       'LIMIT_OPEN_RUNS',
     ],
     takesWork: true,

@@ -7,6 +7,8 @@ import {
   type ProblemView,
   type TrainBody,
 } from '@celeriac/contracts'
+import { isNumeric } from './column-kinds.ts'
+import { namedTransforms, transformOf, withEncodedFeatures } from './named-transforms.ts'
 import {
   isSupervisedTrainer,
   textOf,
@@ -42,9 +44,11 @@ export function checkTraining(
     )
   const split = splitOf(body)
   const { target, features, params } = learnt(body, trainer, columns, split, report)
-  const transforms = body.transforms.map((given, index) =>
-    transformOf(given, { index, target, features, columns, params }, algorithms, report),
-  )
+  const transforms: TrainingTransform[] = []
+  for (const given of namedTransforms(body))
+    transforms.push(
+      transformOf(given, { earlier: transforms, target, features, columns, params }, algorithms, report),
+    )
   if (columns !== null) {
     checkColumns({ body, split, target, features, params, transforms }, columns, trainer, report)
   }
@@ -67,22 +71,21 @@ export function checkTraining(
     )
   if (split !== null && 'column' in split && split.remainder >= split.modulus)
     report('invalid_value', 'split.remainder', `must be less than the modulus ${split.modulus}`)
-  if (problems.length > 0 || trainer === null) return { problems }
-  return {
-    training: {
-      trainer,
-      dataset: body.dataset,
-      params,
-      target,
-      columns: features === null ? null : columnsToRead(body, { split, target, features, params, trainer }),
-      transforms,
-      split,
-      evaluation,
-      deploy: body.deploy,
-      name: body.name ?? body.deploy?.name ?? trainer.algo_name.replace(/^algo_(local_)?/, ''),
-    },
-    warnings,
+  if (problems.length > 0 || trainer === null || columns === null) return { problems }
+  const training: Training = {
+    trainer,
+    dataset: body.dataset,
+    params,
+    target,
+    columns: features === null ? null : columnsToRead(body, { split, target, features, params, trainer }),
+    transforms,
+    withheld: [],
+    split,
+    evaluation,
+    deploy: body.deploy,
+    name: body.name ?? body.deploy?.name ?? trainer.algo_name.replace(/^algo_(local_)?/, ''),
   }
+  return { training: withEncodedFeatures(training, columns), warnings }
 }
 
 function findTrainer(name: string, algorithms: AlgorithmCatalog, report: Report): AlgorithmManifest | null {
@@ -147,7 +150,7 @@ function learnt(
       ? named
       : columns
           .filter(({ name }) => name !== target && name !== splitColumn && name !== given['weight_col'])
-          .filter(({ type }) => isSupervised || type === 'integer' || type === 'number' || type === 'boolean')
+          .filter((column) => isSupervised || isNumeric(column))
           .map(({ name }) => name)
   return {
     target: isSupervised ? target : null,
@@ -158,39 +161,6 @@ function learnt(
       ...(isSupervised && target !== null ? { y_col: target } : {}),
     },
   }
-}
-
-/** A step with defaults that leave alone what is no feature. */
-function transformOf(
-  given: TrainBody['transforms'][number],
-  about: Learnt & { readonly index: number; readonly columns: readonly DatasetColumn[] | null },
-  algorithms: AlgorithmCatalog,
-  report: Report,
-): TrainingTransform {
-  const { type, params } = typeof given === 'string' ? { type: given, params: {} } : given
-  const algorithm = `algo_local_${type}`
-  const own = params as JsonObject
-  const { target, features, columns } = about
-  const kept = [target, textOf(about.params['weight_col'])].filter((name) => name !== null)
-  const known = algorithms.get(algorithm)?.params.properties ?? {}
-  if (type !== 'label_encode') {
-    const isOpen = own['columns'] === undefined && own['exclude'] === undefined
-    const isNeeded = isOpen && kept.length > 0 && Object.hasOwn(known, 'exclude')
-    return { type, algorithm, params: isNeeded ? { ...own, exclude: kept } : own }
-  }
-  if (own['columns'] !== undefined || own['template'] !== undefined || columns === null)
-    return { type, algorithm, params: own }
-  const texts = columns
-    .filter(({ name, type: kind }) => kind === 'string' && !kept.includes(name))
-    .filter(({ name }) => features === null || features.includes(name))
-    .map(({ name }) => name)
-  if (texts.length > 0) return { type, algorithm, params: { ...own, columns: texts } }
-  report(
-    'nothing_to_encode',
-    `transforms.${about.index}`,
-    'no feature is text; leave the step out, or name its columns in params.columns',
-  )
-  return { type, algorithm, params: own }
 }
 
 function pathOfParam(name: string, body: TrainBody): string {
@@ -212,6 +182,15 @@ function evaluationOf(
   report: Report,
 ): Training['evaluation'] {
   if (evaluate === false || (evaluate === undefined && split === null) || trainer === null) return null
+  if (trainer.algo_name === 'algo_local_isolation_forest') {
+    if (evaluate !== undefined)
+      report(
+        'invalid_value',
+        'evaluate',
+        'anomalies have neither labels nor clusters to be measured by; leave evaluate out',
+      )
+    return null
+  }
   // What measures models with a target sees from the scored rows whether they are classes or numbers.
   const evaluator = isSupervisedTrainer(trainer) ? 'algo_local_model_eval' : 'algo_local_cluster_eval'
   const manifest = algorithms.get(evaluator)

@@ -1,4 +1,4 @@
-import { AppError } from '@celeriac/core'
+import { AppError, isAppError, type DatasetRecord } from '@celeriac/core'
 import {
   dumpDagDocument,
   type DagDocument,
@@ -9,10 +9,13 @@ import {
 import { isoOf } from '../../http/instant.ts'
 import { registerDocument } from '../../dags/register-document.ts'
 import { submitRun, type Submission, type SubmissionDeps } from '../../runs/submit-run.ts'
+import { datasetPreviews } from '../../datasets/dataset-previews.ts'
 import { checkTraining } from './check-training.ts'
+import { choosePreparation } from './choose-preparation.ts'
+import type { Sample } from './column-kinds.ts'
 import { taskStatus } from './task-status.ts'
 import { stagesOf } from './task-view.ts'
-import { trainDocument } from './train-document.ts'
+import { trainDocument, trainSource } from './train-document.ts'
 
 /** Who asks, and how often the same request may come. */
 export type Requester = Pick<Submission, 'idempotencyKey' | 'submittedBy'>
@@ -29,9 +32,25 @@ export async function submitTraining(
   const [dataset] = await deps.store.findDatasets([body.dataset])
   const checked = checkTraining(body, dataset?.columns ?? null, deps.algorithms)
   if ('problems' in checked) throw trainingInvalid(checked.problems)
-  const document = trainDocument(checked.training, deps.algorithms)
-  const { warnings } = checked
-  return submitDocument({ document, warnings, model: null, idempotencyKey, submittedBy }, deps)
+  const chosen =
+    dataset === undefined
+      ? checked
+      : await choosePreparation({ body, training: checked.training, dataset }, () => sampleOf(dataset))
+  if ('problems' in chosen) throw trainingInvalid(chosen.problems)
+  const document = trainDocument(chosen.training, deps.algorithms)
+  const warnings = [...checked.warnings, ...chosen.warnings]
+  const task = await submitDocument({ document, warnings, model: null, idempotencyKey, submittedBy }, deps)
+  return { ...task, dag_source: trainSource(chosen.training, deps.algorithms) }
+}
+
+/** Workers read some files that the scheduler cannot, such as Parquet with a rare compression. Then the types alone decide. */
+async function sampleOf(dataset: DatasetRecord): Promise<Sample> {
+  try {
+    return await datasetPreviews.of(dataset)
+  } catch (error) {
+    if (isAppError(error) && error.code === 'LIMIT_DOCUMENTS') throw error
+    return { sampled_rows: 0, columns: [] }
+  }
 }
 
 export const trainingInvalid = (problems: readonly ProblemView[]): AppError =>

@@ -1,5 +1,6 @@
 import type { JsonObject } from '@celeriac/core'
 import type { AlgorithmCatalog, DagDocument } from '@celeriac/contracts'
+import { shortSource } from './short-source.ts'
 import type { Training, TrainingSplit } from './training.ts'
 import { documentOf, type Step } from './training-steps.ts'
 
@@ -20,12 +21,17 @@ export function trainDocument(training: Training, algorithms: Pick<AlgorithmCata
   return documentOf(`train-${training.name}`, stepsOf(training), algorithms)
 }
 
+/** The same DAG as a text to keep and change. */
+export const trainSource = (training: Training, algorithms: Pick<AlgorithmCatalog, 'get'>): string =>
+  shortSource(`train-${training.name}`, stepsOf(training), algorithms)
+
 function stepsOf({
   trainer,
   dataset,
   params,
   columns,
   transforms,
+  withheld,
   split,
   evaluation,
   deploy,
@@ -42,13 +48,17 @@ function stepsOf({
     table = add('split', 'algo_local_split_data', splitParams(split), [at(0, table)])
     held = { from: 'split', fromPort: 1 }
   }
-  for (const [index, { type, algorithm, params: given }] of transforms.entries()) {
+  for (const [index, { type, algorithm, params: given, heldOutParams }] of transforms.entries()) {
     const id = transforms.findIndex((other) => other.type === type) === index ? type : `${type}_${index + 1}`
     table = add(id, algorithm, given, [at(0, table)])
     if (held !== null && evaluation !== null)
-      held = add(`${id}_held_out`, algorithm, given, [at(0, held), at(1, { from: id, fromPort: 1 })])
+      held = add(`${id}_held_out`, algorithm, heldOutParams, [at(0, held), at(1, { from: id, fromPort: 1 })])
   }
-  const model = add('train', trainer.algo_name, params, [at(0, table)])
+  const features =
+    withheld.length === 0
+      ? table
+      : add('features', 'algo_local_select_columns', { exclude: [...withheld] }, [at(0, table)])
+  const model = add('train', trainer.algo_name, params, [at(0, features)])
   let report: Source | null = null
   if (evaluation !== null) {
     const scored = add('predict', 'algo_local_model_predict', {}, [at(0, held ?? table), at(1, model)])

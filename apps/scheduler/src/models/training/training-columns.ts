@@ -1,6 +1,7 @@
 /** The columns that a training names, and what of the data set it needs. */
 import type { DatasetColumn, JsonObject, JsonValue } from '@celeriac/core'
 import { nearestName, type AlgorithmManifest, type TrainBody } from '@celeriac/contracts'
+import { namedTransforms } from './named-transforms.ts'
 import { textOf, type Learnt, type TrainingSplit, type TrainingTransform } from './training.ts'
 import type { Report } from './training-problems.ts'
 
@@ -52,16 +53,17 @@ function madeColumns({ type, params }: TrainingTransform, names: readonly string
   if (type === 'fill_missing')
     return params['indicator'] === true ? names.map((name) => `${name}_missing`) : []
   if (params['keep_original'] !== true) return []
-  const suffix = textOf(params['suffix']) ?? (type === 'standardize' ? '_std' : '_index')
+  const suffix =
+    textOf(params['suffix']) ?? (type === 'standardize' ? '_std' : type === 'binning' ? '_bin' : '_index')
   return names.map((name) => name + suffix)
 }
 
-const listOf = (names: readonly string[]): string =>
+export const listOf = (names: readonly string[]): string =>
   names.slice(0, 30).join(', ') + (names.length > 30 ? ', …' : '')
 
 /** Features, and what else is needed of the table. Columns that steps make are not in the file. */
 export function columnsToRead(
-  { transforms }: TrainBody,
+  body: TrainBody,
   about: {
     readonly split: TrainingSplit | null
     readonly target: string | null
@@ -71,7 +73,9 @@ export function columnsToRead(
   },
 ): readonly string[] | null {
   // Steps with parameters may need any column, or make the features from others.
-  if (transforms.some((given) => typeof given === 'object' && Object.keys(given.params).length > 0))
+  if (
+    namedTransforms(body).some((given) => typeof given === 'object' && Object.keys(given.params).length > 0)
+  )
     return null
   const { split, target, features, params, trainer } = about
   const others = columnParams(trainer, params).flatMap(({ value }) => [value].flat())

@@ -12,6 +12,8 @@ export interface Training {
   /** What is read of the data set; null: all of it. */
   readonly columns: readonly string[] | null
   readonly transforms: readonly TrainingTransform[]
+  /** Columns that are read, for the split for example, and taken out in front of the trainer. */
+  readonly withheld: readonly string[]
   readonly split: TrainingSplit | null
   /** Null: nothing is evaluated. */
   readonly evaluation: { readonly evaluator: string; readonly params: JsonObject } | null
@@ -24,6 +26,8 @@ export interface TrainingTransform {
   readonly type: TrainTransform
   readonly algorithm: string
   readonly params: JsonObject
+  /** Those of the operator that applies the fitted step to the rows held out. */
+  readonly heldOutParams: JsonObject
 }
 
 export type TrainingSplit = Extract<Exclude<TrainBody['split'], undefined>, object>
@@ -41,3 +45,10 @@ export const isSupervisedTrainer = ({ params }: AlgorithmManifest): boolean =>
 
 export const textOf = (value: JsonValue | undefined): string | null =>
   typeof value === 'string' ? value : null
+
+/** The names in a parameter that holds one or a list of them. */
+export const namesIn = (value: unknown): string[] => [value].flat().filter((name) => typeof name === 'string')
+
+/** Target and weight: the trainer needs them as they are, and they are no features. */
+export const labelsOf = ({ target, params }: Pick<Learnt, 'target' | 'params'>): string[] =>
+  namesIn([target, params['weight_col']])

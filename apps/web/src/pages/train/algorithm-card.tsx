@@ -18,7 +18,8 @@ export function AlgorithmCard({ choice, change, faults, dataset, manifest }: Col
     .filter((each) => !isOnSpark(each))
   const supervised = isSupervised(manifest)
   const features = choice.features ?? usualFeatures(dataset.columns, choice.target, supervised)
-  const prepare = { ...usualPreparations(dataset.columns, features, choice.algorithm), ...choice.prepare }
+  const { prepare } = choice
+  const usual = usualPreparations(dataset.columns, features, choice.algorithm)
   return (
     <Card title={t('train.how')}>
       <Select
@@ -34,14 +35,20 @@ export function AlgorithmCard({ choice, change, faults, dataset, manifest }: Col
         onChange={(algorithm) => change({ algorithm, features: null, params: {} })}
       />
       <div role="group" aria-label={t('train.prepare')} className={styles['checks']}>
-        {preparations.map((each) => (
-          <Checkbox
-            key={each}
-            label={t(`train.${each}`)}
-            isSelected={prepare[each]}
-            onChange={(isOn) => change({ prepare: { ...choice.prepare, [each]: isOn } })}
-          />
-        ))}
+        <Checkbox
+          label={t('train.auto')}
+          isSelected={prepare === 'auto'}
+          onChange={(isOn) => change({ prepare: isOn ? 'auto' : {} })}
+        />
+        {prepare !== 'auto' &&
+          preparations.map((each) => (
+            <Checkbox
+              key={each}
+              label={t(`train.${each}`)}
+              isSelected={prepare[each] ?? usual[each]}
+              onChange={(isOn) => change({ prepare: { ...prepare, [each]: isOn } })}
+            />
+          ))}
       </div>
       <ParamsFields
         manifest={manifest}

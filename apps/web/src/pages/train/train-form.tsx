@@ -29,7 +29,7 @@ const initial: TrainingChoice = {
   algorithm: 'algo_local_model_gbdt',
   target: null,
   features: null,
-  prepare: {},
+  prepare: 'auto',
   test: '20',
   model: null,
   serves: false,
@@ -78,7 +78,7 @@ export function TrainForm({ dataset: id, onDataset, onStarted }: TrainFormProps)
           value={id}
           fault={faults.at('dataset')}
           onChange={(next) => {
-            change({ target: null, features: null, prepare: {} })
+            change({ target: null, features: null, prepare: 'auto' })
             onDataset(next)
           }}
         />

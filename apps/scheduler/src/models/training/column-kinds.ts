@@ -1,0 +1,51 @@
+/** What a column is to a model, judged by its type and by the first rows of the data set. */
+import type { DatasetPreviewView } from '@celeriac/contracts'
+import type { DatasetColumn } from '@celeriac/core'
+
+export type ColumnKind = 'number' | 'category' | 'date' | 'free_text' | 'id' | 'empty'
+
+export type Sample = Pick<DatasetPreviewView, 'sampled_rows' | 'columns'>
+
+export interface Feature extends DatasetColumn {
+  readonly kind: ColumnKind
+}
+
+/** Among fewer values it is no surprise that all differ. */
+const leastValues = 20
+
+export const isNumeric = ({ type }: DatasetColumn): boolean =>
+  type === 'integer' || type === 'number' || type === 'boolean'
+
+/** @param rows of the whole data set, where they are known */
+export function withKinds(columns: readonly DatasetColumn[], rows: number | null, sample: Sample): Feature[] {
+  const seen = new Map(sample.columns.map((column) => [column.name, column]))
+  return columns.map((column) => ({
+    ...column,
+    kind:
+      rows !== null && column.nulls === rows
+        ? 'empty'
+        : kindOf(column, seen.get(column.name), sample.sampled_rows),
+  }))
+}
+
+function kindOf(
+  column: DatasetColumn,
+  seen: Sample['columns'][number] | undefined,
+  rows: number,
+): ColumnKind {
+  if (column.type === 'date' || column.type === 'datetime') return 'date'
+  const usual = isNumeric(column) ? 'number' : 'category'
+  if (seen === undefined || rows - seen.nulls < leastValues) return usual
+  if (column.type === 'integer' && seen.distinct === rows) {
+    // Prices can all differ too, so a number is an id only by its name or by counting the rows.
+    const { min = Number.NaN, max } = seen.numbers ?? {}
+    const countsRows = (min === 0 || min === 1) && max === min + rows - 1
+    return countsRows || isNamedLikeId(column.name) ? 'id' : usual
+  }
+  if (column.type !== 'string' || seen.distinct <= (rows - seen.nulls) / 2) return usual
+  const phrases = seen.top.filter(({ value }) => /\S\s+\S+\s+\S/.test(value.slice(0, 200)))
+  return phrases.length > seen.top.length / 2 ? 'free_text' : 'id'
+}
+
+const isNamedLikeId = (name: string): boolean =>
+  /(^|[\s_.-])(id|key|no)$|^index$/i.test(name) || /[a-z]I[dD]$/.test(name)

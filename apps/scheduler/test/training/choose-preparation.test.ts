@@ -1,0 +1,132 @@
+import { dumpDagDocument, parseDagDocument, trainBodySchema } from '@celeriac/contracts'
+import type { DatasetColumn } from '@celeriac/core'
+import { builtinAlgorithmsDir, loadAlgorithms } from '@celeriac/runtime'
+import { expect, test } from 'vitest'
+import { describeColumns } from '../../src/datasets/describe-columns.ts'
+import { checkTraining } from '../../src/models/training/check-training.ts'
+import { choosePreparation } from '../../src/models/training/choose-preparation.ts'
+import { trainDocument, trainSource } from '../../src/models/training/train-document.ts'
+import { needsOf } from '../../src/models/training/trainer-needs.ts'
+
+const algorithms = await loadAlgorithms([builtinAlgorithmsDir()])
+const table: Record<string, [DatasetColumn['type'], (row: number) => string | number | null]> = {
+  line: ['integer', (row) => row + 1],
+  customerId: ['integer', (row) => 900 + row * 7],
+  paid: ['integer', (row) => 900 + row * 7],
+  age: ['integer', (row) => (row % 9 === 0 ? null : 20 + (row % 7))],
+  city: ['string', (row) => `city ${row % 4}`],
+  code: ['string', (row) => `A-${row}`],
+  note: ['string', (row) => `called us ${row} times`],
+  joined: ['date', (row) => `${1980 + row}-01-02`],
+  unused: ['string', () => null],
+  left: ['integer', (row) => row % 2],
+}
+const rows = Array.from({ length: 40 }, (_, row) =>
+  Object.values(table).map(([, cell]) => cell(row)?.toString() ?? null),
+)
+const columns = Object.entries(table).map(([name, [type]], at) => ({
+  name,
+  type,
+  nulls: rows.filter((row) => row[at] === null).length,
+}))
+const sample = { sampled_rows: rows.length, columns: describeColumns(columns, rows) }
+
+function planOf(source: string) {
+  const parsed = parseDagDocument(source, { algorithms })
+  if (!parsed.ok) throw new Error(JSON.stringify(parsed.problems))
+  return parsed.plan
+}
+
+/** Whatever is asked for, the short text and the registered document must be one valid DAG. */
+async function prepare(given: object) {
+  const body = trainBodySchema.parse({
+    algorithm: 'algo_local_model_2c_l',
+    dataset: 7,
+    target: 'left',
+    split: 0.2,
+    ...given,
+  })
+  const checked = checkTraining(body, columns, algorithms)
+  if ('problems' in checked) throw new Error(JSON.stringify(checked.problems))
+  const dataset = { columns, rows: rows.length }
+  const chosen = await choosePreparation({ body, training: checked.training, dataset }, () =>
+    Promise.resolve(sample),
+  )
+  if ('problems' in chosen) throw new Error(JSON.stringify(chosen.problems))
+  const { training, warnings } = chosen
+  const plan = planOf(trainSource(training, algorithms))
+  expect(plan).toEqual(planOf(dumpDagDocument(trainDocument(training, algorithms))))
+  const params = Object.fromEntries(plan.operators.map((operator) => [operator.id, operator.params]))
+  return { steps: training.transforms.map(({ type }) => type), params, warnings }
+}
+
+test('ids, free text and empty columns are left out, and the answer says so', async () => {
+  const { params, warnings } = await prepare({})
+  expect(params).toMatchObject({
+    read: { columns: ['paid', 'age', 'city', 'joined', 'left'] },
+    date_parts: { columns: ['joined'] },
+    fill_missing: { exclude: ['left', 'city'] },
+    standardize: { exclude: ['left'] },
+    one_hot: { columns: ['city'] },
+  })
+  expect(warnings).toMatchObject([
+    {
+      code: 'columns_left_out',
+      message: expect.stringMatching(/line .*customerId .*code .*note \(free text\), unused/),
+    },
+  ])
+})
+
+test.each([
+  ['model_2c_l', {}, ['date_parts', 'fill_missing', 'standardize', 'one_hot']],
+  ['model_forest', {}, ['date_parts', 'fill_missing', 'one_hot']],
+  ['model_hist_gbdt', {}, ['date_parts']],
+  ['model_scorecard', {}, ['date_parts', 'binning']],
+  ['model_knn', { features: ['paid'] }, ['standardize']],
+  ['model_2c_l', { features: ['note', 'code'] }, ['one_hot', 'tfidf']],
+  ['model_2c_l', { transforms: [] }, []],
+  ['kmeans', { target: undefined }, ['fill_missing', 'standardize']],
+  ['isolation_forest', { target: undefined }, ['fill_missing']],
+  [
+    'param_search',
+    { params: { algorithm: 'algo_local_model_hist_gbdt', space: { max_depth: [2, 3] } } },
+    ['date_parts'],
+  ],
+])('%s with %j gets %j', async (name, given, steps) => {
+  expect((await prepare({ algorithm: `algo_local_${name}`, ...given })).steps).toEqual(steps)
+})
+
+test('the needs of every built-in trainer are known', () => {
+  const params = { algorithm: 'algo_local_model_gbdt' }
+  const trainers = algorithms.all().filter(({ category }) => category === 'train')
+  expect(trainers.filter((trainer) => needsOf({ trainer, params }).isPrepared === 'if_asked')).toEqual([])
+})
+
+test('numbers without gaps reach a logistic regression as they are, unless auto is asked for', async () => {
+  expect(await prepare({ features: ['paid'] })).toMatchObject({
+    steps: [],
+    warnings: [{ code: 'not_scaled' }],
+  })
+  expect(await prepare({ features: ['paid'], transforms: 'auto' })).toMatchObject({
+    steps: ['standardize'],
+    warnings: [],
+  })
+})
+
+test.each(['auto', ['one_hot']].map((transforms) => ({ transforms })))(
+  'the column of the split is not learnt from behind $transforms',
+  async (given) => {
+    const { params } = await prepare({
+      ...given,
+      features: ['paid', 'city'],
+      split: { column: 'line', modulus: 5 },
+    })
+    expect(params).toMatchObject({ features: { exclude: ['line'] }, train: { x_cols: null } })
+  },
+)
+
+test('a request that leaves nothing to learn from is refused', async () => {
+  await expect(prepare({ features: ['unused'] })).rejects.toThrow(
+    'no column is left to learn from: unused (no values)',
+  )
+})
