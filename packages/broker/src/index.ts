@@ -3,7 +3,7 @@ export { createMemoryBroker, type MemoryBrokerOptions } from './memory/memory-br
 export { createMemoryServer, type MemoryServer } from './memory/memory-server.ts'
 export { brokerMetricTable, measureBroker } from './metrics.ts'
 export * from './delayed-delivery.ts'
-export { identityOf } from './message-properties.ts'
+export { forwardedOperations } from './forwarded-operations.ts'
 export * from './park-malformed.ts'
 export * from './parked-messages.ts'
 export { queueArguments } from './queue-arguments.ts'

@@ -1,3 +1,4 @@
+import { defined, hasNone, type Mutable } from '@celeriac/celery/protocol'
 import type { JsonObject, JsonValue, MessageProperties } from '@celeriac/core'
 
 const copyJson = (value: JsonValue): JsonValue => {
@@ -12,31 +13,22 @@ const copyHeaders = (headers: JsonObject): JsonObject => {
 }
 
 /**
- * What a message is, whose, and for whom: what stays when it is published again. Not how it is delivered: that is for
- * whoever publishes to say (queue, persistence, priority, time to live), and so are its headers.
+ * Picks the properties that stay when a message is published again. Whoever publishes it decides on the queue, the
+ * persistence, the priority, the time to live and the headers.
  */
 export function identityOf(source: MessageProperties): MessageProperties {
   const { contentType, contentEncoding, correlationId, replyTo, messageId, type, appId } = source
-  return {
-    ...(contentType === undefined ? {} : { contentType }),
-    ...(contentEncoding === undefined ? {} : { contentEncoding }),
-    ...(correlationId === undefined ? {} : { correlationId }),
-    ...(replyTo === undefined ? {} : { replyTo }),
-    ...(messageId === undefined ? {} : { messageId }),
-    ...(type === undefined ? {} : { type }),
-    ...(appId === undefined ? {} : { appId }),
-  }
+  return defined({ contentType, contentEncoding, correlationId, replyTo, messageId, type, appId })
 }
 
-/** The properties alone, as copies: a change by the publisher or by one consumer must not reach another. */
+/** Copies the properties, because a change by the publisher or by one consumer must not reach another. */
 export function copyProperties(source: MessageProperties): MessageProperties {
   const { priority, persistent, expirationMs, headers } = source
-  return {
-    ...identityOf(source),
-    ...(priority === undefined ? {} : { priority }),
-    persistent: persistent ?? false,
-    ...(expirationMs === undefined ? {} : { expirationMs }),
-    // An empty table counts as none: on the wire there is always one.
-    ...(headers === undefined || Object.keys(headers).length === 0 ? {} : { headers: copyHeaders(headers) }),
-  }
+  const copy: Mutable<MessageProperties> = identityOf(source)
+  if (priority !== undefined) copy.priority = priority
+  copy.persistent = persistent ?? false
+  if (expirationMs !== undefined) copy.expirationMs = expirationMs
+  // An empty table counts as none, because on the wire there is always one.
+  if (headers !== undefined && !hasNone(headers)) copy.headers = copyHeaders(headers)
+  return copy
 }

@@ -1,9 +1,10 @@
 import type { Broker, BrokerState } from '@celeriac/core'
 import type { MetricsOf, MetricsRegistry, MetricTable } from '@celeriac/runtime'
+import { forwardedOperations } from './forwarded-operations.ts'
 
 const brokerStates = ['connecting', 'open', 'blocked', 'closed'] as const satisfies readonly BrokerState[]
 
-/** Metrics of every user of the broker; the reference page lists the same (test-synced). */
+/** Every user of the broker reports these metrics. A test compares them with the reference page. */
 export const brokerMetricTable = {
   state: {
     type: 'gauge',
@@ -24,32 +25,25 @@ export const brokerMetricTable = {
   },
 } as const satisfies MetricTable
 
-/** The same broker with its state, its reconnects and the time of its confirms reported. */
+/** Wraps a broker so that it reports its state, its reconnects and the time of its confirms. */
 export function measureBroker(broker: Broker, registry: MetricsRegistry): Broker {
   const metrics = registry.register(brokerMetricTable)
   followState(broker, metrics)
   const confirms = metrics.confirmDuration
   return {
+    ...forwardedOperations(() => broker),
     get state() {
       return broker.state
     },
     isDurable: broker.isDurable,
     start: () => broker.start(),
     stop: () => broker.stop(),
-    opened: () => broker.opened(),
     publish: async (messages) => {
       const startedAt = performance.now()
       const outcomes = await broker.publish(messages)
       if (outcomes.length > 0) confirms.observe((performance.now() - startedAt) / 1_000)
       return outcomes
     },
-    consume: (options) => broker.consume(options),
-    declarePrivateQueue: (options) => broker.declarePrivateQueue(options),
-    declare: (declaration) => broker.declare(declaration),
-    undeclare: (names) => broker.undeclare(names),
-    purge: (queue) => broker.purge(queue),
-    deleteQueue: (queue) => broker.deleteQueue(queue),
-    depths: (queues) => broker.depths(queues),
     onState: (listener) => broker.onState(listener),
   }
 }

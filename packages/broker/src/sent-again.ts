@@ -5,22 +5,19 @@ import { identityOf } from './message-properties.ts'
 type Headers = Readonly<Record<string, JsonValue>>
 
 /**
- * Headers of a received message as they may be published again: without further routing keys, and without the history of
- * its dead-lettering, by which RabbitMQ before 4.0.1 takes a second delay for a cycle and drops the message silently.
+ * Gives the headers that may be published again, which excludes further routing keys and the history of dead-lettering.
+ * With that history RabbitMQ before 4.0.1 takes a second delay for a cycle and drops the message silently.
  */
 export const headersSentAgain = (headers: Headers = {}): Headers =>
   Object.fromEntries(Object.entries(headers).filter(([name]) => !isBrokerHeader(name)))
 
-/** The older name of the same function. */
-export const withoutDeaths = headersSentAgain
-
-/** The same, with that history: for whoever finds in it where the message belongs. */
+/** Keeps that history, for a reader who learns from it where the message belongs. */
 export const headersWithDeaths = (headers: Headers = {}): Headers =>
   Object.fromEntries(Object.entries(headers).filter(([name]) => !routingHeaders.has(name)))
 
 /**
- * A received message as it is published again to a queue. Every copy that leaves this system is made here, so that what
- * the first sender told the broker is not told again. `headers`: made by one of the functions above.
+ * Copies a received message for a queue. Every copy is made here, so that what the first sender told the broker is not
+ * told again. The `headers` must come from one of the functions above.
  */
 export const sentAgain = (
   delivery: MessageProperties & Pick<Delivery, 'body'>,

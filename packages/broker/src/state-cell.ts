@@ -1,7 +1,7 @@
 import { AppError, type BrokerState } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
 
-/** The state of a broker adapter, its listeners, and those who wait for it to open. */
+/** Holds the state of a broker adapter, its listeners, and those who wait for it to open. */
 export class StateCell {
   readonly #logger: Logger | undefined
   #value: BrokerState = 'closed'
@@ -17,7 +17,7 @@ export class StateCell {
     return this.#value
   }
 
-  /** Stopped for good. */
+  /** An adapter that has ended cannot be started again. */
   get isEnded(): boolean {
     return this.#isEnded
   }
@@ -32,7 +32,7 @@ export class StateCell {
     for (const listener of this.#listeners) this.#call(listener, state)
   }
 
-  /** Closed for good: whoever waits is turned away. */
+  /** Closes for good and turns away whoever waits. */
   end(): void {
     if (this.#isEnded) return
     this.set('closed')
@@ -50,10 +50,6 @@ export class StateCell {
   onChange(listener: (state: BrokerState) => void): () => void {
     this.#listeners.add(listener)
     return () => this.#listeners.delete(listener)
-  }
-
-  assertNotEnded(): void {
-    if (this.#isEnded) throw stoppedError()
   }
 
   /** A listener's defect must not end the loop that reports to it. */

@@ -2,26 +2,26 @@ import { AppError, partitionCount, type BindingSpec, type ExchangeSpec, type Que
 
 export type { BindingSpec, ExchangeSpec, ExchangeType, QueueSpec } from '@celeriac/core'
 
-/** Names, arguments and bindings of everything durable on the broker. Both adapters assert exactly this. */
+/** Lists the names, arguments and bindings of everything durable on the broker. Both adapters assert exactly this. */
 export interface Topology {
-  /** Put in front of every name; '' in production. */
+  /** This stands in front of every name. It is empty in production. */
   readonly prefix: string
   readonly exchanges: readonly ExchangeSpec[]
   readonly queues: readonly QueueSpec[]
   readonly bindings: readonly Extract<BindingSpec, { readonly queue: string }>[]
-  /** Celery's default queue, for plain tasks: classic and without arguments, so that stock clients can declare it. */
+  /** Celery's default queue is classic and has no arguments, so that stock clients can declare it. */
   readonly celeryQueue: string
-  /** Queue of the tasks of one executor. Throws CONFIG_INVALID for an executor that has none. */
+  /** Names the queue of the tasks of one executor. Throws CONFIG_INVALID for an executor that has none. */
   executorQueue(executor: string): string
-  /** Executors that have a queue: the built-in ones, then own ones. */
+  /** These executors have a queue. The built-in ones come first. */
   readonly executors: readonly string[]
-  /** Executors that operators may run on: `predict` takes calls, not operators. */
+  /** Operators may run on these executors, which excludes `predict` because it takes calls. */
   readonly operatorExecutors: readonly string[]
-  /** Event queue of an engine partition (0 … partitionCount − 1). Throws INTERNAL_ERROR outside of that. */
+  /** Names the event queue of an engine partition (0 … partitionCount − 1). Throws INTERNAL_ERROR outside of that. */
   eventQueue(partition: number): string
-  /** Messages that no consumer could handle; the engine consumes it. */
+  /** The engine consumes this queue of messages that no other consumer could handle. */
   readonly undelivered: string
-  /** Parked malformed messages; nobody consumes it. */
+  /** Malformed messages are parked in this queue, which nobody consumes. */
   readonly deadLetter: string
   readonly deadLetterExchange: string
   /**
@@ -29,26 +29,25 @@ export interface Topology {
    * it is told to publish to, with arguments of its own; an exchange it takes as it is.
    */
   readonly answerExchange: string
-  /** Celery's worker and task events (topic). */
+  /** This topic exchange carries Celery's worker and task events. */
   readonly eventExchange: string
-  /** Celery's remote control (fanout). */
+  /** This fanout exchange carries Celery's remote control. */
   readonly controlExchange: string
-  /** Answers to remote control (direct). */
+  /** This direct exchange carries the answers to remote control. */
   readonly controlReplyExchange: string
-  /** Live changes of runs, for browsers (fanout). */
+  /** This fanout exchange carries live changes of runs to browsers. */
   readonly liveExchange: string
-  /** News of models whose versions, aliases or traffic have changed, for schedulers and predict workers (fanout). */
+  /** This fanout exchange tells schedulers and predict workers that a model's versions, aliases or traffic changed. */
   readonly modelExchange: string
 }
 
-/** The built-in executors. */
+/** These executors are built in. */
 export const executorNames = ['local', 'dc', 'predict'] as const
-export type ExecutorName = (typeof executorNames)[number]
 
-/** Names of own executors; they are part of the names of queues. */
+/** The name of an own executor is restricted because it becomes part of the name of a queue. */
 const ownExecutorPattern = /^[a-z][a-z0-9_-]{0,31}$/
 
-/** Six deliveries: enough to outlive a rolling restart, few enough to end a task that kills its worker. */
+/** Six deliveries are enough to outlive a rolling restart, few enough to end a task that kills its worker. */
 const executorDeliveryLimit = 5
 /** Predictions have deadlines of a second or so: what waits behind a thousand others is late anyway. */
 const predictMaxLength = 1_000
@@ -56,44 +55,48 @@ const predictMaxLength = 1_000
 export interface TopologyOptions {
   /** Sets apart installations (and tests) that share a virtual host. @default '' */
   readonly prefix?: string
-  /** Own executors, beyond the built-in ones: each gets a queue like that of `local`. @default none */
+  /** Each of these own executors gets a queue like that of `local`. @default none */
   readonly executors?: readonly string[]
 }
 
-/** The one place of names on the broker. Throws CONFIG_INVALID for names that own executors cannot have. */
+/** This is the one place of names on the broker. Throws CONFIG_INVALID for names that own executors cannot have. */
 export function buildTopology({ prefix = '', executors = [] }: TopologyOptions = {}): Topology {
   const ownExecutors = [...new Set(executors)]
   const allExecutors = [...executorNames, ...ownExecutors]
   const named = (name: string): string => `${prefix}${name}`
-  const celeryQueue = named('celery')
-  const undelivered = named('celeriac.undelivered')
-  const deadLetter = named('celeriac.dead-letter')
-  const deadLetterExchange = named('celeriac.dlx')
-  const answerExchange = named('celeriac.answers')
-  const eventExchange = named('celeryev')
-  const controlExchange = named('celery.pidbox')
-  const controlReplyExchange = named('reply.celery.pidbox')
-  const liveExchange = named('celeriac.live')
-  const modelExchange = named('celeriac.models')
+  const names = {
+    celeryQueue: named('celery'),
+    undelivered: named('celeriac.undelivered'),
+    deadLetter: named('celeriac.dead-letter'),
+    deadLetterExchange: named('celeriac.dlx'),
+    answerExchange: named('celeriac.answers'),
+    eventExchange: named('celeryev'),
+    controlExchange: named('celery.pidbox'),
+    controlReplyExchange: named('reply.celery.pidbox'),
+    liveExchange: named('celeriac.live'),
+    modelExchange: named('celeriac.models'),
+  }
+  const { celeryQueue, undelivered, deadLetter, deadLetterExchange, answerExchange } = names
   const eventQueues = Array.from({ length: partitionCount }, (_, partition) =>
     named(`celeriac.events.${partition}`),
   )
   const toUndelivered = { exchange: deadLetterExchange, routingKey: undelivered }
 
   const topology: Topology = {
+    ...names,
     prefix,
     exchanges: [
       { name: deadLetterExchange, type: 'direct', isDurable: true },
       { name: answerExchange, type: 'direct', isDurable: true },
       { name: celeryQueue, type: 'direct', isDurable: true },
-      { name: eventExchange, type: 'topic', isDurable: true },
-      { name: controlExchange, type: 'fanout', isDurable: false },
-      { name: controlReplyExchange, type: 'direct', isDurable: false },
-      { name: liveExchange, type: 'fanout', isDurable: false },
-      { name: modelExchange, type: 'fanout', isDurable: false },
+      { name: names.eventExchange, type: 'topic', isDurable: true },
+      { name: names.controlExchange, type: 'fanout', isDurable: false },
+      { name: names.controlReplyExchange, type: 'direct', isDurable: false },
+      { name: names.liveExchange, type: 'fanout', isDurable: false },
+      { name: names.modelExchange, type: 'fanout', isDurable: false },
     ],
     queues: [
-      // Before the queues that dead-letter to it, so that no message can fall between.
+      // This comes before the queues that dead-letter to it, so that no message can fall between.
       { name: undelivered, type: 'quorum' },
       { name: deadLetter, type: 'quorum' },
       { name: celeryQueue, type: 'classic' },
@@ -116,7 +119,6 @@ export function buildTopology({ prefix = '', executors = [] }: TopologyOptions =
       { exchange: celeryQueue, queue: celeryQueue, routingKey: celeryQueue },
       ...eventQueues.map((queue) => ({ exchange: answerExchange, queue, routingKey: queue })),
     ],
-    celeryQueue,
     executors: allExecutors,
     operatorExecutors: ['local', 'dc', ...ownExecutors],
     executorQueue(executor) {
@@ -132,21 +134,12 @@ export function buildTopology({ prefix = '', executors = [] }: TopologyOptions =
       if (queue !== undefined) return queue
       throw new AppError('INTERNAL_ERROR', 'there is no such partition', { details: { partition } })
     },
-    undelivered,
-    deadLetter,
-    deadLetterExchange,
-    answerExchange,
-    eventExchange,
-    controlExchange,
-    controlReplyExchange,
-    liveExchange,
-    modelExchange,
   }
   refuseUnusableNames(ownExecutors, topology)
   return topology
 }
 
-/** Names that no queue can have, that are built in, or whose queue or exchange is something else already. */
+/** Refuses names that no queue can have, that are built in, or whose queue or exchange is something else already. */
 function refuseUnusableNames(ownExecutors: readonly string[], { prefix, queues, exchanges }: Topology): void {
   const taken = [...queues, ...exchanges].map(({ name }) => name)
   const problems = ownExecutors.flatMap((executor) => {
@@ -163,8 +156,12 @@ function refuseUnusableNames(ownExecutors: readonly string[], { prefix, queues, 
   })
 }
 
-/** The error of deleting a queue that every service asserts. */
+/** A queue that every service asserts cannot be deleted. */
 export const fixedQueue = (queue: string): AppError =>
   new AppError('CONFIG_INVALID', 'the queue belongs to the fixed topology and cannot be deleted', {
     details: { queue },
   })
+
+/** Equal bindings have equal keys. */
+export const bindingKey = ({ exchange, routingKey, ...target }: BindingSpec): string =>
+  JSON.stringify([exchange, routingKey, 'queue' in target ? target.queue : [target.toExchange]])

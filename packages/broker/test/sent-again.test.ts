@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { headersSentAgain, headersWithDeaths, sentAgain, withoutDeaths } from '@celeriac/broker'
+import { headersSentAgain, headersWithDeaths, sentAgain } from '@celeriac/broker'
 import type { Delivery } from '@celeriac/core'
 
 const kept = { id: 'i', cc: ['not a routing key'], 'x-my': 1, 'x-deathly': 2 }
@@ -8,7 +8,7 @@ const history = { 'x-death': [], 'x-first-death-queue': 'q', 'x-last-death-reaso
 
 test('further routing keys and the history of dead-lettering are taken out of headers, and nothing else', () => {
   expect(headersSentAgain({ ...routing, ...kept, ...history })).toEqual(kept)
-  expect(withoutDeaths({ ...kept, ...history })).toEqual(kept)
+  expect(headersSentAgain({ ...kept, ...history })).toEqual(kept)
   expect(headersWithDeaths({ ...routing, ...kept, ...history })).toEqual({ ...kept, ...history })
   expect(headersSentAgain(undefined)).toEqual({})
 })

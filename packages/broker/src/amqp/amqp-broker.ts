@@ -1,5 +1,5 @@
 /**
- * The Broker port on RabbitMQ, by amqplib.
+ * Implements the Broker port on RabbitMQ with amqplib.
  *
  *   ConnectionPair ─┬─ Session (a physical connection) ─── Publisher: two confirm channels
  *                   └─ Session ─┬─ Subscription ×n: a channel each
@@ -27,33 +27,30 @@ import { StateCell, stoppedError } from '../state-cell.ts'
 import { fixedQueue, type Topology } from '../topology.ts'
 import { parseBrokerUrl } from './broker-url.ts'
 import { ConnectionPair } from './connection-pair.ts'
-import { declareAll } from './declare-topology.ts'
+import { Declarations } from './declarations.ts'
+import { declareAll, declareExclusiveQueue } from './declare-topology.ts'
 import { pause } from './pause.ts'
-import { PrivateQueues } from './private-queues.ts'
 import { Publisher } from './publisher.ts'
-import { deleteQueue, purgeQueue } from './queue-operations.ts'
-import { readDepths } from './read-depths.ts'
-import { RunTimeDeclarations } from './run-time-declarations.ts'
+import { deleteQueue, purgeQueue, readDepths } from './queue-operations.ts'
 import type { Session } from './session.ts'
 import { Subscription } from './subscription.ts'
-import { TopologyRepair } from './topology-repair.ts'
 
 export interface AmqpBrokerOptions {
-  /** `amqp://user:password@host:port/vhost`, or `amqps:`. */
+  /** The URL has the form `amqp://user:password@host:port/vhost`, or begins with `amqps:`. */
   readonly url: string
   readonly topology: Topology
-  /** Name of its connections in RabbitMQ's management tools; ` (publishing)` follows that of the one that publishes. */
+  /** RabbitMQ's management tools show this name. The connection that publishes adds ` (publishing)` to it. */
   readonly name: string
   readonly logger: Logger
-  /** How long the first connection may take, and each attempt after it. Default 10,000. */
+  /** The first connection may take this long, and so may each later attempt. @default 10,000 */
   readonly connectTimeoutMs?: number
   /** A dead peer is noticed after two to three of these. Default 10; 0 = never. A `heartbeat` in the URL wins. */
   readonly heartbeatS?: number
   /** A message without an outcome becomes `unknown` after this time, sent or not. Default 10,000. */
   readonly publishTimeoutMs?: number
-  /** How long `stop` waits: for confirms, then for the broker's goodbye. Default 2,000 each. */
+  /** `stop` waits this long for confirms, and as long again for the broker's goodbye. @default 2,000 */
   readonly stopGraceMs?: number
-  /** Delays between attempts to connect, in milliseconds. Default 100, doubled each time up to 5,000, jittered. */
+  /** The jittered delay between attempts to connect doubles from `minMs` to `maxMs`. @default 100 and 5,000 */
   readonly reconnect?: { readonly minMs: number; readonly maxMs: number }
 }
 
@@ -68,40 +65,26 @@ class AmqpBroker implements Broker {
   readonly #state: StateCell
   readonly #connections: ConnectionPair
   readonly #publisher: Publisher
-  readonly #topologyQueues: ReadonlySet<string>
-  readonly #declarations: RunTimeDeclarations
-  readonly #repair: TopologyRepair
-  readonly #privateQueues: PrivateQueues
+  readonly #declarations: Declarations
   readonly #subscriptions = new Set<Subscription>()
   #stopped: Promise<void> | null = null
 
   constructor(options: AmqpBrokerOptions) {
-    const {
-      url,
-      topology,
-      name,
-      connectTimeoutMs = 10_000,
-      heartbeatS = 10,
-      publishTimeoutMs = 10_000,
-    } = options
+    const { url, name, connectTimeoutMs = 10_000, heartbeatS = 10, publishTimeoutMs = 10_000 } = options
     const { minMs, maxMs } = options.reconnect ?? { minMs: 100, maxMs: 5_000 }
     this.#stopGraceMs = options.stopGraceMs ?? 2_000
     this.#logger = options.logger.child({ component: 'broker' })
     this.#state = new StateCell(this.#logger)
     this.#backoff = { max: Infinity, backoffMs: minMs, backoffMaxMs: maxMs, jitter: true }
-    this.#topologyQueues = new Set(topology.queues.map((queue) => queue.name))
-    this.#declarations = new RunTimeDeclarations(this.#logger)
-    this.#repair = new TopologyRepair(topology, this.#declarations, this.#logger)
-    this.#privateQueues = new PrivateQueues(this.#logger)
-    const topologyExchanges = new Set(topology.exchanges.map((exchange) => exchange.name))
+    this.#declarations = new Declarations(options.topology, this.#logger)
     this.#publisher = new Publisher({
       logger: this.#logger,
       backoff: this.#backoff,
       timeoutMs: publishTimeoutMs,
-      isKnownExchange: (name) => topologyExchanges.has(name) || this.#declarations.hasExchange(name),
-      repair: (session) => this.#repair.declare(session),
+      isKnownExchange: (name) => this.#declarations.hasExchange(name),
+      repair: (session) => this.#declarations.repair(session),
       onReturned: (exchange, routingKey) =>
-        this.#repair.onReturned(this.#connections.session, exchange, routingKey),
+        this.#declarations.onReturned(this.#connections.session, exchange, routingKey),
     })
     this.#connections = new ConnectionPair({
       address: parseBrokerUrl(url, heartbeatS),
@@ -110,10 +93,7 @@ class AmqpBroker implements Broker {
       backoff: this.#backoff,
       logger: this.#logger,
       state: this.#state,
-      declare: async (session) => {
-        await this.#repair.declare(session)
-        await this.#privateQueues.declareAll(session)
-      },
+      declare: (session) => this.#declarations.prepare(session),
       publish: (session) => this.#publisher.attach(session),
       consume: (session) => {
         for (const subscription of this.#subscriptions) subscription.attach(session)
@@ -154,10 +134,7 @@ class AmqpBroker implements Broker {
     const subscription = new Subscription(options, {
       logger: this.#logger,
       backoff: this.#backoff,
-      repair: async (session, queue) => {
-        await this.#repair.declare(session)
-        await this.#privateQueues.declare(session, queue)
-      },
+      repair: (session, queue) => this.#declarations.repair(session, queue),
       onGone: (gone) => this.#subscriptions.delete(gone),
     })
     this.#subscriptions.add(subscription)
@@ -169,15 +146,15 @@ class AmqpBroker implements Broker {
 
   async declarePrivateQueue(options: PrivateQueueOptions): Promise<void> {
     this.#assertStarted()
-    this.#privateQueues.add(options)
+    this.#declarations.privateQueues.set(options.name, options)
     const { session } = this.#connections
     // Without a connection the next one declares it.
     if (session === null) return this.opened()
     try {
-      await this.#privateQueues.declare(session, options.name)
+      await declareExclusiveQueue(session, options)
     } catch (error) {
       if (!session.isOpen) return this.opened()
-      this.#privateQueues.remove(options.name)
+      this.#declarations.privateQueues.delete(options.name)
       throw error
     }
   }
@@ -187,11 +164,10 @@ class AmqpBroker implements Broker {
     const { session } = this.#connections
     try {
       if (session !== null) await declareAll(session, declaration)
-      this.#declarations.add(declaration)
     } catch (error) {
       if (session?.isOpen === true) throw error
-      this.#declarations.add(declaration)
     }
+    this.#declarations.add(declaration)
     // Without a connection the next one declares it.
     if (session?.isOpen !== true) await this.opened()
   }
@@ -205,10 +181,10 @@ class AmqpBroker implements Broker {
   }
 
   async deleteQueue(queue: string): Promise<void> {
-    if (this.#topologyQueues.has(queue)) throw fixedQueue(queue)
+    if (this.#declarations.isFixedQueue(queue)) throw fixedQueue(queue)
     const session = this.#openSession()
     this.#declarations.remove({ queues: [queue] })
-    this.#privateQueues.remove(queue)
+    this.#declarations.privateQueues.delete(queue)
     await deleteQueue(session, queue)
   }
 
@@ -234,11 +210,11 @@ class AmqpBroker implements Broker {
     this.#state.end()
   }
 
-  /** No more deliveries; then confirms of what was published; then the acks that depend on them. */
+  /** Ends deliveries first, then waits for confirms, and sends the acks last, because they depend on the confirms. */
   async #quiesce(): Promise<void> {
     const subscriptions = [...this.#subscriptions]
     await Promise.all(subscriptions.map((subscription) => subscription.halt()))
-    await this.#publisher.drain(this.#stopGraceMs)
+    await this.#publisher.drain()
     // Handlers that waited for a confirm ack now.
     await new Promise<void>((resolve) => setImmediate(resolve))
     await Promise.all(subscriptions.map((subscription) => subscription.close()))

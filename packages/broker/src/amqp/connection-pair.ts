@@ -1,5 +1,5 @@
 /**
- * The two connections of a broker.
+ * A broker has two connections.
  *
  *   consuming  ── declarations, consumers and their acks, depths
  *   publishing ── messages and their confirms
@@ -8,26 +8,17 @@
  * message would wait as long, and so would the backlog that has to shrink before the alarm ends. Each connection is lost
  * and found again on its own; the broker is open when both are.
  */
-import type { BrokerState, RetryPolicy } from '@celeriac/core'
-import type { Logger } from '@celeriac/runtime'
+import type { BrokerState } from '@celeriac/core'
 import { StateCell } from '../state-cell.ts'
-import type { BrokerAddress } from './broker-url.ts'
-import { ConnectionLoop } from './connection-loop.ts'
+import { ConnectionLoop, type ConnectionLoopOptions } from './connection-loop.ts'
 import type { Session } from './session.ts'
 
-export interface ConnectionPairOptions {
-  readonly address: BrokerAddress
-  readonly name: string
-  readonly connectTimeoutMs: number
-  readonly backoff: RetryPolicy
-  readonly logger: Logger
-  /** Of both together. */
-  readonly state: StateCell
+/** The `state` is that of both connections together. */
+export interface ConnectionPairOptions extends Omit<ConnectionLoopOptions, 'prepare' | 'onOpen'> {
   /** Declares what consumers and messages need. */
   readonly declare: (session: Session) => Promise<void>
   readonly consume: (session: Session) => void
   readonly publish: (session: Session) => Promise<void>
-  readonly onBlocked: (isBlocked: boolean) => void
 }
 
 export class ConnectionPair {
@@ -61,12 +52,12 @@ export class ConnectionPair {
     })
   }
 
-  /** Idempotent. Rejects with BROKER_UNAVAILABLE. */
+  /** It is safe to call this twice. It rejects with BROKER_UNAVAILABLE. */
   async start(): Promise<void> {
     await Promise.all([this.#consuming.start(), this.#publishing.start()])
   }
 
-  /** The connection for all but publishing, when it is prepared and alive. */
+  /** Gives the connection for all but publishing, when it is prepared and alive. */
   get session(): Session | null {
     return this.#consuming.session
   }
@@ -77,7 +68,7 @@ export class ConnectionPair {
   }
 }
 
-/** What neither has reached counts for neither. */
+/** The pair is only as far as the connection that is behind. */
 function together(one: BrokerState, other: BrokerState): BrokerState {
   const states = new Set([one, other])
   return (['closed', 'connecting', 'blocked', 'open'] as const).find((state) => states.has(state)) ?? one

@@ -19,7 +19,7 @@ export interface PublisherOptions {
   readonly backoff: RetryPolicy
   /** A message without an outcome becomes `unknown` after this time, whether it was sent or not. */
   readonly timeoutMs: number
-  /** Is the exchange sure to exist: of the topology, or declared at run time? */
+  /** Tells whether the exchange is sure to exist, because it is in the topology or was declared at run time. */
   readonly isKnownExchange: (name: string) => boolean
   readonly repair: (session: Session) => Promise<void>
   readonly onReturned: (exchange: string, routingKey: string) => void
@@ -88,12 +88,9 @@ export class Publisher {
     this.#foreign.setBlocked(isBlocked)
   }
 
-  /** Waits until everything has its outcome, but no longer than `graceMs`. */
-  async drain(graceMs: number): Promise<void> {
-    const all = Promise.all([...this.#outstanding].map((batch) => batch.outcomes))
-    const drained = new AbortController()
-    await Promise.race([all, pause(graceMs, drained.signal)])
-    drained.abort()
+  /** Waits until every message has its outcome, which `stop` brings about at the latest. */
+  async drain(): Promise<void> {
+    await Promise.all([...this.#outstanding].map((batch) => batch.outcomes))
   }
 
   /** Whatever has no outcome yet, or is published from now on, is `unknown`. */
@@ -134,7 +131,7 @@ export class Publisher {
     }
   }
 
-  /** One timer for all: batches expire in the order of their publishing. */
+  /** One timer is enough, because batches expire in the order in which they were published. */
   #expireLater(batch: PublishBatch): void {
     while (this.#outstanding.peek()?.isComplete === true) this.#outstanding.popFront()
     this.#outstanding.pushBack(batch)

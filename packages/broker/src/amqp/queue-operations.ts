@@ -1,6 +1,7 @@
-import { AppError, messageOf } from '@celeriac/core'
+import { AppError, messageOf, type JsonObject, type QueueDepth } from '@celeriac/core'
+import type { Channel } from 'amqplib'
 import { replyCodeOf, replyCodes } from './faults.ts'
-import type { Session } from './session.ts'
+import { closeQuietly, type Session } from './session.ts'
 
 /** Drops what waits in the queue; tells how many messages that were. */
 export async function purgeQueue(session: Session, queue: string): Promise<number> {
@@ -9,7 +10,7 @@ export async function purgeQueue(session: Session, queue: string): Promise<numbe
     return messageCount
   } catch (cause) {
     if (replyCodeOf(cause) === replyCodes.notFound) return 0
-    throw refused('the queue cannot be purged', queue, cause)
+    throw refused('the queue cannot be purged', { queue }, cause)
   }
 }
 
@@ -18,9 +19,33 @@ export async function deleteQueue(session: Session, queue: string): Promise<void
   try {
     await session.onChannel((channel) => channel.deleteQueue(queue))
   } catch (cause) {
-    throw refused('the queue cannot be deleted', queue, cause)
+    throw refused('the queue cannot be deleted', { queue }, cause)
   }
 }
 
-const refused = (message: string, queue: string, cause: unknown): AppError =>
-  new AppError('BROKER_UNAVAILABLE', message, { details: { queue, reason: messageOf(cause) }, cause })
+/** Reads depths by passive declaration. One that fails closes its channel, so a missing queue costs a new one. */
+export async function readDepths(session: Session, queues: readonly string[]): Promise<QueueDepth[]> {
+  const depths: QueueDepth[] = []
+  let channel: Channel | null = null
+  try {
+    for (const queue of queues) {
+      channel ??= await session.openChannel()
+      try {
+        const { messageCount, consumerCount } = await channel.checkQueue(queue)
+        depths.push({ queue, messages: messageCount, consumers: consumerCount })
+      } catch (error) {
+        const code = replyCodeOf(error)
+        if (code !== replyCodes.notFound && code !== replyCodes.resourceLocked) throw error
+        channel = null
+      }
+    }
+    return depths
+  } catch (cause) {
+    throw refused('the depth of the queues cannot be read', {}, cause)
+  } finally {
+    if (channel !== null) await closeQuietly(channel)
+  }
+}
+
+const refused = (message: string, what: JsonObject, cause: unknown): AppError =>
+  new AppError('BROKER_UNAVAILABLE', message, { details: { ...what, reason: messageOf(cause) }, cause })

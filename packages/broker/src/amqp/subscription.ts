@@ -4,10 +4,10 @@ import {
   retryDelayMs,
   type ConsumeOptions,
   type Consumer,
-  type Delivery,
   type RetryPolicy,
 } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
+import { guardedConsumer } from '../guarded-consumer.ts'
 import { stoppedError } from '../state-cell.ts'
 import { ConsumerChannel } from './consumer-channel.ts'
 import { replyCodeOf } from './faults.ts'
@@ -19,7 +19,7 @@ export interface SubscriptionDeps {
   readonly backoff: RetryPolicy
   /** Declares again what the consumer's queue needs. */
   readonly repair: (session: Session, queue: string) => Promise<void>
-  /** Called when it will never deliver again and holds nothing. */
+  /** This is called when it will never deliver again and holds nothing. */
   readonly onGone: (subscription: Subscription) => void
 }
 
@@ -27,7 +27,7 @@ export interface SubscriptionDeps {
 const attemptsOnMissingQueue = 2
 
 /**
- * A consumer that outlives its channels: subscribed again after each reconnect, server-side cancel or channel error,
+ * This consumer outlives its channels. It subscribes again after each reconnect, server-side cancel or channel error,
  * until it is cancelled. At most one channel is current; work handed out on an earlier one finishes, unacknowledged.
  */
 export class Subscription implements Consumer {
@@ -48,7 +48,7 @@ export class Subscription implements Consumer {
   #onRefused: (error: unknown) => void = () => {}
 
   constructor(options: ConsumeOptions, deps: SubscriptionDeps) {
-    this.#options = options
+    this.#options = guardedConsumer(options, deps.logger)
     this.#deps = deps
     this.activated = new Promise((resolve, reject) => {
       this.#onActivated = resolve
@@ -70,12 +70,12 @@ export class Subscription implements Consumer {
     else await this.#current.cancel()
   }
 
-  /** The broker is about to stop: no more deliveries. */
+  /** Ends deliveries because the broker is about to stop. */
   async halt(): Promise<void> {
     this.#isLosing = !this.#isCancelled && this.#current !== null
     this.#end()
     await this.#subscribing
-    // Not closed yet, even with nothing open: acks may be on their way.
+    // The channel stays even when no delivery is open, because acks may be on their way.
     await this.#current?.halt()
   }
 
@@ -85,7 +85,7 @@ export class Subscription implements Consumer {
     await this.#subscribing
     await this.#current?.close()
     await this.#closing
-    if (this.#isLosing) this.#report('lost')
+    if (this.#isLosing) this.#options.onState?.('lost')
     this.#isLosing = false
   }
 
@@ -100,14 +100,13 @@ export class Subscription implements Consumer {
       try {
         const channel = await ConsumerChannel.open(session, {
           ...this.#options,
-          onDelivery: (delivery) => this.#deliver(delivery),
           onEnd: (ended) => this.#onEnd(ended, session),
         })
         if (!channel.isAlive) throw new Error('the channel ended at once')
         this.#current = channel
         this.#wasActive = true
         this.#onActivated()
-        this.#report('active')
+        this.#options.onState?.('active')
         return
       } catch (error) {
         if (!session.isOpen || this.#isCancelled) return
@@ -147,24 +146,7 @@ export class Subscription implements Consumer {
       this.#closing = ended.close().then(() => this.#deps.onGone(this))
       return
     }
-    this.#report('lost')
+    this.#options.onState?.('lost')
     if (session.isOpen) this.attach(session)
-  }
-
-  #deliver(delivery: Delivery): void {
-    try {
-      this.#options.onDelivery(delivery)
-    } catch (err) {
-      this.#deps.logger.error({ err, queue: delivery.queue }, 'consumer threw; its message stays unacked')
-    }
-  }
-
-  #report(state: 'active' | 'lost'): void {
-    const { queue, onState } = this.#options
-    try {
-      onState?.(state)
-    } catch (err) {
-      this.#deps.logger.error({ err, queue, state }, 'listener of the consumer state threw')
-    }
   }
 }

@@ -1,19 +1,18 @@
+import { hasNone, type Mutable } from '@celeriac/celery/protocol'
 import type { JsonValue, MessageProperties } from '@celeriac/core'
 import type { ConsumeMessage } from 'amqplib'
 import { PlainProperties } from './properties-reader.ts'
 
 /**
- * Put there by RabbitMQ with each delivery: about that, not part of the message. Quorum queues count returns in the first,
- * since RabbitMQ 4.3 in the second; the first then counts failures. The third is the time of the delivery, where the
- * broker is told to add it (`message_interceptors`).
+ * RabbitMQ adds these headers to a delivery, so they are no part of the message. Quorum queues count returns in the
+ * first. Since RabbitMQ 4.3 they count them in the second, and failures in the first. The third is the time of the
+ * delivery, if the broker is told to add it (`message_interceptors`).
  */
 const [deliveryCount, acquiredCount, sentTime] = [
   'x-delivery-count',
   'x-acquired-count',
   'x-opt-rabbitmq-sent-time',
 ] as const
-
-type Mutable<T> = { -readonly [Key in keyof T]: T[Key] }
 
 /**
  * Copies the properties of a received message to `target`; they come from anyone, and values of the wrong type count as
@@ -38,7 +37,7 @@ export function readProperties(target: Mutable<MessageProperties>, { properties 
   const { [deliveryCount]: failures, [acquiredCount]: returns, [sentTime]: sentAt } = table
   const isMessageAlone = failures === undefined && returns === undefined && sentAt === undefined
   if (properties instanceof PlainProperties && isMessageAlone) {
-    if (!isEmpty(table)) target.headers = properties.headers as Record<string, JsonValue>
+    if (!hasNone(table)) target.headers = properties.headers as Record<string, JsonValue>
     return 0
   }
   let headers: Record<string, JsonValue> | undefined
@@ -50,11 +49,6 @@ export function readProperties(target: Mutable<MessageProperties>, { properties 
 }
 
 const countOf = (value: unknown): number => (typeof value === 'number' ? value : 0)
-
-function isEmpty(table: Readonly<Record<string, unknown>>): boolean {
-  for (const _ in table) return false
-  return true
-}
 
 /**
  * AMQP tables know types that JSON does not: times become seconds, decimals numbers, byte strings text. 64-bit integers
@@ -72,7 +66,7 @@ function toJson(value: unknown): JsonValue {
     : Object.fromEntries(Object.entries(table).map(([key, entry]) => [key, toJson(entry)]))
 }
 
-/** What amqplib marks with `!`. A table of the sender may look the same. */
+/** Reads what amqplib marks with `!`. A table of the sender may look the same. */
 function driverValue({ '!': type, value }: Record<string, unknown>): JsonValue {
   if (type === 'timestamp') return toJson(value)
   if (type === 'decimal' && typeof value === 'object' && value !== null) {

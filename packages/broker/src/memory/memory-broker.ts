@@ -13,9 +13,10 @@ import {
   type QueueDepth,
 } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
+import { guardedConsumer } from '../guarded-consumer.ts'
 import { assertPublishable } from '../message-limits.ts'
 import { copyProperties } from '../message-properties.ts'
-import { StateCell } from '../state-cell.ts'
+import { StateCell, stoppedError } from '../state-cell.ts'
 import type { Topology } from '../topology.ts'
 import type { MemoryQueue, QueueConsumer } from './memory-queue.ts'
 import { MemoryServer, type ConnectionToken } from './memory-server.ts'
@@ -26,14 +27,14 @@ export type MemoryBrokerOptions =
   | { readonly server: MemoryServer; readonly logger?: Logger }
 
 /**
- * The Broker port within one process, with RabbitMQ's semantics (the same conformance suite passes). Nothing survives
- * the process. `stop` hands unacked messages back to their queues, as a lost connection does.
+ * Implements the Broker port within one process, with RabbitMQ's semantics (the same conformance suite passes). Nothing
+ * survives the process. `stop` hands unacked messages back to their queues, as a lost connection does.
  */
 export const createMemoryBroker = (options: MemoryBrokerOptions): Broker => new MemoryBroker(options)
 
 interface Subscription {
   readonly options: ConsumeOptions
-  /** Null while its queue is deleted. */
+  /** This is null while its queue is deleted. */
   current: { readonly queue: MemoryQueue; readonly consumer: QueueConsumer } | null
   isCancelled: boolean
   /** Waits no longer for its queue to be declared again. */
@@ -60,7 +61,7 @@ class MemoryBroker implements Broker {
 
   async start(): Promise<void> {
     if (this.state === 'open') return
-    this.#state.assertNotEnded()
+    if (this.#state.isEnded) throw stoppedError()
     this.#server.connect(this.#connection)
     this.#state.set('open')
   }
@@ -73,7 +74,7 @@ class MemoryBroker implements Broker {
       if (current === null) continue
       current.queue.removeConsumer(current.consumer)
       current.queue.returnAll(current.consumer)
-      if (!isCancelled) this.#report(options, 'lost')
+      if (!isCancelled) options.onState?.('lost')
     }
     this.#subscriptions.clear()
     this.#server.disconnect(this.#connection)
@@ -94,7 +95,7 @@ class MemoryBroker implements Broker {
     this.#assertOpen()
     const queue = this.#server.queue(options.queue, this.#connection)
     const subscription: Subscription = {
-      options,
+      options: guardedConsumer(options, this.#logger),
       current: null,
       isCancelled: false,
       stopWaiting: () => {},
@@ -142,12 +143,12 @@ class MemoryBroker implements Broker {
       prefetch: options.prefetch,
       noAck: options.noAck ?? false,
       unacked: new Map(),
-      deliver: (tag, message) => this.#deliver(options, deliveryOf(queue, consumer, tag, message)),
+      deliver: (tag, message) => options.onDelivery(deliveryOf(queue, consumer, tag, message)),
       onLost: () => this.#onQueueDeleted(subscription),
     }
     subscription.current = { queue, consumer }
     queue.addConsumer(consumer)
-    this.#report(options, 'active')
+    options.onState?.('active')
   }
 
   #onQueueDeleted(subscription: Subscription): void {
@@ -156,7 +157,7 @@ class MemoryBroker implements Broker {
     subscription.stopWaiting = this.#server.whenDeclared(options.queue, this.#connection, (queue) =>
       this.#subscribe(subscription, queue),
     )
-    this.#report(options, 'lost')
+    options.onState?.('lost')
   }
 
   #cancel(subscription: Subscription): void {
@@ -166,22 +167,6 @@ class MemoryBroker implements Broker {
     current?.queue.removeConsumer(current.consumer)
     // Else it stays listed: what it holds unacked goes back when this connection ends.
     if ((current?.consumer.unacked.size ?? 0) === 0) this.#subscriptions.delete(subscription)
-  }
-
-  #deliver(options: ConsumeOptions, delivery: Delivery): void {
-    try {
-      options.onDelivery(delivery)
-    } catch (err) {
-      this.#logger?.error({ err, queue: options.queue }, 'consumer threw; its message stays unacked')
-    }
-  }
-
-  #report({ queue, onState }: ConsumeOptions, state: 'active' | 'lost'): void {
-    try {
-      onState?.(state)
-    } catch (err) {
-      this.#logger?.error({ err, queue, state }, 'listener of the consumer state threw')
-    }
   }
 
   #assertOpen(): void {
@@ -196,15 +181,15 @@ function deliveryOf(
   message: StoredMessage,
 ): Delivery {
   return {
-    ...copyProperties(message.properties),
     queue: queue.options.name,
     exchange: message.exchange,
     routingKey: message.routingKey,
     body: message.body.slice(),
     redelivered: message.redelivered,
     deliveryCount: message.deliveryCount,
-    ack: () => queue.ack(consumer, tag),
-    requeue: () => queue.requeue(consumer, tag),
-    reject: () => queue.reject(consumer, tag),
+    ack: () => queue.settle(consumer, tag, 'ack'),
+    requeue: () => queue.settle(consumer, tag, 'requeue'),
+    reject: () => queue.settle(consumer, tag, 'reject'),
+    ...copyProperties(message.properties),
   }
 }

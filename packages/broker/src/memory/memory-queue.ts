@@ -1,5 +1,5 @@
 /**
- * One queue of the memory broker.
+ * This is one queue of the memory broker.
  *
  * Messages wait in `#ready`, oldest first. A message handed to a consumer that acknowledges moves to that consumer's
  * `unacked` and comes back to the front when it is requeued or the consumer's connection ends. Deliveries happen in
@@ -15,7 +15,7 @@ import type { DeathReason, StoredMessage } from './stored-message.ts'
 export interface QueueConsumer {
   readonly prefetch: number
   readonly noAck: boolean
-  /** By delivery tag, in the order of delivery. */
+  /** The keys are delivery tags, in the order of delivery. */
   readonly unacked: Map<number, StoredMessage>
   readonly deliver: (tag: number, message: StoredMessage) => void
   /** The queue was deleted. */
@@ -28,7 +28,7 @@ export interface QueueEvents {
   readonly onUnused: (queue: MemoryQueue) => void
 }
 
-/** Deliveries in one macrotask, so that a long queue does not hold up everything else in the process. */
+/** One macrotask delivers at most this many, so that a long queue does not hold up the rest of the process. */
 const drainLimit = 256
 
 export class MemoryQueue {
@@ -56,7 +56,7 @@ export class MemoryQueue {
     return { messages: this.#ready.size, consumers: this.#consumers.length }
   }
 
-  /** False when the queue is full. */
+  /** Returns false when the queue is full. */
   enqueue(message: StoredMessage): boolean {
     const { maxLength = Infinity, overflow = 'reject-publish' } = this.options
     if (this.#ready.size >= maxLength && overflow === 'reject-publish') return false
@@ -71,7 +71,7 @@ export class MemoryQueue {
     return this.#ready.clear()
   }
 
-  /** Declared or left by its consumer: the time after which it is deleted for want of use begins anew. */
+  /** Restarts the time after which an unused queue is deleted. A declaration or a departing consumer does that. */
   touch(): void {
     this.#cancelDeletion()
     const { expiresMs } = this.options
@@ -95,7 +95,7 @@ export class MemoryQueue {
     this.#scheduleDrain()
   }
 
-  /** No more deliveries to it; what it holds can still be settled. Under a single active consumer the next takes over. */
+  /** Ends deliveries to it, but it can still settle what it holds. After a single active consumer the next takes over. */
   removeConsumer(consumer: QueueConsumer): void {
     const index = this.#consumers.indexOf(consumer)
     if (index < 0) return
@@ -106,23 +106,12 @@ export class MemoryQueue {
     if (this.options.isAutoDelete === true && this.#consumers.length === 0) this.#events.onUnused(this)
   }
 
-  ack(consumer: QueueConsumer, tag: number): void {
-    if (consumer.unacked.delete(tag)) this.#scheduleDrain()
-  }
-
-  requeue(consumer: QueueConsumer, tag: number): void {
+  settle(consumer: QueueConsumer, tag: number, how: 'ack' | 'requeue' | 'reject'): void {
     const message = consumer.unacked.get(tag)
     if (message === undefined) return
     consumer.unacked.delete(tag)
-    this.#takeBack(message)
-    this.#scheduleDrain()
-  }
-
-  reject(consumer: QueueConsumer, tag: number): void {
-    const message = consumer.unacked.get(tag)
-    if (message === undefined) return
-    consumer.unacked.delete(tag)
-    this.#die(message, 'rejected')
+    if (how === 'requeue') this.#takeBack(message)
+    if (how === 'reject') this.#die(message, 'rejected')
     this.#scheduleDrain()
   }
 
@@ -186,7 +175,7 @@ export class MemoryQueue {
     this.#scheduleDrain()
   }
 
-  /** The next consumer with room, in turn. */
+  /** Gives the next consumer with room, in turn. */
   #takeTurn(): QueueConsumer | undefined {
     const count =
       this.options.isSingleActiveConsumer === true

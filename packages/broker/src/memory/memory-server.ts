@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
+import { defined } from '@celeriac/celery/protocol'
 import {
   AppError,
   type BindingSpec,
@@ -21,7 +22,7 @@ import { deadLettered, storeMessage, type DeathReason, type StoredMessage } from
 export type ConnectionToken = symbol
 
 /**
- * What the memory brokers of a process share: exchanges, queues and the messages in them. Connections come and go
+ * Holds what the memory brokers of a process share: exchanges, queues and the messages in them. Connections come and go
  * (`createMemoryBroker({ server })`); messages stay until the process ends.
  */
 export class MemoryServer {
@@ -31,7 +32,7 @@ export class MemoryServer {
   readonly #owners = new Map<string, ConnectionToken>()
   readonly #connections = new Set<ConnectionToken>()
   readonly #fixedQueues: ReadonlySet<string>
-  /** Consumers of deleted queues, by queue. */
+  /** The consumers of a deleted queue wait here until it is declared again. */
   readonly #orphans = new Map<string, Set<Orphan>>()
   readonly #queueEvents: QueueEvents = {
     onDead: (queue, message, reason) => this.#deadLetter(queue, message, reason),
@@ -41,9 +42,7 @@ export class MemoryServer {
   constructor({ topology, clock }: { readonly topology: Topology; readonly clock: Clock }) {
     this.#clock = clock
     this.#fixedQueues = new Set(topology.queues.map((queue) => queue.name))
-    for (const exchange of topology.exchanges) this.#declareExchange(exchange)
-    for (const queue of topology.queues) this.#addQueue(queue)
-    for (const binding of topology.bindings) this.#bind(binding)
+    this.declare(topology)
   }
 
   connect(connection: ConnectionToken): void {
@@ -57,11 +56,10 @@ export class MemoryServer {
     if (this.#connections.size === 0) for (const queue of this.#queues.values()) queue.sleep()
   }
 
-  /** The queue, for one of its consumers. Throws BROKER_UNAVAILABLE when there is none or it is someone else's. */
+  /** Gives the queue, for one of its consumers. Throws BROKER_UNAVAILABLE when there is none or it is someone else's. */
   queue(name: string, connection: ConnectionToken): MemoryQueue {
     const queue = this.#queues.get(name)
-    if (queue === undefined)
-      throw new AppError('BROKER_UNAVAILABLE', 'there is no such queue', { details: { queue: name } })
+    if (queue === undefined) throw missingQueue(name)
     const owner = this.#owners.get(name)
     if (owner !== undefined && owner !== connection) throw foreignQueue(name)
     return queue
@@ -75,12 +73,7 @@ export class MemoryServer {
       if (this.#owners.get(name) !== connection) throw foreignQueue(name)
     } else {
       this.#owners.set(name, connection)
-      this.#addQueue({
-        name,
-        type: 'classic',
-        ...(messageTtlMs === undefined ? {} : { messageTtlMs }),
-        ...(expiresMs === undefined ? {} : { expiresMs }),
-      })
+      this.#addQueue({ name, type: 'classic', ...defined({ messageTtlMs, expiresMs }) })
     }
     for (const binding of bindings) this.#bind({ ...binding, queue: name })
   }
@@ -128,7 +121,7 @@ export class MemoryServer {
     })
   }
 
-  /** The queues that the message goes to; null when its exchange does not exist. */
+  /** Gives the queues that the message goes to, or null when its exchange does not exist. */
   #route(message: OutgoingMessage): MemoryQueue[] | null {
     const { exchange } = message
     const routingKeys = routingKeysOf(message)
@@ -138,17 +131,16 @@ export class MemoryServer {
     for (const routingKey of routingKeys) {
       // Exchanges may be bound in a ring; each is asked once.
       const exchanges = new Set([exchange])
-      for (const name of exchanges) {
-        const next = this.#exchange(name).route(routingKey)
-        for (const queue of next.queues) names.add(queue)
-        for (const further of next.exchanges) exchanges.add(further)
-      }
+      for (const name of exchanges)
+        for (const binding of this.#exchange(name).route(routingKey))
+          if ('queue' in binding) names.add(binding.queue)
+          else exchanges.add(binding.toExchange)
     }
     return this.#queuesOf([...names])
   }
 
   #queuesOf(names: readonly string[]): MemoryQueue[] {
-    return names.flatMap((name) => this.#queues.get(name) ?? [])
+    return names.map((name) => this.#queues.get(name)).filter((queue) => queue !== undefined)
   }
 
   #deadLetter(queue: MemoryQueue, message: StoredMessage, reason: DeathReason): void {
@@ -174,10 +166,7 @@ export class MemoryServer {
 
   #bind(binding: BindingSpec): void {
     const exchange = this.#exchange(binding.exchange)
-    if ('queue' in binding && !this.#queues.has(binding.queue))
-      throw new AppError('BROKER_UNAVAILABLE', 'there is no such queue', {
-        details: { queue: binding.queue },
-      })
+    if ('queue' in binding && !this.#queues.has(binding.queue)) throw missingQueue(binding.queue)
     if ('toExchange' in binding) this.#exchange(binding.toExchange)
     exchange.bind(binding)
   }
@@ -215,7 +204,7 @@ interface Orphan {
   readonly onQueue: (queue: MemoryQueue) => void
 }
 
-/** What RabbitMQ compares when a queue is declared again. */
+/** Gives what RabbitMQ compares when a queue is declared again. */
 const identityOf = (queue: QueueSpec): object => ({
   arguments: queueArguments(queue),
   isAutoDelete: queue.isAutoDelete ?? false,
@@ -224,10 +213,13 @@ const identityOf = (queue: QueueSpec): object => ({
 const otherArguments = (what: { queue: string } | { exchange: string }): AppError =>
   new AppError('BROKER_UNAVAILABLE', 'a queue or exchange exists with other arguments', { details: what })
 
+const missingQueue = (queue: string): AppError =>
+  new AppError('BROKER_UNAVAILABLE', 'there is no such queue', { details: { queue } })
+
 const foreignQueue = (queue: string): AppError =>
   new AppError('BROKER_UNAVAILABLE', 'the queue belongs to another connection', { details: { queue } })
 
-/** A server for several memory brokers of this process, which then are like connections to one RabbitMQ. */
+/** Makes a server for several memory brokers of this process, which then are like connections to one RabbitMQ. */
 export const createMemoryServer = (options: {
   readonly topology: Topology
   readonly clock: Clock

@@ -1,6 +1,7 @@
 import type { BindingSpec, ExchangeType, JsonValue, OutgoingMessage } from '@celeriac/core'
+import { bindingKey } from '../topology.ts'
 
-/** The routing keys of a message, each once: its own, and those that its sender put among the headers, as RabbitMQ has it. */
+/** Gives each routing key of a message once. As on RabbitMQ, the sender may name further ones in the headers. */
 export function routingKeysOf({ routingKey, headers = {} }: OutgoingMessage): readonly string[] {
   if (headers['CC'] === undefined && headers['BCC'] === undefined) return [routingKey]
   const further = [headers['CC'], headers['BCC']].flatMap((keys: JsonValue | undefined) =>
@@ -9,7 +10,7 @@ export function routingKeysOf({ routingKey, headers = {} }: OutgoingMessage): re
   return [...new Set([routingKey, ...further])]
 }
 
-/** Does a topic pattern match a routing key? Words are parted by dots; `*` is one word, `#` any number of them. */
+/** Matches a routing key with a topic pattern. Dots separate words; `*` stands for one word, `#` for any number. */
 export function topicMatches(pattern: string, routingKey: string): boolean {
   if (pattern === '#' || pattern === routingKey) return true
   return wordsMatch(pattern.split('.'), 0, routingKey === '' ? [] : routingKey.split('.'), 0)
@@ -33,38 +34,26 @@ function wordsMatch(
   return wordAt === words.length
 }
 
-export interface Destinations {
-  readonly queues: ReadonlySet<string>
-  readonly exchanges: ReadonlySet<string>
-}
-
-/** The bindings of one exchange: from a routing key to names of queues and of further exchanges, each once. */
+/** An exchange keeps each of its bindings once and picks those that match a routing key. */
 export class Exchange {
   readonly type: ExchangeType
-  readonly #bindings: BindingSpec[] = []
+  readonly #bindings = new Map<string, BindingSpec>()
 
   constructor(type: ExchangeType) {
     this.type = type
   }
 
   bind(binding: BindingSpec): void {
-    if (!this.#bindings.some((other) => isSame(binding, other))) this.#bindings.push(binding)
+    this.#bindings.set(bindingKey(binding), binding)
   }
 
   unbindQueue(queue: string): void {
-    const kept = this.#bindings.filter((binding) => !('queue' in binding) || binding.queue !== queue)
-    this.#bindings.splice(0, this.#bindings.length, ...kept)
+    for (const [key, binding] of this.#bindings)
+      if ('queue' in binding && binding.queue === queue) this.#bindings.delete(key)
   }
 
-  route(routingKey: string): Destinations {
-    const queues = new Set<string>()
-    const exchanges = new Set<string>()
-    for (const binding of this.#bindings) {
-      if (!this.#matches(binding.routingKey, routingKey)) continue
-      if ('queue' in binding) queues.add(binding.queue)
-      else exchanges.add(binding.toExchange)
-    }
-    return { queues, exchanges }
+  route(routingKey: string): readonly BindingSpec[] {
+    return [...this.#bindings.values()].filter((binding) => this.#matches(binding.routingKey, routingKey))
   }
 
   #matches(bound: string, routingKey: string): boolean {
@@ -78,9 +67,3 @@ export class Exchange {
     }
   }
 }
-
-const targetOf = (binding: BindingSpec): string =>
-  'queue' in binding ? `queue ${binding.queue}` : `exchange ${binding.toExchange}`
-
-const isSame = (one: BindingSpec, other: BindingSpec): boolean =>
-  one.routingKey === other.routingKey && targetOf(one) === targetOf(other)

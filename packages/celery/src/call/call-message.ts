@@ -15,7 +15,7 @@ import type { TaskCall, TaskRoute } from '../protocol/task-call.ts'
 import type { TaskObject, TaskValue } from '../protocol/task-value.ts'
 
 /**
- * The message of a call, protocol 2, as Celery's `as_task_v2` and kombu write it; signed when the codec has keys.
+ * Encodes a call as Celery and kombu do, and signs it when the codec has keys.
  *
  * A call that expires gets a time to live of as long at the broker, counted from `now`, so that nobody has to fetch it
  * to drop it. One with an `eta` does not: the broker might drop it while it waits to be due, and nothing would tell. Nor does

@@ -9,16 +9,16 @@ import type { TaskValue } from '../protocol/task-value.ts'
 
 export interface MessageCodecOptions extends SerializersOptions {
   readonly limits?: Partial<SerializationLimits>
-  /** Keys to sign with (the first) and to verify with (all). Default: messages are neither signed nor verified. */
+  /** The first key signs and all of them verify. Without keys, messages are neither signed nor verified. */
   readonly signingKeys?: readonly SigningKey[]
   /**
-   * `require` (default when there are keys): messages without a valid signature are refused. `sign`: they are read, so
-   * that signing can be introduced while senders without a key are still there.
+   * With `require`, the default when there are keys, a message without a valid signature is refused. With `sign` it is
+   * read, so that signing can be introduced while some senders have no key yet.
    */
   readonly signing?: 'require' | 'sign'
 }
 
-/** How messages are written and read: formats, compression, signatures. */
+/** A codec holds the formats, the compression and the keys with which messages are written and read. */
 export interface MessageCodec {
   /**
    * @throws AppError BROKER_MESSAGE_TOO_LARGE, BROKER_MESSAGE_UNENCODABLE, BROKER_CONTENT_REFUSED (compression),
@@ -30,12 +30,12 @@ export interface MessageCodec {
     delivery: Pick<Delivery, 'body' | 'contentType' | 'contentEncoding' | 'replyTo' | 'headers'>,
   ): TaskValue
   readonly signer: MessageSigner | null
-  /** Most bytes of a body that is sent, before it is compressed: its reader would take no more. */
+  /** A body may have this many bytes before compression, because its reader would take no more. */
   readonly maxBytes: number
 }
 
 export interface EncodedContent extends EncodedBody {
-  /** Value of the header `compression`; null: none. */
+  /** This becomes the header `compression`, unless it is null. */
   readonly compression: string | null
 }
 
@@ -50,7 +50,7 @@ export async function createMessageCodec(options: MessageCodecOptions = {}): Pro
     })
   const verifier = options.signing === 'sign' ? null : signer
   await prepareCompression()
-  // Who reads less than others may still send what others read.
+  // A lower limit for reading does not restrict sending, because other readers still take the default size.
   const maxSentBytes = Math.max(maxBytes, maxTaskBytes)
   return {
     signer,

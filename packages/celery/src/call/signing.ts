@@ -16,14 +16,14 @@ import { AppError, type JsonValue, type MessageProperties } from '@celeriac/core
 import { signatureHeader } from '../protocol/task-headers.ts'
 
 export interface SigningKey {
-  /** Names the key in messages; letters, digits, `-` and `_`. */
+  /** The id names the key in messages. It consists of letters, digits, `-` and `_`. */
   readonly id: string
-  /** At least 32 characters. */
+  /** The secret has at least 32 characters. */
   readonly secret: string
 }
 
 export interface MessageSigner {
-  /** The value of the header {@link signatureHeader}, by the first key. */
+  /** Gives the value of the header {@link signatureHeader}, by the first key. */
   sign(message: SignedMessage): string
   /** @throws AppError BROKER_SIGNATURE_INVALID when there is no signature or none by a key that is known */
   verify(message: SignedMessage): void

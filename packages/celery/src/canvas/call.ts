@@ -1,14 +1,14 @@
-/** How a call changes a node: Celery's rules of partial application. */
+/** These are Celery's rules of partial application, by which a call changes a node. */
 import { hasNone } from '../protocol/defined.ts'
 import type { TaskObject, TaskValue } from '../protocol/task-value.ts'
-import type { ChordNode, Node, TaskNode } from './node.ts'
+import { withStep, type ChordNode, type Node, type TaskNode } from './node.ts'
 import type { SignatureDict, SignatureOptions } from '../protocol/signature-dict.ts'
 
-/** Arguments and options given at call time. */
+/** A caller gives these arguments and options at call time. */
 export interface Call {
-  /** Prepended to the arguments that are there. */
+  /** These are prepended to the arguments that are there. */
   readonly args: readonly TaskValue[]
-  /** Override keyword arguments of the same name. */
+  /** These override keyword arguments of the same name. */
   readonly kwargs: TaskObject
   readonly options: SignatureOptions
 }
@@ -16,8 +16,8 @@ export interface Call {
 export const emptyCall: Call = { args: [], kwargs: {}, options: {} }
 
 /**
- * Options of a node with those of a call: the call's win, except for the group and the stamps that the node has. A null
- * of the call is no wish.
+ * Merges the options of a node and a call. Those of the call win, except for the group and the stamps that the node has
+ * already. A null in the call changes nothing.
  */
 export function mergedOptions(own: SignatureOptions, called: SignatureOptions): SignatureOptions {
   if (hasNone(called)) return own
@@ -34,7 +34,7 @@ export function mergedOptions(own: SignatureOptions, called: SignatureOptions): 
 export const hasOption = (options: SignatureOptions, name: string): boolean =>
   options[name] !== undefined && options[name] !== null
 
-/** `options` without these names and without what is null. */
+/** Leaves out the options of these names, and those that are null. */
 export function without(options: SignatureOptions, ...names: readonly string[]): SignatureOptions {
   const kept: Record<string, TaskValue> = {}
   for (const [name, value] of Object.entries(options)) {
@@ -55,7 +55,7 @@ export function withCall<N extends TaskNode | ChordNode>(node: N, call: Call): N
   }
 }
 
-/** A node that has the partial arguments of its caller: those of a group go to each member, of a chain to the first step. */
+/** Applies the arguments of a caller. A group passes them to each member, and a chain to its first step. */
 export function withArguments(node: Node, args: readonly TaskValue[], kwargs: TaskObject): Node {
   if (args.length === 0 && hasNone(kwargs)) return node
   const call = { args, kwargs, options: {} }
@@ -65,14 +65,12 @@ export function withArguments(node: Node, args: readonly TaskValue[], kwargs: Ta
       return withCall(node, call)
     case 'group':
       return { ...node, members: node.members.map((member) => withArguments(member, args, kwargs)) }
-    case 'chain': {
-      const [first, ...rest] = node.steps
-      return first === undefined ? node : { ...node, steps: [withArguments(first, args, kwargs), ...rest] }
-    }
+    case 'chain':
+      return withStep(node, 0, (first) => withArguments(first, args, kwargs))
   }
 }
 
-/** A `link`, `link_error` or `chain` option as a list. */
+/** Gives a `link`, `link_error` or `chain` option as a list. */
 export function listOption(
   value: SignatureDict | readonly SignatureDict[] | null | undefined,
 ): readonly SignatureDict[] {

@@ -1,5 +1,5 @@
 /**
- * Freezing: every task gets its id before anything is sent, so that results can be asked for and chains and chords know
+ * Freezing gives every task its id before anything is sent, so that results can be asked for and chains and chords know
  * who reports to whom.
  *
  *   chain   its id is that of its last step; only the last step reports to an enclosing chord
@@ -12,7 +12,6 @@ import { linkError } from './links.ts'
 import {
   canvasError,
   chainNode,
-  chordNode,
   groupNode,
   headerGroup,
   nodeToDict,
@@ -28,20 +27,20 @@ import type { SignatureDict, SignatureOptions } from '../protocol/signature-dict
 import { hasChainBody, unrollBody, withoutHeaderCopies } from './unroll.ts'
 import type { TaskObject, TaskValue } from '../protocol/task-value.ts'
 
-/** What freezing and planning take from outside: chance, and where answers go. */
+/** Freezing and planning are pure, so new ids and the queue for answers come from outside. */
 export interface CanvasContext {
-  /** A new, unique id of a task or group. */
+  /** Gives a new, unique id of a task or group. */
   readonly newId: () => string
-  /** Queue of whoever waits for results; null: nobody waits at a queue. */
+  /** Whoever waits for results consumes this queue. It is null when nobody does. */
   readonly replyTo: string | null
 }
 
-/** What the surroundings say about a node that is frozen. */
+/** A node takes these ids from its surroundings when it is frozen. */
 export interface FreezeIds {
-  /** For a chain that of its last step, for a chord that of its body. An id that the node has stays. */
+  /** A chain gives this id to its last step, and a chord to its body. An id that the node has stays. */
   readonly taskId?: string | undefined
   readonly groupId?: string | undefined
-  /** Body of the chord that the node reports to. */
+  /** This is the body of the chord that the node reports to. */
   readonly chord?: SignatureDict | undefined
   readonly rootId?: string | undefined
   readonly parentId?: string | undefined
@@ -118,7 +117,7 @@ export function freezeGroup(group: GroupNode, ids: FreezeIds, context: CanvasCon
   }
 }
 
-/** Members with groups among them dissolved, and without those that consist of nothing. */
+/** Dissolves the groups among the members, and leaves out empty chains. */
 export const flatMembers = (group: GroupNode): readonly Node[] =>
   group.members
     .flatMap((member) => (member.kind === 'group' ? flatMembers(member) : [member]))
@@ -133,16 +132,14 @@ function freezeChord(chord: ChordNode, ids: FreezeIds, context: CanvasContext): 
     context,
   )
   body.result.first.parent = header.result
-  const frozen = chordNode(header.node, body.node, {
-    args: chord.args,
-    kwargs: chord.kwargs,
-    immutable: chord.immutable,
-    options: { ...chord.options, task_id: header.result.id },
-  })
+  const frozen = withOptions(
+    { ...chord, header: header.node, body: body.node },
+    { task_id: header.result.id },
+  )
   return { node: frozen, result: body.result }
 }
 
-/** The body as header members carry it; nothing is reported to a body that consists of nothing. */
+/** Gives the body as header members carry it; nothing is reported to a body that consists of nothing. */
 export const reportedTo = (body: Node): SignatureDict | undefined =>
   isEmptyGroup(body) ? undefined : nodeToDict(body)
 
@@ -155,28 +152,30 @@ function freezeChain(chain: ChainNode, ids: FreezeIds, context: CanvasContext): 
 }
 
 export interface StepsCall extends FreezeIds {
-  /** For the first step. */
+  /** The arguments go to the first step. */
   readonly args?: readonly TaskValue[]
   readonly kwargs?: TaskObject
-  /** For every step. */
+  /** The errbacks go to every step. */
   readonly errbacks?: readonly SignatureDict[]
   /** The steps are to be sent now: bodies of chords are taken apart, copies on header members left out. */
   readonly forSending: boolean
 }
 
 export interface PreparedSteps {
-  /** In reverse: the first step is the last element, as in the `chain` field of a message. */
+  /** The first step is the last element, as in the `chain` field of a message. */
   readonly tasks: readonly Node[]
-  /** In the same order; the first element is the result of the chain. */
+  /** The results are reversed too, so the first element is the result of the chain. */
   readonly results: readonly FrozenResult[]
 }
 
 /** Freezes the steps of a chain, last to first, splicing chains and upgrading groups that something follows to chords. */
 export function prepareSteps(steps: readonly Node[], call: StepsCall, context: CanvasContext): PreparedSteps {
+  const { taskId, rootId, groupId, chord, groupIndex } = call
+  const lastIds = { taskId, rootId, groupId, chord, groupIndex }
   const pending = withoutEmptyHead(steps)
   const tasks: Node[] = []
   const results: FrozenResult[] = []
-  /** What the step before the current one (which follows it in time) reports its parent to. */
+  /** This result of a later step still lacks its parent, which the current step becomes. */
   let open: FrozenResult | null = null
   for (let popped = pending.pop(); popped !== undefined; popped = pending.pop()) {
     let step: Node = popped.kind === 'group' ? unrolled(popped) : popped
@@ -195,7 +194,7 @@ export function prepareSteps(steps: readonly Node[], call: StepsCall, context: C
       step = joinedWith(step, tasks.pop() as Node)
       open = reopened(results, results.pop() as FrozenResult)
     }
-    const frozen: Frozen = freezeNode(step, isLast ? lastStepIds(call) : { rootId: call.rootId }, context)
+    const frozen: Frozen = freezeNode(step, isLast ? lastIds : { rootId }, context)
     if (open !== null && tasks.length > 0) open.parent ??= frozen.result
     tasks.push((call.errbacks ?? []).reduce<Node>(linkError, frozen.node))
     results.push(frozen.result)
@@ -203,14 +202,6 @@ export function prepareSteps(steps: readonly Node[], call: StepsCall, context: C
   }
   return { tasks: call.forSending ? tasks.map(withoutHeaderCopies) : tasks, results }
 }
-
-const lastStepIds = ({ taskId, rootId, groupId, chord, groupIndex }: StepsCall): FreezeIds => ({
-  taskId,
-  rootId,
-  groupId,
-  chord,
-  groupIndex,
-})
 
 /** A step became the body of a chord: what followed it now follows the chord. */
 function reopened(results: readonly FrozenResult[], body: FrozenResult): FrozenResult {
@@ -221,8 +212,8 @@ function reopened(results: readonly FrozenResult[], body: FrozenResult): FrozenR
 }
 
 /**
- * The steps with chains at the head spliced and empty groups there left out, so that the step that gets the chain's
- * arguments is one that runs. Of nothing but empty groups, one stays.
+ * Splices chains at the head and leaves out empty groups there, so that the arguments of the chain go to a step that
+ * runs. When there is nothing but empty groups, one of them stays.
  */
 function withoutEmptyHead(steps: readonly Node[]): Node[] {
   let rest = steps

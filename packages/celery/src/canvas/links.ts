@@ -1,4 +1,4 @@
-/** Callbacks and errbacks: which task of a composite they end up on. */
+/** These functions decide on which task of a composite a callback or an errback ends up. */
 import { isDeepStrictEqual } from 'node:util'
 import { listOption } from './call.ts'
 import {
@@ -7,6 +7,7 @@ import {
   nodeFromDict,
   nodeToDict,
   withOptions,
+  withStep,
   type ChainNode,
   type ChordNode,
   type Node,
@@ -69,14 +70,14 @@ export function linkError(node: Node, errback: SignatureDict): Node {
   }
 }
 
-/** As {@link linkError}, and also for each header member of a chord. */
+/** Does what {@link linkError} does, and also links the errback to each header member of a chord. */
 export function linkErrorWithHeader(node: Node, errback: SignatureDict): Node {
   if (node.kind !== 'chord') return linkError(node, errback)
   const linked = withHeader(node, (member) => linkErrorWithHeader(member, errback))
   return { ...linked, body: linkError(node.body, errback) }
 }
 
-/** The steps of a chain, with the chain's callbacks on the last and its errbacks on all. */
+/** Gives the steps of a chain, with the chain's callbacks on the last and its errbacks on all. */
 export function unchain(chain: ChainNode): readonly Node[] {
   const callbacks = listOption(chain.options.link)
   const errbacks = listOption(chain.options.link_error)
@@ -88,8 +89,8 @@ export function unchain(chain: ChainNode): readonly Node[] {
 }
 
 /**
- * The body of a chord with the callbacks and errbacks that the chord itself was given. A group body passes errbacks on to
- * its tasks, unless it runs as one with errbacks of its own: those replace the tasks', so the new ones join them.
+ * Gives the body of a chord with the callbacks and errbacks that the chord itself was given. A group body passes errbacks
+ * on to its tasks, unless it runs as one with errbacks of its own: those replace the tasks', so the new ones join them.
  */
 export function withChordLinks(
   body: Node,
@@ -119,27 +120,25 @@ function errbackOfBodyTasks(node: Node, errback: SignatureDict, runsAsGroup: boo
   return { ...node, members: node.members.map((member) => errbackOfBodyTasks(member, errback, false)) }
 }
 
-/** A signature that takes no arguments from its caller: for a group, its members; for a chord, its header. */
+/** Makes a signature ignore the arguments of its caller. A group passes that to its members, a chord to its header. */
 export function asImmutable(signature: SignatureDict): SignatureDict {
   return nodeToDict(immutableNode(nodeFromDict(signature)))
 }
 
-export function immutableNode(node: Node, immutable = true): Node {
+export function immutableNode(node: Node): Node {
   switch (node.kind) {
     case 'task':
-      return { ...node, immutable }
-    case 'chain': {
-      const [first, ...rest] = node.steps
-      return first === undefined ? node : { ...node, steps: [immutableNode(first, immutable), ...rest] }
-    }
+      return { ...node, immutable: true }
+    case 'chain':
+      return withStep(node, 0, immutableNode)
     case 'group':
-      return { ...node, members: node.members.map((member) => immutableNode(member, immutable)) }
+      return { ...node, members: node.members.map(immutableNode) }
     case 'chord':
-      return withHeader(node, (member) => immutableNode(member, immutable))
+      return withHeader(node, immutableNode)
   }
 }
 
-/** A chord with each header member replaced. */
+/** Gives a chord with each header member replaced. */
 export function withHeader(chord: ChordNode, change: (member: Node) => Node): ChordNode {
   const members = headerMembers(chord).map(change)
   return { ...chord, header: 'kind' in chord.header ? { ...chord.header, members } : members }

@@ -1,5 +1,5 @@
 /**
- * The canvas as a tree of immutable nodes. Signature dicts are what crosses the wire; nodes are what the algebra works
+ * The canvas is a tree of immutable nodes. Signature dicts are what crosses the wire; nodes are what the algebra works
  * on: every operation returns a new node, and signatures inside options (`link`, `link_error`, `chord`, `chain`) stay
  * dicts until they are themselves worked on.
  */
@@ -8,7 +8,7 @@ import { isTaskObject } from '../protocol/task-body.ts'
 import type { TaskObject, TaskValue } from '../protocol/task-value.ts'
 import type { SignatureDict, SignatureOptions } from '../protocol/signature-dict.ts'
 
-/** What one task message will be, `celery.map`, `celery.starmap` and `celery.chunks` among them. */
+/** This becomes one message. `celery.map`, `celery.starmap` and `celery.chunks` are tasks too. */
 export interface TaskNode {
   readonly kind: 'task'
   readonly task: string
@@ -19,27 +19,27 @@ export interface TaskNode {
   readonly immutable: boolean
 }
 
-/** Steps that follow one another. Its arguments go to the first step. */
+/** The steps of a chain follow one another. Its arguments go to the first step. */
 export interface ChainNode {
   readonly kind: 'chain'
   readonly steps: readonly Node[]
   readonly options: SignatureOptions
 }
 
-/** Members that run side by side. */
+/** The members of a group run side by side. */
 export interface GroupNode {
   readonly kind: 'group'
   readonly members: readonly Node[]
   readonly options: SignatureOptions
 }
 
-/** A body that is called with the list of its header's results. */
+/** The body of a chord is called with the list of its header's results. */
 export interface ChordNode {
   readonly kind: 'chord'
-  /** A group once it is frozen: the group's options then matter. */
+  /** Freezing turns the header into a group, because from then on it has options of its own. */
   readonly header: readonly Node[] | GroupNode
   readonly body: Node
-  /** Prepended to the arguments of the header's members. */
+  /** These are prepended to the arguments of the header's members. */
   readonly args: readonly TaskValue[]
   readonly kwargs: TaskObject
   readonly options: SignatureOptions
@@ -91,17 +91,36 @@ export const headerMembers = (chord: ChordNode): readonly Node[] =>
 export const headerGroup = (chord: ChordNode): GroupNode =>
   'kind' in chord.header ? chord.header : groupNode(chord.header)
 
+export function innerNodes(node: Node): readonly Node[] {
+  switch (node.kind) {
+    case 'task':
+      return []
+    case 'chain':
+      return node.steps
+    case 'group':
+      return node.members
+    case 'chord':
+      return [...headerMembers(node), node.body]
+  }
+}
+
+/** Changes one step of a chain, where -1 names the last. An empty chain stays as it is. */
+export function withStep(chain: ChainNode, index: number, change: (step: Node) => Node): ChainNode {
+  const step = chain.steps.at(index)
+  return step === undefined ? chain : { ...chain, steps: chain.steps.with(index, change(step)) }
+}
+
 export const withOptions = <N extends Node>(node: N, options: SignatureOptions): N => ({
   ...node,
   options: { ...node.options, ...options },
 })
 
-/** A canvas that cannot be carried out as it is composed. */
+/** Reports a canvas that cannot be carried out as it is composed. */
 export const canvasError = (message: string, details: JsonObject = {}): AppError =>
   new AppError('TASK_CANVAS_INVALID', message, { details })
 
 /**
- * The canvas that a signature dict stands for. What is missing gets Celery's default, as Python's `Signature` does.
+ * Reads the canvas that a signature dict stands for. What is missing gets Celery's default, as Python's `Signature` does.
  *
  * @throws AppError TASK_CANVAS_INVALID, with the path of what is no signature.
  */
@@ -134,8 +153,8 @@ export function nodeFromDict(dict: TaskValue, path = '', depth = 0): Node {
 }
 
 /**
- * A node of this process, as it would come out of its dict: what a program gives may be of other types than the compiler was
- * told.
+ * Checks a node of this process as if it had come over the wire, because a program may pass other types than it told the
+ * compiler.
  *
  * @throws AppError TASK_CANVAS_INVALID
  */
@@ -160,13 +179,13 @@ function headerFromDict(
   return node.kind === 'group' ? node : headerOf(node)
 }
 
-/** What stands as header of a chord: the members of a group, the steps of a chain (side by side), or the node alone. */
+/** As a header, a group stands for its members and a chain for its steps, which then run side by side. */
 export function headerOf(node: Node): readonly Node[] {
   if (node.kind === 'group') return node.members
   return node.kind === 'chain' ? node.steps : [node]
 }
 
-/** The dict of a canvas, key for key as Celery writes it. */
+/** Writes the dict of a canvas, key for key as Celery writes it. */
 export function nodeToDict(node: Node): SignatureDict {
   const { options } = node
   switch (node.kind) {

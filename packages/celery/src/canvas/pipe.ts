@@ -1,9 +1,9 @@
 /**
- * `|`, Celery's chaining operator, and the upgrades that go with it: nested chains become one, a group followed by a task
- * becomes a chord, what follows a chord joins its body.
+ * This is `|`, Celery's chaining operator, and the upgrades that go with it: nested chains become one, a group followed
+ * by a task becomes a chord, what follows a chord joins its body.
  */
 import { unchain } from './links.ts'
-import { chainNode, chordNode, type ChordNode, type GroupNode, type Node } from './node.ts'
+import { chainNode, chordNode, withStep, type ChordNode, type GroupNode, type Node } from './node.ts'
 
 /** A group of one is that one. */
 export const unrolled = (group: GroupNode): Node =>
@@ -11,7 +11,7 @@ export const unrolled = (group: GroupNode): Node =>
 
 export const isEmptyGroup = (node: Node): boolean => node.kind === 'group' && node.members.length === 0
 
-/** Whether the result is that of a group: what follows must become its body, or it would follow each member. */
+/** When the result is that of a group, what follows must become its body, or it would follow each member. */
 export function endsInGroup(node: Node): boolean {
   switch (node.kind) {
     case 'task':
@@ -27,7 +27,7 @@ export function endsInGroup(node: Node): boolean {
   }
 }
 
-/** What {@link endsInGroup}, with `next` as the body of that group. */
+/** Makes `next` the body of the group that the node ends in. */
 export function joinedWith(node: Node, next: Node): Node {
   switch (node.kind) {
     case 'task':
@@ -35,10 +35,7 @@ export function joinedWith(node: Node, next: Node): Node {
     case 'group':
       return upgraded(node, next)
     case 'chain':
-      return {
-        ...node,
-        steps: node.steps.map((step, i) => (i + 1 < node.steps.length ? step : joinedWith(step, next))),
-      }
+      return withStep(node, -1, (last) => joinedWith(last, next))
     case 'chord':
       return { ...node, body: joinedWith(node.body, next) }
   }
@@ -47,7 +44,7 @@ export function joinedWith(node: Node, next: Node): Node {
 const upgraded = (group: GroupNode, body: Node): ChordNode => chordNode(group.members, body)
 const withBodyThen = (chord: ChordNode, next: Node): ChordNode => ({ ...chord, body: pipe(chord.body, next) })
 
-/** `left | right`. */
+/** Computes `left | right`. */
 export function pipe(left: Node, right: Node): Node {
   switch (left.kind) {
     case 'chain':
@@ -90,28 +87,25 @@ function pipeChain(steps: readonly Node[], chain: Node & { kind: 'chain' }, righ
   return chainNode([...unchain(chain), right])
 }
 
-/** `a | b | c …`, in one pass. One task alone is a chain of one; no task, an empty chain. */
+/** Computes `a | b | c …` in one pass. One task gives a chain of one, and no task gives an empty chain. */
 export function chainOf(tasks: readonly Node[]): Node {
   const steps: Node[] = []
+  return addSteps(steps, tasks) ?? chainNode(steps)
+}
+
+function addSteps(steps: Node[], tasks: readonly Node[]): Node | null {
   for (const [index, task] of tasks.entries()) {
     const composed = addStep(steps, task)
     if (composed !== null) return tasks.slice(index + 1).reduce<Node>(pipe, composed)
   }
-  return chainNode(steps)
+  return null
 }
 
 /** Adds to `steps` in place; what is no chain any more is returned instead. */
 function addStep(steps: Node[], next: Node): Node | null {
   const last = steps.at(-1)
   if (isEmptyGroup(next)) return null
-  if (next.kind === 'chain') {
-    const inner = unchain(next)
-    for (const [index, task] of inner.entries()) {
-      const composed = addStep(steps, task)
-      if (composed !== null) return inner.slice(index + 1).reduce<Node>(pipe, composed)
-    }
-    return null
-  }
+  if (next.kind === 'chain') return addSteps(steps, unchain(next))
   if (next.kind === 'group') {
     const only = unrolled(next)
     if (only.kind !== 'group') return addStep(steps, only)

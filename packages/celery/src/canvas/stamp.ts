@@ -1,5 +1,5 @@
 /**
- * Stamping: headers put on every task of a canvas, to find or revoke them together. Stamps are options that
+ * Stamping puts headers on every task of a canvas, to find or revoke them together. Stamps are options that
  * `stamped_headers` names; they cross in the `stamps` header of each message and follow callbacks and errbacks.
  */
 import { isTaskObject } from '../protocol/task-body.ts'
@@ -8,10 +8,10 @@ import { listOption } from './call.ts'
 import { headerGroup, nodeFromDict, nodeToDict, withOptions, type Node } from './node.ts'
 import type { SignatureDict } from '../protocol/signature-dict.ts'
 
-/** Stamps by name; `stamped_headers` names those that are stamps when not all are. */
+/** All entries are stamps, unless `stamped_headers` names only some of them. */
 export type Stamps = TaskObject & { readonly stamped_headers?: readonly string[] }
 
-/** Asked for stamps at each node of a canvas. `inherited` is what was stamped further up. */
+/** A visitor is asked for stamps at each node of a canvas. `inherited` is what was stamped further up. */
 export interface StampingVisitor {
   onSignature(signature: SignatureDict, inherited: Stamps): Stamps
   onChainStart?(chain: SignatureDict, inherited: Stamps): Stamps
@@ -32,34 +32,26 @@ export interface Stamping {
   readonly append: boolean
 }
 
-/** The canvas with every task, callback and errback stamped. */
+/** Stamps every task, callback and errback of a canvas. */
 export function stampNode(node: Node, stamping: Stamping, stamps: Stamps): Node {
   const { visitor } = stamping
+  const collect = (above: Stamps, visited?: Stamps): Stamps =>
+    collected(above, visited, stamping, node.options)
   switch (node.kind) {
     case 'task': {
       const linked = stampLinks(node, stamping, stamps)
       const visited = visitor?.onSignature(nodeToDict(node), stamps)
-      return withOptions(linked, collected(stamps, visited, stamping, node.options))
+      return withOptions(linked, collect(stamps, visited))
     }
     case 'chain': {
-      const inner = collected(
-        stamps,
-        visitor?.onChainStart?.(nodeToDict(node), stamps),
-        stamping,
-        node.options,
-      )
+      const inner = collect(stamps, visitor?.onChainStart?.(nodeToDict(node), stamps))
       const steps = node.steps.map((step) => stampNode(step, stamping, inner))
       const stamped = { ...stampLinks(node, stamping, inner), steps }
       visitor?.onChainEnd?.(nodeToDict(stamped), inner)
       return stamped
     }
     case 'group': {
-      const inner = collected(
-        stamps,
-        visitor?.onGroupStart?.(nodeToDict(node), stamps),
-        stamping,
-        node.options,
-      )
+      const inner = collect(stamps, visitor?.onGroupStart?.(nodeToDict(node), stamps))
       const members = node.members.map((member) => stampNode(member, stamping, inner))
       const stamped = { ...stampLinks(node, stamping, inner), members }
       visitor?.onGroupEnd?.(nodeToDict(stamped), inner)
@@ -70,18 +62,13 @@ export function stampNode(node: Node, stamping: Stamping, stamps: Stamps): Node 
       const started = visitor?.onChordHeaderStart
         ? visitor.onChordHeaderStart(nodeToDict(node), stamps)
         : visitor?.onGroupStart?.(nodeToDict(group), stamps)
-      const inner = collected(stamps, started, stamping, node.options)
+      const inner = collect(stamps, started)
       const members = group.members.map((member) => stampNode(member, stamping, inner))
       const header = visitor === null && !('kind' in node.header) ? members : { ...group, members }
       const stamped = { ...stampLinks(node, stamping, inner), header }
       if (visitor?.onChordHeaderEnd) visitor.onChordHeaderEnd(nodeToDict(stamped), inner)
       else visitor?.onGroupEnd?.(nodeToDict({ ...group, members }), inner)
-      const ofBody = collected(
-        inner,
-        visitor?.onChordBody?.(nodeToDict(stamped), inner),
-        stamping,
-        node.options,
-      )
+      const ofBody = collect(inner, visitor?.onChordBody?.(nodeToDict(stamped), inner))
       return { ...stamped, body: stampNode(node.body, stamping, ofBody) }
     }
   }
@@ -101,7 +88,7 @@ function stampLinks<N extends Node>(node: N, stamping: Stamping, stamps: Stamps)
   })
 }
 
-/** Stamps from above, from the visitor, and those that the signature has, under Celery's rules for duplicates. */
+/** Joins the stamps from above, from the visitor and of the signature under Celery's rules for duplicates. */
 function collected(
   stamps: Stamps,
   visited: Stamps | undefined,
@@ -128,7 +115,7 @@ const namesOf = (options: TaskObject): readonly string[] => {
 
 const unique = (names: readonly string[]): readonly string[] => [...new Set(names)]
 
-/** `second` added to `first`: lists are joined, objects merged; of two other values the first stays, or both as a list. */
+/** Lists are joined and objects are merged. Of two other values the first stays, or both do with `append`. */
 function merged(first: TaskObject, second: TaskObject, append: boolean): TaskObject {
   const result: Record<string, TaskValue> = { ...second, ...first }
   for (const [name, value] of Object.entries(first)) {

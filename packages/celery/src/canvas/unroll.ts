@@ -4,10 +4,10 @@
  */
 import { withCall, without } from './call.ts'
 import { unchain, withHeader } from './links.ts'
-import { withOptions, type ChainNode, type ChordNode, type Node } from './node.ts'
+import { withOptions, withStep, type ChainNode, type ChordNode, type Node } from './node.ts'
 import type { SignatureOptions } from '../protocol/signature-dict.ts'
 
-/** Options of a chain that say something about the chain; the others go to its first step. */
+/** These options are about the chain itself. The others go to its first step. */
 const chainOptions = [
   'chord',
   'group_id',
@@ -23,13 +23,13 @@ export const firstStepOptions = (options: SignatureOptions): SignatureOptions =>
   without(options, ...chainOptions)
 
 /**
- * Whether the body is a chain that can be taken apart: a group at its head must stay, as it would otherwise take the rest
- * of the chain along in each member.
+ * Tells whether the body is a chain that can be taken apart: a group at its head must stay, as it would otherwise take
+ * the rest of the chain along in each member.
  */
 export const hasChainBody = (chord: ChordNode): chord is ChordNode & { readonly body: ChainNode } =>
   chord.body.kind === 'chain' && chord.body.steps.length > 0 && chord.body.steps[0]?.kind !== 'group'
 
-/** `chord(header, a | b | c)` as the steps `chord(header, a)`, `b`, `c`. */
+/** Turns `chord(header, a | b | c)` into the steps `chord(header, a)`, `b`, `c`. */
 export function unrollBody(chord: ChordNode & { readonly body: ChainNode }): readonly Node[] {
   const [first, ...tail] = unchain(chord.body)
   if (first === undefined) return [chord]
@@ -41,7 +41,7 @@ export function unrollBody(chord: ChordNode & { readonly body: ChainNode }): rea
   return [{ ...chord, body }, ...tail]
 }
 
-/** A chain with the bodies of its chords taken apart, to any depth. */
+/** Gives a chain with the bodies of its chords taken apart, to any depth. */
 export function unrollChords(chain: ChainNode): ChainNode {
   const pending = [...chain.steps].reverse()
   const steps: Node[] = []
@@ -53,7 +53,7 @@ export function unrollChords(chain: ChainNode): ChainNode {
   return { ...chain, steps }
 }
 
-/** A node that waits to be sent, without the copies of chord bodies on header members. */
+/** Gives a node that waits to be sent, without the copies of chord bodies on header members. */
 export function withoutHeaderCopies(node: Node): Node {
   switch (node.kind) {
     case 'task':
@@ -82,10 +82,8 @@ function reportersOf(node: Node, change: (node: Node) => Node): Node {
       return node
     case 'group':
       return { ...node, members: node.members.map(change) }
-    case 'chain': {
-      const last = node.steps.at(-1)
-      return last === undefined ? node : { ...node, steps: [...node.steps.slice(0, -1), change(last)] }
-    }
+    case 'chain':
+      return withStep(node, -1, change)
     case 'chord':
       return { ...node, body: change(node.body) }
   }

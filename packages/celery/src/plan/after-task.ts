@@ -1,6 +1,7 @@
 /**
- * What a worker does when a task has ended, in Celery's order: what follows is published before the result is stored, so
- * that a worker that dies in between leads to a duplicate and never to a loss; a chord hears of its member last.
+ * Plans what a worker does when a task has ended, in Celery's order: what follows is published before the result is
+ * stored, so that a worker that dies in between leads to a duplicate and never to a loss; a chord hears of its member
+ * last.
  */
 import type { TaskCall } from '../protocol/task-call.ts'
 import type { TaskValue } from '../protocol/task-value.ts'
@@ -15,15 +16,15 @@ import { PlanDraft, type CurrentTask } from './plan-draft.ts'
 
 export interface EndedTask {
   readonly call: TaskCall
-  /** Results of what the task itself has published. */
+  /** These are the results of what the task itself has published. */
   readonly children: readonly ResultTuple[]
-  /** False: neither a result nor an error is stored. */
+  /** When this is false, neither a result nor an error is stored. */
   readonly storesResult: boolean
-  /** What follows inherits this priority (`task_inherit_parent_priority`); null: it does not. */
+  /** What follows inherits this priority (`task_inherit_parent_priority`), unless it is null. */
   readonly priority: number | null
 }
 
-/** How a task failed, or what revoked it. */
+/** Tells how a task failed, or what revoked it. */
 export interface TaskFailure {
   readonly exception: ExceptionInfo
   readonly traceback: string | null
@@ -37,7 +38,7 @@ export const currentTask = (ended: EndedTask): CurrentTask => ({
 })
 
 /**
- * Callbacks (groups on their own, the others together), the next step of the chain, the result, the chord.
+ * Plans the callbacks (each group alone, the others together), the next step, the result and the part of the chord.
  *
  * @throws AppError TASK_CANVAS_INVALID when what follows cannot be carried out: the task then has failed.
  */
@@ -70,7 +71,7 @@ export function afterSuccess(
 }
 
 /**
- * The error, the chord, the steps of the chain that will not be reached, the errbacks.
+ * Stores the error, tells the chord, ends the steps of the chain that will not be reached, and calls the errbacks.
  *
  * @param isInline tells errbacks that this worker calls itself from those that are published.
  */
@@ -86,7 +87,7 @@ export function afterFailure(
   return [...endedBadly(ended, 'FAILURE', failure), ...draft.steps]
 }
 
-/** As {@link afterFailure}, but errbacks are not called: the task did not fail. */
+/** Does what {@link afterFailure} does but calls no errbacks, because the task did not fail. */
 export function afterRevoked(ended: EndedTask, failure: TaskFailure): readonly CanvasStep[] {
   return endedBadly(ended, 'REVOKED', failure)
 }

@@ -1,15 +1,14 @@
-/** What the tasks do that every Celery worker has, as far as it is decided without running anything. */
+/** Every Celery worker has these tasks. This is the part of them that can be decided without running anything. */
 import type { TaskObject, TaskValue } from '../protocol/task-value.ts'
 import { taskIdsOf } from '../result/join-results.ts'
 import type { ChordPart, ResultTuple } from '../result/task-meta.ts'
-import { emptyCall, withCall } from '../canvas/call.ts'
 import type { CanvasPlan } from './canvas-step.ts'
 import { chunksGroup } from '../canvas/chunks.ts'
 import { canvasError, chordNode, groupNode, nodeFromDict, type Node } from '../canvas/node.ts'
-import { applyNode } from './plan.ts'
-import { PlanDraft, type PlanContext } from './plan-draft.ts'
+import { planNode } from './plan.ts'
+import type { PlanContext } from './plan-draft.ts'
 
-/** The calls that `celery.map` and `celery.starmap` make, one after the other, in the process of the worker. */
+/** Gives the calls that `celery.map` and `celery.starmap` make, one after the other, in the process of the worker. */
 export function sequenceCalls(
   name: 'celery.map' | 'celery.starmap',
   kwargs: TaskObject,
@@ -23,7 +22,7 @@ export function sequenceCalls(
   }
 }
 
-/** `celery.accumulate`: its arguments as a list, or the one at `index`. */
+/** `celery.accumulate` returns its arguments as a list, or the one at `index`. */
 export function accumulate(args: readonly TaskValue[], kwargs: TaskObject): TaskValue {
   const { index } = kwargs
   if (index === undefined || index === null) return args
@@ -32,59 +31,40 @@ export function accumulate(args: readonly TaskValue[], kwargs: TaskObject): Task
   return value
 }
 
-/** `celery.chunks`, `celery.group` and `celery.chord`: what the worker publishes when one of them is called as a task. */
+/** Plans what the worker publishes when `celery.chunks`, `celery.group` or `celery.chord` is called as a task. */
 export function planBuiltIn(
   name: 'celery.chunks' | 'celery.group' | 'celery.chord',
   args: readonly TaskValue[],
   kwargs: TaskObject,
   context: PlanContext,
 ): CanvasPlan {
-  const draft = new PlanDraft(context)
-  switch (name) {
-    case 'celery.chunks':
-      return draft.finish(applyNode(chunksGroup(named(['task', 'it', 'n'], args, kwargs)), emptyCall, draft))
-    case 'celery.group': {
-      const {
-        tasks,
-        group_id: groupId,
-        partial_args: partial,
-      } = named(['tasks', 'result', 'group_id', 'partial_args', 'add_to_parent'], args, kwargs)
-      const members = listOf(tasks, 'tasks').map((task) => nodeFromDict(task))
-      const options = typeof groupId === 'string' ? { task_id: groupId } : {}
-      return draft.finish(
-        applyNode(
-          groupNode(members, options),
-          { ...emptyCall, args: listOf(partial ?? [], 'partial_args') },
-          draft,
-        ),
-      )
-    }
-    case 'celery.chord': {
-      const { header, body, partial_args: partial } = named(['header', 'body', 'partial_args'], args, kwargs)
-      const members = Array.isArray(header)
-        ? (header as readonly TaskValue[]).map((member) => nodeFromDict(member))
-        : membersOf(nodeFromDict(header ?? null))
-      const chord = chordNode(members, nodeFromDict(body ?? null))
-      return draft.finish(
-        applyNode(
-          withCall(chord, { ...emptyCall, args: listOf(partial ?? [], 'partial_args') }),
-          emptyCall,
-          draft,
-        ),
-      )
-    }
+  if (name === 'celery.chunks')
+    return planNode(chunksGroup(named(['task', 'it', 'n'], args, kwargs)), {}, context)
+  if (name === 'celery.group') {
+    const given = named(['tasks', 'result', 'group_id', 'partial_args', 'add_to_parent'], args, kwargs)
+    const members = listOf(given['tasks'], 'tasks').map((task) => nodeFromDict(task))
+    const options = typeof given['group_id'] === 'string' ? { task_id: given['group_id'] } : {}
+    return planNode(groupNode(members, options), partialOf(given), context)
   }
+  const given = named(['header', 'body', 'partial_args'], args, kwargs)
+  const { header = null, body = null } = given
+  const members = Array.isArray(header)
+    ? (header as readonly TaskValue[]).map((member) => nodeFromDict(member))
+    : membersOf(nodeFromDict(header))
+  return planNode(chordNode(members, nodeFromDict(body), partialOf(given)), {}, context)
 }
 
-/** Where the header of a chord stands, for `celery.chord_unlock`: publishers without a counting backend send it. */
+const partialOf = (given: TaskObject) => ({ args: listOf(given['partial_args'] ?? [], 'partial_args') })
+
+/** Publishers whose backend does not count parts send `celery.chord_unlock`, which polls for this state. */
 export type UnlockState =
-  /** Ask again later: the task is retried. */
+  /** The task is retried and asks again later. */
   | { readonly kind: 'wait' }
-  /** For `completeChord`. */
+  /** The parts go to `completeChord`. */
   | { readonly kind: 'complete'; readonly parts: readonly ChordPart[] }
 
 /**
- * `celery.chord_unlock`.
+ * Tells `celery.chord_unlock` whether the header has ended.
  *
  * @param results of the header, as the message has them.
  * @param found the state of each task that has ended.
@@ -106,7 +86,7 @@ export function unlockState(
 
 const membersOf = (node: Node): readonly Node[] => (node.kind === 'group' ? node.members : [node])
 
-/** Arguments by the names of Python's parameters. */
+/** Gives positional arguments the names of Python's parameters. */
 const named = (names: readonly string[], args: readonly TaskValue[], kwargs: TaskObject): TaskObject => ({
   ...Object.fromEntries(args.map((value, index) => [names[index] ?? `${index}`, value])),
   ...kwargs,

@@ -1,9 +1,11 @@
-/** What happens when the last part of a chord has come in. */
+/** Plans what happens when the last part of a chord has come in. */
 import { isAppError } from '@celeriac/core'
 import { isDeepStrictEqual } from 'node:util'
 import type { TaskValue } from '../protocol/task-value.ts'
+import { encodeException } from '../result/exception-info.ts'
+import { ChordError } from '../result/task-errors.ts'
 import { joinValues, taskIdsOf } from '../result/join-results.ts'
-import type { ChordPart, ExceptionInfo, ResultTuple } from '../result/task-meta.ts'
+import { byPlace, type ChordPart, type ExceptionInfo, type ResultTuple } from '../result/task-meta.ts'
 import { emptyCall, listOption } from '../canvas/call.ts'
 import type { CanvasStep } from './canvas-step.ts'
 import { applyErrbacks, type IsInline } from './errbacks.ts'
@@ -19,7 +21,7 @@ export interface CompletedChord {
   readonly groupId: string
   readonly parts: readonly ChordPart[]
   readonly body: SignatureDict
-  /** What `save_group` has saved: the header's results, when there are groups among them. */
+  /** `save_group` has saved the results of the header if there are groups among them. */
   readonly header: ResultTuple | null
 }
 
@@ -32,7 +34,7 @@ export function completeChord(
   context: PlanContext,
   isInline: IsInline,
 ): readonly CanvasStep[] {
-  const parts = inOrder(chord.parts)
+  const parts = chord.parts.toSorted(byPlace)
   const failed = parts.find((part) => part.state !== 'SUCCESS')
   if (failed !== undefined) {
     const cause = failed.result as unknown as ExceptionInfo
@@ -46,18 +48,14 @@ export function completeChord(
   try {
     applyNode(nodeFromDict(chord.body), { ...emptyCall, args: [values] }, draft)
   } catch (error) {
-    // Thrown, it would end the member that came in last, and whoever waits for the body would wait for ever.
+    // Throwing would fail the member that came in last, and whoever waits for the body would wait for ever.
     if (!isAppError(error) || error.code !== 'TASK_CANVAS_INVALID') throw error
     return failChord(chord, { message: error.message }, context, isInline)
   }
   return [...draft.steps, { kind: 'end_chord', groupId: chord.groupId, outcome: 'published' }]
 }
 
-/** Members without an index come last. */
-const inOrder = (parts: readonly ChordPart[]): readonly ChordPart[] =>
-  [...parts].sort((left, right) => (left.groupIndex ?? Infinity) - (right.groupIndex ?? Infinity) || 0)
-
-/** Results in the shape of the header: a list for each group in it. null: there is no result for one of its tasks. */
+/** Arranges the results as the header is, with a list for each group. It gives null when one is missing. */
 function valuesOf(header: ResultTuple, parts: readonly ChordPart[]): TaskValue {
   const byId = new Map(parts.map((part) => [part.taskId, part.result]))
   if (!taskIdsOf(header).every((id) => byId.has(id))) return null
@@ -65,9 +63,9 @@ function valuesOf(header: ResultTuple, parts: readonly ChordPart[]): TaskValue {
 }
 
 export interface ChordFailure {
-  /** Of the ChordError. */
+  /** This becomes the text of the ChordError. */
   readonly message: string
-  /** Of the member that failed. */
+  /** This is the error of the member that failed. */
   readonly cause?: ExceptionInfo
 }
 
@@ -84,11 +82,7 @@ export function failChord(
   const draft = new PlanDraft(context)
   const body = freezeNode(nodeFromDict(chord.body), {}, context).node
   const rest = (body.options.chain ?? []).map((step) => nodeFromDict(step))
-  const chordError: ExceptionInfo = {
-    exc_type: 'ChordError',
-    exc_message: [failure.message],
-    exc_module: 'celery.exceptions',
-  }
+  const chordError = encodeException(new ChordError([failure.message]))
   const ended: UnreachedFailure = {
     state: 'FAILURE',
     exception: chordError,
@@ -127,9 +121,9 @@ function failGroupBody(
 }
 
 /**
- * Errbacks of a body, without those that the body of the outer chord has too: Celery's client gives a chord's errbacks to
- * the chords in its header as well, because its workers do not tell the outer chord of the failure. Ours do, and it calls
- * them: once.
+ * Gives the errbacks of a body, without those that the body of the outer chord has too: Celery's client gives a chord's
+ * errbacks to the chords in its header as well, because its workers do not tell the outer chord of the failure. Ours do,
+ * and it calls them: once.
  */
 function ownErrbacks({ options }: Node): readonly SignatureDict[] {
   const errbacks = listOption(options.link_error)
@@ -150,12 +144,12 @@ function callErrbacks(
   applyErrbacks({ taskId, rootId, errbacks, exception, traceback: null }, isInline, draft)
 }
 
-/** The id under which the result of a frozen node is asked for. */
+/** Gives the id under which the result of a frozen node is asked for. */
 function resultId(node: Node): string {
   return (node.kind === 'chord' ? resultId(node.body) : node.options.task_id) ?? ''
 }
 
-/** Errbacks that the result of a node calls: a chord's and those of its body, a group's and those of its members. */
+/** Collects the errbacks of a node, including those of a chord's body and of a group's members. */
 function errbacksOf(node: Node): readonly SignatureDict[] {
   const own = listOption(node.options.link_error)
   if (node.kind === 'chord') return [...own, ...errbacksOf(node.body)]

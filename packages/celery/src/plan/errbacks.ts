@@ -6,8 +6,8 @@ import type { PlanDraft } from './plan-draft.ts'
 import { taskFailedName, type SignatureDict } from '../protocol/signature-dict.ts'
 
 /**
- * Whether the worker calls an errback itself, with `(request, exception, traceback)`: it knows the task, and the task
- * takes more than the id of the failed one.
+ * Tells whether the worker calls an errback itself, with `(request, exception, traceback)`: it knows the task, and the
+ * task takes more than the id of the failed one.
  */
 export type IsInline = (errback: SignatureDict) => boolean
 
@@ -41,10 +41,10 @@ export function applyErrbacks(failed: FailedTask, isInline: IsInline, draft: Pla
   )
 }
 
-/** Characters of a traceback, and of an error's arguments, that travel: a message has a limit. */
+/** A traceback and the arguments of an error are cut to this many characters, because a message has a limit. */
 const longestText = 16_384
 
-/** The error in the form of a result's, as far as it fits: the end of the traceback is what says most. */
+/** Writes the error as a result has it. A long traceback keeps its end, which says most. */
 function whyOf({ exception, traceback }: FailedTask): Record<string, TaskValue> {
   const { exc_message: message } = exception
   const text = typeof message === 'string' ? message : message.map(String).join(', ')

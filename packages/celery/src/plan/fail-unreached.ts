@@ -1,6 +1,6 @@
 import type { ExceptionInfo } from '../result/task-meta.ts'
 import type { CanvasStep } from './canvas-step.ts'
-import type { Node } from '../canvas/node.ts'
+import { innerNodes, type Node } from '../canvas/node.ts'
 import type { SignatureOptions } from '../protocol/signature-dict.ts'
 
 export interface UnreachedFailure {
@@ -21,22 +21,9 @@ export function failUnreached(nodes: readonly Node[], failure: UnreachedFailure)
   for (const node of unreached) {
     if (node.kind !== 'chain') steps.push(...storedUnder(node.options, failure))
     if (node.kind === 'task') steps.push(...partOf(node.options, failure))
-    unreached.push(...innerNodes(node))
+    unreached.push(...(node.kind === 'chord' ? [node.body] : innerNodes(node)))
   }
   return steps
-}
-
-function innerNodes(node: Node): readonly Node[] {
-  switch (node.kind) {
-    case 'task':
-      return []
-    case 'chain':
-      return node.steps
-    case 'group':
-      return node.members
-    case 'chord':
-      return [node.body]
-  }
 }
 
 function storedUnder(options: SignatureOptions, failure: UnreachedFailure): readonly CanvasStep[] {

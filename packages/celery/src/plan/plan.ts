@@ -1,5 +1,5 @@
 /**
- * `apply_async` as a plan: what is published, in which order, and what the result backend must know before.
+ * Plans `apply_async`: what is published, in which order, and what the result backend must know before.
  *
  *   chain   its first step is published and carries the rest along
  *   group   every member is published
@@ -46,7 +46,7 @@ import { firstStepOptions, unrollChords, withoutHeaderCopies } from '../canvas/u
 export const planApply = (signature: SignatureDict, call: Partial<Call>, context: PlanContext): CanvasPlan =>
   planNode(nodeFromDict(signature), call, context)
 
-/** As {@link planApply}, of a signature that was read already. */
+/** Does what {@link planApply} does for a signature that was read already. */
 export function planNode(node: Node, call: Partial<Call>, context: PlanContext): CanvasPlan {
   const draft = new PlanDraft(context)
   const isChunks = node.kind === 'task' && node.task === 'celery.chunks'
@@ -187,8 +187,8 @@ function applyChord(given: ChordNode, call: Call, draft: PlanDraft, isChild: boo
 }
 
 /**
- * The rest of a chain follows the body of a chord; where the body is a group, as its body, or every member would go on
- * with the chain. Chains that Celery composes can hold such a step.
+ * The rest of a chain follows the body of a chord. Where that body is a group, the rest becomes the body of the group, or
+ * every member would go on with the chain. Chains that Celery composes can hold such a step.
  */
 function withWhatFollows(
   chord: ChordNode,
@@ -204,6 +204,6 @@ function withWhatFollows(
 const headerId = (node: ChordNode): string | null =>
   ('kind' in node.header ? node.header.options.task_id : node.options.task_id) ?? null
 
-/** What a chord's options mean for its body: the delay is the header's, and the parent is whoever completes the header. */
+/** The body takes neither the delay, which is the header's, nor the parent, which is whoever completes the header. */
 const optionsOfBody = (options: SignatureOptions): SignatureOptions =>
   without(options, 'countdown', 'eta', 'link', 'link_error', 'parent_id', 'task_id')

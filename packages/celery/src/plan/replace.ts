@@ -1,9 +1,10 @@
-/** What a running task can do to the canvas that it is part of. */
+/** Plans what a running task can do to the canvas that it is part of. */
+import { defined } from '../protocol/defined.ts'
 import type { TaskCall } from '../protocol/task-call.ts'
 import { ImproperlyConfigured } from '../result/task-errors.ts'
 import { currentTask, type EndedTask } from './after-task.ts'
 import { emptyCall, listOption } from '../canvas/call.ts'
-import type { CanvasPlan, CanvasStep } from './canvas-step.ts'
+import type { CanvasPlan } from './canvas-step.ts'
 import { chordSize } from '../canvas/chord-size.ts'
 import { freezeNode, type CanvasContext, type FreezeIds } from '../canvas/freeze.ts'
 import { extendOption, link, linkError } from '../canvas/links.ts'
@@ -12,7 +13,6 @@ import {
   chainNode,
   chordNode,
   nodeFromDict,
-  nodeToDict,
   taskNode,
   withOptions,
   type GroupNode,
@@ -24,9 +24,9 @@ import { PlanDraft } from './plan-draft.ts'
 import type { SignatureDict } from '../protocol/signature-dict.ts'
 
 /**
- * `ctx.replace`: another canvas takes the place of the running task, with its id, its chord, its callbacks and the rest
- * of its chain. The task itself then ends without a result. Whoever waits for it hears from what took its place: with
- * Celery's rpc:// nobody does, because there a replacement answers to the worker.
+ * With `ctx.replace`, another canvas takes the place of the running task, with its id, its chord, its callbacks and the
+ * rest of its chain. The task itself then ends without a result. Whoever waits for it hears from what took its place:
+ * with Celery's rpc:// nobody does, because there a replacement answers to the worker.
  *
  * @throws ImproperlyConfigured, as Celery and with its words, for an empty chain and for a signature that is part of a chord.
  */
@@ -78,7 +78,7 @@ function callbacksAtTheEnd(node: Node): Node {
 }
 
 /**
- * `ctx.addToChord`: the chord of the running task waits for one more signature, which is called at once.
+ * With `ctx.addToChord`, the chord of the running task waits for one more signature, which is called at once.
  *
  * @throws AppError TASK_CANVAS_INVALID when the task is no member of a chord.
  */
@@ -89,25 +89,10 @@ export function addToChord(running: EndedTask, signature: SignatureDict, context
     root_id: call.rootId,
   })
   const draft = new PlanDraft({ ...context, current: currentTask(running) })
-  const result = applyNode(frozen, emptyCall, draft)
-  const grown: CanvasStep = { kind: 'grow_chord', groupId: call.group, members: chordSize(frozen) }
-  const plan = draft.finish(result)
-  return { ...plan, steps: [grown, ...plan.steps] }
+  draft.steps.push({ kind: 'grow_chord', groupId: call.group, members: chordSize(frozen) })
+  return draft.finish(applyNode(frozen, emptyCall, draft))
 }
 
-/** The place of a task in its group and chord. */
-const placeOf = ({ chord, group, groupIndex }: TaskCall): FreezeIds => ({
-  ...(chord === null ? {} : { chord }),
-  ...(group === null ? {} : { groupId: group }),
-  ...(groupIndex === null ? {} : { groupIndex }),
-})
-
-/** The dict of a signature with its ids, and what its result will be: `ctx.addToChord` with `lazy`, `signature.freeze()`. */
-export function freezeSignature(
-  signature: SignatureDict,
-  context: CanvasContext,
-  taskId?: string,
-): { readonly signature: SignatureDict; readonly result: CanvasPlan['result'] } {
-  const { node, result } = freezeNode(nodeFromDict(signature), { taskId }, context)
-  return { signature: nodeToDict(node), result: result.toTuple() }
-}
+/** Gives the place of a task in its group and chord. */
+const placeOf = ({ chord, group, groupIndex }: TaskCall): FreezeIds =>
+  defined({ chord, groupId: group, groupIndex })

@@ -9,18 +9,18 @@ import { optionsOfCall } from './planned-call.ts'
 import { PlanDraft } from './plan-draft.ts'
 
 export interface RetryRequest {
-  /** In place of those of the call. */
+  /** These replace the arguments of the call. */
   readonly args?: readonly TaskValue[]
   readonly kwargs?: TaskObject
-  /** `countdown` or `eta`, and whatever is to be different from the call: `queue`, `priority`, `expires`, time limits. */
+  /** These hold `countdown` or `eta`, and whatever shall differ from the call, such as `queue` or `priority`. */
   readonly options: SignatureOptions
-  /** Where the message came from: it goes there again. */
+  /** The message goes back to where it came from. */
   readonly cameFrom: { readonly exchange: string; readonly routingKey: string }
 }
 
 /**
- * The same task once more, under the same id, with everything that hangs on it, one retry later; then the RETRY state.
- * Neither errbacks nor chords hear of it.
+ * Publishes the task again under the same id, with all that hangs on it, and then stores the RETRY state. Neither
+ * errbacks nor chords hear of it.
  *
  * @param failure why; null when the task gave no error.
  */

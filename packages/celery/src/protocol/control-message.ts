@@ -8,7 +8,7 @@ import {
 import { z } from 'zod'
 import { decodeJsonBody, encodeJsonBody, jsonObject, parseWith } from './json-body.ts'
 
-/** Celery's remote control (kombu's pidbox), as far as the platform itself uses it. */
+/** This is Celery's remote control (kombu's pidbox), as far as the platform itself uses it. */
 const controlSchema = z.looseObject({
   method: z.string().min(1),
   arguments: jsonObject.nullish(),
@@ -22,9 +22,9 @@ const controlSchema = z.looseObject({
 export interface ControlMessage {
   readonly method: string
   readonly arguments: JsonObject
-  /** Node names it is meant for; null = all. */
+  /** The message is meant for these nodes, or for all when this is null. */
   readonly destination: readonly string[] | null
-  /** Which node names it is meant for, when no destination is given: a glob, or a regular expression with `pcre`. */
+  /** Without a destination, this glob selects the nodes. With the matcher `pcre` it is a regular expression. */
   readonly pattern: string | null
   readonly matcher: string | null
   readonly ticket: string | null
@@ -64,7 +64,7 @@ export function decodeControlMessage(delivery: Delivery): ControlMessage {
   }
 }
 
-/** The answer of one node to a control message that asked for one. */
+/** Encodes the answer of one node to a control message that asked for one. */
 export const encodeControlReply = (
   to: NonNullable<ControlMessage['replyTo']>,
   ticket: string | null,
@@ -79,6 +79,6 @@ export const encodeControlReply = (
   contentEncoding: 'utf-8',
   headers: { ticket, clock },
   body: encodeJsonBody({ [node]: reply }),
-  // What a worker holds, or has heard of revocations, can be much.
+  // A worker's list of tasks or revocations can be long.
   maxBytes: maxTaskBytes,
 })

@@ -2,8 +2,8 @@ import { AppError, type JsonObject, type JsonValue } from '@celeriac/core'
 import { z } from 'zod'
 
 /**
- * JSON inside of a decoded body. What `JSON.parse` gave is JSON already, and checking it again value by value is most of
- * what a message costs; so only the outer kind is checked.
+ * These schemas accept jSON inside of a decoded body. What `JSON.parse` gave is JSON already, and checking it again value
+ * by value is most of what a message costs; so only the outer kind is checked.
  */
 export const jsonValue = z.unknown() as z.ZodType<JsonValue>
 export const jsonArray = z.array(z.unknown()) as unknown as z.ZodType<JsonValue[]>
@@ -35,8 +35,8 @@ export function decodeJsonBody(body: Uint8Array): unknown {
 const stringOrOddNumber = /"[^"\\]*(?:\\.[^"\\]*)*"|-?Infinity|NaN/gs
 
 /**
- * As {@link decodeJsonBody}, for what Python's `json` writes: `NaN` and infinities, which are not JSON, are read as null.
- * Throws BROKER_MESSAGE_MALFORMED.
+ * Decodes what Python's `json` writes. `NaN` and the infinities, which are not JSON, are read as null. Throws
+ * BROKER_MESSAGE_MALFORMED.
  */
 export function decodePythonJson(body: Uint8Array): unknown {
   try {

@@ -1,8 +1,8 @@
 import type { TaskObject, TaskValue } from './task-value.ts'
 
 /**
- * A signature as it crosses the wire: what Celery's `Signature` is as a dict. A type alias, not an interface, so that it
- * is a `TaskObject` and can be an argument or an option like any other value.
+ * A signature crosses the wire as this dict. It is a type alias and not an interface, so that it is a `TaskObject` and
+ * can be an argument or an option like any other value.
  */
 export type SignatureDict = {
   readonly task: string
@@ -16,8 +16,8 @@ export type SignatureDict = {
 export const subtaskTypes = ['chain', 'group', 'chord', 'chunks', 'xmap', 'xstarmap'] as const
 
 /**
- * Options of a signature, under Celery's names. Unknown ones are kept, stamps among them. Times are seconds.
- * A null means the same as an absent option.
+ * The options of a signature have Celery's names. Unknown ones are kept, stamps among them. Times are seconds. A null
+ * means the same as an absent option.
  */
 export type SignatureOptions = {
   readonly task_id?: string | null
@@ -26,9 +26,9 @@ export type SignatureOptions = {
   readonly parent_id?: string | null
   readonly group_id?: string | null
   readonly group_index?: number | null
-  /** Body of the chord that this task is a header member of. */
+  /** This is the body of the chord that this task is a header member of. */
   readonly chord?: SignatureDict | null
-  /** What follows, in reverse: the next step is the last element. */
+  /** The steps that follow are listed in reverse, so the next one is the last element. */
   readonly chain?: readonly SignatureDict[] | null
   readonly link?: SignatureDict | readonly SignatureDict[] | null
   readonly link_error?: SignatureDict | readonly SignatureDict[] | null
@@ -37,9 +37,9 @@ export type SignatureOptions = {
   readonly routing_key?: string | null
   readonly priority?: number | null
   readonly countdown?: number | null
-  /** ISO 8601, or a Date. */
+  /** A text is in ISO 8601. */
   readonly eta?: string | Date | null
-  /** Seconds from now, ISO 8601, or a Date. */
+  /** A number counts seconds from now, and a text is in ISO 8601. */
   readonly expires?: number | string | Date | null
   readonly time_limit?: number | null
   readonly soft_time_limit?: number | null
@@ -53,7 +53,7 @@ export type SignatureOptions = {
   readonly stamped_headers?: readonly string[] | null
 } & OtherOptions
 
-/** Apart: a program without `exactOptionalPropertyTypes` reads the options above as `… | undefined`, which is no value. */
+/** This stands apart because without `exactOptionalPropertyTypes` the options above include `undefined`. */
 type OtherOptions = { readonly [option: string]: TaskValue }
 
 /** The DAG engine links an errback of this name to its plain tasks. Our workers pass it the error as well as the id. */

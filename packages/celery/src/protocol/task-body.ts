@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { subtaskTypes, type SignatureDict, type SignatureOptions } from './signature-dict.ts'
 import type { TaskObject, TaskValue } from './task-value.ts'
 
-/** A JSON-like object: no Date, no bytes, no tagged value, no list. */
+/** Tells a plain object from a Date, bytes, a tagged value and a list. */
 export function isTaskObject(value: unknown): value is TaskObject {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return false
   const prototype: unknown = Object.getPrototypeOf(value)
@@ -13,7 +13,7 @@ export function isTaskObject(value: unknown): value is TaskObject {
 const values = z.custom<readonly TaskValue[]>(Array.isArray, 'a list is expected')
 const object = z.custom<TaskObject>(isTaskObject, 'a mapping is expected')
 
-/** A signature; further keys are kept. */
+/** A signature keeps the keys that are not known here. */
 const signature: z.ZodType<SignatureDict> = z
   .looseObject({
     task: z.string().min(1),
@@ -34,7 +34,7 @@ const signature: z.ZodType<SignatureDict> = z
 
 const signatures = z.array(signature).nullish()
 
-/** What a body says beside args and kwargs. */
+/** Beside the arguments, a body says what follows the task. */
 const embedSchema = z.object({
   callbacks: signatures,
   errbacks: signatures,
@@ -42,13 +42,13 @@ const embedSchema = z.object({
   chord: signature.nullish(),
 })
 
-/** Protocol 2. */
+/** This is the body of protocol 2. */
 export const bodyV2Schema = z.tuple([values, object.nullable(), embedSchema.nullable()])
 export type TaskBody = z.output<typeof bodyV2Schema>
 
 /**
- * Whether the schema would give this body back as it is: one that nothing follows. As with headers, so that the schema need
- * not be asked about most messages.
+ * Recognises the body of a task that nothing follows. The schema would return it unchanged, so it need not be asked about
+ * most messages.
  */
 export function isPlainBodyV2(body: unknown): body is TaskBody {
   if (!Array.isArray(body) || body.length !== 3) return false
@@ -63,7 +63,7 @@ export function isPlainBodyV2(body: unknown): body is TaskBody {
 const isPlainEmbed = ({ callbacks, errbacks, chain, chord }: TaskObject): boolean =>
   (callbacks ?? errbacks ?? chain ?? chord ?? null) === null
 
-/** Protocol 1: what has become headers since is in the body. */
+/** The body of protocol 1 also holds what has since become headers. */
 export const bodyV1Schema = embedSchema
   .omit({ chain: true })
   .extend({ args: values.nullish(), kwargs: object.nullish() })

@@ -2,59 +2,59 @@ import type { SignatureDict } from './signature-dict.ts'
 import type { TaskObject, TaskValue } from './task-value.ts'
 
 /**
- * One task message, protocol v2, decoded: what a producer says and a worker reads. `encodeTaskCall` and
- * `decodeTaskCall` are the only places that know headers and body. Absent is null, never undefined.
+ * A call is one decoded task message. Only `writeTask` and `readTask` know how it is spread over headers and body. An
+ * absent field is null, never undefined.
  */
 export interface TaskCall {
   readonly id: string
   readonly task: string
   readonly args: readonly TaskValue[]
   readonly kwargs: TaskObject
-  /** The first task of the workflow; the id itself for a root. */
+  /** This names the first task of the workflow, which may be the task itself. */
   readonly rootId: string
-  /** The task that published this one. */
+  /** This names the task that published this one. */
   readonly parentId: string | null
   readonly group: string | null
   readonly groupIndex: number | null
   readonly retries: number
-  /** ISO 8601 with time zone. */
+  /** Both times are in ISO 8601 and have a time zone. */
   readonly eta: string | null
   readonly expires: string | null
-  /** Seconds: [hard, soft], in this order on the wire. */
+  /** The limits are in seconds, and in this order on the wire. */
   readonly timelimit: readonly [hard: number | null, soft: number | null]
-  /** Display name for logs and monitors. */
+  /** Logs and monitors show this instead of the name of the task. */
   readonly shadow: string | null
   readonly origin: string | null
-  /** Arguments as monitors show them; without one they are made from the arguments. Set it to keep those private. */
+  /** Monitors show these texts, which are made from the arguments by default. Set them to keep those private. */
   readonly argsrepr?: string | null
   readonly kwargsrepr?: string | null
   readonly ignoreResult: boolean
   readonly replacedTaskNesting: number
   readonly stampedHeaders: readonly string[] | null
   readonly stamps: TaskObject
-  /** Headers that the protocol does not name (`headers` of `applyAsync`, and each stamp); kept on a retry. */
+  /** The protocol does not name these headers (`headers` of `applyAsync`, and each stamp). A retry keeps them. */
   readonly headers: TaskObject
-  /** Queue of the rpc backend; null: nobody waits there. */
+  /** The rpc backend answers to this queue. It is null when nobody waits there. */
   readonly replyTo: string | null
-  /** Of the message: 0 … 255; 0 unless set. */
+  /** The priority runs from 0, the default, to 255. */
   readonly priority: number
-  /** AMQP properties beyond those that the protocol uses: `app_id`, `message_id`, `type`. Others are not sent. */
+  /** Of the further AMQP properties, only `app_id`, `message_id` and `type` are sent. */
   readonly properties: Readonly<Record<string, string>>
   readonly callbacks: readonly SignatureDict[] | null
   readonly errbacks: readonly SignatureDict[] | null
-  /** What follows, in reverse: the next step is the last element. */
+  /** The steps that follow are listed in reverse, so the next one is the last element. */
   readonly chain: readonly SignatureDict[] | null
-  /** Body of the chord that this task is a header member of. */
+  /** This is the body of the chord that this task is a header member of. */
   readonly chord: SignatureDict | null
 }
 
-/** How a call is put on the wire and where it goes. */
+/** A route says how a call is put on the wire and where it goes. */
 export interface TaskRoute {
   /** '' is the default exchange: the routing key names the queue. */
   readonly exchange: string
   readonly routingKey: string
-  /** `json`, `msgpack` or `yaml`. */
+  /** This is `json`, `msgpack` or `yaml`. */
   readonly serializer: string
-  /** `gzip`, `zstd` or `brotli`; null: none. */
+  /** This is `gzip`, `zstd` or `brotli`, or null for no compression. */
   readonly compression: string | null
 }

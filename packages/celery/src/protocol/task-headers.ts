@@ -2,8 +2,8 @@ import { z } from 'zod'
 import { isTaskObject } from './task-body.ts'
 
 /**
- * Header of the copy by which a task was sent back to its queue: how often it had been delivered before. A classic queue
- * does not count.
+ * A task that is sent back to its queue says in this header how often it has been delivered, because a classic queue does
+ * not count.
  */
 export const returnsHeader = 'celeriac_returns'
 
@@ -14,7 +14,7 @@ const text = z.string().nullish()
 const seconds = z.number().nullable()
 const count = z.number().int().nonnegative()
 
-/** A time in Python's words; one without a zone is UTC, in which Celery writes unless it is told otherwise. */
+/** A time without a zone is UTC, in which Celery writes unless it is told otherwise. */
 const moment = z
   .string()
   .transform(withZone)

@@ -3,7 +3,7 @@ import type { Mutable } from './defined.ts'
 import type { TaskCall, TaskRoute } from './task-call.ts'
 import type { TaskValue } from './task-value.ts'
 
-/** A body and the two properties that say what it is. */
+/** A body travels with the two properties that say what it is. */
 export interface EncodedBody {
   readonly contentType: string
   readonly contentEncoding: string

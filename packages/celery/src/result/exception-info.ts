@@ -2,24 +2,12 @@ import { AppError, isAppError, messageOf } from '@celeriac/core'
 import { pythonRepr } from '../call/python-repr.ts'
 import type { TaskValue } from '../protocol/task-value.ts'
 import { encodeJson } from '../serializers/json.ts'
-import {
-  ChordError,
-  ImproperlyConfigured,
-  MaxRetriesExceededError,
-  NotRegistered,
-  Reject,
-  SoftTimeLimitExceeded,
-  TaskError,
-  TaskRevokedError,
-  TimeLimitExceeded,
-  WorkerLostError,
-  type TaskErrorDetails,
-} from './task-errors.ts'
+import { knownErrors, Reject, TaskError } from './task-errors.ts'
 import type { ExceptionInfo } from './task-meta.ts'
 
 /**
- * Errors of JavaScript that Python has under the same name; `Error` is Python's `Exception`. All others go out as classes
- * of a module that Python does not have: it then makes a class of that name.
+ * Python has these errors of JavaScript under the same name; `Error` is Python's `Exception`. All others go out as
+ * classes of a module that Python does not have: it then makes a class of that name.
  */
 const builtins: Readonly<Record<string, string>> = {
   Error: 'Exception',
@@ -28,7 +16,7 @@ const builtins: Readonly<Record<string, string>> = {
   ReferenceError: 'ReferenceError',
 }
 
-/** Whatever a handler threw, as it crosses. */
+/** Puts whatever a handler threw into the form in which errors cross the wire. */
 export function encodeException(thrown: unknown): ExceptionInfo {
   if (thrown instanceof TaskError)
     return { exc_type: thrown.excType, exc_message: thrown.args.map(sendable), exc_module: thrown.excModule }
@@ -44,7 +32,7 @@ export function encodeException(thrown: unknown): ExceptionInfo {
   }
 }
 
-/** What went wrong, with what an error of ours has beside its message: only text crosses. */
+/** Appends the details of one of our errors to its message, because only text crosses the wire. */
 export function wordsOf(thrown: unknown): string {
   if (!isAppError(thrown)) return messageOf(thrown)
   const details = Object.entries(thrown.details).map(
@@ -66,7 +54,7 @@ function sendable(arg: TaskValue): TaskValue {
 /** Python takes the type as a path of names; a name that cannot be one must not be looked up there. */
 const identifierOf = (name: string): string => (/^[A-Za-z_]\w*$/.test(name) ? name : 'Error')
 
-/** The stack of an error and of its causes, as traceback text; a remote error keeps the traceback it came with. */
+/** Gives the stack of an error and of its causes, as traceback text; a remote error keeps the traceback it came with. */
 export function tracebackOf(thrown: unknown): string | null {
   if (!(thrown instanceof Error)) return null
   if (thrown instanceof TaskError && thrown.traceback !== null) return thrown.traceback
@@ -75,28 +63,12 @@ export function tracebackOf(thrown: unknown): string | null {
   return cause === null ? own : `${own}\nCaused by: ${cause}`
 }
 
-type ErrorMaker = (args: readonly TaskValue[], details: TaskErrorDetails) => TaskError
-
-const knownErrors: Readonly<Record<string, ErrorMaker>> = {
-  'celery.exceptions.TaskRevokedError': (args, details) => new TaskRevokedError(args, details),
-  'celery.exceptions.ChordError': (args, details) => new ChordError(args, details),
-  'celery.exceptions.ImproperlyConfigured': (args, details) => new ImproperlyConfigured(args, details),
-  'celery.exceptions.NotRegistered': (args, details) => new NotRegistered(args, details),
-  'celery.exceptions.MaxRetriesExceededError': (args, details) => new MaxRetriesExceededError(args, details),
-  'celery.exceptions.Reject': ([reason, requeue], details) =>
-    new Reject(reason ?? null, requeue === true, details),
-  'billiard.exceptions.TimeLimitExceeded': (args, details) => new TimeLimitExceeded(args, details),
-  'billiard.exceptions.SoftTimeLimitExceeded': (args, details) => new SoftTimeLimitExceeded(args, details),
-  'billiard.exceptions.WorkerLostError': (args, details) => new WorkerLostError(args, details),
-}
-
-/** An error that crossed, as a class of ours: its own where Celery has one, else a TaskError that keeps the names. */
+/** Makes an error of what was received. One that is not Celery's own becomes a TaskError that keeps the names. */
 export function toTaskError(info: ExceptionInfo, traceback: string | null): TaskError {
   const { exc_type: excType, exc_module: excModule } = info
   const args = typeof info.exc_message === 'string' ? [info.exc_message] : info.exc_message
   const key = `${excModule ?? ''}.${excType}`
-  const make = Object.hasOwn(knownErrors, key) ? knownErrors[key] : undefined
-  return make === undefined
-    ? new TaskError(args, { excType, excModule, traceback })
-    : make(args, { traceback })
+  if (key === 'celery.exceptions.Reject') return new Reject(args[0] ?? null, args[1] === true, { traceback })
+  const Class = knownErrors.get(key) ?? TaskError
+  return new Class(args, { excType, excModule, traceback })
 }

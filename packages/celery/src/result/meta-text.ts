@@ -1,19 +1,20 @@
 import { AppError } from '@celeriac/core'
 import { z } from 'zod'
+import { defined } from '../protocol/defined.ts'
 import type { TaskObject, TaskValue } from '../protocol/task-value.ts'
 import { decodeJson, encodeJson } from '../serializers/json.ts'
 import type { ExceptionInfo, ResultTuple, TaskMeta } from './task-meta.ts'
 
 /**
- * Task metas and saved groups as Celery's redis and rpc backends write them: JSON with kombu's tagged values. Fields that
- * Celery leaves out are left out here.
+ * Task metas and saved groups are written as Celery's redis and rpc backends write them: JSON with kombu's tagged values.
+ * Fields that Celery leaves out are left out here.
  */
 
 const tuple: z.ZodType<ResultTuple> = z.lazy(() =>
   z.tuple([
     z.union([
       z.tuple([z.string(), tuple.nullable()]),
-      // As old versions of Celery wrote it.
+      // Old versions of Celery wrote the id alone.
       z.string().transform((id): [string, null] => [id, null]),
     ]),
     z.array(tuple).nullable(),
@@ -32,8 +33,8 @@ const metaSchema = z.looseObject({
   group_id: z.string().nullish(),
   parent_id: z.string().nullish(),
   name: z.string().nullish(),
-  args: z.unknown().optional(),
-  kwargs: z.unknown().optional(),
+  args: z.custom<TaskValue>().optional(),
+  kwargs: z.custom<TaskObject>().optional(),
   worker: z.string().nullish(),
   retries: z.number().nullish(),
   queue: z.string().nullish(),
@@ -48,7 +49,7 @@ const exceptionSchema = z.looseObject({
   exc_module: z.string().nullish(),
 })
 
-/** A value that a task has computed is never the reason to fail it: `NaN` is one. */
+/** A task must not fail because of a value that it has computed, and `NaN` is such a value. */
 const asPython = { nonFinite: 'write' } as const
 
 export function encodeMeta(meta: TaskMeta): string {
@@ -64,7 +65,8 @@ export function encodeMeta(meta: TaskMeta): string {
 
 /** @throws AppError BROKER_MESSAGE_MALFORMED */
 export function decodeMeta(text: string): TaskMeta {
-  const wire = parse(metaSchema, decodeJson(text), 'a task meta')
+  const wire = parseStored(metaSchema, text, 'a task meta')
+  const { group_id, parent_id, name, args, kwargs, worker, retries, queue } = wire
   const stampNames = wire.stamped_headers ?? []
   return {
     task_id: wire.task_id,
@@ -73,14 +75,7 @@ export function decodeMeta(text: string): TaskMeta {
     traceback: textOrNull(wire.traceback),
     children: wire.children ?? [],
     date_done: wire.date_done ?? null,
-    ...present('group_id', wire.group_id),
-    ...present('parent_id', wire.parent_id),
-    ...present('name', wire.name),
-    ...present('args', wire.args as TaskValue | undefined),
-    ...present('kwargs', wire.kwargs as TaskObject | undefined),
-    ...present('worker', wire.worker),
-    ...present('retries', wire.retries),
-    ...present('queue', wire.queue),
+    ...defined({ group_id, parent_id, name, args, kwargs, worker, retries, queue }),
     ...(stampNames.length > 0 && {
       stamped_headers: stampNames,
       stamps: Object.fromEntries(stampNames.map((name) => [name, (wire[name] ?? null) as TaskValue])),
@@ -92,9 +87,9 @@ export const encodeGroup = (result: ResultTuple): string => encodeJson({ result 
 
 /** @throws AppError BROKER_MESSAGE_MALFORMED */
 export const decodeGroup = (text: string): ResultTuple =>
-  parse(groupSchema, decodeJson(text), 'a group result').result
+  parseStored(groupSchema, text, 'a group result').result
 
-/** The error in the result of a failed, retried or revoked task, whatever a worker wrote there. */
+/** Reads the error in the result of a failed, retried or revoked task, whatever a worker wrote there. */
 export function exceptionOf(meta: Pick<TaskMeta, 'status' | 'result'>): ExceptionInfo {
   const parsed = exceptionSchema.safeParse(meta.result)
   if (!parsed.success) return { exc_type: meta.status, exc_message: [meta.result], exc_module: null }
@@ -108,18 +103,13 @@ export function exceptionOf(meta: Pick<TaskMeta, 'status' | 'result'>): Exceptio
   }
 }
 
-const present = <Name extends string, Value>(
-  name: Name,
-  value: Value | null | undefined,
-): { readonly [Key in Name]?: Value } =>
-  (value === null || value === undefined ? {} : { [name]: value }) as { readonly [Key in Name]?: Value }
-
 /** A traceback is text; what is none (a tuple of an old version) is shown as JSON. */
 const textOrNull = (value: unknown): string | null =>
   value === null || value === undefined ? null : typeof value === 'string' ? value : JSON.stringify(value)
 
-function parse<T>(schema: z.ZodType<T>, value: unknown, what: string): T {
-  const parsed = schema.safeParse(value)
+/** @throws AppError BROKER_MESSAGE_MALFORMED */
+export function parseStored<T>(schema: z.ZodType<T>, text: string, what: string): T {
+  const parsed = schema.safeParse(decodeJson(text))
   if (parsed.success) return parsed.data
   throw new AppError('BROKER_MESSAGE_MALFORMED', `${what} does not fit its schema`, {
     details: { problems: parsed.error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`) },

@@ -2,18 +2,18 @@ import { pythonRepr } from '../call/python-repr.ts'
 import type { TaskValue } from '../protocol/task-value.ts'
 
 /**
- * An error that crosses between tasks, workers and languages: Python's class name, module and arguments. Thrown by
- * `AsyncResult.get` for a task that failed; a handler may throw one, or a subclass with an `excType` and `excModule` of
- * its own, to say how Python shall see it.
+ * This error crosses between tasks, workers and languages with Python's class name, module and arguments.
+ * `AsyncResult.get` throws it for a task that failed. A handler may throw it, or a subclass with an `excType` and an
+ * `excModule` of its own, to say how Python shall see it.
  */
 export class TaskError extends Error {
-  /** Name of the class, as Python's `__qualname__`. */
+  /** This is the `__qualname__` of the class in Python. */
   readonly excType: string
-  /** Module of the class; null: unknown. */
+  /** The module of the class is null when it is not known. */
   readonly excModule: string | null
-  /** Arguments of the exception. */
+  /** Python makes the exception with these arguments. */
   readonly args: readonly TaskValue[]
-  /** Traceback of the worker that ran the task; null: there is none. */
+  /** The traceback comes from the worker that ran the task, if it sent one. */
   readonly traceback: string | null
 
   constructor(args: readonly TaskValue[] = [], details: TaskErrorDetails = {}) {
@@ -30,12 +30,12 @@ export interface TaskErrorDetails {
   readonly excType?: string
   readonly excModule?: string | null
   readonly traceback?: string | null
-  /** Text for people. @default the arguments */
+  /** People read this text. @default the arguments */
   readonly message?: string
   readonly cause?: unknown
 }
 
-/** As Python's `str(exception)`: the one argument, or all of them. */
+/** Joins the arguments as Python's `str(exception)` does. */
 function textOf(args: readonly TaskValue[]): string {
   return args.map((arg) => (typeof arg === 'string' ? arg : shown(arg))).join(', ')
 }
@@ -118,9 +118,9 @@ export class MaxRetriesExceededError extends CeleryError {
   }
 }
 
-/** Thrown by a handler: run the task again later. */
+/** A handler throws this to have its task run again later. */
 export class Retry extends CeleryError {
-  /** When: seconds from now, or a moment. Null: as the task's policy says. */
+  /** A number counts seconds from now. Null leaves the time to the policy of the task. */
   readonly when: number | Date | null
 
   constructor(
@@ -134,14 +134,14 @@ export class Retry extends CeleryError {
   }
 }
 
-/** Thrown by a handler: store no result, acknowledge. */
+/** A handler throws this to have its task acknowledged without a stored result. */
 export class Ignore extends CeleryError {
   constructor(args: readonly TaskValue[] = []) {
     super(args, 'Ignore', celery)
   }
 }
 
-/** Thrown by a handler: refuse the message; back to the queue with `requeue`, else dead-lettered or dropped. */
+/** A handler throws this to refuse the message. Without `requeue` it is dead-lettered or dropped. */
 export class Reject extends CeleryError {
   readonly requeue: boolean
 
@@ -155,3 +155,17 @@ export class Reject extends CeleryError {
 export class ResultTimeoutError extends Error {
   override readonly name = 'ResultTimeoutError'
 }
+
+type ErrorClass = new (args: readonly TaskValue[], details: TaskErrorDetails) => TaskError
+
+/** A received error with one of these Python names becomes an instance of its class. */
+export const knownErrors = new Map<string, ErrorClass>([
+  [`${celery}.TaskRevokedError`, TaskRevokedError],
+  [`${billiard}.TimeLimitExceeded`, TimeLimitExceeded],
+  [`${billiard}.SoftTimeLimitExceeded`, SoftTimeLimitExceeded],
+  [`${billiard}.WorkerLostError`, WorkerLostError],
+  [`${celery}.ChordError`, ChordError],
+  [`${celery}.ImproperlyConfigured`, ImproperlyConfigured],
+  [`${celery}.NotRegistered`, NotRegistered],
+  [`${celery}.MaxRetriesExceededError`, MaxRetriesExceededError],
+])

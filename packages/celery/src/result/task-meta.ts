@@ -1,6 +1,6 @@
 import type { TaskObject, TaskValue } from '../protocol/task-value.ts'
 
-/** States of a task as Celery stores and sends them; tasks may report states of their own too. */
+/** Celery stores and sends these states. Tasks may report states of their own too. */
 export const celeryTaskStates = [
   'PENDING',
   'RECEIVED',
@@ -17,39 +17,40 @@ export type CeleryTaskState = (typeof celeryTaskStates)[number]
 
 export const readyStates: ReadonlySet<string> = new Set(['SUCCESS', 'FAILURE', 'REVOKED'])
 /**
- * Whether a state is stored where another one is. An end is replaced by an end only, and a SUCCESS by nothing: a worker that
- * died after its task had ended, or been sent on, leaves a delivery whose second start would otherwise hide the end.
+ * Tells whether a state is stored where another one is. An end is replaced by an end only, and a SUCCESS by nothing: a
+ * worker that died after its task had ended, or been sent on, leaves a delivery whose second start would otherwise hide
+ * the end.
  */
 export const replacesState = (stored: string | undefined, next: string): boolean =>
   stored === undefined || !readyStates.has(stored) || (stored !== 'SUCCESS' && readyStates.has(next))
 
 export const exceptionStates: ReadonlySet<string> = new Set(['FAILURE', 'RETRY', 'REVOKED'])
 
-/** How an error crosses: Python's class name, its arguments and its module. */
+/** An error crosses the wire as Python's class name, its arguments and its module. */
 export interface ExceptionInfo {
   readonly exc_type: string
   readonly exc_message: readonly TaskValue[] | string
   readonly exc_module: string | null
 }
 
-/** `[[id, parent | null], children | null]`: how Celery writes an AsyncResult or a GroupResult. */
+/** Celery writes an AsyncResult or a GroupResult as `[[id, parent | null], children | null]`. */
 export type ResultTuple = readonly [
   readonly [id: string, parent: ResultTuple | null],
   readonly ResultTuple[] | null,
 ]
 
-/** "task meta": the state of a task as result backends keep and send it. Names are the wire's. */
+/** Result backends keep and send the state of a task in this form. The names are those on the wire. */
 export interface TaskMeta {
   readonly task_id: string
   readonly status: string
-  /** The value; an {@link ExceptionInfo} in the exception states; what the task reported in its own states. */
+  /** This is the returned value, an {@link ExceptionInfo}, or what the task reported with a state of its own. */
   readonly result: TaskValue
   readonly traceback: string | null
   readonly children: readonly ResultTuple[]
   readonly date_done: string | null
   readonly group_id?: string | null
   readonly parent_id?: string | null
-  /** With `resultExtended`: the call. */
+  /** The fields of the call are only there with `resultExtended`. */
   readonly name?: string
   readonly args?: TaskValue
   readonly kwargs?: TaskObject
@@ -57,7 +58,7 @@ export interface TaskMeta {
   readonly retries?: number
   readonly queue?: string
   readonly stamped_headers?: readonly string[]
-  /** With `resultExtended`: the stamps. On the wire each is a field of the meta itself, named by `stamped_headers`. */
+  /** On the wire each stamp is a field of the meta itself, named by `stamped_headers`. */
   readonly stamps?: TaskObject
 }
 
@@ -65,8 +66,12 @@ export interface TaskMeta {
 export interface ChordPart {
   readonly groupId: string
   readonly taskId: string
-  /** Place in the header; null (added to the chord later) comes last. */
+  /** A member that was added to the chord later has no place in the header, and comes last. */
   readonly groupIndex: number | null
   readonly state: string
   readonly result: TaskMeta['result']
 }
+
+/** Orders parts by their place in the header. Those without a place come last, in the order of their arrival. */
+export const byPlace = (left: ChordPart, right: ChordPart): number =>
+  (left.groupIndex ?? Infinity) - (right.groupIndex ?? Infinity) || 0

@@ -8,14 +8,14 @@ import { decodeMsgpack, encodeMsgpack } from './msgpack.ts'
 import { decodeYaml, encodeYaml } from './yaml.ts'
 
 export interface SerializersOptions {
-  /** Formats to read, by name or content type, as Celery's `accept_content`. Default: json. */
+  /** These formats are read, given by name or content type as in Celery's `accept_content`. @default json */
   readonly accept?: readonly string[]
-  /** `write` (default): `NaN` and the infinities in JSON as Python has them; `refuse`: an error. */
+  /** By default `NaN` and the infinities are written into JSON as Python does. `refuse` makes them an error. */
   readonly nonFinite?: JsonEncodeOptions['nonFinite']
   readonly limits?: Partial<SerializationLimits>
 }
 
-/** The formats of message bodies. */
+/** Writes and reads the formats of message bodies. */
 export interface Serializers {
   /** @throws AppError BROKER_MESSAGE_UNENCODABLE; CONFIG_INVALID for a name that is none */
   readonly encode: (value: TaskValue, name: string) => EncodedBody
@@ -37,7 +37,7 @@ const byContentType = new Map<string | undefined, SerializerName>(
 )
 const isSerializerName = (name: string): name is SerializerName => Object.hasOwn(contentTypes, name)
 
-/** Who can put a pickle into a queue runs code of their own in every worker that reads it. */
+/** Whoever can put a pickle into a queue runs code of their own in every worker that reads it. */
 const pickleNames: ReadonlySet<string> = new Set(['pickle', 'application/x-python-serialize'])
 
 /** @throws AppError CONFIG_INVALID for a format in `accept` that is not known */
@@ -83,13 +83,13 @@ interface Format {
   readonly decode: (body: Uint8Array) => TaskValue
 }
 
-/** Two calls into the engine: a third of what a `TextDecoder` takes for a body of usual length. */
+/** These two calls take a third of the time of a `TextDecoder` for a body of usual length. */
 function textOf(body: Uint8Array): string {
   if (!isUtf8(body)) throw unreadable('it is not UTF-8')
   return Buffer.from(body.buffer, body.byteOffset, body.byteLength).toString('utf8')
 }
 
-/** The content type without its parameters. */
+/** Gives the content type without its parameters. */
 const essenceOf = (contentType: string | undefined): string | undefined =>
   contentType?.split(';', 1)[0]?.trim().toLowerCase()
 

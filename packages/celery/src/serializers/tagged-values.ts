@@ -1,6 +1,6 @@
 import type { TaggedValue } from '../protocol/task-value.ts'
 
-/** A tagged value by the text that Python gives it. `parse` of its class makes it; null for another text. */
+/** A tagged value keeps the text that Python gives it. Its `parse` returns null for any other text. */
 abstract class TextValue {
   readonly #text: string
 
@@ -17,7 +17,7 @@ abstract class TextValue {
   }
 }
 
-/** Python's `date`: a day of the calendar, `2026-11-21`. */
+/** Python's `date` is a day of the calendar, such as `2026-11-21`. */
 export class CalendarDate extends TextValue implements TaggedValue {
   readonly tag = 'date'
 
@@ -30,7 +30,7 @@ export class CalendarDate extends TextValue implements TaggedValue {
   }
 }
 
-/** Python's `time`: a time of day, `13:37:00.000001+02:00`. */
+/** Python's `time` is a time of day, such as `13:37:00.000001+02:00`. */
 export class ClockTime extends TextValue implements TaggedValue {
   readonly tag = 'time'
 
@@ -40,7 +40,7 @@ export class ClockTime extends TextValue implements TaggedValue {
   }
 }
 
-/** Python's `Decimal`, exactly as it was written: `1.50`, `1E+3`, `NaN`. */
+/** Python's `Decimal` stays exactly as it was written: `1.50`, `1E+3`, `NaN`. */
 export class Decimal extends TextValue implements TaggedValue {
   readonly tag = 'decimal'
 
@@ -50,11 +50,11 @@ export class Decimal extends TextValue implements TaggedValue {
   }
 }
 
-/** Python's `UUID`, in its usual form with hyphens. */
+/** Python's `UUID` is kept in its usual form with hyphens. */
 export class Uuid extends TextValue implements TaggedValue {
   readonly tag = 'uuid'
 
-  /** With or without hyphens. */
+  /** The hyphens may be left out. */
   static parse(text: string): Uuid | null {
     const hex = text.replaceAll('-', '').toLowerCase()
     if (!/^[0-9a-f]{32}$/.test(hex)) return null
@@ -62,8 +62,4 @@ export class Uuid extends TextValue implements TaggedValue {
   }
 }
 
-export const isTaggedValue = (value: unknown): value is TaggedValue =>
-  value instanceof CalendarDate ||
-  value instanceof ClockTime ||
-  value instanceof Decimal ||
-  value instanceof Uuid
+export const isTaggedValue = (value: unknown): value is TaggedValue => value instanceof TextValue

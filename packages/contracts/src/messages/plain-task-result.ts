@@ -1,15 +1,15 @@
-/** What workers say about plain tasks, in Celery's words; the values are the tasks' own, so no schema holds for them. */
+/** Reads what workers say about plain tasks. The values are the tasks' own, so no schema holds for them. */
 import type { JsonValue, ReturnedValue, TaskResult } from '@celeriac/core'
 import { plainFailureOf } from './result-failure.ts'
 import { type ResultEvent, type ResultMeta, startedEvent, taskProgressSchema } from './result-meta.ts'
 
 /**
- * Characters of JSON up to which a returned value is kept whole: it is held in memory while its run goes on, and shown
- * with the run. What is larger belongs into a store of the task's own.
+ * A returned value is kept whole up to this many characters of JSON, because it is held in memory while its run goes on
+ * and is shown with the run. A larger one belongs into a store of the task's own.
  */
 export const maxReturnedCharacters = 16_384
 
-/** Characters of JSON that are kept of a larger one, to recognise it by. */
+/** This many characters of a larger value are kept, so that it can be recognised. */
 const keptCharacters = 1_024
 
 export function returnedValue(value: JsonValue): ReturnedValue {
@@ -26,10 +26,10 @@ export const returnedResult = (value: JsonValue): TaskResult => ({
   returned: returnedValue(value),
 })
 
-/** Of a success whose value cannot be read: there is nothing to show of it. */
+/** A success whose value cannot be read has nothing to show. */
 export const unreadResult: TaskResult = { ...returnedResult(null), returned: { value: null, isCutOff: true } }
 
-/** The event of a plain task's result. States beyond Celery's own, and progress in another form, are no end. */
+/** Gives the event of a plain task's result. States beyond Celery's own, and progress in another form, are no end. */
 export function plainTaskEvent(meta: ResultMeta): ResultEvent {
   const worker = meta.worker ?? null
   switch (meta.status) {

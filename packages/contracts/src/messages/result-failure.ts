@@ -1,4 +1,4 @@
-/** How a failed task is read from Celery's result: `exc_type`, `exc_message`, and what our own workers add. */
+/** A failure is read from the `exc_type` and `exc_message` of Celery's result, and from what our workers add. */
 import { errorCodes, isErrorCode, type ErrorCode, type JsonValue, type TaskFailure } from '@celeriac/core'
 import { z } from 'zod'
 import { jsonObject, jsonValue } from './json-body.ts'
@@ -18,7 +18,7 @@ export interface ReadFailure {
   readonly retryable: boolean
 }
 
-/** The failure of an operator task. */
+/** Reads the failure of an operator task. */
 export function failureOf(result: unknown, traceback: string | null): ReadFailure {
   const parsed = failureSchema.safeParse(result)
   if (!parsed.success)
@@ -40,8 +40,8 @@ export function failureOf(result: unknown, traceback: string | null): ReadFailur
 }
 
 /**
- * The failure of a plain task. Names of its own exceptions mean nothing here, even where they are those of our Python
- * package; only Celery's do. What the task itself raised may be tried again.
+ * Reads the failure of a plain task. Names of its own exceptions mean nothing here, even where they are those of our
+ * Python package; only Celery's do. What the task itself raised may be tried again.
  */
 export function plainFailureOf(result: unknown, traceback: string | null): ReadFailure {
   const { details: _, ...failure } = failureOf(result, traceback).failure

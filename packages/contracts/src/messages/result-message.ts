@@ -32,7 +32,7 @@ const artifactSchema = z.object({
   rows: z.number().int().nonnegative().optional(),
 })
 
-/** What an operator returns; also the `result` of its SUCCESS message. */
+/** An operator returns this, and it is also the `result` of its SUCCESS message. */
 export const taskResultSchema = z.object({
   outputs: z.record(z.string().regex(/^\d+$/), artifactSchema).default({}),
   metrics: z.record(z.string(), z.number()).default({}),
@@ -41,7 +41,7 @@ export const taskResultSchema = z.object({
   skipped: z.string().optional(),
 })
 
-/** Who ran an attempt, and since when; goes into every result. */
+/** Every result says who ran the attempt and since when. */
 export interface AttemptRunner {
   readonly worker: string
   readonly startedAt: Instant | null
@@ -79,7 +79,7 @@ function attemptEvent(meta: ResultMeta): ResultEvent {
     case 'SUCCESS': {
       const result = taskResultSchema.safeParse(meta.result)
       if (result.success) return { status: 'SUCCESS', result: result.data as TaskResult, worker, startedAt }
-      // The attempt did end, so that the operator task must not wait for ever: its result is what is wrong.
+      // The attempt did end, so the operator task must not wait for ever. It fails because of its result.
       const failure: TaskFailure = {
         code: 'TASK_MALFORMED_RESULT',
         message: 'the operator returned something that is not an operator result',
@@ -104,7 +104,7 @@ function attemptEvent(meta: ResultMeta): ResultEvent {
   }
 }
 
-/** `isLeased`: the worker is about to ack the delivery, and guards the attempt by its lease alone from then on. */
+/** With `isLeased` the worker is about to ack the delivery, and guards the attempt by its lease alone from then on. */
 export const encodeStarted = (
   taskId: string,
   replyTo: string,
@@ -131,7 +131,7 @@ export const encodeProgress = (
   progress: TaskProgress,
 ): OutgoingMessage => encodeMeta(taskId, replyTo, 'PROGRESS', { ...progress }, null, runner)
 
-/** The final result of an attempt. */
+/** Encodes the final result of an attempt. */
 export function encodeOutcome(
   taskId: string,
   replyTo: string,

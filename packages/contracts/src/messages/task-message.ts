@@ -30,15 +30,15 @@ export interface TaskMessage extends Pick<TaskCall, SharedField> {
   readonly expirationMs?: number
   /** The sender knows leases: a worker may ack the task while it runs. @default false */
   readonly isLeasable?: boolean
-  /** Of a format of ours inside of the task; Celery's own tasks have none. @default none */
+  /** This is the version of our own format inside the task. Celery's own tasks have none. @default none */
   readonly version?: number | undefined
-  /** Called with what the task returned. @default none */
+  /** These are called with what the task returned. @default none */
   readonly callbacks?: readonly TaskSignature[]
-  /** Called with the id of the task when it has failed for good. @default none */
+  /** These are called with the id of the task when it has failed for good. @default none */
   readonly errbacks?: readonly TaskSignature[]
 }
 
-/** A call that is yet to be made, as Celery writes it (`signature.py`); `options` are those of `apply_async`. */
+/** Celery writes a call that is yet to be made in this form. The `options` are those of `apply_async`. */
 export interface TaskSignature {
   readonly task: string
   readonly args: readonly JsonValue[]
@@ -80,7 +80,7 @@ export function encodeTaskMessage(task: TaskMessage, queue: string): OutgoingMes
   return message
 }
 
-/** Names only: values may be large or private, and monitors show the repr to everyone. */
+/** Shows the names only, because values may be large or private and monitors show the repr to everyone. */
 const kwargsRepr = (kwargs: JsonObject): string =>
   `{${Object.keys(kwargs)
     .map((key) => `'${key}': …`)

@@ -5,13 +5,13 @@ import { decodePythonJson, jsonObject, parseWith } from '../messages/json-body.t
 import type { Prediction } from './model-signature.ts'
 
 const timingSchema = z.looseObject({
-  /** Waiting in the worker, in milliseconds. */
+  /** The call waited this long in the worker. */
   queue_ms: z.number().nonnegative(),
-  /** Scoring, in milliseconds. */
+  /** The scoring took this long. */
   compute_ms: z.number().nonnegative(),
 })
 
-/** One prediction per row is all that is checked of them: to look into each would cost more than to make them. */
+/** The predictions are only counted, because looking into each would cost more than making them. */
 const predictionList = z.custom<readonly Prediction[]>(Array.isArray, { message: 'a list is expected' })
 
 const answerSchema = z.discriminatedUnion('status', [
@@ -33,12 +33,12 @@ const answerSchema = z.discriminatedUnion('status', [
   }),
 ])
 
-/** What a predict worker has answered. */
+/** A predict worker answers with predictions or with a failure. */
 export type PredictOutcome =
   | {
       readonly kind: 'predictions'
       readonly predictions: readonly Prediction[]
-      /** Null: the worker does not tell. */
+      /** This is null when the worker does not tell. */
       readonly timing: { readonly queueMs: number; readonly computeMs: number } | null
     }
   | { readonly kind: 'failure'; readonly error: AppError }
@@ -49,7 +49,7 @@ export function decodePredictAnswer(delivery: Pick<Delivery, 'body'>): PredictOu
   return plainPredictions(given) ?? outcomeOf(parseWith(answerSchema, given, 'answer'))
 }
 
-/** Predictions that fit the schema, which takes as long as everything else; null for what it has to look at. */
+/** Reads a usual answer without the schema, which takes as long as everything else. Any other gives null. */
 function plainPredictions(answer: unknown): PredictOutcome | null {
   if (!isTaskObject(answer) || answer['status'] !== 'SUCCESS') return null
   const result = answer['result']

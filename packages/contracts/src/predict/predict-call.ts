@@ -1,7 +1,7 @@
 /**
- * The call of a predict worker: the Celery task `celeriac.predict`, which any Celery client may send as well. It stands
- * on the hot path of every prediction, so its body is put together as text: the rows of many requests, each encoded
- * once, become the rows of one message.
+ * A predict worker is called with the Celery task `celeriac.predict`, which any Celery client may send as well. It stands
+ * on the hot path of every prediction, so its body is put together as text: the rows of many requests, each encoded once,
+ * become the rows of one message.
  */
 import {
   bodyTextOf,
@@ -19,20 +19,20 @@ import { versionHeader } from '../messages/versions.ts'
 export interface PredictCall {
   readonly id: string
   readonly modelUri: string
-  /** JSON of each part's rows without the brackets around them: `[1,2],[3,4]`. None is empty. */
+  /** Each text holds the rows of one request as JSON without the outer brackets: `[1,2],[3,4]`. None is empty. */
   readonly rowTexts: readonly string[]
   readonly replyTo: string
   readonly origin: string
-  /** How long anybody waits for the answer, in milliseconds: the time to live of the message. */
+  /** Nobody waits longer for the answer, so this is the time to live of the message. */
   readonly remainingMs: number
-  /** The same moment by the time of day, for other machines: milliseconds since the epoch. */
+  /** Other machines get the same deadline in milliseconds since the epoch. */
   readonly expiresAt: number
 }
 
-/** Bytes of a message's body beside its rows and its URI, at most. */
+/** A body has at most this many bytes beside its rows and its URI. */
 export const predictCallOverhead = 256
 
-/** The AMQP message, for `queue` through the default exchange. Rows are lists in the order of the signature. */
+/** Addresses the call to `queue` through the default exchange. Rows are lists in the order of the signature. */
 export function encodePredictCall(prediction: PredictCall, queue: string): OutgoingMessage {
   const { id, modelUri, rowTexts, remainingMs } = prediction
   const call = newCall(id, predictTaskName, [], {})
@@ -49,20 +49,20 @@ export function encodePredictCall(prediction: PredictCall, queue: string): Outgo
   return message
 }
 
-/** A call as its worker reads it. Rows are not looked at. */
+/** A worker reads this of a call. The rows are not checked here. */
 export interface PlainPredictCall {
   readonly id: string
   readonly replyTo: string
   readonly modelUri: string
   readonly rows: readonly JsonValue[]
   readonly columns: readonly string[] | null
-  /** ISO 8601, or null. */
+  /** The time is in ISO 8601. */
   readonly expires: string | null
 }
 
 /**
- * Reads a call that has nothing odd about it, as those of schedulers have not, without the schemas of tasks: those take
- * as long as the scoring. Null for all else, which `decodeTaskMessage` reads, or says what is wrong with it. Throws
+ * Reads a usual call, such as a scheduler sends, without the schemas, which take as long as the scoring. Any other
+ * gives null, and `decodeTaskMessage` then reads it or says what is wrong with it. Throws
  * BROKER_MESSAGE_MALFORMED when the body is not JSON.
  */
 export function plainPredictCall({

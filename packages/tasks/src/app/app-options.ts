@@ -15,13 +15,13 @@ import type { UserControlCommand } from '../worker/plain/task-app.ts'
 import { compileRoutes, type Routes } from './routes.ts'
 import type { TaskDeclarationOptions } from './task-declaration.ts'
 
-/** A queue that is more than a name: how it is made when it does not exist, and how it is reached. */
+/** Says how a queue is made when it does not exist, and how it is reached. */
 export interface TaskQueue extends Omit<QueueSpec, 'type'> {
   /** @default `classic` */
   readonly type?: QueueSpec['type']
-  /** A topic or fanout exchange that calls go through. @default the default exchange, which knows queues by name */
+  /** Calls go through this topic or fanout exchange. @default the default exchange, which knows queues by name */
   readonly exchange?: ExchangeSpec
-  /** With `exchange`. @default the name of the queue */
+  /** This key binds the queue to `exchange`. @default the name of the queue */
   readonly routingKey?: string
 }
 
@@ -29,39 +29,39 @@ export interface CeleriacOptions extends Pick<
   MessageCodecOptions,
   'signingKeys' | 'signing' | 'limits' | 'nonFinite'
 > {
-  /** `amqp://…`, connected to on first use; or a broker that its owner starts and stops. */
+  /** An `amqp://…` URL is connected to on first use. A broker is started and stopped by its owner. */
   readonly broker: string | Broker
   /**
-   * `postgres://…`, `redis://…`, `rpc://`, `memory://`, `disabled://`; or a backend. It is started on first use and stopped
-   * with the application. @default the database of `CELERIAC_DATABASE_URL`; `rpc://` where that is not set
+   * This is a backend or its URL: `postgres://…`, `redis://…`, `rpc://`, `memory://` or `disabled://`. It is started on
+   * first use and stopped with the application. @default the database of `CELERIAC_DATABASE_URL`; `rpc://` where that is not set
    */
   readonly backend?: string | ResultBackend
-  /** With `postgres://`: makes its store. @default `createPgTaskResultStore` of `@celeriac/store` */
+  /** Makes the store of a `postgres://` backend. @default `createPgTaskResultStore` of `@celeriac/store` */
   readonly openResultStore?: OpenResultStore
-  /** Name of the connection, shown by RabbitMQ. @default `celeriac-app` */
+  /** RabbitMQ shows this as the name of the connection. @default `celeriac-app` */
   readonly name?: string
-  /** Where calls go that nothing else says. @default `celery` */
+  /** Calls go here when nothing names another queue. @default `celery` */
   readonly defaultQueue?: string
-  /** Queues that are not just classic and durable. A queue that does not exist is made on the first call. */
+  /** Lists queues that are not just classic and durable. A queue that does not exist is made on the first call. */
   readonly queues?: readonly TaskQueue[]
   readonly routes?: Routes
   /** @default `json` */
   readonly serializer?: string
-  /** Formats that are read. @default `json` and the `serializer` */
+  /** These formats are read. @default `json` and the `serializer` */
   readonly accept?: readonly string[]
-  /** `gzip`, `zstd` or `brotli`. @default none */
+  /** This is `gzip`, `zstd` or `brotli`. @default none */
   readonly compression?: string
-  /** Seconds that results are kept; null: as long as the backend does. @default one day */
+  /** Results are kept for this many seconds, or with null for as long as the backend does. @default one day */
   readonly resultExpires?: number | null
-  /** Of `redis://`: Celery's `global_keyprefix`. */
+  /** This is Celery's `global_keyprefix` for a `redis://` backend. */
   readonly keyPrefix?: string
-  /** Seconds in which a call must have reached its queue. @default 10 */
+  /** A call must reach its queue within this many seconds. @default 10 */
   readonly publishTimeout?: number
-  /** Put in front of the names of delay, event and control exchanges, and of the default queue. @default none */
+  /** This is put in front of the names of delay, event and control exchanges, and of the default queue. @default none */
   readonly prefix?: string
-  /** Type of the queues that delayed calls wait in; the same for all that share a broker. @default `quorum` */
+  /** Delayed calls wait in queues of this type. All who share a broker must agree on it. @default `quorum` */
   readonly delayQueueType?: QueueSpec['type']
-  /** What holds for every task that does not say otherwise. */
+  /** These options hold for every task that does not say otherwise. */
   readonly taskDefaults?: TaskDeclarationOptions
   /** Store PENDING before a call is sent, so that an unknown id can be told from a waiting task. @default with `postgres://` */
   readonly trackPending?: boolean
@@ -164,7 +164,7 @@ const optionsSchema = z.strictObject({
       z.custom<ResultBackend>(holds(['store', 'watch']), 'a result backend is expected'),
     ])
     .optional(),
-  openResultStore: z.custom<OpenResultStore>((value) => typeof value === 'function').optional(),
+  openResultStore: z.custom(isFunction).optional(),
   name: z.string().min(1).optional(),
   defaultQueue: queueName.optional(),
   queues: z.array(queue).optional(),
@@ -181,12 +181,7 @@ const optionsSchema = z.strictObject({
   trackPending: z.boolean().optional(),
   resultExtended: z.boolean().optional(),
   inheritPriority: z.boolean().optional(),
-  controlCommands: z
-    .record(
-      z.string().min(1),
-      z.custom<UserControlCommand>((value) => typeof value === 'function'),
-    )
-    .optional(),
+  controlCommands: z.record(z.string().min(1), z.custom(isFunction)).optional(),
   signingKeys: z
     .array(z.object({ id: z.string(), secret: z.string() }))
     .nonempty()
@@ -219,6 +214,6 @@ function check(schema: z.ZodType, value: unknown, message: string): void {
   throw new AppError('CONFIG_INVALID', message, { details: { problems } })
 }
 
-/** The text of the alternatives, instead of the "Invalid input" of a union. */
+/** Gives the text of the alternatives, instead of the "Invalid input" of a union. */
 const unionMessage = (issue: z.core.$ZodIssueInvalidUnion): string =>
   issue.errors.flatMap((alternative) => alternative.map(({ message }) => message)).join('; or ')

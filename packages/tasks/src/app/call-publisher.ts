@@ -46,41 +46,26 @@ export class CallPublisher {
    * calls that were not confirmed; BROKER_MESSAGE_TOO_LARGE; CONFIG_RESULT_BACKEND
    */
   async run(steps: readonly CanvasStep[]): Promise<void> {
+    const batch: PublishStep[] = []
+    for (const [index, step] of steps.entries()) {
+      if (step.kind === 'publish') batch.push(step)
+      else await this.#prepareChord(step)
+      if (batch.length > 0 && steps[index + 1]?.kind !== 'publish') await this.#publish(batch.splice(0))
+    }
+  }
+
+  async #prepareChord(step: CanvasStep): Promise<void> {
     const { backend } = this.#options
-    let batch: PublishStep[] = []
-    const flush = async (): Promise<void> => {
-      const publications = batch
-      batch = []
-      if (publications.length > 0) await this.#publish(publications)
-    }
-    for (const step of steps) {
-      if (step.kind === 'publish') {
-        batch.push(step)
-        continue
-      }
-      await flush()
-      switch (step.kind) {
-        case 'save_group':
-          await backend.saveGroup(step.groupId, step.result)
-          break
-        case 'set_chord_size':
-          if (!backend.hasChords)
-            throw new AppError('CONFIG_RESULT_BACKEND', 'this result backend has no chords', {
-              details: { backend: backend.name, use: 'redis:// or postgres://' },
-            })
-          await backend.setChordSize(step.groupId, step.size)
-          break
-        case 'grow_chord':
-        case 'store':
-        case 'return_part':
-        case 'call_errback':
-        case 'end_chord':
-          throw new AppError('INTERNAL_ERROR', 'a client cannot carry out this step', {
-            details: { step: step.kind },
-          })
-      }
-    }
-    await flush()
+    if (step.kind === 'save_group') return backend.saveGroup(step.groupId, step.result)
+    if (step.kind !== 'set_chord_size')
+      throw new AppError('INTERNAL_ERROR', 'a client cannot carry out this step', {
+        details: { step: step.kind },
+      })
+    if (!backend.hasChords)
+      throw new AppError('CONFIG_RESULT_BACKEND', 'this result backend has no chords', {
+        details: { backend: backend.name, use: 'redis:// or postgres://' },
+      })
+    await backend.setChordSize(step.groupId, step.size)
   }
 
   async #publish(steps: readonly PublishStep[]): Promise<void> {
@@ -131,7 +116,7 @@ export class CallPublisher {
       const fault = outcomes.find((outcome) => outcome !== 'confirmed' && outcome !== 'unroutable')
       waiting = waiting.filter((_, index) => outcomes[index] !== 'confirmed')
       if (waiting.length === 0) return
-      // Those that the broker will never take: nothing is left that another try could mend.
+      // The broker will never take any of these, so another try is pointless.
       if (waiting.every((message) => refusalOf(message) !== null)) throw notPublished('rejected', waiting)
       if (fault === undefined && tries === 0) continue
       const delayMs = Math.min(backoffMs.max, backoffMs.first * 2 ** tries)
@@ -140,7 +125,7 @@ export class CallPublisher {
     }
   }
 
-  /** Before it is sent: afterwards a worker may have told more already. */
+  /** This comes before the call is sent, because afterwards a worker may have stored a later state. */
   async #storePending(steps: readonly PublishStep[]): Promise<void> {
     const { backend } = this.#options
     if (steps.length === 0) return
@@ -161,7 +146,7 @@ export class CallPublisher {
     )
   }
 
-  /** A queue that does not exist is made, as Celery does (`task_create_missing_queues`); once for all who ask together. */
+  /** Makes a missing queue as Celery does (`task_create_missing_queues`), once for all who ask at the same time. */
   #makeQueue({ exchange, routingKey }: OutgoingMessage): Promise<void> {
     const known = this.#options.queues.find((queue) =>
       exchange === ''
@@ -171,13 +156,9 @@ export class CallPublisher {
     // A named exchange is somebody else's: nothing is known of what is behind it.
     if (known === undefined && exchange !== '') return Promise.resolve()
     return once(this.#made, routingKey, async () => {
-      await this.#declare(known ?? { name: routingKey })
+      await this.#options.broker.declare(queueDeclaration(known ?? { name: routingKey }))
       this.#made.delete(routingKey)
     })
-  }
-
-  async #declare(queue: TaskQueue): Promise<void> {
-    await this.#options.broker.declare(queueDeclaration(queue))
   }
 
   /** What waits at the broker must find its queue afterwards, also where the worker has never heard of delays. */
@@ -187,7 +168,7 @@ export class CallPublisher {
     const queue = queues.find((each) => keyOf(each) === key) ?? { name: key }
     await once(this.#delayed, key, async () => {
       const [depth] = await broker.depths([queue.name])
-      if (depth === undefined) await this.#declare(queue)
+      if (depth === undefined) await broker.declare(queueDeclaration(queue))
       const topology = delayedDeliveryTopology({ prefix, queueType: delayQueueType })
       const binding = delayedDeliveryBinding(queue.name, { prefix, routingKey: key })
       await broker.declare({ ...topology, bindings: [...(topology.bindings ?? []), binding] })
@@ -216,14 +197,11 @@ const faults = {
   unknown: ['BROKER_UNAVAILABLE', 'the broker did not confirm the call; it may have been made'],
 } as const
 
-/** Ids in the details of an error at most. */
+/** The details of an error list at most this many ids. */
 const shownIds = 20
 
-function notPublished(
-  outcome: keyof typeof faults | 'confirmed',
-  messages: readonly OutgoingMessage[],
-): AppError {
-  const [code, text] = faults[outcome === 'confirmed' ? 'unknown' : outcome]
+function notPublished(outcome: keyof typeof faults, messages: readonly OutgoingMessage[]): AppError {
+  const [code, text] = faults[outcome]
   const reason = messages.map(refusalOf).find((words) => words !== null)
   return new AppError(code, text, {
     details: {

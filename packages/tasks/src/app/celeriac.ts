@@ -1,9 +1,11 @@
-import { buildTopology, createAmqpBroker } from '@celeriac/broker'
 import {
   checkedNode,
   createMessageCodec,
+  defined,
+  hasNone,
   planApply,
   planNode,
+  type CanvasPlan,
   type ResultTuple,
   type SignatureOptions,
   type TaskObject,
@@ -23,7 +25,8 @@ import type { TaskApp } from '../worker/plain/task-app.ts'
 import { checkOptions, checkTaskOptions, type CeleriacOptions } from './app-options.ts'
 import type { AnyResult, ResultAccess } from './any-result.ts'
 import { AsyncResult } from './async-result.ts'
-import { OwnConnection } from './own-connection.ts'
+import { OnFirstUse } from './on-first-use.ts'
+import { ownConnection } from './own-connection.ts'
 import { defaultBackendUrl, openPgResultStore } from './default-backend.ts'
 import { OwnRpcBackend } from './own-rpc-backend.ts'
 import { signatureOptionsOf, type ApplyOptions, type CallOptions } from './call-options.ts'
@@ -38,16 +41,11 @@ import { resultOfTuple } from './result-of-tuple.ts'
 import { Task } from './task.ts'
 import { TaskDeclaration, type TaskDeclarationOptions, type TaskHandler } from './task-declaration.ts'
 
-/** What exists once the application is connected. */
-interface Running {
-  readonly publisher: CallPublisher
-  readonly messages: ReturnType<typeof outgoingMessages>
-  readonly codec: TaskApp['codec']
-}
+type Callable = Signature<never, unknown> | SignatureLike
 
 /**
- * A Celery application in TypeScript: declares tasks, calls them (its own, and by name any other), composes them, and asks
- * for results. Connects on first use; `stop` disconnects. Calls that are made inside of a handler are children of its task.
+ * A Celery application declares tasks, calls its own and any other by name, composes them, and asks for results. It
+ * connects on first use, and `stop` disconnects. Calls that are made inside a handler are children of its task.
  */
 export class Celeriac {
   readonly control: ControlClient
@@ -57,18 +55,23 @@ export class Celeriac {
   readonly #backend: ResultBackend
   readonly #access: ResultAccess
   readonly #clock: Clock
-  #running: Promise<Running> | null = null
-  #startedBackend: Promise<ResultBackend> | null = null
-  #startedBroker: Promise<Broker> | null = null
+  readonly #publisher = new OnFirstUse(() => this.#startPublisher())
+  readonly #startedBackend = new OnFirstUse(() => this.#startBackend())
+  #hasConnected = false
 
   /** Connects to nothing. @throws AppError CONFIG_INVALID; its details list every problem */
   constructor(options: CeleriacOptions) {
     checkOptions(options)
-    const { prefix = '', logger = silentLogger(), clock = systemClock } = options
+    const {
+      broker,
+      name = 'celeriac-app',
+      prefix = '',
+      logger = silentLogger(),
+      clock = systemClock,
+    } = options
     this.#options = options
     this.#clock = clock
-    this.#broker =
-      typeof options.broker === 'string' ? amqpBroker(options, options.broker, logger) : options.broker
+    this.#broker = typeof broker === 'string' ? ownConnection(broker, name, logger) : broker
     this.#backend = backendOf(options, this.#broker, logger)
     this.control = new ControlClient({
       broker: () => this.#connected(),
@@ -78,7 +81,7 @@ export class Celeriac {
       serializer: controlSerializer(options),
     })
     this.#access = {
-      backend: () => this.#readable(),
+      backend: () => this.#startedBackend.get(),
       revoke: async (taskIds, revoke) => void (await this.control.revoke(taskIds, revoke)),
       resultOf: (tuple) => this.resultFrom(tuple),
     }
@@ -107,7 +110,7 @@ export class Celeriac {
     return new Task(declaration, { call: (each, call) => this.#apply(each, call) as Promise<AsyncResult> })
   }
 
-  /** Names of the declared tasks, sorted. */
+  /** Lists the names of the declared tasks in alphabetical order. */
   get taskNames(): readonly string[] {
     return this.#tasks.names()
   }
@@ -125,7 +128,7 @@ export class Celeriac {
     )) as AsyncResult<Result>
   }
 
-  /** A call by name that is not made yet. */
+  /** Describes a call by name that is not made yet. */
   signature<Args extends readonly unknown[] = readonly unknown[], Result = unknown>(
     name: string,
     { args = [], kwargs = {}, ...options }: ApplyOptions = {},
@@ -142,8 +145,7 @@ export class Celeriac {
     call: Signature<never, Result> | SignatureLike,
     { args = [], kwargs = {}, ...options }: ApplyOptions = {},
   ): Promise<AnyResult<Result>> {
-    const given =
-      args.length === 0 && Object.keys(kwargs).length === 0 ? call : withArguments(call, args, kwargs)
+    const given = args.length === 0 && hasNone(kwargs) ? call : withArguments(call, args, kwargs)
     return (await this.#apply(given, signatureOptionsOf(options))) as AnyResult<Result>
   }
 
@@ -156,7 +158,7 @@ export class Celeriac {
   ): Promise<readonly AnyResult<Result>[]> {
     const context = currentTaskContext()
     if (context !== null) return Promise.all(calls.map((call) => this.apply(call)))
-    const { publisher } = await this.#started()
+    const publisher = await this.#publisher.get()
     const plans = calls.map((call) => this.#plan(call, {}))
     await publisher.run(plans.flatMap(({ steps }) => steps))
     return plans.map(
@@ -165,19 +167,19 @@ export class Celeriac {
     )
   }
 
-  /** The result of the task with this id. Asks nobody. */
+  /** Gives the result of the task with this id, without asking the backend. */
   result<Result = unknown>(taskId: string): AsyncResult<Result> {
     return new AsyncResult(taskId, this.#access)
   }
 
-  /** A result from its JSON, with the steps before it. */
+  /** Restores a result from its JSON, with the steps before it. */
   resultFrom<Result = unknown>(tuple: ResultTuple): AnyResult<Result> {
     return resultOfTuple(tuple, this.#access) as AnyResult<Result>
   }
 
-  /** A group that was saved; null: there is none of this id. @throws AppError CONFIG_RESULT_BACKEND */
+  /** Restores a saved group, or gives null when there is none of this id. @throws AppError CONFIG_RESULT_BACKEND */
   async restoreGroup<Result = unknown>(groupId: string): Promise<GroupResult<Result> | null> {
-    const tuple = await (await this.#readable()).findGroup(groupId)
+    const tuple = await (await this.#startedBackend.get()).findGroup(groupId)
     const result = tuple === null ? null : this.resultFrom<Result>(tuple)
     return result instanceof GroupResult ? result : null
   }
@@ -196,22 +198,23 @@ export class Celeriac {
 
   /** Connects, if that was not done yet. @throws AppError BROKER_UNAVAILABLE, STORE_UNAVAILABLE, CONFIG_INVALID */
   async start(): Promise<void> {
-    await this.#started()
+    await this.#publisher.get()
   }
 
   /** Disconnects; whatever waits for results ends without one. Idempotent; a later call connects again. */
   async stop(): Promise<void> {
-    const [backend, broker] = [this.#startedBackend, this.#startedBroker]
-    this.#running = this.#startedBackend = this.#startedBroker = null
+    const [backend, hasConnected] = [this.#startedBackend.take(), this.#hasConnected]
+    void this.#publisher.take()
+    this.#hasConnected = false
     await backend?.then(
       (started) => started.stop(),
       () => undefined,
     )
     await this.control.stop()
-    if (typeof this.#options.broker === 'string' && broker !== null) await this.#broker.stop()
+    if (hasConnected) await this.#broker.stop()
   }
 
-  /** What a worker needs to run the tasks. The worker starts and stops the backend. */
+  /** Gives what a worker needs to run the tasks. The worker starts and stops the backend. */
   async forWorker(): Promise<TaskApp> {
     const { controlCommands = {}, resultExtended = false, inheritPriority = false } = this.#options
     const { delayQueueType = 'quorum', queues = [] } = this.#options
@@ -240,10 +243,7 @@ export class Celeriac {
     return this.#options.defaultQueue ?? `${this.#options.prefix ?? ''}celery`
   }
 
-  async #apply(
-    call: Signature<never, unknown> | SignatureLike,
-    options: SignatureOptions,
-  ): Promise<AnyResult> {
+  async #apply(call: Callable, options: SignatureOptions): Promise<AnyResult> {
     const context = currentTaskContext()
     // The worker knows the ids that follow from the task, and remembers its children.
     if (context !== null) {
@@ -253,16 +253,13 @@ export class Celeriac {
       const isOne = result !== null && dict.subtask_type === null && this.#isIgnored(dict.task, said)
       return this.#resultOf(result, isOne ? new Set([result[0][0]]) : undefined)
     }
-    const { publisher } = await this.#started()
+    const publisher = await this.#publisher.get()
     const { steps, result } = this.#plan(call, options)
     await publisher.run(steps)
     return this.#resultOf(result, ignoredResults(steps, this.#isIgnored))
   }
 
-  #plan(
-    call: Signature<never, unknown> | SignatureLike,
-    options: SignatureOptions,
-  ): ReturnType<typeof planApply> {
+  #plan(call: Callable, options: SignatureOptions): CanvasPlan {
     const context = { newId, replyTo: this.#backend.replyTo, current: null }
     if (call instanceof Signature) return planNode(checkedNode(call.node), { options }, context)
     return planApply(dictOf(call), { options }, context)
@@ -279,22 +276,14 @@ export class Celeriac {
     throw new AppError('TASK_CANVAS_INVALID', 'an empty chain has no result')
   }
 
-  #started(): Promise<Running> {
-    this.#running ??= this.#start().catch((error: unknown) => {
-      this.#running = null
-      throw error
-    })
-    return this.#running
-  }
-
-  async #start(): Promise<Running> {
+  async #startPublisher(): Promise<CallPublisher> {
     const { publishTimeout = 10, prefix = '', delayQueueType = 'quorum', queues = [] } = this.#options
-    const [codec, backend, broker] = [await this.#codec(), await this.#readable(), await this.#connected()]
-    const messages = this.#messages(codec)
-    const publisher = new CallPublisher({
-      broker,
+    const codec = await this.#codec()
+    const backend = await this.#startedBackend.get()
+    return new CallPublisher({
+      broker: await this.#connected(),
       backend,
-      messageOf: messages,
+      messageOf: this.#messages(codec),
       queues,
       clock: this.#clock,
       publishTimeoutMs: publishTimeout * 1_000,
@@ -302,21 +291,17 @@ export class Celeriac {
       delayQueueType,
       tracksPending: this.#options.trackPending ?? backend.name === 'postgres',
     })
-    return { publisher, messages, codec }
   }
 
   #codec(): Promise<TaskApp['codec']> {
     const { serializer, accept, signingKeys, signing, limits, nonFinite } = this.#options
     return createMessageCodec({
       accept: accept ?? [...new Set(['json', serializer ?? 'json'])],
-      ...(signingKeys === undefined ? {} : { signingKeys }),
-      ...(signing === undefined ? {} : { signing }),
-      ...(limits === undefined ? {} : { limits }),
-      ...(nonFinite === undefined ? {} : { nonFinite }),
+      ...defined({ signingKeys, signing, limits, nonFinite }),
     })
   }
 
-  #messages(codec: TaskApp['codec']): Running['messages'] {
+  #messages(codec: TaskApp['codec']): TaskApp['messageOf'] {
     return outgoingMessages({
       app: this.#options,
       tasks: this.#tasks,
@@ -328,22 +313,9 @@ export class Celeriac {
 
   async #connected(): Promise<Broker> {
     if (typeof this.#options.broker !== 'string') return this.#broker
-    this.#startedBroker ??= this.#broker.start().then(
-      () => this.#broker,
-      (error: unknown) => {
-        this.#startedBroker = null
-        throw error
-      },
-    )
-    return this.#startedBroker
-  }
-
-  async #readable(): Promise<ResultBackend> {
-    this.#startedBackend ??= this.#startBackend().catch((error: unknown) => {
-      this.#startedBackend = null
-      throw error
-    })
-    return this.#startedBackend
+    this.#hasConnected = true
+    await this.#broker.start()
+    return this.#broker
   }
 
   async #startBackend(): Promise<ResultBackend> {
@@ -351,18 +323,6 @@ export class Celeriac {
     await this.#backend.start()
     return this.#backend
   }
-}
-
-function amqpBroker(
-  { name = 'celeriac-app', prefix = '' }: CeleriacOptions,
-  url: string,
-  logger: Logger,
-): Broker {
-  // An application declares what it uses, when it does; the queues of the platform are none of its business.
-  const topology = { ...buildTopology({ prefix }), exchanges: [], queues: [], bindings: [] }
-  const connect = (): Broker => createAmqpBroker({ url, topology, name, logger })
-  connect() // refuses a URL that is none
-  return new OwnConnection(connect)
 }
 
 function backendOf(options: CeleriacOptions, broker: Broker, logger: Logger): ResultBackend {
@@ -375,25 +335,15 @@ function backendOf(options: CeleriacOptions, broker: Broker, logger: Logger): Re
       : { resultExpiresMs: resultExpires === null ? null : resultExpires * 1_000 }
   if (backend === 'rpc://' && typeof options.broker === 'string')
     return new OwnRpcBackend({ ...retention, broker, logger })
-  return backendFromUrl(backend, {
-    ...retention,
-    broker,
-    logger,
-    openResultStore,
-    ...(keyPrefix === undefined ? {} : { keyPrefix }),
-    ...(clock === undefined ? {} : { clock }),
-  })
+  const context = { ...retention, ...defined({ keyPrefix, clock }), broker, logger, openResultStore }
+  return backendFromUrl(backend, context)
 }
 
 /** Workers read control messages in the formats that they read tasks in. */
 const controlSerializer = ({ accept, serializer = 'json' }: CeleriacOptions): string =>
   accept === undefined || accept.includes('json') || accept.includes('application/json') ? 'json' : serializer
 
-const withArguments = (
-  call: Signature<never, unknown> | SignatureLike,
-  args: readonly TaskValue[],
-  kwargs: TaskObject,
-): SignatureLike => {
+const withArguments = (call: Callable, args: readonly TaskValue[], kwargs: TaskObject): SignatureLike => {
   const given = call instanceof Signature ? call : signatureFromDict(dictOf(call))
   return given.clone({ args, kwargs })
 }

@@ -1,13 +1,13 @@
-import { headerMembers, nodeFromDict, type CanvasStep, type Node } from '@celeriac/celery'
+import { innerNodes, nodeFromDict, type CanvasStep, type Node, type TaskNode } from '@celeriac/celery'
 
-/** Whether nobody stores what a task returns: `said` is what its call says, null where it leaves that to the task. */
+/** Tells whether a result goes unstored. `said` is the choice of the call, or null when it leaves that to the task. */
 export type IsIgnored = (task: string, said: boolean | null | undefined) => boolean
 
 const none: ReadonlySet<string> = new Set()
 
 /**
- * Ids of the tasks of a plan whose results nobody will ever store: to wait for them is to wait for ever. Known where the
- * call says so, or this program declares the task.
+ * Finds the tasks of a plan whose results nobody will store, because waiting for them would never end. That is known when
+ * the call says so, or when this program declares the task.
  */
 export function ignoredResults(steps: readonly CanvasStep[], isIgnored: IsIgnored): ReadonlySet<string> {
   let ignored: Set<string> | null = null
@@ -25,15 +25,5 @@ export function ignoredResults(steps: readonly CanvasStep[], isIgnored: IsIgnore
   return ignored ?? none
 }
 
-function tasksOf(node: Node): readonly Extract<Node, { kind: 'task' }>[] {
-  switch (node.kind) {
-    case 'task':
-      return [node]
-    case 'chain':
-      return node.steps.flatMap(tasksOf)
-    case 'group':
-      return node.members.flatMap(tasksOf)
-    case 'chord':
-      return [...headerMembers(node).flatMap(tasksOf), ...tasksOf(node.body)]
-  }
-}
+const tasksOf = (node: Node): readonly TaskNode[] =>
+  node.kind === 'task' ? [node] : innerNodes(node).flatMap(tasksOf)

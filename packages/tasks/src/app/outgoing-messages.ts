@@ -1,17 +1,17 @@
 import {
+  defined,
   hasNone,
   without,
   type MessageCodec,
   type PublishStep,
   type SignatureOptions,
-  type TaskValue,
 } from '@celeriac/celery'
 import type { Instant, OutgoingMessage } from '@celeriac/core'
 import { outgoingCall, type UnsaidOfCall } from '../worker/plain/outgoing-call.ts'
 import type { CeleriacOptions, TaskQueue } from './app-options.ts'
 import type { DeclaredTasks } from './declared-tasks.ts'
 import { compileRoutes } from './routes.ts'
-import type { TaskDeclaration, TaskDeclarationOptions } from './task-declaration.ts'
+import type { TaskDeclaration } from './task-declaration.ts'
 
 export interface OutgoingMessagesOptions {
   readonly app: CeleriacOptions
@@ -24,8 +24,8 @@ export interface OutgoingMessagesOptions {
 const hiddenArguments = { argsrepr: '(...)', kwargsrepr: '{...}' }
 
 /**
- * How calls become messages. Of the queue, priority, format …: what the call says counts first, then what the task is
- * declared with, then its route, then the application.
+ * Turns calls into messages. For the queue, the priority, the format and the like, the call counts first, then the
+ * declaration of its task, then its route, and then the application.
  */
 export function outgoingMessages(
   options: OutgoingMessagesOptions,
@@ -33,14 +33,9 @@ export function outgoingMessages(
   const { app, tasks, codec, defaultQueue, origin } = options
   const routeOf = compileRoutes(app.routes ?? {})
   const queues = new Map((app.queues ?? []).map((queue) => [queue.name, queue]))
-  const settings = {
-    codec,
-    origin,
-    prefix: app.prefix ?? '',
-    queueOf: () => defaultQueue,
-    ...(app.serializer === undefined ? {} : { serializer: app.serializer }),
-  }
-  /** What holds for the calls of a task that say nothing themselves, where no route looks at their arguments. */
+  const { prefix = '', serializer = 'json' } = app
+  const settings = { codec, origin, prefix, serializer, queueOf: () => defaultQueue }
+  /** Calls without options are settled once for each task, as long as no route looks at their arguments. */
   const settled = new WeakMap<TaskDeclaration, Settled>()
   const settledOf = (task: TaskDeclaration, step: PublishStep): Settled => {
     let known = settled.get(task)
@@ -50,15 +45,17 @@ export function outgoingMessages(
   const isSettled = app.routes === undefined
   const settle = ({ call, delivery }: PublishStep): Settled => {
     const declared = { ...app.taskDefaults, ...tasks.find(call.task)?.declared }
-    const routed = { ...ofDeclaration(declared), ...without(delivery) }
+    const { queue, priority, serializer, compression, expires, ignoreResult, sensitive } = declared
+    const routed = { ...defined({ queue, priority, serializer, compression, expires }), ...without(delivery) }
     const route = isPlaced(routed) ? withoutPlace(routeOf(call)) : routeOf(call)
-    const compression = app.compression === undefined ? {} : { compression: app.compression }
-    const merged: SignatureOptions = { queue: null, ...compression, ...route, ...routed }
-    const placed = throughExchange(isPlaced(merged) ? merged : { ...merged, queue: defaultQueue }, queues)
-    const unsaid: UnsaidOfCall = {
-      ...(declared.ignoreResult === undefined ? {} : { ignoreResult: declared.ignoreResult }),
-      ...(declared.sensitive === true ? hiddenArguments : {}),
+    const merged: SignatureOptions = {
+      queue: null,
+      compression: app.compression ?? null,
+      ...route,
+      ...routed,
     }
+    const placed = throughExchange(isPlaced(merged) ? merged : { ...merged, queue: defaultQueue }, queues)
+    const unsaid = { ...defined({ ignoreResult }), ...(sensitive === true ? hiddenArguments : {}) }
     return { delivery: placed, unsaid }
   }
   return (step, now) => {
@@ -68,21 +65,10 @@ export function outgoingMessages(
   }
 }
 
-/** What a call, its task, its route and the application say together. */
+/** This is what a call, its task, its route and the application say together. */
 interface Settled {
   readonly delivery: SignatureOptions
   readonly unsaid: UnsaidOfCall
-}
-
-const declaredNames = ['queue', 'priority', 'serializer', 'compression', 'expires'] as const
-
-function ofDeclaration(declared: TaskDeclarationOptions): SignatureOptions {
-  const options: Record<string, TaskValue> = {}
-  for (const name of declaredNames) {
-    const value = declared[name]
-    if (value !== undefined) options[name] = value
-  }
-  return options
 }
 
 const isPlaced = ({ queue, exchange, routing_key: routingKey }: SignatureOptions): boolean =>

@@ -1,6 +1,7 @@
 import fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { freezeSignature, nodeFromDict, nodeToDict, planApply } from '@celeriac/celery'
+import { nodeFromDict, nodeToDict, planApply } from '@celeriac/celery'
+import { freezeSignature } from './freeze-signature.ts'
 import { startCeleryOracle, type CeleryOracle } from './celery-oracle.ts'
 import { canonical, countedIds } from './counted-ids.ts'
 import { isComposed, isComposedInside } from './composed.ts'

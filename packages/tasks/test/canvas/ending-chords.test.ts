@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
-import { completeChord, freezeSignature, nodeToDict, planApply, taskNode } from '@celeriac/celery'
+import { completeChord, nodeToDict, planApply, taskNode } from '@celeriac/celery'
+import { freezeSignature } from './freeze-signature.ts'
 import { countedIds } from './counted-ids.ts'
 import { buildShape, chordShape, groupShape, task, type Shape } from './shape.ts'
 

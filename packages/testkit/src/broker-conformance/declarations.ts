@@ -5,7 +5,7 @@ import {
   delayedDeliveryTopology,
   delayedRoute,
   undelayedRoutingKey,
-  withoutDeaths,
+  headersSentAgain,
 } from '@celeriac/broker'
 import type { Broker, Declaration, ExchangeSpec, QueueSpec } from '@celeriac/core'
 import {
@@ -251,7 +251,7 @@ export function exerciseDeclarations(use: () => BrokerTest): void {
     expect(first!.headers).toHaveProperty('x-death')
     const again = delayedRoute(1_000, first!.routingKey, prefix)!
     expect(again).toEqual(route)
-    await broker.publish([{ ...again, headers: withoutDeaths(first!.headers!), body: bytes('again') }])
+    await broker.publish([{ ...again, headers: headersSentAgain(first!.headers!), body: bytes('again') }])
     expect(textsOf(await collector.first(2))).toEqual(['later', 'again'])
     expect(others.deliveries).toEqual([])
   })

@@ -1,4 +1,11 @@
-import { decodeMeta, encodeMeta, replacesState, type ResultTuple, type TaskMeta } from '@celeriac/celery'
+import {
+  byPlace,
+  decodeMeta,
+  encodeMeta,
+  replacesState,
+  type ResultTuple,
+  type TaskMeta,
+} from '@celeriac/celery'
 import { AppError, type Clock } from '@celeriac/core'
 import { newId, systemClock } from '@celeriac/runtime'
 import { chordLeaseMs, resultExpiresMs, type ResultRetention } from '../retention.ts'
@@ -7,12 +14,12 @@ import type { OnMeta } from '../watchers.ts'
 import { MemoryResults, type MemoryChord } from './memory-results.ts'
 
 export interface MemoryBackendOptions extends ResultRetention {
-  /** Shared by backends that shall see each other's results. @default results of its own */
+  /** This is shared by backends that shall see each other's results. @default results of its own */
   readonly results?: MemoryResults
   readonly clock?: Clock
 }
 
-/** Results in the memory of this process, gone with it: for tests, and for programs that are one process. */
+/** Keeps results in the memory of this process, which suits tests and programs that are one process. */
 export class MemoryBackend implements ResultBackend {
   readonly name = 'memory'
   readonly hasChords = true
@@ -46,7 +53,7 @@ export class MemoryBackend implements ResultBackend {
 
   async store(results: readonly StoredResult[]): Promise<void> {
     const { metas, watchers } = this.#started()
-    // As a service would keep them: a copy, and nothing that could not be sent.
+    // Encoding makes a copy and refuses what could not be sent, as a real service would.
     for (const meta of results.map((result) => decodeMeta(encodeMeta(result.meta)))) {
       if (!replacesState(metas.get(meta.task_id)?.value.status, meta.status)) continue
       metas.set(meta.task_id, this.#expiring(meta))
@@ -65,11 +72,11 @@ export class MemoryBackend implements ResultBackend {
   }
 
   async watch(taskIds: readonly string[], onMeta: OnMeta): Promise<() => void> {
-    const { watchers } = this.#started()
-    const known = await this.find(taskIds)
+    // Nothing is awaited here, because a result stored between the look-up and the watch would never be told.
+    const { metas, watchers } = this.#started()
     const remove = watchers.add(taskIds, onMeta)
     this.#removals.add(remove)
-    for (const meta of known.values()) watchers.tell(meta)
+    for (const { value } of taskIds.flatMap((taskId) => metas.get(taskId) ?? [])) watchers.tell(value)
     return () => {
       this.#removals.delete(remove)
       remove()
@@ -149,7 +156,3 @@ export class MemoryBackend implements ResultBackend {
     return this.#results
   }
 }
-
-/** Stable: members without a place keep the order in which they came. */
-const byPlace = (a: ChordPart, b: ChordPart): number =>
-  a.groupIndex === b.groupIndex ? 0 : (a.groupIndex ?? Infinity) - (b.groupIndex ?? Infinity)

@@ -32,15 +32,15 @@ export interface PostgresBackendOptions extends ResultRetention {
   readonly logger?: Logger
 }
 
-/** Rows that one statement writes at most. */
+/** One statement writes at most this many rows. */
 const batchSize = 500
-/** Rows of each table that one clean-up statement deletes: short locks, small transactions. */
+/** A clean-up statement deletes this many rows of each table, which keeps locks short and transactions small. */
 const expiredPerStatement = 1_000
 
 /**
- * Results in Celeriac's own tables: durable, and the default. Concurrent calls share statements and commits. Chords are
- * counted under the lock of their row (see add-task-chord-parts.ts of the store); watches ask for rows (result-poller.ts),
- * at once for those that this process has stored itself.
+ * The default backend keeps results durably in Celeriac's own tables. Concurrent calls share statements and commits.
+ * Chords are counted under the lock of their row (see add-task-chord-parts.ts of the store); watches ask for rows
+ * (result-poller.ts), at once for those that this process has stored itself.
  */
 export class PostgresBackend implements ResultBackend {
   readonly name = 'postgres'
@@ -50,9 +50,9 @@ export class PostgresBackend implements ResultBackend {
   readonly #expiresMs: number | null
   readonly #leaseMs: number
   readonly #holder = newId()
-  readonly #watchers: Watchers
-  readonly #results: CallBatcher<TaskResultRow, void>
-  readonly #parts: CallBatcher<TaskChordPart, TaskChordCount>
+  readonly #watchers = new Watchers((taskId) => this.#poller?.remove(taskId))
+  readonly #results = new CallBatcher((rows: readonly TaskResultRow[]) => this.#storeRows(rows), batchSize)
+  readonly #parts = new CallBatcher((parts: readonly TaskChordPart[]) => this.#addParts(parts), batchSize)
   #store: TaskResultStore | null = null
   #poller: ResultPoller | null = null
 
@@ -60,9 +60,6 @@ export class PostgresBackend implements ResultBackend {
     this.#options = options
     this.#expiresMs = resultExpiresMs(options)
     this.#leaseMs = chordLeaseMs(options)
-    this.#watchers = new Watchers((taskId) => this.#poller?.remove(taskId))
-    this.#results = new CallBatcher((rows) => this.#storeRows(rows), batchSize)
-    this.#parts = new CallBatcher((parts) => this.#addParts(parts), batchSize)
   }
 
   async start(): Promise<void> {
@@ -166,14 +163,13 @@ export class PostgresBackend implements ResultBackend {
     for (const row of rows)
       if (replacesState(last.get(row.taskId)?.status, row.status)) last.set(row.taskId, row)
     await this.#started().storeTaskResults({ results: [...last.values()], expiresMs: this.#expiresMs })
-    // Asked for, not told: an end that was there may have kept the new state out.
+    // Watchers hear of it through the poller, because a stored end may have kept the new state out.
     for (const taskId of last.keys()) if (this.#watchers.isWatched(taskId)) this.#poller?.add(taskId, 0)
     return rows.map(() => undefined)
   }
 
   #addParts(parts: readonly TaskChordPart[]): Promise<readonly TaskChordCount[]> {
-    const { expiresMs, leaseMs } = { expiresMs: this.#expiresMs, leaseMs: this.#leaseMs }
-    return this.#started().addTaskChordParts({ parts, leaseMs, expiresMs })
+    return this.#started().addTaskChordParts({ parts, leaseMs: this.#leaseMs, expiresMs: this.#expiresMs })
   }
 
   #tell(text: string): void {

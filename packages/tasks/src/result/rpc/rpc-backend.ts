@@ -1,4 +1,4 @@
-import { decodeMeta, encodeMeta, type ResultTuple, type TaskMeta } from '@celeriac/celery'
+import { decodeMeta, encodeMeta, writeResult, type ResultTuple, type TaskMeta } from '@celeriac/celery'
 import {
   AppError,
   maxTaskBytes,
@@ -17,7 +17,7 @@ import { Watchers, type OnMeta } from '../watchers.ts'
 import { ArrivedMetas } from './arrived-metas.ts'
 
 /**
- * Results as messages to the queue of the one who called, as Celery's `rpc://`.
+ * Sends results as messages to the queue of the caller, as Celery's `rpc://` does.
  *
  * The reply queue is durable, not exclusive, and expires when nobody has used it for the time that results are kept: so
  * what comes while this process has no connection waits there. It is deleted on `stop`. Messages are acknowledged when
@@ -25,17 +25,17 @@ import { ArrivedMetas } from './arrived-metas.ts'
  * nobody else can see its results, there is no place for groups, and no chords.
  */
 export interface RpcBackendOptions extends Pick<ResultRetention, 'resultExpiresMs'> {
-  /** Started and stopped by its owner. */
+  /** The broker is started and stopped by its owner. */
   readonly broker: Broker
-  /** Name of the reply queue, unique. @default `celeriac.reply.` and a new id */
+  /** The name of the reply queue must be unique. @default `celeriac.reply.` and a new id */
   readonly queue?: string
-  /** States kept for those who ask later. @default 10,000, and 64 MiB */
+  /** This many states and bytes are kept for those who ask later. @default 10,000, and 64 MiB */
   readonly maxMetas?: number
   readonly maxBytes?: number
   readonly logger?: Logger
 }
 
-/** How long a reply queue without expiry of results may lie unused: RabbitMQ wants a time. */
+/** RabbitMQ wants a time even when results never expire, so an unused reply queue then goes after this one. */
 const longestUnusedMs = 7 * 86_400_000
 const prefetch = 500
 const jsonType = 'application/json'
@@ -87,25 +87,20 @@ export class RpcBackend implements ResultBackend {
     )
     if (messages.length === 0) return
     const outcomes = await this.#options.broker.publish(messages)
-    // Unroutable: the caller and its queue are gone, and nobody else waits for the result.
+    // An unroutable result is no fault: the caller and its queue are gone, and nobody else waits for it.
     if (outcomes.some((outcome) => outcome === 'unknown' || outcome === 'rejected'))
       throw new AppError('BROKER_UNAVAILABLE', 'a result was not confirmed')
   }
 
   async find(taskIds: readonly string[]): Promise<ReadonlyMap<string, TaskMeta>> {
-    this.#requireStarted()
-    const found = new Map<string, TaskMeta>()
-    for (const taskId of taskIds) {
-      const meta = this.#arrived.get(taskId)
-      if (meta !== null) found.set(taskId, meta)
-    }
-    return found
+    return new Map(this.#known(taskIds).map((meta) => [meta.task_id, meta]))
   }
 
   async watch(taskIds: readonly string[], onMeta: OnMeta): Promise<() => void> {
-    const known = await this.find(taskIds)
+    // Nothing is awaited here, because a result that arrived between the look-up and the watch would never be told.
+    const known = this.#known(taskIds)
     const remove = this.#watchers.add(taskIds, onMeta)
-    for (const meta of known.values()) this.#watchers.tell(meta)
+    for (const meta of known) this.#watchers.tell(meta)
     return remove
   }
 
@@ -145,6 +140,11 @@ export class RpcBackend implements ResultBackend {
     return Promise.resolve(0)
   }
 
+  #known(taskIds: readonly string[]): readonly TaskMeta[] {
+    if (this.#consumer === null) throw new AppError('BROKER_UNAVAILABLE', 'the result backend is not started')
+    return taskIds.map((taskId) => this.#arrived.get(taskId)).filter((meta) => meta !== null)
+  }
+
   #onDelivery(delivery: Delivery): void {
     try {
       const { contentType, body } = delivery
@@ -157,10 +157,6 @@ export class RpcBackend implements ResultBackend {
     }
     delivery.ack()
   }
-
-  #requireStarted(): void {
-    if (this.#consumer === null) throw new AppError('BROKER_UNAVAILABLE', 'the result backend is not started')
-  }
 }
 
 function messageTo(replyTo: string, meta: TaskMeta): OutgoingMessage {
@@ -171,15 +167,7 @@ function messageTo(replyTo: string, meta: TaskMeta): OutgoingMessage {
       'the result is larger than a message may be; store the data, and return where it is',
       { details: { bytes: body.byteLength, limit: maxTaskBytes, task_id: meta.task_id } },
     )
-  return {
-    exchange: '',
-    routingKey: replyTo,
-    contentType: jsonType,
-    contentEncoding: 'utf-8',
-    persistent: true,
-    priority: 0,
-    correlationId: meta.task_id,
-    body,
-    maxBytes: maxTaskBytes,
-  }
+  const message = writeResult(meta.task_id, replyTo, body)
+  message.maxBytes = maxTaskBytes
+  return message
 }

@@ -1,4 +1,4 @@
-/** How what a canvas plan publishes becomes a message. */
+/** Turns a publication of a canvas plan into a message. */
 import { delayedRoute } from '@celeriac/broker'
 import {
   encodeTaskCall,
@@ -12,20 +12,20 @@ import { AppError, type Instant, type OutgoingMessage } from '@celeriac/core'
 
 export interface OutgoingCallOptions {
   readonly codec: MessageCodec
-  /** Put in front of the names of delay exchanges and of the default queue. */
+  /** This is put in front of the names of delay exchanges and of the default queue. */
   readonly prefix: string
-  /** Where calls go that name no queue. */
+  /** Names the queue for calls that name none. */
   readonly queueOf: (task: string) => string
   readonly origin: string
   /** @default `json` */
   readonly serializer?: string
 }
 
-/** What holds where the call says nothing. */
+/** These values hold where the call says nothing. */
 export type UnsaidOfCall = Partial<Pick<TaskCall, 'ignoreResult' | 'argsrepr' | 'kwargsrepr'>>
 
 /**
- * The message of a call: at once to its queue, or by way of delayed delivery when it is due in a second or later.
+ * Sends a call straight to its queue, or by way of delayed delivery when it is due in a second or later.
  * @throws AppError BROKER_MESSAGE_UNENCODABLE, BROKER_CONTENT_REFUSED, CONFIG_INVALID
  */
 export function outgoingCall(
@@ -89,7 +89,7 @@ function checked(at: Instant, option: string): Instant {
   throw new AppError('CONFIG_INVALID', 'an option of a call is no moment', { details: { option } })
 }
 
-/** As Python writes an aware datetime in UTC. */
+/** Writes the time as Python writes an aware datetime in UTC. */
 const isoOf = (at: Instant): string => new Date(at).toISOString().replace('Z', '+00:00')
 
 const propertyNames = ['app_id', 'message_id', 'type'] as const

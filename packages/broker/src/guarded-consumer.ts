@@ -1,0 +1,24 @@
+import type { ConsumeOptions } from '@celeriac/core'
+import type { Logger } from '@celeriac/runtime'
+
+/** Wraps the callbacks of a consumer, because a defect in one of them must not end the adapter that calls it. */
+export function guardedConsumer(options: ConsumeOptions, logger: Logger | undefined): ConsumeOptions {
+  const { queue } = options
+  return {
+    ...options,
+    onDelivery(delivery) {
+      try {
+        options.onDelivery(delivery)
+      } catch (err) {
+        logger?.error({ err, queue }, 'consumer threw; its message stays unacked')
+      }
+    },
+    onState(state) {
+      try {
+        options.onState?.(state)
+      } catch (err) {
+        logger?.error({ err, queue, state }, 'listener of the consumer state threw')
+      }
+    },
+  }
+}
