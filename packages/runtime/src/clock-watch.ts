@@ -3,6 +3,7 @@ import type { Service } from './lifecycle.ts'
 import type { Logger } from './logger.ts'
 import type { MetricsRegistry, MetricTable } from './metrics.ts'
 import type { SteadyClock } from './steady-clock.ts'
+import { every } from './waiting.ts'
 
 export const clockMetricTable = {
   offset: {
@@ -12,7 +13,7 @@ export const clockMetricTable = {
   },
 } as const satisfies MetricTable
 
-/** Clocks that are kept by NTP stay well within. */
+/** Clocks that NTP keeps stay well within this offset. */
 const jumpMs = 1_000
 const lookEveryMs = 10_000
 
@@ -36,14 +37,14 @@ export class ClockWatch implements Service {
   }
 
   async start(): Promise<void> {
-    this.#schedule()
+    this.#cancelTimer = every(lookEveryMs, systemClock, () => this.look())
   }
 
   async stop(): Promise<void> {
     this.#cancelTimer()
   }
 
-  /** One look; the log hears of changes only. */
+  /** Compares the clocks once, and logs only a change. */
   look(): void {
     const offsetMs = this.#deps.clock.offsetMs()
     const hasJumped = Math.abs(offsetMs) > jumpMs
@@ -53,12 +54,5 @@ export class ClockWatch implements Service {
     if (hasJumped)
       this.#deps.logger.warn(fields, "the machine's clock jumped; time limits go on by the old one")
     else this.#deps.logger.info(fields, "time limits go by the machine's clock again")
-  }
-
-  #schedule(): void {
-    this.#cancelTimer = systemClock.after(lookEveryMs, () => {
-      this.look()
-      this.#schedule()
-    })
   }
 }

@@ -1,6 +1,7 @@
 import { parkMalformed } from '@celeriac/broker'
 import { isUnknownVersion, unknownVersionReason } from '@celeriac/contracts'
 import { AppError, messageOf, partitionOf, type CommitOutcome, type EngineBatch } from '@celeriac/core'
+import { sleep } from '@celeriac/runtime'
 import { isOutage } from '../../outage.ts'
 import { Outbox } from '../outbox/outbox.ts'
 import { BatchDraft } from './batch-draft.ts'
@@ -121,7 +122,7 @@ export class BatchLoop {
       } catch (error) {
         if (!isOutage(error) || this.#isStopping || database.isAway) throw error
         logger.warn({ err: messageOf(error.cause ?? error) }, 'database not reached; batch is tried again')
-        await new Promise<void>((resolve) => clock.after(storeRetryMs, resolve))
+        await sleep(storeRetryMs, clock)
       }
     }
   }

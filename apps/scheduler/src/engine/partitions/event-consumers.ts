@@ -1,6 +1,6 @@
 import { encodeEngineMessage } from '@celeriac/contracts'
 import { messageOf, type Consumer, type Delivery } from '@celeriac/core'
-import { Loop } from '@celeriac/runtime'
+import { Loop, sleep } from '@celeriac/runtime'
 import { listenToBroadcasts } from '../../listen-to-broadcasts.ts'
 import type { EngineState } from '../engine-state.ts'
 import { allPartitions } from './ownership.ts'
@@ -190,7 +190,7 @@ export class EventConsumers {
     const endsAt = clock.now() + settleMs.atMost
     try {
       while (clock.now() < endsAt && !isOvertaken() && partitions.some(hasUnsettled))
-        await new Promise<void>((resolve) => clock.after(settleMs.lookEvery, resolve))
+        await sleep(settleMs.lookEvery, clock)
       if (isOvertaken()) return
       for (const partition of partitions) this.#deps.onLost(partition)
       const consumers = partitions.flatMap((partition) => this.#consumers.get(partition) ?? [])
