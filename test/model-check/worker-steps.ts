@@ -1,4 +1,7 @@
-/** The workers: packages/tasks/src/worker/{queue-worker,running-attempt,heartbeat}.ts, one slot each. */
+/**
+ * Models operators/{operator-worker,running-attempt}.ts and node/heartbeat.ts of packages/tasks/src/worker, with one
+ * slot per worker.
+ */
 import { withEvent, withWorker, type EventMessage, type Execution, type State, type Worker } from './state.ts'
 import { afterFault, canFault, type Rules, type Step } from './step.ts'
 

@@ -13,37 +13,37 @@ export const mutations = [
   {
     name: 'no-fence',
     what: 'batches are written without the epoch of their partition',
-    seed: 1,
+    seed: 328,
     points: { 'no-fence': skip },
   },
   {
     name: 'ack-before-commit',
     what: 'events are acked before what they change is stored',
-    seed: 1,
+    seed: 3,
     points: { 'ack-before-commit': ackFirst },
   },
   {
     name: 'publish-before-commit',
     what: 'successors are sent before the batch that makes them ready is stored',
-    seed: 1,
+    seed: 2,
     points: { 'publish-before-commit': { before: (outbox, draft) => `${outbox}.publish(${draft}.effects)` } },
   },
   {
     name: 'no-outbox-at-takeover',
     what: 'ready rows are not sent again by the next owner',
-    seed: 1,
+    seed: 3,
     points: { 'no-outbox-at-takeover': { before: (state) => `if (${state} === 'ready') continue` } },
   },
   {
     name: 'no-resend',
     what: 'a task message that was not confirmed is not sent again',
-    seed: 1,
+    seed: 364,
     points: { 'no-resend': skip },
   },
   {
     name: 'no-scan',
     what: 'queued runs that nobody announced are not looked for',
-    seed: 1,
+    seed: 21,
     points: { 'no-scan': skip },
   },
   {
@@ -55,31 +55,31 @@ export const mutations = [
   {
     name: 'no-wakes-at-takeover',
     what: 'retries and deadlines of loaded runs are not scheduled',
-    seed: 1,
+    seed: 37,
     points: { 'no-wakes-at-takeover': skip },
   },
   {
     name: 'no-reload-after-refusal',
     what: 'memory stays ahead of the database after a batch was refused',
-    seed: 1,
+    seed: 6,
     points: { 'no-reload-after-refusal': skip },
   },
   {
     name: 'give-back-forgets',
     what: 'a delivery that is for another scheduler is acked instead of given back',
-    seed: 1,
+    seed: 13,
     points: { 'give-back-forgets': { instead: (delivery) => `${delivery}.ack()` } },
   },
   {
     name: 'older-attempt-accepted',
     what: 'results of an earlier attempt count for the current one',
-    seed: 1,
+    seed: 208,
     points: { 'older-attempt-accepted': skip, 'older-attempt-remembered': skip },
   },
   {
     name: 'retry-keeps-number',
     what: 'a new attempt has the number of the one before',
-    seed: 1,
+    seed: 3,
     points: {
       'retry-keeps-number': {
         before: (task) => `${task} = { ...${task}, attempt: Math.max(0, ${task}.attempt - 1) }`,
@@ -89,7 +89,7 @@ export const mutations = [
   {
     name: 'one-success-any-end',
     what: 'one_success is content with an upstream operator that ended, however',
-    seed: 1,
+    seed: 6,
     points: {
       'one-success-any-end': { instead: (states) => `if (${states}.some(isFinalTaskState)) return 'run'` },
     },
@@ -97,19 +97,19 @@ export const mutations = [
   {
     name: 'cancel-revokes-nothing',
     what: 'workers are not told of a cancel',
-    seed: 1,
+    seed: 118,
     points: { 'cancel-revokes-nothing': skip },
   },
   {
     name: 'rerun-repeats',
     what: 'a rerun that is delivered again after its end is carried out again',
-    seed: 1,
+    seed: 154,
     points: { 'rerun-repeats': skip },
   },
   {
     name: 'lost-lease-keeps-attempt',
     what: 'a lease that expires leads to the same attempt once more',
-    seed: 1,
+    seed: 32,
     points: {
       'lost-lease-keeps-attempt': {
         instead: (draft, task) => `${draft}.resend({ ...${task}, losses: ${task}.losses + 1 })`,
@@ -119,7 +119,7 @@ export const mutations = [
   {
     name: 'lease-judged-by-the-deaf',
     what: 'leases expire at once although their renewals could not be heard, or wait to be read',
-    seed: 1,
+    seed: 620,
     points: {
       'deafness-ignored': { before: () => 'return true' },
       'mark-not-awaited': {
@@ -132,25 +132,25 @@ export const mutations = [
   {
     name: 'leases-never-expire',
     what: 'nobody looks for overdue leases',
-    seed: 1,
+    seed: 85,
     points: { 'leases-never-expire': skip },
   },
   {
     name: 'hand-over-acks-first',
     what: 'a worker acks a long attempt before the engine is sure to hear of its lease',
-    seed: 1,
+    seed: 3,
     points: { 'hand-over-acks-first': ackFirst },
   },
   {
     name: 'result-acked-first',
     what: 'a worker acks a task before the broker has its result',
-    seed: 1,
+    seed: 3,
     points: { 'result-acked-first': ackFirst },
   },
   {
     name: 'undelivered-forgotten',
     what: 'a task that the broker gave up on is acked, and its sender is not told',
-    seed: 1,
+    seed: 16,
     points: { 'undelivered-forgotten': skip },
   },
 ]
