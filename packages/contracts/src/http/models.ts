@@ -181,7 +181,7 @@ export const importModelQuerySchema = z
       .describe('Column of the sample with the labels, values or probabilities that the model must give.'),
     tolerance: z.coerce
       .number()
-      .min(0)
+      .positive()
       .max(0.1)
       .optional()
       .describe('Largest difference from an expected number. Default: 0.00001.'),
