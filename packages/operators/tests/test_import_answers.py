@@ -23,7 +23,7 @@ from sklearn.svm import SVC
 from celeriac.artifacts.deployments import Deployment
 from celeriac.errors import InvalidInput
 from celeriac.extras import import_extra
-from uploads import CODES, IS_WIDE, MIXED, MODELS, SPECIES, X, imported
+from uploads import CODES, IS_WIDE, MIXED, MODELS, SPECIES, PetalArea, X, imported
 from workspace import Workspace
 
 # The order of the categories is not the alphabet's, so that codes made anew would be wrong.
@@ -83,6 +83,11 @@ def test_a_pipeline_on_raw_text_takes_one_column(workspace: Workspace) -> None:
     pipeline = make_pipeline(TfidfVectorizer(), LogisticRegression()).fit(SPECIES, IS_WIDE)
     deployment = imported(workspace, pipeline, inputs=["species"])
     assert_answers(deployment, MIXED, pipeline.predict(SPECIES), pipeline.predict_proba(SPECIES))
+
+
+def test_a_transformer_of_the_user_gets_the_columns_of_the_sample(workspace: Workspace) -> None:
+    pipeline = make_pipeline(PetalArea(), Ridge()).fit(X, CODES)
+    assert_answers(imported(workspace, pipeline, X[:3]), X, pipeline.predict(X))
 
 
 def test_a_sample_names_the_columns_and_is_the_reference_of_drift(workspace: Workspace) -> None:

@@ -15,12 +15,13 @@ from typing import Any
 import pytest
 import sklearn
 from sklearn.linear_model import Ridge
+from sklearn.pipeline import make_pipeline
 from sklearn.preprocessing import StandardScaler
 
 from celeriac.errors import AlgorithmNotFound, InvalidInput
 from celeriac.extras import import_extra
 from celeriac.imported import archives
-from uploads import CODES, MODELS, SPECIES, X, imported
+from uploads import CODES, MODELS, SPECIES, PetalArea, X, imported
 from workspace import Workspace
 
 RIDGE = Ridge().fit(X, CODES)
@@ -44,7 +45,8 @@ WRONG_FILES = {
     "cannot be read as XGBoost": b'{"learner": {}}',
     "holds a StandardScaler, which cannot predict": StandardScaler(),
     "give it real rows (--sample)": MODELS / "columns.onnx",
-    "fit it on a table": Ridge(),
+    "its Ridge was never fitted": Ridge(),
+    "does not say which columns": make_pipeline(PetalArea(), Ridge()).fit(X, CODES),
     "gives 4 values for a row": Ridge().fit(X, X),
     "of the script that trained it": b"\x80\x02c__main__\nown_step\n.",
     "no files named MLmodel": zipped({"a": ""}),

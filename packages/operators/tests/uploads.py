@@ -11,6 +11,7 @@ from typing import Any
 import joblib
 import pandas as pd
 import pyarrow as pa
+from sklearn.base import BaseEstimator
 from sklearn.datasets import load_iris
 
 from celeriac.artifacts.deployments import Deployment
@@ -22,6 +23,16 @@ X = pd.DataFrame(_IRIS.data, columns=["sepal_length", "sepal_width", "petal_leng
 CODES, SPECIES = _IRIS.target, _IRIS.target_names[_IRIS.target].astype(object)
 MIXED = X.drop(columns="petal_width").assign(species=SPECIES)
 IS_WIDE = (X.petal_width > 1.4).astype(int)
+
+
+class PetalArea(BaseEstimator):
+    """A transformer as people write them: it does not record its columns."""
+
+    def fit(self, rows: pd.DataFrame, target: Any = None) -> PetalArea:
+        return self
+
+    def transform(self, rows: pd.DataFrame) -> pd.DataFrame:
+        return (rows.petal_length * rows.petal_width).to_frame("area")
 
 
 def imported(

@@ -14,6 +14,7 @@ import pandas as pd
 import sklearn
 from sklearn.base import is_classifier, is_outlier_detector
 from sklearn.exceptions import InconsistentVersionWarning
+from sklearn.utils.validation import check_is_fitted
 
 from ..artifacts.models import Scores
 from ..errors import InvalidInput
@@ -65,6 +66,8 @@ def _predictor(estimator: Any) -> Predictor:
         raise InvalidInput(
             f"the file holds a {type(last).__name__}, which cannot predict; save the fitted model itself"
         )
+    if type(last).__module__.startswith("sklearn."):
+        check_is_fitted(last, msg="its %(name)s was never fitted")
     columns, is_named, prepare = _inputs(estimator)
     task, classes = _task(estimator, last)
     has_probabilities = bool(classes) and hasattr(estimator, "predict_proba")
@@ -104,10 +107,8 @@ def _inputs(estimator: Any) -> tuple[list[Column], bool, Callable[[pd.DataFrame]
     if is_vectorizer(first):
         return [Column("text", "string")], False, lambda frame: frame["text"]
     if not hasattr(first, "n_features_in_"):
-        raise InvalidInput(
-            f"the {type(first).__name__} in the file does not say how many columns it takes (n_features_in_); "
-            "fit it on a table before saving it"
-        )
+        # A transformer of the user need not record its columns.
+        return [], False, lambda frame: frame
     if hasattr(first, "booster_") or hasattr(first, "get_booster"):
         is_lightgbm = hasattr(first, "booster_")
         booster = lightgbm_predictor(first.booster_) if is_lightgbm else xgboost_predictor(first.get_booster())

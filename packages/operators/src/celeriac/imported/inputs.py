@@ -29,10 +29,15 @@ def given_column(text: str) -> Column:
 
 def find_inputs(predictor: Predictor, given: list[Column], sample: pa.Table | None) -> Inputs:
     sampled = [] if sample is None else [Column(field.name, _type_of(field.type)) for field in sample.schema]
+    offered = given or predictor.declared or sampled
+    if not predictor.columns:
+        if not offered:
+            raise InvalidInput("the model does not say which columns it takes; give them (--sample or --input)")
+        predictor = replace(predictor, columns=offered)
     if predictor.is_named:
         features = _spelt_as(predictor.columns, [*given, *predictor.declared, *sampled])
     else:
-        features = _by_position(predictor, given or predictor.declared or sampled or predictor.columns)
+        features = _by_position(predictor, offered or predictor.columns)
     declared = [column.name for column in predictor.declared]
     names = declared if set(features) <= set(declared) else features
     for column in given:

@@ -50,8 +50,8 @@ class ImportedModel(ModelArtifact):
 
     def matrix(self, table: pa.Table) -> pd.DataFrame:
         """The rows as pandas would have read them for the training: whatever is missing is NaN."""
-        columns = zip(self.estimator.columns, self.features, strict=True)
-        return pd.DataFrame({column.name: _values(table.column(name)) for column, name in columns})
+        own_names = [column.name for column in self.estimator.columns] or self.features
+        return pd.DataFrame({own: _values(table[name]) for own, name in zip(own_names, self.features, strict=True)})
 
     def score(self, features: pd.DataFrame, threshold: float | None = None) -> Scores:
         """Raises RowRefused for the first row that the library does not take."""

@@ -23,7 +23,7 @@ class Column:
 
 @dataclass(frozen=True)
 class Predictor:
-    """A loaded model. `predict` takes a frame with exactly `columns`."""
+    """A loaded model. `predict` takes a frame with exactly `columns`, or with any if the model lists none."""
 
     library: str
     version: str
