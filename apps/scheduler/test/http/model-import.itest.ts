@@ -60,7 +60,7 @@ test('retention removes the upload with the artifacts of its run, and not with i
   }
   const find = () => Promise.resolve(failed)
   const deps = { store: { findRun: find, findRunHead: find }, artifacts: api.deps.artifacts }
-  const limits = { runs: null, logs: 2, artifacts: 2 }
+  const limits = { runs: null, audit: null, modelVersions: null, logs: 2, artifacts: 2 }
   await removeRunFiles({ runId, kind: 'logs' }, limits, deps)
   expect(await readFile(join(uploadOf(runId), 'model'), 'utf8')).toBe('a model')
   await removeRunFiles({ runId, kind: 'artifacts' }, limits, deps)
