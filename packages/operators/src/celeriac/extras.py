@@ -8,13 +8,18 @@ from types import ModuleType
 
 from celeriac.errors import AlgorithmNotFound
 
-_EXTRA_OF = {"lightgbm": "boosting", "xgboost": "boosting", "onnxruntime": "onnx"}
+_COMMANDS = {
+    **dict.fromkeys(("lightgbm", "xgboost"), "celeriac setup --extra boosting"),
+    "onnxruntime": "celeriac setup --extra onnx",
+    # A worker that has found scikit-learn in the Python of the system may lack these.
+    **dict.fromkeys(("duckdb", "skops", "yaml"), "celeriac setup"),
+}
 
 
 def missing_module(name: str) -> AlgorithmNotFound:
     """The error for a module that this worker lacks, with the command that installs it."""
-    extra = _EXTRA_OF.get(name.partition(".")[0])
-    remedy = f"run `celeriac setup --extra {extra}` there" if extra else "install it in the worker's Python environment"
+    command = _COMMANDS.get(name.partition(".")[0])
+    remedy = f"run `{command}` there and restart it" if command else "install it in the worker's Python environment"
     return AlgorithmNotFound(f"the Python module {name} is not installed on the worker; {remedy}")
 
 
