@@ -1,4 +1,4 @@
-"""Signatures of tasks; the other side and the same known message: packages/tasks/test/message/signature.test.ts."""
+"""Signatures of tasks; the other side and the same known message: packages/celery/test/call/signature.test.ts."""
 
 import zlib
 

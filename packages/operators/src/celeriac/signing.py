@@ -8,7 +8,7 @@
 Every task that the app publishes, retries and parts of a canvas included, then carries the header
 ``celeriac-signature``: ``1.<key id>.<base64url of the MAC>``. The MAC is HMAC-SHA256 over what decides about the
 execution, each part as a netstring (``-,`` where there is none), and over the body as it is sent. The other side is
-``packages/tasks/src/message/signature.ts``. Python workers do not verify.
+``packages/celery/src/call/signing.ts``. Python workers do not verify.
 """
 
 from __future__ import annotations

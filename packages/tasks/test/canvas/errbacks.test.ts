@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { afterFailure, type SignatureDict } from '@celeriac/celery'
-import { aTaskCall } from '../message/a-task-call.ts'
+import { aTaskCall } from '../../../celery/test/call/a-task-call.ts'
 import { countedIds } from './counted-ids.ts'
 
 const errback = (task: string): SignatureDict => ({

@@ -6,7 +6,7 @@ import type { TaskRequest } from '../../../src/worker/plain/task-context.ts'
 import { ChildPool, type ChildPoolOptions } from '../../../src/worker/pool/child-pool.ts'
 import { spawnProcess, spawnThread } from '../../../src/worker/pool/spawn-child.ts'
 import type { JobHost, RunningJob } from '../../../src/worker/pool/task-pool.ts'
-import { aTaskCall } from '../../message/a-task-call.ts'
+import { aTaskCall } from '../../../../celery/test/call/a-task-call.ts'
 import { aFile, childTasksModule, typescript, untilWritten } from './typescript-children.ts'
 
 async function aPool(options: Partial<ChildPoolOptions> = {}, size = 1) {

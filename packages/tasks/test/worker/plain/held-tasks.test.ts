@@ -4,7 +4,7 @@ import { derivedIds } from '../../../src/worker/plain/derived-ids.ts'
 import { HeldTasks } from '../../../src/worker/plain/held-tasks.ts'
 import { keyOf } from '../../../src/worker/plain/plain-task.ts'
 import type { TaskOptions } from '../../../src/worker/plain/registered-task.ts'
-import { aTaskCall, aTaskRoute, delivered } from '../../message/a-task-call.ts'
+import { aTaskCall, aTaskRoute, delivered } from '../../../../celery/test/call/a-task-call.ts'
 
 function setup(options: TaskOptions = {}) {
   const held = new HeldTasks('node@test')

@@ -11,7 +11,7 @@ import {
   type SerializerName,
   type TaskValue,
 } from '@celeriac/celery'
-import { PythonPeer } from '../python/python-peer.ts'
+import { PythonPeer } from '../../../tasks/test/python/python-peer.ts'
 import { jsonLeaves, msgpackLeaves, nested, shape, yamlLeaves } from './task-values.ts'
 
 interface WireBody {
