@@ -187,9 +187,9 @@ function deliveryOf(
     body: message.body.slice(),
     redelivered: message.redelivered,
     deliveryCount: message.deliveryCount,
-    ack: () => queue.settle(consumer, tag, 'ack'),
-    requeue: () => queue.settle(consumer, tag, 'requeue'),
-    reject: () => queue.settle(consumer, tag, 'reject'),
+    ack: () => queue.ack(consumer, tag),
+    requeue: () => queue.requeue(consumer, tag),
+    reject: () => queue.reject(consumer, tag),
     ...copyProperties(message.properties),
   }
 }

@@ -106,12 +106,23 @@ export class MemoryQueue {
     if (this.options.isAutoDelete === true && this.#consumers.length === 0) this.#events.onUnused(this)
   }
 
-  settle(consumer: QueueConsumer, tag: number, how: 'ack' | 'requeue' | 'reject'): void {
+  ack(consumer: QueueConsumer, tag: number): void {
+    if (consumer.unacked.delete(tag)) this.#scheduleDrain()
+  }
+
+  requeue(consumer: QueueConsumer, tag: number): void {
     const message = consumer.unacked.get(tag)
     if (message === undefined) return
     consumer.unacked.delete(tag)
-    if (how === 'requeue') this.#takeBack(message)
-    if (how === 'reject') this.#die(message, 'rejected')
+    this.#takeBack(message)
+    this.#scheduleDrain()
+  }
+
+  reject(consumer: QueueConsumer, tag: number): void {
+    const message = consumer.unacked.get(tag)
+    if (message === undefined) return
+    consumer.unacked.delete(tag)
+    this.#die(message, 'rejected')
     this.#scheduleDrain()
   }
 
