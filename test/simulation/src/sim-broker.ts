@@ -294,7 +294,7 @@ export class SimBroker implements Broker {
     connection.up(lane, how, () => {
       const message = consumer.unacked.get(tag)
       if (message === undefined) return
-      queue[how](consumer, tag)
+      queue.settle(consumer, tag, how)
       if (how === 'ack') this.#deps.watch.onAcked(options.queue, message.properties)
     })
   }
