@@ -1,0 +1,63 @@
+"""Changes the types of columns."""
+
+from __future__ import annotations
+
+import datetime
+import re
+from typing import Any
+
+import pyarrow as pa
+
+from ..artifacts.columns import is_numeric, is_text, logical_type, require, with_columns
+from ..context import Context
+from ..transforms.cast import Cast, words
+
+
+def run(ctx: Context) -> None:
+    check_params(ctx)
+    source, settings = ctx.table(0), dict(ctx.params)
+    table, types = source.read(), settings.pop("types")
+    require(table, types)
+    specs = [column_spec(ctx, table.field(name), wanted) for name, wanted in types.items()]
+    transform, rows = Cast({"columns": specs, **settings}), table.num_rows
+    made: dict[str, pa.ChunkedArray] = {}
+    for spec in specs:
+        made[spec["name"]] = transform.converted(
+            table.column(spec["name"]),
+            spec,
+            lambda done: ctx.progress(len(made) * rows + done, len(specs) * rows, "cells"),
+        )
+    step = ctx.write_transform("cast", transform, {"fitted_on": source.uri, "params": ctx.params})
+    ctx.write_table(0, with_columns(table, made), transforms_added=[step])
+    ctx.metric("rows", rows)
+    ctx.metric("made_missing", sum(column.null_count - table.column(name).null_count for name, column in made.items()))
+
+
+def check_params(ctx: Context) -> None:
+    params = ctx.params
+    if params["thousands"] == params["decimal"]:
+        raise ctx.invalid("thousands", "is also the decimal sign; set decimal to the other one")
+    if both := words(params["true_values"]) & words(params["false_values"]):
+        raise ctx.invalid("false_values", f'"{min(both)}" is also one of true_values')
+    if (date_format := params["date_format"]) is not None and not keeps_year(date_format):
+        raise ctx.invalid("date_format", f'"{date_format}" is no format of strptime with a year, such as %d/%m/%Y')
+
+
+def keeps_year(date_format: str) -> bool:
+    """With `invalid: missing`, a format such as dd/MM/yyyy would otherwise empty the column in silence."""
+    moment = datetime.datetime(2024, 3, 31, tzinfo=datetime.UTC)
+    try:
+        return datetime.datetime.strptime(moment.strftime(date_format), date_format).year == moment.year
+    except (ValueError, re.error):
+        return False
+
+
+def column_spec(ctx: Context, field: pa.Field, wanted: str) -> dict[str, Any]:
+    kind = field.type.value_type if pa.types.is_dictionary(field.type) else field.type
+    dtype = logical_type(kind)
+    from_number = is_numeric(kind) and wanted != "datetime"
+    from_moment = dtype == "datetime" and wanted in ("datetime", "string")
+    if not (is_text(kind) or from_number or from_moment):
+        advice = "; make it string first" if is_numeric(kind) else ""
+        raise ctx.invalid("types", f'column "{field.name}" is {dtype}, which cannot become {wanted}{advice}')
+    return {"name": field.name, "dtype": dtype, "to": wanted}
