@@ -5,21 +5,21 @@ CSV comes as text, as `reading` reads it: a type is known when every cell has be
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import Any
 
 import pyarrow as pa
 import pyarrow.compute as pc
-import pyarrow.csv as pacsv
 import pyarrow.parquet as pq
 
 from .artifacts import storage
 from .artifacts.columns import is_text, logical_type, normalised
+from .dataset_reading import as_uploaded, open_csv
 from .errors import InvalidInput
 from .reading import (
     ARROW_TYPES,
-    DELIMITERS,
     HEAD_BYTES,
+    MAX_RECORD_BYTES,
     NULL_TOKENS,
     CsvOptions,
     blank_lines,
@@ -29,27 +29,39 @@ from .reading import (
     without_tokens,
 )
 
-BLOCK_BYTES = 16 << 20  # the longest record of a data set has 16 MiB
-
 
 class DatasetChunks:
-    """A pinned data set: `{"uri", "format", "rename"}`."""
+    """A pinned data set: `{"uri", "format", "rename", "reading"}`.
 
-    def __init__(self, pin: dict[str, Any], batch_rows: int) -> None:
+    `trained` is the `reading` of a model. Its null tokens apply too, and to text they apply alone unless the data set
+    has tokens of its own: a word that was a value in training must stay one.
+    """
+
+    def __init__(self, pin: dict[str, Any], batch_rows: int, trained: dict[str, Any] | None = None) -> None:
         self._uri, self._rename, self._batch_rows = pin["uri"], pin.get("rename") or {}, batch_rows
         with storage.open_read(self._uri) as file:
             head = file.read(HEAD_BYTES)
         self.is_parquet = pin.get("format") == "parquet" or head[:4] == b"PAR1"
-        self._delimiter = DELIMITERS[0]
+        self._options = as_uploaded(CsvOptions(null_tokens=NULL_TOKENS), pin)
+        self.null_tokens = (*self._options.null_tokens, *(trained["null_tokens"] if trained else ()))
+        if trained and self._options.null_tokens == NULL_TOKENS:
+            # The first steps of the model blank the tokens of its other text columns.
+            self._options = self._options._replace(
+                null_tokens=("",) if trained["verbatim"] else tuple(trained["null_tokens"])
+            )
         given = self._parquet_names() if self.is_parquet else self._csv_names(head)
         self.names = [self._rename.get(name, name) for name in given]
         self._given = dict(zip(self.names, given, strict=True))
+        self.types = {self.names[at]: kind for at, kind in (self._options.decided or {}).items()}
 
     def read(self, names: list[str]) -> Iterator[pa.Table]:
         """The columns `names` of all rows, in order, at most `batch_rows` rows at a time; nothing for no rows."""
         for part in self._parquet(names) if self.is_parquet else self._csv(names):
             for start in range(0, part.num_rows, self._batch_rows):
                 yield part.slice(start, self._batch_rows)
+
+    def as_input(self, column: pa.ChunkedArray, wanted: str) -> pa.ChunkedArray | None:
+        return as_input(column, wanted, None if self.is_parquet else self.null_tokens)
 
     def _parquet_names(self) -> list[str]:
         with storage.open_read(self._uri) as file:
@@ -67,33 +79,17 @@ class DatasetChunks:
         text = head.decode("utf-8-sig", "ignore")
         if not text.strip():
             raise InvalidInput("the data set is empty")
-        self._delimiter = sniff_delimiter(text, '"')
+        delimiter = self._options.delimiter or sniff_delimiter(text, '"')
+        self._options = self._options._replace(delimiter=delimiter)
         self._blank_lines = blank_lines(text)
-        return header_names(text, self._delimiter, CsvOptions())
+        return header_names(text, delimiter, self._options)
 
     def _csv(self, names: list[str]) -> Iterator[pa.Table]:
         given = [self._given[name] for name in names]
-        every = list(self._given.values())
+        texts = pa.schema([(name, pa.string()) for name in self._given.values()])
         with storage.open_read(self._uri) as file:
             try:
-                with pacsv.open_csv(
-                    file,
-                    read_options=pacsv.ReadOptions(
-                        use_threads=False,
-                        column_names=every,
-                        skip_rows=self._blank_lines,
-                        skip_rows_after_names=1,
-                        block_size=BLOCK_BYTES,
-                    ),
-                    parse_options=pacsv.ParseOptions(delimiter=self._delimiter, newlines_in_values=True),
-                    convert_options=pacsv.ConvertOptions(
-                        column_types=dict.fromkeys(every, pa.string()),
-                        include_columns=given,
-                        null_values=list(NULL_TOKENS),
-                        strings_can_be_null=True,
-                        quoted_strings_can_be_null=False,
-                    ),
-                ) as reader:
+                with open_csv(file, texts, self._options, self._blank_lines, MAX_RECORD_BYTES, given) as reader:
                     for batch in reader:
                         yield pa.Table.from_batches([batch]).rename_columns(names)
             except pa.ArrowInvalid as problem:
@@ -110,39 +106,42 @@ def _flat(table: pa.Table) -> pa.Table:
 
 
 class TypeInference:
-    """Finds the type that all cells of each text column fit: the one that `reading` would give the whole column."""
+    """The type of each text column: the one that the upload found, else the one that all its cells fit."""
 
-    def __init__(self, names: list[str]) -> None:
-        self._candidates = {name: list(ARROW_TYPES) for name in names}
-        self._seen: set[str] = set()
+    def __init__(self, source: DatasetChunks, names: list[str]) -> None:
+        self._source, self._names = source, names
+        self._candidates = {name: list(ARROW_TYPES) for name in names if name not in source.types}
+        self._first: dict[str, pa.Array] = {}
 
     def add(self, table: pa.Table) -> None:
         for name, candidates in self._candidates.items():
-            column = without_tokens(table.column(name), NULL_TOKENS)
-            if column.null_count == len(column):
+            cells = without_tokens(table.column(name), self._source.null_tokens).drop_null()
+            if len(cells) == 0:
                 continue
-            self._seen.add(name)
-            while candidates[0] != "string" and convert(column, candidates[0]) is None:
-                candidates.pop(0)
+            # With the first cell of the file before them, parts with and without a time zone do not both fit.
+            first = self._first.setdefault(name, pa.array([cells[0].as_py()]))
+            cells = pa.chunked_array([first, *cells.chunks])
+            candidates[:] = [kind for kind in candidates if convert(cells, kind) is not None]
 
     def apply(self, table: pa.Table) -> pa.Table:
         """The columns in the types that were found; call it when all parts were added."""
-        found = {}
-        for name, candidates in self._candidates.items():
-            wanted = candidates[0] if name in self._seen else "string"
-            column = table.column(name)
-            found[name] = column if wanted == "string" else convert(without_tokens(column, NULL_TOKENS), wanted)
-        return pa.table(found)
+        tokens = self._source.null_tokens
+        return pa.table({name: as_input(table.column(name), self._type(name), tokens) for name in self._names})
 
     def schema(self) -> pa.Schema:
-        types = {n: ARROW_TYPES[c[0] if n in self._seen else "string"] for n, c in self._candidates.items()}
-        return pa.schema(list(types.items()))
+        return pa.schema([(name, ARROW_TYPES[self._type(name)]) for name in self._names])
+
+    def _type(self, name: str) -> str:
+        return self._candidates[name][0] if name in self._first else self._source.types.get(name, "string")
 
 
-def as_input(column: pa.ChunkedArray, wanted: str, *, is_raw_text: bool) -> pa.ChunkedArray | None:
-    """A column as a model's signature wants it (number, string, boolean, datetime); None when it is of another type."""
-    if is_raw_text:
-        cells = column if wanted == "string" else without_tokens(column, NULL_TOKENS)
+def as_input(column: pa.ChunkedArray, wanted: str, null_tokens: Sequence[str] | None) -> pa.ChunkedArray | None:
+    """A column as a model's signature wants it (number, string, boolean, datetime); None when it is of another type.
+
+    With `null_tokens` the column is the text of a CSV file, and is parsed.
+    """
+    if null_tokens is not None:
+        cells = column if wanted == "string" else without_tokens(column, null_tokens)
         return convert(cells, {"number": "float", "boolean": "bool"}.get(wanted, wanted))
     kind = column.type
     if wanted == "string":
@@ -155,12 +154,12 @@ def as_input(column: pa.ChunkedArray, wanted: str, *, is_raw_text: bool) -> pa.C
     return pc.cast(column, pa.float64(), safe=False) if is_number else None
 
 
-def first_misfit(column: pa.ChunkedArray, wanted: str) -> int:
+def first_misfit(column: pa.ChunkedArray, wanted: str, null_tokens: Sequence[str]) -> int:
     """The first row of a text column that does not fit."""
     low, high = 0, len(column)
     while high - low > 1:
         middle = (low + high) // 2
-        if as_input(column.slice(low, middle - low), wanted, is_raw_text=True) is None:
+        if as_input(column.slice(low, middle - low), wanted, null_tokens) is None:
             high = middle
         else:
             low = middle

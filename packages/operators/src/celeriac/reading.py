@@ -1,7 +1,7 @@
-"""CSV and Parquet files as tables.
+"""CSV files as tables.
 
-A CSV file is read as text and each column gets the first type that all its cells (those of the first `infer_rows`
-rows, when limited) fit:
+A column whose type is neither declared nor decided by the upload gets the first type that all its cells (those of the
+first `infer_rows` rows, when limited) fit:
   int       -12, 0, 7; not 007 (a code, kept as text); beyond 64 bits it is text, as no number holds it
   float     1.5, -2e3, .5, inf; not 4758E590 (a code: no number is that large)
   bool      true, false in any case
@@ -18,6 +18,7 @@ import codecs
 import csv
 import io
 import re
+from collections import Counter
 from collections.abc import Callable, Sequence
 from typing import Any, NamedTuple
 
@@ -37,9 +38,11 @@ ARROW_TYPES = {
 DELIMITERS = (",", ";", "\t", "|")
 SNIFF_LINES = 20
 HEAD_BYTES = 1 << 20  # where the header and the delimiter are looked for
+MAX_RECORD_BYTES = 16 << 20  # A block must hold a record, and the upload allows none longer.
 NULL_TOKENS = ("", "NA", "N/A", "NaN", "nan", "null", "NULL", "None", "\\N")  # the default of algo_local_read_file
 # Files that were put together have byte order marks in the middle.
 _OUTER_BLANKS = re.compile(r"^[\s\ufeff]+|[\s\ufeff]+\Z")
+_OTHER_DELIMITER = re.compile(r"[;\t|]|,(?!\d)|(?<!\d),")
 DATE_PATTERN = r"^\d{4}-\d{2}-\d{2}([T ]\d{2}:\d{2}(:\d{2}(\.\d{1,6})?)?(Z|[+-]\d{2}:?\d{2})?)?$"
 
 
@@ -55,6 +58,12 @@ class CsvOptions(NamedTuple):
     types: dict[str, str] | None = None
     rename: dict[str, str] | None = None
     limit: int | None = None
+    decided: dict[int, str] | None = None  # The types that the upload found, by position.
+    verbatim: frozenset[int] = frozenset()  # The positions of text columns in which only empty cells are missing.
+
+    def type_of(self, name: str, position: int) -> str | None:
+        """None for a column whose type is to be inferred."""
+        return (self.types or {}).get(name) or (self.decided or {}).get(position)
 
 
 def read_csv(content: bytes, options: CsvOptions) -> pa.Table:
@@ -64,14 +73,17 @@ def read_csv(content: bytes, options: CsvOptions) -> pa.Table:
     if not head.strip():
         raise InvalidInput("the file is empty")
     delimiter = options.delimiter or sniff_delimiter(head, options.quote)
-    file = _CsvFile(content, delimiter, options)
+    file = _CsvFile(content if b"\n" in content else content + b"\n", delimiter, options)
     names = header_names(head, delimiter, options)
     table = file.read(len(names), blank_lines(head))
     if options.limit is not None:
         table = table.slice(0, options.limit)
     names = [(options.rename or {}).get(name, name) for name in names]
     check_names(names, options)
-    columns = [_typed(name, table.column(i), options, file) for i, name in enumerate(names)]
+    columns = table.columns
+    del table  # The text of each column is freed as soon as the column has its type.
+    for position, name in enumerate(names):
+        columns[position] = _typed(name, columns[position], options.type_of(name, position), options, file)
     return pa.table(dict(zip(names, columns, strict=True)))
 
 
@@ -84,6 +96,8 @@ def marked_encoding(content: bytes) -> str:
 def _as_utf8(content: bytes, encoding: str | None) -> bytes:
     """The file in UTF-8 without a byte order mark."""
     encoding = encoding or marked_encoding(content)
+    if encoding == "utf-8" and content.isascii():
+        return content
     try:
         text = content.decode(encoding)
         return content if codecs.lookup(encoding).name == "utf-8" else text.removeprefix("\ufeff").encode()
@@ -106,11 +120,16 @@ def sniff_delimiter(head: str, quote: str | None) -> str:
         counts = [len(row) for row in _reader("\n".join(lines), delimiter, quote)]
         return counts[0] if counts and len(set(counts)) == 1 else 1
 
-    best = max(DELIMITERS, key=fields)  # the first of equals
+    def left_over(delimiter: str) -> int:
+        rows = _reader("\n".join(lines), delimiter, quote)
+        return sum(_OTHER_DELIMITER.search(cell) is not None for row in rows for cell in row)
+
+    best = max(DELIMITERS, key=lambda delimiter: (fields(delimiter), -left_over(delimiter)))
     return best if fields(best) > 1 else max(DELIMITERS, key=lines[0].count)  # ragged: an error will name the line
 
 
 def _reader(text: str, delimiter: str, quote: str | None) -> Any:
+    csv.field_size_limit(max(csv.field_size_limit(), MAX_RECORD_BYTES))
     quoting = {"quoting": csv.QUOTE_NONE} if quote is None else {"quotechar": quote}
     return csv.reader(io.StringIO(text, newline=""), delimiter=delimiter, **quoting)
 
@@ -128,7 +147,7 @@ def blank_lines(head: str) -> int:
 
 
 def check_names(names: list[str], options: CsvOptions) -> None:
-    repeated = sorted({name for name in names if names.count(name) > 1})
+    repeated = sorted(name for name, count in Counter(names).items() if count > 1)
     if repeated:
         raise InvalidInput(f'the header has the column "{repeated[0]}" more than once', column=repeated[0])
     unknown = [name for name in options.types or {} if name not in names]
@@ -159,6 +178,7 @@ class _CsvFile:
                     column_names=names,
                     skip_rows=skipped,
                     skip_rows_after_names=int(self._options.header),
+                    block_size=MAX_RECORD_BYTES,
                 ),
                 parse_options=pacsv.ParseOptions(
                     delimiter=self._delimiter,
@@ -199,8 +219,9 @@ class _CsvFile:
         return start
 
 
-def _typed(name: str, column: pa.ChunkedArray, options: CsvOptions, file: _CsvFile) -> pa.ChunkedArray:
-    declared = (options.types or {}).get(name)
+def _typed(
+    name: str, column: pa.ChunkedArray, declared: str | None, options: CsvOptions, file: _CsvFile
+) -> pa.ChunkedArray:
     if declared is None and options.infer_rows is None:
         return infer(column, options.null_tokens)[1]
     wanted = declared or infer(column.slice(0, options.infer_rows), options.null_tokens)[0]
@@ -240,6 +261,8 @@ def convert(column: pa.ChunkedArray, wanted: str) -> pa.ChunkedArray | None:
     """The text column in another type; None when a cell does not fit."""
     if wanted == "string":
         return column
+    if len(column) > SNIFF_LINES and convert(column.slice(0, SNIFF_LINES), wanted) is None:
+        return None  # Most wrong types show in the first rows.
     trimmed = pc.utf8_trim_whitespace(column)
     try:
         if wanted == "int":

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import re
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 from urllib.parse import unquote
 
 from ..artifacts.columns import require
 from ..context import Context
+from ..dataset_reading import reading_fact
 from ..spark import parquet
 from ..spark.columns import select, shape
 from ..spark.csv_files import read_csv
@@ -26,15 +27,19 @@ def run(ctx: Context) -> None:
     kind = local.file_format(ctx, files[0], declared, first_bytes(files[0], len(local.PARQUET_MAGIC)))
     rename = {**rename, **(ctx.params["rename"] or {})}
     ctx.progress(0, 1, "reading")
+    facts: dict[str, Any] = {"source": {"uri": uri, "format": kind}}
     if kind == "parquet":
         frame = first_rows(from_parquet(ctx, uri, files), ctx.params["limit"])
         frame = frame.toDF(*(rename.get(name, name) for name in frame.columns))
     else:
-        frame = read_csv(session(ctx), files, local.csv_options(ctx, rename))
+        options = local.csv_options(ctx, rename)
+        frame = read_csv(session(ctx), files, options)
+        # On Spark, the quoted empty cell is the one token that can stay text.
+        facts["reading"] = reading_fact(shape(frame), options, also_kept=[""])
     if ctx.params["columns"] is not None:
         require(shape(frame), ctx.params["columns"])
         frame = select(frame, ctx.params["columns"])
-    ctx.metric("rows", write_table(ctx, 0, frame, facts={"source": {"uri": uri, "format": kind}}).rows)
+    ctx.metric("rows", write_table(ctx, 0, frame, facts=facts).rows)
     ctx.metric("columns", len(frame.columns))
 
 

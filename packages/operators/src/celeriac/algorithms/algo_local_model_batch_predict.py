@@ -20,7 +20,7 @@ from ..artifacts.models import ModelArtifact, label_array
 from ..artifacts.table_writer import TableWriter
 from ..artifacts.tables import read_sidecar
 from ..context import Context
-from ..dataset_chunks import DatasetChunks, TypeInference, as_input, first_misfit
+from ..dataset_chunks import DatasetChunks, TypeInference, first_misfit
 from ..errors import InvalidInput, did_you_mean
 from .algo_local_model_predict import CLUSTER_COLUMN, add_probabilities, no_rows
 
@@ -29,11 +29,11 @@ MAX_PROBLEMS = 20
 
 def run(ctx: Context) -> None:
     deployment = load(ctx)
-    source = open_dataset(ctx)
+    source = open_dataset(ctx, deployment)
     kept = keep(ctx, source)
     inputs = deployment.signature
     require_columns(source, [spec["name"] for spec in inputs])
-    inference = TypeInference(kept)
+    inference = TypeInference(source, kept)
     needed = list(dict.fromkeys([*kept, *(spec["name"] for spec in inputs)]))
     rows = check(ctx, source.read(needed), source, inputs, inference)
     writer: TableWriter | None = None
@@ -81,12 +81,12 @@ def is_below(root: str, uri: str) -> bool:
         return False
 
 
-def open_dataset(ctx: Context) -> DatasetChunks:
+def open_dataset(ctx: Context, deployment: Deployment) -> DatasetChunks:
     data_id = ctx.params["data_id"]
     pin = ctx.datasets.get(str(data_id))
     if pin is None:
         raise ctx.invalid("data_id", f"data set {data_id} does not exist")
-    return DatasetChunks(pin, ctx.params["batch_rows"])
+    return DatasetChunks(pin, ctx.params["batch_rows"], deployment.model.sidecar.get("reading"))
 
 
 def keep(ctx: Context, source: DatasetChunks) -> list[str]:
@@ -142,11 +142,12 @@ def check(
 
 def misfit_of(source: DatasetChunks, column: pa.ChunkedArray, spec: dict[str, Any]) -> tuple[int, str] | None:
     """The first row that does not fit the signature, and what is there; None when all do."""
-    if column.null_count and not spec["nullable"]:
-        return int(np.argmax(column.is_null().to_numpy())), "nothing"
-    values = as_input(column, spec["type"], is_raw_text=not source.is_parquet)
+    values = source.as_input(column, spec["type"])
+    cells = column if values is None else values
+    if cells.null_count and not spec["nullable"]:
+        return int(np.argmax(cells.is_null().to_numpy())), "nothing"
     if values is None:
-        row = 0 if source.is_parquet else first_misfit(column, spec["type"])
+        row = 0 if source.is_parquet else first_misfit(column, spec["type"], source.null_tokens)
         return row, logical_type(column.type) if source.is_parquet else f'"{column[row].as_py()}"'
     if spec["type"] == "number":
         endless = np.isinf(np.nan_to_num(values.to_numpy(), nan=0.0, posinf=np.inf, neginf=-np.inf))
@@ -159,7 +160,7 @@ def typed(source: DatasetChunks, inputs: list[dict[str, Any]], part: pa.Table) -
     """The columns of the signature, in its types; all were checked."""
     columns: dict[str, Any] = {}
     for spec in inputs:
-        values = as_input(part.column(spec["name"]), spec["type"], is_raw_text=not source.is_parquet)
+        values = source.as_input(part.column(spec["name"]), spec["type"])
         if values is None:
             raise InvalidInput(f'column "{spec["name"]}" changed while it was read', column=spec["name"])
         columns[spec["name"]] = values

@@ -13,8 +13,9 @@ from ..artifacts.deployments import SAMPLE_CELLS, signature, write_deployment
 from ..artifacts.models import PLAIN_FILE, ModelArtifact
 from ..artifacts.strict_json import dumps
 from ..artifacts.tables import TableArtifact, read_sidecar
-from ..artifacts.transforms import apply_chain, read_transform
+from ..artifacts.transforms import apply_chain, read_transform, write_transform
 from ..context import Context
+from ..dataset_reading import serving_steps
 from ..errors import InvalidInput, OperatorError
 from ..extras import import_extra
 from ..score_histogram import Sampler, score_histogram
@@ -79,7 +80,18 @@ def write(
 ) -> None:
     names = ("run_id", "operator_id", "attempt", "algo_name")
     created_by = {"created_by": {key: getattr(ctx, key) for key in names}}
-    write_deployment(place, model, chain_uris, lineage | created_by, sample, ctx.params["runtime"])
+    reading = read_sidecar(raw_table(model, chain_uris)).get("reading")
+    steps = serving_steps(reading, lineage["signature"]["inputs"])
+    first = [ctx.outputs.place(f"reading-{index}") for index in range(len(steps))]
+    for staged, step in zip(first, steps, strict=True):
+        write_transform(staged, step, created_by)
+    sidecar = lineage | created_by | {"reading": reading}
+    write_deployment(place, model, [*first, *chain_uris], sidecar, sample, ctx.params["runtime"])
+
+
+def raw_table(model: ModelArtifact, chain_uris: list[str]) -> str:
+    """The table that the first transform was fitted on, else the training table."""
+    return read_sidecar(chain_uris[0])["fitted_on"] if chain_uris else model.sidecar["fitted_on"]
 
 
 def sample_rows(
@@ -90,8 +102,7 @@ def sample_rows(
     accepted: dict[str, Any],
     sampler: Sampler,
 ) -> pa.Table:
-    """Raw rows: from the table the first transform was fitted on, else from the training table."""
-    source = read_sidecar(chain_uris[0])["fitted_on"] if chain_uris else model.sidecar["fitted_on"]
+    source = raw_table(model, chain_uris)
     names = [spec["name"] for spec in accepted["inputs"]]
     required = [spec["name"] for spec in accepted["inputs"] if not spec["nullable"]]
     # Workers read the sample whenever they load the model.

@@ -6,30 +6,39 @@ from pathlib import Path
 from typing import Any
 
 import pyarrow as pa
-import pyarrow.parquet as pq
 
 from ..artifacts import storage
 from ..artifacts.columns import normalised, require
+from ..artifacts.tables import read_parquet
 from ..context import Context
+from ..dataset_reading import as_uploaded, read_decided, reading_fact
 from ..errors import ArtifactNotFound, InvalidInput, InvalidParams, did_you_mean
 from ..permissions import readable
 from ..reading import CsvOptions, read_csv
 
 PARQUET_MAGIC = b"PAR1"
+UPLOAD_ONLY = {b"\x1f\x8b": "packed with gzip", b"PK\x03\x04": "a zip archive or an xlsx workbook", b'{"': "JSON"}
 
 
 def run(ctx: Context) -> None:
     uri, declared, rename = locate(ctx)
     ctx.progress(0, 1, "reading")
-    content = read_content(uri)
-    kind = file_format(ctx, uri, declared, content)
+    kind = file_format(ctx, uri, declared, read_content(uri, len(PARQUET_MAGIC)))
     rename = {**rename, **(ctx.params["rename"] or {})}
-    table = from_parquet(ctx, content, rename) if kind == "parquet" else read_csv(content, csv_options(ctx, rename))
+    facts: dict[str, Any] = {"source": {"uri": uri, "format": kind}}
+    if kind == "parquet":
+        table = from_parquet(ctx, uri, rename)
+    else:
+        options = csv_options(ctx, rename)
+        table = read_decided(uri, options, lambda done, size: ctx.progress(done, size, "bytes"))
+        if table is None:
+            table = read_csv(read_content(uri), options)
+        facts["reading"] = reading_fact(table, options)
     columns = ctx.params["columns"]
     if columns is not None:
         require(table, columns)
         table = table.select(columns)
-    ctx.write_table(0, table, facts={"source": {"uri": uri, "format": kind}})
+    ctx.write_table(0, table, facts=facts)
     ctx.metric("rows", table.num_rows)
     ctx.metric("columns", table.num_columns)
     ctx.progress(1, 1, f"{table.num_rows} rows, {table.num_columns} columns")
@@ -48,9 +57,10 @@ def locate(ctx: Context) -> tuple[str, str, dict[str, str]]:
     return found["uri"], found.get("format") or "auto", found.get("rename") or {}
 
 
-def read_content(uri: str) -> bytes:
+def read_content(uri: str, size: int = -1) -> bytes:
     try:
-        return storage.read_bytes(uri)
+        with storage.open_read(uri) as file:
+            return file.read(size)
     except FileNotFoundError as problem:
         raise ArtifactNotFound(f"the file {uri} does not exist", uri=uri) from problem
     except IsADirectoryError as problem:
@@ -62,12 +72,15 @@ def file_format(ctx: Context, uri: str, declared: str, content: bytes) -> str:
     for said in (ctx.params["format"], declared):
         if said != "auto":
             return said
+    for magic, what in UPLOAD_ONLY.items():
+        if content.startswith(magic):
+            raise InvalidInput(f"the file is {what}; uri reads CSV and Parquet, so upload it as a data set")
     return "parquet" if content[:4] == PARQUET_MAGIC or Path(uri).suffix in (".parquet", ".pq") else "csv"
 
 
 def csv_options(ctx: Context, rename: dict[str, str]) -> CsvOptions:
     params = ctx.params
-    return CsvOptions(
+    given = CsvOptions(
         delimiter=params["delimiter"],
         encoding=params["encoding"],
         header=params["header"],
@@ -78,13 +91,14 @@ def csv_options(ctx: Context, rename: dict[str, str]) -> CsvOptions:
         rename=rename,
         limit=params["limit"],
     )
+    return as_uploaded(given, ctx.datasets.get(str(params["data_id"]), {}))
 
 
-def from_parquet(ctx: Context, content: bytes, rename: dict[str, str]) -> pa.Table:
+def from_parquet(ctx: Context, uri: str, rename: dict[str, str]) -> pa.Table:
     if ctx.params["types"]:
         raise InvalidParams("algo_local_read_file: types: a Parquet file has types of its own")
     try:
-        table = pq.ParquetFile(pa.BufferReader(content)).read(use_threads=False)
+        table = read_parquet(uri)
     except pa.ArrowInvalid as problem:
         raise InvalidInput(f"the file is not Parquet: {problem}") from problem
     if ctx.params["limit"] is not None:

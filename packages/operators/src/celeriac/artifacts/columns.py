@@ -65,7 +65,8 @@ def require(table: pa.Table, names: Iterable[str], what: str = "column") -> None
 
 def refuse(table: pa.Table, names: Iterable[str], what: str) -> None:
     """Raises InvalidInput when a column to be added is already there."""
-    taken = [name for name in names if name in table.column_names]
+    present = set(table.column_names)
+    taken = [name for name in names if name in present]
     if taken:
         raise InvalidInput(f'{what}: the table already has a column "{taken[0]}"', column=taken[0])
 
@@ -97,8 +98,7 @@ def matrix(table: pa.Table, names: Sequence[str], what: str = "feature") -> np.n
         column = table.column(name)
         if not is_numeric(column.type):
             raise InvalidInput(
-                f'{what} "{name}" is {logical_type(column.type)}, not a number; encode it first '
-                "(algo_local_label_encode) or leave it out of x_cols",
+                f'{what} "{name}" is {logical_type(column.type)}, not a number; {advice_for_text(column)}',
                 column=name,
             )
         out[:, index] = numbers(column)
@@ -120,6 +120,20 @@ def matrix(table: pa.Table, names: Sequence[str], what: str = "feature") -> np.n
             row=row,
         )
     return out
+
+
+def advice_for_text(column: pa.ChunkedArray) -> str:
+    """What to do about a feature that is no number. Encoding is wrong for numbers that a few cells made text."""
+    if is_text(column.type):
+        cells = pc.utf8_trim_whitespace(pc.cast(column, pa.string()))
+        is_written_number = pc.match_substring_regex(cells, r"^[-+(\p{Sc} ]*\d[\d.,' ]*[-)%\p{Sc}]*$")
+        row = pc.index(pc.match_substring_regex(cells, r"^[-+]?(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?$"), False).as_py()
+        if row >= 0 and pc.mean(is_written_number).as_py() >= 0.5:
+            return (
+                f'row {row} holds "{cells[row].as_py()[:80]}": if that means "missing", add it to null_tokens; a decimal '
+                "comma or thousands sign is named at upload (decimal, thousands), and algo_local_cast converts amounts"
+            )
+    return "encode it first (algo_local_label_encode) or leave it out of x_cols"
 
 
 def _also(bad_rows_per_column: np.ndarray) -> str:
@@ -177,7 +191,8 @@ def with_columns(table: pa.Table, made: dict[str, pa.Array]) -> pa.Table:
     """`table` with columns replaced in place, or appended; one new table however many columns there are."""
     names = table.column_names
     columns = [made.get(name, column) for name, column in zip(names, table.columns, strict=True)]
-    added = [name for name in made if name not in set(names)]
+    present = set(names)
+    added = [name for name in made if name not in present]
     return pa.table([*columns, *(made[name] for name in added)], names=[*names, *added])
 
 

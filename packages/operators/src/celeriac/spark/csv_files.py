@@ -139,13 +139,14 @@ def _typed(cells: DataFrame, names: list[str], options: CsvOptions) -> DataFrame
     deciding = _forms(first_rows(cells, options.infer_rows), len(names), options) if options.infer_rows else forms
     columns = []
     for position, name in enumerate(names):
-        text, declared = F.col(f"f{position}"), (options.types or {}).get(name)
+        text, declared = F.col(f"f{position}"), options.type_of(name, position)
         cell, wanted = cell_types.bare(text, options.null_tokens), declared or cell_types.narrowest(deciding[position])
         if wrong := cell_types.misfits(forms[position], wanted):
             [value] = cells.where(cell_types.form_of(cell).isin(*wrong)).select(text).first()
             advice = "" if declared else "; raise infer_rows or declare the type"
             raise InvalidInput(f'column "{name}": "{value}" is not {wanted}{advice}', column=name)
-        columns.append(_text(text, options.null_tokens) if wanted == "string" else cell_types.parsed(cell, wanted))
+        tokens = [""] if position in options.verbatim else options.null_tokens
+        columns.append(_text(text, tokens) if wanted == "string" else cell_types.parsed(cell, wanted))
     return cells.select(*columns).toDF(*names)
 
 

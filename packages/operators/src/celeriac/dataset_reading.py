@@ -1,0 +1,134 @@
+"""How a CSV data set is read: decided at upload, followed by the read steps, and handed on to deployed models."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+from typing import Any
+
+import pyarrow as pa
+import pyarrow.compute as pc
+import pyarrow.csv as pacsv
+
+from .artifacts import storage, uris
+from .artifacts.columns import is_text
+from .reading import ARROW_TYPES, HEAD_BYTES, NULL_TOKENS, CsvOptions, blank_lines, check_names, header_names
+from .transforms import FillMissing
+
+TYPE_LETTERS = {"i": "int", "f": "float", "b": "bool", "d": "datetime", "s": "string"}
+BLOCK_BYTES = 1 << 20
+
+
+def as_uploaded(options: CsvOptions, pin: dict[str, Any]) -> CsvOptions:
+    """The options of a step, with the decisions of the upload wherever the step has its default.
+
+    A step that splits the file differently, or has other null tokens, sees other cells and infers their types itself.
+    """
+    reading = pin.get("reading")
+    if reading is None:
+        return options
+    tokens = tuple(reading["null_tokens"])
+    options = options._replace(
+        encoding=None,  # The stored file is UTF-8, whatever was uploaded.
+        delimiter=options.delimiter or reading["delimiter"],
+        null_tokens=tokens if options.null_tokens == NULL_TOKENS else options.null_tokens,
+    )
+    if (options.delimiter, options.header, options.quote) != (reading["delimiter"], True, '"'):
+        return options
+    types, declared = [TYPE_LETTERS[letter] for letter in reading["types"]], set(reading["declared"])
+    is_same = options.null_tokens == tokens and options.infer_rows is None
+    # Text is stored as it was written. Beside decimal commas its 1.250 must not be taken for one and a quarter.
+    keeps_text = reading["decimal"] == ","
+    return options._replace(
+        decided={
+            at: kind for at, kind in enumerate(types) if is_same or at in declared or (keeps_text and kind == "string")
+        },
+        verbatim=frozenset(at for at in declared if types[at] == "string"),
+    )
+
+
+def read_decided(uri: str, options: CsvOptions, progress: Callable[[int, int], None]) -> pa.Table | None:
+    """Parses a file straight into the types that the upload found, without holding its text.
+
+    Gives None where `read_csv` has to do the work: for types that are open, and for what Arrow does not parse by
+    itself, such as a quoted null token among numbers or a time with a zone.
+    """
+    if not options.decided or options.delimiter is None or options.types:
+        return None
+    with pa.OSFile(str(uris.to_path(uri))) if uris.is_local(uri) else storage.open_read(uri) as file:
+        head = file.read(HEAD_BYTES).decode("utf-8-sig", "ignore")
+        names = [(options.rename or {}).get(name, name) for name in header_names(head, options.delimiter, options)]
+        if len(names) != len(options.decided):
+            return None
+        check_names(names, options)
+        size = file.seek(0, 2)
+        file.seek(0)
+        schema = pa.schema([(names[at], ARROW_TYPES[kind]) for at, kind in options.decided.items()])
+        batches, rows = [], 0
+        try:
+            with open_csv(file, schema, options, blank_lines(head), BLOCK_BYTES) as reader:
+                for batch in reader:
+                    batches.append(batch)
+                    rows += batch.num_rows
+                    progress(min(len(batches) * BLOCK_BYTES, size - 1), size)
+                    if options.limit is not None and rows >= options.limit:
+                        break
+        except pa.ArrowInvalid:
+            return None
+    return pa.Table.from_batches(batches, schema).slice(0, options.limit)
+
+
+def open_csv(
+    file: Any, schema: pa.Schema, options: CsvOptions, skipped: int, block_bytes: int, columns: list[str] | None = None
+) -> pacsv.CSVStreamingReader:
+    """The rows of a stored data set, block by block. `skipped` is the number of empty lines above its header."""
+    return pacsv.open_csv(
+        file,
+        read_options=pacsv.ReadOptions(
+            use_threads=False,
+            column_names=schema.names,
+            skip_rows=skipped,
+            skip_rows_after_names=1,
+            block_size=block_bytes,
+        ),
+        parse_options=pacsv.ParseOptions(delimiter=options.delimiter, newlines_in_values=True),
+        convert_options=pacsv.ConvertOptions(
+            column_types=schema,
+            include_columns=columns,
+            null_values=list(options.null_tokens),
+            strings_can_be_null=True,
+            quoted_strings_can_be_null=False,
+        ),
+    )
+
+
+def reading_fact(table: pa.Table, options: CsvOptions, also_kept: Iterable[str] = ()) -> dict[str, Any]:
+    """The `reading` of a table's sidecar. `kept` has, for each text column, the tokens that it holds as values."""
+    tokens = pa.array(options.null_tokens, pa.string())
+    kept = {
+        name: [*pc.unique(column.filter(pc.is_in(column, value_set=tokens))).to_pylist(), *also_kept]
+        for name, column in zip(table.column_names, table.columns, strict=True)
+        if is_text(column.type)
+    }
+    verbatim = [table.field(at).name for at in sorted(options.verbatim)]
+    return {"null_tokens": list(options.null_tokens), "kept": kept, "verbatim": verbatim}
+
+
+def serving_steps(reading: dict[str, Any] | None, inputs: list[dict[str, Any]]) -> list[FillMissing]:
+    """The steps by which a text in a request is missing exactly when it was so in the training file.
+
+    When serving, the strategy `drop` makes tokens missing and fills nothing in. Both scorers know that step already.
+    """
+    if reading is None:
+        return []
+    columns: dict[tuple[str, ...], list[dict[str, Any]]] = {}
+    for spec in inputs:
+        name = spec["name"]
+        if spec["type"] != "string" or not spec["nullable"] or name not in reading["kept"]:
+            continue
+        known = [""] if name in reading["verbatim"] else reading["null_tokens"]
+        if tokens := tuple(token for token in known if token not in reading["kept"][name]):
+            columns.setdefault(tokens, []).append({"name": name, "dtype": "string", "strategy": "drop", "value": None})
+    return [
+        FillMissing({"columns": specs, "match": ["null"], "tokens": list(tokens), "indicator": False})
+        for tokens, specs in columns.items()
+    ]
