@@ -35,11 +35,32 @@ export function idOf(datasetId: string | number): number | null {
   return Number.isInteger(id) && id > 0 && id <= 2_147_483_647 ? id : null
 }
 
+/** Every message of a run carries its pins, so the type of a column takes one letter. */
+const typeLetters = {
+  integer: 'i',
+  number: 'f',
+  boolean: 'b',
+  date: 'd',
+  datetime: 'd',
+  string: 's',
+} as const
+
 const pinOf = (dataset: DatasetRecord): JsonObject => ({
   uri: dataset.uri,
   format: dataset.format,
   name: dataset.name,
   rename: dataset.rename,
+  ...(dataset.reading && {
+    reading: {
+      delimiter: dataset.reading.delimiter,
+      decimal: dataset.reading.decimal,
+      null_tokens: dataset.reading.nullTokens,
+      types: dataset.columns.map(({ type }) => typeLetters[type]).join(''),
+      declared: dataset.reading.declared.map((name) =>
+        dataset.columns.findIndex((column) => column.name === name),
+      ),
+    },
+  }),
 })
 
 function datasetsMissing(missing: readonly DatasetUse[]): AppError {

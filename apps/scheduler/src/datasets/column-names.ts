@@ -1,6 +1,6 @@
 /** The rule for names of columns, of CSV and of Parquet files. */
 import { longestColumnName } from '@celeriac/contracts'
-import { nameTooLong } from './record-limits.ts'
+import { nameTooLong } from './limits.ts'
 import { shownName } from './shown-name.ts'
 
 /** What Python counts as blank, and the byte order mark, which files that were put together have in the middle. */

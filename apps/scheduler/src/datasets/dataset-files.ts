@@ -19,6 +19,8 @@ export interface WrittenFile {
 
 /** A file on its way in: written to a private directory, visible under its final name only when complete. */
 export interface IncomingFile extends WrittenFile {
+  /** Where the file lies until it is committed. */
+  readonly path: string
   write(chunk: Buffer): Promise<void>
   /** Makes the file durable and gives it its final place. */
   commit(format: 'csv' | 'parquet'): Promise<{ readonly uri: string; readonly sha256: string }>
@@ -42,6 +44,7 @@ export async function receiveFile(artifacts: ArtifactLayout, id: string): Promis
   const hash = createHash('sha256')
   let bytes = 0
   return {
+    path: staged,
     get bytes() {
       return bytes
     },

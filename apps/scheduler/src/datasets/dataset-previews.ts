@@ -4,7 +4,7 @@ import { pathOf } from '@celeriac/runtime'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { inThread, ReadingQueue, smallBytes } from '../tables/reading-queue.ts'
-import { makePreview } from './make-preview.ts'
+import { makePreview } from './preview/make-preview.ts'
 
 /** Beside this file, compiled or not. */
 const entry = new URL(`./preview-thread${path.extname(fileURLToPath(import.meta.url))}`, import.meta.url)

@@ -1,4 +1,4 @@
-import { AppError } from '@celeriac/core'
+import { AppError, type ReadingDoubt } from '@celeriac/core'
 
 /** What is wrong with a file, and where; line null = the file as a whole. Lines count from 1, the header included. */
 export interface LineProblem {
@@ -24,3 +24,23 @@ export const datasetMalformed = (problems: readonly LineProblem[]): AppError =>
       })),
     },
   })
+
+export const fileMalformed = (message: string, fix?: string): AppError =>
+  datasetMalformed([{ line: null, message, ...(fix === undefined ? {} : { fix }) }])
+
+/** A doubt about the file as a whole, with the sets of options that settle it. */
+export const fileDoubt = (
+  code: ReadingDoubt['code'],
+  value: string,
+  message: string,
+  ...choices: readonly Readonly<Record<string, string>>[]
+): ReadingDoubt => ({
+  code,
+  column: null,
+  line: null,
+  value,
+  message,
+  choices: choices.map((choice) =>
+    Object.entries(choice).map(([name, setting]) => ({ name, value: setting })),
+  ),
+})

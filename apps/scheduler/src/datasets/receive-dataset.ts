@@ -1,28 +1,28 @@
 /**
- * An upload becomes a data set: streamed to disk, hashed, counted and checked in one pass, then registered.
+ * An upload becomes a data set: streamed to disk, hashed, counted and checked, then registered.
  *
  * Order: file (durable, under its content's hash) → row. A crash in between leaves a file that no data set names; the
  * next upload of the same content takes it over. A row never names a file that is not whole.
  */
-import { AppError, type DatasetColumn, type DatasetRecord, type Store } from '@celeriac/core'
+import { datasetNameOf } from '@celeriac/contracts'
+import { AppError, type DatasetRecord, type Store } from '@celeriac/core'
 import type { ArtifactLayout } from '@celeriac/runtime'
 import type { IncomingMessage } from 'node:http'
 import { defaultHttpTimes, type HttpTimes } from '../http/transport.ts'
 import { arrivingChunks, inTime } from '../http/arriving-body.ts'
 import type { Intake } from '../runs/intake.ts'
-import { CsvCheck } from './csv-check.ts'
-import { receiveFile, type IncomingFile, type WrittenFile } from './dataset-files.ts'
-import { datasetMalformed } from './line-problem.ts'
-import { looksLikeParquet, ParquetCheck } from './parquet-check.ts'
+import { receiveFile } from './dataset-files.ts'
+import { Staging } from './formats/staging.ts'
+import { readTable, type TableOptions } from './read-table.ts'
+import { checkOptions } from './reading-options.ts'
 import { requireFileOf } from './remove-dataset.ts'
-import { parseRename, type Rename } from './rename.ts'
-import { csvTypes, openUpload, parquetTypes, type UploadedFile } from './upload-parts.ts'
+import { parseRename } from './rename.ts'
+import { openUpload, parquetTypes, type UploadedFile } from './upload-parts.ts'
 
-export interface UploadQuery {
+export interface UploadQuery extends TableOptions {
   readonly id?: number | undefined
   readonly name?: string | undefined
   readonly rename?: readonly string[] | undefined
-  readonly format?: 'csv' | 'parquet' | undefined
   readonly replace: boolean
 }
 
@@ -37,16 +37,6 @@ export interface ReceiveDeps {
 
 const defaultMaxBytes = 4 * 1024 ** 3
 
-type Format = DatasetRecord['format']
-
-interface Check {
-  write(chunk: Buffer): Promise<void>
-  /** Everything was written; the file may be read again. */
-  end(
-    file: WrittenFile,
-  ): Promise<{ readonly rows: number | null; readonly columns: readonly DatasetColumn[] }>
-}
-
 /** Throws VALIDATION_*, CONFLICT_DATASET_EXISTS, STORE_FULL, STORE_UNAVAILABLE; then nothing is left behind. */
 export async function receiveDataset(
   request: IncomingMessage,
@@ -54,24 +44,24 @@ export async function receiveDataset(
   deps: ReceiveDeps,
 ): Promise<DatasetRecord> {
   const rename = parseRename(query.rename ?? [])
+  checkOptions(query)
   await refuseTaken(query, deps.store)
   // An upload may take as long as it likes, but not stand still.
   const { uploadStallMs: stallMs } = deps.times ?? defaultHttpTimes
   const upload = await inTime(openUpload(request), stallMs)
-  const file = await receiveFile(deps.artifacts, deps.newId())
+  const staging = new Staging(
+    () => receiveFile(deps.artifacts, deps.newId()),
+    deps.maxDatasetBytes ?? defaultMaxBytes,
+  )
   try {
-    const { format, check } = await drain(upload, file, {
-      format: query.format ?? formatOf(upload),
-      rename,
-      maxBytes: deps.maxDatasetBytes ?? defaultMaxBytes,
-      stallMs,
-    })
-    const { rows, columns } = await check.end(file)
+    const chunks = arrivingChunks(upload.stream, { stallMs })
+    const options = { ...query, format: query.format ?? claimedFormat(upload) }
+    const { file, format, rows, columns, reading } = await readTable(chunks, staging, rename, options)
     const { bytes } = file
     const { uri, sha256 } = await file.commit(format)
     const created = deps.store.createDataset({
       ...(query.id === undefined ? {} : { id: query.id }),
-      name: query.name ?? nameOf(upload) ?? `dataset-${sha256.slice(0, 12)}`,
+      name: query.name ?? (datasetNameOf(upload.fileName ?? '') || `dataset-${sha256.slice(0, 12)}`),
       format,
       uri,
       bytes,
@@ -79,13 +69,14 @@ export async function receiveDataset(
       sha256,
       rename: rename.names,
       columns,
+      reading,
       replace: query.replace,
     })
     const dataset = await deps.intake.watch(created)
     await requireFileOf(dataset, deps)
     return dataset
   } finally {
-    await file.discard()
+    await staging.discard()
   }
 }
 
@@ -103,49 +94,8 @@ async function refuseTaken({ id, replace }: UploadQuery, store: Store): Promise<
   )
 }
 
-async function drain(
-  upload: UploadedFile,
-  file: IncomingFile,
-  options: {
-    readonly format: Format | null
-    readonly rename: Rename
-    readonly maxBytes: number
-    readonly stallMs: number
-  },
-): Promise<{ readonly format: Format; readonly check: Check }> {
-  let { format } = options
-  let check: Check | null = null
-  for await (const chunk of arrivingChunks(upload.stream, options)) {
-    if (file.bytes + chunk.length > options.maxBytes)
-      throw new AppError('VALIDATION_BODY_TOO_LARGE', 'the data set is larger than the limit', {
-        details: { max_bytes: options.maxBytes },
-      })
-    format ??= looksLikeParquet(chunk) ? 'parquet' : 'csv'
-    check ??= checkOf(format, options.rename)
-    await file.write(chunk)
-    await check.write(chunk)
-  }
-  if (check === null || format === null)
-    throw datasetMalformed([{ line: null, message: 'the file is empty' }])
-  return { format, check }
-}
-
-const checkOf = (format: Format, rename: Rename): Check =>
-  format === 'csv' ? new CsvCheck(rename) : new ParquetCheck(rename)
-
-function formatOf({ mediaType, fileName }: UploadedFile): Format | null {
-  if (csvTypes.some((type) => type === mediaType)) return 'csv'
-  if (parquetTypes.some((type) => type === mediaType)) return 'parquet'
-  if (/\.csv$/i.test(fileName ?? '')) return 'csv'
-  return /\.(parquet|pq)$/i.test(fileName ?? '') ? 'parquet' : null
-}
-
-/** The sender's file name without directories and extension. */
-function nameOf({ fileName }: UploadedFile): string | null {
-  const base = (fileName ?? '').split(/[/\\]/).pop() ?? ''
-  const name = base
-    .replace(/\.(csv|parquet|pq)$/i, '')
-    .replaceAll(/\p{Cc}/gu, '')
-    .slice(0, 200)
-  return name === '' ? null : name
-}
+/** A file that is sent as Parquet and is none is refused as such, rather than tried as text. */
+const claimedFormat = ({ mediaType, fileName }: UploadedFile): 'parquet' | undefined =>
+  parquetTypes.some((type) => type === mediaType) || /\.(parquet|pq)$/i.test(fileName ?? '')
+    ? 'parquet'
+    : undefined

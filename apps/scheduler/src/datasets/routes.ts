@@ -32,7 +32,7 @@ export const datasetRoutes: readonly Route[] = [
     operationId: 'uploadDataset',
     tag: 'datasets',
     summary:
-      'Uploads a CSV or Parquet file. CSV is checked line by line and its schema inferred; Parquet tells its own.',
+      'Uploads a table: CSV, TSV, xlsx, JSON lines or Parquet, also in gzip or zip. The answer says how it was read.',
     access: 'editor',
     audit: { action: 'dataset.upload', target: (_params, { id }) => id },
     query: uploadQuerySchema,

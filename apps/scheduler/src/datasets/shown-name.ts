@@ -10,6 +10,9 @@ export function shownName(text: string): string {
   return `"${cut.replaceAll(unseen, escaped)}"`
 }
 
+export const shownNames = (names: readonly string[]): string =>
+  names.slice(0, 20).map(shownName).join(', ') + (names.length > 20 ? ` and ${names.length - 20} more` : '')
+
 const escaped = (character: string): string => {
   const code = character.codePointAt(0) ?? 0
   return { 9: '\\t', 10: '\\n', 13: '\\r' }[code] ?? `\\u{${code.toString(16)}}`

@@ -17,9 +17,19 @@ export interface UploadedFile {
   readonly mediaType: string
 }
 
-export const csvTypes = ['text/csv', 'application/csv'] as const
 export const parquetTypes = ['application/vnd.apache.parquet', 'application/x-parquet'] as const
-const plainTypes = [...csvTypes, ...parquetTypes, 'application/octet-stream']
+const plainTypes = [
+  'text/csv',
+  'application/csv',
+  'text/tab-separated-values',
+  ...parquetTypes,
+  'application/vnd.openxmlformats-officedocument.spreadsheetml.sheet',
+  'application/x-ndjson',
+  'application/jsonl',
+  'application/gzip',
+  'application/zip',
+  'application/octet-stream',
+]
 export const uploadTypes = [...plainTypes, 'multipart/form-data']
 
 /** Throws VALIDATION_CONTENT_TYPE, VALIDATION_BODY_INVALID. */

@@ -1,5 +1,5 @@
-import type { DatasetRecord } from '@celeriac/core'
-import type { DatasetView } from '@celeriac/contracts'
+import type { DatasetReading, DatasetRecord } from '@celeriac/core'
+import type { DatasetReadingView, DatasetView } from '@celeriac/contracts'
 import { isoOf } from '../http/instant.ts'
 
 export const datasetView = (dataset: DatasetRecord): DatasetView => ({
@@ -12,5 +12,27 @@ export const datasetView = (dataset: DatasetRecord): DatasetView => ({
   sha256: dataset.sha256,
   rename: { ...dataset.rename },
   columns: dataset.columns.map((column) => ({ ...column })),
+  reading: dataset.reading ? readingView(dataset.reading) : null,
   created_at: isoOf(dataset.createdAt),
+})
+
+const readingView = (reading: DatasetReading): DatasetReadingView => ({
+  format: reading.format,
+  compression: reading.compression,
+  member: reading.member,
+  sheet: reading.sheet,
+  encoding: reading.encoding,
+  delimiter: reading.delimiter,
+  quote: reading.quote,
+  header: reading.header,
+  skip_rows: reading.skipRows,
+  skip_footer: reading.skipFooter,
+  decimal: reading.decimal,
+  thousands: reading.thousands,
+  date_format: reading.dateFormat,
+  null_tokens: [...reading.nullTokens],
+  declared: [...reading.declared],
+  is_converted: reading.isConverted,
+  options: [...reading.options],
+  doubts: reading.doubts.map((doubt) => ({ ...doubt, choices: doubt.choices.map((choice) => [...choice]) })),
 })

@@ -2,7 +2,7 @@
 import type { TableRowsView } from '@celeriac/contracts'
 import { asyncBufferFromFile, parquetMetadataAsync, parquetRead, parquetSchema } from 'hyparquet'
 import { isDeepStrictEqual } from 'node:util'
-import { compressors } from '../datasets/read-sample.ts'
+import { compressors } from '../datasets/preview/read-sample.ts'
 
 export interface WantedRows {
   /** The table's Parquet files, in order. */

@@ -1,17 +1,19 @@
 import { AppError } from '@celeriac/core'
 import { expect, test } from 'vitest'
-import { CsvCheck, type CsvSchema } from '../../src/datasets/csv-check.ts'
+import { checkCsv, type CheckedCsv } from '../../src/datasets/csv/csv-check.ts'
 import { parseRename } from '../../src/datasets/rename.ts'
 
 async function check(
   content: string | Buffer,
   options: { rename?: string[]; chunk?: number } = {},
-): Promise<CsvSchema> {
+): Promise<Pick<CheckedCsv, 'rows' | 'columns'>> {
   const bytes = Buffer.from(content)
   const size = options.chunk ?? 65_536
-  const csv = new CsvCheck(parseRename(options.rename ?? []))
-  for (let at = 0; at < bytes.length; at += size) await csv.write(bytes.subarray(at, at + size))
-  return csv.end()
+  async function* chunks(): AsyncGenerator<Buffer> {
+    for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size)
+  }
+  const { rows, columns } = await checkCsv({ chunks }, parseRename(options.rename ?? []), {})
+  return { rows, columns }
 }
 
 /** `line: message` of each problem. */
@@ -28,7 +30,7 @@ async function problemsOf(content: string | Buffer, options: { rename?: string[]
 
 test('counts rows and infers the narrowest type of each column', async () => {
   const schema = await check(
-    'id,share,flag,day,at,text,empty\n1,0.5,true,2026-01-31,2026-01-31T10:00:00Z,a,\n2,1e3,FALSE,2026-02-01,2026-02-01 11:30,,NA\n',
+    'id,share,flag,day,at,text,empty\n1,0.5,true,2026-01-31,2026-01-31T10:00:00Z,a,\n2,1e3,FALSE,2026-02-01,2026-02-01 11:30+01:00,,NA\n',
   )
   expect(schema.rows).toBe(2)
   expect(schema.columns).toEqual([
@@ -189,15 +191,18 @@ test('names in messages are cut, and show what cannot be seen', async () => {
 
 /** The problem of a file that never ends, and how much of it was taken before it was refused. */
 async function refusalOf(head: string, filling: string): Promise<{ message: string; megabytes: number }> {
-  const csv = new CsvCheck(parseRename([]))
   const chunk = Buffer.from(filling.repeat(Math.ceil(65_536 / filling.length)))
   let bytes = 0
-  try {
-    await csv.write(Buffer.from(head))
-    for (;;) {
-      bytes += chunk.length
-      await csv.write(chunk)
+  async function* chunks(): AsyncGenerator<Buffer> {
+    yield Buffer.from(head)
+    for (let sent = chunk.length; ; sent += chunk.length) {
+      bytes = Math.max(bytes, sent)
+      yield chunk
     }
+  }
+  try {
+    await checkCsv({ chunks }, parseRename([]), {})
+    return { message: 'accepted', megabytes: 0 }
   } catch (error) {
     const [problem] = (error as AppError).details['problems'] as { message: string }[]
     return { message: problem?.message ?? '', megabytes: Math.floor(bytes / 1_048_576) }

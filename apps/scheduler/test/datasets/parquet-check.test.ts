@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { ParquetCheck, type ParquetSchema } from '../../src/datasets/parquet-check.ts'
+import { ParquetCheck, type ParquetSchema } from '../../src/datasets/parquet/parquet-check.ts'
 import { parseRename } from '../../src/datasets/rename.ts'
 
 const sample = (name: string): Promise<Buffer> =>

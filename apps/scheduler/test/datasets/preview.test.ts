@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { DatasetColumn, DatasetRecord } from '@celeriac/core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { describeColumns } from '../../src/datasets/describe-columns.ts'
-import { makePreview } from '../../src/datasets/make-preview.ts'
+import { describeColumns } from '../../src/datasets/preview/describe-columns.ts'
+import { makePreview } from '../../src/datasets/preview/make-preview.ts'
 
 let directory: string
 beforeAll(async () => {

@@ -2,6 +2,7 @@ import { artifactLayout, fileUrlOf } from '@celeriac/runtime'
 import { open, readdir } from 'node:fs/promises'
 import { request, type ClientRequest } from 'node:http'
 import { join } from 'node:path'
+import { gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { startApi, token, type Harness } from '../http/api-harness.ts'
 import { mountSmallDisk, type SmallDisk } from './small-disk.ts'
@@ -50,7 +51,7 @@ test('a disk that runs full is told as such, leaves nothing behind, and is used 
 })
 
 /** Begins an upload and writes no more than `part`. */
-function beginUpload(type: string, part: string): ClientRequest {
+function beginUpload(type: string, part: string | Buffer): ClientRequest {
   const upload = request(`${api.url}/api/v1/datasets`, {
     method: 'POST',
     headers: { authorization: `Bearer ${token}`, 'content-type': type, 'transfer-encoding': 'chunked' },
@@ -67,6 +68,7 @@ test.each([
     'multipart/form-data; boundary=x',
     '--x\r\ncontent-disposition: form-data; name="f"; filename="a.csv"\r\n\r\na,b\r\n1,2\r\n',
   ],
+  ['gzip', 'application/gzip', gzipSync('a,b\n1,2\n').subarray(0, 12)],
   ['Parquet', 'application/vnd.apache.parquet', 'PAR1 and some'],
 ])('an upload of %s that its sender gives up leaves nothing behind', async (_what, type, part) => {
   const before = await stored()

@@ -2,6 +2,7 @@ import { readFile, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { createHash } from 'node:crypto'
+import { gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { startApi, type Harness, type RequestBody } from './api-harness.ts'
 
@@ -43,6 +44,23 @@ test('a CSV file becomes a data set: stored as it is, counted, hashed, its schem
   })
   expect(await readFile(fileURLToPath(answer.body.uri), 'utf8')).toBe(content)
   expect((await api.call('GET', '/api/v1/datasets/40')).body).toEqual(answer.body)
+})
+
+test('options say how a file is read, and data sets that share a file have previews of their own', async () => {
+  const content = 'age\n9\n?\n'
+  const doubted = (await upload('', content)).body
+  expect(doubted.reading.doubts).toMatchObject([
+    { column: 'age', line: 3, choices: [[{ name: 'null_tokens', value: '?' }]] },
+  ])
+  const settled = (await upload('?null_tokens=%3F', gzipSync(content), 'application/gzip')).body
+  expect(settled).toMatchObject({
+    uri: doubted.uri,
+    columns: [{ type: 'integer', nulls: 1 }],
+    reading: { compression: 'gzip', null_tokens: ['', '?'], doubts: [] },
+  })
+  const rowsOf = async (id: number) => (await api.call('GET', `/api/v1/datasets/${id}/preview`)).body.rows
+  expect(await rowsOf(doubted.id)).toEqual([['9'], ['?']])
+  expect(await rowsOf(settled.id)).toEqual([['9'], [null]])
 })
 
 test('an id is given once, unless the data set is replaced', async () => {

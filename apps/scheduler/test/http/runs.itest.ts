@@ -135,7 +135,19 @@ test('a run keeps the data set that it was pinned to', async () => {
   await upload('a,b\n3,4\n')
   const head = await api.store.findRunHead(body.id)
   expect(head?.datasets).toEqual({
-    '77': { uri: first.body.uri, format: 'csv', name: 'pins', rename: { b: 'c' } },
+    '77': {
+      uri: first.body.uri,
+      format: 'csv',
+      name: 'pins',
+      rename: { b: 'c' },
+      reading: {
+        delimiter: ',',
+        decimal: '.',
+        null_tokens: first.body.reading.null_tokens,
+        types: 'ii',
+        declared: [],
+      },
+    },
   })
 })
 

@@ -2,7 +2,7 @@ import { dumpDagDocument, parseDagDocument, trainBodySchema } from '@celeriac/co
 import type { DatasetColumn } from '@celeriac/core'
 import { builtinAlgorithmsDir, loadAlgorithms } from '@celeriac/runtime'
 import { expect, test } from 'vitest'
-import { describeColumns } from '../../src/datasets/describe-columns.ts'
+import { describeColumns } from '../../src/datasets/preview/describe-columns.ts'
 import { checkTraining } from '../../src/models/training/check-training.ts'
 import { choosePreparation } from '../../src/models/training/choose-preparation.ts'
 import { trainDocument, trainSource } from '../../src/models/training/train-document.ts'

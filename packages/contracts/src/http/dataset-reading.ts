@@ -2,15 +2,15 @@ import { datasetSourceFormats, readingDoubtCodes } from '@celeriac/core'
 import { z } from 'zod'
 import { countSchema, flagSchema, textSchema } from './common.ts'
 
+const optionsSchema = z.array(z.object({ name: z.string(), value: z.string() }))
+
 const doubtSchema = z.object({
   code: z.enum(readingDoubtCodes),
   column: z.string().nullable(),
   line: z.number().int().nullable(),
   value: z.string().describe('The cell, name or count that raised the doubt.'),
   message: z.string(),
-  choices: z
-    .array(z.array(z.object({ name: z.string(), value: z.string() })))
-    .describe('Each choice is a set of upload options that settles the doubt.'),
+  choices: z.array(optionsSchema).describe('Each choice is a set of upload options that settles the doubt.'),
 })
 export type ReadingDoubtView = z.output<typeof doubtSchema>
 
@@ -33,6 +33,7 @@ export const datasetReadingSchema = z.object({
   is_converted: z
     .boolean()
     .describe('True: `uri`, `bytes` and `sha256` are those of a plain CSV copy of the table.'),
+  options: optionsSchema.describe('The options that the upload was given.'),
   doubts: z.array(doubtSchema).describe('Where the file may mean something else than what was read.'),
 })
 export type DatasetReadingView = z.output<typeof datasetReadingSchema>
@@ -55,6 +56,7 @@ export const readingOptionsSchema = z
     skip_rows: countSchema(0, 10_000).describe('Lines above the header. Default: titles are found.'),
     skip_footer: countSchema(0, 20).describe('Rows to leave out at the end, such as totals.'),
     empty_rows: z.enum(['skip', 'keep']).describe('Whether to skip (default) or keep rows of empty cells.'),
+    trim: flagSchema.describe('True: blanks around text that is not quoted are removed.'),
     decimal: z.enum(['.', ',']).describe('The decimal sign. Default: found from the first rows.'),
     thousands: z.enum([',', '.', ' ', "'"]).describe('The sign between groups of digits.'),
     date_format: textSchema(60).describe('How dates are written besides ISO 8601, such as %d/%m/%Y.'),

@@ -1,5 +1,7 @@
+import { datasetSourceFormats } from '@celeriac/core'
 import { z } from 'zod'
 import { countSchema, flagSchema, instantSchema, pageSchema, textSchema } from './common.ts'
+import { datasetReadingSchema, readingOptionsSchema } from './dataset-reading.ts'
 import { named } from './schema-registry.ts'
 
 export const datasetColumnTypes = ['integer', 'number', 'boolean', 'date', 'datetime', 'string'] as const
@@ -26,6 +28,9 @@ export const datasetSchema = named(
       .describe(
         'Columns under the names that operators see. `nulls` is null where the file does not say (Parquet without statistics).',
       ),
+    reading: datasetReadingSchema
+      .nullish()
+      .describe('How the uploaded file was read. Null for Parquet, and for data sets of version 0.1.'),
     created_at: instantSchema,
   }),
 )
@@ -84,10 +89,18 @@ export const uploadQuerySchema = z.strictObject({
     .optional()
     .describe('`old:new`, repeated for more columns; or one JSON object for names that hold a colon.'),
   format: z
-    .enum(['csv', 'parquet'])
+    .enum(datasetSourceFormats)
     .optional()
-    .describe('Default: by content type, then file name, then content.'),
+    .describe('Counts only where the first bytes of the file do not tell.'),
+  ...readingOptionsSchema.shape,
   replace: flagSchema
     .default(false)
     .describe('True: takes the place of the data set with this id. Runs created before keep what they read.'),
 })
+
+/** The name that a data set gets from its file: `exports/sales.csv.gz` gives `sales`. */
+export const datasetNameOf = (fileName: string): string =>
+  (fileName.split(/[/\\]/).pop() ?? '')
+    .replace(/(\.(csv|tsv|xlsx|jsonl|ndjson|parquet|pq))?(\.(gz|zip))?$/i, '')
+    .replaceAll(/\p{Cc}/gu, '')
+    .slice(0, 200)

@@ -1,6 +1,7 @@
 export const datasetSourceFormats = ['csv', 'parquet', 'xlsx', 'jsonl'] as const
 
 export const readingDoubtCodes = [
+  'encoding',
   'delimiter',
   'title_rows',
   'no_header',
@@ -10,6 +11,8 @@ export const readingDoubtCodes = [
   'error_cells',
   'stray_text',
   'null_or_code',
+  'unlisted_null',
+  'padded_text',
   'decimal_or_thousands',
   'written_numbers',
   'amounts',
@@ -19,6 +22,12 @@ export const readingDoubtCodes = [
   'codes',
 ] as const
 
+/** A parameter of the upload's query. */
+export interface UploadOption {
+  readonly name: string
+  readonly value: string
+}
+
 /** A place where a file may mean something else than what was read. */
 export interface ReadingDoubt {
   readonly code: (typeof readingDoubtCodes)[number]
@@ -27,7 +36,7 @@ export interface ReadingDoubt {
   readonly value: string
   readonly message: string
   /** Each choice is a set of upload options that settles the doubt. */
-  readonly choices: readonly (readonly { readonly name: string; readonly value: string }[])[]
+  readonly choices: readonly (readonly UploadOption[])[]
 }
 
 /** How the uploaded file was read. It is decided once, and operators follow it. */
@@ -50,5 +59,7 @@ export interface DatasetReading {
   readonly declared: readonly string[]
   /** True when the stored file is a plain copy of the table rather than the uploaded bytes. */
   readonly isConverted: boolean
+  /** What the user gave, as against what was found. */
+  readonly options: readonly UploadOption[]
   readonly doubts: readonly ReadingDoubt[]
 }

@@ -31,6 +31,7 @@ const aDataset = (over: Partial<NewDataset> = {}): NewDataset => ({
     nullTokens: ['', '?'],
     declared: ['年龄'],
     isConverted: true,
+    options: [{ name: 'encoding', value: 'gbk' }],
     doubts: [],
   },
   replace: false,

@@ -1,5 +1,5 @@
 import { isUtf8 } from 'node:buffer'
-import type { LineProblem } from './line-problem.ts'
+import type { LineProblem } from '../line-problem.ts'
 
 const newline = 0x0a
 
@@ -18,15 +18,15 @@ export class TextCheck {
     const cut = wholeCharacters(bytes)
     const whole = bytes.subarray(0, cut)
     const nul = whole.indexOf(0)
-    if (nul >= 0) return { line: this.#lineAt(whole, nul), message: 'the file holds a NUL byte' }
-    if (!isUtf8(whole)) return { line: this.#lineAt(whole, firstBadLine(whole)), message: notUtf8 }
+    if (nul >= 0) return { line: this.#lineAt(whole, nul), ...holdsNul }
+    if (!isUtf8(whole)) return { line: this.#lineAt(whole, firstBadLine(whole)), ...notUtf8 }
     this.#newlines += countNewlines(whole, whole.length)
     this.#tail = Buffer.from(bytes.subarray(cut))
     return null
   }
 
   end(): LineProblem | null {
-    return this.#tail.length === 0 ? null : { line: this.#newlines + 1, message: notUtf8 }
+    return this.#tail.length === 0 ? null : { line: this.#newlines + 1, ...notUtf8 }
   }
 
   #lineAt(bytes: Buffer, offset: number): number {
@@ -34,7 +34,14 @@ export class TextCheck {
   }
 }
 
-const notUtf8 = 'the file is not UTF-8 text; save it as UTF-8'
+const notUtf8 = {
+  message: 'the file is not UTF-8 text; save it as UTF-8',
+  fix: 'or name its encoding with the option encoding: windows-1252 (Western), gbk (Chinese), shift_jis, …',
+}
+const holdsNul = {
+  message: 'the file holds a NUL byte',
+  fix: 'UTF-16 without a byte order mark needs the option encoding=utf-16le; else the file is no text',
+}
 
 /** Length without a character that is cut at the end; a sequence has at most three bytes before its last. */
 function wholeCharacters(bytes: Buffer): number {

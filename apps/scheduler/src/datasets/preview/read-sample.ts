@@ -1,15 +1,16 @@
 /** The first rows of a data set's file. Blocks while it reads: for the thread that makes previews. */
 import type { DatasetRecord } from '@celeriac/core'
-import { parse } from 'csv-parse/sync'
 import { asyncBufferFromFile, parquetMetadataAsync, parquetReadObjects, type Compressors } from 'hyparquet'
-import { open } from 'node:fs/promises'
+import { createReadStream } from 'node:fs'
 import { brotliDecompressSync, gunzipSync } from 'node:zlib'
-import { nullTokens } from './column-type.ts'
-import { delimiterOf } from './csv-check.ts'
+import { bare, defaultNullTokens } from '../cells/cell-form.ts'
+import { findDialect, headBytes } from '../csv/find-dialect.ts'
+import { readRecords } from '../csv/records.ts'
+import { headOf, type Bytes } from '../formats/spool.ts'
 import type { Sample } from './describe-columns.ts'
 
 export const sampleRows = 10_000
-const sampleBytes = 16 * 1_048_576
+const sampleCharacters = 16 * 1_048_576
 
 export interface ReadSample {
   readonly rows: Sample
@@ -19,37 +20,26 @@ export interface ReadSample {
 export const readSample = (file: string, dataset: DatasetRecord): Promise<ReadSample> =>
   dataset.format === 'csv' ? readCsv(file, dataset) : readParquet(file)
 
-async function readCsv(file: string, { bytes }: DatasetRecord): Promise<ReadSample> {
-  const handle = await open(file, 'r')
-  try {
-    const { buffer, bytesRead } = await handle.read(
-      Buffer.alloc(Math.min(bytes, sampleBytes)),
-      0,
-      undefined,
-      0,
-    )
-    const isCut = bytesRead < bytes
-    // The last line of a part may be half a line.
-    const whole = isCut ? buffer.subarray(0, buffer.lastIndexOf(0x0a) + 1) : buffer.subarray(0, bytesRead)
-    const records = parse(whole, {
-      bom: true,
-      delimiter: delimiterOf(whole),
-      record_delimiter: ['\r\n', '\n', '\r'],
-      relax_column_count: true,
-      relax_quotes: isCut,
-      skip_empty_lines: true,
-      to: sampleRows + 2,
-    })
-    const rows = records
-      .slice(1, sampleRows + 1)
-      .map((record) => record.map((cell) => (isMissing(cell) ? null : cell)))
-    return { rows, isWhole: !isCut && records.length <= sampleRows + 1 }
-  } finally {
-    await handle.close()
-  }
+async function readCsv(path: string, { columns, reading }: DatasetRecord): Promise<ReadSample> {
+  const file: Bytes = { chunks: () => createReadStream(path) }
+  const { dialect } = findDialect(await headOf(file, headBytes), {
+    delimiter: reading?.delimiter,
+    skip_rows: 0,
+  })
+  const tokens = new Set<string>(reading?.nullTokens ?? defaultNullTokens)
+  const records: (string | null)[][] = []
+  let characters = 0
+  for await (const batch of readRecords(file.chunks(), dialect))
+    for (const { cells, quoted } of batch) {
+      if (records.length > sampleRows || characters > sampleCharacters)
+        return { rows: records.slice(1), isWhole: false }
+      characters += cells.reduce((sum, cell) => sum + cell.length, cells.length)
+      const isMissing = (cell: string, at: number): boolean =>
+        columns[at]?.type === 'string' ? quoted[at] !== true && tokens.has(cell) : tokens.has(bare(cell))
+      records.push(cells.map((cell, at) => (isMissing(cell, at) ? null : cell)))
+    }
+  return { rows: records.slice(1), isWhole: true }
 }
-
-const isMissing = (cell: string): boolean => nullTokens.has(cell.trim())
 
 /** Snappy is the library's own; what else is usual, Node has. */
 export const compressors: Compressors = {

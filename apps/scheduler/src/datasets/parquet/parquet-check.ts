@@ -1,9 +1,9 @@
 import type { DatasetColumn } from '@celeriac/core'
-import type { WrittenFile } from './dataset-files.ts'
-import { datasetMalformed } from './line-problem.ts'
+import type { WrittenFile } from '../dataset-files.ts'
+import { datasetMalformed } from '../line-problem.ts'
 import { decodeParquetFooter, type ParquetFooter } from './parquet-footer.ts'
 import { problemsOfParquet, schemaOfParquet } from './parquet-schema.ts'
-import type { Rename } from './rename.ts'
+import type { Rename } from '../rename.ts'
 
 const magic = Buffer.from('PAR1')
 const encryptedMagic = Buffer.from('PARE')

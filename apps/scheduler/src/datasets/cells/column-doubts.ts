@@ -1,0 +1,169 @@
+/** Where a column may mean something else than what was read, judged by its first different cells. */
+import type { ReadingDoubt } from '@celeriac/core'
+import { shownName } from '../shown-name.ts'
+import type { ColumnSurvey } from './column-survey.ts'
+import { dateFormatsOf } from './date-format.ts'
+import { notationsOf, readBoolean, type Notation } from './notation.ts'
+
+interface Table {
+  readonly notation: Notation
+  /** The null tokens in use anywhere, which a new list of tokens has to keep. */
+  readonly tokens: readonly string[]
+  /** True when nobody named the decimal sign and the file may well have a decimal comma. */
+  readonly isPointDoubtful: boolean
+}
+
+type Finding = Pick<ReadingDoubt, 'code' | 'value' | 'message' | 'choices'>
+
+const option = (name: string, value: string) => ({ name, value })
+
+const tokenOptions = (tokens: readonly string[]) => tokens.map((token) => option('null_tokens', token))
+
+const examplesOf = ({ tallies }: ColumnSurvey): string[] =>
+  tallies.flatMap(({ examples }) => [...examples.keys()])
+
+export function columnDoubts(
+  surveys: readonly ColumnSurvey[],
+  notation: Notation,
+  { isDecimalGiven, delimiter }: { readonly isDecimalGiven: boolean; readonly delimiter: string },
+): ReadingDoubt[] {
+  const hasCommas = surveys.some((survey) =>
+    examplesOf(survey).some((text) => /^-?[\d.]+,\d{1,2}$/.test(text)),
+  )
+  const table: Table = {
+    notation,
+    tokens: [...new Set(surveys.flatMap(({ tokens }) => [...tokens.keys()]))].filter((token) => token !== ''),
+    isPointDoubtful: !isDecimalGiven && (delimiter === ';' || notation.decimal === ',' || hasCommas),
+  }
+  return surveys.flatMap((survey) => {
+    if (survey.declared !== undefined || survey.tallies.length === 0) return []
+    const found =
+      survey.type === 'string'
+        ? (otherSpelling(survey) ??
+          strayText(survey, table) ??
+          tokenAsWord(survey) ??
+          wordAsToken(survey, table))
+        : otherNumber(survey, table)
+    if (found === null) return []
+    const lines = [survey.tokens, ...survey.tallies.map(({ examples }) => examples)]
+    const line = lines.find((seen) => seen.has(found.value))?.get(found.value) ?? null
+    return [{ ...found, column: survey.name, line, message: `${shownName(found.value)} ${found.message}` }]
+  })
+}
+
+function otherNumber(survey: ColumnSurvey, { notation, isPointDoubtful }: Table): Finding | null {
+  const examples = examplesOf(survey)
+  const code = examples.find((text) => /^\d{2,}E\d+$/i.test(text))
+  if (code !== undefined)
+    return {
+      code: 'codes',
+      value: code,
+      message: 'was read as a number with an exponent, but may be a code',
+      choices: [[option('types', `${survey.name}:string`)]],
+    }
+  const value = examples.find((text) => text.includes('.'))
+  if (value === undefined || !isPointDoubtful || notationsOf(examples).length < 2) return null
+  return {
+    code: 'decimal_or_thousands',
+    value,
+    message: `was read as ${Number(survey.plain(value))}; its point may be a decimal or a thousands sign`,
+    choices: [[option('decimal', notation.decimal === '.' ? ',' : '.')]],
+  }
+}
+
+const amountSigns =
+  /^\(|\)$|-$|−|%|(?:US|HK|NT|[ACRS])?\p{Sc}|\b(?:USD|EUR|GBP|CNY|RMB|JPY|CHF|INR|CAD|AUD)\b|元/gu
+
+function otherSpelling(survey: ColumnSurvey): Finding | null {
+  const texts = [...(survey.tallies.find(({ form }) => form === 'text')?.examples.keys() ?? [])]
+  const [value] = texts
+  if (value === undefined) return null
+  const examples = examplesOf(survey)
+  const notations = notationsOf(examples)
+  if (notations.length > 0)
+    return {
+      code: 'written_numbers',
+      value,
+      message: 'stays text until the decimal and thousands signs are named, here or in algo_local_cast',
+      choices: notations.map(({ decimal, thousands }) => [
+        option('decimal', decimal),
+        option('thousands', thousands),
+      ]),
+    }
+  if (
+    notationsOf(examples.map((text) => text.normalize('NFKC').replaceAll(amountSigns, '').trim())).length > 0
+  )
+    return {
+      code: 'amounts',
+      value,
+      message: 'stays text; the operator algo_local_cast makes numbers of amounts and percentages',
+      choices: [],
+    }
+  const formats = dateFormatsOf(texts)
+  const choices = formats.map((format) => [option('date_format', format)])
+  if (formats.length > 1)
+    return {
+      code: 'day_or_month',
+      value,
+      message: 'stays text; the day or the month may come first',
+      choices,
+    }
+  if (formats.length === 1)
+    return {
+      code: 'written_dates',
+      value,
+      message: 'stays text until the format of the dates is named, here or in algo_local_cast',
+      choices,
+    }
+  const truths = new Set(examples.map(readBoolean))
+  if (truths.size !== 2 || truths.has(null)) return null
+  return {
+    code: 'written_booleans',
+    value,
+    message: 'stays text, but the column may mean true and false',
+    choices: [[option('types', `${survey.name}:bool`)]],
+  }
+}
+
+/** A few cells make text of a column whose other cells have a type. */
+function strayText({ tallies }: ColumnSurvey, { tokens }: Table): Finding | null {
+  const stray = tallies.find(({ form }) => form === 'text') ?? tallies.at(-1)
+  if (stray === undefined || tallies.length < 2) return null
+  const texts = [...stray.examples.keys()]
+  // Digits with leading zeros are codes, and rightly text.
+  const value = texts.find((text) => stray.form !== 'text' || !/^\d+$/.test(text))
+  const areTokens =
+    stray.form === 'text' && texts.length <= 3 && texts.every((text) => /^#|^\P{Nd}*$/u.test(text))
+  const others = tallies.reduce((sum, { count }) => sum + count, 0) - stray.count
+  if (value === undefined || (!areTokens && stray.form === 'text' && stray.count > others)) return null
+  const advice = areTokens ? 'it may mean "missing"' : 'mend it, or use algo_local_cast with invalid: missing'
+  return {
+    code: 'stray_text',
+    value,
+    message: `is unlike the other cells and makes the column text; ${advice}`,
+    choices: areTokens ? [tokenOptions([...texts, ...tokens])] : [],
+  }
+}
+
+function tokenAsWord(survey: ColumnSurvey): Finding | null {
+  const areCodes = examplesOf(survey).every((text) => /^[A-Z]{2,5}$/.test(text))
+  const value = (areCodes ? ['NA', 'None'] : ['None']).find((token) => survey.tokens.has(token))
+  if (value === undefined || survey.column.nulls === 0) return null
+  return {
+    code: 'null_or_code',
+    value,
+    message: 'was read as missing, but may be a value like the others',
+    choices: [[option('types', `${survey.name}:string`)]],
+  }
+}
+
+function wordAsToken(survey: ColumnSurvey, { tokens }: Table): Finding | null {
+  const value = examplesOf(survey).find((text) => /^(?:\?|n\/a|#N\/A|<NA>|\(null\))$/.test(text))
+  if (value === undefined) return null
+  return {
+    code: 'unlisted_null',
+    value,
+    message: 'was read as text, but may mean "missing"',
+    choices: [tokenOptions([value, ...tokens])],
+  }
+}

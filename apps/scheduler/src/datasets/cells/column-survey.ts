@@ -1,0 +1,106 @@
+import type { DatasetColumn } from '@celeriac/core'
+import { bare, formOf, typesHolding, type CellForm, type ColumnType } from './cell-form.ts'
+import { cellReader, type CellReader, type Notation } from './notation.ts'
+
+const mostExamples = 40
+const longestExample = 80
+
+/** How many cells have one form, and the first different ones with their lines. */
+interface Tally {
+  readonly form: CellForm
+  count: number
+  readonly examples: Map<string, number>
+}
+
+/** What the cells of one column are, in memory that does not grow with their number. */
+export class ColumnSurvey {
+  readonly name: string
+  readonly declared: ColumnType | undefined
+  readonly tallies: Tally[] = []
+  /** The null tokens that the column holds, with the line of the first of each. */
+  readonly tokens = new Map<string, number>()
+  /** The first cell with blanks around it that no quotes vouch for. */
+  padded: string | null = null
+  readonly #nullTokens: ReadonlySet<string>
+  readonly #longestToken: number
+  readonly #read: CellReader
+  #last: Tally | undefined
+  #nulls = 0
+  /** In a column of text a quoted or padded token is text. */
+  #nullsAsText = 0
+  #isRespelled = false
+
+  constructor(name: string, notation: Notation, declared: ColumnType | undefined) {
+    this.name = name
+    this.declared = declared
+    this.#nullTokens = new Set(notation.nullTokens)
+    this.#longestToken = Math.max(...notation.nullTokens.map((token) => token.length))
+    this.#read = cellReader(notation, declared)
+  }
+
+  /** Returns false for a cell that the declared type cannot hold. */
+  add(cell: string, isQuoted: boolean, line: number): boolean {
+    const text = bare(cell)
+    if (text !== cell && !isQuoted) this.padded ??= cell.slice(0, longestExample)
+    if (text.length <= this.#longestToken && this.#nullTokens.has(text)) {
+      this.#nulls++
+      if (!this.tokens.has(text)) this.tokens.set(text, line)
+      if (!isQuoted && text === cell && !this.keepsToken(cell)) this.#nullsAsText++
+      return true
+    }
+    if (this.declared === 'string') return true
+    const plain = this.#read(text)
+    const form = plain === null ? 'text' : formOf(plain)
+    if (plain !== text) this.#isRespelled = true
+    const tally = this.#last?.form === form ? this.#last : this.#tallyOf(form)
+    if (tally === undefined) return false
+    this.#last = tally
+    tally.count++
+    if (tally.examples.size < mostExamples && (form === 'text' || tally.count <= 1_000))
+      remember(tally, text, line)
+    return true
+  }
+
+  get type(): ColumnType {
+    if (this.declared !== undefined) return this.declared
+    if (this.tallies.length === 0) return 'string'
+    return typesHolding(this.tallies.map(({ form }) => form))[0] ?? 'string'
+  }
+
+  get column(): DatasetColumn {
+    const { name, type } = this
+    return { name, type, nulls: type === 'string' ? this.#nullsAsText : this.#nulls }
+  }
+
+  /** True when operators can read the cells as the file has them. */
+  get isPlain(): boolean {
+    if (this.type !== 'string') return !this.#isRespelled
+    return ![...this.tokens.keys()].some((token) => this.keepsToken(token))
+  }
+
+  /** A column that is declared as text keeps every word, such as NA for Namibia. */
+  keepsToken(cell: string): boolean {
+    return this.declared === 'string' && cell !== '' && this.#nullTokens.has(cell)
+  }
+
+  /** A cell of a column that is no text, as operators read it. */
+  plain(cell: string): string {
+    const text = bare(cell)
+    return this.#nullTokens.has(text) ? text : (this.#read(text) ?? text)
+  }
+
+  #tallyOf(form: CellForm): Tally | undefined {
+    const known = this.tallies.find((tally) => tally.form === form)
+    if (known !== undefined) return known
+    const forms = [form, ...this.tallies.map((tally) => tally.form)]
+    if (this.declared !== undefined && !typesHolding(forms).includes(this.declared)) return undefined
+    this.tallies.push({ form, count: 0, examples: new Map() })
+    return this.tallies.at(-1)
+  }
+}
+
+function remember({ examples }: Tally, text: string, line: number): void {
+  const start = text.slice(0, longestExample)
+  // The text is copied, because a slice would keep the whole piece of the file alive.
+  if (!examples.has(start)) examples.set(Buffer.from(start).toString(), line)
+}

@@ -1,0 +1,201 @@
+/**
+ * Reads a CSV file while it arrives: checks it, decides how it is read, and infers its schema.
+ *
+ * Problems are collected, up to a limit, so that a user mends a file in one go; only what makes the rest unreadable
+ * (a quote that is not closed, a broken encoding) ends the reading. A record is named by the line it starts on.
+ */
+import type { DatasetColumn, ReadingDoubt } from '@celeriac/core'
+import { formOf } from '../cells/cell-form.ts'
+import { columnDoubts } from '../cells/column-doubts.ts'
+import { ColumnSurvey } from '../cells/column-survey.ts'
+import type { Notation } from '../cells/notation.ts'
+import { problemsOfFinalNames, problemsOfNames } from '../column-names.ts'
+import { headOf, type Bytes } from '../formats/spool.ts'
+import { datasetMalformed, fileDoubt, type LineProblem } from '../line-problem.ts'
+import { declaredTypes } from '../reading-options.ts'
+import { applyRename, type Rename } from '../rename.ts'
+import { shownName } from '../shown-name.ts'
+import { CsvFault, misfit } from './csv-problems.ts'
+import { findDialect, headBytes, type DialectOptions } from './find-dialect.ts'
+import { findLayout, isBlank, type Layout } from './find-layout.ts'
+import type { CsvRecord, Dialect } from './record-splitter.ts'
+import { readRecords, writeRecords } from './records.ts'
+import { TableRows } from './table-rows.ts'
+
+export interface CheckedCsv {
+  readonly rows: number
+  /** Under the names after renaming. */
+  readonly columns: readonly DatasetColumn[]
+  readonly dialect: Dialect
+  readonly notation: Notation
+  readonly doubts: readonly ReadingDoubt[]
+  /** The table as plain CSV; null when the file is that already. */
+  readonly plainCopy: AsyncIterable<Buffer> | null
+}
+
+interface Table {
+  readonly file: Bytes
+  readonly options: DialectOptions
+  readonly dialect: Dialect
+  readonly layout: Layout
+  readonly surveys: readonly ColumnSurvey[]
+}
+
+const maxProblems = 20
+
+/** Throws VALIDATION_DATASET_MALFORMED. */
+export async function checkCsv(file: Bytes, rename: Rename, options: DialectOptions): Promise<CheckedCsv> {
+  const { dialect, doubts } = findDialect(await headOf(file, headBytes), options)
+  const layout = await findLayout(file.chunks(), dialect, options)
+  const { notation } = layout
+  const declared = declaredTypes(options)
+  const surveys = applyRename(layout.names, rename).map(
+    (name) => new ColumnSurvey(name, notation, declared.get(name)),
+  )
+  const table = { file, options, dialect, layout, surveys }
+  const seen = await surveyRows(table, headerProblems(table, rename))
+  const isPlain =
+    seen.isPlain &&
+    dialect.header &&
+    dialect.skipRows === 0 &&
+    dialect.quote === '"' &&
+    surveys.every((survey) => survey.isPlain)
+  const isDecimalGiven = (options.decimal ?? options.thousands ?? options.firstRow) !== undefined
+  return {
+    rows: seen.rows,
+    columns: surveys.map(({ column }) => column),
+    dialect,
+    notation,
+    doubts: [
+      ...doubts,
+      ...rowDoubts(table, seen),
+      ...columnDoubts(surveys, notation, { isDecimalGiven, delimiter: dialect.delimiter }),
+    ],
+    plainCopy: isPlain ? null : writeRecords(plainRecords(table), dialect.delimiter),
+  }
+}
+
+function headerProblems({ layout, options }: Table, rename: Rename): LineProblem[] {
+  const { names, headerLine: line } = layout
+  const renamed = applyRename(names, rename)
+  const fix = 'if this line is not the header, give the option skip_rows, or header=false'
+  const unknown = [...declaredTypes(options).keys()].filter((name) => !renamed.includes(name))
+  return [
+    ...problemsOfNames(names).map((message) => ({ line, message, fix })),
+    ...[...rename.faultsOf(names), ...problemsOfFinalNames(renamed)].map((message) => ({ line, message })),
+    ...unknown.map((name) => ({ line, message: `there is no column ${shownName(name)} to give a type` })),
+  ]
+}
+
+async function surveyRows({ file, dialect, layout, options, surveys }: Table, problems: LineProblem[]) {
+  const picked = new TableRows(dialect, layout, options)
+  let rows = 0
+  let last: CsvRecord | null = null
+  try {
+    for await (const records of readRecords(file.chunks(), dialect)) {
+      for (const record of records) {
+        const row = picked.next(record)
+        if (row === null) continue
+        rows++
+        if ('cells' in row) {
+          surveyRow(row, surveys, problems)
+          last = row
+        } else problems.push(row)
+        if (problems.length >= maxProblems) throw datasetMalformed(problems.slice(0, maxProblems))
+      }
+    }
+  } catch (error) {
+    if (!(error instanceof CsvFault)) throw error
+    const column = layout.names[layout.positions.indexOf(error.position)]
+    problems.push({ ...error.problem, ...(column === undefined ? {} : { column }) })
+  }
+  if (problems.length > 0) throw datasetMalformed(problems.slice(0, maxProblems))
+  return { rows, last, emptyRows: picked.emptyRows, isPlain: picked.isPlain }
+}
+
+function surveyRow(
+  { cells, quoted, line }: CsvRecord,
+  surveys: readonly ColumnSurvey[],
+  problems: LineProblem[],
+): void {
+  for (let index = 0; index < surveys.length; index++) {
+    const survey = surveys[index]
+    const cell = cells[index] ?? ''
+    if (survey?.add(cell, quoted[index] === true, line) === false)
+      problems.push(misfit(survey.column, cell, line))
+  }
+}
+
+function rowDoubts(
+  { layout, options, surveys }: Table,
+  { last, emptyRows }: { readonly last: CsvRecord | null; readonly emptyRows: number },
+): ReadingDoubt[] {
+  const doubts: ReadingDoubt[] = []
+  const typedNames = surveys.flatMap((survey, index) =>
+    survey.type === 'string' ? [] : survey.plain(layout.names[index] ?? ''),
+  )
+  const [name] = typedNames
+  if (
+    options.header === undefined &&
+    name !== undefined &&
+    typedNames.every((text) => formOf(text) !== 'text')
+  )
+    doubts.push(
+      fileDoubt(
+        'no_header',
+        name,
+        `the first row was taken as the header, but ${shownName(name)} looks like data`,
+        { header: 'false' },
+      ),
+    )
+  if (options.empty_rows === undefined && emptyRows > 0)
+    doubts.push(
+      fileDoubt('empty_rows', String(emptyRows), `rows of empty cells were left out: ${emptyRows}`, {
+        empty_rows: 'keep',
+      }),
+    )
+  const padded = surveys.find((survey) => survey.type === 'string' && survey.padded !== null)?.padded ?? null
+  if (options.trim === undefined && padded !== null)
+    doubts.push(
+      fileDoubt('padded_text', padded, `text keeps the blanks around it, as in ${shownName(padded)}`, {
+        trim: 'true',
+      }),
+    )
+  const label = last?.cells.find((cell) => !isBlank(cell))?.trim() ?? ''
+  if (
+    options.skip_footer === undefined &&
+    /^(?:(?:grand )?totals?|sum|summe|gesamt|合计|总计):?$/i.test(label)
+  )
+    doubts.push(
+      fileDoubt('total_row', label, `the last row was read as data, but begins with ${shownName(label)}`, {
+        skip_footer: '1',
+      }),
+    )
+  return doubts
+}
+
+async function* plainRecords({
+  file,
+  dialect,
+  layout,
+  options,
+  surveys,
+}: Table): AsyncGenerator<CsvRecord[]> {
+  yield [{ cells: layout.names, quoted: [], line: layout.headerLine }]
+  const picked = new TableRows(dialect, layout, options)
+  const isText = surveys.map(({ type }) => type === 'string')
+  const plain = ({ cells, quoted, line }: CsvRecord): CsvRecord => ({
+    cells: surveys.map((survey, at) =>
+      isText[at] === true ? (cells[at] ?? '') : survey.plain(cells[at] ?? ''),
+    ),
+    quoted: surveys.map(
+      (survey, at) => isText[at] === true && (quoted[at] === true || survey.keepsToken(cells[at] ?? '')),
+    ),
+    line,
+  })
+  for await (const records of readRecords(file.chunks(), dialect))
+    yield records.flatMap((record) => {
+      const row = picked.next(record)
+      return row !== null && 'cells' in row ? plain(row) : []
+    })
+}

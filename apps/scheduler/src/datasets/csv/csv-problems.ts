@@ -1,0 +1,88 @@
+/** What is wrong with a row of a CSV file, for whoever has to mend it: line, column, value and what to do. Pure. */
+import type { DatasetColumn } from '@celeriac/core'
+import type { LineProblem } from '../line-problem.ts'
+import { shownName } from '../shown-name.ts'
+
+const delimiterNames: Readonly<Partial<Record<string, string>>> = {
+  ',': 'comma',
+  ';': 'semicolon',
+  '\t': 'tab',
+  '|': 'vertical bar',
+}
+
+/** A row with another number of cells than the header. */
+export function raggedRow(
+  record: readonly string[],
+  header: readonly string[],
+  line: number,
+  delimiter: string,
+): LineProblem {
+  const cells = record.length === 1 ? '1 cell' : `${record.length} cells`
+  const message = `the row has ${cells}, the header has ${header.length}`
+  if (record.length < header.length) {
+    const column = header[record.length] ?? ''
+    return {
+      line,
+      message,
+      column,
+      fix: `nothing stands under ${shownName(column)}; is a delimiter missing?`,
+    }
+  }
+  const mark = delimiterNames[delimiter] ?? 'delimiter'
+  const value = shownName(record[header.length] ?? '')
+  return {
+    line,
+    message,
+    fix: `the first cell too many holds ${value}; a cell that contains a ${mark} is written in double quotes`,
+  }
+}
+
+export const misfit = ({ name, type }: DatasetColumn, cell: string, line: number): LineProblem => ({
+  line,
+  message: `${shownName(cell)} does not fit the type ${type} of the column ${shownName(name)}`,
+  column: name,
+  fix: `mend it, or say how it is meant with the options null_tokens, ${type === 'datetime' ? 'date_format' : 'decimal, thousands'}`,
+})
+
+/** A problem behind which the rest of the file cannot be read. */
+export class CsvFault extends Error {
+  readonly problem: LineProblem
+  /** Of the cell in its record; -1 when the problem is about no cell. */
+  readonly position: number
+
+  constructor(problem: LineProblem, position = -1) {
+    super(problem.message)
+    this.problem = problem
+    this.position = position
+  }
+}
+
+export const quoteNotClosed = (line: number, position: number): CsvFault =>
+  new CsvFault(
+    {
+      line,
+      message: 'a quoted cell is not closed before the end of the file',
+      fix: 'end the cell with a double quote',
+    },
+    position,
+  )
+
+export const quoteInside = (line: number, position: number, start: string): CsvFault =>
+  new CsvFault(
+    {
+      line,
+      message: 'a quote stands inside a cell that does not begin with one',
+      fix: `the cell begins with ${shownName(start)}; write the whole cell in double quotes, and each quote in it twice`,
+    },
+    position,
+  )
+
+export const textAfterQuote = (line: number, position: number): CsvFault =>
+  new CsvFault(
+    {
+      line,
+      message: 'a closing quote is followed by something else than a delimiter',
+      fix: 'write each quote inside of the cell twice, or give the option quote=none',
+    },
+    position,
+  )

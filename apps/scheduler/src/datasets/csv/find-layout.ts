@@ -1,0 +1,109 @@
+/** Finds from the first records which cells are the table, and how it writes numbers. */
+import type { ReadingOptions } from '@celeriac/contracts'
+import { bare, defaultNullTokens, formOf } from '../cells/cell-form.ts'
+import { notationsOf, type Notation, type NumberNotation } from '../cells/notation.ts'
+import { namesOfHeader } from '../column-names.ts'
+import { datasetMalformed } from '../line-problem.ts'
+import { decimalSign } from '../reading-options.ts'
+import { CsvFault } from './csv-problems.ts'
+import type { CsvRecord, Dialect } from './record-splitter.ts'
+import { readRecords } from './records.ts'
+
+export interface Layout {
+  readonly headerLine: number
+  readonly names: readonly string[]
+  /** Where each column stands in a record. Columns with neither a name nor values are left out. */
+  readonly positions: readonly number[]
+  /** The most cells that a record may have: more than the header when every row ends in a delimiter. */
+  readonly width: number
+  readonly notation: Notation
+}
+
+const sampleRows = 1_000
+const sampleCharacters = 131_072
+
+/** Programs of the DOS family end a file with Ctrl-Z. */
+export const isBlank = (cell: string | undefined): boolean =>
+  cell === undefined || cell.trim() === '' || cell === '\u001a'
+
+export async function findLayout(
+  chunks: AsyncIterable<Buffer>,
+  dialect: Dialect,
+  options: ReadingOptions,
+): Promise<Layout> {
+  const records = await firstRecords(chunks, dialect)
+  const [first] = records
+  if (first === undefined) {
+    const message =
+      dialect.skipRows > 0 ? `the file has nothing below line ${dialect.skipRows}` : 'the file is empty'
+    throw datasetMalformed([{ line: null, message }])
+  }
+  const rows = records
+    .slice(dialect.header ? 1 : 0)
+    .map(({ cells }) => cells)
+    .filter((cells) => !cells.every(isBlank))
+  const lengths = rows.map((cells) => cells.length)
+  const count = dialect.firstRow === undefined ? first.cells.length : Math.max(first.cells.length, ...lengths)
+  const header = dialect.header ? first.cells : Array.from({ length: count }, (_, index) => `c${index}`)
+  const used = [...header.keys()].filter(
+    (at) => !isBlank(header[at]) || rows.some((cells) => !isBlank(cells[at])),
+  )
+  const positions = used.length > 0 ? used : [...header.keys()]
+  const nullTokens = [...new Set(['', ...(options.null_tokens ?? defaultNullTokens).map(bare)])]
+  const columns = positions.map((at) => rows.map((cells) => bare(cells[at] ?? '')))
+  return {
+    headerLine: first.line,
+    names: namesOfHeader(positions.map((at) => header[at] ?? '')),
+    positions,
+    width: Math.max(header.length, rows.length > 0 ? Math.min(...lengths) : 0),
+    notation: {
+      ...numberNotation(columns, dialect, options),
+      dateFormat: options.date_format ?? null,
+      nullTokens,
+    },
+  }
+}
+
+async function firstRecords(chunks: AsyncIterable<Buffer>, dialect: Dialect): Promise<CsvRecord[]> {
+  const records: CsvRecord[] = []
+  let characters = 0
+  try {
+    for await (const batch of readRecords(chunks, dialect))
+      for (const record of batch) {
+        // Short rows count as wide as the header, because each column looks at each of them.
+        characters += record.cells.reduce((sum, cell) => sum + cell.length, records[0]?.cells.length ?? 0)
+        if (records.push(record) > sampleRows || (characters > sampleCharacters && records.length > 2))
+          return records
+      }
+  } catch (error) {
+    if (!(error instanceof CsvFault)) throw error
+    // The check of the rows meets a later fault again, and tells it together with the others.
+    if (records.length === 0) throw datasetMalformed([error.problem])
+  }
+  return records
+}
+
+/** A decimal comma is taken without being named only beside semicolons, and where no column speaks against it. */
+function numberNotation(
+  columns: readonly string[][],
+  { delimiter }: Dialect,
+  options: ReadingOptions,
+): NumberNotation {
+  const decimal = decimalSign(options)
+  if (options.thousands !== undefined) return { decimal, thousands: options.thousands }
+  const point = { decimal: '.', thousands: null }
+  if (decimal === '.' && (options.decimal === '.' || delimiter !== ';')) return point
+  const telling = columns
+    .map((cells) => cells.filter((cell) => /\d/.test(cell) && formOf(cell) !== 'integer'))
+    .map((cells) => ({ cells, notations: notationsOf(cells) }))
+    .filter(({ notations }) => notations.length === 1)
+  const votesFor = (sign: string): boolean =>
+    telling.some(
+      ({ cells, notations }) => notations[0]?.decimal === sign && cells.some((cell) => cell.includes(sign)),
+    )
+  if (decimal === '.' && (!votesFor(',') || votesFor('.'))) return point
+  return {
+    decimal: ',',
+    thousands: telling.some(({ notations }) => notations[0]?.thousands === ' ') ? ' ' : '.',
+  }
+}
