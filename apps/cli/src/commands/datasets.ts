@@ -1,4 +1,5 @@
 import { datasetPageSchema, datasetSchema, type DatasetView } from '@celeriac/contracts/http'
+import { datasetSourceFormats } from '@celeriac/core'
 import { Option } from 'commander'
 import { createWriteStream } from 'node:fs'
 import { once } from 'node:events'
@@ -9,6 +10,8 @@ import { aboutFile, usageFault } from '../cli-fault.ts'
 import { connect } from '../client/connect.ts'
 import { creditDefaultCsv } from '../datasets/credit-default.ts'
 import { provideCreditDefault } from '../datasets/provide-credit-default.ts'
+import { collect, readingFlags } from '../datasets/reading-flags.ts'
+import { readingLines } from '../datasets/reading-lines.ts'
 import { uploadDataset, type UploadFlags } from '../datasets/upload-dataset.ts'
 import type { Io } from '../io.ts'
 import { localTime } from '../output/duration.ts'
@@ -22,13 +25,11 @@ interface GenerateFlags {
   readonly out?: string
 }
 
-const collect = (value: string, values: readonly string[] = []): readonly string[] => [...values, value]
-
 export const datasetCommands: AddCommands = (program, { io }) => {
   const datasets = program.command('datasets').description('upload, list and generate data sets')
 
-  withServer(datasets.command('add').alias('upload'))
-    .description('upload a CSV or Parquet file')
+  const add = withServer(datasets.command('add').alias('upload'))
+    .description('upload CSV, TSV, xlsx, JSON lines or Parquet, also in gzip or zip')
     .argument('<file>')
     .option(
       '--id <number>',
@@ -37,13 +38,17 @@ export const datasetCommands: AddCommands = (program, { io }) => {
     )
     .option('--name <name>', 'default: the name of the file')
     .option('--rename <old:new>', 'rename a column for all operators; repeat for more', collect)
-    .addOption(new Option('--format <format>', 'default: by the file name').choices(['csv', 'parquet']))
+    .addOption(new Option('--format <format>', 'default: by the first bytes').choices(datasetSourceFormats))
     .option('--replace', 'take the place of the data set with this id; earlier runs keep theirs')
     .action(async (file: string, flags: UploadFlags & RemoteFlags) => {
       const dataset = await aboutFile(file, uploadDataset(await connect(flags), file, flags, io))
       if (flags.json === true) printJson(io, dataset)
-      else io.out(datasetTable([dataset], io))
+      else {
+        io.out(datasetTable([dataset], io))
+        for (const line of readingLines(dataset, io)) io.err(line)
+      }
     })
+  for (const flag of readingFlags()) add.addOption(flag)
 
   withServer(datasets.command('list'))
     .description('list data sets, newest first')
@@ -63,7 +68,14 @@ export const datasetCommands: AddCommands = (program, { io }) => {
       const client = await connect(flags)
       const dataset = await client.get(`/api/v1/datasets/${id}`, datasetSchema)
       if (flags.json === true) printJson(io, dataset)
-      else io.out(`${datasetTable([dataset], io)}\n\n${columnTable(dataset, io)}`)
+      else {
+        const parts = [
+          datasetTable([dataset], io),
+          columnTable(dataset, io),
+          readingLines(dataset, io).join('\n'),
+        ]
+        io.out(parts.join('\n\n').trimEnd())
+      }
     })
 
   withServer(datasets.command('remove'))

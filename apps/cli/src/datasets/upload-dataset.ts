@@ -1,9 +1,10 @@
-import { datasetSchema, type DatasetView } from '@celeriac/contracts/http'
+import { datasetNameOf, datasetSchema, type DatasetView } from '@celeriac/contracts/http'
 import { openAsBlob } from 'node:fs'
 import { basename } from 'node:path'
 import type { ApiClient } from '../client/api-client.ts'
 import type { Io } from '../io.ts'
 import { uploadProgress } from '../output/upload-progress.ts'
+import { readingQuery } from './reading-flags.ts'
 
 export interface UploadFlags {
   readonly id?: number
@@ -21,9 +22,8 @@ export async function uploadDataset(
   io: Io,
 ): Promise<DatasetView> {
   const blob = await openAsBlob(file)
-  const isParquet =
-    flags.format === 'parquet' || (flags.format === undefined && /\.(parquet|pq)$/i.test(file))
-  const name = flags.name ?? basename(file).replace(/\.(csv|parquet|pq)$/i, '')
+  const format = flags.format ?? formatOfName(file)
+  const name = flags.name ?? (datasetNameOf(file) || undefined)
   const progress = uploadProgress({ name: basename(file), bytes: blob.size }, io)
   try {
     return await client.post('/api/v1/datasets', datasetSchema, {
@@ -31,11 +31,12 @@ export async function uploadDataset(
         id: flags.id,
         name,
         rename: flags.rename,
-        format: isParquet ? 'parquet' : 'csv',
+        format,
+        ...readingQuery(flags),
         replace: flags.replace === true ? 'true' : undefined,
       },
       content: {
-        type: isParquet ? 'application/vnd.apache.parquet' : 'text/csv',
+        type: format === 'csv' ? 'text/csv' : 'application/octet-stream',
         data: progress.through(blob.stream()),
         bytes: blob.size,
       },
@@ -44,4 +45,9 @@ export async function uploadDataset(
   } finally {
     progress.end()
   }
+}
+
+function formatOfName(file: string): string | undefined {
+  if (/\.csv$/i.test(file)) return 'csv'
+  return /\.(parquet|pq)$/i.test(file) ? 'parquet' : undefined
 }

@@ -51,7 +51,9 @@ const headBytes = 65_536
 /** Names of the columns; none where the file is no CSV, or its first line is too long. */
 export async function readCsvHeader(file: Blob & { readonly name?: string }): Promise<string[]> {
   const head = (await file.slice(0, headBytes).text()).replace(/^\uFEFF/, '')
-  if (head.startsWith('PAR1') || !/[\r\n]/.test(head)) return []
+  if (/^(PAR1|\{)/.test(head) || head.includes('\0') || !/[\r\n]/.test(head)) return []
   const [first = ''] = recordsOf(head)
+  // In another encoding than UTF-8 the names would not be those that the server reads.
+  if (first.includes('\uFFFD')) return []
   return cellsOf(first, delimiterOf(first))
 }

@@ -1,8 +1,19 @@
-export const fileTypes = ['.csv', '.tsv', '.txt', '.parquet', 'text/csv']
+export const fileTypes = [
+  '.csv',
+  '.tsv',
+  '.txt',
+  '.xlsx',
+  '.jsonl',
+  '.ndjson',
+  '.parquet',
+  '.gz',
+  '.zip',
+  'text/csv',
+]
 
 /** `wine quality.v2.csv` → `wine quality.v2` */
 export const nameOfFile = ({ name }: { readonly name: string }): string =>
-  name.replace(/\.[a-z]+$/i, '').slice(0, 200)
+  name.replace(/\.[a-z]+(\.gz|\.zip)?$/i, '').slice(0, 200)
 
 /** Only what differs, and only columns that the file has: the server refuses others. */
 export const renamed = (

@@ -1,11 +1,13 @@
 import type { DatasetView, ProblemDetails } from '@celeriac/contracts/http'
 import { ApiError, addressOf } from '../api/client.ts'
+import { queryOf, type OptionTexts } from './reading-options.ts'
 
 export interface Upload {
   readonly file: File
   readonly name: string
   /** Name in the file → name that is wanted. */
   readonly rename: Readonly<Record<string, string>>
+  readonly options?: OptionTexts
   /** Of the data set whose place the file takes. */
   readonly replaces?: number | undefined
 }
@@ -18,13 +20,14 @@ export interface UploadOptions {
 
 /** By XMLHttpRequest: `fetch` does not tell how much of a body was sent. */
 export const uploadDataset = (
-  { file, name, rename, replaces }: Upload,
+  { file, name, rename, options = {}, replaces }: Upload,
   { onProgress, signal }: UploadOptions,
 ): Promise<DatasetView> =>
   new Promise((resolve, reject) => {
     const request = new XMLHttpRequest()
     const address = addressOf('/api/v1/datasets', {
       name,
+      ...queryOf(options),
       // As one object: names may hold a colon.
       ...(Object.keys(rename).length > 0 && { rename: JSON.stringify(rename) }),
       ...(replaces !== undefined && { id: replaces, replace: 'true' }),

@@ -13,6 +13,8 @@ import { Stack } from '../ui/page.tsx'
 import { readCsvHeader } from './csv-header.ts'
 import { fileTypes, nameOfFile, renamed } from './file-names.ts'
 import { Progress } from './progress.tsx'
+import { ReadingFields } from './reading-fields.tsx'
+import { textsOf, type OptionTexts } from './reading-options.ts'
 import { RenameColumns } from './rename-columns.tsx'
 import { uploadDataset } from './upload-dataset.ts'
 import { UploadFaults } from './upload-faults.tsx'
@@ -22,6 +24,8 @@ import styles from './upload.module.css'
 export interface Opened {
   readonly file: File | null
   readonly replaces?: DatasetView
+  /** Default: those of the data set that is replaced. */
+  readonly options?: OptionTexts
 }
 
 type DropEvent = Parameters<NonNullable<DropZoneProps['onDrop']>>[0]
@@ -41,6 +45,7 @@ export function UploadDialog({ opened, onClose }: { readonly opened: Opened; rea
   const [name, setName] = useState(replaces?.name ?? (opened.file ? nameOfFile(opened.file) : ''))
   const [header, setHeader] = useState<readonly string[]>([])
   const [names, setNames] = useState<Readonly<Record<string, string>>>(replaces?.rename ?? {})
+  const [options, setOptions] = useState(opened.options ?? textsOf(replaces?.reading?.options ?? []))
   const [share, setShare] = useState<number | null>(null)
   const [error, setError] = useState<unknown>(null)
   const sending = useRef<AbortController | null>(null)
@@ -72,6 +77,7 @@ export function UploadDialog({ opened, onClose }: { readonly opened: Opened; rea
           file,
           name: name.trim() || nameOfFile(file),
           rename: renamed(names, header),
+          options,
           replaces: replaces?.id,
         },
         { onProgress: setShare, signal: controller.signal },
@@ -121,6 +127,7 @@ export function UploadDialog({ opened, onClose }: { readonly opened: Opened; rea
         </DropZone>
         {file !== null && <TextField label={common('column.name')} value={name} onChange={setName} />}
         {header.length > 0 && <RenameColumns columns={header} names={names} onChange={setNames} />}
+        <ReadingFields options={options} onChange={setOptions} />
         {isSending && (
           <Progress
             label={share < 1 ? t('upload.sending') : t('upload.checking')}

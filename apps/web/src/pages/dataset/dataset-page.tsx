@@ -11,7 +11,7 @@ import { LinkButton } from '../../learn/link-button.tsx'
 import { RemoveDataset } from '../../learn/remove-dataset.tsx'
 import { RowsTable } from '../../learn/rows-table.tsx'
 import { Small } from '../../learn/tag.tsx'
-import { UploadDialog } from '../../learn/upload-dialog.tsx'
+import { UploadDialog, type Opened } from '../../learn/upload-dialog.tsx'
 import { Button } from '../../ui/button.tsx'
 import { useFormats, When } from '../../ui/format.tsx'
 import { Loaded } from '../../ui/loaded.tsx'
@@ -19,6 +19,7 @@ import { Card, Facts, Page } from '../../ui/page.tsx'
 import { Tabs } from '../../ui/tabs.tsx'
 import { ColumnsTable } from './columns-table.tsx'
 import { Explore } from './explore.tsx'
+import { ReadingCard } from './reading-card.tsx'
 
 /** The preview has more, for the scatter. */
 const mostRows = 100
@@ -35,7 +36,8 @@ function Dataset({ dataset }: { readonly dataset: DatasetView }) {
   const { number, bytes } = useFormats()
   const navigate = useNavigate()
   const mayReplace = useMay('editor')
-  const [isReplacing, setReplacing] = useState(false)
+  const whyNot = mayReplace ? null : common('needsRole', { role: 'editor' })
+  const [replacing, setReplacing] = useState<Opened | null>(null)
   const [tab, setTab] = useSearchState<'columns' | 'explore' | 'rows'>('tab', 'columns')
   const preview = useDatasetPreview(dataset.id)
   return (
@@ -46,8 +48,8 @@ function Dataset({ dataset }: { readonly dataset: DatasetView }) {
           <RemoveDataset dataset={dataset} onRemoved={() => navigate({ to: '/datasets' })} />
           <Button
             icon={FileUp}
-            whyNot={mayReplace ? null : common('needsRole', { role: 'editor' })}
-            onPress={() => setReplacing(true)}
+            whyNot={whyNot}
+            onPress={() => setReplacing({ file: null, replaces: dataset })}
           >
             {t('page.replace')}
           </Button>
@@ -73,6 +75,13 @@ function Dataset({ dataset }: { readonly dataset: DatasetView }) {
           ]}
         />
       </Card>
+      {dataset.reading && (
+        <ReadingCard
+          reading={dataset.reading}
+          whyNot={whyNot}
+          onReadAgain={(options) => setReplacing({ file: null, replaces: dataset, options })}
+        />
+      )}
       <Tabs
         label={t('page.tabs')}
         value={tab}
@@ -115,9 +124,7 @@ function Dataset({ dataset }: { readonly dataset: DatasetView }) {
           },
         ]}
       />
-      {isReplacing && (
-        <UploadDialog opened={{ file: null, replaces: dataset }} onClose={() => setReplacing(false)} />
-      )}
+      {replacing !== null && <UploadDialog opened={replacing} onClose={() => setReplacing(null)} />}
     </Page>
   )
 }

@@ -1,0 +1,58 @@
+import type { DatasetReadingView, DatasetView, ReadingDoubtView } from '@celeriac/contracts/http'
+import { shellWord } from '../commands/new-file.ts'
+import type { Io } from '../io.ts'
+import { legible } from '../output/legible.ts'
+import { flagOf } from './reading-flags.ts'
+
+type Screen = Pick<Io, 'columns' | 'paint'>
+
+const flagsOf = (options: DatasetReadingView['options']): string =>
+  options.map(({ name, value }) => `${flagOf(name)} ${shellWord(legible(value))}`).join(' ')
+
+/** How the file of a data set was read, what is in doubt, and the flags that settle it. */
+export function readingLines({ id, reading }: Pick<DatasetView, 'id' | 'reading'>, screen: Screen): string[] {
+  if (!reading) return []
+  const lines = [
+    ...wrapped(`read as ${summary(reading)}`, screen),
+    ...reading.doubts.flatMap((doubt) => doubtLines(doubt, screen)),
+  ]
+  if (reading.doubts.every(({ choices }) => choices.length === 0)) return lines
+  const again = `  celeriac datasets add FILE --id ${id} --replace ${flagsOf(reading.options)}`
+  return [...lines, 'to read the file in another way, add such flags to', again.trimEnd()]
+}
+
+function summary(reading: DatasetReadingView): string {
+  const { format, compression } = reading
+  const facts = {
+    file: reading.member,
+    sheet: reading.sheet,
+    encoding: format === 'xlsx' ? null : reading.encoding,
+    delimiter: format === 'csv' ? reading.delimiter : null,
+    decimal: reading.decimal,
+    thousands: reading.thousands,
+    dates: reading.date_format,
+  }
+  return [
+    compression === null ? format : `${format} in ${compression}`,
+    ...Object.entries(facts).flatMap(([name, value]) => (value === null ? [] : `${name} "${value}"`)),
+    reading.header ? [] : 'no header',
+    reading.skip_rows > 0 ? `from line ${reading.skip_rows + 1}` : [],
+    `missing: ${reading.null_tokens.map((token) => token || 'empty').join(' ')}`,
+  ]
+    .flat()
+    .join(', ')
+}
+
+function doubtLines({ column, line, message, choices }: ReadingDoubtView, screen: Screen): string[] {
+  const place = column === null ? '' : `column "${column}"${line === null ? '' : `, line ${line}`}: `
+  return [
+    ...wrapped(`doubt: ${place}${message}`, screen).map((text) => screen.paint('yellow', text)),
+    ...choices.map((choice, index) => `  ${index === 0 ? 'try' : ' or'} ${flagsOf(choice)}`),
+  ]
+}
+
+function wrapped(text: string, { columns }: Screen): string[] {
+  const width = Math.max(20, Math.min(columns, 80) - 2)
+  const lines = legible(text).match(new RegExp(`\\S.{0,${width - 1}}(?= |$)|\\S+`, 'gu')) ?? []
+  return lines.map((line, index) => (index === 0 ? line : `  ${line}`))
+}

@@ -1,0 +1,36 @@
+import type { DatasetReadingView, ReadingOptions } from '@celeriac/contracts/http'
+
+export type OptionName = keyof ReadingOptions
+
+/** The options of an upload as a form holds them. An option that repeats has one value on each line. */
+export type OptionTexts = Readonly<Partial<Record<string, string>>>
+
+/** An empty value still takes a line, since `null_tokens=` is not the same as no option. */
+export function textsOf(options: DatasetReadingView['options']): OptionTexts {
+  const valuesOf = (name: string) =>
+    options.filter((option) => option.name === name).map(({ value }) => value)
+  return Object.fromEntries(options.map(({ name }) => [name, valuesOf(name).join('\n') || '\n']))
+}
+
+export const isRepeated = (name: string): boolean => name === 'null_tokens' || name === 'types'
+
+/** The options that were given, with those that settle a doubt. */
+export const withChoice = (
+  given: DatasetReadingView['options'],
+  choice: DatasetReadingView['options'],
+): OptionTexts =>
+  textsOf([
+    ...given.filter(
+      (old) =>
+        !choice.some(({ name, value }) => name === old.name && (!isRepeated(name) || value === old.value)),
+    ),
+    ...choice,
+  ])
+
+export const queryOf = (texts: OptionTexts): Record<string, string[]> =>
+  Object.fromEntries(
+    Object.entries(texts).map(([name, text = '']) => [
+      name,
+      text === '' ? [] : text.split('\n').filter((value) => value !== '' || name === 'null_tokens'),
+    ]),
+  )
