@@ -26,7 +26,7 @@ import { noPlainTasks, plainTasksOf, type PlainTaskSettings } from './plain-task
 import { ownExecutorsOf } from './worker-executors.ts'
 import { queuesToServe } from './worker-queues.ts'
 
-/** What of the configuration a worker needs that is given its broker. */
+/** The settings that a worker needs when it is given its broker. */
 export type WorkerSettings = Pick<WorkerConfig, 'queues' | 'name' | 'drainTimeoutS'> &
   OperatorSettings &
   Partial<PlainTaskSettings> &
@@ -34,18 +34,18 @@ export type WorkerSettings = Pick<WorkerConfig, 'queues' | 'name' | 'drainTimeou
   Partial<DiskSettings>
 
 export interface WorkerParts {
-  /** Started; it stays open when the worker stops. */
+  /** It must be started, and it stays open when the worker stops. */
   readonly broker: Broker
   readonly topology: Topology
   readonly settings: WorkerSettings
   readonly logger: Logger
-  /** Shared with a scheduler in this process, which then watches it. @default one of its own */
+  /** It is shared with a scheduler in this process, which then watches it. @default one of its own */
   readonly clock?: SteadyClock
   readonly metrics?: MetricsRegistry
-  /** Address of /metrics, /healthz and /readyz; null: not served (embedded workers). */
+  /** The address of /metrics, /healthz and /readyz. It is null for an embedded worker, which serves none. */
   readonly http: { readonly host: string; readonly port: number } | null
   readonly version: string
-  /** Told by remote control to end. @default the worker stops, the program goes on */
+  /** It is called when remote control tells the worker to end. @default the worker stops, the program goes on */
   readonly onShutdown?: () => void
 }
 
@@ -55,7 +55,7 @@ export interface RunningWorker {
   readonly url: string | null
   /** Takes no more tasks, lets the running ones finish or hands them back. */
   stop(): Promise<void>
-  /** Ends at once; what ran goes back to the queue. Also during a `stop`. */
+  /** Ends at once, also during a `stop`. What ran goes back to the queue. */
   abort(): Promise<void>
 }
 
@@ -74,7 +74,7 @@ export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
       : null
   const broker = measureBroker(parts.broker, metrics)
   reportBuild(metrics, { service: 'worker', version: parts.version })
-  const nodeName = settings.name ?? `worker-${newId().slice(-8)}@${hostname()}`
+  const nodeName = settings.name ?? newNodeName()
   const served = queuesToServe(settings, topology)
   const operators = await operatorExecutors(served.executors, settings, { topology, logger, clock, metrics })
   const plain = served.plain.length === 0 ? null : await plainTasksOf(settings, served.plain, logger)
@@ -88,7 +88,7 @@ export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
     concurrency: settings.concurrency,
     nodeName,
     logger,
-    // ETAs, expiries and the times of events are read on other machines. Time limits are timers, and the executors'.
+    // ETAs, expiries and the times of events are read on other machines. Time limits do not depend on this clock.
     clock: systemClock,
     logs: createArtifactLogs(logger.child({ component: 'logs' })),
     metrics,
@@ -107,6 +107,12 @@ export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
   }
   await clockWatch?.start()
   let server: HttpServer | null = null
+  const end = async (how: 'stop' | 'abort'): Promise<void> => {
+    disk.stop()
+    await clockWatch?.stop()
+    await worker[how]()
+    await server?.stop()
+  }
   if (parts.http !== null) {
     const app = createHealthApp({
       version: parts.version,
@@ -123,30 +129,15 @@ export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
     try {
       server = await startHttpServer(app, { ...parts.http, requestTimeoutMs: 10_000, graceMs: 0 })
     } catch (error) {
-      disk.stop()
-      await clockWatch?.stop()
-      await worker.stop()
+      await end('stop')
       throw error
     }
   }
   logger.info({ worker: nodeName, url: server?.url, versions: pool?.versions }, 'worker is ready')
-  return {
-    nodeName,
-    url: server?.url ?? null,
-    stop: async () => {
-      disk.stop()
-      await clockWatch?.stop()
-      await worker.stop()
-      await server?.stop()
-    },
-    abort: async () => {
-      disk.stop()
-      await clockWatch?.stop()
-      await worker.abort()
-      await server?.stop()
-    },
-  }
+  return { nodeName, url: server?.url ?? null, stop: () => end('stop'), abort: () => end('abort') }
 }
+
+const newNodeName = (): string => `worker-${newId().slice(-8)}@${hostname()}`
 
 function hasProcess(executor: LocalExecutor): boolean {
   const { idle, busy } = executor.counts()
@@ -159,7 +150,7 @@ export async function startDistributedWorker(
   options: Pick<WorkerParts, 'logger' | 'version' | 'onShutdown'>,
 ): Promise<RunningWorker> {
   const topology = buildTopology({ prefix: config.queuePrefix, executors: ownExecutorsOf(config) })
-  const name = config.name ?? `worker-${newId().slice(-8)}@${hostname()}`
+  const name = config.name ?? newNodeName()
   const broker = createAmqpBroker({
     url: config.amqpUrl,
     heartbeatS: config.amqpHeartbeatS,

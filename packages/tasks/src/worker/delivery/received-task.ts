@@ -1,6 +1,9 @@
-import type { Delivery, Instant, JsonObject } from '@celeriac/core'
+import type { Clock, Delivery, Instant, JsonObject } from '@celeriac/core'
 
 export type Acknowledgement = 'ack' | 'reject' | 'requeue'
+
+export const isExpired = ({ expires }: { readonly expires: string | null }, clock: Clock): boolean =>
+  expires !== null && Date.parse(expires) <= clock.now()
 
 /**
  * A task that this worker holds, with the deliveries that brought it. There can be several: after a reconnect the broker

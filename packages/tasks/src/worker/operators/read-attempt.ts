@@ -1,6 +1,6 @@
 import { decodeTaskMessage, operatorAttemptOf, operatorTaskName } from '@celeriac/contracts'
 import type { AttemptOutcome, Delivery, OperatorAttempt, TaskFailure } from '@celeriac/core'
-import { expiryOf } from '../delivery/message-times.ts'
+import { isExpired } from '../delivery/received-task.ts'
 import type { WorkerNode } from '../node/worker-node.ts'
 
 /** Whom to tell about a task. There is none when the sender wants no answer or the message does not say whom. */
@@ -27,11 +27,11 @@ export interface Refusal {
 /** Reads a delivery of an executor queue. Throws an AppError when it is malformed or meant for newer workers. */
 export function readAttempt(delivery: Delivery, { revoked, clock }: WorkerNode): AttemptCall | Refusal {
   const message = decodeTaskMessage(delivery)
-  const { id, task, replyTo, expires, isLeasable = false } = message
+  const { id, task, replyTo, isLeasable = false } = message
   const answer = answerOf(id, replyTo)
   if (task !== operatorTaskName) return { kind: 'unknown_task', outcome: notRegistered(task), answer }
   if (revoked.has(id)) return refusal('revoked', answer)
-  if (expires !== null && expiryOf(expires) <= clock.now()) return refusal('expired', answer)
+  if (isExpired(message, clock)) return refusal('expired', answer)
   return { kind: 'attempt', attempt: operatorAttemptOf(message), answer, isLeasable }
 }
 

@@ -1,7 +1,7 @@
 import { decodeTaskCall, pythonRepr, type TaskCall } from '@celeriac/celery'
 import type { Delivery, JsonObject } from '@celeriac/core'
-import { instantOf } from '../delivery/message-times.ts'
 import type { Room } from '../delivery/paced-consumer.ts'
+import { isExpired } from '../delivery/received-task.ts'
 import { SlotConsumer } from '../delivery/slot-consumer.ts'
 import { RevokedStamps } from '../node/revoked-stamps.ts'
 import type { TaskEvents } from '../node/task-events.ts'
@@ -128,17 +128,17 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
     const { metrics, revoked, clock } = this.options
     if (this.held.isRepeated(delivery, call)) return metrics.duplicates.inc()
     if (revoked.has(call.id) || this.stamps.has(call)) return this.#refuseCall(delivery, call, 'revoked')
-    if (this.#isExpired(call)) return this.#refuseCall(delivery, call, 'expired')
+    if (isExpired(call, clock)) return this.#refuseCall(delivery, call, 'expired')
     const task = this.tasks.find(call.task)
     if (task === null) return this.#refuseCall(delivery, call, 'unknown')
     const received = this.held.hold(delivery, call, task)
-    const waitMs = call.eta === null ? 0 : instantOf(call.eta) - clock.now()
+    const waitMs = call.eta === null ? 0 : Date.parse(call.eta) - clock.now()
     if (waitMs > 0) this.track(this.#postpone(received, waitMs, 'eta'))
     else this.#admit(received)
   }
 
   protected execute(received: PlainTask): void | Promise<void> {
-    if (this.#isExpired(received.call)) {
+    if (isExpired(received.call, this.options.clock)) {
       this.free(received)
       return this.refuse(received, 'expired')
     }
@@ -158,10 +158,6 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
   /** A call that is refused on arrival is held under a task without options, which never runs. */
   #refuseCall(delivery: Delivery, call: TaskCall, reason: RefusalReason): void {
     this.refuse(this.held.hold(delivery, call, { name: call.task, options: {}, run: () => null }), reason)
-  }
-
-  #isExpired({ expires }: TaskCall): boolean {
-    return expires !== null && instantOf(expires) <= this.options.clock.now()
   }
 
   /** Lets in a task that is due, as soon as its rate limit allows. */

@@ -9,7 +9,6 @@ import {
 } from '@celeriac/contracts'
 import { AppError, type Delivery, type Instant } from '@celeriac/core'
 import { z } from 'zod'
-import { expiryOf } from '../delivery/message-times.ts'
 
 /** A call of `celeriac.predict`, by whoever made it: the gateway, or any Celery client. */
 export interface ReceivedCall {
@@ -65,7 +64,7 @@ function callOf(
   if (rows.length === 0) throw malformed('kwargs.rows', 'expected one row at least')
   const odd = rows.findIndex((row) => typeof row !== 'object' || row === null)
   if (odd >= 0) throw malformed(`kwargs.rows.${odd}`, 'expected an object or a list')
-  const expiresAt = expires === null ? now + defaultDeadlineMs : expiryOf(expires)
+  const expiresAt = expires === null ? now + defaultDeadlineMs : Date.parse(expires)
   const deadlineAt = Math.min(expiresAt, now + longestDeadlineMs)
   return { modelUri, rows: rows as readonly GivenRow[], columns, deadlineAt }
 }

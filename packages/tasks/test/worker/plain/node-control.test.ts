@@ -128,6 +128,15 @@ test('the pool grows and shrinks, and its prefetch with it', async () => {
   expect(await control('autoscale', { max: 3 })).toEqual({ error: "ValueError('Autoscale not enabled')" })
 })
 
+test('a queue that goes with its last consumer outlives a change of the prefetch', async () => {
+  const { call, client, startWorker, control, started } = await setup()
+  await client.declare({ queues: [{ name: 'passing', type: 'classic', isAutoDelete: true }] })
+  await startWorker({ queues: ['passing'], concurrency: 1, prefetchMultiplier: 1 })
+  for (let n = 0; n < 3; n++) await call('slow', [], { queue: 'passing' })
+  await control('pool_grow', { n: 2 })
+  await expect.poll(() => started).toHaveLength(3)
+})
+
 test('a worker with autoscale follows its load between min and max', async () => {
   const { call, startWorker, control, started } = await setup()
   await startWorker({ autoscale: { min: 1, max: 3 } })
