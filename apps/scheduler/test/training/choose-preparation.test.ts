@@ -15,13 +15,14 @@ const table: Record<string, [DatasetColumn['type'], (row: number) => string | nu
   paid: ['integer', (row) => 900 + row * 7],
   age: ['integer', (row) => (row % 9 === 0 ? null : 20 + (row % 7))],
   city: ['string', (row) => `city ${row % 4}`],
+  street: ['string', (row) => `street ${row % 55}`],
   code: ['string', (row) => `A-${row}`],
   note: ['string', (row) => `called us ${row} times`],
   joined: ['date', (row) => `${1980 + row}-01-02`],
   unused: ['string', () => null],
   left: ['integer', (row) => row % 2],
 }
-const rows = Array.from({ length: 40 }, (_, row) =>
+const rows = Array.from({ length: 120 }, (_, row) =>
   Object.values(table).map(([, cell]) => cell(row)?.toString() ?? null),
 )
 const columns = Object.entries(table).map(([name, [type]], at) => ({
@@ -63,11 +64,11 @@ async function prepare(given: object) {
 test('ids, free text and empty columns are left out, and the answer says so', async () => {
   const { params, warnings } = await prepare({})
   expect(params).toMatchObject({
-    read: { columns: ['paid', 'age', 'city', 'joined', 'left'] },
+    read: { columns: ['paid', 'age', 'city', 'street', 'joined', 'left'] },
     date_parts: { columns: ['joined'] },
-    fill_missing: { exclude: ['left', 'city'] },
+    fill_missing: { exclude: ['left', 'city', 'street'] },
     standardize: { exclude: ['left'] },
-    one_hot: { columns: ['city'] },
+    one_hot: { columns: ['city', 'street'], keep_frequent: true },
   })
   expect(warnings).toMatchObject([
     {
@@ -94,6 +95,11 @@ test.each([
   ],
 ])('%s with %j gets %j', async (name, given, steps) => {
   expect((await prepare({ algorithm: `algo_local_${name}`, ...given })).steps).toEqual(steps)
+})
+
+test('a scorecard leaves out what has too many values for bins', async () => {
+  const { params } = await prepare({ algorithm: 'algo_local_model_scorecard' })
+  expect(params['read']).toMatchObject({ columns: ['paid', 'age', 'city', 'joined', 'left'] })
 })
 
 test('the needs of every built-in trainer are known', () => {

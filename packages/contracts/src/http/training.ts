@@ -66,7 +66,9 @@ export const trainBodySchema = named(
       .optional()
       .describe('Columns to learn from. Default: all but the target (of cluster models: all numeric ones).'),
     transforms: z
-      .union([z.literal('auto'), z.array(transformSchema).max(10)])
+      .union([z.literal('auto'), z.array(transformSchema).max(10)], {
+        error: `must be "auto" or a list of steps: ${trainTransforms.join(', ')}`,
+      })
       .optional()
       .describe(
         'Steps before training, in order, fitted on the training rows; they travel with the model. `auto`: chosen by the types of the columns; `[]`: none. Default: `auto`, but linear models, k-means, GBDT and forests take numbers without gaps as they are.',

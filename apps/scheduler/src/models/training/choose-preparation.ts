@@ -2,7 +2,14 @@
 import type { ProblemView, TrainBody, TrainTransform } from '@celeriac/contracts'
 import type { DatasetColumn, DatasetRecord, JsonObject } from '@celeriac/core'
 import type { CheckedTraining } from './check-training.ts'
-import { type ColumnKind, type Feature, isNumeric, type Sample, withKinds } from './column-kinds.ts'
+import {
+  type ColumnKind,
+  type Feature,
+  isNumeric,
+  mostCategories,
+  type Sample,
+  withKinds,
+} from './column-kinds.ts'
 import { needsOf } from './trainer-needs.ts'
 import { labelsOf, namesIn, type Training, type TrainingTransform } from './training.ts'
 import { listOf } from './training-columns.ts'
@@ -14,10 +21,7 @@ export interface Preparing {
   readonly dataset: Pick<DatasetRecord, 'columns' | 'rows'>
 }
 
-/** Rarer values of a category share the row of zeros, which bounds the width of the table. */
-const mostCategories = 50
-
-const reasons: Partial<Record<ColumnKind, string>> = {
+const unfit: Partial<Record<ColumnKind, string>> = {
   id: 'most values differ, as ids do',
   free_text: 'free text',
   empty: 'no values',
@@ -44,6 +48,7 @@ export async function choosePreparation(
     ...namesIn(body.params['x_cols']),
     ...namesIn(body.params['categorical_cols']),
   ])
+  const reasons = takes === 'bins' ? { ...unfit, many_categories: 'too many values for a bin each' } : unfit
   const isLeftOut = ({ name, kind }: Feature): boolean =>
     kind === 'empty' || (kind in reasons && !named.has(name))
   const all = withKinds(candidates, dataset.rows, await readSample())

@@ -2,13 +2,16 @@
 import type { DatasetPreviewView } from '@celeriac/contracts'
 import type { DatasetColumn } from '@celeriac/core'
 
-export type ColumnKind = 'number' | 'category' | 'date' | 'free_text' | 'id' | 'empty'
+export type ColumnKind = 'number' | 'category' | 'many_categories' | 'date' | 'free_text' | 'id' | 'empty'
 
 export type Sample = Pick<DatasetPreviewView, 'sampled_rows' | 'columns'>
 
 export interface Feature extends DatasetColumn {
   readonly kind: ColumnKind
 }
+
+/** Rarer values of a category share the row of zeros, which bounds the width of the table. */
+export const mostCategories = 50
 
 /** Among fewer values it is no surprise that all differ. */
 const leastValues = 20
@@ -42,7 +45,9 @@ function kindOf(
     const countsRows = (min === 0 || min === 1) && max === min + rows - 1
     return countsRows || isNamedLikeId(column.name) ? 'id' : usual
   }
-  if (column.type !== 'string' || seen.distinct <= (rows - seen.nulls) / 2) return usual
+  if (column.type !== 'string') return usual
+  if (seen.distinct <= (rows - seen.nulls) / 2)
+    return seen.distinct > mostCategories ? 'many_categories' : usual
   const phrases = seen.top.filter(({ value }) => /\S\s+\S+\s+\S/.test(value.slice(0, 200)))
   return phrases.length > seen.top.length / 2 ? 'free_text' : 'id'
 }
