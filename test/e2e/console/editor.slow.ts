@@ -77,6 +77,33 @@ test('an unsaved change survives a reload, and is saved with the settings made a
   await console.close()
 })
 
+test('a long document with a short edge opens without a worker, and a change leaves all other bytes', async () => {
+  const source = `${'# A long preface.\n'.repeat(6_000)}dag:
+  operator_list: [read, train]
+  operator_rels:
+    read: [train]
+  operator_details:
+    read: { algo_name: algo_local_read_file, coordinate: { x: 0, y: 0 }, params: { data_id: 40 } }
+    train:
+      algo_name: algo_local_model_gbdt
+      cn_name: GBDT
+      coordinate: { x: 0, y: 120 }
+      params: { n_estimators: 5, y_col: next_month }
+`
+  const { id } = await registerDag(platform.api, 'long', source)
+  const console = await open(id)
+  const { page } = console
+  await expect.poll(() => page.locator('.react-flow__edge').count()).toBe(1)
+  expect(page.workers()).toHaveLength(0)
+  await setTrees(page, '17')
+  await save(page)
+  await page.getByText('saved as v2').waitFor()
+  expect((await newestOf(platform.api, id)).source).toBe(
+    source.replace('n_estimators: 5', 'n_estimators: 17'),
+  )
+  await console.close()
+})
+
 test('who saves after somebody else is told, and can compare', async () => {
   const { id } = await registerDag(platform.api, 'shared', creditDocument())
   const [first, second] = await Promise.all([open(id), open(id)])
