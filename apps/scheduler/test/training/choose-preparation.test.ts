@@ -39,7 +39,7 @@ function planOf(source: string) {
 }
 
 /** Whatever is asked for, the short text and the registered document must be one valid DAG. */
-async function prepare(given: object) {
+async function prepare(given: object, rowCount = rows.length) {
   const body = trainBodySchema.parse({
     algorithm: 'algo_local_model_2c_l',
     dataset: 7,
@@ -49,7 +49,7 @@ async function prepare(given: object) {
   })
   const checked = checkTraining(body, columns, algorithms)
   if ('problems' in checked) throw new Error(JSON.stringify(checked.problems))
-  const dataset = { columns, rows: rows.length }
+  const dataset = { columns, rows: rowCount }
   const chosen = await choosePreparation({ body, training: checked.training, dataset }, () =>
     Promise.resolve(sample),
   )
@@ -100,6 +100,13 @@ test.each([
 test('a scorecard leaves out what has too many values for bins', async () => {
   const { params } = await prepare({ algorithm: 'algo_local_model_scorecard' })
   expect(params['read']).toMatchObject({ columns: ['paid', 'age', 'city', 'joined', 'left'] })
+})
+
+test('a million scaled rows get the solver that does not copy them, unless the request needs the other', async () => {
+  const solverOf = async (given: object) => (await prepare(given, 1_000_000)).params['train']!['solver']
+  expect(await solverOf({})).toBe('lbfgs')
+  expect(await solverOf({ params: { penalty: 'l1' } })).toBe('liblinear')
+  expect(await solverOf({ features: ['paid'] })).toBe('liblinear')
 })
 
 test('the needs of every built-in trainer are known', () => {

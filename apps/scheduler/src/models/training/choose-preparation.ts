@@ -62,7 +62,7 @@ export async function choosePreparation(
   }
   const message = `not learnt from: ${listOf(leftOut)}; to choose otherwise, ${advice}`
   return {
-    training: prepared(training, features, dataset.columns),
+    training: prepared(withLeanSolver(training, dataset.rows), features, dataset.columns),
     warnings:
       leftOut.length === 0 ? [] : [problemOf('warning', { ...about, code: 'columns_left_out', message })],
   }
@@ -75,6 +75,16 @@ const notScaled: ProblemView = problemOf('warning', {
     'the features are numbers without gaps and are taken as they are; "transforms": "auto" (--transform auto) scales them and leaves ids out',
   suggestion: null,
 })
+
+/** The default solver, liblinear, copies the whole matrix. On scaled features lbfgs converges too, in half the memory. */
+function withLeanSolver(training: Training, rows: number | null): Training {
+  const { trainer, params } = training
+  const isOpen = ['solver', 'penalty', 'l1_ratio', 'dual', 'intercept_scaling'].every(
+    (name) => params[name] === undefined,
+  )
+  if (trainer.algo_name !== 'algo_local_model_2c_l' || !isOpen || (rows ?? 0) < 1_000_000) return training
+  return { ...training, params: { ...params, solver: 'lbfgs' } }
+}
 
 /** The columns that the trainer would take if nothing stood in front of it. */
 function candidatesOf(training: Training, columns: readonly DatasetColumn[]): readonly DatasetColumn[] {
