@@ -47,15 +47,21 @@ def scale(random: Random, train: pd.DataFrame, method: str | None = None) -> Ste
     return Step({"columns": names, "method": method}, lambda f: with_values(f, names, scaler.transform(f[names])))
 
 
-def standardize(random: Random, train: pd.DataFrame) -> Step:
-    names = some(random, train)
+def standardize(random: Random, train: pd.DataFrame, names: list[str] | None = None) -> Step:
+    names = names or some(random, train)
     scaler = preprocessing.StandardScaler().fit(train[names])
     return Step({"columns": names}, lambda f: with_values(f, names, scaler.transform(f[names])))
 
 
+def cast(random: Random, train: pd.DataFrame) -> Step:
+    params = {"types": {"credit": "float"}, "thousands": ","}
+    return Step(params, lambda f: f.assign(credit=f.credit.str.replace("[$,]", "", regex=True).astype(float)))
+
+
 def fill_missing(random: Random, train: pd.DataFrame) -> Step:
     strategy = random.choice(["mean", "median"])
-    return Step({"columns": ["paid"], "strategy": strategy}, lambda f: f.fillna({"paid": train.paid.agg(strategy)}))
+    values = train.drop(columns="y").select_dtypes("number").agg(strategy)
+    return Step({"columns": list(values.index), "strategy": strategy}, lambda f: f.fillna(values))
 
 
 def one_hot(random: Random, train: pd.DataFrame) -> Step:
@@ -89,8 +95,8 @@ def date_parts(random: Random, train: pd.DataFrame, count: int = 3, zone: str | 
     return Step({"parts": parts, "time_zone": zone}, apply)
 
 
-def binning(random: Random, train: pd.DataFrame, method: str | None = None) -> Step:
-    name = train.select_dtypes("number").nunique().idxmax()
+def binning(random: Random, train: pd.DataFrame, method: str | None = None, column: str | None = None) -> Step:
+    name = column or train.select_dtypes("number").nunique().idxmax()
     method, bins, known = method or random.choice(["quantile", "width", "tree"]), 4, train.dropna(subset=name)
     if method == "tree":
         tree = DecisionTreeClassifier(max_leaf_nodes=bins, min_samples_leaf=0.05).fit(known[[name]], known.y).tree_

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any
 import pyarrow as pa
 
 from ..errors import InvalidInput, InvalidParams
+from ..extras import import_extra
 
 if TYPE_CHECKING:
     from duckdb import DuckDBPyConnection
@@ -34,8 +35,7 @@ SETTINGS = {
 
 def connect() -> DuckDBPyConnection:
     """An empty database in memory whose settings cannot be changed."""
-    import duckdb
-
+    duckdb = import_extra("duckdb")
     with _interruptible():
         return duckdb.connect(config=SETTINGS).execute(
             "SET TimeZone = 'UTC'; SET enable_progress_bar = false; SET error_on_division_by_zero = false;"
@@ -52,8 +52,7 @@ def shared() -> DuckDBPyConnection:
 @contextlib.contextmanager
 def explained(what: str) -> Iterator[None]:
     """Turns DuckDB's errors into one line that begins with `what`."""
-    import duckdb
-
+    duckdb = import_extra("duckdb")
     try:
         with _interruptible():
             yield
