@@ -4,7 +4,7 @@
  * peak memory of the largest process, beside pandas and scikit-learn in one process.
  *
  *   --rows 5000000      of the file
- *   --model liblinear   liblinear or lbfgs: logistic regression after filling, encoding and scaling; boosting: on the raw columns
+ *   --model lbfgs       lbfgs or liblinear: logistic regression after filling, encoding and scaling; boosting: on the raw columns
  *   --command PATH      apps/cli/bin/celeriac.mjs of another built checkout, which is measured instead of this one
  *   --no-peer           leaves out pandas and scikit-learn
  */
@@ -21,7 +21,7 @@ import { peaksMib, treeCpuSeconds } from './training/tree-usage.ts'
 const { values } = parseArgs({
   options: {
     rows: { type: 'string', default: '5000000' },
-    model: { type: 'string', default: 'liblinear' },
+    model: { type: 'string', default: 'lbfgs' },
     command: { type: 'string' },
     'no-peer': { type: 'boolean', default: false },
   },
