@@ -58,7 +58,7 @@ def raw_rows() -> pd.DataFrame:
 
 
 class Chain:
-    """`operators` are in an order in which they can run. `rows` are held out, and `expected` are their probabilities."""
+    """`operators` can run in their order. `rows` are held out, and `expected` are their probabilities."""
 
     def __init__(self, seed: int) -> None:
         self.name = f"chain-{seed}"
