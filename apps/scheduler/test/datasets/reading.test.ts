@@ -32,6 +32,8 @@ test.each([
 
 test.each([
   ['A,B\n1,4,\n2,5,\n', '', 'A,B\n1,4\n2,5\n'],
+  ['a,b', '', 'a,b\n'],
+  ['a,b\n"x",', '', 'a,b\n"x",\n'],
   [',A,,B,\n,1,,4,\n', '', 'A,B\n1,4\n'],
   ['sep=;\r\na,b;c\r\nx,y;2\r\n\u001a', '', 'a,b;c\nx,y;2\n'],
   ['Preis, EUR;Menge\n1,5;2\n', '', 'Preis, EUR;Menge\n1.5;2\n'],

@@ -73,7 +73,9 @@ def read_csv(content: bytes, options: CsvOptions) -> pa.Table:
     if not head.strip():
         raise InvalidInput("the file is empty")
     delimiter = options.delimiter or sniff_delimiter(head, options.quote)
-    file = _CsvFile(content if b"\n" in content else content + b"\n", delimiter, options)
+    if not content.endswith(b"\n"):
+        content += b"\n"  # Else Arrow refuses a lone header, and may take an empty last cell for a quoted one.
+    file = _CsvFile(content, delimiter, options)
     names = header_names(head, delimiter, options)
     table = file.read(len(names), blank_lines(head))
     if options.limit is not None:

@@ -23,7 +23,10 @@ export function numberReader({ decimal, thousands }: NumberNotation): CellReader
   const sign = thousands === null ? '[]' : `[${lookalikes[thousands] ?? thousands}]`
   const grouped = `[1-9]\\d{0,2}(?:${sign}\\d{${thousands === ',' ? 2 : 3},3}){0,9}${sign}\\d{3}`
   const pattern = new RegExp(`^([+-]?)(${grouped}|\\d+|(?=.\\d))(?:[${decimal}](\\d+))?([eE][+-]?\\d+)?$`)
+  const ungrouped = new RegExp(`^-?\\d+(?:[${decimal}]\\d+)?$`)
   return (text) => {
+    // Most numbers need no taking apart, which costs several times as much.
+    if (ungrouped.test(text)) return text.replace(',', '.')
     const match = pattern.exec(text)
     if (match === null) return null
     const [, minus = '', whole = '', fraction, exponent = ''] = match

@@ -21,6 +21,8 @@ export interface CsvRecord {
   readonly quoted: readonly (boolean | undefined)[]
   /** The line on which the record starts. */
   readonly line: number
+  /** True for the last record of a file that does not end with a line end. */
+  readonly isUnended?: boolean
 }
 
 const newline = 0x0a
@@ -33,7 +35,7 @@ export class RecordSplitter {
   #state: 'skipping' | 'plain' | 'quoted' | 'closed'
   #isHeader: boolean
   #line: number
-  #record: { cells: string[]; quoted: boolean[]; line: number }
+  #record: { cells: string[]; quoted: boolean[]; line: number; isUnended?: boolean }
   #cell = ''
   /** What earlier pieces held of the open record. */
   #carriedBytes = 0
@@ -83,6 +85,7 @@ export class RecordSplitter {
   /** Throws CsvFault. */
   end(): void {
     if (this.#state === 'quoted') throw quoteNotClosed(this.#record.line, this.#record.cells.length)
+    this.#record.isUnended = true
     this.#endRecord()
   }
 

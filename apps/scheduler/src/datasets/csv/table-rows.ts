@@ -29,6 +29,9 @@ export class TableRows {
   next(record: CsvRecord): CsvRecord | LineProblem | null {
     const { names, headerLine } = this.#layout
     const { empty_rows: emptyRows, skip_footer: footerRows = 0 } = this.#options
+    // Without a line end, Arrow refuses a header, and takes an empty last cell for a quoted one.
+    if (record.isUnended === true && (record.line === headerLine || record.cells.at(-1) === ''))
+      this.isPlain = false
     if (this.#dialect.header && record.line === headerLine) return null
     if (emptyRows !== 'keep' && names.length > 1 && record.cells.every(isBlank)) {
       if (record.cells.length > 1) this.emptyRows++

@@ -130,8 +130,8 @@ def advice_for_text(column: pa.ChunkedArray) -> str:
         row = pc.index(pc.match_substring_regex(cells, r"^[-+]?(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?$"), False).as_py()
         if row >= 0 and pc.mean(is_written_number).as_py() >= 0.5:
             return (
-                f'row {row} holds "{cells[row].as_py()[:80]}": if that means "missing", add it to null_tokens; a decimal '
-                "comma or thousands sign is named at upload (decimal, thousands), and algo_local_cast converts amounts"
+                f'row {row} holds "{cells[row].as_py()[:80]}": if that means "missing", add it to null_tokens; '
+                "name a decimal comma or thousands sign at upload (decimal, thousands), or use algo_local_cast"
             )
     return "encode it first (algo_local_label_encode) or leave it out of x_cols"
 
