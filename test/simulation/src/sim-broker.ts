@@ -294,7 +294,7 @@ export class SimBroker implements Broker {
     connection.up(lane, how, () => {
       const message = consumer.unacked.get(tag)
       if (message === undefined) return
-      queue.settle(consumer, tag, how)
+      queue[how](consumer, tag)
       if (how === 'ack') this.#deps.watch.onAcked(options.queue, message.properties)
     })
   }
