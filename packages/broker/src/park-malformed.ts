@@ -12,22 +12,22 @@ import type { Logger } from '@celeriac/runtime'
 import { refusalOf } from './refused-messages.ts'
 import { headersWithDeaths, sentAgain } from './sent-again.ts'
 import type { Topology } from './topology.ts'
-import { UnparkedMessages } from './unparked-messages.ts'
+import { forgetReturns, returnUnparked } from './unparked-messages.ts'
 
-/** What a parked message has beside its own headers; `parked-messages.ts` reads them. */
+/** A parked message gets these headers beside its own, and `parked-messages.ts` reads them. */
 export const parkedHeader = {
   reason: 'x-celeriac-reason',
   problems: 'x-celeriac-problems',
   queue: 'x-celeriac-queue',
-  /** Unix time in milliseconds. */
+  /** This is Unix time in milliseconds. */
   parkedAt: 'x-celeriac-parked-at',
   bodyBytes: 'x-celeriac-body-bytes',
   headersDropped: 'x-celeriac-headers-dropped',
 } as const
 
-/** Most characters of the problem list in a header: RabbitMQ and its clients expect small headers. */
+/** The list of problems is cut to this many characters, because RabbitMQ and its clients expect small headers. */
 const problemsLimit = 8_192
-/** Most characters of all original headers that are kept; amqplib encodes headers into 64 KiB. */
+/** The original headers are kept up to this size, because amqplib encodes headers into 64 KiB. */
 const headersLimit = 32_768
 /**
  * Moves a message that does not fit its schema to the dead-letter queue, so that it can be looked at and nothing
@@ -35,7 +35,7 @@ const headersLimit = 32_768
  * (error code, or `unknown_version`), `x-celeriac-problems` (JSON, cut at 8 Ki characters), `x-celeriac-queue`, `x-celeriac-parked-at`, and
  * `x-celeriac-body-bytes` where the body was cut to the size limit. Of a message whose properties the broker refuses, the
  * body is kept alone. When the dead-letter queue takes no copy the message goes back to its queue, a number of times
- * (`UnparkedMessages`). Meanwhile it stays unacked, so the end of the process returns it as well. Never rejects.
+ * (`returnUnparked`). Meanwhile it stays unacked, so the end of the process returns it as well. Never rejects.
  * @returns true when it was parked
  */
 export async function parkMalformed(
@@ -46,11 +46,10 @@ export async function parkMalformed(
   logger?: Logger,
 ): Promise<boolean> {
   const isParked = await isTaken(broker, topology, delivery, error)
-  const unparked = UnparkedMessages.of(broker)
   if (isParked) {
-    unparked.forget(delivery)
+    forgetReturns(broker, delivery)
     delivery.ack()
-  } else unparked.giveBack(delivery, logger)
+  } else returnUnparked(broker, delivery, logger)
   return isParked
 }
 
@@ -60,7 +59,11 @@ async function isTaken(
   delivery: Delivery,
   error: AppError,
 ): Promise<boolean> {
-  const bare = { ...bareDelivery(delivery), headers: { [parkedHeader.headersDropped]: true } }
+  const bare = {
+    queue: delivery.queue,
+    body: delivery.body,
+    headers: { [parkedHeader.headersDropped]: true },
+  }
   for (const source of [delivery, bare]) {
     try {
       const copy = parkedCopy(topology, source, error)
@@ -68,13 +71,11 @@ async function isTaken(
       if (outcome === 'confirmed') return true
       if (refusalOf(copy) === null) return false
     } catch {
-      // A message that cannot even be copied.
+      // The message cannot even be copied, so its body is tried alone.
     }
   }
   return false
 }
-
-const bareDelivery = ({ queue, body }: Delivery): ParkedSource => ({ queue, body })
 
 type ParkedSource = Pick<Delivery, 'queue' | 'body' | keyof MessageProperties>
 
@@ -96,7 +97,7 @@ function parkedCopy(topology: Topology, delivery: ParkedSource, error: AppError)
   }
 }
 
-/** The original headers, unless they are so large that the copy could not be sent. */
+/** Keeps the original headers, unless they are so large that the copy could not be sent. */
 function keptHeaders({ headers = {} }: ParkedSource): Readonly<Record<string, JsonValue>> {
   return Buffer.byteLength(JSON.stringify(headers)) > headersLimit
     ? { [parkedHeader.headersDropped]: true }

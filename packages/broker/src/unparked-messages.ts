@@ -2,72 +2,51 @@ import { createHash } from 'node:crypto'
 import type { Broker, Delivery } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
 
-/** Before a message goes back to its queue for the second time; twice as long before each further one, up to the longest. */
+/** The second return of a message waits this long, and each further one twice as long, up to the longest. */
 const pauseMs = { second: 5_000, longest: 320_000 } as const
-/** Then it is rejected: about a quarter of an hour after it came first. */
+/** After this many returns, about a quarter of an hour after it first came, a message is rejected. */
 const mostReturns = 10
-/** Messages that are remembered. */
 const mostRemembered = 1_000
+const returnsByBroker = new WeakMap<Broker, Map<string, number>>()
+
+export const forgetReturns = (broker: Broker, delivery: Delivery): void =>
+  void returnsByBroker.get(broker)?.delete(keyOf(delivery))
 
 /**
- * Messages that can neither be read nor parked, because the dead-letter queue is missing or full. Each goes back to its
- * queue: at once, then after longer and longer pauses, and in the end it is rejected, so that it goes where its queue
- * sends its dead ones. Only quorum queues count returns, so they are counted here. While the broker is away or blocked
- * nothing is counted: the message waits for that.
+ * Returns a message that can neither be read nor parked, because the dead-letter queue is missing or full. It goes back
+ * at once, then after longer and longer pauses, and in the end it is rejected, so that it goes where its queue sends
+ * dead letters. Only quorum queues count returns, so they are counted here. While the broker is away or blocked, the
+ * message waits and nothing is counted.
  */
-export class UnparkedMessages {
-  static readonly #ofBrokers = new WeakMap<Broker, UnparkedMessages>()
-  readonly #broker: Broker
-  readonly #returns = new Map<string, number>()
-
-  private constructor(broker: Broker) {
-    this.#broker = broker
+export function returnUnparked(broker: Broker, delivery: Delivery, logger?: Logger): void {
+  if (broker.state !== 'open') {
+    // When the broker has stopped for good, the message goes back with the connection.
+    broker.opened().then(
+      () => delivery.requeue(),
+      () => {},
+    )
+    return
   }
-
-  static of(broker: Broker): UnparkedMessages {
-    const known = this.#ofBrokers.get(broker)
-    if (known !== undefined) return known
-    const made = new UnparkedMessages(broker)
-    this.#ofBrokers.set(broker, made)
-    return made
+  const counts = returnsByBroker.get(broker) ?? new Map<string, number>()
+  returnsByBroker.set(broker, counts)
+  const key = keyOf(delivery)
+  // What another process has returned comes here for the second time at least.
+  const returns = counts.get(key) ?? Number(delivery.redelivered)
+  counts.delete(key)
+  if (returns >= mostReturns) {
+    const { queue, correlationId } = delivery
+    logger?.error(
+      { queue, correlation_id: correlationId, returns },
+      'a message can neither be read nor parked; it is rejected. Is the dead-letter queue full?',
+    )
+    return delivery.reject()
   }
-
-  forget(delivery: Delivery): void {
-    if (this.#returns.size > 0) this.#returns.delete(keyOf(delivery))
-  }
-
-  giveBack(delivery: Delivery, logger?: Logger): void {
-    if (this.#broker.state !== 'open') {
-      // Stopped for good: it goes back with the connection.
-      this.#broker.opened().then(
-        () => delivery.requeue(),
-        () => {},
-      )
-      return
-    }
-    const key = keyOf(delivery)
-    // What another process has returned comes here for the second time at least.
-    const returns = this.#returns.get(key) ?? Number(delivery.redelivered)
-    this.#returns.delete(key)
-    if (returns >= mostReturns) {
-      const { queue, correlationId } = delivery
-      logger?.error(
-        { queue, correlation_id: correlationId, returns },
-        'a message can neither be read nor parked; it is rejected. Is the dead-letter queue full?',
-      )
-      return delivery.reject()
-    }
-    this.#remember(key, returns + 1)
-    if (returns === 0) return delivery.requeue()
-    const delayMs = Math.min(pauseMs.second * 2 ** (returns - 1), pauseMs.longest)
-    setTimeout(() => delivery.requeue(), delayMs).unref()
-  }
-
-  #remember(key: string, returns: number): void {
-    this.#returns.set(key, returns)
-    const [oldest] = this.#returns.keys()
-    if (this.#returns.size > mostRemembered && oldest !== undefined) this.#returns.delete(oldest)
-  }
+  counts.set(key, returns + 1)
+  const [oldest = key] = counts.keys()
+  if (counts.size > mostRemembered) counts.delete(oldest)
+  if (returns === 0) return delivery.requeue()
+  const delayMs = Math.min(pauseMs.second * 2 ** (returns - 1), pauseMs.longest)
+  setTimeout(() => delivery.requeue(), delayMs).unref()
 }
 
 const keyOf = ({ queue, correlationId, body }: Delivery): string =>

@@ -69,6 +69,6 @@ export function toTaskError(info: ExceptionInfo, traceback: string | null): Task
   const args = typeof info.exc_message === 'string' ? [info.exc_message] : info.exc_message
   const key = `${excModule ?? ''}.${excType}`
   if (key === 'celery.exceptions.Reject') return new Reject(args[0] ?? null, args[1] === true, { traceback })
-  const Class = knownErrors.get(key) ?? TaskError
+  const Class = knownErrors.find(({ python }) => `${python.excModule}.${python.excType}` === key) ?? TaskError
   return new Class(args, { excType, excModule, traceback })
 }

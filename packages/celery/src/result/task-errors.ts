@@ -51,82 +51,69 @@ function shown(value: TaskValue): string {
 const celery = 'celery.exceptions'
 const billiard = 'billiard.exceptions'
 
+/** Each class names itself as Python knows it, and a user's subclass inherits that name. */
 abstract class CeleryError extends TaskError {
-  constructor(
-    args: readonly TaskValue[],
-    excType: string,
-    excModule: string,
-    details: TaskErrorDetails = {},
-  ) {
-    super(args, { ...details, excType, excModule })
+  declare static readonly python: { readonly excModule: string; readonly excType: string }
+
+  constructor(args: readonly TaskValue[] = [], details: TaskErrorDetails = {}) {
+    super(args, { ...details, ...new.target.python })
   }
 }
 
 /** The task was revoked, or had expired; the argument says which: `revoked`, `expired` or `terminated`. */
 export class TaskRevokedError extends CeleryError {
+  static override readonly python = { excModule: celery, excType: 'TaskRevokedError' }
+
   constructor(args: readonly TaskValue[] = ['revoked'], details?: TaskErrorDetails) {
-    super(args, 'TaskRevokedError', celery, details)
+    super(args, details)
   }
 }
 
 /** The hard time limit passed and the task was killed. The argument is the limit in seconds. */
 export class TimeLimitExceeded extends CeleryError {
-  constructor(args: readonly TaskValue[] = [], details?: TaskErrorDetails) {
-    super(args, 'TimeLimitExceeded', billiard, details)
-  }
+  static override readonly python = { excModule: billiard, excType: 'TimeLimitExceeded' }
 }
 
 /** The soft time limit passed while the task ran. */
 export class SoftTimeLimitExceeded extends CeleryError {
-  constructor(args: readonly TaskValue[] = [], details?: TaskErrorDetails) {
-    super(args, 'SoftTimeLimitExceeded', billiard, details)
-  }
+  static override readonly python = { excModule: billiard, excType: 'SoftTimeLimitExceeded' }
 }
 
 /** The process that ran the task ended. */
 export class WorkerLostError extends CeleryError {
-  constructor(args: readonly TaskValue[] = [], details?: TaskErrorDetails) {
-    super(args, 'WorkerLostError', billiard, details)
-  }
+  static override readonly python = { excModule: billiard, excType: 'WorkerLostError' }
 }
 
 /** A header member of a chord failed, so that its body does not run. */
 export class ChordError extends CeleryError {
-  constructor(args: readonly TaskValue[] = [], details?: TaskErrorDetails) {
-    super(args, 'ChordError', celery, details)
-  }
+  static override readonly python = { excModule: celery, excType: 'ChordError' }
 }
 
 /** What a task asked for cannot be, whatever it is called with. */
 export class ImproperlyConfigured extends CeleryError {
-  constructor(args: readonly TaskValue[], details?: TaskErrorDetails) {
-    super(args, 'ImproperlyConfigured', celery, details)
-  }
+  static override readonly python = { excModule: celery, excType: 'ImproperlyConfigured' }
 }
 
 /** No worker of the queue knows a task of this name. The argument is the name. */
 export class NotRegistered extends CeleryError {
-  constructor(args: readonly TaskValue[], details?: TaskErrorDetails) {
-    super(args, 'NotRegistered', celery, details)
-  }
+  static override readonly python = { excModule: celery, excType: 'NotRegistered' }
 }
 
 /** The task failed and has no retries left. */
 export class MaxRetriesExceededError extends CeleryError {
-  constructor(args: readonly TaskValue[] = [], details?: TaskErrorDetails) {
-    super(args, 'MaxRetriesExceededError', celery, details)
-  }
+  static override readonly python = { excModule: celery, excType: 'MaxRetriesExceededError' }
 }
 
 /** A handler throws this to have its task run again later. */
 export class Retry extends CeleryError {
+  static override readonly python = { excModule: celery, excType: 'Retry' }
   /** A number counts seconds from now. Null leaves the time to the policy of the task. */
   readonly when: number | Date | null
 
   constructor(
     options: { readonly message?: string; readonly when?: number | Date; readonly cause?: unknown } = {},
   ) {
-    super([options.message ?? null, null, options.when ?? null], 'Retry', celery, {
+    super([options.message ?? null, null, options.when ?? null], {
       message: options.message ?? 'the task is to be retried',
       cause: options.cause,
     })
@@ -136,17 +123,16 @@ export class Retry extends CeleryError {
 
 /** A handler throws this to have its task acknowledged without a stored result. */
 export class Ignore extends CeleryError {
-  constructor(args: readonly TaskValue[] = []) {
-    super(args, 'Ignore', celery)
-  }
+  static override readonly python = { excModule: celery, excType: 'Ignore' }
 }
 
 /** A handler throws this to refuse the message. Without `requeue` it is dead-lettered or dropped. */
 export class Reject extends CeleryError {
+  static override readonly python = { excModule: celery, excType: 'Reject' }
   readonly requeue: boolean
 
   constructor(reason: TaskValue = null, requeue = false, details?: TaskErrorDetails) {
-    super([reason, requeue], 'Reject', celery, details)
+    super([reason, requeue], details)
     this.requeue = requeue
   }
 }
@@ -156,16 +142,14 @@ export class ResultTimeoutError extends Error {
   override readonly name = 'ResultTimeoutError'
 }
 
-type ErrorClass = new (args: readonly TaskValue[], details: TaskErrorDetails) => TaskError
-
-/** A received error with one of these Python names becomes an instance of its class. */
-export const knownErrors = new Map<string, ErrorClass>([
-  [`${celery}.TaskRevokedError`, TaskRevokedError],
-  [`${billiard}.TimeLimitExceeded`, TimeLimitExceeded],
-  [`${billiard}.SoftTimeLimitExceeded`, SoftTimeLimitExceeded],
-  [`${billiard}.WorkerLostError`, WorkerLostError],
-  [`${celery}.ChordError`, ChordError],
-  [`${celery}.ImproperlyConfigured`, ImproperlyConfigured],
-  [`${celery}.NotRegistered`, NotRegistered],
-  [`${celery}.MaxRetriesExceededError`, MaxRetriesExceededError],
-])
+/** A received error with the Python name of one of these classes becomes an instance of it. */
+export const knownErrors = [
+  TaskRevokedError,
+  TimeLimitExceeded,
+  SoftTimeLimitExceeded,
+  WorkerLostError,
+  ChordError,
+  ImproperlyConfigured,
+  NotRegistered,
+  MaxRetriesExceededError,
+]
