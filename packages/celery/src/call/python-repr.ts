@@ -84,8 +84,9 @@ class ReprWriter {
   }
 }
 
-/** Characters as Python counts them: a pair of surrogates is one. */
-const lengthOf = (text: string): number => text.length - (text.match(surrogatePairs)?.length ?? 0)
+/** Counts characters as Python does, for which a pair of surrogates is one. */
+const lengthOf = (text: string): number =>
+  text.length < 2 ? text.length : text.length - (text.match(surrogatePairs)?.length ?? 0)
 const surrogatePairs = /[\ud800-\udbff][\udc00-\udfff]/g
 
 const isMapping = (value: TaskValue): value is { readonly [key: string]: TaskValue } =>

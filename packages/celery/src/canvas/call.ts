@@ -74,5 +74,6 @@ export function withArguments(node: Node, args: readonly TaskValue[], kwargs: Ta
 export function listOption(
   value: SignatureDict | readonly SignatureDict[] | null | undefined,
 ): readonly SignatureDict[] {
-  return value === undefined || value === null ? [] : [value].flat()
+  if (value === undefined || value === null) return []
+  return Array.isArray(value) ? value : [value as SignatureDict]
 }

@@ -40,7 +40,7 @@ export const newCall = (
   task: string,
   args: readonly TaskValue[],
   kwargs: TaskObject,
-): Mutable<TaskCall> => callOf({}, { id, task }, [args, kwargs, null])
+): Mutable<TaskCall> => ({ ...blankCall, id, rootId: id, task, args, kwargs, stamps: {} })
 
 /** Every call is made here, so this is the one list of its fields and their defaults. */
 function callOf(
@@ -95,3 +95,5 @@ const propertiesOf = ({ appId, messageId, type }: MessageProperties): TaskCall['
   (appId ?? messageId ?? type) === undefined
     ? noProperties
     : defined({ app_id: appId, message_id: messageId, type })
+
+const blankCall = callOf({}, { id: '', task: '' }, [[], null, null])

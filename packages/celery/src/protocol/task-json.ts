@@ -2,17 +2,19 @@
 import { decodeJsonBody } from './json-body.ts'
 import type { EncodedBody } from './write-task.ts'
 
+const noArgs = '[[],'
 const nothingFollows = ',{"callbacks":null,"errbacks":null,"chain":null,"chord":null}]'
 
 /** Gives the body of a call that has nothing but keyword arguments, which are JSON text already. */
-export const bodyTextOf = (kwargsText: string): string => `[[],${kwargsText}${nothingFollows}`
+export const bodyTextOf = (kwargsText: string): string => noArgs + kwargsText + nothingFollows
 
-/** Parses a body. The usual end means the same as null, which is faster to parse and to check. */
+/** Parses a body. Of one in the usual form only the keyword arguments need to be parsed and checked. */
 export function decodeTaskJson(body: Uint8Array): unknown {
   try {
     const text = decoder.decode(body)
-    const isUsual = text.slice(-nothingFollows.length) === nothingFollows
-    return JSON.parse(isUsual ? `${text.slice(0, -nothingFollows.length)},null]` : text)
+    const end = -nothingFollows.length
+    const isUsual = text.startsWith(noArgs) && text.slice(end) === nothingFollows
+    return isUsual ? [[], JSON.parse(text.slice(noArgs.length, end)), null] : JSON.parse(text)
   } catch {
     // The general decoder words the fault, about the text as it was sent.
     return decodeJsonBody(body)
