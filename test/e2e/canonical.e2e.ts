@@ -52,7 +52,7 @@ describe.each<Mode>(['embedded', 'distributed'])('%s', (mode) => {
       await platform.api.json('POST', `/api/v1/datasets?id=${id}&name=chains`, csv, 'text/csv')
       for (const { name, document, rows, expected } of chains) {
         await succeeded(JSON.stringify(document))
-        await expect.poll(async () => (await ask(name, rows)).status, { timeout: 60_000 }).toBe(200)
+        await expect.poll(async () => (await ask(name, rows)).status).toBe(200)
         expect(await (await ask(name, rows)).json(), name).toMatchObject({
           predictions: expected.map((chance) => ({
             predict_probability: expect.closeTo(chance, 9) as number,
@@ -66,7 +66,7 @@ describe.each<Mode>(['embedded', 'distributed'])('%s', (mode) => {
       const run = await succeeded(/```yaml\n(.*?)```/s.exec(guide)![1]!)
       expect(operatorOf(run, 'algo_local_model_2c_eval').metrics['auc']).toBeGreaterThan(0.7)
       const row = { BILL_AMT1: 3913.5, LIMIT_BAL: 0, PAY_0: 2, PAY_AMT1: null }
-      await expect.poll(async () => (await ask('credit-woe', [row])).status, { timeout: 60_000 }).toBe(200)
+      await expect.poll(async () => (await ask('credit-woe', [row])).status).toBe(200)
       expect((await ask('credit-woe', [{ used: 0.2, PAY_0: 2, PAY_AMT1: 0 }])).status).toBe(422)
     })
 })
