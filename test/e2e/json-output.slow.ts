@@ -1,6 +1,6 @@
 import { faultSchema, jsonOutputs } from '@celeriac/cli'
 import { testAmqpUrl } from '@celeriac/testkit'
-import { stat, writeFile } from 'node:fs/promises'
+import { mkdir, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { finalStates } from '../support/api-client.ts'
@@ -255,7 +255,7 @@ test.each([
   expect(fault).toEqual(faultSchema.parse(fault))
 })
 
-test('migrate, scheduler and worker too', async () => {
+test('migrate, backup, restore, scheduler and worker too', async () => {
   const distributed = await Platform.create('distributed')
   onTestFinished(() => distributed.destroy())
   const started = (...args: string[]): Promise<string> => {
@@ -268,6 +268,11 @@ test('migrate, scheduler and worker too', async () => {
   const status = await runCommand(['migrate', '--status', '--json'], distributed.env)
   holds('migrate --status', status.stdout)
   expect(JSON.parse(status.stdout)).toMatchObject({ state: 'current', pending: [] })
+  const copy = join(distributed.scratchDir, 'copy')
+  await mkdir(join(distributed.dataDir, 'artifacts'))
+  holds('backup', (await runCommand(['backup', copy, '--json'], distributed.env)).stdout)
+  await distributed.withDatabase((client) => client.query('drop schema public cascade; create schema public'))
+  holds('restore', (await runCommand(['restore', copy, '--json'], distributed.env)).stdout)
   holds('scheduler', await started('scheduler'))
   holds('worker', await started('worker', '-c', '1'))
 })

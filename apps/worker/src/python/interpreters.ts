@@ -4,7 +4,7 @@ import { promisify } from 'node:util'
 import { z } from 'zod'
 
 /** The oldest versions that the operators run on. */
-export const minimum = { python: '3.11', scikitLearn: '1.2' } as const
+export const minimum = { python: '3.11', scikitLearn: '1.3' } as const
 
 const version = z.string().nullable()
 const interpreterSchema = z.object({
