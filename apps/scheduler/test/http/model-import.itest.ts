@@ -58,7 +58,8 @@ test('retention removes the upload with the artifacts of its run, and not with i
     finishedAt: 1,
     tasks: [{ ...run.tasks[0]!, attempt: 1 }],
   }
-  const find = () => Promise.resolve(failed)
+  const head = (await api.store.findRunHead(runId))!
+  const find = () => Promise.resolve({ ...head, ...failed })
   const deps = { store: { findRun: find, findRunHead: find }, artifacts: api.deps.artifacts }
   const limits = { runs: null, audit: null, modelVersions: null, logs: 2, artifacts: 2 }
   await removeRunFiles({ runId, kind: 'logs' }, limits, deps)
