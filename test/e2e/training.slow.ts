@@ -7,7 +7,7 @@ import {
   type TaskView,
 } from '@celeriac/contracts'
 import { dataSet, eventsUntil, receivedEvents } from '@celeriac/testkit'
-import { readFile } from 'node:fs/promises'
+import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { RunView } from '../support/api-client.ts'
@@ -174,6 +174,36 @@ describe.each<Mode>(['embedded', 'distributed'])('%s', (mode) => {
     })
     const { result } = await untilState(id, 'SUCCESS')
     expect(Object.keys(result!.metrics)).toContain(metric)
+  })
+
+  test('what the upload was told about a file holds in training and in serving', async () => {
+    const jobs = ['Köchin', 'Köchin', 'Bäcker', '?']
+    const rows = Array.from(
+      { length: 40 },
+      (_, row) => `${jobs[row % 4]};1.0${row + 10},5;${Number(row % 4 > 1)}`,
+    )
+    const file = join(platform.dataDir, 'jobs.csv')
+    await writeFile(file, ['job;pay;y', ...rows].join('\r\n'), 'latin1')
+    const add = (...flags: string[]) =>
+      inProcessCli(platform, 'datasets', 'add', file, '--id', '31', '--replace', ...flags)
+    expect((await add()).stderr).toContain('windows-1252')
+    expect((await add('--encoding', 'cp1252')).stderr).toContain("try --null-tokens '?'")
+    expect((await add('--encoding', 'cp1252', '--null-tokens', '?')).stderr).not.toContain('doubt')
+    const { task_id: id } = await submit('/api/v1/train', {
+      algorithm: 'algo_local_model_2c_l',
+      dataset: 31,
+      target: 'y',
+      transforms: ['fill_missing', { type: 'label_encode', params: { columns: ['job'] } }],
+      deploy: { name: 'jobs', alias: 'champion' },
+    })
+    await untilState(id, 'SUCCESS')
+    const body = JSON.stringify({ rows: ['?', 'Köchin', 'Maler'].map((job) => ({ job, pay: 1020.5 })) })
+    const { predictions } = await until(() =>
+      platform.api.json<{ predictions: object[] }>('POST', '/api/v1/models/jobs/predict', body),
+    )
+    // A missing job is filled with the most frequent one, and an unknown job is not.
+    expect(predictions[0]).toEqual(predictions[1])
+    expect(predictions[0]).not.toEqual(predictions[2])
   })
 
   async function runFile(file: string): Promise<RunView> {
