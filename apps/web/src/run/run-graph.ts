@@ -84,13 +84,12 @@ const longestReadableId = 24
 
 /** Several operators of one algorithm have one name: those get their id before it, or a number where the id is a long one. */
 function tellApart(operators: readonly GraphOperator[]): readonly GraphOperator[] {
-  const all = new Map<string, GraphOperator[]>()
-  for (const operator of operators) all.set(operator.title, [...(all.get(operator.title) ?? []), operator])
-  return operators.map((operator) => {
+  const counts = new Map<string, number>()
+  const numbers = operators.map(({ title }) => counts.set(title, (counts.get(title) ?? 0) + 1).get(title))
+  return operators.map((operator, index) => {
     const { id, title } = operator
-    const same = all.get(title) ?? []
-    if (same.length < 2 || title === id) return operator
+    if (counts.get(title) === 1 || title === id) return operator
     const isReadable = id.length <= longestReadableId
-    return { ...operator, title: isReadable ? `${id} · ${title}` : `${title} ${same.indexOf(operator) + 1}` }
+    return { ...operator, title: isReadable ? `${id} · ${title}` : `${title} ${numbers[index]}` }
   })
 }
