@@ -42,7 +42,11 @@ async function whileLocked(folder: string, work: () => Promise<void>): Promise<v
       hint: 'next: stop `celeriac standalone`, and try again',
     })
   })
-  await work().finally(() => lock.release())
+  try {
+ await work()
+ } finally {
+ await lock.release()
+ }
 }
 
 /** The password goes by the environment, because every user of a machine can read the arguments of a process. */
