@@ -97,7 +97,12 @@ export async function startInterop({
   }
   const queues = `${prefix}celery,${prefix}urgent`
   const python = new PythonClient(env)
-  const worker = await CeleriacWorker.start(['--name', nodeName, '-Q', queues, '-c', '4', ...args], env)
+  const worker = await CeleriacWorker.start(['--name', nodeName, '-Q', queues, '-c', '4', ...args], env).catch(async (error: unknown) => {
+ await python.close()
+ await names.close()
+ await redis.close()
+ throw error
+})
   const { client } = redis
   return {
     worker,
