@@ -159,6 +159,8 @@ function bodyArguments(requestBody, document) {
     (type) => type in requestBody.content && !(type === 'text/csv' && isAlsoJson),
   )
   if (file !== undefined) return [`-H 'Content-Type: ${file}'`, `--data-binary @${files[file]}`]
+  if (!isAlsoJson && 'application/octet-stream' in requestBody.content)
+    return [`-H 'Content-Type: application/octet-stream'`, '--data-binary @model.onnx']
   const reference = requestBody.content['application/json']?.schema?.$ref ?? ''
   const example = document.components.schemas[reference.split('/').at(-1)]?.examples?.[0]
   if (example === undefined) throw new Error(`there is no example for a body of ${reference}`)

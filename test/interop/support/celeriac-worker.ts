@@ -97,12 +97,15 @@ export async function startInterop({
   }
   const queues = `${prefix}celery,${prefix}urgent`
   const python = new PythonClient(env)
-  const worker = await CeleriacWorker.start(['--name', nodeName, '-Q', queues, '-c', '4', ...args], env).catch(async (error: unknown) => {
- await python.close()
- await names.close()
- await redis.close()
- throw error
-})
+  const worker = await CeleriacWorker.start(
+    ['--name', nodeName, '-Q', queues, '-c', '4', ...args],
+    env,
+  ).catch(async (error: unknown) => {
+    await python.close()
+    await names.close()
+    await redis.close()
+    throw error
+  })
   const { client } = redis
   return {
     worker,

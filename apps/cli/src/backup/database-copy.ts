@@ -43,10 +43,10 @@ async function whileLocked(folder: string, work: () => Promise<void>): Promise<v
     })
   })
   try {
- await work()
- } finally {
- await lock.release()
- }
+    await work()
+  } finally {
+    await lock.release()
+  }
 }
 
 /** The password goes by the environment, because every user of a machine can read the arguments of a process. */
