@@ -1,12 +1,10 @@
 import type { TableRowsView } from '@celeriac/contracts'
-import { extname } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { entryBeside } from '../threads/thread-entry.ts'
 import { readRows, type WantedRows } from './read-rows.ts'
 import { inThread, smallBytes } from './reading-queue.ts'
 import type { TablePart } from './table-parts.ts'
 
-/** Beside this file, compiled or not. */
-const entry = new URL(`./rows-thread${extname(fileURLToPath(import.meta.url))}`, import.meta.url)
+const entry = entryBeside(import.meta.url, 'rows-thread')
 
 /** A page of rows, read where it holds no other request up. */
 export function tableRows(
