@@ -1,4 +1,4 @@
-import { systemClock } from '@celeriac/runtime'
+import { sleep, systemClock } from '@celeriac/runtime'
 import { TaskError, TaskRevokedError, type AsyncResult, type OpenResultStore } from '@celeriac/tasks'
 import { InvalidArgumentError } from 'commander'
 import { printJson, withJson, type AddCommands, type Cli } from '../cli.ts'
@@ -129,9 +129,7 @@ async function endOf(
   try {
     const first = await Promise.race(told === null ? [stored] : [stored, told])
     if (!('isExplained' in first) || first.isExplained) return first
-    const patience = new Promise<typeof first>(
-      (resolve) => void systemClock.after(explanationMs, () => resolve(first)),
-    )
+    const patience = sleep(explanationMs, systemClock).then(() => first)
     return await Promise.race([stored, patience])
   } finally {
     enough.abort()

@@ -1,13 +1,5 @@
-import {
-  artifactLayout,
-  artifactRootUrl,
-  createMetrics,
-  createSteadyClock,
-  runServices,
-  type Logger,
-  type Service,
-} from '@celeriac/runtime'
-import type { AdminToken, RunningScheduler } from '@celeriac/scheduler'
+import { createMetrics, createSteadyClock, runServices, type Logger, type Service } from '@celeriac/runtime'
+import type { AdminToken } from '@celeriac/scheduler'
 import { schedulerConfigSchema } from '@celeriac/scheduler/config'
 import type { MigrationStatus } from '@celeriac/store'
 import type { RunningWorker } from '@celeriac/worker'
@@ -15,7 +7,6 @@ import { workerConfigSchema } from '@celeriac/worker/config'
 import { join } from 'node:path'
 import { printJson, printJsonLine, withJson, type AddCommands, type Cli } from '../cli.ts'
 import { ApiClient } from '../client/api-client.ts'
-import { noteServer } from '../client/admin-token-file.ts'
 import { readSettings } from '../config.ts'
 import { installedAlgorithms } from '../installed-algorithms.ts'
 import type { Io } from '../io.ts'
@@ -71,8 +62,7 @@ export const serviceCommands: AddCommands = (program, cli) => {
       closeNewFiles(config)
       const { buildTopology, createAmqpBroker } = await import('@celeriac/broker')
       const { createPgStore, storeMeter } = await import('@celeriac/store')
-      const { adminToken, retentionPolicyOf, runLimitsOf, startScheduler } =
-        await import('@celeriac/scheduler')
+      const { schedulerService } = await import('../services/scheduler-service.ts')
       const topology = buildTopology({ prefix: config.queuePrefix, executors: config.executors })
       const metrics = createMetrics()
       const store = createPgStore({ url: config.databaseUrl, logger, onOperation: storeMeter(metrics) })
@@ -84,49 +74,29 @@ export const serviceCommands: AddCommands = (program, cli) => {
         logger,
       })
       const algorithms = await installedAlgorithms(config.algorithmsDir)
-      let token: AdminToken | null = null
-      let scheduler: RunningScheduler | null = null
+      const clock = createSteadyClock()
+      const scheduler = schedulerService(config, {
+        store,
+        broker,
+        topology,
+        algorithms,
+        logger,
+        clock,
+        metrics,
+      })
       const services: Service[] = [
         dataDirectoryService(config, logger),
         { name: 'store', start: () => store.start(), stop: () => store.stop() },
         { name: 'broker', start: () => broker.start(), stop: () => broker.stop() },
-        {
-          name: 'scheduler',
-          start: async () => {
-            token = await adminToken(config)
-            scheduler = await startScheduler({
-              store,
-              broker,
-              topology,
-              algorithms,
-              artifacts: artifactLayout(artifactRootUrl(config)),
-              logger,
-              clock: createSteadyClock(),
-              retention: retentionPolicyOf(config),
-              metrics,
-              http: { host: config.httpHost, port: config.httpPort },
-              limits: runLimitsOf(config),
-              minFreeBytes: config.minFreeDiskMib * 1_048_576,
-              token: token.token,
-              isRegistrationOpen: config.registration === 'open',
-              registeredRole: config.registrationRole,
-              isArticlesJsonDouble: config.compatDoubleJson,
-              corsOrigins: config.corsOrigins,
-              isBehindProxy: config.trustProxy,
-              invocationsModel: config.invocationsModel,
-              version: cliVersion,
-            })
-            await noteServer(config.dataDir, { url: scheduler.url, token })
-          },
-          stop: async () => scheduler?.stop(),
-        },
+        scheduler,
       ]
       await run(services, logger, cli, () => {
+        const { url, token } = scheduler.entrance()
         if (flags['json'] === true) {
-          printJsonLine(io, readyReport('scheduler', { url: scheduler?.url, tokenFile: token?.file }))
+          printJsonLine(io, readyReport('scheduler', { url, tokenFile: token.file }))
           return
         }
-        io.out(`scheduler is ready at ${scheduler?.url ?? ''}`)
+        io.out(`scheduler is ready at ${url}`)
         printToken(token, io)
       })
     })
@@ -208,14 +178,14 @@ const readyReport = (
     name,
     tokenFile,
   }: {
-    readonly url: string | null | undefined
+    readonly url: string | null
     readonly name?: string | undefined
-    readonly tokenFile?: string | null | undefined
+    readonly tokenFile?: string | null
   },
 ) => ({
   service,
   version: cliVersion,
-  url: url ?? null,
+  url,
   name: name ?? null,
   token_file: tokenFile ?? null,
 })
@@ -238,8 +208,8 @@ function printConsole(client: ApiClient, io: Io): void {
   )
 }
 
-function printToken(token: AdminToken | null, io: Io): void {
-  if (token === null || token.file === null) return
+function printToken(token: AdminToken, io: Io): void {
+  if (token.file === null) return
   io.out(token.isNew ? `  admin token: written to ${token.file}` : `  admin token: in ${token.file}`)
 }
 

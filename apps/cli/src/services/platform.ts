@@ -12,8 +12,6 @@ import {
 } from '@celeriac/broker'
 import type { Broker, Store } from '@celeriac/core'
 import {
-  artifactLayout,
-  artifactRootUrl,
   createMetrics,
   createSteadyClock,
   startServices,
@@ -22,35 +20,22 @@ import {
   type MetricsRegistry,
   type Service,
 } from '@celeriac/runtime'
-import {
-  adminToken,
-  retentionPolicyOf,
-  runLimitsOf,
-  startScheduler,
-  type AdminToken,
-  type RunningScheduler,
-} from '@celeriac/scheduler'
 import { createPgliteStore, createPgStore, storeMeter } from '@celeriac/store'
 import { ownExecutorsOf, startWorker, type RunningWorker } from '@celeriac/worker'
 import { join } from 'node:path'
-import { noteServer } from '../client/admin-token-file.ts'
 import { installedAlgorithms } from '../installed-algorithms.ts'
 import { cliVersion } from '../version.ts'
 import { closeNewFiles, dataDirectoryService } from './data-directory.ts'
+import { schedulerService, type Entrance } from './scheduler-service.ts'
 import type { StandaloneConfig } from './standalone-config.ts'
 
 export interface Platform {
   readonly services: readonly Service[]
-  /** Address and admin token of the API; throws before the scheduler has started. */
+  /** Gives the address and admin token of the API, and throws before the scheduler has started. */
   readonly entrance: () => Entrance
 }
 
-export interface Entrance {
-  readonly url: string
-  readonly token: AdminToken
-}
-
-/** The parts as services, not started yet. */
+/** Builds the parts as services, and starts none of them. */
 export async function buildPlatform(config: StandaloneConfig, logger: Logger): Promise<Platform> {
   closeNewFiles(config)
   const topology = buildTopology({ prefix: config.queuePrefix, executors: ownExecutorsOf(config) })
@@ -63,47 +48,15 @@ export async function buildPlatform(config: StandaloneConfig, logger: Logger): P
   const connect = brokerFactory(config, topology, logger)
   const schedulerBroker = connect('scheduler')
   const workerBroker = connect('worker')
-  let entrance: Entrance | null = null
-  let scheduler: RunningScheduler | null = null
+  const parts = { store, broker: schedulerBroker, topology, algorithms, logger, clock, metrics }
+  const scheduler = schedulerService(config, { ...parts, hasWorker: true })
   let worker: RunningWorker | null = null
   const services: Service[] = [
     dataDirectoryService(config, logger),
     { name: 'store', start: () => store.start(), stop: () => store.stop() },
     { name: 'scheduler-broker', start: () => schedulerBroker.start(), stop: () => schedulerBroker.stop() },
     { name: 'worker-broker', start: () => workerBroker.start(), stop: () => workerBroker.stop() },
-    {
-      name: 'scheduler',
-      start: async () => {
-        // Only now, so that a start that fails has not used up the one time that the token is announced.
-        const token = await adminToken(config)
-        scheduler = await startScheduler({
-          store,
-          broker: schedulerBroker,
-          topology,
-          algorithms,
-          artifacts: artifactLayout(artifactRootUrl(config)),
-          logger,
-          clock,
-          retention: retentionPolicyOf(config),
-          metrics,
-          http: { host: config.httpHost, port: config.httpPort },
-          limits: runLimitsOf(config),
-          minFreeBytes: config.minFreeDiskMib * 1_048_576,
-          token: token.token,
-          isRegistrationOpen: config.registration === 'open',
-          registeredRole: config.registrationRole,
-          isArticlesJsonDouble: config.compatDoubleJson,
-          corsOrigins: config.corsOrigins,
-          isBehindProxy: config.trustProxy,
-          invocationsModel: config.invocationsModel,
-          version: cliVersion,
-          hasWorker: true,
-        })
-        entrance = { url: scheduler.url, token }
-        await noteServer(config.dataDir, entrance)
-      },
-      stop: async () => scheduler?.stop(),
-    },
+    scheduler,
     {
       name: 'worker',
       start: async () => {
@@ -122,13 +75,7 @@ export async function buildPlatform(config: StandaloneConfig, logger: Logger): P
       abort: async () => worker?.abort(),
     },
   ]
-  return {
-    services,
-    entrance: () => {
-      if (entrance === null) throw new Error('the scheduler has not started')
-      return entrance
-    },
-  }
+  return { services, entrance: scheduler.entrance }
 }
 
 /** Everything that one process can serve: the executors, and with `--import` the queue of plain tasks. */

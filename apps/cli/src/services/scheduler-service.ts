@@ -1,0 +1,52 @@
+import { artifactLayout, artifactRootUrl, type Service } from '@celeriac/runtime'
+import { adminToken, retentionPolicyOf, runLimitsOf, startScheduler } from '@celeriac/scheduler'
+import type { AdminToken, RunningScheduler, SchedulerParts, schedulerConfigSchema } from '@celeriac/scheduler'
+import { noteServer } from '../client/admin-token-file.ts'
+import { cliVersion } from '../version.ts'
+import type { StandaloneConfig } from './standalone-config.ts'
+
+export interface Entrance {
+  readonly url: string
+  readonly token: AdminToken
+}
+
+type GivenPart = 'store' | 'broker' | 'topology' | 'algorithms' | 'logger' | 'clock' | 'metrics' | 'hasWorker'
+
+/** Settings reach a scheduler in this one way, whether it has a process of its own or shares one with a worker. */
+export function schedulerService(
+  config: Pick<StandaloneConfig, keyof typeof schedulerConfigSchema>,
+  parts: Pick<SchedulerParts, GivenPart>,
+): Service & { readonly entrance: () => Entrance } {
+  let entrance: Entrance | null = null
+  let scheduler: RunningScheduler | null = null
+  return {
+    name: 'scheduler',
+    start: async () => {
+      // The token is made this late, so that a start that fails has not used up the one time that it is announced.
+      const token = await adminToken(config)
+      scheduler = await startScheduler({
+        ...parts,
+        artifacts: artifactLayout(artifactRootUrl(config)),
+        retention: retentionPolicyOf(config),
+        http: { host: config.httpHost, port: config.httpPort },
+        limits: runLimitsOf(config),
+        minFreeBytes: config.minFreeDiskMib * 1_048_576,
+        token: token.token,
+        isRegistrationOpen: config.registration === 'open',
+        registeredRole: config.registrationRole,
+        isArticlesJsonDouble: config.compatDoubleJson,
+        corsOrigins: config.corsOrigins,
+        isBehindProxy: config.trustProxy,
+        invocationsModel: config.invocationsModel,
+        version: cliVersion,
+      })
+      entrance = { url: scheduler.url, token }
+      await noteServer(config.dataDir, entrance)
+    },
+    stop: async () => scheduler?.stop(),
+    entrance: () => {
+      if (entrance === null) throw new Error('the scheduler has not started')
+      return entrance
+    },
+  }
+}
