@@ -1,5 +1,6 @@
 import { isIPv6 } from 'node:net'
 import { AppError, type Clock, type Instant } from '@celeriac/core'
+import { RecentMap } from '@celeriac/runtime'
 
 interface Limit {
   /** Failures that cost nothing: people mistype. */
@@ -30,7 +31,7 @@ interface Failures {
  */
 export class LoginThrottle {
   readonly #clock: Clock
-  readonly #failures = new Map<string, Failures>()
+  readonly #failures = new RecentMap<string, Failures>(mostKeys)
 
   constructor(clock: Clock) {
     this.#clock = clock
@@ -83,11 +84,7 @@ export class LoginThrottle {
     const now = this.#clock.now()
     const known = this.#failures.get(key)
     const count = known === undefined || now - known.lastAt > forgetMs ? 1 : known.count + 1
-    // Taken out and put in again: the first of the map is the one that was quiet for longest.
-    this.#failures.delete(key)
     this.#failures.set(key, { count, lastAt: now })
-    const [oldest] = this.#failures.keys()
-    if (this.#failures.size > mostKeys && oldest !== undefined) this.#failures.delete(oldest)
   }
 }
 

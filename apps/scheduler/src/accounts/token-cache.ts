@@ -1,4 +1,5 @@
 import type { Clock, Instant } from '@celeriac/core'
+import { RecentMap } from '@celeriac/runtime'
 import type { Caller } from './caller.ts'
 
 /**
@@ -11,7 +12,7 @@ const mostTokens = 10_000
 /** Callers by the digest of their tokens, for a few seconds. */
 export class TokenCache {
   readonly #clock: Clock
-  readonly #callers = new Map<string, { readonly caller: Caller; readonly until: Instant }>()
+  readonly #callers = new RecentMap<string, { readonly caller: Caller; readonly until: Instant }>(mostTokens)
   #generation = 0
 
   constructor(clock: Clock) {
@@ -36,10 +37,7 @@ export class TokenCache {
   keep(digest: string, caller: Caller, remainingMs: number | null, generation: number): void {
     if (generation !== this.#generation) return
     const until = this.#clock.now() + Math.min(believedMs, remainingMs ?? believedMs)
-    this.#callers.delete(digest)
     this.#callers.set(digest, { caller, until })
-    const [oldest] = this.#callers.keys()
-    if (this.#callers.size > mostTokens && oldest !== undefined) this.#callers.delete(oldest)
   }
 
   clear(): void {

@@ -2,6 +2,16 @@ import { mlflowErrorSchema, v2ErrorSchema } from '@celeriac/contracts'
 import { errorCodes, type AppError, type JsonObject } from '@celeriac/core'
 import type { ErrorForm } from '../http/error-form.ts'
 
+/** A request to score rows may fail with these codes, in either protocol. */
+export const scoringErrors = [
+  'NOT_FOUND_MODEL',
+  'CONFLICT_MODEL_ARCHIVED',
+  'VALIDATION_ROW_INVALID',
+  'TASK_ARTIFACT_NOT_FOUND',
+  'PREDICT_DEADLINE',
+  'PREDICT_SHED',
+] as const
+
 const statusOf: ErrorForm['statusOf'] = (code) => errorCodes[code].status
 
 /** Errors of the Open Inference Protocol: one text, which names every problem. */

@@ -1,13 +1,11 @@
 import type { DatasetPreviewView } from '@celeriac/contracts'
 import type { DatasetRecord } from '@celeriac/core'
-import { pathOf } from '@celeriac/runtime'
-import path from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { RecentMap, pathOf } from '@celeriac/runtime'
+import { entryBeside } from '../threads/thread-entry.ts'
 import { inThread, ReadingQueue, smallBytes } from '../tables/reading-queue.ts'
 import { makePreview } from './preview/make-preview.ts'
 
-/** Beside this file, compiled or not. */
-const entry = new URL(`./preview-thread${path.extname(fileURLToPath(import.meta.url))}`, import.meta.url)
+const entry = entryBeside(import.meta.url, 'preview-thread')
 const mostKept = 32
 
 /**
@@ -15,7 +13,7 @@ const mostKept = 32
  * kept: the file of a data set never changes.
  */
 export class DatasetPreviews {
-  readonly #kept = new Map<string, Promise<DatasetPreviewView>>()
+  readonly #kept = new RecentMap<string, Promise<DatasetPreviewView>>(mostKept)
   readonly #queue = new ReadingQueue()
 
   /** Throws LIMIT_DOCUMENTS while too many are wanted at once. */
@@ -25,15 +23,9 @@ export class DatasetPreviews {
     const known = this.#kept.get(key)
     if (known !== undefined) return known
     const made = this.#queue.add(() => preview(dataset))
-    this.#keep(key, made)
+    this.#kept.set(key, made)
+    made.catch(() => this.#kept.delete(key))
     return made
-  }
-
-  #keep(key: string, preview: Promise<DatasetPreviewView>): void {
-    this.#kept.set(key, preview)
-    preview.catch(() => this.#kept.delete(key))
-    const [oldest] = this.#kept.keys()
-    if (this.#kept.size > mostKept && oldest !== undefined) this.#kept.delete(oldest)
   }
 }
 

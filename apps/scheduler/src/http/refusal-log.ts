@@ -1,5 +1,5 @@
 import type { Clock, ErrorCode, Instant } from '@celeriac/core'
-import type { Logger } from '@celeriac/runtime'
+import { RecentMap, type Logger } from '@celeriac/runtime'
 
 /** An address that was quiet for so long begins anew. */
 const forgetMs = 10 * 60_000
@@ -20,7 +20,7 @@ export interface Refusal {
 export class RefusalLog {
   readonly #clock: Clock
   readonly #logger: Logger
-  readonly #addresses = new Map<string, { count: number; lastAt: Instant }>()
+  readonly #addresses = new RecentMap<string, { count: number; lastAt: Instant }>(mostAddresses)
   #minute = { since: 0, lines: 0, unlogged: 0 }
 
   constructor({ clock, logger }: { readonly clock: Clock; readonly logger: Logger }) {
@@ -41,11 +41,7 @@ export class RefusalLog {
     const now = this.#clock.now()
     const known = this.#addresses.get(address)
     const count = known === undefined || now - known.lastAt > forgetMs ? 1 : known.count + 1
-    // Taken out and put in again: the first of the map is the one that was quiet for longest.
-    this.#addresses.delete(address)
     this.#addresses.set(address, { count, lastAt: now })
-    const [oldest] = this.#addresses.keys()
-    if (this.#addresses.size > mostAddresses && oldest !== undefined) this.#addresses.delete(oldest)
     return count
   }
 

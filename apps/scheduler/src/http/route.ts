@@ -132,7 +132,7 @@ export interface RouteSpec<P, Q, B> {
   /** Called so often that it is found without a router; only in the very spelling of its path. @default false */
   readonly isDirect?: boolean
   /** Throws to refuse a request before its body is read: where that costs next to nothing. */
-  refuse?(input: Pick<RouteInput<P, Q, B>, 'params' | 'query' | 'headers'>, deps: ApiDeps): void
+  refuse?(input: NoInfer<Pick<RouteInput<P, Q, B>, 'params' | 'query' | 'headers'>>, deps: ApiDeps): void
   /**
    * The error that answers any request now of whoever may use the route, whatever it asks for: given before anything
    * else is looked at, so that refusals leave the machine to those that are answered. Of direct routes alone; path and

@@ -6,7 +6,7 @@ import {
   type Prediction,
 } from '@celeriac/contracts'
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
-import { mlflowErrorForm } from '../error-forms.ts'
+import { mlflowErrorForm, scoringErrors } from '../error-forms.ts'
 import { csvRows } from '../../models/rows/csv-rows.ts'
 import { invocationBody, type Invocation } from './invocation-body.ts'
 import { invocationRows } from '../../models/rows/invocation-rows.ts'
@@ -22,46 +22,38 @@ import { predictHeaderSpec } from '../../models/routes/predict-header-spec.ts'
 import {
   gone,
   answerBody,
-  modelOverload,
   predictHeaders,
   predictionsOf,
+  refusalsByModel,
   stickyKeyOf,
 } from '../../models/routes/predict.ts'
 import { timeoutSOf } from '../../models/routes/predict-timeout.ts'
 
-const description =
-  'The body has exactly one of `dataframe_split`, `dataframe_records`, `instances` and `inputs`, or it is CSV with a header.'
-const answers = {
-  200: { description: 'One prediction per row, in order', schema: mlflowAnswerSchema },
+const mlflowRoute = { tag: 'inference', errorForm: mlflowErrorForm } as const
+const statusRoute = { ...mlflowRoute, method: 'get', access: 'public', errors: [] } as const
+const invocationRoute = {
+  ...mlflowRoute,
+  method: 'post',
+  description:
+    'The body has exactly one of `dataframe_split`, `dataframe_records`, `instances` and `inputs`, or it is CSV with a header.',
+  access: 'viewer',
+  headers: predictHeaderSpec,
+  body: invocationBody,
+  answers: { 200: { description: 'One prediction per row, in order', schema: mlflowAnswerSchema } },
+  errors: scoringErrors,
+  isDirect: true,
 } as const
-const errors = [
-  'NOT_FOUND_MODEL',
-  'CONFLICT_MODEL_ARCHIVED',
-  'VALIDATION_ROW_INVALID',
-  'TASK_ARTIFACT_NOT_FOUND',
-  'PREDICT_DEADLINE',
-  'PREDICT_SHED',
-] as const
 const plain = { 'content-type': 'text/plain; charset=utf-8' }
 
-/** What MLflow's scoring server answers. */
+/** These routes answer as MLflow's scoring server does. */
 export const mlflowRoutes: readonly Route[] = [
   defineRoute({
-    method: 'post',
+    ...invocationRoute,
     path: '/invocations',
     operationId: 'invocations',
-    tag: 'inference',
-    errorForm: mlflowErrorForm,
     summary:
       'Scores rows with the model of the installation, or the one that is named, as MLflow’s scoring server.',
-    description,
-    access: 'viewer',
     query: mlflowQuerySchema,
-    headers: predictHeaderSpec,
-    body: invocationBody,
-    answers,
-    errors: [...errors],
-    isDirect: true,
     overload: ({ query }, deps) => {
       const name = query['model'] ?? deps.invocationsModel?.name
       return typeof name === 'string' ? (deps.predictions?.overload(name) ?? null) : null
@@ -83,24 +75,13 @@ export const mlflowRoutes: readonly Route[] = [
     },
   }),
   defineRoute({
-    method: 'post',
+    ...invocationRoute,
     path: '/api/v1/models/{name}/invocations',
     operationId: 'invokeModel',
-    tag: 'inference',
-    errorForm: mlflowErrorForm,
     summary: 'Scores rows with a model, as MLflow’s scoring server.',
-    description,
-    access: 'viewer',
     params: modelParams,
     query: predictQuerySchema,
-    headers: predictHeaderSpec,
-    body: invocationBody,
-    answers,
-    errors: [...errors],
-    isDirect: true,
-    overload: modelOverload,
-    refuse: ({ params: { name }, query: { timeout }, headers }, { predictions }) =>
-      predictions?.refuse(name, timeoutSOf(headers, timeout) * 1_000),
+    ...refusalsByModel,
     handle({ params: { name }, query: { version, alias, timeout }, body, headers, request }, deps) {
       return invoke(
         { name, ...named({ version, alias }) },
@@ -111,28 +92,20 @@ export const mlflowRoutes: readonly Route[] = [
   }),
   ...(['/ping', '/health'] as const).map((path) =>
     defineRoute({
-      method: 'get',
+      ...statusRoute,
       path,
       operationId: path === '/ping' ? 'mlflowPing' : 'mlflowHealth',
-      tag: 'inference',
-      errorForm: mlflowErrorForm,
       summary: 'The process answers, as MLflow’s scoring server says it: with a line break.',
-      access: 'public',
       answers: { 200: { description: 'Alive', contentType: 'text/plain' } },
-      errors: [],
       handle: () => ({ status: 200, headers: plain, body: '\n' }),
     }),
   ),
   defineRoute({
-    method: 'get',
+    ...statusRoute,
     path: '/version',
     operationId: 'mlflowVersion',
-    tag: 'inference',
-    errorForm: mlflowErrorForm,
     summary: 'The version of Celeriac, where MLflow’s scoring server tells its own.',
-    access: 'public',
     answers: { 200: { description: 'The version', contentType: 'text/plain' } },
-    errors: [],
     handle: (_input, { version }) => ({ status: 200, headers: plain, body: version }),
   }),
 ]

@@ -2,6 +2,9 @@ import { textSchema, v2VersionSchema } from '@celeriac/contracts'
 import { AppError } from '@celeriac/core'
 import { z } from 'zod'
 import type { ModelAddress } from '../../models/predict/predict-service.ts'
+import { v2ErrorForm } from '../error-forms.ts'
+
+export const v2Route = { tag: 'inference', errorForm: v2ErrorForm } as const
 
 const modelName = textSchema(300).describe('Name of the model.')
 

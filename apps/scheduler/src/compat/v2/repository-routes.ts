@@ -8,14 +8,13 @@ import {
 } from '@celeriac/contracts'
 import { AppError, type ModelVersionRecord } from '@celeriac/core'
 import type { z } from 'zod'
-import { v2ErrorForm } from '../error-forms.ts'
 import { parseLenientJson } from '../../models/rows/lenient-json.ts'
 import { readProtocolBody } from '../../models/rows/protocol-body.ts'
 import { v2StatisticsView } from './model-view.ts'
 import type { ApiDeps } from '../../api/api-deps.ts'
 import { checkInput } from '../../http/check-input.ts'
 import { defineRoute, type BodyReader, type Route } from '../../http/route.ts'
-import { addressOf, v2ModelParams, withAndWithoutVersion } from './paths.ts'
+import { addressOf, v2ModelParams, v2Route, withAndWithoutVersion } from './paths.ts'
 import { predictionsOf } from '../../models/routes/predict.ts'
 
 const pageSize = 200
@@ -39,14 +38,32 @@ const repositoryBody = <S extends z.ZodType>(schema: S): BodyReader<z.output<S>>
   },
 })
 
+const memoryRoute = (verb: 'load' | 'unload', operationId: string, summary: string): Route =>
+  defineRoute({
+    ...v2Route,
+    method: 'post',
+    path: `/v2/repository/models/{name}/${verb}`,
+    operationId,
+    summary,
+    access: 'editor',
+    audit: { action: `model.${verb}`, target: ({ name }) => name },
+    params: v2ModelParams,
+    body: repositoryBody(v2RepositoryBodySchema),
+    answers: { 200: { description: 'They are told', schema: v2RepositoryAnswerSchema } },
+    errors: ['NOT_FOUND_MODEL', 'BROKER_UNAVAILABLE', 'PREDICT_SHED'],
+    async handle({ params }, deps) {
+      await memoryOf(deps)[verb](params.name)
+      return { status: 200, body: {} }
+    },
+  })
+
 /** The repository and statistics extensions of the Open Inference Protocol. */
 export const inferenceRepositoryRoutes: readonly Route[] = [
   defineRoute({
+    ...v2Route,
     method: 'post',
     path: '/v2/repository/index',
     operationId: 'v2Index',
-    tag: 'inference',
-    errorForm: v2ErrorForm,
     summary: 'Lists model versions, by name and number.',
     access: 'viewer',
     body: repositoryBody(v2IndexBodySchema),
@@ -57,48 +74,17 @@ export const inferenceRepositoryRoutes: readonly Route[] = [
       return { status: 200, body: index.filter(({ state }) => body.ready !== true || state === 'READY') }
     },
   }),
+  memoryRoute('load', 'v2Load', 'Has all predict workers load and warm the versions that serve the model.'),
+  memoryRoute(
+    'unload',
+    'v2Unload',
+    'Has all predict workers drop the model from memory. The next request loads it again.',
+  ),
   defineRoute({
-    method: 'post',
-    path: '/v2/repository/models/{name}/load',
-    operationId: 'v2Load',
-    tag: 'inference',
-    errorForm: v2ErrorForm,
-    summary: 'Has all predict workers load and warm the versions that serve the model.',
-    access: 'editor',
-    audit: { action: 'model.load', target: ({ name }) => name },
-    params: v2ModelParams,
-    body: repositoryBody(v2RepositoryBodySchema),
-    answers: { 200: { description: 'They are told', schema: v2RepositoryAnswerSchema } },
-    errors: ['NOT_FOUND_MODEL', 'BROKER_UNAVAILABLE', 'PREDICT_SHED'],
-    async handle({ params }, deps) {
-      await memoryOf(deps).load(params.name)
-      return { status: 200, body: {} }
-    },
-  }),
-  defineRoute({
-    method: 'post',
-    path: '/v2/repository/models/{name}/unload',
-    operationId: 'v2Unload',
-    tag: 'inference',
-    errorForm: v2ErrorForm,
-    summary: 'Has all predict workers drop the model from memory. The next request loads it again.',
-    access: 'editor',
-    audit: { action: 'model.unload', target: ({ name }) => name },
-    params: v2ModelParams,
-    body: repositoryBody(v2RepositoryBodySchema),
-    answers: { 200: { description: 'They are told', schema: v2RepositoryAnswerSchema } },
-    errors: ['NOT_FOUND_MODEL', 'BROKER_UNAVAILABLE', 'PREDICT_SHED'],
-    async handle({ params }, deps) {
-      await memoryOf(deps).unload(params.name)
-      return { status: 200, body: {} }
-    },
-  }),
-  defineRoute({
+    ...v2Route,
     method: 'get',
     path: '/v2/models/stats',
     operationId: 'v2AllStatistics',
-    tag: 'inference',
-    errorForm: v2ErrorForm,
     summary: 'Requests, rows and times of all model versions, since this scheduler started.',
     access: 'viewer',
     answers: { 200: { description: 'The statistics', schema: v2StatisticsSchema } },
@@ -109,11 +95,10 @@ export const inferenceRepositoryRoutes: readonly Route[] = [
   }),
   ...withAndWithoutVersion(({ path, params, suffix }) =>
     defineRoute({
+      ...v2Route,
       method: 'get',
       path: `${path}/stats`,
       operationId: `v2Statistics${suffix}`,
-      tag: 'inference',
-      errorForm: v2ErrorForm,
       summary: 'Requests, rows and times of a model, since this scheduler started.',
       access: 'viewer',
       params,

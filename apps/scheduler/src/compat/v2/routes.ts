@@ -6,19 +6,19 @@ import {
   v2ReadySchema,
   v2ServerSchema,
 } from '@celeriac/contracts'
-import { v2ErrorForm } from '../error-forms.ts'
+import { scoringErrors } from '../error-forms.ts'
 import { infer } from './infer.ts'
 import { inferBody } from './infer-body.ts'
 import { v2ModelView } from './model-view.ts'
 import { defineRoute, type Route } from '../../http/route.ts'
-import { addressOf, withAndWithoutVersion } from './paths.ts'
+import { addressOf, v2Route, withAndWithoutVersion } from './paths.ts'
 import { predictHeaderSpec } from '../../models/routes/predict-header-spec.ts'
 import {
   gone,
   answerBody,
-  modelOverload,
   predictHeaders,
   predictionsOf,
+  refusalsByModel,
   stickyKeyOf,
 } from '../../models/routes/predict.ts'
 import { timeoutQuery, timeoutSOf } from '../../models/routes/predict-timeout.ts'
@@ -31,11 +31,10 @@ const mostVersions = 200
 /** The Open Inference Protocol, V2: server, models and inference. The repository has a file of its own. */
 export const inferenceRoutes: readonly Route[] = [
   defineRoute({
+    ...v2Route,
     method: 'get',
     path: '/v2',
     operationId: 'v2Server',
-    tag: 'inference',
-    errorForm: v2ErrorForm,
     summary: 'What this server is, in the words of the Open Inference Protocol.',
     access: 'viewer',
     answers: { 200: { description: 'The server', schema: v2ServerSchema } },
@@ -43,11 +42,10 @@ export const inferenceRoutes: readonly Route[] = [
     handle: (_input, { version }) => ({ status: 200, body: { name: 'celeriac', version, extensions } }),
   }),
   defineRoute({
+    ...v2Route,
     method: 'get',
     path: '/v2/health/live',
     operationId: 'v2Live',
-    tag: 'inference',
-    errorForm: v2ErrorForm,
     summary: 'The process answers, as `/healthz`.',
     access: 'public',
     answers: { 200: { description: 'Alive', schema: v2LiveSchema } },
@@ -55,11 +53,10 @@ export const inferenceRoutes: readonly Route[] = [
     handle: () => ({ status: 200, body: { live: true } }),
   }),
   defineRoute({
+    ...v2Route,
     method: 'get',
     path: '/v2/health/ready',
     operationId: 'v2Ready',
-    tag: 'inference',
-    errorForm: v2ErrorForm,
     summary: 'Predictions can be had here: as `/readyz`, and a worker takes them.',
     access: 'public',
     answers: {
@@ -75,11 +72,10 @@ export const inferenceRoutes: readonly Route[] = [
   }),
   ...withAndWithoutVersion(({ path, params, suffix }) =>
     defineRoute({
+      ...v2Route,
       method: 'get',
       path,
       operationId: `v2Model${suffix}`,
-      tag: 'inference',
-      errorForm: v2ErrorForm,
       summary: 'Inputs and outputs of a model, one input per column.',
       access: 'viewer',
       params,
@@ -102,11 +98,10 @@ export const inferenceRoutes: readonly Route[] = [
   ),
   ...withAndWithoutVersion(({ path, params, suffix }) =>
     defineRoute({
+      ...v2Route,
       method: 'get',
       path: `${path}/ready`,
       operationId: `v2Model${suffix}Ready`,
-      tag: 'inference',
-      errorForm: v2ErrorForm,
       summary:
         'Whether the model can be asked: not when it is archived, lacks a file, or no worker takes predictions.',
       access: 'viewer',
@@ -122,11 +117,10 @@ export const inferenceRoutes: readonly Route[] = [
   ),
   ...withAndWithoutVersion(({ path, params, suffix }) =>
     defineRoute({
+      ...v2Route,
       method: 'post',
       path: `${path}/infer`,
       operationId: `v2Infer${suffix}`,
-      tag: 'inference',
-      errorForm: v2ErrorForm,
       summary: 'Scores rows that are sent as tensors, synchronously.',
       description: [
         'One tensor `[n, f]` in the order of the model’s inputs, or one `[n]` or `[n, 1]` per input. Tensors may be sent and',
@@ -145,18 +139,9 @@ export const inferenceRoutes: readonly Route[] = [
           binaryType: 'application/octet-stream',
         },
       },
-      errors: [
-        'NOT_FOUND_MODEL',
-        'CONFLICT_MODEL_ARCHIVED',
-        'VALIDATION_ROW_INVALID',
-        'TASK_ARTIFACT_NOT_FOUND',
-        'PREDICT_DEADLINE',
-        'PREDICT_SHED',
-      ],
+      errors: scoringErrors,
       isDirect: true,
-      overload: modelOverload,
-      refuse: ({ params: { name }, query: { timeout }, headers }, { predictions }) =>
-        predictions?.refuse(name, timeoutSOf(headers, timeout) * 1_000),
+      ...refusalsByModel,
       async handle({ params: place, query: { timeout }, body, headers, request }, deps) {
         // The deadline counts from the request's arrival, as in every protocol.
         const startedAt = deps.clock.now()

@@ -1,6 +1,6 @@
 import { modelSignatureSchema, type ModelSignature } from '@celeriac/contracts'
 import { AppError, type ModelVersionRecord } from '@celeriac/core'
-import type { ArtifactLayout } from '@celeriac/runtime'
+import { RecentMap, type ArtifactLayout } from '@celeriac/runtime'
 import { readSidecar } from '../../read-sidecar.ts'
 
 const mostKept = 1_000
@@ -11,7 +11,7 @@ const mostKept = 1_000
  */
 export class Signatures {
   readonly #artifacts: Pick<ArtifactLayout, 'root'>
-  readonly #kept = new Map<string, ModelSignature | Promise<ModelSignature>>()
+  readonly #kept = new RecentMap<string, ModelSignature | Promise<ModelSignature>>(mostKept)
 
   constructor(artifacts: Pick<ArtifactLayout, 'root'>) {
     this.#artifacts = artifacts
@@ -36,8 +36,6 @@ export class Signatures {
 
   #keep<S extends ModelSignature | Promise<ModelSignature>>(key: string, signature: S): S {
     this.#kept.set(key, signature)
-    const [oldest] = this.#kept.keys()
-    if (this.#kept.size > mostKept && oldest !== undefined) this.#kept.delete(oldest)
     return signature
   }
 

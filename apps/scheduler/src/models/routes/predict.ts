@@ -20,6 +20,20 @@ import { timeoutSOf } from './predict-timeout.ts'
 
 const stickyKeySchema = textSchema(200)
 
+interface RequestHead {
+  readonly params: { readonly name: string }
+  readonly query: { readonly timeout?: number | undefined }
+  readonly headers: IncomingHttpHeaders
+}
+
+/** Routes with the name of a model in their path shed load in this way, before they read a body. */
+export const refusalsByModel = {
+  overload: ({ params: { name } }: GivenUrl, { predictions }: ApiDeps): AppError | null =>
+    predictions?.overload(String(name)) ?? null,
+  refuse: ({ params, query, headers }: RequestHead, { predictions }: ApiDeps): void =>
+    predictions?.refuse(params.name, timeoutSOf(headers, query.timeout) * 1_000),
+}
+
 export const predictRoutes: readonly Route[] = [
   defineRoute({
     method: 'post',
@@ -56,9 +70,7 @@ export const predictRoutes: readonly Route[] = [
       'PREDICT_DEADLINE',
       'PREDICT_SHED',
     ],
-    overload: modelOverload,
-    refuse: ({ params: { name }, query: { timeout }, headers }, { predictions }) =>
-      predictions?.refuse(name, timeoutSOf(headers, timeout) * 1_000),
+    ...refusalsByModel,
     async handle({ params: { name }, query, body, headers, request }, deps) {
       // The deadline counts from the request's arrival: finding the model is part of the caller's wait.
       const startedAt = deps.clock.now()
@@ -99,11 +111,6 @@ export const predictRoutes: readonly Route[] = [
     },
   }),
 ]
-
-/** For routes with the name of a model. */
-export function modelOverload({ params: { name } }: GivenUrl, { predictions }: ApiDeps): AppError | null {
-  return predictions?.overload(String(name)) ?? null
-}
 
 /** Whether the caller has gone. Asked now and then; an AbortSignal for every request would cost more than it saves. */
 export const gone = ({ socket }: IncomingMessage): { readonly aborted: boolean } => ({
