@@ -14,7 +14,7 @@ function setup() {
   const clock = new FakeClock()
   const setAside = new SetAside({ clock, logger: silentLogger() })
   const ownership = new Ownership()
-  ownership.gain(partitionOf(runId), 1)
+  ownership.takeOver(partitionOf(runId), 1)
   const intake = new EventApplier({
     ownership,
     setAside,

@@ -25,7 +25,7 @@ async function setup() {
   const broker = await connect()
   const peer = await connect()
   const ownership = new Ownership()
-  for (const partition of partitions) ownership.gain(partition, 1)
+  for (const partition of partitions) ownership.takeOver(partition, 1)
   const received: number[] = []
   const lost: number[] = []
   const scans: boolean[] = []
@@ -44,7 +44,7 @@ async function setup() {
     },
     onLost: (partition) => {
       lost.push(partition)
-      ownership.lose(partition)
+      ownership.giveUp(partition)
     },
     hasUnsettled: (partition) => unsettled.has(partition),
     onQueuedRuns: (_runIds, isAll) => scans.push(isAll),

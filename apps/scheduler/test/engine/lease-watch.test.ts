@@ -20,7 +20,7 @@ async function setup(change: Partial<OperatorTask> = {}) {
   await broker.start()
   onTestFinished(() => broker.stop())
   const ownership = new Ownership()
-  ownership.gain(partition, 1)
+  ownership.takeOver(partition, 1)
   const task = {
     ordinal: 0,
     state: 'running',

@@ -34,7 +34,7 @@ export class Ownership {
     return [...this.#epochs.keys()].toSorted((a, b) => a - b)
   }
 
-  gain(partition: number, epoch: number): void {
+  takeOver(partition: number, epoch: number): void {
     this.#epochs.set(partition, epoch)
   }
 
@@ -48,7 +48,7 @@ export class Ownership {
     this.#terms.set(partition, this.termOf(partition) + 1)
   }
 
-  lose(partition: number): boolean {
+  giveUp(partition: number): boolean {
     return this.#epochs.delete(partition)
   }
 }

@@ -50,7 +50,7 @@ export class Partitions {
     this.#runs.forgetPartition(partition)
     // Runs that are still `queued` wait for the scan, which takes up as many as there is room for.
     const runIds = await database.whileThere(() => store.listOpenRuns({ partition, startedOnly: true }))
-    ownership.gain(partition, epoch)
+    ownership.takeOver(partition, epoch)
     try {
       // mutation point: takeover-without-loading
       await this.#runs.loadAll(runIds)
@@ -63,7 +63,7 @@ export class Partitions {
   }
 
   giveUp(partition: number): void {
-    if (!this.#state.ownership.lose(partition)) return
+    if (!this.#state.ownership.giveUp(partition)) return
     this.#runs.forgetPartition(partition)
     this.#state.logger.info({ partition }, 'partition given up')
   }
