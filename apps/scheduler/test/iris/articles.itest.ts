@@ -1,4 +1,4 @@
-/** The articles' system over HTTP, shape for shape; the worker is played. What it computes: `test/e2e/iris.e2e.ts`. */
+/** The articles' system over HTTP, shape for shape; the worker is played. What it computes: `test/e2e/iris.slow.ts`. */
 import { AppError } from '@celeriac/core'
 import { newId, pathOf } from '@celeriac/runtime'
 import { cp, mkdir, writeFile } from 'node:fs/promises'

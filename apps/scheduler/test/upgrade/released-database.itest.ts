@@ -6,7 +6,7 @@ import { readFile } from 'node:fs/promises'
 import { migrate } from '@celeriac/store'
 import { createTestDatabase, type TestDatabase } from '@celeriac/testkit'
 import { expect, onTestFinished, test } from 'vitest'
-import { BeatHarness } from '../beat/beat-harness.ts'
+import { BeatHarness } from '../schedules/beat-harness.ts'
 import { EngineHarness } from '../engine/engine-harness.ts'
 import { migrateTo } from './old-scheduler.ts'
 
