@@ -106,7 +106,7 @@ export function SearchPopup({ label, placeholder, screen, find, onClose }: Searc
             aria-selected={item === chosen}
             aria-disabled={(item.whyNot ?? null) !== null || undefined}
             className={styles['option']}
-            data-tone={item.tone}
+            data-category={item.tone}
             title={item.whyNot ?? item.about}
             onClick={() => choose(item)}
           >

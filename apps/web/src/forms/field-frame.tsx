@@ -61,7 +61,7 @@ export function FieldFrame(props: FieldFrameProps) {
         'aria-invalid': isInvalid || undefined,
       })}
       <div id={`${id}-more`}>
-        <span className={styles['unseen']}>{description}</span>
+        <span className="unseen">{description}</span>
         <FaultLines faults={faults} />
       </div>
     </div>

@@ -37,11 +37,11 @@ export function RunTable({ label, runs, empty, chosen, choose, isShort = false }
       ? []
       : [
           {
-            title: <span className={styles['unseen']}>{t('list.choose')}</span>,
+            title: <span className="unseen">{t('list.choose')}</span>,
             width: '36px',
             cell: ({ id, dag_name: name }) => (
               <Checkbox
-                label={<span className={styles['unseen']}>{t('list.chooseRun', { name, id })}</span>}
+                label={<span className="unseen">{t('list.chooseRun', { name, id })}</span>}
                 isSelected={chosen.has(id)}
                 onChange={(isChosen) => choose(id, isChosen)}
               />

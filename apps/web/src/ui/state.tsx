@@ -40,7 +40,7 @@ export function State({ state, isShort = false }: { readonly state: AnyState; re
   return (
     <span className={styles['state']} data-tone={tone} title={isShort ? word : undefined}>
       <Icon size={14} aria-hidden className={state === 'running' ? styles['turning'] : undefined} />
-      {isShort ? <span className={styles['unseen']}>{word}</span> : word}
+      {isShort ? <span className="unseen">{word}</span> : word}
     </span>
   )
 }

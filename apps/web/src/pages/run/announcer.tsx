@@ -2,7 +2,6 @@ import type { RunView } from '@celeriac/contracts/http'
 import { useEffect, useRef, useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { countStates } from '../../run/run-changes.ts'
-import styles from './run.module.css'
 
 const everyMs = 5_000
 
@@ -23,7 +22,7 @@ export function Announcer({ run }: { readonly run: RunView }) {
     return () => clearInterval(timer)
   }, [])
   return (
-    <div aria-live="polite" className={styles['unseen']}>
+    <div aria-live="polite" className="unseen">
       {said}
     </div>
   )
