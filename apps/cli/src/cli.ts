@@ -38,3 +38,15 @@ export const printJson = (io: Io, value: unknown): void => io.out(JSON.stringify
 
 /** JSON for programs that read a stream: one document per line. */
 export const printJsonLine = (io: Io, value: unknown): void => io.out(JSON.stringify(value))
+
+/** Prints the value with `--json`, and otherwise the text or the lines that `describe` makes for people. */
+export function printResult(
+  io: Io,
+  { json }: { readonly json?: unknown },
+  value: unknown,
+  describe: () => string | Iterable<string>,
+): void {
+  if (json === true) return printJson(io, value)
+  const text = describe()
+  for (const line of typeof text === 'string' ? [text] : text) io.out(line)
+}

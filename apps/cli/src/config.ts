@@ -43,8 +43,6 @@ export const taskClientConfigSchema = {
   queuePrefix: serviceSettings.queuePrefix,
 } as const
 
-export type TaskClientConfig = ConfigOf<typeof taskClientConfigSchema>
-
 /** Of `call`, which may wait for a result. */
 export const callConfigSchema = {
   ...taskClientConfigSchema,

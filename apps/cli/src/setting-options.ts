@@ -11,7 +11,9 @@ const shortFlags: Readonly<Record<string, string>> = {
 /** Flags that may be given several times. */
 const repeatable: ReadonlySet<string> = new Set(['executor'])
 
-const collect = (value: string, values: readonly string[] = []): readonly string[] => [...values, value]
+export function collect(value: string, values: readonly string[] = []): readonly string[] {
+  return [...values, value]
+}
 
 /** An option that is a setting: it can also come from the environment or the configuration file. */
 export class SettingOption extends Option {

@@ -13,6 +13,7 @@ export type Content =
 export interface RequestOptions {
   readonly query?: Readonly<Record<string, string | number | boolean | readonly string[] | undefined>>
   readonly headers?: Readonly<Record<string, string>>
+  readonly idempotencyKey?: string | undefined
   /** JSON body; for others use `content`. */
   readonly body?: unknown
   readonly content?: Content
@@ -150,6 +151,7 @@ export class ApiClient {
           ...this.#authorization,
           ...(content === undefined ? {} : { 'content-type': content.type }),
           ...(content !== undefined && 'bytes' in content ? { 'content-length': String(content.bytes) } : {}),
+          ...(options.idempotencyKey === undefined ? {} : { 'idempotency-key': options.idempotencyKey }),
           ...options.headers,
         },
         ...(content === undefined ? {} : { body: content.data, duplex: 'half' }),

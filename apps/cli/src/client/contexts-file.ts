@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { z } from 'zod'
 import { CliFault } from '../cli-fault.ts'
+import { jsonOf } from './json-of.ts'
 import { writeOwnerFile } from './owner-file.ts'
 import { userFolder } from './user-folder.ts'
 
@@ -38,11 +39,3 @@ export async function readContexts(): Promise<Contexts> {
 }
 
 export const writeContexts = (contexts: Contexts): Promise<void> => writeOwnerFile(fileName(), contexts)
-
-function jsonOf(text: string): unknown {
-  try {
-    return JSON.parse(text) as unknown
-  } catch {
-    return null
-  }
-}

@@ -1,5 +1,6 @@
 import { createParser } from 'eventsource-parser'
 import type { z } from 'zod'
+import { jsonOf } from './json-of.ts'
 
 /**
  * The Server-Sent Events of an answer, as they arrive together: `{event, id, data}`, data as JSON. What does not fit the
@@ -22,13 +23,5 @@ export async function* receivedEvents<S extends z.ZodType>(
     onAlive()
     parser.feed(decoder.decode(chunk, { stream: true }))
     if (arrived.length > 0) yield arrived.splice(0)
-  }
-}
-
-function jsonOf(text: string): unknown {
-  try {
-    return JSON.parse(text) as unknown
-  } catch {
-    return undefined
   }
 }

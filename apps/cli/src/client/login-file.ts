@@ -1,6 +1,7 @@
 import { readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { z } from 'zod'
+import { jsonOf } from './json-of.ts'
 import { writeOwnerFile } from './owner-file.ts'
 
 const loginFileSchema = z.object({
@@ -35,11 +36,3 @@ export async function writeLogin(dataDir: string, login: StoredLogin): Promise<s
 export const removeLogin = (dataDir: string): Promise<void> => rm(fileOf(dataDir), { force: true })
 
 const originOf = (server: string): string => server.replace(/\/+$/, '')
-
-function jsonOf(text: string): unknown {
-  try {
-    return JSON.parse(text) as unknown
-  } catch {
-    return null
-  }
-}

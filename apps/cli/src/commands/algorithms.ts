@@ -1,6 +1,6 @@
 import type { AlgorithmManifest, ParamSpec } from '@celeriac/contracts'
 import { serviceSettings } from '@celeriac/runtime/config'
-import { printJson, withJson, type AddCommands } from '../cli.ts'
+import { printResult, withJson, type AddCommands } from '../cli.ts'
 import { readSettings } from '../config.ts'
 import { CliFault } from '../cli-fault.ts'
 import { installedAlgorithms, manifestFaultLine } from '../installed-algorithms.ts'
@@ -28,8 +28,7 @@ export const algorithmCommands: AddCommands = (program, { io }) => {
       )
       if (name === undefined) {
         const shown = catalog.all().filter((manifest) => flags.all === true || !manifest.hidden)
-        if (flags.json === true) printJson(io, { items: shown })
-        else io.out(listTable(shown, io))
+        printResult(io, flags, { items: shown }, () => listTable(shown, io))
         return
       }
       const manifest = catalog.get(name)
@@ -37,8 +36,7 @@ export const algorithmCommands: AddCommands = (program, { io }) => {
         throw new CliFault('notFound', `there is no algorithm ${name}`, {
           hint: 'celeriac algorithms lists them',
         })
-      if (flags.json === true) printJson(io, manifest)
-      else for (const line of descriptionLines(manifest, io)) io.out(line)
+      printResult(io, flags, manifest, () => descriptionLines(manifest, io))
     })
 }
 

@@ -1,5 +1,5 @@
 import { auditPageSchema } from '@celeriac/contracts/http'
-import { printJson, withServer, type AddCommands } from '../cli.ts'
+import { printResult, withServer, type AddCommands } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { auditTable } from '../output/account-tables.ts'
 import { withPage, type PageFlags } from './page-options.ts'
@@ -14,7 +14,6 @@ export const auditCommand: AddCommands = (program, { io }) => {
       ).get('/api/v1/audit', auditPageSchema, {
         query: { limit, cursor },
       })
-      if (flags.json === true) printJson(io, page)
-      else io.out(auditTable(page.items, io) || 'nothing yet')
+      printResult(io, flags, page, () => auditTable(page.items, io) || 'nothing yet')
     })
 }

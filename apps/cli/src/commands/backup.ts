@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path'
 import type { BackupProgress } from '../backup/backup.ts'
 import type { Backup } from '../backup/manifest.ts'
 import { CliFault } from '../cli-fault.ts'
-import { printJson, withJson, type AddCommands } from '../cli.ts'
+import { printJson, printResult, withJson, type AddCommands } from '../cli.ts'
 import { readSettings } from '../config.ts'
 import type { Io } from '../io.ts'
 import { closeNewFiles } from '../services/data-directory.ts'
@@ -25,8 +25,7 @@ export const backupCommands: AddCommands = (program, { io }) => {
     .argument('<folder>', 'a new or empty folder')
     .action(async (folder: string, flags: Flags) => {
       const backup = await carryOut('makeBackup', folder, flags, io)
-      if (flags['json'] === true) printJson(io, backup)
-      else io.out(`backed up ${sizeText(backup)} to ${folder}`)
+      printResult(io, flags, backup, () => `backed up ${sizeText(backup)} to ${folder}`)
     })
 
   withSettings(withJson(program.command('restore')), settings)

@@ -3,8 +3,9 @@ import { Option } from 'commander'
 import { withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { writeWhole } from '../client/download-file.ts'
+import { collect } from '../setting-options.ts'
 import { wholeNumber } from './runs.ts'
-import { collect, showSubmitted } from './train.ts'
+import { showSubmitted } from './train.ts'
 
 interface BatchFlags extends RemoteFlags {
   readonly dataset: number
@@ -41,18 +42,10 @@ export const batchPredictCommand: AddCommands = (program, cli) => {
     .action(async (model: string, flags: BatchFlags) => {
       const client = await connect(flags)
       const { dataset, version, alias, keep, format, out } = flags
-      const body = Object.fromEntries(
-        Object.entries({
-          dataset,
-          version,
-          alias,
-          keep,
-          format: format === 'spreadsheet' ? 'csv' : format,
-        }).filter(([, value]) => value !== undefined),
-      )
+      const body = { dataset, version, alias, keep, format: format === 'spreadsheet' ? 'csv' : format }
       const path = `/api/v1/models/${encodeURIComponent(model)}/batch-predict`
       const submitted = await client.post(path, submittedTaskSchema, {
-        headers: flags.idempotencyKey === undefined ? {} : { 'idempotency-key': flags.idempotencyKey },
+        idempotencyKey: flags.idempotencyKey,
         body,
       })
       const isWatched = flags.watch === true || out !== undefined

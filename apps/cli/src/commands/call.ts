@@ -1,7 +1,7 @@
 import { sleep, systemClock } from '@celeriac/runtime'
 import { TaskError, TaskRevokedError, type AsyncResult, type OpenResultStore } from '@celeriac/tasks'
 import { InvalidArgumentError } from 'commander'
-import { printJson, withJson, type AddCommands, type Cli } from '../cli.ts'
+import { printJson, printResult, withJson, type AddCommands, type Cli } from '../cli.ts'
 import { CliFault } from '../cli-fault.ts'
 import { callConfigSchema, readSettings } from '../config.ts'
 import { withSettings } from '../setting-options.ts'
@@ -69,8 +69,7 @@ export const callCommand: AddCommands = (program, cli) => {
         })
       await withApp({ broker: amqpUrl, ...settings }, async (app) => {
         const result = await app.sendTask(task, args, kwargs, options)
-        if (flags.json === true) printJson(cli.io, { task_id: result.id })
-        else cli.io.out(result.id)
+        printResult(cli.io, flags, { task_id: result.id }, () => result.id)
       })
     })
 }

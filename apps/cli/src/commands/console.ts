@@ -1,5 +1,5 @@
 import { sessionLinkSchema } from '@celeriac/contracts/http'
-import { printJson, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
+import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
 import type { ApiClient } from '../client/api-client.ts'
 import { connect } from '../client/connect.ts'
 
@@ -10,8 +10,7 @@ export const consoleCommand: AddCommands = (program, { io }) => {
     )
     .action(async (flags: RemoteFlags) => {
       const link = await consoleLink(await connect(flags))
-      if (flags.json === true) printJson(io, link)
-      else io.out(link.url)
+      printResult(io, flags, link, () => link.url)
     })
 }
 

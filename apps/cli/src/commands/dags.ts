@@ -7,7 +7,7 @@ import {
   type DagSummaryView,
   type DagView,
 } from '@celeriac/contracts/http'
-import { printJson, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
+import { printJson, printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { aboutFile } from '../cli-fault.ts'
 import { connect } from '../client/connect.ts'
 import type { Io } from '../io.ts'
@@ -41,8 +41,12 @@ export const dagCommands: AddCommands = (program, cli) => {
     .action(async ({ limit, cursor, search, ...flags }: PageFlags & { readonly search?: string }) => {
       const client = await connect(flags)
       const page = await client.get('/api/v1/dags', dagPageSchema, { query: { limit, cursor, search } })
-      if (flags.json === true) printJson(io, page)
-      else io.out(dagTable(page.items, io) || 'no DAGs; celeriac dags register FILE makes one')
+      printResult(
+        io,
+        flags,
+        page,
+        () => dagTable(page.items, io) || 'no DAGs; celeriac dags register FILE makes one',
+      )
     })
 
   withPage(withServer(dags.command('versions')))
@@ -53,8 +57,7 @@ export const dagCommands: AddCommands = (program, cli) => {
       const page = await client.get(`${pathOf(name)}/versions`, dagVersionPageSchema, {
         query: { limit, cursor },
       })
-      if (flags.json === true) printJson(io, page)
-      else io.out(dagTable(page.items, io))
+      printResult(io, flags, page, () => dagTable(page.items, io))
     })
 
   withServer(dags.command('show'))
@@ -114,7 +117,7 @@ export const dagCommands: AddCommands = (program, cli) => {
     .action(async (name: string, flags: RunFlags) => {
       const client = await connect(flags)
       const submitted = await client.post(`${pathOf(name)}/runs`, submittedRunSchema, {
-        headers: flags.idempotencyKey === undefined ? {} : { 'idempotency-key': flags.idempotencyKey },
+        idempotencyKey: flags.idempotencyKey,
         body: flags.version === undefined ? {} : { version: flags.version },
       })
       await showSubmittedRun(client, submitted, cli, flags)

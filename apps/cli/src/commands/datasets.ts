@@ -5,17 +5,18 @@ import { createWriteStream } from 'node:fs'
 import { once } from 'node:events'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
-import { printJson, withJson, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
+import { printJson, printResult, withJson, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { aboutFile, usageFault } from '../cli-fault.ts'
 import { connect } from '../client/connect.ts'
 import { creditDefaultCsv } from '../datasets/credit-default.ts'
 import { provideCreditDefault } from '../datasets/provide-credit-default.ts'
-import { collect, readingFlags } from '../datasets/reading-flags.ts'
+import { readingFlags } from '../datasets/reading-flags.ts'
 import { readingLines } from '../datasets/reading-lines.ts'
 import { uploadDataset, type UploadFlags } from '../datasets/upload-dataset.ts'
 import type { Io } from '../io.ts'
 import { localTime } from '../output/duration.ts'
 import { renderTable } from '../output/table.ts'
+import { collect } from '../setting-options.ts'
 import { wholeNumber } from './runs.ts'
 
 interface GenerateFlags {
@@ -57,8 +58,12 @@ export const datasetCommands: AddCommands = (program, { io }) => {
       const client = await connect(flags)
       const query = { limit: flags.limit }
       const page = await client.get('/api/v1/datasets', datasetPageSchema, { query })
-      if (flags.json === true) printJson(io, page)
-      else io.out(datasetTable(page.items, io) || 'no data sets; celeriac datasets add FILE uploads one')
+      printResult(
+        io,
+        flags,
+        page,
+        () => datasetTable(page.items, io) || 'no data sets; celeriac datasets add FILE uploads one',
+      )
     })
 
   withServer(datasets.command('show'))
@@ -83,8 +88,7 @@ export const datasetCommands: AddCommands = (program, { io }) => {
     .argument('<id>', 'id of the data set', wholeNumber)
     .action(async (id: number, flags: RemoteFlags) => {
       const dataset = await (await connect(flags)).delete(`/api/v1/datasets/${id}`, datasetSchema)
-      if (flags.json === true) printJson(io, dataset)
-      else io.out(`removed data set ${dataset.id}, ${dataset.name}`)
+      printResult(io, flags, dataset, () => `removed data set ${dataset.id}, ${dataset.name}`)
     })
 
   withServer(datasets.command('provide'))
@@ -97,8 +101,7 @@ export const datasetCommands: AddCommands = (program, { io }) => {
     .action(async (kind: string, flags: RemoteFlags & { readonly file: string; readonly id: number }) => {
       requireKind(kind)
       const dataset = await provideCreditDefault(await connect(flags), flags, io)
-      if (flags.json === true) printJson(io, dataset)
-      else io.out(datasetTable([dataset], io))
+      printResult(io, flags, dataset, () => datasetTable([dataset], io))
     })
 
   withJson(datasets.command('generate'))

@@ -4,11 +4,12 @@ import {
   type OperatorExplanationView,
   type RunExplanationView,
 } from '@celeriac/contracts/http'
-import { printJson, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
+import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { runArgument, runIdOf } from '../client/run-reference.ts'
 import type { Io } from '../io.ts'
-import { stateSign, stateStyle } from '../output/state-style.ts'
+import { oneLine } from '../output/legible.ts'
+import { stateColumn, stateSign, stateStyle } from '../output/state-style.ts'
 import { renderTable } from '../output/table.ts'
 import { wholeNumber } from './runs.ts'
 
@@ -28,26 +29,21 @@ export const explainCommand: AddCommands = (program, { io }) => {
       if (operatorId === undefined) {
         const { limit } = flags
         const explained = await client.get(`${run}/explain`, runExplanationSchema, { query: { limit } })
-        if (flags.json === true) printJson(io, explained)
-        else for (const line of runLines(explained, io)) io.out(line)
+        printResult(io, flags, explained, () => runLines(explained, io))
         return
       }
       const path = `${run}/operators/${encodeURIComponent(operatorId)}/explain`
       const explained = await client.get(path, operatorExplanationSchema)
-      if (flags.json === true) printJson(io, explained)
-      else for (const line of operatorLines(explained, io)) io.out(line)
+      printResult(io, flags, explained, () => operatorLines(explained, io))
     })
 }
 
 type Explained = Pick<OperatorExplanationView, 'reasons' | 'next'>
 
-/** Messages quote what operators said. */
-const clean = (text: string): string => text.replaceAll(/\p{Cc}+/gu, ' ')
-
 function* operatorLines(explained: OperatorExplanationView, io: Io): Generator<string> {
   const { operator_id: id, attempt, state } = explained
   const tries = attempt === 0 ? '' : `, attempt ${attempt}`
-  yield `${io.paint(stateStyle(state), stateSign(state))} ${clean(id)} is ${state}${tries}`
+  yield `${io.paint(stateStyle(state), stateSign(state))} ${oneLine(id)} is ${state}${tries}`
   yield* reasonLines(explained, io)
 }
 
@@ -59,11 +55,7 @@ function* runLines(explained: RunExplanationView, io: Io): Generator<string> {
   const table = renderTable<(typeof operators)[number]>(
     [
       { title: 'operator', value: (operator) => operator.operator_id, shrinksTo: 12 },
-      {
-        title: 'state',
-        value: (operator) => operator.state,
-        paint: (text, operator) => io.paint(stateStyle(operator.state), text),
-      },
+      stateColumn(io),
       { title: 'why', value: (operator) => operator.summary, shrinksTo: 20 },
     ],
     operators,
@@ -72,10 +64,10 @@ function* runLines(explained: RunExplanationView, io: Io): Generator<string> {
   if (table !== '') yield `\n${table}`
   if (leftOut > 0) yield `and ${leftOut} more (--limit)`
   if (operators.length > 0)
-    yield `the whole of it: celeriac explain ${id} ${clean(operators[0]?.operator_id ?? '')}`
+    yield `the whole of it: celeriac explain ${id} ${oneLine(operators[0]?.operator_id ?? '')}`
 }
 
 function* reasonLines({ reasons, next }: Explained, io: Io): Generator<string> {
-  for (const { message } of reasons) yield `  ${clean(message)}`
+  for (const { message } of reasons) yield `  ${oneLine(message)}`
   if (next !== null) yield io.paint('dim', `  what would move it: ${next}`)
 }

@@ -1,5 +1,5 @@
 import { queueListSchema, workerListSchema, type WorkerView } from '@celeriac/contracts/http'
-import { printJson, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
+import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { localTime } from '../output/duration.ts'
 import { renderTable } from '../output/table.ts'
@@ -10,10 +10,6 @@ export const fleetCommands: AddCommands = (program, { io }) => {
     .action(async (flags: RemoteFlags) => {
       const client = await connect(flags)
       const list = await client.get('/api/v1/workers', workerListSchema)
-      if (flags.json === true) {
-        printJson(io, list)
-        return
-      }
       const table = renderTable<WorkerView>(
         [
           { title: 'worker', value: (worker) => worker.name, shrinksTo: 12 },
@@ -29,7 +25,7 @@ export const fleetCommands: AddCommands = (program, { io }) => {
         list.items,
         io,
       )
-      io.out(table || 'no workers')
+      printResult(io, flags, list, () => table || 'no workers')
     })
 
   withServer(program.command('queues'))
@@ -37,10 +33,6 @@ export const fleetCommands: AddCommands = (program, { io }) => {
     .action(async (flags: RemoteFlags) => {
       const client = await connect(flags)
       const list = await client.get('/api/v1/queues', queueListSchema)
-      if (flags.json === true) {
-        printJson(io, list)
-        return
-      }
       const table = renderTable<(typeof list.items)[number]>(
         [
           { title: 'queue', value: (depth) => depth.queue },
@@ -50,6 +42,6 @@ export const fleetCommands: AddCommands = (program, { io }) => {
         list.items,
         io,
       )
-      io.out(table)
+      printResult(io, flags, list, () => table)
     })
 }

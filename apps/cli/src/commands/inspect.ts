@@ -1,5 +1,5 @@
 import { Argument } from 'commander'
-import { printJson, type AddCommands } from '../cli.ts'
+import { printResult, type AddCommands } from '../cli.ts'
 import { usageFault } from '../cli-fault.ts'
 import { inspections, inspectTable, type Inspection } from '../tasks/inspect-table.ts'
 import { plainJson } from '../tasks/plain-json.ts'
@@ -17,8 +17,9 @@ export const inspectCommand: AddCommands = (program, { io, signal }) => {
       const replies = await withTaskApp({ ...flags }, (app) => app.control.request(what, given, request))
       if (replies.size === 0) throw nobodyAnswered(flags.timeout)
       const sorted = [...replies].toSorted(([a], [b]) => (a < b ? -1 : 1))
-      if (flags.json === true) printJson(io, { replies: plainJson(Object.fromEntries(sorted)) })
-      else io.out(inspectTable(what, sorted, Date.now(), io))
+      printResult(io, flags, { replies: plainJson(Object.fromEntries(sorted)) }, () =>
+        inspectTable(what, sorted, Date.now(), io),
+      )
     })
 }
 

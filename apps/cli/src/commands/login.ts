@@ -1,5 +1,5 @@
 import { callerSchema, loggedOutSchema, loginSchema, type CallerView } from '@celeriac/contracts/http'
-import { printJson, withServer, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
+import { printResult, withServer, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
 import { connect, findLogin } from '../client/connect.ts'
 import { ApiClient } from '../client/api-client.ts'
 import { removeLogin, writeLogin } from '../client/login-file.ts'
@@ -36,8 +36,12 @@ export const loginCommands: AddCommands = (program, cli) => {
       })
       // One that an earlier version kept in the data directory would go before this one.
       if (before !== null && before.folder !== place.loginDir) await removeLogin(before.folder)
-      if (flags.json === true) printJson(io, { username: user.username, role: user.role, expires_at, file })
-      else io.out(`logged in as ${user.username} (${user.role}) until ${expires_at}`)
+      printResult(
+        io,
+        flags,
+        { username: user.username, role: user.role, expires_at, file },
+        () => `logged in as ${user.username} (${user.role}) until ${expires_at}`,
+      )
       if (place.token !== null) io.err('CELERIAC_API_TOKEN or --token is set, and goes before the login')
     })
 
@@ -53,8 +57,7 @@ export const loginCommands: AddCommands = (program, cli) => {
       const path = flags.all === true ? '/api/v1/auth/logout-all' : '/api/v1/auth/logout'
       try {
         const ended = await client.post(path, loggedOutSchema)
-        if (flags.json === true) printJson(io, ended)
-        else io.out(`logged out ${login.username}`)
+        printResult(io, flags, ended, () => `logged out ${login.username}`)
       } finally {
         // A token that the server does not know any more is of no use either.
         await removeLogin(folder)
@@ -72,16 +75,19 @@ export const loginCommands: AddCommands = (program, cli) => {
       if (again !== next) throw usageFault('the new password was typed in two ways')
       const body = { current, new: next }
       const ended = await client.post('/api/v1/auth/password', loggedOutSchema, { body })
-      if (flags.json === true) printJson(io, ended)
-      else io.out(`the password is changed; other logins that were ended: ${ended.revoked}`)
+      printResult(
+        io,
+        flags,
+        ended,
+        () => `the password is changed; other logins that were ended: ${ended.revoked}`,
+      )
     })
 
   withServer(program.command('whoami'))
     .description('whose token is in use, and what it allows')
     .action(async (flags: RemoteFlags) => {
       const caller = await (await connect(flags)).get('/api/v1/auth/me', callerSchema)
-      if (flags.json === true) printJson(io, caller)
-      else io.out(callerLine(caller))
+      printResult(io, flags, caller, () => callerLine(caller))
     })
 }
 

@@ -9,7 +9,8 @@ import { openModelFile } from '../client/model-file.ts'
 import { uploadDataset } from '../datasets/upload-dataset.ts'
 import type { Io } from '../io.ts'
 import { uploadProgress } from '../output/upload-progress.ts'
-import { collect, showSubmitted } from './train.ts'
+import { collect } from '../setting-options.ts'
+import { showSubmitted } from './train.ts'
 
 interface RegisterFlags extends RemoteFlags {
   readonly alias?: string
@@ -52,7 +53,7 @@ export function addRegisterCommand(models: Command, cli: Cli): void {
       const task = await client
         .post(`/api/v1/models/${encodeURIComponent(name)}/versions`, submittedTaskSchema, {
           query,
-          headers: flags.idempotencyKey === undefined ? {} : { 'idempotency-key': flags.idempotencyKey },
+          idempotencyKey: flags.idempotencyKey,
           content: file.isSizeExact ? { ...content, bytes: file.bytes } : content,
           timeoutMs: null,
         })

@@ -7,7 +7,7 @@ import {
   type ModelStateView,
 } from '@celeriac/contracts/http'
 import { Option, type Command } from 'commander'
-import { printJson, withServer, type Cli, type RemoteFlags } from '../cli.ts'
+import { printResult, withServer, type Cli, type RemoteFlags } from '../cli.ts'
 import { usageFault } from '../cli-fault.ts'
 import type { ApiClient } from '../client/api-client.ts'
 import { connect } from '../client/connect.ts'
@@ -53,8 +53,7 @@ const withVersion = (command: Command, otherwise: string): Command =>
 export function addRegistryCommands(models: Command, cli: Cli): void {
   const { io } = cli
   const printState = (state: ModelStateView, flags: RemoteFlags): void => {
-    if (flags.json === true) printJson(io, state)
-    else for (const line of stateLines(state)) io.out(line)
+    printResult(io, flags, state, () => stateLines(state))
   }
 
   withVersion(withServer(models.command('show')), 'the newest')
@@ -62,8 +61,7 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
     .argument(...nameArgument)
     .action(async (name: string, { version, alias, ...flags }: VersionFlags) => {
       const model = await (await connect(flags)).get(pathOf(name), modelSchema, { query: { version, alias } })
-      if (flags.json === true) printJson(io, model)
-      else for (const line of modelLines(model)) io.out(line)
+      printResult(io, flags, model, () => modelLines(model))
     })
 
   withVersion(withServer(models.command('promote')), 'the candidate')
@@ -127,8 +125,7 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
       .argument(...versionArgument)
       .action(async (name: string, version: number, flags: RemoteFlags) => {
         const model = await (await connect(flags)).post(versionPath(name, version, `/${verb}`), modelSchema)
-        if (flags.json === true) printJson(io, model)
-        else io.out(`${verb}d ${model.name}, version ${model.version}`)
+        printResult(io, flags, model, () => `${verb}d ${model.name}, version ${model.version}`)
       })
 
   withServer(models.command('delete'))
@@ -137,8 +134,7 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
     .argument(...versionArgument)
     .action(async (name: string, version: number, flags: RemoteFlags) => {
       const model = await (await connect(flags)).delete(versionPath(name, version), modelSchema)
-      if (flags.json === true) printJson(io, model)
-      else io.out(`deleted ${model.name}, version ${model.version}`)
+      printResult(io, flags, model, () => `deleted ${model.name}, version ${model.version}`)
     })
 
   withVersion(withServer(models.command('download')), 'the newest')
@@ -151,8 +147,12 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
         const model = await client.get(pathOf(name), modelSchema, { query: { version, alias } })
         const file = out ?? `${asFileName(model.name)}-${model.version}.tar.gz`
         const bytes = await writeWhole(file, client.download(versionPath(name, model.version, '/download')))
-        if (flags.json === true) printJson(io, { file, bytes, name: model.name, version: model.version })
-        else io.out(`wrote ${file} (${bytes} bytes)`)
+        printResult(
+          io,
+          flags,
+          { file, bytes, name: model.name, version: model.version },
+          () => `wrote ${file} (${bytes} bytes)`,
+        )
       },
     )
 
@@ -165,8 +165,7 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
       const page = await client.get(pathOf(name, '/changes'), modelChangePageSchema, {
         query: { limit, cursor },
       })
-      if (flags.json === true) printJson(io, page)
-      else io.out(changeTable(page.items, io) || 'no changes')
+      printResult(io, flags, page, () => changeTable(page.items, io) || 'no changes')
     })
 
   withVersion(withServer(models.command('drift')), 'the one that serves')
@@ -176,8 +175,7 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
       const client = await connect(flags)
       const wanted = version ?? (await numberOf(client, name, alias))
       const drift = await client.get(versionPath(name, wanted, '/drift'), modelDriftSchema)
-      if (flags.json === true) printJson(io, drift)
-      else for (const line of driftLines(drift, io)) io.out(line)
+      printResult(io, flags, drift, () => driftLines(drift, io))
     })
 }
 

@@ -1,15 +1,15 @@
 import { modelPageSchema, predictionSchema } from '@celeriac/contracts/http'
 import type { Command } from 'commander'
-import { printJson, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
-import { usageFault } from '../cli-fault.ts'
+import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import type { Io } from '../io.ts'
 import { cellText } from '../output/cell-text.ts'
 import { modelTable } from '../output/model-tables.ts'
 import { renderTable } from '../output/table.ts'
+import { collect } from '../setting-options.ts'
 import { addRegisterCommand } from './model-register.ts'
 import { addRegistryCommands } from './model-registry.ts'
-import { readInput } from './read-input.ts'
+import { jsonOption, readInput } from './read-input.ts'
 import { wholeNumber } from './runs.ts'
 
 interface PredictFlags extends RemoteFlags {
@@ -29,8 +29,12 @@ export const modelCommands: AddCommands = (program, cli) => {
         const client = await connect(flags)
         const query = { name: flags.name, limit: flags.limit }
         const page = await client.get('/api/v1/models', modelPageSchema, { query })
-        if (flags.json === true) printJson(io, page)
-        else io.out(modelTable(page.items, io) || 'no models; an algo_local_model_deploy operator makes one')
+        printResult(
+          io,
+          flags,
+          page,
+          () => modelTable(page.items, io) || 'no models; an algo_local_model_deploy operator makes one',
+        )
       })
   const models = listing(program.command('models')).description(
     'list model versions, newest first; the commands below do more',
@@ -63,26 +67,15 @@ export const modelCommands: AddCommands = (program, cli) => {
           timeoutMs: 70_000,
         },
       )
-      if (flags.json === true) printJson(io, answer)
-      else io.out(predictionTable(answer.predictions, io))
+      printResult(io, flags, answer, () => predictionTable(answer.predictions, io))
     })
 }
 
-const collect = (value: string, values: readonly string[] = []): readonly string[] => [...values, value]
-
 async function rowsOf(texts: readonly string[]): Promise<unknown[]> {
   const values = await Promise.all(
-    texts.map(async (text) => parseRow(text === '-' ? await readInput('-') : text)),
+    texts.map(async (text) => jsonOption('--row', text === '-' ? await readInput('-') : text)),
   )
   return values.flat()
-}
-
-function parseRow(text: string): unknown {
-  try {
-    return JSON.parse(text) as unknown
-  } catch {
-    throw usageFault(`--row is not JSON: ${text.slice(0, 100)}`)
-  }
 }
 
 /** One line per row: the answer, its probability, and the probability of each class. */

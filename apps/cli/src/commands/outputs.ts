@@ -6,7 +6,7 @@ import {
   type OutputView,
 } from '@celeriac/contracts/http'
 import { Option, type Command } from 'commander'
-import { printJson, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
+import { printJson, printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { asFileName, writeWhole } from '../client/download-file.ts'
 import { runArgument, runIdOf } from '../client/run-reference.ts'
@@ -56,8 +56,7 @@ export const outputCommands: AddCommands = (program, { io }) => {
           uri,
         })),
       )
-      if (flags.json === true) printJson(io, { items })
-      else io.out(listTable(items, io) || 'no outputs yet')
+      printResult(io, flags, { items }, () => listTable(items, io) || 'no outputs yet')
     })
 
   withPort(withServer(outputs.command('show')))
@@ -65,8 +64,7 @@ export const outputCommands: AddCommands = (program, { io }) => {
     .action(async (given: string, operatorId: string, { port, ...flags }: OutputFlags) => {
       const client = await connect(flags)
       const output = await client.get(pathOf(await runIdOf(client, given), operatorId, port), outputSchema)
-      if (flags.json === true) printJson(io, output)
-      else io.out(outputText(output, io))
+      printResult(io, flags, output, () => outputText(output, io))
     })
 
   withPort(withServer(outputs.command('rows')))
@@ -99,8 +97,7 @@ export const outputCommands: AddCommands = (program, { io }) => {
       const path = pathOf(await runIdOf(client, given), operatorId, port)
       const file = out ?? `${asFileName(operatorId)}-${port}.${format === 'parquet' ? format : 'csv'}`
       const bytes = await writeWhole(file, client.download(`${path}/download?format=${format}`))
-      if (flags.json === true) printJson(io, { file, bytes })
-      else io.out(`wrote ${file} (${bytes} bytes)`)
+      printResult(io, flags, { file, bytes }, () => `wrote ${file} (${bytes} bytes)`)
     })
 }
 

@@ -8,7 +8,7 @@ import {
 } from '@celeriac/broker'
 import { silentLogger } from '@celeriac/runtime'
 import type { Command } from 'commander'
-import { printJson, withJson, type AddCommands, type Cli } from '../cli.ts'
+import { printJson, printResult, withJson, type AddCommands, type Cli } from '../cli.ts'
 import { usageFault } from '../cli-fault.ts'
 import { readSettings, taskClientConfigSchema } from '../config.ts'
 import { durationText } from '../output/duration.ts'
@@ -38,8 +38,12 @@ export const parkedCommands: AddCommands = (program, cli) => {
     .description('list parked messages, the oldest first; they stay where they are')
     .action(async (flags: ListFlags) => {
       const messages = await withHeld(flags, async (held) => held.map(({ message }) => message))
-      if (flags.json === true) printJson(cli.io, { messages: messages.map(listedMessage) })
-      else cli.io.out(messageTable(messages, cli) || 'nothing is parked')
+      printResult(
+        cli.io,
+        flags,
+        { messages: messages.map(listedMessage) },
+        () => messageTable(messages, cli) || 'nothing is parked',
+      )
     })
   withCommon(parked.command('replay'), 1_000)
     .description('send parked messages back to the queues that they came from')

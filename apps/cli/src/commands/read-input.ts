@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer'
 import { readFile } from 'node:fs/promises'
-import { CliFault } from '../cli-fault.ts'
+import { CliFault, usageFault } from '../cli-fault.ts'
 
 /** The bytes of a file; `-` is standard input. */
 export async function readInputBytes(file: string): Promise<Buffer> {
@@ -23,4 +23,12 @@ export async function readInput(file: string): Promise<string> {
   })
   fault.file = file
   throw fault
+}
+
+export function jsonOption(option: string, text: string | undefined): unknown {
+  try {
+    return text === undefined ? undefined : (JSON.parse(text) as unknown)
+  } catch {
+    throw usageFault(`${option} is not JSON: ${(text ?? '').slice(0, 100)}`)
+  }
 }

@@ -6,7 +6,7 @@ import {
   type RetentionView,
 } from '@celeriac/contracts/http'
 import { setTimeout as delay } from 'node:timers/promises'
-import { printJson, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
+import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
 import type { ApiClient } from '../client/api-client.ts'
 import { connect } from '../client/connect.ts'
 import { CliFault } from '../cli-fault.ts'
@@ -32,14 +32,12 @@ export const retentionCommand: AddCommands = (program, { io, signal }) => {
         const preview = await client.get(`${path}/preview`, retentionPreviewSchema, {
           timeoutMs: previewTimeoutMs,
         })
-        if (flags.json === true) printJson(io, preview)
-        else for (const line of previewLines(preview)) io.out(line)
+        printResult(io, flags, preview, () => previewLines(preview))
         return
       }
       await client.post(path, retentionStartedSchema)
       const ended = await untilEnded(client, signal())
-      if (flags.json === true) printJson(io, ended)
-      else io.out(removedLine(ended))
+      printResult(io, flags, ended, () => removedLine(ended))
       if ((ended.started_at ?? '') > ended.succeeded_at)
         throw new CliFault('runFailed', 'not everything that is old was deleted', {
           hint: "the scheduler's log says why; it tries again within ten minutes",

@@ -1,5 +1,5 @@
 import { runSchema } from '@celeriac/contracts/http'
-import { printJson, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
+import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { runArgument, runIdOf } from '../client/run-reference.ts'
 import { runHeadline } from '../output/run-table.ts'
@@ -20,8 +20,7 @@ export const runChangeCommands: AddCommands = (program, cli) => {
       const client = await connect(flags)
       const runId = await runIdOf(client, given)
       const run = await client.post(`/api/v1/runs/${encodeURIComponent(runId)}/cancel`, runSchema)
-      if (flags.json === true) printJson(io, run)
-      else io.out(runHeadline(run, Date.now(), io))
+      printResult(io, flags, run, () => runHeadline(run, Date.now(), io))
     })
 
   withServer(program.command('rerun'))
@@ -41,7 +40,6 @@ export const runChangeCommands: AddCommands = (program, cli) => {
         body: { from: flags.from, only: flags.only === true },
       })
       if (flags.watch === true) await follow(client, runId, cli, flags)
-      else if (flags.json === true) printJson(io, run)
-      else io.out(runHeadline(run, Date.now(), io))
+      else printResult(io, flags, run, () => runHeadline(run, Date.now(), io))
     })
 }

@@ -7,7 +7,7 @@ import {
 } from '@celeriac/contracts/http'
 import { runStates } from '@celeriac/core'
 import { InvalidArgumentError, Option } from 'commander'
-import { printJson, withServer, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
+import { printJson, printResult, withServer, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
 import type { ApiClient } from '../client/api-client.ts'
 import { connect } from '../client/connect.ts'
 import { runArgument, runIdOf } from '../client/run-reference.ts'
@@ -56,7 +56,7 @@ export const runCommands: AddCommands = (program, cli) => {
         file,
         client.post('/api/v1/runs', submittedRunSchema, {
           query: { name: flags.name },
-          headers: flags.idempotencyKey === undefined ? {} : { 'idempotency-key': flags.idempotencyKey },
+          idempotencyKey: flags.idempotencyKey,
           content: { type: 'application/yaml', data },
         }),
       )
@@ -82,8 +82,7 @@ export const runCommands: AddCommands = (program, cli) => {
       const { limit, state, cursor, dag, from, until } = flags
       const query = { limit, state, cursor, dag, from, until, submitted_by: flags.submittedBy }
       const page = await client.get('/api/v1/runs', runPageSchema, { query })
-      if (flags.json === true) printJson(io, page)
-      else io.out(runListTable(page.items, Date.now(), io) || 'no runs')
+      printResult(io, flags, page, () => runListTable(page.items, Date.now(), io) || 'no runs')
     })
 
   withServer(program.command('status'))
@@ -113,8 +112,7 @@ export async function showSubmittedRun(
   const { io } = cli
   if (flags.json !== true) io.out(`run ${submitted.id} of ${submitted.dag_name} v${submitted.dag_version}`)
   if (flags.watch === true) await follow(client, submitted.id, cli, flags)
-  else if (flags.json === true) printJson(io, submitted)
-  else io.out(`follow it with: celeriac status ${submitted.id} --watch`)
+  else printResult(io, flags, submitted, () => `follow it with: celeriac status ${submitted.id} --watch`)
 }
 
 /** Watches a run to its end, shows how it ended, and makes that the command's exit code. */

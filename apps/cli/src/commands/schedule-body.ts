@@ -1,6 +1,7 @@
 import type { z } from 'zod'
 import type { putScheduleBodySchema } from '@celeriac/contracts'
 import { usageFault } from '../cli-fault.ts'
+import { jsonOption } from './read-input.ts'
 
 /** Options of `schedules add`. What they mean is for the server to check; here only which of them go together. */
 export interface AddFlags {
@@ -25,9 +26,9 @@ export interface AddFlags {
 
 type Body = z.input<typeof putScheduleBodySchema>
 
-/** The body of the request. Throws a usage fault. */
+/** Builds the body of the request, or throws a usage fault. Undefined fields are left out when it is sent as JSON. */
 export function scheduleBody(flags: AddFlags): Body {
-  return defined({
+  return {
     when: whenOf(flags),
     target: targetOf(flags),
     catch_up: flags.catchUp,
@@ -35,12 +36,12 @@ export function scheduleBody(flags: AddFlags): Body {
     overlap: flags.overlap,
     end_at: flags.endAt,
     enabled: flags.disabled === true ? false : undefined,
-  }) as Body
+  } as Body
 }
 
 function whenOf({ cron, timezone, every, solar, at }: AddFlags): object {
   const [when, ...others] = [
-    cron === undefined ? [] : [defined({ cron, timezone })],
+    cron === undefined ? [] : [{ cron, timezone }],
     every === undefined ? [] : [{ every }],
     solar === undefined ? [] : [{ solar: { event: solar, ...placeOf(at) } }],
   ].flat()
@@ -62,25 +63,14 @@ function targetOf({ dag, dagVersion, task, args, kwargs, queue, expires }: AddFl
   if ((dag === undefined) === (task === undefined))
     throw usageFault('name what to start with --dag or --task')
   if (dag === undefined)
-    return defined({
+    return {
       task,
-      args: jsonOf('--args', args),
-      kwargs: jsonOf('--kwargs', kwargs),
+      args: jsonOption('--args', args),
+      kwargs: jsonOption('--kwargs', kwargs),
       queue,
       expires_s: expires,
-    })
+    }
   for (const [name, value] of Object.entries({ args, kwargs, queue, expires }))
     if (value !== undefined) throw usageFault(`--${name} belongs to --task`)
-  return defined({ dag, version: dagVersion })
+  return { dag, version: dagVersion }
 }
-
-function jsonOf(option: string, text: string | undefined): unknown {
-  try {
-    return text === undefined ? undefined : (JSON.parse(text) as unknown)
-  } catch {
-    throw usageFault(`${option} is not JSON: ${(text ?? '').slice(0, 100)}`)
-  }
-}
-
-const defined = (fields: Readonly<Record<string, unknown>>): object =>
-  Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined))

@@ -8,16 +8,12 @@ import {
 } from '@celeriac/contracts/http'
 import { overlapPolicies } from '@celeriac/core'
 import { Option, type Command } from 'commander'
-import { printJson, withServer, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
+import { printJson, printResult, withServer, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { firingTable, scheduleLines, scheduleTable, zoneOf } from '../output/schedule-tables.ts'
+import { withPage, type PageFlags } from './page-options.ts'
 import { wholeNumber } from './runs.ts'
 import { scheduleBody, type AddFlags } from './schedule-body.ts'
-
-interface ListFlags extends RemoteFlags {
-  readonly limit: number
-  readonly cursor?: string
-}
 
 const pathOf = (name: string): string => `/api/v1/schedules/${encodeURIComponent(name)}`
 
@@ -27,12 +23,16 @@ export const scheduleCommands: AddCommands = (program, cli) => {
 
   withPage(withServer(schedules.command('list')))
     .description('list schedules by name, with their next due times in their time zones')
-    .action(async (flags: ListFlags) => {
+    .action(async (flags: PageFlags) => {
       const client = await connect(flags)
       const { limit, cursor } = flags
       const page = await client.get('/api/v1/schedules', schedulePageSchema, { query: { limit, cursor } })
-      if (flags.json === true) printJson(io, page)
-      else io.out(scheduleTable(page.items, io) || 'no schedules; celeriac schedules add makes one')
+      printResult(
+        io,
+        flags,
+        page,
+        () => scheduleTable(page.items, io) || 'no schedules; celeriac schedules add makes one',
+      )
     })
 
   withServer(schedules.command('show'))
@@ -49,8 +49,7 @@ export const scheduleCommands: AddCommands = (program, cli) => {
     .argument('<name>', 'name of the schedule')
     .action(async (name: string, flags: RemoteFlags) => {
       const schedule = await (await connect(flags)).delete(pathOf(name), scheduleSchema)
-      if (flags.json === true) printJson(io, schedule)
-      else io.out(`removed ${schedule.name}`)
+      printResult(io, flags, schedule, () => `removed ${schedule.name}`)
     })
 
   for (const [verb, enabled, description] of [
@@ -70,14 +69,15 @@ export const scheduleCommands: AddCommands = (program, cli) => {
     .argument('<name>', 'name of the schedule')
     .action(async (name: string, flags: RemoteFlags) => {
       const firing = await (await connect(flags)).post(`${pathOf(name)}/trigger`, firingSchema)
-      if (flags.json === true) printJson(io, firing)
-      else io.out(firing.run_id === null ? `task ${firing.task_id ?? ''}` : `run ${firing.run_id}`)
+      printResult(io, flags, firing, () =>
+        firing.run_id === null ? `task ${firing.task_id ?? ''}` : `run ${firing.run_id}`,
+      )
     })
 
   withPage(withServer(schedules.command('firings')))
     .description('list what became of the due times of a schedule, the latest first')
     .argument('<name>', 'name of the schedule')
-    .action(async (name: string, flags: ListFlags) => {
+    .action(async (name: string, flags: PageFlags) => {
       const client = await connect(flags)
       const { limit, cursor } = flags
       const page = await client.get(`${pathOf(name)}/firings`, firingPageSchema, { query: { limit, cursor } })
@@ -89,11 +89,6 @@ export const scheduleCommands: AddCommands = (program, cli) => {
       io.out(firingTable(page.items, zone, io) || 'not fired yet')
     })
 }
-
-const withPage = (command: Command): Command =>
-  command
-    .option('-n, --limit <count>', 'how many', wholeNumber, 50)
-    .option('--cursor <cursor>', 'go on after a page (next_cursor of --json)')
 
 function addCommand(command: Command, cli: Cli): void {
   command
@@ -135,6 +130,5 @@ function addCommand(command: Command, cli: Cli): void {
 }
 
 function print(schedule: ScheduleView, flags: RemoteFlags, { io }: Cli): void {
-  if (flags.json === true) printJson(io, schedule)
-  else for (const line of scheduleLines(schedule)) io.out(line)
+  printResult(io, flags, schedule, () => scheduleLines(schedule))
 }

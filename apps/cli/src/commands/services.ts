@@ -5,7 +5,7 @@ import type { MigrationStatus } from '@celeriac/store'
 import type { RunningWorker } from '@celeriac/worker'
 import { workerConfigSchema } from '@celeriac/worker/config'
 import { join } from 'node:path'
-import { printJson, printJsonLine, withJson, type AddCommands, type Cli } from '../cli.ts'
+import { printJson, printJsonLine, printResult, withJson, type AddCommands, type Cli } from '../cli.ts'
 import { ApiClient } from '../client/api-client.ts'
 import { readSettings } from '../config.ts'
 import { installedAlgorithms } from '../installed-algorithms.ts'
@@ -160,8 +160,9 @@ export const serviceCommands: AddCommands = (program, cli) => {
         return
       }
       const applied = await migrate(target)
-      if (flags['json'] === true) printJson(io, { applied })
-      else io.out(applied.length === 0 ? 'the database is up to date' : `migrated: ${applied.join(', ')}`)
+      printResult(io, flags, { applied }, () =>
+        applied.length === 0 ? 'the database is up to date' : `migrated: ${applied.join(', ')}`,
+      )
     })
 
   backupCommands(program, cli)

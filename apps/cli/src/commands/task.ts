@@ -1,6 +1,6 @@
 import { isEndTaskState, taskLogPageSchema, taskSchema, type TaskView } from '@celeriac/contracts/http'
 import { setTimeout as delay } from 'node:timers/promises'
-import { printJson, withServer, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
+import { printResult, withServer, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
 import type { ApiClient } from '../client/api-client.ts'
 import { connect } from '../client/connect.ts'
 import { taskArgument, taskIdOf } from '../client/run-reference.ts'
@@ -79,7 +79,6 @@ const pathOf = (id: string): string => `/api/v1/tasks/${encodeURIComponent(id)}`
 
 const readTask = (client: ApiClient, id: string): Promise<TaskView> => client.get(pathOf(id), taskSchema)
 
-function printTask(task: TaskView, { io }: Cli, { json }: RemoteFlags): void {
-  if (json === true) printJson(io, task)
-  else for (const line of taskLines(task, io)) io.out(line)
+function printTask(task: TaskView, { io }: Cli, flags: RemoteFlags): void {
+  printResult(io, flags, task, () => taskLines(task, io))
 }

@@ -1,7 +1,7 @@
 import { createdTokenSchema, tokenPageSchema, tokenSchema } from '@celeriac/contracts/http'
 import { roles, tokenScopes, type TokenScope } from '@celeriac/core'
 import { Option } from 'commander'
-import { printJson, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
+import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { tokenTable } from '../output/account-tables.ts'
 import { withPage, type PageFlags } from './page-options.ts'
@@ -26,8 +26,12 @@ export const tokenCommands: AddCommands = (program, { io }) => {
       const { limit, cursor, all } = flags
       const query = { limit, cursor, all }
       const page = await (await connect(flags)).get(path, tokenPageSchema, { query })
-      if (flags.json === true) printJson(io, page)
-      else io.out(tokenTable(page.items, io) || 'no tokens; celeriac tokens create makes one')
+      printResult(
+        io,
+        flags,
+        page,
+        () => tokenTable(page.items, io) || 'no tokens; celeriac tokens create makes one',
+      )
     })
 
   withServer(tokens.command('create'))
@@ -47,8 +51,7 @@ export const tokenCommands: AddCommands = (program, { io }) => {
         expires_in_days: flags.neverExpires === true ? null : flags.days,
       }
       const created = await (await connect(flags)).post(path, createdTokenSchema, { body })
-      if (flags.json === true) printJson(io, created)
-      else io.out(created.secret)
+      printResult(io, flags, created, () => created.secret)
     })
 
   withServer(tokens.command('revoke'))
@@ -56,7 +59,6 @@ export const tokenCommands: AddCommands = (program, { io }) => {
     .argument('<id>', 'id of the token')
     .action(async (id: string, flags: RemoteFlags) => {
       const token = await (await connect(flags)).delete(`${path}/${encodeURIComponent(id)}`, tokenSchema)
-      if (flags.json === true) printJson(io, token)
-      else io.out(`revoked ${token.name} (${token.prefix}…)`)
+      printResult(io, flags, token, () => `revoked ${token.name} (${token.prefix}…)`)
     })
 }

@@ -6,12 +6,13 @@ import {
   type TaskView,
 } from '@celeriac/contracts/http'
 import { Option } from 'commander'
-import { printJson, withServer, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
+import { printResult, withServer, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
 import { usageFault } from '../cli-fault.ts'
 import type { ApiClient } from '../client/api-client.ts'
 import { connect } from '../client/connect.ts'
 import { problemLines } from '../output/problem-lines.ts'
 import { endLines, taskLines } from '../output/task-lines.ts'
+import { collect } from '../setting-options.ts'
 import { followRun } from '../watch/watch-run.ts'
 import { refuseExisting, shellWord, writeNewFile } from './new-file.ts'
 import { wholeNumber } from './runs.ts'
@@ -63,7 +64,7 @@ export const trainCommand: AddCommands = (program, cli) => {
       if (flags.save !== undefined) refuseExisting(flags.save)
       const client = await connect(flags)
       const task = await client.post('/api/v1/train', submittedTaskSchema, {
-        headers: flags.idempotencyKey === undefined ? {} : { 'idempotency-key': flags.idempotencyKey },
+        idempotencyKey: flags.idempotencyKey,
         body,
       })
       await showSubmitted(client, task, cli, flags, () => handOverDag(task, flags, cli))
@@ -91,16 +92,12 @@ function transformsOf(steps: readonly string[]): 'auto' | readonly string[] {
   return whole === 'auto' ? whole : []
 }
 
-export function collect(value: string, values: readonly string[] = []): readonly string[] {
-  return [...values, value]
-}
-
 function trainBody(flags: TrainFlags): object {
   const { algorithm, dataset, target, feature: features, transform, evaluate, name } = flags
   if (flags.alias !== undefined && flags.deploy === undefined)
     throw usageFault('--alias is that of the model which --deploy names')
   const alias = flags.alias === undefined ? {} : { alias: flags.alias }
-  const given = {
+  return {
     algorithm,
     dataset,
     target,
@@ -112,7 +109,6 @@ function trainBody(flags: TrainFlags): object {
     split: flags.split === undefined ? undefined : splitOf(flags.split),
     deploy: flags.deploy === undefined ? undefined : { name: flags.deploy, ...alias },
   }
-  return Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined))
 }
 
 /** `max_depth=3` is a number, `penalty=l1` a text, `x_cols=["a"]` a list. */
@@ -151,8 +147,7 @@ export async function showSubmitted(
   }
   await afterHeadline?.()
   if (flags.watch !== true) {
-    if (flags.json === true) printJson(io, task)
-    else io.out(`follow it with: celeriac task watch ${task.task_id}`)
+    printResult(io, flags, task, () => `follow it with: celeriac task watch ${task.task_id}`)
     return null
   }
   return followTask(client, task.task_id, cli, flags)
@@ -168,7 +163,6 @@ export async function followTask(
   const { io } = cli
   await followRun(client, taskId, cli, flags)
   const task = await client.get(`/api/v1/tasks/${encodeURIComponent(taskId)}`, taskSchema)
-  if (flags.json === true) printJson(io, task)
-  else for (const line of io.isTty ? endLines(task, io) : taskLines(task, io)) io.out(line)
+  printResult(io, flags, task, () => (io.isTty ? endLines(task, io) : taskLines(task, io)))
   return task
 }

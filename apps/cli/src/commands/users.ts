@@ -1,7 +1,7 @@
 import { userPageSchema, userSchema, type UserView } from '@celeriac/contracts/http'
 import { roles } from '@celeriac/core'
 import { Argument, Option } from 'commander'
-import { printJson, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
+import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { userTable } from '../output/account-tables.ts'
 import { passwordOf } from './login.ts'
@@ -14,8 +14,7 @@ export const userCommands: AddCommands = (program, cli) => {
   const { io } = cli
   const users = program.command('users').description('who may use the platform; for admins')
   const print = (user: UserView, flags: RemoteFlags): void => {
-    if (flags.json === true) printJson(io, user)
-    else io.out(`${user.username}: ${user.role}${user.disabled ? ', disabled' : ''}`)
+    printResult(io, flags, user, () => `${user.username}: ${user.role}${user.disabled ? ', disabled' : ''}`)
   }
   const change = async (name: string, body: object, flags: RemoteFlags): Promise<void> =>
     print(await (await connect(flags)).patch(pathOf(name), userSchema, { body }), flags)
@@ -25,8 +24,12 @@ export const userCommands: AddCommands = (program, cli) => {
     .action(async (flags: PageFlags) => {
       const { limit, cursor } = flags
       const page = await (await connect(flags)).get(path, userPageSchema, { query: { limit, cursor } })
-      if (flags.json === true) printJson(io, page)
-      else io.out(userTable(page.items, io) || 'no users; celeriac users add makes one')
+      printResult(
+        io,
+        flags,
+        page,
+        () => userTable(page.items, io) || 'no users; celeriac users add makes one',
+      )
     })
 
   withServer(users.command('add'))

@@ -1,6 +1,7 @@
 /** The flags that say how a file is read: one for each option of the upload, which the server checks. */
 import { readingOptionsSchema, type ReadingOptions } from '@celeriac/contracts/http'
 import { Option } from 'commander'
+import { collect } from '../setting-options.ts'
 
 const placeholders: Readonly<Record<keyof ReadingOptions, string>> = {
   encoding: 'name',
@@ -23,11 +24,6 @@ const placeholders: Readonly<Record<keyof ReadingOptions, string>> = {
 const names = readingOptionsSchema.keyof().options
 
 export const flagOf = (name: string): string => `--${name.replaceAll('_', '-')}`
-
-export const collect = (value: string, values: readonly string[] = []): readonly string[] => [
-  ...values,
-  value,
-]
 
 function optionOf(name: keyof ReadingOptions): Option {
   const { description = '' } = readingOptionsSchema.shape[name].unwrap()

@@ -18,6 +18,9 @@ const escaped = (character: string): string =>
 /** A name or another text that stands in one line. */
 export const legible = (text: string): string => text.replaceAll(inName, escaped)
 
+/** Turns control characters into blanks, because messages quote what operators said. */
+export const oneLine = (text: string): string => text.replaceAll(/\p{Cc}+/gu, ' ')
+
 /** Lines of output: their ends, tabs and colours stay. */
 const legibleLines = (text: string): string =>
   text.replaceAll(inLines, (found) =>

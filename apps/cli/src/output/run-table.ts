@@ -1,7 +1,7 @@
 import type { OperatorTaskView, RunSummaryView, RunView } from '@celeriac/contracts'
 import type { Io } from '../io.ts'
 import { attemptText, elapsedText, localTime } from './duration.ts'
-import { stateSign, stateStyle } from './state-style.ts'
+import { signColumn, stateColumn, stateSign, stateStyle } from './state-style.ts'
 import { renderTable } from './table.ts'
 
 export const runListTable = (runs: readonly RunSummaryView[], now: number, io: Io): string =>
@@ -9,11 +9,7 @@ export const runListTable = (runs: readonly RunSummaryView[], now: number, io: I
     [
       { title: 'run', value: (run) => run.id },
       { title: 'dag', value: (run) => `${run.dag_name} v${run.dag_version}`, shrinksTo: 8 },
-      {
-        title: 'state',
-        value: (run) => run.state,
-        paint: (text, run) => io.paint(stateStyle(run.state), text),
-      },
+      stateColumn(io),
       { title: 'created', value: (run) => localTime(run.created_at), shrinksTo: 10 },
       {
         title: 'took',
@@ -40,18 +36,10 @@ export function runHeadline(
 export const operatorTable = (run: RunView, now: number, io: Io): string =>
   renderTable<OperatorTaskView>(
     [
-      {
-        title: '',
-        value: (operator) => stateSign(operator.state),
-        paint: (text, operator) => io.paint(stateStyle(operator.state), text),
-      },
+      signColumn(io),
       { title: 'operator', value: (operator) => operator.id, shrinksTo: 16 },
       { title: 'algorithm', value: (operator) => operator.task ?? operator.algo_name, shrinksTo: 10 },
-      {
-        title: 'state',
-        value: (operator) => operator.state,
-        paint: (text, operator) => io.paint(stateStyle(operator.state), text),
-      },
+      stateColumn(io),
       { title: 'try', align: 'right', value: (operator) => String(operator.attempt) },
       {
         title: 'took',

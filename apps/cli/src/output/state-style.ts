@@ -1,5 +1,6 @@
 import type { OperatorTaskState, RunState } from '@celeriac/core'
 import type { Style } from '../io.ts'
+import type { Column, TableRoom } from './table.ts'
 
 /** One sign and colour per state, of runs and operator tasks alike. */
 const stateStyles: Readonly<Record<OperatorTaskState | RunState, { sign: string; style: Style }>> = {
@@ -18,3 +19,17 @@ const stateStyles: Readonly<Record<OperatorTaskState | RunState, { sign: string;
 
 export const stateSign = (state: OperatorTaskState | RunState): string => stateStyles[state].sign
 export const stateStyle = (state: OperatorTaskState | RunState): Style => stateStyles[state].style
+
+type StateColumn = Column<{ readonly state: OperatorTaskState | RunState }>
+
+export const stateColumn = (io: TableRoom): StateColumn => ({
+  title: 'state',
+  value: ({ state }) => state,
+  paint: (text, { state }) => io.paint(stateStyle(state), text),
+})
+
+export const signColumn = (io: TableRoom): StateColumn => ({
+  ...stateColumn(io),
+  title: '',
+  value: ({ state }) => stateSign(state),
+})

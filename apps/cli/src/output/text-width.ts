@@ -1,19 +1,19 @@
 import stringWidth from 'string-width'
-import { legible } from './legible.ts'
+import { legible, oneLine } from './legible.ts'
 
 /** Width in terminal cells: a Chinese character takes two. */
 export const widthOf = (text: string): number => stringWidth(text)
 
 /** Text cut to a width, with an ellipsis where something is left out. Control characters are blanks in it. */
 export function fit(text: string, width: number): string {
-  const clean = legible(text.replaceAll(/\p{Cc}+/gu, ' '))
+  const clean = legible(oneLine(text))
   if (widthOf(clean) <= width) return clean
   return `${takeCells(Array.from(clean), width - 1).join('')}…`
 }
 
 /** Text cut in its middle: names of one family differ at their ends. */
 export function fitMiddle(text: string, width: number): string {
-  const clean = legible(text.replaceAll(/\p{Cc}+/gu, ' '))
+  const clean = legible(oneLine(text))
   if (widthOf(clean) <= width) return clean
   const end = takeCells(Array.from(clean).toReversed(), Math.floor((width - 1) / 2))
     .toReversed()
