@@ -13,6 +13,7 @@ import {
   type ValidationView,
 } from '@celeriac/contracts'
 import { createHash } from 'node:crypto'
+import { fieldProblem } from '../http/check-input.ts'
 import { problemView } from './problem-view.ts'
 import { readSentDocument, type SentDocument } from './sent-document.ts'
 
@@ -129,11 +130,6 @@ const invalidDag = (problems: readonly ProblemView[]): AppError =>
 const namelessSchedule = 'a document with a schedule needs a name: the schedule has the name of the DAG'
 
 const nameProblem = (code: ProblemCode, message: string): ProblemView => ({
+  ...fieldProblem('name', message),
   code,
-  severity: 'error',
-  message,
-  line: null,
-  column: null,
-  path: 'name',
-  suggestion: null,
 })

@@ -2,6 +2,7 @@
 import type { OperatorTask, RunHead } from '@celeriac/core'
 import type { OperatorChangeView, RunChangeView } from '@celeriac/contracts'
 import { isoOrNull } from '../http/instant.ts'
+import { taskStateView } from '../runs/views.ts'
 
 /** Longer texts are cut: the whole is in the run itself. */
 const longestText = 2_000
@@ -16,13 +17,7 @@ export const runChangeOf = (head: RunHead): RunChangeView => ({
 
 export const operatorChangeOf = (id: string, task: OperatorTask): OperatorChangeView => ({
   id,
-  state: task.state,
-  attempt: task.attempt,
-  worker: task.worker,
-  ready_at: isoOrNull(task.readyAt),
-  started_at: isoOrNull(task.startedAt),
-  finished_at: isoOrNull(task.finishedAt),
-  retry_at: isoOrNull(task.retryAt),
+  ...taskStateView(task),
   error:
     task.error === null
       ? null

@@ -59,13 +59,7 @@ function taskView(
     algo_name: operator.algoName,
     task: operator.task?.name ?? null,
     executor: operator.executor,
-    state: task.state,
-    attempt: task.attempt,
-    worker: task.worker,
-    ready_at: isoOrNull(task.readyAt),
-    started_at: isoOrNull(task.startedAt),
-    finished_at: isoOrNull(task.finishedAt),
-    retry_at: isoOrNull(task.retryAt),
+    ...taskStateView(task),
     error: task.error === null ? null : failureView(task.error),
     progress: task.progress === null ? null : { ...task.progress },
     metrics: { ...result?.metrics },
@@ -99,4 +93,15 @@ const failureView = (failure: TaskFailure) => ({
   exc_type: failure.excType ?? null,
   traceback: failure.traceback ?? null,
   details: { ...failure.details },
+})
+
+/** A run and its live changes both have these fields of an operator task. */
+export const taskStateView = (task: OperatorTask) => ({
+  state: task.state,
+  attempt: task.attempt,
+  worker: task.worker,
+  ready_at: isoOrNull(task.readyAt),
+  started_at: isoOrNull(task.startedAt),
+  finished_at: isoOrNull(task.finishedAt),
+  retry_at: isoOrNull(task.retryAt),
 })

@@ -25,6 +25,7 @@ export const queueListSchema = named(
     items: z.array(z.object({ queue: z.string(), messages: z.number().int(), consumers: z.number().int() })),
   }),
 )
+export type QueueView = z.output<typeof queueListSchema>['items'][number]
 
 export const healthSchema = named('Health', z.object({ status: z.literal('ok'), version: z.string() }))
 export const readinessSchema = named(

@@ -1,7 +1,7 @@
 /** MLflow's scoring protocol: what `mlflow models serve` answers, and the clients of it send. */
 import { z } from 'zod'
-import { countSchema, textSchema } from './common.ts'
-import { predictTimeoutSchema } from './predict.ts'
+import { textSchema } from './common.ts'
+import { predictQuerySchema } from './predict.ts'
 import { named } from './schema-registry.ts'
 
 /** Exactly one of these says what the rows are. */
@@ -67,11 +67,7 @@ export const mlflowErrorSchema = named(
 export const mlflowQuerySchema = z
   .strictObject({
     model: textSchema(300).optional().describe('Name of the model; default: `CELERIAC_INVOCATIONS_MODEL`.'),
-    version: countSchema(1).optional().describe('Version number; not together with an alias.'),
-    alias: textSchema(100).optional().describe('Alias of a version.'),
-    timeout: predictTimeoutSchema
-      .optional()
-      .describe('Seconds after which the answer is 504; of several given ones the shortest counts.'),
+    ...predictQuerySchema.shape,
   })
   .refine((query) => query.version === undefined || query.alias === undefined, {
     message: 'give a version or an alias, not both',

@@ -1,3 +1,4 @@
+import { modelChangeKinds } from '@celeriac/core'
 import { z } from 'zod'
 import {
   columnNameSchema,
@@ -93,17 +94,7 @@ export const modelChangeSchema = named(
   'ModelChange',
   z.object({
     revision: z.number().int().describe('Of the model, after this change.'),
-    kind: z.enum([
-      'registered',
-      'alias_set',
-      'alias_removed',
-      'promoted',
-      'rolled_back',
-      'traffic_set',
-      'archived',
-      'restored',
-      'deleted',
-    ]),
+    kind: z.enum(modelChangeKinds),
     version: z.number().int().nullable(),
     alias: z.string().nullable(),
     previous_version: z.number().int().nullable().describe('What the alias, or the canary, named before.'),

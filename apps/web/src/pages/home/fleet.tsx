@@ -1,4 +1,4 @@
-import type { WorkerView } from '@celeriac/contracts/http'
+import type { QueueView, WorkerView } from '@celeriac/contracts/http'
 import { Link } from '@tanstack/react-router'
 import { Layers, Server, TriangleAlert } from 'lucide-react'
 import { useTranslation } from 'react-i18next'
@@ -6,13 +6,9 @@ import { useRead } from '../../api/queries.ts'
 import { useFormats } from '../../ui/format.tsx'
 import styles from './home.module.css'
 
-interface Queue {
-  readonly queue: string
-  readonly messages: number
-  readonly consumers: number
-}
 /** Messages between the services themselves: nothing that somebody could wait for. */
-const isInner = ({ queue }: Queue): boolean => queue.includes('.events.') || queue.endsWith('.undelivered')
+const isInner = ({ queue }: QueueView): boolean =>
+  queue.includes('.events.') || queue.endsWith('.undelivered')
 
 /** Whether there is anybody to do the work, and how much of it lies there. */
 export function Fleet() {
@@ -23,7 +19,7 @@ export function Fleet() {
     {},
     { everyMs: 5_000 },
   )
-  const queues = useRead<{ readonly items: readonly Queue[] }>('/api/v1/queues', {}, { everyMs: 5_000 })
+  const queues = useRead<{ readonly items: readonly QueueView[] }>('/api/v1/queues', {}, { everyMs: 5_000 })
   const alive = workers.data?.items.filter((worker) => worker.alive) ?? []
   const sum = (of: 'active' | 'concurrency'): number =>
     alive.reduce((total, worker) => total + (worker[of] ?? 0), 0)

@@ -1,4 +1,4 @@
-import type { WorkerView } from '@celeriac/contracts/http'
+import type { QueueView, WorkerView } from '@celeriac/contracts/http'
 import { useTranslation } from 'react-i18next'
 import { useRead } from '../../api/queries.ts'
 import { When } from '../../ui/format.tsx'
@@ -6,12 +6,6 @@ import { Loaded } from '../../ui/loaded.tsx'
 import { Card, Page } from '../../ui/page.tsx'
 import { Table } from '../../ui/table.tsx'
 import styles from './workers.module.css'
-
-interface Queue {
-  readonly queue: string
-  readonly messages: number
-  readonly consumers: number
-}
 
 export function WorkersPage() {
   const { t } = useTranslation('admin')
@@ -21,7 +15,7 @@ export function WorkersPage() {
     {},
     { everyMs: 3_000 },
   )
-  const queues = useRead<{ readonly items: readonly Queue[] }>('/api/v1/queues', {}, { everyMs: 3_000 })
+  const queues = useRead<{ readonly items: readonly QueueView[] }>('/api/v1/queues', {}, { everyMs: 3_000 })
   return (
     <Page title={common('nav.workers')}>
       <Loaded from={workers}>
