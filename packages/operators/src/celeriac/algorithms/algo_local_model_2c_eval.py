@@ -2,21 +2,20 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import Any, NamedTuple
 
 import numpy as np
 import pyarrow as pa
-import pyarrow.compute as pc
 
-from ..artifacts import reports
 from ..artifacts.columns import labels, matrix, require
 from ..binary_metrics import charts, measure
 from ..context import Context
 from ..errors import InvalidInput, InvalidParams
+from ..group_metrics import group_table
 from ..partial_reads import evaluated_columns
 from ..training import distinct_labels, label_text, match_label, row_weights
 
-MAX_GROUPS = 50
 GROUP_MEASURES = ("auc", "ks", "accuracy", "precision", "recall", "f1")
 
 
@@ -41,7 +40,8 @@ def run(ctx: Context) -> None:
     metrics = measure(scored.truth, scored.score, scored.predicted, scored.weights)
     shown = charts(scored.truth, scored.score, scored.predicted, scored.weights, ctx.params["bins"])
     if ctx.params["group_by"] is not None:
-        shown.append(groups(table, ctx.params["group_by"], scored))
+        columns = ("positive_share", *GROUP_MEASURES)
+        shown.append(group_table(table, ctx.params["group_by"], columns, partial(measure_group, scored)))
     if threshold is not None:
         metrics["threshold"] = threshold
     for name in ("auc", "ks", "accuracy", "f1", "log_loss"):
@@ -139,17 +139,6 @@ def score_values(ctx: Context, table: pa.Table, sidecar: dict[str, Any], positiv
     return scores
 
 
-def groups(table: pa.Table, name: str, scored: Scored) -> dict[str, Any]:
-    """The main measures per value of a column, most frequent values first."""
-    require(table, [name], "group_by column")
-    encoded = pc.dictionary_encode(table.column(name).combine_chunks(), null_encoding="encode")
-    codes, values = np.asarray(encoded.indices), encoded.dictionary.to_pylist()
-    order = np.argsort(-np.bincount(codes, minlength=len(values)), kind="stable")[:MAX_GROUPS]
-    rows = []
-    for code in order:
-        part = scored.rows(codes == code)
-        measured = measure(part.truth, part.score, part.predicted, part.weights)
-        label = "(missing)" if values[code] is None else label_text(values[code])
-        share = float(part.truth.mean())
-        rows.append([label, len(part.truth), share, *(measured.get(column) for column in GROUP_MEASURES)])
-    return reports.table("groups", f"By {name}", [name, "rows", "positive_share", *GROUP_MEASURES], rows)
+def measure_group(scored: Scored, chosen: np.ndarray) -> dict[str, Any]:
+    part = scored.rows(chosen)
+    return measure(part.truth, part.score, part.predicted, part.weights) | {"positive_share": float(part.truth.mean())}

@@ -2,21 +2,20 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import Any, NamedTuple
 
 import numpy as np
 import pyarrow as pa
-import pyarrow.compute as pc
 
-from ..artifacts import reports
-from ..artifacts.columns import labels, matrix, require
+from ..artifacts.columns import labels, matrix
 from ..context import Context
 from ..errors import InvalidInput
+from ..group_metrics import group_table
 from ..multiclass_metrics import against_rest, charts, confusion, measure
 from ..partial_reads import evaluated_columns
 from ..training import MAX_CLASSES, label_text, row_weights
 
-MAX_GROUPS = 50
 GROUP_MEASURES = ("accuracy", "precision", "recall", "f1")
 
 
@@ -46,7 +45,7 @@ def run(ctx: Context) -> None:
         areas = against_rest(scored.truth, scored.probabilities, scored.weights)
     shown = charts(cells, scored.names, areas)
     if ctx.params["group_by"] is not None:
-        shown.append(groups(table, ctx.params["group_by"], scored))
+        shown.append(group_table(table, ctx.params["group_by"], GROUP_MEASURES, partial(measure_group, scored)))
     for name in ("accuracy", "f1", "log_loss", "auc"):
         if metrics[name] is not None:
             print(f"{name} = {metrics[name]:.6f}")
@@ -102,18 +101,7 @@ def probabilities(ctx: Context, table: pa.Table, sidecar: dict[str, Any], names:
     return out
 
 
-def groups(table: pa.Table, name: str, scored: Scored) -> dict[str, Any]:
-    """The main measures per value of a column, most frequent values first."""
-    require(table, [name], "group_by column")
-    encoded = pc.dictionary_encode(table.column(name).combine_chunks(), null_encoding="encode")
-    codes, values = np.asarray(encoded.indices), encoded.dictionary.to_pylist()
-    order = np.argsort(-np.bincount(codes, minlength=len(values)), kind="stable")[:MAX_GROUPS]
-    rows = []
-    for code in order:
-        chosen = codes == code
-        weights = None if scored.weights is None else scored.weights[chosen]
-        cells = confusion(scored.truth[chosen], scored.predicted[chosen], weights, len(scored.names))
-        measured = measure(cells, scored.truth[chosen], None, weights) if cells.sum() > 0 else {}
-        label = "(missing)" if values[code] is None else label_text(values[code])
-        rows.append([label, int(chosen.sum()), *(measured.get(column) for column in GROUP_MEASURES)])
-    return reports.table("groups", f"By {name}", [name, "rows", *GROUP_MEASURES], rows)
+def measure_group(scored: Scored, chosen: np.ndarray) -> dict[str, Any]:
+    weights = None if scored.weights is None else scored.weights[chosen]
+    cells = confusion(scored.truth[chosen], scored.predicted[chosen], weights, len(scored.names))
+    return measure(cells, scored.truth[chosen], None, weights) if cells.sum() > 0 else {}

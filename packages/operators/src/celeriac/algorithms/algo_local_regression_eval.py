@@ -2,21 +2,20 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import Any
 
 import numpy as np
 import pyarrow as pa
-import pyarrow.compute as pc
 
-from ..artifacts import reports
 from ..artifacts.columns import matrix, require
 from ..context import Context
 from ..errors import InvalidInput
+from ..group_metrics import group_table
 from ..partial_reads import evaluated_columns
 from ..regression_metrics import charts, measure
-from ..training import label_text, row_weights, target_values
+from ..training import row_weights, target_values
 
-MAX_GROUPS = 50
 GROUP_MEASURES = ("mae", "rmse", "r2", "bias")
 
 
@@ -33,7 +32,8 @@ def run(ctx: Context) -> None:
     metrics = measure(truth, predicted, weights)
     shown = charts(truth, predicted, ctx.params["bins"])
     if ctx.params["group_by"] is not None:
-        shown.append(groups(table, ctx.params["group_by"], truth, predicted, weights))
+        of_group = partial(measure_group, truth, predicted, weights)
+        shown.append(group_table(table, ctx.params["group_by"], GROUP_MEASURES, of_group))
     for name in ("r2", "mae", "rmse", "median_ae"):
         if metrics[name] is not None:
             print(f"{name} = {metrics[name]:.6f}")
@@ -47,20 +47,9 @@ def predictions(ctx: Context, table: pa.Table, sidecar: dict[str, Any]) -> np.nd
     return matrix(table, [name], "prediction column")[:, 0]
 
 
-def groups(
-    table: pa.Table, name: str, truth: np.ndarray, predicted: np.ndarray, weights: np.ndarray | None
+def measure_group(
+    truth: np.ndarray, predicted: np.ndarray, weights: np.ndarray | None, chosen: np.ndarray
 ) -> dict[str, Any]:
-    """The main measures per value of a column, most frequent values first."""
-    require(table, [name], "group_by column")
-    encoded = pc.dictionary_encode(table.column(name).combine_chunks(), null_encoding="encode")
-    codes, values = np.asarray(encoded.indices), encoded.dictionary.to_pylist()
-    order = np.argsort(-np.bincount(codes, minlength=len(values)), kind="stable")[:MAX_GROUPS]
-    rows = []
-    for code in order:
-        chosen = codes == code
-        weighed = None if weights is None else weights[chosen]
-        nothing = weighed is not None and not (weighed > 0).any()
-        measured = {} if nothing else measure(truth[chosen], predicted[chosen], weighed)
-        label = "(missing)" if values[code] is None else label_text(values[code])
-        rows.append([label, int(chosen.sum()), *(measured.get(column) for column in GROUP_MEASURES)])
-    return reports.table("groups", f"By {name}", [name, "rows", *GROUP_MEASURES], rows)
+    weighed = None if weights is None else weights[chosen]
+    weighs_nothing = weighed is not None and not (weighed > 0).any()
+    return {} if weighs_nothing else measure(truth[chosen], predicted[chosen], weighed)

@@ -5,12 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any
 
-from ...algorithms.algo_local_model_2c_eval import MAX_GROUPS
 from ...artifacts import reports
 from ...artifacts.columns import require
 from ...context import Context
 from ...errors import InvalidInput
-from ...training import label_text
+from ...group_metrics import MAX_GROUPS, group_label
 from ..columns import column, shape
 from ..lazy import F
 from ..tables import read_table
@@ -40,7 +39,7 @@ def keyed_rows(ctx: Context, frame: DataFrame, **columns: Column) -> tuple[DataF
         text = F.coalesce(F.concat(F.lit("="), column(name).cast("string")), F.lit("missing"))
         counted = frame.groupBy(text.alias("text")).agg(F.count("*").alias("n"), F.first(column(name)).alias("value"))
         found = counted.orderBy(F.desc("n"), "value").limit(MAX_GROUPS).toArrow().to_pydict()
-        labels = ["(missing)" if value is None else label_text(value) for value in found["value"]]
+        labels = [group_label(value) for value in found["value"]]
         key = F.explode(F.array_distinct(F.array(key, index_in(found["text"], text))))
     columns |= {"key": key, "weight": weight_column(frame, ctx.params["weight_col"])}
     return frame.select(*(value.alias(alias) for alias, value in columns.items())), labels
