@@ -22,15 +22,9 @@ def measure(x: Array, clusters: Array, *, centres: Array | None, sample: int, se
     clusters, rows."""
     from sklearn.metrics import calinski_harabasz_score, davies_bouldin_score
 
-    labels, indexes, sizes = np.unique(clusters, return_inverse=True, return_counts=True)
-    if centres is None:
-        sums = np.zeros((len(labels), x.shape[1]))
-        np.add.at(sums, indexes, x)
-        nearest = (sums / sizes[:, None])[indexes]
-    else:
-        nearest = centres[clusters]
+    labels = np.unique(clusters)
     out: dict[str, Any] = {
-        "inertia": float(((x - nearest) ** 2).sum()),
+        "inertia": _inertia(x, clusters, centres),
         "silhouette": None,
         "calinski_harabasz": None,
         "davies_bouldin": None,
@@ -42,6 +36,18 @@ def measure(x: Array, clusters: Array, *, centres: Array | None, sample: int, se
         out["calinski_harabasz"] = float(calinski_harabasz_score(x, clusters))
         out["davies_bouldin"] = float(davies_bouldin_score(x, clusters))
     return out
+
+
+def _inertia(x: Array, clusters: Array, centres: Array | None) -> float:
+    if centres is None:
+        _, clusters, sizes = np.unique(clusters, return_inverse=True, return_counts=True)
+        sums = np.zeros((len(sizes), x.shape[1]))
+        np.add.at(sums, clusters, x)
+        centres = sums / sizes[:, None]
+    # The steps work in place, because each result is as large as the matrix.
+    offsets = centres[clusters]
+    offsets -= x
+    return float(np.square(offsets, out=offsets).sum())
 
 
 def measure_with_noise(x: Array, clusters: Array, noise: int, *, sample: int, seed: int) -> dict[str, Any]:

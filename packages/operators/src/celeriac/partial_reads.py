@@ -1,4 +1,4 @@
-"""Reads of some columns of a table, so that an operator does not hold the table beside what it makes of it."""
+"""Reads of some columns or rows of a table, so that an operator does not hold it beside what it makes of it."""
 
 from __future__ import annotations
 
@@ -9,11 +9,12 @@ import pyarrow as pa
 
 from .artifacts.columns import require
 from .artifacts.features import Describe, Feature, feature_matrix
-from .artifacts.tables import TableArtifact
+from .artifacts.tables import TableArtifact, open_parquet
 from .context import Context
 
 # Every read parses the file's footer, so a wide table is not read one column at a time.
 GROUP_CELLS = 4_000_000
+READ_ROWS = 65_536
 
 
 def column_groups(source: TableArtifact, names: Sequence[str]) -> Iterator[pa.Table]:
@@ -21,6 +22,20 @@ def column_groups(source: TableArtifact, names: Sequence[str]) -> Iterator[pa.Ta
     step = max(1, GROUP_CELLS // max(1, source.rows))
     for start in range(0, len(names), step):
         yield source.read(names[start : start + step])
+
+
+def row_batches(source: TableArtifact, names: list[str], rows: int) -> Iterator[pa.Table]:
+    """The named columns, `rows` rows at a time. Only the last batch is shorter, however the files divide the rows."""
+    waiting = source.schema.empty_table().select(names)
+    for part in source.parts:
+        with open_parquet(part) as file:
+            for batch in file.iter_batches(READ_ROWS, columns=names, use_threads=False):
+                waiting = pa.concat_tables([waiting, pa.Table.from_batches([batch]).select(names)])
+                while waiting.num_rows >= rows:
+                    yield waiting.slice(0, rows)
+                    waiting = waiting.slice(rows)
+    if waiting.num_rows:
+        yield waiting
 
 
 def read_features(source: TableArtifact, names: Sequence[str], describe: Describe) -> tuple[list[Feature], np.ndarray]:

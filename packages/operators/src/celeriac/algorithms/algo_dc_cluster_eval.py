@@ -46,6 +46,6 @@ def assigned(ctx: Context, frame: DataFrame, model: ModelArtifact | None) -> Col
     if name not in frame.columns and model is not None:
         number_ranges(frame, model.features)
         return answers(model.estimator, [number(feature) for feature in model.features], 0)["answer"]
-    local.assigned(ctx, shape(frame), None)
+    local.assigned(ctx, shape(frame))
     number_ranges(frame, [name], "cluster column")
     return column(name)

@@ -15,7 +15,7 @@ from ..spark.ml.checked_columns import number, number_ranges
 from ..spark.ml.scoring import answers
 from ..spark.tables import read_table, write_table
 from ..training import FLOAT32_MAX, label_text
-from .algo_local_model_predict import CLUSTER_COLUMN, scored_table
+from .algo_local_model_predict import CLUSTER_COLUMN, scored_shape
 
 if TYPE_CHECKING:
     from pyspark.sql import Column
@@ -26,7 +26,7 @@ def run(ctx: Context) -> None:
     require_portable(model)
     frame = read_table(ctx)
     # On a table without rows the local operator checks the parameters, and gives the columns and their types.
-    empty, facts = scored_table(ctx, model, shape(frame))
+    empty, facts = scored_shape(ctx, model, shape(frame))
     number_ranges(frame, model.features, limit=FLOAT32_MAX if model.takes_float32 else math.inf)
     answered = answers(
         model.estimator,

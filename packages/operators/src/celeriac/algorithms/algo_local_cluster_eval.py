@@ -5,22 +5,24 @@ from __future__ import annotations
 import numpy as np
 import pyarrow as pa
 
-from ..artifacts.columns import labels, logical_type, matrix, numeric_names, require
+from ..artifacts.columns import labels, logical_type, numeric_names, require
+from ..artifacts.features import plain_feature
 from ..artifacts.models import ModelArtifact
 from ..cluster_metrics import agreement, charts, cross_table, measure, measure_with_noise
 from ..context import Context
 from ..errors import InvalidInput
+from ..partial_reads import READ_ROWS, read_features, row_batches
 
 
 def run(ctx: Context) -> None:
     params, source = ctx.params, ctx.table(0)
-    table = source.read()
-    if table.num_rows == 0:
+    shape = source.schema.empty_table()
+    if source.rows == 0:
         raise InvalidInput("the table has no rows to evaluate")
     model = wired_model(ctx)
-    names = features(ctx, table, model)
-    x = matrix(table, names)
-    clusters = assigned(ctx, table, model)
+    names = features(ctx, shape, model)
+    _, x = read_features(source, names, plain_feature)
+    clusters = read_clusters(ctx, shape, model)
     centres = usable_centres(model, names, clusters)
     sample, seed = params["silhouette_sample"], params["random_state"] or 0
     noise = (model or source).sidecar.get("noise_cluster")
@@ -30,10 +32,11 @@ def run(ctx: Context) -> None:
         metrics = measure_with_noise(x, clusters, noise, sample=sample, seed=seed)
     shown = charts(x, clusters, names)
     if params["label_col"] is not None:
-        truth = labels(table, params["label_col"])
+        require(shape, [params["label_col"]], "label column")
+        truth = labels(source.read([params["label_col"]]), params["label_col"])
         metrics |= agreement(truth, clusters)
         shown.append(cross_table(truth, clusters, params["label_col"]))
-    ctx.write_report(0, metrics, shown, rows=table.num_rows, evaluated=source.uri)
+    ctx.write_report(0, metrics, shown, rows=source.rows, evaluated=source.uri)
 
 
 def wired_model(ctx: Context) -> ModelArtifact | None:
@@ -56,11 +59,20 @@ def features(ctx: Context, table: pa.Table, model: ModelArtifact | None) -> list
     return names
 
 
-def assigned(ctx: Context, table: pa.Table, model: ModelArtifact | None) -> np.ndarray:
+def read_clusters(ctx: Context, shape: pa.Table, model: ModelArtifact | None) -> np.ndarray:
     """The cluster of each row: from the column, else from the model."""
+    source, name = ctx.table(0), ctx.params["cluster_col"]
+    if name not in shape.column_names and model is not None:
+        require(shape, model.features, "feature")
+        batches = row_batches(source, model.features, READ_ROWS)
+        return np.concatenate([model.score(model.matrix(batch)).labels for batch in batches])
+    require(shape, [name], "cluster column")
+    return assigned(ctx, source.read([name]))
+
+
+def assigned(ctx: Context, table: pa.Table) -> np.ndarray:
+    """The cluster column. Raises InvalidInput unless it has an integer in every row."""
     name = ctx.params["cluster_col"]
-    if name not in table.column_names and model is not None:
-        return model.score(model.matrix(table)).labels
     require(table, [name], "cluster column")
     column = table.column(name)
     if column.null_count or not pa.types.is_integer(column.type):

@@ -9,13 +9,15 @@ import pyarrow as pa
 import sklearn
 from sklearn.cluster import KMeans, MiniBatchKMeans
 
-from ..artifacts.columns import matrix, numeric_names, with_column
+from ..artifacts.columns import numeric_names, with_column
+from ..artifacts.features import plain_feature
 from ..cluster_metrics import charts, count_charts, measure, silhouette
 from ..context import Context
 from ..errors import InvalidInput
 from ..kmeans_iterations import iterations_heard
+from ..partial_reads import read_features
 from ..sklearn_compat import map_kmeans, parse_version
-from ..training import TrainingSet, counts_to_try, feature_specs, model_facts, require_squares
+from ..training import TrainingSet, counts_to_try, model_facts, require_squares
 from ..watched_fit import WatchedFit, watched_fit
 
 OWN = ("x_cols", "n_clusters", "k_max", "mini_batch", "batch_size", "silhouette_sample")
@@ -51,12 +53,20 @@ class Progress:
 
 
 def run(ctx: Context) -> None:
-    table = ctx.table(0).read()
-    names = ctx.params["x_cols"] or numeric_names(table)
+    source = ctx.table(0)
+    names = ctx.params["x_cols"] or numeric_names(source.schema.empty_table())
     if not names:
         raise InvalidInput("the table has no numeric columns to cluster by")
-    x = matrix(table, names)
-    rows = TrainingSet(feature_specs(table, names), x, np.empty(0), None)
+    uri, clusters = train(ctx, names)
+    # The table is read only when the matrix has been freed.
+    out = with_column(source.read(), CLUSTER_COLUMN, pa.array(clusters))
+    ctx.write_table(1, out, facts={"cluster_column": CLUSTER_COLUMN, "clustered_by": names, "model": uri})
+
+
+def train(ctx: Context, names: list[str]) -> tuple[str, np.ndarray]:
+    """Writes the model and the report; returns the URI of the model and the cluster of each row."""
+    features, x = read_features(ctx.table(0), names, plain_feature)
+    rows = TrainingSet(features, x, np.empty(0), None)
     require_squares(rows)
     given = {name: value for name, value in ctx.params.items() if name not in OWN}
     mapping = map_kmeans(given, parse_version(sklearn.__version__))
@@ -85,10 +95,9 @@ def run(ctx: Context) -> None:
         summary={"centres": centres.tolist(), "sizes": sizes.tolist()},
     )
     uri = ctx.write_model(0, model, facts)
-    out = with_column(table, CLUSTER_COLUMN, pa.array(clusters))
-    ctx.write_table(1, out, facts={"cluster_column": CLUSTER_COLUMN, "clustered_by": names, "model": uri})
     by_count = count_charts([(each.n_clusters, each.inertia_, value) for each, value in tried])
     ctx.write_report(2, metrics, [*charts(x, clusters, names), *by_count], model=uri)
+    return uri, clusters
 
 
 def cluster_counts(ctx: Context, x: np.ndarray, names: list[str]) -> list[int]:

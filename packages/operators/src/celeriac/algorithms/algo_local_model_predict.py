@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from typing import Any
 
 import numpy as np
@@ -11,6 +12,7 @@ from ..artifacts.columns import require, with_column
 from ..artifacts.models import ModelArtifact, label_array
 from ..context import Context
 from ..errors import InvalidInput, did_you_mean
+from ..partial_reads import row_batches
 from ..training import label_text
 
 CLUSTER_COLUMN = "cluster"
@@ -18,20 +20,40 @@ POINTS_COLUMN = "predict_points"
 
 
 def run(ctx: Context) -> None:
-    source, model = ctx.table(0), ctx.model(1)
-    table = source.read()
-    out, facts = scored_table(ctx, model, table)
+    out, facts = scored_table(ctx)
+    pa.default_memory_pool().release_unused()
     ctx.write_table(0, out, facts=facts)
-    ctx.metric("rows", table.num_rows)
+    ctx.metric("rows", out.num_rows)
 
 
-def scored_table(ctx: Context, model: ModelArtifact, table: pa.Table) -> tuple[pa.Table, dict[str, Any]]:
-    """The table with the model's answers, and the facts of its sidecar."""
+def scored_table(ctx: Context) -> tuple[pa.Table, dict[str, Any]]:
+    """The features are read in batches. The output is held whole, because its statistics need whole columns."""
+    source, model = ctx.table(0), ctx.model(1)
+    kept = kept_columns(ctx, model, source.schema.empty_table())
+    labels, probabilities = score(ctx, model, row_batches(source, model.features, ctx.params["batch_rows"]))
+    pa.default_memory_pool().release_unused()
+    return with_answers(ctx, model, source.read(kept), labels, probabilities)
+
+
+def scored_shape(ctx: Context, model: ModelArtifact, shape: pa.Table) -> tuple[pa.Table, dict[str, Any]]:
+    """What `scored_table` makes of a table without rows."""
+    return with_answers(ctx, model, shape.select(kept_columns(ctx, model, shape)), *score(ctx, model, []))
+
+
+def kept_columns(ctx: Context, model: ModelArtifact, shape: pa.Table) -> list[str]:
+    """The columns that are passed on. Raises unless the model and the parameters fit a table of this shape."""
     check_features(ctx, model)
     warn_of_skew(ctx.table(0).transforms, model.sidecar.get("transforms") or [])
-    require(table, model.features, "feature")
-    kept = table if ctx.params["keep_cols"] is None else select(table, ctx.params["keep_cols"])
-    labels, probabilities = score(ctx, model, table)
+    require(shape, model.features, "feature")
+    kept = shape.column_names if ctx.params["keep_cols"] is None else ctx.params["keep_cols"]
+    require(shape, kept)
+    return kept
+
+
+def with_answers(
+    ctx: Context, model: ModelArtifact, kept: pa.Table, labels: np.ndarray, probabilities: np.ndarray | None
+) -> tuple[pa.Table, dict[str, Any]]:
+    """The kept columns with the model's answers, and the facts of the sidecar."""
     out = with_column(kept, ctx.params["result_col"], label_array(labels))
     facts: dict[str, Any] = {"prediction_column": ctx.params["result_col"], "model": model.uri}
     facts |= {"task": model.sidecar["task"], "classes": model.sidecar.get("classes")}
@@ -60,23 +82,18 @@ def check_features(ctx: Context, model: ModelArtifact) -> None:
         raise ctx.invalid("x_cols", f"lacks features of the model: {listed}")
 
 
-def select(table: pa.Table, names: list[str]) -> pa.Table:
-    require(table, names)
-    return table.select(names)
-
-
-def score(ctx: Context, model: ModelArtifact, table: pa.Table) -> tuple[np.ndarray, np.ndarray | None]:
+def score(ctx: Context, model: ModelArtifact, batches: Iterable[pa.Table]) -> tuple[np.ndarray, np.ndarray | None]:
     """Labels and probabilities of all rows, computed in batches."""
     threshold = ctx.params["threshold"]
     if threshold is not None and len(model.classes) != 2:
         raise ctx.invalid("threshold", "needs a model with two classes")
-    batch, rows = ctx.params["batch_rows"], table.num_rows
-    if rows == 0:
+    parts, done = [], 0
+    for batch in batches:
+        parts.append(model.score(model.matrix(batch), threshold))
+        done += batch.num_rows
+        ctx.progress(done, ctx.table(0).rows, "scoring")
+    if not parts:
         return no_rows(model)
-    parts = []
-    for start in range(0, rows, batch):
-        parts.append(model.score(model.matrix(table.slice(start, batch)), threshold))
-        ctx.progress(min(start + batch, rows), rows, "scoring")
     labels = np.concatenate([part.labels for part in parts])
     if parts[0].probabilities is None:
         return labels, None
