@@ -23,6 +23,7 @@ AUTO_CLASSES = 20
 MAX_CLASSES = 1000
 LARGEST_EXACT = 2**53  # whole numbers beyond it change on their way through JSON
 LIBLINEAR_MAX = 1e30
+LIBLINEAR_ADVICE_BYTES = 256 * 2**20
 WEIGHT_MAX = 1e15  # with much greater ones liblinear does not end, and sums of squares overflow
 SQUARE_MAX = 1e150  # numbers whose squares can still be added up
 FLOAT32_MAX = float(np.finfo(np.float32).max)
@@ -259,6 +260,19 @@ def require_squares(data: TrainingSet) -> None:
 def require_liblinear(data: TrainingSet) -> None:
     """Raises InvalidInput for features with which liblinear does not end."""
     require_within(data, LIBLINEAR_MAX, "with which solver liblinear does not end; standardise the features first")
+
+
+def advise_on_liblinear(data: TrainingSet) -> None:
+    """Names the leaner solver before a large fit, so that the log has it even if the memory runs out."""
+    # liblinear stores 16 bytes for each cell that is not zero. A row has two more such entries, for the intercept
+    # and its end, and 116 bytes of pointers, labels, weights and working vectors.
+    needed = 16 * np.count_nonzero(data.x) + (2 * 16 + 116) * len(data.x)
+    if needed >= LIBLINEAR_ADVICE_BYTES:
+        print(
+            f"warning: solver liblinear copies the features and needs about {needed / 2**20:,.0f} MiB more memory; "
+            "solver lbfgs makes no copy (for penalty l1, choose saga)",
+            flush=True,
+        )
 
 
 def feature_specs(table: pa.Table, names: Sequence[str]) -> list[dict[str, str]]:

@@ -11,6 +11,7 @@ from ..context import Context
 from ..regression_metrics import training_measures
 from ..sklearn_compat import map_logistic, parse_version
 from ..training import (
+    advise_on_liblinear,
     class_labels,
     distinct_labels,
     label_weights,
@@ -34,6 +35,7 @@ def run(ctx: Context) -> None:
     _, positive = class_labels(ctx, data)
     if ctx.params["solver"] == "liblinear":
         require_liblinear(data)
+        advise_on_liblinear(data)
     given = {name: value for name, value in ctx.params.items() if name not in OWN}
     class_weight, weights = label_weights(ctx, data, classes)
     mapping = map_logistic(given | {"class_weight": class_weight}, parse_version(sklearn.__version__))

@@ -15,6 +15,7 @@ from ..regression_metrics import training_measures
 from ..sklearn_compat import map_logistic, parse_version
 from ..training import (
     TrainingSet,
+    advise_on_liblinear,
     class_labels,
     class_task,
     label_weights,
@@ -40,6 +41,7 @@ def run(ctx: Context) -> None:
     model = estimator(ctx, class_weight)
     if solver(model) == "liblinear":
         require_liblinear(data)
+        advise_on_liblinear(data)
     ctx.progress(1, STAGES, f"fitting {len(data.x)} rows, {len(data.names)} features", at_once=True)
     with watched_fit() as fit:
         if isinstance(model, OneVsRestClassifier):
