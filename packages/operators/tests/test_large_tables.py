@@ -10,6 +10,7 @@ import pytest
 
 from celeriac import partial_reads, training
 from celeriac.artifacts import tables, uris
+from celeriac.errors import InvalidInput
 from workspace import Workspace
 
 TABLE = pa.table({"note": list("abcdefghij"), "x": range(10), "y": [0, 1] * 5})
@@ -56,3 +57,10 @@ def test_a_large_liblinear_fit_advises_lbfgs(
     monkeypatch.setattr(training, "LIBLINEAR_ADVICE_BYTES", limit)
     workspace.run("algo_local_model_2c_l", {"x_cols": ["x"], "y_col": "y", "solver": solver}, workspace.table(TABLE))
     assert ("solver lbfgs makes no copy" in capsys.readouterr().out) == advised
+
+
+def test_a_missing_value_is_named_by_its_row_in_the_table(workspace: Workspace) -> None:
+    model = workspace.run("algo_local_kmeans", {"x_cols": ["x"], "n_clusters": 2}, workspace.table(TABLE)).out()
+    gaps = workspace.table({"x": [*range(6), None, 7, 8, None]})
+    with pytest.raises(InvalidInput, match=r"has 2 .* the first in row 6"):
+        workspace.run("algo_local_model_predict", {"batch_rows": 4}, gaps, model)

@@ -30,7 +30,12 @@ def scored_table(ctx: Context) -> tuple[pa.Table, dict[str, Any]]:
     """The features are read in batches. The output is held whole, because its statistics need whole columns."""
     source, model = ctx.table(0), ctx.model(1)
     kept = kept_columns(ctx, model, source.schema.empty_table())
-    labels, probabilities = score(ctx, model, row_batches(source, model.features, ctx.params["batch_rows"]))
+    try:
+        labels, probabilities = score(ctx, model, row_batches(source, model.features, ctx.params["batch_rows"]))
+    except InvalidInput:
+        # The error counts rows within its batch. The whole table raises it with the numbers that users can look up.
+        model.matrix(source.read(model.features))
+        raise
     pa.default_memory_pool().release_unused()
     return with_answers(ctx, model, source.read(kept), labels, probabilities)
 
