@@ -200,7 +200,8 @@ function Graph(props: DagGraphProps) {
           }}
           {...connecting}
         >
-          {window?.isFar === false && <Background gap={24} />}
+          {/* The dots are drawn anew in each step of a pan, and a large graph needs that time. */}
+          {window?.isFar === false && operators.length <= smallGraph && <Background gap={24} />}
           <ViewControls view={view} operators={operators} />
         </ReactFlow>
       </div>
