@@ -138,11 +138,11 @@ async function invoke(
   const place = { address, deadlineAt }
   const { head, asked } = await openBody(body, readSmall, place, service)
   const answer = await service.predict({
+    deadlineAt,
+    signal: gone(request),
     ...address,
     ...asked,
     ...(stickyKey === undefined ? {} : { stickyKey }),
-    deadlineAt,
-    signal: gone(request),
   })
   const { method = 'predict', ...ignored } = head.params ?? {}
   warnOfIgnored(Object.keys(ignored), deps)

@@ -50,7 +50,7 @@ export async function infer(
   if (call instanceof LargeBody) checkHead(request, problems)
   problems.throwIfAny('the request asks for what is not offered')
   const deadlineAt = deadlineFor(timeoutSOf(request, problems))
-  const answer = await predictions.predict({ ...address, ...rest, ...asked, deadlineAt })
+  const answer = await predictions.predict({ deadlineAt, ...address, ...rest, ...asked })
   const { name, version, deployment } = answer.model
   const signature = ownOutputs(answer.model) ?? (await predictions.describe(address)).signature
   const outputs = outputTensors(answer.predictions, { signature, deployment }, request.outputs)

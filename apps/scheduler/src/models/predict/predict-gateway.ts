@@ -127,7 +127,7 @@ export class PredictGateway implements PredictService {
     const { random } = this.#deps
     const { shadow } = route
     const isShadowed = shadow !== null && random() * 100 < shadow.percent
-    return { ...chooseSide(route, stickyKey, random), shadow: isShadowed ? shadow.version : null }
+    return { shadow: isShadowed ? shadow.version : null, ...chooseSide(route, stickyKey, random) }
   }
 
   async #ask(

@@ -86,16 +86,17 @@ export const predictRoutes: readonly Route[] = [
       const predictions = predictionsOf(deps)
       const opened = openBody(
         body,
-        ({ rows, columns = null, ...head }) => ({ head, asked: { rows, columns } }),
+        (head) => ({ head, asked: { rows: head.rows, columns: head.columns ?? null } }),
         { address, deadlineAt: deadlineFor(maxPredictTimeoutS) },
         predictions,
       )
       const { head, asked } = opened instanceof Promise ? await opened : opened
       const answer = await predictions.predict({
-        ...address,
-        ...asked,
+        // An object that begins with a spread and then gains keys is slow to make and to read (ADR 0017).
         deadlineAt: deadlineFor(head.timeout),
         signal: gone(request),
+        ...address,
+        ...asked,
         ...(stickyKey === undefined ? {} : { stickyKey }),
       })
       const { model, route } = answer
@@ -113,11 +114,20 @@ export const predictRoutes: readonly Route[] = [
 ]
 
 /** Whether the caller has gone. Asked now and then; an AbortSignal for every request would cost more than it saves. */
-export const gone = ({ socket }: IncomingMessage): { readonly aborted: boolean } => ({
-  get aborted() {
-    return socket.destroyed
-  },
-})
+export const gone = ({ socket }: IncomingMessage): { readonly aborted: boolean } => new SocketSignal(socket)
+
+/** This is a class because a literal with a getter defines the getter anew for each request. */
+class SocketSignal {
+  readonly #socket: IncomingMessage['socket']
+
+  constructor(socket: IncomingMessage['socket']) {
+    this.#socket = socket
+  }
+
+  get aborted(): boolean {
+    return this.#socket.destroyed
+  }
+}
 
 /** Throws PREDICT_SHED where nothing serves predictions. */
 export function predictionsOf({ predictions }: ApiDeps): NonNullable<ApiDeps['predictions']> {
