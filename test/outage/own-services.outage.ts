@@ -24,12 +24,14 @@ test('an own RabbitMQ keeps its durable data over kill -9, blocks publishers on 
 
   const blocked = new Promise((resolve) => connection.once('blocked', resolve))
   await rabbit.raiseMemoryAlarm()
-  const publisher = await connection.createChannel()
+  const publisher = await connection.createConfirmChannel()
   publisher.sendToQueue('q', Buffer.from('waits'))
   expect(await blocked).toContain('memory')
   const unblocked = new Promise<void>((resolve) => connection.once('unblocked', resolve))
   await rabbit.clearMemoryAlarm()
   await unblocked
+  // Only a confirmed message is on disk.
+  await publisher.waitForConfirms()
 
   await rabbit.kill()
   await rabbit.startAgain()
