@@ -1,4 +1,5 @@
 import type { JsonObject, JsonValue } from './json.ts'
+import type { PoolChoice } from './pool.ts'
 import type { RetryPolicy } from './retry-policy.ts'
 import type { TriggerRule } from './trigger-rules.ts'
 
@@ -22,7 +23,7 @@ export interface PlainTask {
 export const plainTaskExecutor = 'celery'
 
 /** An operator of a DAG version, resolved: defaults filled in, executor chosen, neighbours by ordinal. */
-export interface PlanOperator {
+export interface PlanOperator extends PoolChoice {
   /** Position in `operator_list`, from 0; identifies the operator inside its DAG version. */
   readonly ordinal: number
   readonly id: string
@@ -48,6 +49,6 @@ export interface PlanOperator {
 }
 
 /** A DAG version, compiled: what the engine needs and nothing else. Stored beside the document, immutable. */
-export interface DagPlan {
+export interface DagPlan extends PoolChoice {
   readonly operators: readonly PlanOperator[]
 }

@@ -1,6 +1,7 @@
 import type { ErrorCode } from './error-codes.ts'
 import type { Instant, JsonObject, JsonValue } from './json.ts'
 import type { DagPlan } from './plan.ts'
+import type { PoolChoice } from './pool.ts'
 import { isFinalTaskState, type OperatorTaskState, type RunState } from './states.ts'
 
 /** Why an attempt ended badly, as users see it. */
@@ -87,7 +88,7 @@ export interface OperatorTask {
 }
 
 /** The head of a run: all but its operator tasks. */
-export interface RunHead {
+export interface RunHead extends PoolChoice {
   readonly id: string
   readonly dagId: string
   readonly dagVersion: number

@@ -1,4 +1,5 @@
-import { AppError, type Broker, type DagVersionRecord, type RunHead, type Store } from '@celeriac/core'
+import { AppError } from '@celeriac/core'
+import type { Broker, DagVersionRecord, PoolChoice, RunHead, Store } from '@celeriac/core'
 import type { AlgorithmCatalog } from '@celeriac/contracts'
 import type { Topology } from '@celeriac/broker'
 import type { Logger } from '@celeriac/runtime'
@@ -18,7 +19,7 @@ export interface SubmissionDeps {
   readonly admission: Pick<Admission, 'gate' | 'kick'>
 }
 
-export interface Submission {
+export interface Submission extends PoolChoice {
   /** Given when files for the run were stored under its id beforehand. */
   readonly runId?: string
   readonly dag: DagVersionRecord
@@ -46,6 +47,8 @@ export async function submitRun(
     datasets: await pinDatasets(dag.plan, deps),
     idempotencyKey,
     submittedBy,
+    pool: submission.pool,
+    priority: submission.priority,
     gate: deps.admission.gate(),
   })
   if (!isAdmitted) deps.admission.kick()

@@ -7,6 +7,8 @@ import type { OpenRunState, OperatorTaskState, RunState } from '../states.ts'
 import type { ScheduleRecord, ScheduleSettings } from '../schedule.ts'
 import type { AccountStore } from './account-store.ts'
 import type { AdmissionStore, SubmissionGate } from './admission-store.ts'
+import type { PoolChoice } from '../pool.ts'
+import type { PoolStore } from './pool-store.ts'
 import type { IrisStore } from './iris-store.ts'
 import type { ModelRegistry } from './model-registry.ts'
 import type { Page } from './page.ts'
@@ -67,7 +69,7 @@ export interface RegisteredDag {
   readonly schedule?: DocumentScheduleChange | null
 }
 
-export interface NewRun {
+export interface NewRun extends PoolChoice {
   readonly id: string
   readonly dagId: string
   readonly dagVersion: number
@@ -215,6 +217,7 @@ export interface Store
     RetentionStore,
     AccountStore,
     IrisStore,
+    PoolStore,
     ModelRegistry,
     Pick<TaskResultStore, 'findTaskResults'> {
   /** Opens connections and checks the schema version. STORE_SCHEMA_OLDER / STORE_SCHEMA_NEWER. */

@@ -29,6 +29,9 @@ export const runs = pgTable(
     idempotencyKey: text('idempotency_key'),
     /** Who asked for it; null: accepted by a version that did not write it down. */
     submittedBy: text('submitted_by'),
+    /** What the submission chose in place of the pool and the priority of its document. */
+    pool: text('pool'),
+    priority: integer('priority'),
     createdAt: instant('created_at').notNull(),
     /** When a limit of active runs let it through. Means something while it is queued: what was taken up is active anyway. */
     admittedAt: instant('admitted_at'),

@@ -18,6 +18,7 @@ import { bindStore } from '../../src/store.ts'
 import { accountCases, fillAccounts } from './account-plan-cases.ts'
 import { ExplainedDatabase, type PlanNode } from './explained-database.ts'
 import { fillModels, modelCases } from './model-plan-cases.ts'
+import { poolCases } from './pool-plan-cases.ts'
 import { irisCases } from './iris-plan-cases.ts'
 import { fillRetention, retentionCases } from './retention-plan-cases.ts'
 import { fillSchedules, scheduleCases } from './schedule-plan-cases.ts'
@@ -303,6 +304,7 @@ const operations: Record<keyof Store, string | readonly Case[]> = {
   ...retentionCases,
   ...accountCases,
   ...irisCases,
+  ...poolCases,
   findTaskResults: 'task-result-plans.itest.ts has it, over a full table',
 }
 

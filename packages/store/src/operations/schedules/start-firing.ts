@@ -107,6 +107,9 @@ export async function writeStart(
         null,
         gate.isAdmitted,
         submittedBy,
+        // A scheduled run has the pool and the priority of its document.
+        null,
+        null,
       ]
       const [inserted] = await rowsOf(db, inlined(insertRun, params))
       if (inserted !== undefined) return
