@@ -91,7 +91,10 @@ export const mutations = [
     what: 'one_success is content with an upstream operator that ended, however',
     seed: 6,
     points: {
-      'one-success-any-end': { instead: (states) => `if (${states}.some(isFinalTaskState)) return 'run'` },
+      'one-success-any-end': {
+        instead: (counts) =>
+          `if (${counts}.succeeded + ${counts}.failed + ${counts}.skipped > 0) return 'run'`,
+      },
     },
   },
   {

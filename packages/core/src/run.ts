@@ -2,7 +2,9 @@ import type { ErrorCode } from './error-codes.ts'
 import type { Instant, JsonObject, JsonValue } from './json.ts'
 import type { DagPlan } from './plan.ts'
 import type { PoolChoice } from './pool.ts'
+import type { RunContext } from './run-context.ts'
 import { isFinalTaskState, type OperatorTaskState, type RunState } from './states.ts'
+import { countStates, type UpstreamCounts } from './trigger-rules.ts'
 
 /** Why an attempt ended badly, as users see it. */
 export interface TaskFailure {
@@ -101,6 +103,8 @@ export interface RunHead extends PoolChoice {
   readonly finishedAt: Instant | null
   /** When running attempts are given up although they did not report their end; set exactly in `cancelling`. */
   readonly cancelDeadlineAt: Instant | null
+  /** Present when the run has a due time, or its document has parameters. */
+  readonly context?: RunContext
   /** Data set id → where and how to read it; pinned when the run was created. */
   readonly datasets: Readonly<Record<string, JsonValue>>
 }
@@ -112,22 +116,19 @@ export interface Run {
   readonly tasks: OperatorTask[]
   /** Number of tasks that are not final yet; derived, kept by `applyAdvance`. */
   unfinished: number
-  /** Per ordinal, how many direct upstream operators are not final yet; derived, kept by `applyAdvance`. */
-  readonly waitingFor: number[]
+  /** Per ordinal, how many direct upstream operators are in each kind of state; derived, kept by `applyAdvance`. */
+  readonly upstreamCounts: UpstreamCounts[]
 }
 
 /** A run in memory, from its stored parts. */
 export function assembleRun(head: RunHead, plan: DagPlan, tasks: readonly OperatorTask[]): Run {
-  const isOpen = (ordinal: number): boolean => {
-    const task = tasks[ordinal]
-    return task !== undefined && !isFinalTaskState(task.state)
-  }
+  const stateOf = (ordinal: number): OperatorTaskState => tasks[ordinal]?.state ?? 'pending'
   return {
     head,
     plan,
     tasks: [...tasks],
     unfinished: tasks.filter((task) => !isFinalTaskState(task.state)).length,
-    waitingFor: plan.operators.map((operator) => operator.upstream.filter(isOpen).length),
+    upstreamCounts: plan.operators.map((operator) => countStates(operator.upstream.map(stateOf))),
   }
 }
 

@@ -1,4 +1,4 @@
-import { triggerRules, type DagPlan, type PlanOperator, type TriggerRule } from '@celeriac/core'
+import type { DagPlan, PlanOperator, TriggerRule } from '@celeriac/core'
 import fc from 'fast-check'
 
 /** What a seed has the platform do: DAGs to run, and what users then ask for. */
@@ -30,7 +30,8 @@ interface OperatorDraft {
 
 const anOperator: fc.Arbitrary<OperatorDraft> = fc.record({
   links: fc.array(fc.nat({ max: 100 }), { maxLength: 3 }),
-  rule: fc.constantFrom(...triggerRules),
+  // The seeds of the planted bugs depend on this list.
+  rule: fc.constantFrom<TriggerRule>('all_success', 'all_done', 'one_success', 'none_failed'),
   retries: fc.constantFrom(0, 0, 1, 2),
   jitter: fc.boolean(),
   timeoutMs: fc.constantFrom(null, null, null, 1_500, 6_000),

@@ -1,4 +1,5 @@
 import type { JsonObject, JsonValue } from '../json.ts'
+import type { RunContext } from '../run-context.ts'
 import type { TaskFailure, TaskProgress, TaskResult } from '../run.ts'
 
 /** An attempt of an operator task, as a worker hands it to an executor: kwargs of `celeriac.run_operator`. */
@@ -13,6 +14,8 @@ export interface OperatorAttempt {
   readonly outputPrefix: string
   readonly artifactRoot: string
   readonly datasets: Readonly<Record<string, JsonValue>>
+  /** The parameters and times of the run, if it has any. */
+  readonly context?: RunContext | undefined
   /** Seconds after which the operator is asked to end; null = never. */
   readonly softTimeLimitS: number | null
   /** Seconds after which its process is killed; null = never. */

@@ -1,4 +1,5 @@
 import type { Instant, JsonValue } from '../json.ts'
+import type { RunContext } from '../run-context.ts'
 import type {
   FiringCause,
   FiringRecord,
@@ -22,6 +23,7 @@ export type FiringStart =
       readonly dagId: string
       readonly dagVersion: number
       readonly datasets: Readonly<Record<string, JsonValue>>
+      readonly context?: RunContext | undefined
       readonly gate?: SubmissionGate
     }
   | { readonly kind: 'task'; readonly task: TaskTarget }
@@ -31,8 +33,8 @@ export interface FireRequest {
   /** As the caller read it: nothing is fired when it was edited or fired by somebody else in the meantime. */
   readonly schedule: ScheduleRecord
   readonly cause: FiringCause
-  /** Due times with the ids of their firings, ascending. */
-  readonly due: readonly { readonly id: string; readonly dueAt: Instant }[]
+  /** Due times with the ids of their firings, ascending. One with a `start` of its own starts that. */
+  readonly due: readonly { readonly id: string; readonly dueAt: Instant; readonly start?: FiringStart }[]
   /** A due time to record as missed. */
   readonly missed: { readonly id: string; readonly dueAt: Instant } | null
   /** The due time to wait for from now on; a firing that was asked for changes nothing about it. */

@@ -3,6 +3,7 @@ import type { EndedAttempt } from '../engine-event.ts'
 import type { Instant, JsonObject, JsonValue } from '../json.ts'
 import type { DagPlan, PlanOperator } from '../plan.ts'
 import type { OperatorTask, RunHead } from '../run.ts'
+import type { RunContext } from '../run-context.ts'
 import type { OpenRunState, OperatorTaskState, RunState } from '../states.ts'
 import type { ScheduleRecord, ScheduleSettings } from '../schedule.ts'
 import type { AccountStore } from './account-store.ts'
@@ -73,6 +74,9 @@ export interface NewRun extends PoolChoice {
   readonly id: string
   readonly dagId: string
   readonly dagVersion: number
+  readonly context?: RunContext | undefined
+  /** Present for a run of a backfill: it waits while so many backfill runs of its DAG are active. */
+  readonly backfillLimit?: number | undefined
   readonly datasets: Readonly<Record<string, JsonValue>>
   readonly idempotencyKey: string | null
   /** Who asks for it: the name of a user or a token, `schedule:<name>`. Left out: nobody knows. */
