@@ -69,5 +69,7 @@ export interface PlanOperator extends PoolChoice {
 export interface DagPlan extends PoolChoice {
   /** Present when its runs need a context, even if it declares no parameter. */
   readonly parameters?: readonly Parameter[]
+  /** The values that the document's own schedule gives them. */
+  readonly scheduleValues?: JsonObject
   readonly operators: readonly PlanOperator[]
 }

@@ -20,11 +20,9 @@ interface RunSoFar {
 export function resolvedOperator(run: RunSoFar, ordinal: number): PlanOperator {
   const operator = run.plan.operators[ordinal]
   if (operator === undefined) throw new RangeError(`no operator ${ordinal} in the plan`)
-  if (operator.condition === undefined) return filledOperator(operator, run.head)
-  return {
-    ...operator,
-    params: { ...operator.params, ...conditionParams(operator, operator.condition, run) },
-  }
+  const filled = filledOperator(operator, run.head)
+  if (operator.condition === undefined) return filled
+  return { ...filled, params: { ...filled.params, ...conditionParams(operator, operator.condition, run) } }
 }
 
 /** The part of `resolvedOperator` that is known before anything has run. */

@@ -11,5 +11,6 @@ export const operatorTaskOf = (attempt: OperatorAttempt): JsonObject => ({
   output_prefix: attempt.outputPrefix,
   artifact_root: attempt.artifactRoot,
   datasets: attempt.datasets,
+  ...(attempt.context !== undefined && { context: attempt.context }),
   ...(attempt.spark === undefined ? {} : { spark: attempt.spark }),
 })

@@ -25,6 +25,7 @@ export function compilePlan(
       executor: operator.executor,
       ...(operator.platform === null ? {} : { platform: operator.platform }),
       params: operator.params,
+      ...(operator.templates !== null && { templates: operator.templates }),
       inputs: inputs.get(operator) ?? [],
       upstream: upstream[ordinal] ?? [],
       downstream: downstream[ordinal] ?? [],

@@ -15,7 +15,7 @@ export interface KnownKeys {
 export const dependencyKeys = ['depends_on', 'dependsOn', 'dependencies', 'needs'] as const
 
 export const documentKeys: KnownKeys = {
-  used: ['dag', 'name', 'params', 'schedule', 'timezone', 'tz', 'max_active_runs'],
+  used: ['dag', 'name', 'params', 'parameters', 'schedule', 'timezone', 'tz', 'max_active_runs'],
   ignored: ['pool', 'priority'],
   unsupported: [],
 }
@@ -48,6 +48,7 @@ export const operatorKeys: KnownKeys = {
     'retry_delay',
     'timeout',
     'trigger_rule',
+    'when',
     ...dependencyKeys,
     'task',
     'args',
@@ -55,7 +56,7 @@ export const operatorKeys: KnownKeys = {
     'queue',
   ],
   ignored: ['cache', 'resources', 'pool', 'priority'],
-  unsupported: ['when'],
+  unsupported: [],
 }
 
 export const edgeKeys: KnownKeys = {

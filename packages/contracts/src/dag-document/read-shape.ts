@@ -15,6 +15,9 @@ import type { YamlEntry, YamlMapping, YamlNode } from './yaml/yaml-tree.ts'
 export interface DagShape {
   readonly name: string | null
   readonly schedule: DocumentSchedule | null
+  /** `parameters` and `schedule` as they are written. */
+  readonly parameters: DagSetting | undefined
+  readonly writtenSchedule: DagSetting | undefined
   readonly maxActiveRuns: number | null
   /** Operator id → its path in operator_list, in the order of the list; without a list, all described operators. */
   readonly listed: ReadonlyMap<string, DocumentPath>
@@ -50,9 +53,13 @@ export function readShape(root: YamlNode, limits: DagLimits, problems: ProblemLi
   const details = sectionOf(dag, 'operator_details', problems)
   const list = isPresent(dag, 'operator_list', problems) ? readOperatorList(dag, limits, problems) : null
   const setting = (key: string) => findSetting(key, document, dag, problems)
+  const writtenSchedule = setting('schedule')
+  const parameters = document.entries.get('parameters')?.node
   return {
     name: readName(setting('name'), problems),
-    schedule: readSchedule(setting('schedule'), document, problems),
+    parameters: parameters?.value == null ? undefined : { node: parameters, path: ['parameters'] },
+    writtenSchedule,
+    schedule: readSchedule(writtenSchedule, document, problems),
     maxActiveRuns: readMaxActiveRuns(setting('max_active_runs'), problems),
     listed: list ?? describedOperators(details ?? nothing),
     details: details ?? nothing,

@@ -7,6 +7,15 @@ import { requireKnownVersion, versionHeader, writtenVersion } from './versions.t
 
 const artifactRef = z.looseObject({ uri: z.string(), type: z.string() })
 
+const contextSchema = z.object({
+  parameters: jsonObject,
+  due_at: z.string(),
+  due_date: z.string(),
+  interval_start: z.string(),
+  interval_end: z.string(),
+  interval_date: z.string(),
+})
+
 /** kwargs of `celeriac.run_operator`; unknown keys are ignored, so that newer schedulers can add some. */
 const kwargsSchema = z.object({
   run_id: z.string().min(1),
@@ -18,6 +27,7 @@ const kwargsSchema = z.object({
   output_prefix: z.string().min(1),
   artifact_root: z.string().min(1),
   datasets: jsonObject.default({}),
+  context: contextSchema.optional(),
   platform: z.string().min(1).optional(),
   work_key: z.string().min(1).optional(),
 })
@@ -37,6 +47,7 @@ export function operatorTaskMessage(
     output_prefix: attempt.outputPrefix,
     artifact_root: attempt.artifactRoot,
     datasets: attempt.datasets,
+    ...(attempt.context !== undefined && { context: attempt.context }),
     ...(attempt.platform === undefined ? {} : { platform: attempt.platform }),
     ...(attempt.workKey === undefined ? {} : { work_key: attempt.workKey }),
   }
@@ -75,6 +86,7 @@ export function operatorAttemptOf(message: TaskMessage): OperatorAttempt {
     datasets: kwargs.datasets,
     softTimeLimitS: message.timelimit[1],
     timeLimitS: message.timelimit[0],
+    ...(kwargs.context !== undefined && { context: kwargs.context }),
     ...(kwargs.platform === undefined ? {} : { platform: kwargs.platform }),
     ...(kwargs.work_key === undefined ? {} : { workKey: kwargs.work_key }),
   }

@@ -10,7 +10,7 @@ from . import params, registry
 from .artifacts import strict_json
 from .artifacts.commit import stored_result
 from .context import Context, Reporter
-from .errors import InvalidInput, InvalidParams, OperatorError
+from .errors import InvalidInput, InvalidParams, OperatorError, Skipped
 
 RESULT_LIMIT_BYTES = 64 * 1024
 
@@ -50,6 +50,10 @@ def execute(
             raise OperatorError(f"the result has {size} bytes, more than {RESULT_LIMIT_BYTES}; write a report instead")
         with shield():
             return ctx.outputs.commit(result)
+    except Skipped as skipped:
+        ctx.outputs.discard()
+        print(f"skipped: {skipped}")
+        return {"outputs": {}, "metrics": {}, "compat": [], "skipped": str(skipped)}
     except BaseException:
         ctx.outputs.discard()
         raise
