@@ -20,6 +20,7 @@ import { outputCommands } from './commands/outputs.ts'
 import { retentionCommand } from './commands/retention.ts'
 import { runChangeCommands } from './commands/run-changes.ts'
 import { runCommands } from './commands/runs.ts'
+import { backfillCommands } from './commands/backfill.ts'
 import { scheduleCommands } from './commands/schedules.ts'
 import { taskCommand } from './commands/task.ts'
 import { tokenCommands } from './commands/tokens.ts'
@@ -42,6 +43,7 @@ const clientCommands = [
   explainCommand,
   dagCommands,
   scheduleCommands,
+  backfillCommands,
   datasetCommands,
   algorithmCommands,
   modelCommands,

@@ -28,6 +28,7 @@ import { retentionRoutes } from '../housekeeping/routes.ts'
 import { runChangeRoutes } from '../runs/routes/run-changes.ts'
 import { runEventRoutes } from '../runs/routes/run-events.ts'
 import { runRoutes } from '../runs/routes/runs.ts'
+import { backfillRoutes } from '../schedules/backfill/routes.ts'
 import { scheduleFiringRoutes } from '../schedules/routes/schedule-firings.ts'
 import { scheduleRoutes } from '../schedules/routes/schedules.ts'
 import { sessionRoutes } from '../accounts/routes/session.ts'
@@ -53,6 +54,7 @@ export const routes: readonly Route[] = [
   ...taskRoutes,
   ...scheduleRoutes,
   ...scheduleFiringRoutes,
+  ...backfillRoutes,
   ...datasetRoutes,
   ...algorithmRoutes,
   ...modelRoutes,

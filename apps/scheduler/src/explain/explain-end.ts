@@ -94,6 +94,8 @@ function skipped(subject: Subject): Reason {
         reason: own,
       },
     )
+  if (operator.triggerRule === 'one_failed')
+    return reason('nothing_failed', `it was skipped, because none of its ${counted(operator.upstream.length, 'upstream operator')} failed; it runs ${ruleInWords.one_failed}`, { upstream: operator.upstream.length })
   const names = upstreamIn(subject, ['skipped'])
   return reason(
     'upstream_skipped',

@@ -1,4 +1,5 @@
 import { isFinalTaskState, type FinalOperatorTaskState, type OperatorTaskState } from '@celeriac/core'
+import { explainCondition } from './explain-condition.ts'
 import { explainEnd } from './explain-end.ts'
 import { nextOf, runReasons } from './explain-run.ts'
 import { explainRunning } from './explain-running.ts'
@@ -25,6 +26,8 @@ export function explainTask(facts: Facts, ordinal: number): TaskExplanation {
 }
 
 function tell(subject: Subject): Told {
+  const ofCondition = explainCondition(subject, tell)
+  if (ofCondition !== null) return ofCondition
   const { task, facts } = subject
   const { state } = task
   if (isFinalTaskState(state)) return explainEnd(subject, state)
@@ -48,12 +51,12 @@ function explainPending({ operator, facts }: Subject): Told {
   })
   const rule = operator.triggerRule
   const names = waitsFor.map(({ id, state }) => `${id} (${state})`)
-  if (waitsFor.length === 0)
+  if (waitsFor.length === 0 || rule === 'always')
     return {
       reasons: [
         reason(
           'trigger_decided',
-          operator.upstream.length === 0
+          operator.upstream.length === 0 || rule === 'always'
             ? 'it waits for no other operator, only for its run to be taken up'
             : 'all upstream operators have ended; the engine decides about it in a moment',
           { trigger_rule: rule },

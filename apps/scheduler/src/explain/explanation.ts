@@ -4,6 +4,7 @@ import type { JsonObject, OperatorTaskState, RunState } from '@celeriac/core'
 export const reasonCodes = {
   run_waits_for_dag_limit: 'As many runs of the DAG are active as its `max_active_runs` allows.',
   run_waits_for_overall_limit: 'As many runs are active as `CELERIAC_MAX_ACTIVE_RUNS` allows.',
+  run_waits_for_backfill_limit: 'As many backfill runs of the DAG are active as `--max-active` allows.',
   run_waits_for_admission: 'The limits leave room; a scheduler lets the run through at its next look.',
   run_not_taken_up: 'The run may start; the engine that owns its partition has not taken it up yet.',
   engine_behind: 'The engine has not got that far: events lie before it, or it holds as much as it may.',
@@ -12,6 +13,10 @@ export const reasonCodes = {
   run_set_aside: 'The engine cannot load or store the run, and tries again from time to time.',
   run_cancelling: 'The run is being cancelled; attempts that run are being stopped.',
   waits_for_upstream: 'Its trigger rule is not decided yet: upstream operators have not ended.',
+  waits_for_condition: 'Its `when` has not been evaluated yet.',
+  condition_not_met: 'Its `when` was not true, so it was skipped.',
+  condition_failed: 'Its `when` could not be evaluated, so it did not run.',
+  nothing_failed: 'Its trigger rule is `one_failed`, and no upstream operator failed.',
   trigger_decided: 'Its upstream operators have ended; the engine decides in a moment.',
   message_not_confirmed: 'It may run; the broker has not confirmed its message yet.',
   broker_unreachable: 'The engine has no connection to the broker.',

@@ -49,7 +49,7 @@ export class WaitingFirings {
 
   async #start({ firing, schedule }: WaitingFiring): Promise<boolean> {
     const { store } = this.#deps
-    const start = gated(await resolveStart(schedule.target, this.#deps), this.#deps.admission)
+    const start = gated(await resolveStart(schedule, firing, this.#deps), this.#deps.admission)
     const outcome = await store.startWaitingFiring({ firingId: firing.id, scheduleId: schedule.id, start })
     if (outcome.kind === 'taken') return false
     reportFirings(outcome.firings, schedule.name, this.#deps)

@@ -46,7 +46,7 @@ export function bindParameters(
   }
   if (JSON.stringify(parameters).length > maxValueCharacters)
     faults.push(tooLarge(`the values have more than ${maxValueCharacters} characters`))
-  return { context: { parameters, ...times }, faults }
+  return { context: { ...times, parameters }, faults }
 }
 
 function unknownName(name: string, known: readonly string[]): BindingFault {

@@ -4,7 +4,8 @@ import { show } from '../show-value.ts'
 
 export type ValueReading = { readonly value: JsonValue } | { readonly fault: string }
 
-function fromJson(given: unknown): unknown {
+/** What a text spells in JSON. Anything else is returned as it is, for a schema to refuse. */
+export function fromJson(given: unknown): unknown {
   if (typeof given !== 'string') return given
   try {
     return JSON.parse(given)
