@@ -13,6 +13,7 @@ export const auditActions = {
   'token.revoke': 'a token was revoked',
   'user.create': 'an admin made a user',
   'user.update': 'an admin changed a user: role, e-mail, password, disabled',
+  'dag.backfill': 'a backfill was planned or submitted',
   'dag.register': 'a DAG version was registered',
   'run.submit': 'a run was submitted',
   'run.cancel': 'a run was cancelled',

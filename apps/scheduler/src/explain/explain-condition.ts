@@ -21,7 +21,7 @@ export function explainCondition({ operator, task, facts }: Subject, tell: (subj
   const told = (): Told => tell({ operator: guard, task: checked, facts })
   if (task.state === 'upstream_failed' && checked.state === 'failed') {
     const message = `it cannot run, because its condition could not be evaluated: ${checked.error?.message ?? 'no reason given'}`
-    return { reasons: [reason('condition_failed', message, { ...details, error_code: checked.error?.code ?? null })], next: told().next }
+    return { reasons: [reason('condition_failed', message, { ...details, error: checked.error?.message ?? null })], next: told().next }
   }
   if (task.state === 'pending' && !isFinalTaskState(checked.state)) {
     const { reasons, next } = told()

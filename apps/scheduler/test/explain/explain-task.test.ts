@@ -1,5 +1,6 @@
 import { maxWorkerLosses, type BrokerState, type TriggerRule } from '@celeriac/core'
 import { describe, expect, test } from 'vitest'
+import { documentWith, parsed } from '../../../../packages/contracts/test/dag-document/documents.ts'
 import { aResult, RunHarness, type OperatorSpec } from '../../../../packages/core/test/builders.ts'
 import { explainTask } from '../../src/explain/explain-task.ts'
 import { reasonCodes, type TaskExplanation } from '../../src/explain/explanation.ts'
@@ -28,11 +29,42 @@ const lease = (harness: RunHarness, id: string, isLeased: boolean): void => {
   harness.send({ type: 'started', ordinal, attempt, worker: 'w1', startedAt: harness.now, isLeased })
 }
 
+describe('an operator with a condition', () => {
+  const guarded = (rule = 'all_success'): RunHarness => {
+    const deploy = { task: 'deploy', depends_on: 'fit', when: '1 > 2', trigger_rule: rule }
+    const harness = new RunHarness(parsed(documentWith({ fit: { task: 'fit' }, deploy })).plan).start()
+    expect(codes(explain(harness, 'deploy'))).toEqual(['waits_for_upstream', 'waits_for_condition'])
+    harness.succeed('fit')
+    return harness
+  }
+
+  test('waits for it, and is skipped with its verdict', () => {
+    const harness = guarded()
+    expect(explain(harness, 'deploy').summary).toBe('it runs only if 1 > 2, which deploy.when (ready) evaluates')
+    harness.succeed('deploy.when', aResult({ skipped: '`1 > 2` is false' }))
+    expect(explain(harness, 'deploy').summary).toBe('it was skipped, because its condition `1 > 2` is false')
+  })
+
+  test('tells why it could not be evaluated', () => {
+    const harness = guarded()
+    harness.fail('deploy.when')
+    expect(explain(harness, 'deploy').summary).toBe('it cannot run, because its condition could not be evaluated: no')
+  })
+
+  test('is explained by the trigger rule that its document gives it', () => {
+    expect(codes(explain(guarded('one_failed'), 'deploy'))).toEqual(['nothing_failed'])
+  })
+})
+
 describe('a run that is queued', () => {
   const queued = new RunHarness(chain)
   const waiting = (over: Parameters<typeof admissionFacts>[0]): Partial<Facts> => ({
     run: recordOf(queued, false),
     admission: admissionFacts(over),
+  })
+
+  test('waits for the limit of its backfill', () => {
+    expect(explain(queued, 'read', waiting({ backfill: { active: 4, limit: 4 }, aheadOfDag: 9 })).summary).toBe('the run waits: 4 of 4 backfill runs of the DAG demo are active; 9 runs of the DAG wait before it')
   })
 
   test('waits for the limit of its DAG', () => {

@@ -7,10 +7,8 @@ import type { AlgorithmCatalog } from '../manifest/algorithm-catalog.ts'
 import { paramsValidatorOf } from '../manifest/params-validator.ts'
 import { nearestName } from '../nearest-name.ts'
 import { show } from '../show-value.ts'
-import { readValue } from './parameter-value.ts'
+import { maxValueCharacters, readValue } from './parameter-value.ts'
 
-/** Every message of a run carries all of its values. */
-const maxValueCharacters = 16_384
 /** Values are checked on the thread that serves requests, so what they add to a whole plan is bounded too. */
 const maxAddedCharacters = 8 * 1_024 * 1_024
 const maxFaults = 50

@@ -2,6 +2,9 @@ import type { JsonValue, Parameter, ParameterType } from '@celeriac/core'
 import { z } from 'zod'
 import { show } from '../show-value.ts'
 
+/** Every message of a run carries all of its values. */
+export const maxValueCharacters = 16_384
+
 export type ValueReading = { readonly value: JsonValue } | { readonly fault: string }
 
 /** What a text spells in JSON. Anything else is returned as it is, for a schema to refuse. */

@@ -52,6 +52,7 @@ const coveredElsewhere: readonly ProblemCode[] = [
   'too_many_problems',
   'ignored_key',
   'malformed_canvas',
+  'plain_braces',
 ]
 
 test('every problem code is shown by a broken document', () => {

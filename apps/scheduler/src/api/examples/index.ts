@@ -270,6 +270,8 @@ export const schemaExamples: Readonly<Record<string, unknown>> = {
   RunChange: runChange,
   OperatorChange: operatorChange,
   RunEnd: runEnd,
+  BackfillBody: { from: '2024-01-01', to: '2024-01-01', when: { cron: '0 2 * * *' }, dry_run: true },
+  Backfill: { dag_name: 'credit-default', dag_version: 1, pool: 'backfill', max_active: 4, dry_run: true, items: [{ due_at: '2024-01-01T02:00:00.000Z', interval_start: '2023-12-31T02:00:00.000Z', action: 'run', run_id: null, state: null, is_backfill: false }] },
   CreateRunBody: { version: 1 },
   RerunBody: { from: 'failed', only: false },
   Reason: reason,

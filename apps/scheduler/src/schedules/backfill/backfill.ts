@@ -3,7 +3,7 @@
  * process has to stay with it, and a request that was cut off is finished by sending it again.
  */
 import type { BackfillBody, BackfillView } from '@celeriac/contracts'
-import { backfillPoolName, isAppError, type DagVersionRecord, type Instant, type ScheduleRecord } from '@celeriac/core'
+import { backfillPoolName, isAppError, type DagVersionRecord, type Instant, type ScheduleRecord, type SubmissionGate } from '@celeriac/core'
 import type { ApiDeps } from '../../api/api-deps.ts'
 import { findDag } from '../../dags/routes/dags.ts'
 import { contextOf, inputsOfPlan } from '../../runs/run-inputs.ts'
@@ -61,6 +61,15 @@ async function plan(request: BackfillRequest, deps: ApiDeps): Promise<{ dag: Dag
 const latestDueTime = (schedule: ScheduleRecord | null, now: Instant): Instant =>
   schedule?.isEnabled === true && schedule.nextDueAt !== null ? Math.min(now, schedule.nextDueAt - 1) : now
 
+const half = (limit: number | null): number | null => (limit === null ? null : Math.ceil(limit / 2))
+
+/** A backfill fills the limits of open runs only by half, or the schedule itself would be refused while it lasts. */
+const halved = ({ maxOpenRuns, maxOpenRunsPerDag }: SubmissionGate): SubmissionGate => ({
+  maxOpenRuns: half(maxOpenRuns),
+  maxOpenRunsPerDag: half(maxOpenRunsPerDag),
+  isAdmitted: false,
+})
+
 /** At the limit of open runs the rest is left for a repeated request, and the answer tells how far this one got. */
 async function carryOut(
   steps: readonly BackfillStep[],
@@ -69,9 +78,11 @@ async function carryOut(
   deps: ApiDeps,
 ): Promise<BackfillStep[]> {
   const shared = { dag, idempotencyKey: null, isVersionExplicit: false, submittedBy, pool: backfillPoolName, backfillLimit }
+  // One look of the admission at the end serves all of them.
+  const admission = { gate: () => halved(deps.admission.gate()), kick: () => undefined }
   const submit = async (step: BackfillStep): Promise<BackfillStep> => {
     const { context } = step
-    const { head, isNew } = await submitRun({ runId: nextRunId(dag.dagId, step), parameters: context.parameters, times: context, ...shared }, deps)
+    const { head, isNew } = await submitRun({ runId: nextRunId(dag.dagId, step), parameters: context.parameters, times: context, ...shared }, { ...deps, admission })
     return { context, action: isNew ? 'run' : 'keep', latest: { id: head.id, state: head.state, isBackfill: true } }
   }
   const done: BackfillStep[] = []
@@ -82,5 +93,6 @@ async function carryOut(
     if (!isFull || done.every(({ action }) => action !== 'run')) throw error
     for (const step of steps.slice(done.length)) done.push(step.action === 'run' ? { ...step, action: 'leave' } : step)
   }
+  deps.admission.kick()
   return done
 }

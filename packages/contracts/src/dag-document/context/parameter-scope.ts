@@ -1,6 +1,6 @@
 import { referenceName, runTimeTypes } from '@celeriac/core'
 import type { DagPlan, JsonObject, JsonValue, Parameter, Reference } from '@celeriac/core'
-import { readValue } from '../../parameters/parameter-value.ts'
+import { maxValueCharacters, readValue } from '../../parameters/parameter-value.ts'
 import { show } from '../../show-value.ts'
 import type { DagSetting } from '../dag-setting.ts'
 import type { DocumentPath } from '../document-path.ts'
@@ -8,6 +8,7 @@ import type { ProblemList } from '../problem-list.ts'
 import { type Declaration, type DeclarationFault, isRunTime, readDeclaration } from './declared-parameters.ts'
 
 const maxParameters = 200
+const tooMuch: DeclarationFault = { fault: `a document has at most ${maxParameters} parameters, with defaults of ${maxValueCharacters} characters in all`, path: [] }
 const runNames = ['id', ...Object.keys(runTimeTypes)]
 
 /**
@@ -27,9 +28,11 @@ export class ParameterScope {
     this.#path = setting?.path ?? []
     const entries = setting?.node.kind === 'mapping' ? setting.node.entries : null
     this.hasTemplates = entries !== null
+    let characters = 0
     for (const [name, { node }] of entries ?? []) {
-      const isOver = this.#declared.size >= maxParameters
-      this.#declared.set(name, isOver ? { fault: `a document has at most ${maxParameters} parameters`, path: [] } : readDeclaration(name, node.value))
+      const read = this.#declared.size < maxParameters ? readDeclaration(name, node.value) : tooMuch
+      if ('default' in read) characters += JSON.stringify({ [name]: read.default }).length
+      this.#declared.set(name, characters > maxValueCharacters ? tooMuch : read)
     }
     if (setting === undefined || entries !== null) return
     const message = 'parameters is ignored: it must be a mapping such as { day: { type: date } }'
