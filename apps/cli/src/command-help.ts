@@ -62,6 +62,7 @@ export const commandHelp: Readonly<Record<string, CommandHelp>> = {
     group: runs,
     examples: [
       'celeriac run examples/demo.yaml --watch',
+      'celeriac run examples/sales.yaml -p day=2026-01-31 -p region=us',
       'celeriac run examples/demo.yaml --idempotency-key nightly-2026-11-21 --json',
     ],
   },
@@ -103,7 +104,13 @@ export const commandHelp: Readonly<Record<string, CommandHelp>> = {
     group: runs,
     examples: [`celeriac explain ${exampleRun}`, `celeriac explain ${exampleRun} gbdt --json`],
   },
-  backfill: { group: runs, examples: ['celeriac backfill sales --from 2026-01-01 --to 2026-01-31 --plan', 'celeriac backfill sales --from 2026-01-01 --to 2026-01-31 --max-active 1 --reprocess failed'] },
+  backfill: {
+    group: runs,
+    examples: [
+      'celeriac backfill sales --from 2026-01-01 --to 2026-01-31 --plan',
+      'celeriac backfill sales --from 2026-01-01 --to 2026-01-31 --max-active 1 --reprocess failed',
+    ],
+  },
   schedules: { group: runs, examples: ['celeriac schedules list'] },
   'schedules list': { group: runs, examples: ['celeriac schedules list -n 200'] },
   'schedules show': { group: runs, examples: ['celeriac schedules show nightly'] },

@@ -34,7 +34,8 @@ export function aPlan(specs: readonly OperatorSpec[]): DagPlan {
     after.map((id) => ordinalOf.get(id)!).toSorted((a, b) => a - b),
   )
   const downstreamOf = specs.map(() => new Set<number>())
-  for (const [ordinal, upstream] of upstreamOf.entries()) for (const from of upstream) downstreamOf[from]?.add(ordinal)
+  for (const [ordinal, upstream] of upstreamOf.entries())
+    for (const from of upstream) downstreamOf[from]?.add(ordinal)
   const operators = specs.map((spec, ordinal): PlanOperator => ({
     ordinal,
     id: spec.id,

@@ -73,7 +73,9 @@ def run(ctx):
 """
 
 
-def test_an_algorithm_reads_its_run_and_skips_itself(workspace: Workspace, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_algorithm_reads_its_run_and_skips_itself(
+    workspace: Workspace, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     manifest = registry.find("algo_local_pass_through").manifest | {"algo_name": "algo_local_mine"}
     (tmp_path / "algo_local_mine.json").write_text(json.dumps(manifest))
     (tmp_path / "algo_local_mine.py").write_text(SKIPPING)

@@ -9,7 +9,8 @@ import { paramOption, type ParamFlags } from './param-option.ts'
 import { wholeNumber } from './runs.ts'
 import { whenOf, type AddFlags } from './schedule-body.ts'
 
-interface BackfillFlags extends RemoteFlags, ParamFlags, Pick<AddFlags, 'cron' | 'every' | 'timezone' | 'dagVersion'> {
+interface BackfillFlags
+  extends RemoteFlags, ParamFlags, Pick<AddFlags, 'cron' | 'every' | 'timezone' | 'dagVersion'> {
   readonly from: string
   readonly to: string
   readonly schedule?: string
@@ -27,19 +28,32 @@ export const backfillCommands: AddCommands = (program, { io }) => {
   withServer(program.command('backfill'))
     .description('run a DAG for past due times that have no run; safe to repeat')
     .argument('<dag>', 'name or id of a registered DAG')
-    .requiredOption('--from <time>', "first day, in the schedule's time zone, or a time such as 2026-01-31T02:00:00Z")
+    .requiredOption(
+      '--from <time>',
+      "first day, in the schedule's time zone, or a time such as 2026-01-31T02:00:00Z",
+    )
     .requiredOption('--to <time>', 'last day or time; it is included')
     .option('--plan', 'only show what would run, and how far earlier runs are')
     .option('--max-active <count>', 'most runs that are active at a time (default: 4)', wholeNumber)
     .option('-n, --limit <count>', 'most runs to make, oldest first (default: 1000)', wholeNumber)
-    .addOption(new Option('--reprocess <which>', 'due times with an ended run that get another').choices(reprocessKinds))
+    .addOption(
+      new Option('--reprocess <which>', 'due times with an ended run that get another').choices(
+        reprocessKinds,
+      ),
+    )
     .addOption(paramOption())
     .option('--schedule <name>', 'whose due times and values to take, if the DAG has several')
     .option('--cron <expression>', 'due times in place of those of a schedule')
     .option('--timezone <name>', 'time zone of --cron (default: UTC)')
     .option('--every <duration>', 'an interval in place of a schedule, such as 1d')
     .option('--dag-version <number>', "version to run (default: the schedule's, or the newest)", wholeNumber)
-    .addOption(new Option('--cancel', 'cancel the open backfill runs of the range').conflicts(['plan', 'reprocess', 'limit']))
+    .addOption(
+      new Option('--cancel', 'cancel the open backfill runs of the range').conflicts([
+        'plan',
+        'reprocess',
+        'limit',
+      ]),
+    )
     .action(async (dag: string, flags: BackfillFlags) => {
       const body = bodyOf(flags)
       const client = await connect(flags)

@@ -14,12 +14,13 @@ import { runArgument, runIdOf } from '../client/run-reference.ts'
 import { aboutFile } from '../cli-fault.ts'
 import { metricsTable } from '../output/metrics-table.ts'
 import { problemLines } from '../output/problem-lines.ts'
-import { failureLines, operatorTable, runHeadline, runListTable } from '../output/run-table.ts'
+import { contextLines, failureLines, operatorTable, runHeadline, runListTable } from '../output/run-table.ts'
 import { documentScheduleLine } from '../output/schedule-tables.ts'
 import { followRun } from '../watch/watch-run.ts'
+import { paramOption, type ParamFlags } from './param-option.ts'
 import { readInput } from './read-input.ts'
 
-interface RunFlags extends RemoteFlags {
+interface RunFlags extends RemoteFlags, ParamFlags {
   readonly watch?: boolean
   readonly name?: string
   readonly idempotencyKey?: string
@@ -47,6 +48,7 @@ export const runCommands: AddCommands = (program, cli) => {
     .description('submit a DAG document and run it')
     .argument('<file>', 'YAML or JSON document; - is standard input')
     .option('-w, --watch', 'follow the run to its end; exit code 1 when it does not succeed')
+    .addOption(paramOption())
     .option('--name <name>', "name of the DAG (default: the document's own)")
     .option('--idempotency-key <key>', 'makes a repeated submission safe')
     .action(async (file: string, flags: RunFlags) => {
@@ -55,7 +57,7 @@ export const runCommands: AddCommands = (program, cli) => {
       const submitted = await aboutFile(
         file,
         client.post('/api/v1/runs', submittedRunSchema, {
-          query: { name: flags.name },
+          query: { name: flags.name, parameters: flags.param && JSON.stringify(flags.param) },
           idempotencyKey: flags.idempotencyKey,
           content: { type: 'application/yaml', data },
         }),
@@ -134,6 +136,7 @@ export async function follow(
 
 function printRun(run: RunView, cli: Cli): void {
   cli.io.out(runHeadline(run, Date.now(), cli.io))
+  for (const line of contextLines(run)) cli.io.out(line)
   cli.io.out(operatorTable(run, Date.now(), cli.io))
   printEnd(run, cli)
 }

@@ -63,7 +63,8 @@ function placeOf(at: string | undefined): { latitude: number; longitude: number 
 function targetOf({ dag, dagVersion, task, args, kwargs, queue, expires, param }: AddFlags): object {
   if ((dag === undefined) === (task === undefined))
     throw usageFault('name what to start with --dag or --task')
-  if (dag === undefined && param !== undefined) throw usageFault('--param belongs to --dag; a task takes --kwargs')
+  if (dag === undefined && param !== undefined)
+    throw usageFault('--param belongs to --dag; a task takes --kwargs')
   if (dag === undefined)
     return {
       task,

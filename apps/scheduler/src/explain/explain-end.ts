@@ -95,7 +95,11 @@ function skipped(subject: Subject): Reason {
       },
     )
   if (operator.triggerRule === 'one_failed')
-    return reason('nothing_failed', `it was skipped, because ${counted(operator.upstream.length, 'upstream operator')} ended without a failure; it runs ${ruleInWords.one_failed}`, { upstream: operator.upstream.length })
+    return reason(
+      'nothing_failed',
+      `it was skipped, because ${counted(operator.upstream.length, 'upstream operator')} ended without a failure; it runs ${ruleInWords.one_failed}`,
+      { upstream: operator.upstream.length },
+    )
   const names = upstreamIn(subject, ['skipped'])
   return reason(
     'upstream_skipped',

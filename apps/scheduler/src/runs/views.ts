@@ -39,6 +39,7 @@ export function runView(run: RunRecord, attempts: readonly AttemptRecord[]): Run
   const idOf = (ordinal: number): string => run.plan.operators[ordinal]?.id ?? String(ordinal)
   return {
     ...runSummaryView(run),
+    ...(run.head.context && { context: run.head.context }),
     operators: run.plan.operators.flatMap((operator) => {
       const task = run.tasks[operator.ordinal]
       if (task === undefined) return []

@@ -1,9 +1,4 @@
-import {
-  isAppError,
-  type FireRequest,
-  type Instant,
-  type ScheduleRecord,
-} from '@celeriac/core'
+import { isAppError, type FireRequest, type Instant, type ScheduleRecord } from '@celeriac/core'
 import type { BeatDeps, Look } from './beat-deps.ts'
 import { inParallel } from './in-parallel.ts'
 import { reportFirings } from './report-firings.ts'
@@ -67,7 +62,8 @@ async function requestOf(
   const startOf = (await starterOf(schedule, starts, deps))(schedule)
   const gate = deps.admission.gate(schedule.target.kind === 'dag' ? due.length : 0)
   const firings: FireRequest['due'][number][] = []
-  for (const firing of due.map(at)) firings.push({ ...firing, start: gated(await startOf(firing), { gate: () => gate }) })
+  for (const firing of due.map(at))
+    firings.push({ ...firing, start: gated(await startOf(firing), { gate: () => gate }) })
   return {
     schedule,
     cause: 'due',

@@ -1,5 +1,14 @@
 import { isAppError } from '@celeriac/core'
-import type { AppError, DagPlan, FiringRecord, FiringStart, JsonObject, ScheduleRecord, ScheduleTarget, Store } from '@celeriac/core'
+import type {
+  AppError,
+  DagPlan,
+  FiringRecord,
+  FiringStart,
+  JsonObject,
+  ScheduleRecord,
+  ScheduleTarget,
+  Store,
+} from '@celeriac/core'
 import { operatorTaskName, runTimes, type AlgorithmCatalog } from '@celeriac/contracts'
 import type { Admission } from '../runs/admission.ts'
 import { inputsOfPlan } from '../runs/run-inputs.ts'
@@ -15,7 +24,11 @@ interface StartDeps {
   readonly algorithms: AlgorithmCatalog
 }
 
-const always = (start: FiringStart): Starter => () => async () => start
+const always =
+  (start: FiringStart): Starter =>
+  () =>
+  async () =>
+    start
 
 /**
  * Looks up what firings of this target start now: the DAG version, with the data sets where they are. What the user has to
@@ -43,7 +56,11 @@ export async function findStarter(target: ScheduleTarget, deps: StartDeps): Prom
     const timetable = timetableOfSchedule(schedule)
     return async ({ id, dueAt }) => {
       try {
-        const inputs = await inputsOf(id, valuesOf(schedule, dag.plan), timetable?.timesAt(dueAt) ?? runTimes(dueAt))
+        const inputs = await inputsOf(
+          id,
+          valuesOf(schedule, dag.plan),
+          timetable?.timesAt(dueAt) ?? runTimes(dueAt),
+        )
         return { kind: 'run', dagId: dag.dagId, dagVersion: dag.version, ...inputs }
       } catch (error) {
         if (!isAppError(error) || error.retryable) throw error
@@ -54,8 +71,11 @@ export async function findStarter(target: ScheduleTarget, deps: StartDeps): Prom
 }
 
 /** What one firing starts. */
-export const resolveStart = async (schedule: ScheduleRecord, firing: Firing, deps: StartDeps): Promise<FiringStart> =>
-  (await findStarter(schedule.target, deps))(schedule)(firing)
+export const resolveStart = async (
+  schedule: ScheduleRecord,
+  firing: Firing,
+  deps: StartDeps,
+): Promise<FiringStart> => (await findStarter(schedule.target, deps))(schedule)(firing)
 
 /** The values that a schedule gives its runs. Those of a document's own schedule are part of each version. */
 export function valuesOf({ target, ownerDagId }: ScheduleRecord, plan: DagPlan): JsonObject {

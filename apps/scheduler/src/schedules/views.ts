@@ -59,7 +59,11 @@ export const firingView = (firing: FiringRecord): FiringView => ({
 
 const targetView = (target: ScheduleTarget): ScheduleView['target'] =>
   target.kind === 'dag'
-    ? { dag: target.dag, version: target.version, ...(target.parameters && { parameters: target.parameters }) }
+    ? {
+        dag: target.dag,
+        version: target.version,
+        ...(target.parameters && { parameters: target.parameters }),
+      }
     : {
         task: target.task,
         args: [...target.args],

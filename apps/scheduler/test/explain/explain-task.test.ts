@@ -40,7 +40,9 @@ describe('an operator with a condition', () => {
 
   test('waits for it, and is skipped with its verdict', () => {
     const harness = guarded()
-    expect(explain(harness, 'deploy').summary).toBe('it runs only if 1 > 2, which deploy.when (ready) evaluates')
+    expect(explain(harness, 'deploy').summary).toBe(
+      'it runs only if 1 > 2, which deploy.when (ready) evaluates',
+    )
     harness.succeed('deploy.when', aResult({ skipped: '`1 > 2` is false' }))
     expect(explain(harness, 'deploy').summary).toBe('it was skipped, because its condition `1 > 2` is false')
   })
@@ -48,7 +50,9 @@ describe('an operator with a condition', () => {
   test('tells why it could not be evaluated', () => {
     const harness = guarded()
     harness.fail('deploy.when')
-    expect(explain(harness, 'deploy').summary).toBe('it cannot run, because its condition could not be evaluated: no')
+    expect(explain(harness, 'deploy').summary).toBe(
+      'it cannot run, because its condition could not be evaluated: no',
+    )
   })
 
   test('is explained by the trigger rule that its document gives it', () => {
@@ -64,7 +68,9 @@ describe('a run that is queued', () => {
   })
 
   test('waits for the limit of its backfill', () => {
-    expect(explain(queued, 'read', waiting({ backfill: { active: 4, limit: 4 }, aheadOfDag: 9 })).summary).toBe('the run waits: 4 of 4 backfill runs of the DAG demo are active; 9 runs of the DAG wait before it')
+    expect(
+      explain(queued, 'read', waiting({ backfill: { active: 4, limit: 4 }, aheadOfDag: 9 })).summary,
+    ).toBe('the run waits: 4 of 4 backfill runs of the DAG demo are active; 9 runs of the DAG wait before it')
   })
 
   test('waits for the limit of its DAG', () => {

@@ -205,10 +205,6 @@ export const routeCases: Readonly<Record<string, RouteCase>> = {
   },
   deleteSchedule: { good: () => ({ path: '/api/v1/schedules/removed', status: 200 }) },
   triggerSchedule: { good: () => ({ path: '/api/v1/schedules/scheduled/trigger', status: 202 }) },
-  backfillDag: {
-    good: () => ({ path: '/api/v1/dags/world/backfill', status: 200, options: json('{"from":"2024-01-01","to":"2024-01-01","when":{"every":"1d"}}') }),
-    bad: [...notJson, ['no end', 400, json('{"from":"2024-01-01"}')]],
-  },
   listFirings: { good: () => ({ path: '/api/v1/schedules/scheduled/firings', status: 200 }) },
   uploadDataset: {
     good: () => ({ path: '/api/v1/datasets', status: 201, options: csv('x,y\n1,2\n') }),

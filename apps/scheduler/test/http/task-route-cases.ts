@@ -11,8 +11,12 @@ const notJson = [
   ['too much', 413, json(`{"algorithm":"${'x'.repeat(1_100_000)}"}`)],
 ] as const
 
-/** Training, batch predictions, tasks. */
+/** Backfills, training, batch predictions, tasks. */
 export const taskRouteCases: Readonly<Record<string, RouteCase>> = {
+  backfillDag: {
+    good: () => ({ path: '/api/v1/dags/world/backfill', status: 200, options: json('{"from":"2024-01-01","to":"2024-01-01","when":{"every":"1d"}}') }),
+    bad: [...notJson, ['no end', 400, json('{"from":"2024-01-01"}')]],
+  },
   train: {
     good: () => ({
       path: '/api/v1/train',

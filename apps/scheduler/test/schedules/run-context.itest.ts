@@ -26,19 +26,28 @@ const post = (path: string, body: object, headers: Record<string, string> = {}):
 const contextOf = async (id: string) => (await api.call('GET', `/api/v1/runs/${id}`)).body.context
 
 const operators = {
-  nap: { algo_name: 'algo_local_test_sleep', executor: 'dc', params: { seconds: '${{ parameters.seconds }}' } },
+  nap: {
+    algo_name: 'algo_local_test_sleep',
+    executor: 'dc',
+    params: { seconds: '${{ parameters.seconds }}' },
+  },
   tell: { task: 'tell', kwargs: { day: '${{ parameters.day }}' } },
 }
 const parameters = { seconds: 1, day: '${{ run.interval_date }}' }
 
 async function register(top: object = {}): Promise<string> {
   const name = `dag-${newId()}`
-  expect((await post('/dags', { source: documentWith(operators, { name, parameters, ...top }) })).status).toBe(201)
+  expect(
+    (await post('/dags', { source: documentWith(operators, { name, parameters, ...top }) })).status,
+  ).toBe(201)
   return name
 }
 
 const end = (id: string | null | undefined, state: string): Promise<unknown> =>
-  beats.database.sql('update runs set state = $2, started_at = now(), finished_at = now() where id = $1', [id, state])
+  beats.database.sql('update runs set state = $2, started_at = now(), finished_at = now() where id = $1', [
+    id,
+    state,
+  ])
 
 /** A schedule that has fired three hours of 1 January 2024, and is over. */
 async function firedThreeTimes(dag: string, values = { seconds: 5 }) {
@@ -63,37 +72,62 @@ test('a value that the algorithm refuses makes no run, and a wrong one no schedu
   const dag = await register()
   const refused = { status: 422, body: { code: 'VALIDATION_PARAMETERS_INVALID' } }
   expect(await post(`/dags/${dag}/runs`, { parameters: { seconds: -1 } })).toMatchObject(refused)
-  expect(await post('/schedules', { name: dag, when: { every: '1d' }, target: { dag, parameters: { second: 1 } } })).toMatchObject(refused)
-  expect((await firedThreeTimes(dag, { seconds: -1 }))[0]).toMatchObject({ state: 'failed', message: expect.stringContaining('parameters.seconds') })
+  expect(
+    await post('/schedules', {
+      name: dag,
+      when: { every: '1d' },
+      target: { dag, parameters: { second: 1 } },
+    }),
+  ).toMatchObject(refused)
+  expect((await firedThreeTimes(dag, { seconds: -1 }))[0]).toMatchObject({
+    state: 'failed',
+    message: expect.stringContaining('parameters.seconds'),
+  })
   expect((await api.call('GET', `/api/v1/runs?dag=${dag}`)).body.items).toEqual([])
 })
 
 test('an idempotency key stands for the values too, but not for the time of the request', async () => {
   const dag = await register({ parameters: { ...parameters, at: '${{ run.due_at }}' } })
-  const run = (values: object) => post(`/dags/${dag}/runs`, { parameters: values }, { 'idempotency-key': dag })
+  const run = (values: object) =>
+    post(`/dags/${dag}/runs`, { parameters: values }, { 'idempotency-key': dag })
   const { id } = (await run({ seconds: 2 })).body
   expect((await run({ seconds: '2' })).body).toMatchObject({ id, is_new: false })
-  for (const other of [{ seconds: 3 }, {}]) expect((await run(other)).body.code).toBe('CONFLICT_IDEMPOTENCY_KEY')
+  for (const other of [{ seconds: 3 }, {}])
+    expect((await run(other)).body.code).toBe('CONFLICT_IDEMPOTENCY_KEY')
 })
 
 test('each due time that is caught up on has its own interval, which reaches algorithms and plain tasks', async () => {
   const firings = await firedThreeTimes(await register())
   const contexts = await Promise.all(firings.map(({ id }) => contextOf(id)))
-  expect(contexts.map((context) => context.interval_start.slice(0, 13))).toEqual(['2023-12-31T23', '2024-01-01T00', '2024-01-01T01'])
+  expect(contexts.map((context) => context.interval_start.slice(0, 13))).toEqual([
+    '2023-12-31T23',
+    '2024-01-01T00',
+    '2024-01-01T01',
+  ])
   const { head, plan, tasks } = (await beats.store.findRun(firings[0]!.id))!
-  const run = assembleRun(head, plan, tasks.map((task) => ({ ...task, attempt: 1, attemptId: newId() })))
+  const run = assembleRun(
+    head,
+    plan,
+    tasks.map((task) => ({ ...task, attempt: 1, attemptId: newId() })),
+  )
   const deps = { topology, artifacts: api.deps.artifacts, name: 'test' } as EngineDeps
   const sent = (ordinal: number) => attemptMessage(run, ordinal, deps) as unknown as Delivery
-  expect(operatorAttemptOf(decodeTaskMessage(sent(0)))).toMatchObject({ params: { seconds: 5 }, context: contexts[0] })
+  expect(operatorAttemptOf(decodeTaskMessage(sent(0)))).toMatchObject({
+    params: { seconds: 5 },
+    context: contexts[0],
+  })
   expect(decodeTaskMessage(sent(1)).kwargs).toEqual({ day: '2023-12-31' })
   expect(sent(1).headers).toMatchObject({ celeriac_due_at: '2024-01-01T00:00:00.000Z' })
 })
 
 describe('a backfill', () => {
   const nightly = { schedule: { cron: '0 0 * * *', timezone: 'Europe/Berlin', parameters: { seconds: 9 } } }
-  const ask = (dag: string, more: object) => post(`/dags/${dag}/backfill`, { from: '2024-03-30', to: '2024-04-01', ...more })
-  const fill = async (dag: string, more: object = {}): Promise<BackfillView['items']> => (await ask(dag, more)).body.items
-  const actions = async (dag: string, more: object = {}): Promise<string> => (await fill(dag, more)).map(({ action }) => action).join(' ')
+  const ask = (dag: string, more: object) =>
+    post(`/dags/${dag}/backfill`, { from: '2024-03-30', to: '2024-04-01', ...more })
+  const fill = async (dag: string, more: object = {}): Promise<BackfillView['items']> =>
+    (await ask(dag, more)).body.items
+  const actions = async (dag: string, more: object = {}): Promise<string> =>
+    (await fill(dag, more)).map(({ action }) => action).join(' ')
 
   test('takes days, intervals and values from the schedule, across a change of the clocks', async () => {
     const items = await fill(await register(nightly))
@@ -141,7 +175,10 @@ describe('a backfill', () => {
     }
     expect(await admit()).toEqual([0, 1])
     expect(await admit()).toEqual([])
-    expect(await beats.store.findAdmission({ runId: ids[2]!, maxActiveRuns: null })).toMatchObject({ backfill: { active: 2, limit: 2 }, aheadOfDag: 0 })
+    expect(await beats.store.findAdmission({ runId: ids[2]!, maxActiveRuns: null })).toMatchObject({
+      backfill: { active: 2, limit: 2 },
+      aheadOfDag: 0,
+    })
     ids.push((await post(`/dags/${dag}/runs`, {})).body.id, (await post(`/dags/${dag}/runs`, {})).body.id)
     await end(ids[0], 'succeeded')
     expect(await admit()).toEqual([3, 4])

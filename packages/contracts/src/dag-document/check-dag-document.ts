@@ -56,7 +56,13 @@ export function readDagParts(source: string, options: CheckDagOptions) {
   const executors = options.executors ?? ['local', 'dc']
   const { algorithms, validatorOf } = options
   const scope = new ParameterScope(shape.parameters, problems)
-  const context = { scope: scope.hasTemplates || text.includes('${{') ? scope : null, algorithms, executors, limits, validatorOf }
+  const context = {
+    scope: scope.hasTemplates || text.includes('${{') ? scope : null,
+    algorithms,
+    executors,
+    limits,
+    validatorOf,
+  }
   const operators = checkOperators(shape, context, problems)
   const edges = checkEdges(shape, operators, limits, problems)
   return { parts: { root, shape, operators, edges, scope }, problems }

@@ -11,6 +11,7 @@ import {
   problemSchema,
   textSchema,
 } from './common.ts'
+import { givenParametersSchema, runContextField } from './run-context.ts'
 import { documentScheduleField } from './schedules.ts'
 import { named } from './schema-registry.ts'
 
@@ -154,6 +155,7 @@ export const runSchema = named(
   z.object({
     ...runFields,
     submitted_by: submitterField,
+    context: runContextField,
     operators: z.array(operatorTaskSchema),
   }),
 )
@@ -163,6 +165,7 @@ export const createRunBodySchema = named(
   'CreateRunBody',
   z.strictObject({
     version: z.number().int().positive().optional().describe('DAG version to run; the newest when left out.'),
+    parameters: givenParametersSchema.optional(),
   }),
 )
 

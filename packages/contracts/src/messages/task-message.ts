@@ -81,7 +81,8 @@ export function encodeTaskMessage(task: TaskMessage, queue: string): OutgoingMes
   if (task.isLeasable === true) message.headers[leaseHeader] = true
   if (task.version !== undefined) message.headers[versionHeader] = task.version
   if (task.times !== undefined)
-    for (const name of ['due_at', 'interval_start', 'interval_end'] as const) message.headers[`celeriac_${name}`] = task.times[name]
+    for (const name of ['due_at', 'interval_start', 'interval_end'] as const)
+      message.headers[`celeriac_${name}`] = task.times[name]
   return message
 }
 

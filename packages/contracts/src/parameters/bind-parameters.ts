@@ -1,5 +1,13 @@
 import { filledOperator, placeholdersOf, placementFault, referenceName, referredValue } from '@celeriac/core'
-import type { DagPlan, JsonObject, JsonValue, Parameter, PlanOperator, RunContext, RunTimes } from '@celeriac/core'
+import type {
+  DagPlan,
+  JsonObject,
+  JsonValue,
+  Parameter,
+  PlanOperator,
+  RunContext,
+  RunTimes,
+} from '@celeriac/core'
 import { formatPath } from '../dag-document/document-path.ts'
 import { defaultDagLimits } from '../dag-document/limits.ts'
 import type { ProblemCode } from '../dag-document/problem.ts'
@@ -26,7 +34,10 @@ export function bindParameters(
   times: RunTimes,
 ): { readonly context: RunContext; readonly faults: readonly BindingFault[] } {
   const names = new Set(declared.map(({ name }) => name))
-  const faults = Object.keys(given).filter((name) => !names.has(name)).slice(0, maxFaults).map((name) => unknownName(name, [...names]))
+  const faults = Object.keys(given)
+    .filter((name) => !names.has(name))
+    .slice(0, maxFaults)
+    .map((name) => unknownName(name, [...names]))
   const parameters: Record<string, JsonValue> = {}
   for (const parameter of declared) {
     const { name, type, defaultFrom } = parameter
@@ -49,11 +60,20 @@ export function bindParameters(
 
 function unknownName(name: string, known: readonly string[]): BindingFault {
   const nearest = nearestName(name, known)
-  const hint = nearest === undefined ? `it has ${known.slice(0, 20).join(', ') || 'none'}` : `did you mean ${nearest}?`
-  return { code: 'unknown_parameter', path: formatPath(['parameters', name]), message: `the DAG has no parameter ${show(name)}; ${hint}` }
+  const hint =
+    nearest === undefined ? `it has ${known.slice(0, 20).join(', ') || 'none'}` : `did you mean ${nearest}?`
+  return {
+    code: 'unknown_parameter',
+    path: formatPath(['parameters', name]),
+    message: `the DAG has no parameter ${show(name)}; ${hint}`,
+  }
 }
 
-const tooLarge = (what: string): BindingFault => ({ code: 'params_too_large', path: 'parameters', message: `${what}; put data into a data set` })
+const tooLarge = (what: string): BindingFault => ({
+  code: 'params_too_large',
+  path: 'parameters',
+  message: `${what}; put data into a data set`,
+})
 
 type Head = { readonly id: string; readonly context: RunContext }
 
@@ -67,7 +87,8 @@ export function bindPlan(
   if (misplaced !== null) return { plan, faults: [misplaced] }
   const operators = plan.operators.map((operator) => filledOperator(operator, head))
   const faults: BindingFault[] = []
-  for (const operator of operators) if (faults.length < maxFaults) faults.push(...violations(operator, algorithms))
+  for (const operator of operators)
+    if (faults.length < maxFaults) faults.push(...violations(operator, algorithms))
   return { plan: { ...plan, operators }, faults }
 }
 
@@ -89,16 +110,22 @@ function firstMisplaced(plan: DagPlan, head: Head): BindingFault | null {
   return null
 }
 
-function violations({ id, algoName, params, templates }: PlanOperator, algorithms: AlgorithmCatalog): BindingFault[] {
+function violations(
+  { id, algoName, params, templates }: PlanOperator,
+  algorithms: AlgorithmCatalog,
+): BindingFault[] {
   const manifest = algorithms.get(algoName)
   if (templates === undefined || manifest === undefined) return []
-  return paramsValidatorOf(manifest).apply(params).violations.slice(0, maxFaults).map(({ path, message }) => {
-    const own = templates.filter((template) => template.path[1] === path[0])
-    const names = new Set((own.length > 0 ? own : templates).flatMap(placeholdersOf).map(referenceName))
-    return {
-      code: 'invalid_value',
-      path: formatPath(['dag', 'operator_details', id, 'params', ...path]),
-      message: `with this value of ${[...names].join(', ')}, operator ${id} cannot run: ${message}`,
-    }
-  })
+  return paramsValidatorOf(manifest)
+    .apply(params)
+    .violations.slice(0, maxFaults)
+    .map(({ path, message }) => {
+      const own = templates.filter((template) => template.path[1] === path[0])
+      const names = new Set((own.length > 0 ? own : templates).flatMap(placeholdersOf).map(referenceName))
+      return {
+        code: 'invalid_value',
+        path: formatPath(['dag', 'operator_details', id, 'params', ...path]),
+        message: `with this value of ${[...names].join(', ')}, operator ${id} cannot run: ${message}`,
+      }
+    })
 }

@@ -20,7 +20,10 @@ export function fromJson(given: unknown): unknown {
 /** The database can store neither a NUL nor half a surrogate pair. */
 const text = z.string().refine((value) => !value.includes('\0') && !/\p{Cs}/u.test(value))
 const date = z.iso.date().refine((value) => value >= '0001')
-const instant = z.iso.datetime({ offset: true }).or(date).transform((at) => new Date(at).toISOString())
+const instant = z.iso
+  .datetime({ offset: true })
+  .or(date)
+  .transform((at) => new Date(at).toISOString())
 
 /** A command line and a query have only texts, so a text is accepted wherever it spells a value of the type. */
 const types: Readonly<Record<ParameterType, readonly [z.ZodType<JsonValue>, string]>> = {
@@ -37,7 +40,10 @@ const types: Readonly<Record<ParameterType, readonly [z.ZodType<JsonValue>, stri
 }
 
 /** Reads a value of a parameter. A fault continues a sentence that begins with the parameter's name. */
-export function readValue(parameter: Pick<Parameter, 'type' | 'enum' | 'minimum' | 'maximum'>, given: unknown): ValueReading {
+export function readValue(
+  parameter: Pick<Parameter, 'type' | 'enum' | 'minimum' | 'maximum'>,
+  given: unknown,
+): ValueReading {
   const { type, enum: choices, minimum = -Infinity, maximum = Infinity } = parameter
   const [schema, expected] = types[type]
   const { success, data: value } = schema.safeParse(given)

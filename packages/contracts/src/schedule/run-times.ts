@@ -27,7 +27,8 @@ export interface Timetable extends Pick<DueTimes, 'next'> {
 export function timetableOf(spec: ScheduleSpec, anchorAt: Instant): Timetable {
   const everyMs = 'every' in spec ? parseDurationMs(spec.every) : null
   // An interval keeps its phase, but is counted from before 1970 so that it reaches into the past.
-  const times = everyMs === null ? dueTimesOf(spec, anchorAt) : intervalTimes(everyMs, (anchorAt % everyMs) - 2 * everyMs)
+  const times =
+    everyMs === null ? dueTimesOf(spec, anchorAt) : intervalTimes(everyMs, (anchorAt % everyMs) - 2 * everyMs)
   const clockAt = 'cron' in spec && spec.timezone !== 'UTC' ? zoneClock(spec.timezone) : null
   const dateOf = (instant: Instant): string => utcDate(instant + (clockAt?.(instant).offsetMs ?? 0))
   return {

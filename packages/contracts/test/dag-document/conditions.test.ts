@@ -7,16 +7,25 @@ import { documentWith, parsed, refusal } from './documents.ts'
 const pass = { algo_name: 'algo_local_pass_through' }
 const deploying = (more: object, others: object = {}): string =>
   documentWith(
-    { evaluate: pass, deploy: { task: 'deploy', when: 'evaluate.auc > bar', ...more }, tell: { ...pass, depends_on: 'deploy' }, ...others },
+    {
+      evaluate: pass,
+      deploy: { task: 'deploy', when: 'evaluate.auc > bar', ...more },
+      tell: { ...pass, depends_on: 'deploy' },
+      ...others,
+    },
     { parameters: { bar: 0.75, regions: ['eu'] } },
   )
 
 function started(more: object = {}): RunHarness {
   const harness = new RunHarness(parsed(deploying(more)).plan)
-  harness.run.head = { ...harness.run.head, context: { ...runTimes(0), parameters: { bar: 0.8, regions: ['eu'] } } }
+  harness.run.head = {
+    ...harness.run.head,
+    context: { ...runTimes(0), parameters: { bar: 0.8, regions: ['eu'] } },
+  }
   return harness.start()
 }
-const sentToGuard = (harness: RunHarness) => resolvedOperator(harness.run, harness.task('deploy.when').ordinal).params
+const sentToGuard = (harness: RunHarness) =>
+  resolvedOperator(harness.run, harness.task('deploy.when').ordinal).params
 
 test('a condition waits for the operator that it names, and is given its metrics and the values of the run', () => {
   const harness = started()
@@ -52,12 +61,20 @@ test('a rerun of the operator alone evaluates its condition anew', () => {
   const harness = started()
   for (const id of ['evaluate', 'deploy.when', 'deploy', 'tell']) harness.succeed(id)
   harness.send({ type: 'rerun_requested', from: harness.task('deploy').ordinal, only: true })
-  expect(harness.states()).toEqual({ evaluate: 'succeeded', 'deploy.when': 'ready', deploy: 'pending', tell: 'succeeded' })
+  expect(harness.states()).toEqual({
+    evaluate: 'succeeded',
+    'deploy.when': 'ready',
+    deploy: 'pending',
+    tell: 'succeeded',
+  })
 })
 
 test.each([
   ['${{ parameters.bar > 1 }}', '"parameters.bar" > 1'],
-  ['"evaluate".auc > 1.5e3 AND \'a.b\' IN (${{ parameters.regions }})', "\"evaluate.auc\" > 1.5e3 AND 'a.b' IN ( 'eu' )"],
+  [
+    '"evaluate".auc > 1.5e3 AND \'a.b\' IN (${{ parameters.regions }})',
+    "\"evaluate.auc\" > 1.5e3 AND 'a.b' IN ( 'eu' )",
+  ],
   [false, 'false'],
 ])('%s is evaluated as %s', (when, expression) => {
   expect(sentToGuard(started({ when }))['expression']).toBe(expression)
@@ -76,6 +93,10 @@ test.each([
 })
 
 test('an operator that always runs cannot be fed', () => {
-  const dag = { operator_list: ['a', 'b'], operator_rels: { a: [{ target: 'b' }] }, operator_details: { a: pass, b: { ...pass, trigger_rule: 'always' } } }
+  const dag = {
+    operator_list: ['a', 'b'],
+    operator_rels: { a: [{ target: 'b' }] },
+    operator_details: { a: pass, b: { ...pass, trigger_rule: 'always' } },
+  }
   expect(refusal(JSON.stringify({ dag }))).toContain('use all_done')
 })

@@ -4,17 +4,26 @@ import { describe, expect, test } from 'vitest'
 import { catalog, documentWith, parsed, refusal } from './documents.ts'
 
 const x = '${{ parameters.x }}'
-const withX = (operator: object, declared: unknown = {}): string => documentWith({ a: operator }, { parameters: { x: declared } })
+const withX = (operator: object, declared: unknown = {}): string =>
+  documentWith({ a: operator }, { parameters: { x: declared } })
 const task = (...args: unknown[]): object => ({ task: 'tell', args })
 const sleep = { algo_name: 'algo_local_test_sleep', params: { seconds: x } }
-const sql = (query: string, executor = 'local'): object => ({ algo_name: `algo_${executor}_sql`, params: { query } })
+const sql = (query: string, executor = 'local'): object => ({
+  algo_name: `algo_${executor}_sql`,
+  params: { query },
+})
 
 function submit(source: string, given: JsonObject = {}) {
   const { plan } = parsed(source)
   const { context, faults } = bindParameters(plan.parameters ?? [], given, runTimes(Date.UTC(2026, 0, 31, 2)))
   const bound = faults.length > 0 ? { plan, faults } : bindPlan(plan, { id: 'run-1', context }, catalog)
   const { params, task: call } = bound.plan.operators[0]!
-  return { plan: bound.plan, params, args: call?.args, faults: bound.faults.map(({ message }) => message).join('\n') }
+  return {
+    plan: bound.plan,
+    params,
+    args: call?.args,
+    faults: bound.faults.map(({ message }) => message).join('\n'),
+  }
 }
 
 test.each<[string, JsonValue, JsonValue]>([
@@ -47,7 +56,11 @@ test.each<[object, JsonObject, string]>([
 
 test('texts are filled in once, at any depth, and a doubled dollar keeps the braces', () => {
   const source = withX(task({ deep: [`${x} on \${{run.due_date}}`] }, `$${x}`, '${{ secrets.key }}'))
-  expect(submit(source, { x: '${{ run.id }} $&' }).args).toEqual([{ deep: ['${{ run.id }} $& on 2026-01-31'] }, x, '${{ secrets.key }}'])
+  expect(submit(source, { x: '${{ run.id }} $&' }).args).toEqual([
+    { deep: ['${{ run.id }} $& on 2026-01-31'] },
+    x,
+    '${{ secrets.key }}',
+  ])
 })
 
 test('a default may be a time of the run', () => {
@@ -57,7 +70,9 @@ test('a default may be a time of the run', () => {
 test('the manifest judges types and defaults with the document, and values at submission', () => {
   expect(refusal(withX(sleep, { type: 'date' }))).toContain('must be number')
   expect(refusal(withX(sleep, -1))).toContain('must be >= 0')
-  expect(submit(withX(sleep, { type: 'number' }), { x: -1 }).faults).toContain('parameters.x, operator a cannot run')
+  expect(submit(withX(sleep, { type: 'number' }), { x: -1 }).faults).toContain(
+    'parameters.x, operator a cannot run',
+  )
   expect(submit(withX(sleep, 3)).params).toMatchObject({ seconds: 3, lines: 1 })
 })
 
@@ -75,7 +90,10 @@ test.each([
   [withX(task(x), { type: 'day' }), 'its type must be one of'],
   [withX(task(x), { defualt: 1 }), 'no key "defualt"'],
   [withX(task(x), { type: 'integer', default: 'many' }), 'its default must be a whole number'],
-  [documentWith({ a: task(x) }, { parameters: { x: {} }, schedule: '@daily' }), 'the schedule has no value for x'],
+  [
+    documentWith({ a: task(x) }, { parameters: { x: {} }, schedule: '@daily' }),
+    'the schedule has no value for x',
+  ],
 ])('a document is told what is wrong with its references: %#', (source, message) => {
   expect(refusal(source)).toContain(message)
 })
@@ -86,9 +104,13 @@ test('without the key parameters, braces are text', () => {
   expect(parsed(source).warnings[0]?.code).toBe('plain_braces')
 })
 
-test.each([[['a']], ['text'], [{ 'a b': 1, c: { d: 1 }, e: { type: 'date' }, f: null }], [{ long: 'a'.repeat(20_000) }]])(
-  'a document that makes no use of its parameters runs whatever they are: %#',
-  (parameters) => expect(submit(documentWith({ a: task() }, { parameters, schedule: '@daily' })).faults).toBe(''),
+test.each([
+  [['a']],
+  ['text'],
+  [{ 'a b': 1, c: { d: 1 }, e: { type: 'date' }, f: null }],
+  [{ long: 'a'.repeat(20_000) }],
+])('a document that makes no use of its parameters runs whatever they are: %#', (parameters) =>
+  expect(submit(documentWith({ a: task() }, { parameters, schedule: '@daily' })).faults).toBe(''),
 )
 
 describe('a value stays a value', () => {
@@ -103,13 +125,18 @@ describe('a value stays a value', () => {
     expect(submit(withX(sql(query), value)).params['query']).toBe(written)
   })
 
-  test.each([`"${x}"`, `$$ ${x} $$`, `$a$ ' $a$, ${x}`, `E'${x}'`, `e'a'\n'${x}'`, `/* /* */ ${x} */`, `-- a\r'\n${x}'`])(
-    'a free text is refused in %j',
-    (query) => {
-      expect(refusal(withX(sql(`SELECT ${query}`)))).toContain('enum')
-      expect(submit(withX(sql(`SELECT ${query}`), { enum: ['a'] }), { x: 'a' }).faults).toBe('')
-    },
-  )
+  test.each([
+    `"${x}"`,
+    `$$ ${x} $$`,
+    `$a$ ' $a$, ${x}`,
+    `E'${x}'`,
+    `e'a'\n'${x}'`,
+    `/* /* */ ${x} */`,
+    `-- a\r'\n${x}'`,
+  ])('a free text is refused in %j', (query) => {
+    expect(refusal(withX(sql(`SELECT ${query}`)))).toContain('enum')
+    expect(submit(withX(sql(`SELECT ${query}`), { enum: ['a'] }), { x: 'a' }).faults).toBe('')
+  })
 
   test.each([`'\\' ${x}'`, `# '\n${x}`, `[${x}]`, `q'[${x}]'`])('and in %j of another dialect', (query) => {
     expect(refusal(withX(sql(`SELECT ${query}`, 'dc')))).toContain('dialects read differently')
@@ -121,8 +148,14 @@ describe('a value stays a value', () => {
 
   test('in the expressions of derived columns', () => {
     const derive = { algo_name: 'algo_local_derive', params: { expressions: [{ name: x, expression: x }] } }
-    const dag = { operator_list: ['a', 'b'], operator_rels: { b: ['a'] }, operator_details: { a: derive, b: sql('SELECT 1') } }
-    expect(submit(JSON.stringify({ parameters: { x: 'pay' }, dag })).params['expressions']).toEqual([{ name: 'pay', expression: " 'pay' " }])
+    const dag = {
+      operator_list: ['a', 'b'],
+      operator_rels: { b: ['a'] },
+      operator_details: { a: derive, b: sql('SELECT 1') },
+    }
+    expect(submit(JSON.stringify({ parameters: { x: 'pay' }, dag })).params['expressions']).toEqual([
+      { name: 'pay', expression: " 'pay' " },
+    ])
   })
 
   test('code gets it as an argument only', () => {

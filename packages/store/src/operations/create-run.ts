@@ -21,9 +21,10 @@ export const insertRun: Statement = {
     ), r as (
       insert into runs
         (id, dag_id, dag_version, partition, state, version, datasets, idempotency_key, created_at, admitted_at,
-          submitted_by, pool, priority)
+          submitted_by, pool, priority, context, backfill_limit)
       select $1, dag_id, version, $4, 'queued', 1, $5::jsonb, $6, now(),
-        case when $7::boolean and max_active_runs is null then now() end, $8, $9, $10::integer
+        case when $7::boolean and max_active_runs is null then now() end, $8, $9, $10::integer,
+        $11::jsonb, $12::integer
       from dag_version
       on conflict do nothing
       returning *
@@ -108,6 +109,8 @@ async function insertOrFind(
     submittedBy === null ? null : storableText(submittedBy),
     run.pool ?? null,
     run.priority ?? null,
+    run.context === undefined ? null : storableJson(run.context),
+    run.backfillLimit ?? null,
   ])
   if (inserted !== undefined) return toCreated(inserted, true)
   const [taken] = await call(findTaken, [id, idempotencyKey])

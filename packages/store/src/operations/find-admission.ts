@@ -77,7 +77,9 @@ export async function findAdmission(
     activeOfDag: row.active_of_dag,
     active: row.active,
     aheadOfDag: row.ahead_of_dag,
-    ...(row.backfill_limit !== null && { backfill: { active: row.active_backfills, limit: row.backfill_limit } }),
+    ...(row.backfill_limit !== null && {
+      backfill: { active: row.active_backfills, limit: row.backfill_limit },
+    }),
     owner: owner === null || claimedAt === null ? null : { name: owner, claimedAt },
   }
 }

@@ -1,8 +1,8 @@
-import type { Instant, JsonValue, RunHead, RunState } from '@celeriac/core'
+import type { Instant, JsonValue, RunContext, RunHead, RunState } from '@celeriac/core'
 
 /** Columns of a run's head in a hand-written statement; the table must be called `r`. */
 export const runHeadColumns = `
-  r.id, r.dag_id, r.dag_version, r.partition, r.state, r.version, r.datasets, r.pool, r.priority,
+  r.id, r.dag_id, r.dag_version, r.partition, r.state, r.version, r.datasets, r.context, r.pool, r.priority,
   round(date_part('epoch', r.created_at) * 1000) as created_at,
   round(date_part('epoch', r.started_at) * 1000) as started_at,
   round(date_part('epoch', r.finished_at) * 1000) as finished_at,
@@ -18,6 +18,7 @@ export interface RunHeadRow {
   readonly datasets: Readonly<Record<string, JsonValue>>
   readonly pool: string | null
   readonly priority: number | null
+  readonly context: RunContext | null
   readonly created_at: Instant
   readonly started_at: Instant | null
   readonly finished_at: Instant | null
@@ -36,6 +37,7 @@ export const toRunHead = (row: RunHeadRow): RunHead => ({
   finishedAt: row.finished_at,
   cancelDeadlineAt: row.cancel_deadline_at,
   datasets: row.datasets,
+  ...(row.context !== null && { context: row.context }),
   ...(row.pool !== null && { pool: row.pool }),
   ...(row.priority !== null && { priority: row.priority }),
 })

@@ -11,7 +11,14 @@ import {
   unique,
   uuid,
 } from 'drizzle-orm/pg-core'
-import { finalRunStates, openRunStates, runStates, type JsonValue, type RunState } from '@celeriac/core'
+import {
+  finalRunStates,
+  openRunStates,
+  runStates,
+  type JsonValue,
+  type RunContext,
+  type RunState,
+} from '@celeriac/core'
 import { instant, literals } from './columns.ts'
 import { dagVersions } from './dags.ts'
 
@@ -26,6 +33,9 @@ export const runs = pgTable(
     state: text('state').$type<RunState>().notNull(),
     version: integer('version').notNull(),
     datasets: jsonb('datasets').$type<Readonly<Record<string, JsonValue>>>().notNull(),
+    context: jsonb('context').$type<RunContext>(),
+    /** Set for a run of a backfill, which waits while so many backfill runs of its DAG are active. */
+    backfillLimit: integer('backfill_limit'),
     idempotencyKey: text('idempotency_key'),
     /** Who asked for it; null: accepted by a version that did not write it down. */
     submittedBy: text('submitted_by'),
@@ -67,6 +77,14 @@ export const runs = pgTable(
       .on(table.dagId)
       .where(
         sql`${table.state} in ('running', 'cancelling') or (${table.state} = 'queued' and ${table.admittedAt} is not null)`,
+      ),
+    index('runs_due')
+      .on(table.dagId, sql`(${table.context} ->> 'due_at')`)
+      .where(sql`${table.context} is not null`),
+    index('runs_waiting_backfill')
+      .on(table.dagId, sql`(${table.context} ->> 'due_at')`)
+      .where(
+        sql`${table.state} = 'queued' and ${table.admittedAt} is null and ${table.backfillLimit} is not null`,
       ),
     // For retention: final runs in the order in which they ended.
     index('runs_finished')

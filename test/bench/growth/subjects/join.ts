@@ -13,7 +13,15 @@ function microsecondsPerJoin(size: number): number {
   for (let round = 0; round < rounds; round += 1) {
     const harness = new RunHarness(plan).start()
     for (let ordinal = 0; ordinal < size; ordinal += 1)
-      harness.send({ type: 'failed', ordinal, attempt: 1, failure, retryable: false, worker: null, startedAt: null })
+      harness.send({
+        type: 'failed',
+        ordinal,
+        attempt: 1,
+        failure,
+        retryable: false,
+        worker: null,
+        startedAt: null,
+      })
     if (harness.task('join').state !== 'ready') throw new Error('the join was not decided')
   }
   const { user, system } = process.cpuUsage(before)

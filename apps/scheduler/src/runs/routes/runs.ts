@@ -1,5 +1,6 @@
 import {
   createRunBodySchema,
+  parametersQueryField,
   runPageSchema,
   runSchema,
   runsQuerySchema,
@@ -36,13 +37,14 @@ export const runRoutes: readonly Route[] = [
     summary: 'Registers a DAG document and runs it.',
     access: 'editor',
     audit: { action: 'run.submit', target: (_params, { id }) => id, details: scheduleChanged },
-    query: dagNameQuery,
+    query: dagNameQuery.extend({ parameters: parametersQueryField }),
     headers: idempotencyHeader,
     body: documentBody,
     answers: { 202: submitted },
     errors: [
       'VALIDATION_DAG_INVALID',
       'VALIDATION_DATASET_MISSING',
+      'VALIDATION_PARAMETERS_INVALID',
       'CONFLICT_IDEMPOTENCY_KEY',
       'CONFLICT_SCHEDULE_EXISTS',
       'CONFLICT_DAG_CHANGED',
@@ -57,7 +59,13 @@ export const runRoutes: readonly Route[] = [
         baseVersion: query.base_version,
       })
       const submittedBy = nameOf(caller)
-      const submission = { dag: version, idempotencyKey, isVersionExplicit: true, submittedBy }
+      const submission = {
+        dag: version,
+        idempotencyKey,
+        isVersionExplicit: true,
+        parameters: query.parameters,
+        submittedBy,
+      }
       const told = { warnings, schedule: schedule ? documentScheduleView(schedule) : null }
       return submit(submission, told, deps)
     },
@@ -74,7 +82,13 @@ export const runRoutes: readonly Route[] = [
     headers: idempotencyHeader,
     body: jsonBody(createRunBodySchema, { optional: true }),
     answers: { 202: submitted },
-    errors: ['NOT_FOUND_DAG', 'VALIDATION_DATASET_MISSING', 'CONFLICT_IDEMPOTENCY_KEY', 'LIMIT_OPEN_RUNS'],
+    errors: [
+      'NOT_FOUND_DAG',
+      'VALIDATION_DATASET_MISSING',
+      'VALIDATION_PARAMETERS_INVALID',
+      'CONFLICT_IDEMPOTENCY_KEY',
+      'LIMIT_OPEN_RUNS',
+    ],
     takesWork: true,
     async handle({ params, body, headers, caller }, deps) {
       const idempotencyKey = idempotencyKeyOf(headers)
@@ -82,7 +96,13 @@ export const runRoutes: readonly Route[] = [
       const dag = await findDag({ idOrName: params.id, ...(version === undefined ? {} : { version }) }, deps)
       const submittedBy = nameOf(caller)
       return submit(
-        { dag, idempotencyKey, isVersionExplicit: version !== undefined, submittedBy },
+        {
+          dag,
+          idempotencyKey,
+          isVersionExplicit: version !== undefined,
+          parameters: body.parameters,
+          submittedBy,
+        },
         { warnings: [] },
         deps,
       )

@@ -3,7 +3,14 @@
  * process has to stay with it, and a request that was cut off is finished by sending it again.
  */
 import type { BackfillBody, BackfillView } from '@celeriac/contracts'
-import { backfillPoolName, isAppError, type DagVersionRecord, type Instant, type ScheduleRecord, type SubmissionGate } from '@celeriac/core'
+import {
+  backfillPoolName,
+  isAppError,
+  type DagVersionRecord,
+  type Instant,
+  type ScheduleRecord,
+  type SubmissionGate,
+} from '@celeriac/core'
 import type { ApiDeps } from '../../api/api-deps.ts'
 import { findDag } from '../../dags/routes/dags.ts'
 import { contextOf, inputsOfPlan } from '../../runs/run-inputs.ts'
@@ -39,7 +46,10 @@ export async function backfill(request: BackfillRequest, deps: ApiDeps): Promise
   }
 }
 
-async function plan(request: BackfillRequest, deps: ApiDeps): Promise<{ dag: DagVersionRecord; steps: BackfillStep[] }> {
+async function plan(
+  request: BackfillRequest,
+  deps: ApiDeps,
+): Promise<{ dag: DagVersionRecord; steps: BackfillStep[] }> {
   const { store } = deps
   const { idOrName } = request
   const newest = await findDag({ idOrName }, deps)
@@ -49,11 +59,15 @@ async function plan(request: BackfillRequest, deps: ApiDeps): Promise<{ dag: Dag
   const given = { ...(schedule && valuesOf(schedule, dag.plan)), ...request.parameters }
   const range = await dueRange(timetable, request, latestDueTime(schedule, await store.readClock()))
   const wanted = range.map((times) => contextOf(dag.plan, given, times))
-  const due = range.map(({ due_at: dueAt }) => ({ dueAt, firingId: schedule && firingId(schedule.id, Date.parse(dueAt)) }))
+  const due = range.map(({ due_at: dueAt }) => ({
+    dueAt,
+    firingId: schedule && firingId(schedule.id, Date.parse(dueAt)),
+  }))
   const steps = planBackfill(wanted, await store.listDueRuns({ dagId: dag.dagId, due }), request)
   // A plan tells of a value that an algorithm refuses, or of a missing data set, as the real request would.
   const first = steps.find(({ action }) => action === 'run')
-  if (first !== undefined) await inputsOfPlan(dag.plan, deps)(nextRunId(dag.dagId, first), given, first.context)
+  if (first !== undefined)
+    await inputsOfPlan(dag.plan, deps)(nextRunId(dag.dagId, first), given, first.context)
   return { dag, steps }
 }
 
@@ -77,13 +91,27 @@ async function carryOut(
   { max_active: backfillLimit, submittedBy }: BackfillRequest,
   deps: ApiDeps,
 ): Promise<BackfillStep[]> {
-  const shared = { dag, idempotencyKey: null, isVersionExplicit: false, submittedBy, pool: backfillPoolName, backfillLimit }
+  const shared = {
+    dag,
+    idempotencyKey: null,
+    isVersionExplicit: false,
+    submittedBy,
+    pool: backfillPoolName,
+    backfillLimit,
+  }
   // One look of the admission at the end serves all of them.
   const admission = { gate: () => halved(deps.admission.gate()), kick: () => undefined }
   const submit = async (step: BackfillStep): Promise<BackfillStep> => {
     const { context } = step
-    const { head, isNew } = await submitRun({ runId: nextRunId(dag.dagId, step), parameters: context.parameters, times: context, ...shared }, { ...deps, admission })
-    return { context, action: isNew ? 'run' : 'keep', latest: { id: head.id, state: head.state, isBackfill: true } }
+    const { head, isNew } = await submitRun(
+      { runId: nextRunId(dag.dagId, step), parameters: context.parameters, times: context, ...shared },
+      { ...deps, admission },
+    )
+    return {
+      context,
+      action: isNew ? 'run' : 'keep',
+      latest: { id: head.id, state: head.state, isBackfill: true },
+    }
   }
   const done: BackfillStep[] = []
   try {
@@ -91,7 +119,8 @@ async function carryOut(
   } catch (error) {
     const isFull = isAppError(error) && error.code === 'LIMIT_OPEN_RUNS'
     if (!isFull || done.every(({ action }) => action !== 'run')) throw error
-    for (const step of steps.slice(done.length)) done.push(step.action === 'run' ? { ...step, action: 'leave' } : step)
+    for (const step of steps.slice(done.length))
+      done.push(step.action === 'run' ? { ...step, action: 'leave' } : step)
   }
   deps.admission.kick()
   return done

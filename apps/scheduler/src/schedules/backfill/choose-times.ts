@@ -13,11 +13,13 @@ export async function chooseTimes(
   { when, schedule: name }: Pick<BackfillBody, 'when' | 'schedule'>,
   store: Store,
 ): Promise<{ readonly timetable: Timetable; readonly schedule: ScheduleRecord | null }> {
-  if (when !== undefined && name !== undefined) throw backfillRefused('give a schedule or times of your own, not both')
+  if (when !== undefined && name !== undefined)
+    throw backfillRefused('give a schedule or times of your own, not both')
   // Intervals are counted from 1970, so that ranges which overlap agree on their due times.
   if (when !== undefined) return { timetable: timetableOf(when, 0), schedule: null }
   const schedule = name === undefined ? await scheduleOf(dag, store) : await findSchedule(name, store)
-  if (!starts(schedule, dag)) throw backfillRefused(`the schedule ${schedule.name} does not start ${dag.name}`)
+  if (!starts(schedule, dag))
+    throw backfillRefused(`the schedule ${schedule.name} does not start ${dag.name}`)
   const timetable = timetableOfSchedule(schedule)
   if (timetable === null) throw backfillRefused(`the times of the schedule ${schedule.name} cannot be read`)
   return { timetable, schedule }
@@ -35,10 +37,16 @@ async function scheduleOf(dag: Dag, store: Store): Promise<ScheduleRecord> {
   do {
     const page = await store.listSchedules(given({ limit: 500, cursor }))
     found.push(...page.items.filter((schedule) => starts(schedule, dag)))
-    cursor = page.nextCursor ?? undefined
+    cursor = page.cursor ?? undefined
   } while (cursor !== undefined && found.length < 2)
   const [only, other] = found
-  if (only === undefined) throw backfillRefused(`${dag.name} has no schedule; say when it is due, as with --cron '@daily' (over HTTP: when)`)
-  if (other !== undefined) throw backfillRefused(`both ${only.name} and ${other.name} start ${dag.name}; choose a schedule with --schedule`)
+  if (only === undefined)
+    throw backfillRefused(
+      `${dag.name} has no schedule; say when it is due, as with --cron '@daily' (over HTTP: when)`,
+    )
+  if (other !== undefined)
+    throw backfillRefused(
+      `both ${only.name} and ${other.name} start ${dag.name}; choose a schedule with --schedule`,
+    )
   return only
 }

@@ -7,18 +7,29 @@ const maxDueTimes = 10_000
 /** Other requests get a turn after so many due times of a calendar. */
 const dueTimesPerTurn = 200
 
-export const backfillRefused = (message: string): AppError => new AppError('VALIDATION_SCHEDULE_INVALID', message)
+export const backfillRefused = (message: string): AppError =>
+  new AppError('VALIDATION_SCHEDULE_INVALID', message)
 
 /** The times of each run from `from` to `to`, both included, that is due no later than `latest`. */
-export async function dueRange(timetable: Timetable, { from, to }: Pick<BackfillBody, 'from' | 'to'>, latest: Instant): Promise<RunTimes[]> {
+export async function dueRange(
+  timetable: Timetable,
+  { from, to }: Pick<BackfillBody, 'from' | 'to'>,
+  latest: Instant,
+): Promise<RunTimes[]> {
   const start = from.includes('T') ? Date.parse(from) : firstNear(from, (at) => timetable.dateOf(at) >= from)
   const end = to.includes('T') ? Date.parse(to) : firstNear(to, (at) => timetable.dateOf(at) > to) - 1
   if (end < start) throw backfillRefused(`from (${from}) lies after to (${to})`)
   const range: RunTimes[] = []
   let previous: Instant | undefined
-  for (let at = timetable.next(start - 1); at !== null && at <= Math.min(end, latest); at = timetable.next(at)) {
+  for (
+    let at = timetable.next(start - 1);
+    at !== null && at <= Math.min(end, latest);
+    at = timetable.next(at)
+  ) {
     if (range.length === maxDueTimes)
-      throw backfillRefused(`the range has more than ${maxDueTimes} due times; take a part, such as up to ${range.at(-1)?.due_at}`)
+      throw backfillRefused(
+        `the range has more than ${maxDueTimes} due times; take a part, such as up to ${range.at(-1)?.due_at}`,
+      )
     range.push(timetable.timesAt(at, previous))
     previous = at
     if (range.length % dueTimesPerTurn === 0) await setImmediate()

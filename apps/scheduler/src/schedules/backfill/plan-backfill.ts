@@ -22,7 +22,9 @@ export function planBackfill(
     reprocess === 'none' || !isFinalRunState(state) || (reprocess === 'failed' && state === 'succeeded')
   let left = limit
   return wanted.map((context) => {
-    const latest = byDueTime.get(context.due_at)?.findLast((run) => isSameValues(run.parameters, context.parameters))
+    const latest = byDueTime
+      .get(context.due_at)
+      ?.findLast((run) => isSameValues(run.parameters, context.parameters))
     if (latest !== undefined && isDone(latest)) return { context, action: 'keep', latest }
     left -= 1
     return { context, action: left < 0 ? 'leave' : 'run', latest }

@@ -26,10 +26,20 @@ export const backfillRoutes: readonly Route[] = [
     params: dagParams,
     body: jsonBody(backfillBodySchema, { maxBytes: 262_144 }),
     answers: { 200: { description: 'What became of each due time, or would', schema: backfillSchema } },
-    errors: ['NOT_FOUND_DAG', 'NOT_FOUND_SCHEDULE', 'VALIDATION_DATASET_MISSING', 'VALIDATION_PARAMETERS_INVALID', 'VALIDATION_SCHEDULE_INVALID', 'LIMIT_OPEN_RUNS'],
+    errors: [
+      'NOT_FOUND_DAG',
+      'NOT_FOUND_SCHEDULE',
+      'VALIDATION_DATASET_MISSING',
+      'VALIDATION_PARAMETERS_INVALID',
+      'VALIDATION_SCHEDULE_INVALID',
+      'LIMIT_OPEN_RUNS',
+    ],
     takesWork: true,
     async handle({ params, body, caller }, deps) {
-      return { status: 200, body: await backfill({ idOrName: params.id, submittedBy: nameOf(caller), ...body }, deps) }
+      return {
+        status: 200,
+        body: await backfill({ idOrName: params.id, submittedBy: nameOf(caller), ...body }, deps),
+      }
     },
   }),
 ]

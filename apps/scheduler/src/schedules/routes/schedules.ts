@@ -61,7 +61,7 @@ export const scheduleRoutes: readonly Route[] = [
     answers: { 201: created },
     errors: ['CONFLICT_SCHEDULE_EXISTS', 'VALIDATION_PARAMETERS_INVALID', 'VALIDATION_SCHEDULE_INVALID'],
     async handle({ body: { name, when, target, ...input } }, { store }) {
-await requireValues(target, store)
+      await requireValues(target, store)
       const settings = requireDue(settingsAt(await store.readClock(), when, input))
       const schedule = await store.createSchedule({ ...settings, name, target: targetOf(target) })
       return { status: 201, headers: placeOf(name), body: scheduleView(schedule) }
@@ -108,9 +108,14 @@ await requireValues(target, store)
     params: scheduleParams,
     body: jsonBody(putScheduleBodySchema),
     answers: { 200: described('The schedule was replaced'), 201: created },
-    errors: ['CONFLICT_SCHEDULE_OWNED', 'VALIDATION_PARAMETERS_INVALID', 'VALIDATION_SCHEDULE_INVALID', 'STORE_CONFLICT'],
+    errors: [
+      'CONFLICT_SCHEDULE_OWNED',
+      'VALIDATION_PARAMETERS_INVALID',
+      'VALIDATION_SCHEDULE_INVALID',
+      'STORE_CONFLICT',
+    ],
     async handle({ params: { name }, body: { when, target, ...input } }, { store }) {
-await requireValues(target, store)
+      await requireValues(target, store)
       const known = await store.findSchedule(name)
       if (known === null) {
         const settings = requireDue(settingsAt(await store.readClock(), when, input))
@@ -141,14 +146,14 @@ await requireValues(target, store)
     errors: [
       'NOT_FOUND_SCHEDULE',
       'CONFLICT_SCHEDULE_OWNED',
-'VALIDATION_PARAMETERS_INVALID',
+      'VALIDATION_PARAMETERS_INVALID',
       'VALIDATION_SCHEDULE_INVALID',
       'STORE_CONFLICT',
     ],
     async handle({ params, body }, { store }) {
       const known = await findSchedule(params.name, store)
       if (Object.keys(body).some((key) => key !== 'enabled')) requireOwn(known)
-if (body.target !== undefined) await requireValues(body.target, store)
+      if (body.target !== undefined) await requireValues(body.target, store)
       const schedule = await change(known, store, (before, now) => patched(before, now, body))
       return { status: 200, body: scheduleView(schedule) }
     },

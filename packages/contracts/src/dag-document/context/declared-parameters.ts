@@ -15,14 +15,22 @@ export interface DeclarationFault {
 
 /** The names that Python and JSON Schema have for the same types. */
 const otherTypeNames = new Map<unknown, ParameterType>([
-  ['str', 'string'], ['int', 'integer'], ['float', 'number'], ['bool', 'boolean'], ['array', 'list'], ['date-time', 'datetime'],
+  ['str', 'string'],
+  ['int', 'integer'],
+  ['float', 'number'],
+  ['bool', 'boolean'],
+  ['array', 'list'],
+  ['date-time', 'datetime'],
 ])
 
 const declarationSchema = z.strictObject({
   type: z.preprocess((name) => otherTypeNames.get(name) ?? name, z.enum(parameterTypes)).exactOptional(),
   description: z.string().exactOptional(),
   default: z.unknown().exactOptional(),
-  enum: z.array(z.union([z.string(), z.number()])).min(1).exactOptional(),
+  enum: z
+    .array(z.union([z.string(), z.number()]))
+    .min(1)
+    .exactOptional(),
   minimum: z.number().exactOptional(),
   maximum: z.number().exactOptional(),
 })
@@ -30,14 +38,20 @@ const declarationSchema = z.strictObject({
 /** Reads one entry of `parameters`: a mapping, or a default alone, which then gives the type. */
 export function readDeclaration(name: string, written: JsonValue): Declaration | DeclarationFault {
   if (!/^[A-Za-z]\w{0,63}$/.test(name))
-    return { fault: 'its name must be a letter and up to 63 further letters, digits or underscores', path: [] }
+    return {
+      fault: 'its name must be a letter and up to 63 further letters, digits or underscores',
+      path: [],
+    }
   const isMapping = typeof written === 'object' && !Array.isArray(written)
   const entries = Object.entries(isMapping ? (written ?? {}) : { default: written })
-  const parsed = declarationSchema.safeParse(Object.fromEntries(entries.filter(([key, value]) => value !== null && !key.startsWith('x-'))))
+  const parsed = declarationSchema.safeParse(
+    Object.fromEntries(entries.filter(([key, value]) => value !== null && !key.startsWith('x-'))),
+  )
   if (!parsed.success) return faultOf(parsed.error.issues[0])
   const { default: usual, ...terms } = parsed.data
   const defaultFrom = timeNamedBy(usual)
-  const type = terms.type ?? (defaultFrom === undefined ? typeOf(usual ?? terms.enum?.[0]) : runTimeTypes[defaultFrom])
+  const type =
+    terms.type ?? (defaultFrom === undefined ? typeOf(usual ?? terms.enum?.[0]) : runTimeTypes[defaultFrom])
   const declaration = { name, ...terms, type }
   const misfit = misfitOf(declaration)
   if (misfit !== null) return misfit
@@ -45,16 +59,27 @@ export function readDeclaration(name: string, written: JsonValue): Declaration |
   if (defaultFrom !== undefined)
     return type === 'string' || type === runTimeTypes[defaultFrom]
       ? { ...declaration, defaultFrom }
-      : { fault: `run.${defaultFrom} is a ${runTimeTypes[defaultFrom]}, but the type is ${type}`, path: ['default'] }
+      : {
+          fault: `run.${defaultFrom} is a ${runTimeTypes[defaultFrom]}, but the type is ${type}`,
+          path: ['default'],
+        }
   if (/\$\{\{\s*(?:run|parameters)\./.test(JSON.stringify(usual)))
-    return { fault: `a default can only refer, as a whole, to one of run.${Object.keys(runTimeTypes).join(', run.')}`, path: ['default'] }
+    return {
+      fault: `a default can only refer, as a whole, to one of run.${Object.keys(runTimeTypes).join(', run.')}`,
+      path: ['default'],
+    }
   const read = readValue(declaration, usual)
-  return 'value' in read ? { ...declaration, default: read.value } : { fault: `its default ${read.fault}`, path: ['default'] }
+  return 'value' in read
+    ? { ...declaration, default: read.value }
+    : { fault: `its default ${read.fault}`, path: ['default'] }
 }
 
 function faultOf(issue: z.core.$ZodIssue | undefined): DeclarationFault {
   if (issue?.code === 'unrecognized_keys')
-    return { fault: `it has no key ${show(issue.keys[0])}; known are ${Object.keys(declarationSchema.shape).join(', ')}`, path: issue.keys.slice(0, 1) }
+    return {
+      fault: `it has no key ${show(issue.keys[0])}; known are ${Object.keys(declarationSchema.shape).join(', ')}`,
+      path: issue.keys.slice(0, 1),
+    }
   const key = String(issue?.path[0])
   const expected: Readonly<Record<string, string>> = {
     type: `one of ${parameterTypes.join(', ')}`,

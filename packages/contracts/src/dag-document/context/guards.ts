@@ -17,7 +17,12 @@ export type Conditions = ReadonlyMap<CheckedOperator, Condition>
 const guardId = (id: string): string => `${id}.when`
 
 /** Reads the `when` of each operator that has one. */
-export function readConditions(shape: DagShape, operators: ReadonlyMap<string, CheckedOperator>, scope: ParameterScope, problems: ProblemList): Conditions {
+export function readConditions(
+  shape: DagShape,
+  operators: ReadonlyMap<string, CheckedOperator>,
+  scope: ParameterScope,
+  problems: ProblemList,
+): Conditions {
   const conditions = new Map<CheckedOperator, Condition>()
   let ids: ReadonlySet<string> | undefined
   for (const operator of operators.values()) {
@@ -25,13 +30,23 @@ export function readConditions(shape: DagShape, operators: ReadonlyMap<string, C
     const when = details?.kind === 'mapping' ? (details.entries.get('when')?.node.value ?? null) : null
     if (when === null) continue
     ids ??= new Set(operators.keys())
-    const condition = checkWhen(operator, when, { operators, ids, scope, problems, path: [...operator.path, 'when'] })
+    const condition = checkWhen(operator, when, {
+      operators,
+      ids,
+      scope,
+      problems,
+      path: [...operator.path, 'when'],
+    })
     if (condition !== null) conditions.set(operator, condition)
   }
   return conditions
 }
 
-function checkWhen({ id, triggerRule }: CheckedOperator, when: JsonValue, site: ConditionSite): Condition | null {
+function checkWhen(
+  { id, triggerRule }: CheckedOperator,
+  when: JsonValue,
+  site: ConditionSite,
+): Condition | null {
   const refuse = (message: string): null => {
     site.problems.add({ code: 'invalid_value', message, path: site.path })
     return null
@@ -39,22 +54,41 @@ function checkWhen({ id, triggerRule }: CheckedOperator, when: JsonValue, site: 
   const meant = yaml11Value(when, ['boolean'])
   const text = typeof meant === 'boolean' || typeof meant === 'string' ? String(meant).trim() : ''
   if (text === '' || text.length > maxConditionCharacters)
-    return refuse(`when must be an expression of at most ${maxConditionCharacters} characters, such as evaluate.auc > 0.75; got ${show(when)}`)
-  if (/^(?:always|on_failure|on_success)$/.test(text) && !site.scope.declares(text))
-    return refuse('when takes an expression; to run after failures, write trigger_rule: all_done or one_failed')
+    return refuse(
+      `when must be an expression of at most ${maxConditionCharacters} characters, such as evaluate.auc > 0.75; got ${show(when)}`,
+    )
+  if (/^(?:always|on_failure|on_success)$/.test(text) && !site.scope.declares(text)) {
+    const message =
+      'when takes an expression; to run after failures, write trigger_rule: all_done or one_failed'
+    site.problems.add({ code: 'unsupported_feature', message, path: site.path, atKey: true })
+    return null
+  }
   const idFault = site.ids.has(guardId(id)) ? 'is taken' : operatorIdFault(guardId(id))
-  if (idFault !== null) return refuse(`the condition is evaluated as ${show(guardId(id))}, and that id ${idFault}; rename the operator`)
+  if (idFault !== null)
+    return refuse(
+      `the condition is evaluated as ${show(guardId(id))}, and that id ${idFault}; rename the operator`,
+    )
   // GitHub Actions puts braces around the whole expression.
   const condition = readCondition(/^\$\{\{([^{}]+)\}\}$/.exec(text)?.[1]?.trim() || text, site)
   if (!earlyRules.includes(triggerRule)) return condition
   if (condition.sources.length === 0) return { ...condition, words: [] }
-  return refuse(`with trigger_rule ${triggerRule} the metrics may not be there yet; use all_done or none_failed`)
+  return refuse(
+    `with trigger_rule ${triggerRule} the metrics may not be there yet; use all_done or none_failed`,
+  )
 }
 
 /** An operator runs after those whose metrics its condition names. */
 export const conditionEdges = (conditions: Conditions): CheckedEdge[] =>
   [...conditions].flatMap(([to, { sources }]) =>
-    sources.map((from) => ({ from, fromPort: 0, to, toPort: 0, isBare: true, isOrder: true, path: [...to.path, 'when'] })),
+    sources.map((from) => ({
+      from,
+      fromPort: 0,
+      to,
+      toPort: 0,
+      isBare: true,
+      isOrder: true,
+      path: [...to.path, 'when'],
+    })),
   )
 
 /** An operator that starts with its run cannot be fed by another. */
@@ -70,7 +104,10 @@ export function checkAlways(edges: readonly CheckedEdge[], problems: ProblemList
  * Puts a guard in front of each operator with a condition. The guard takes over its upstream operators and its trigger
  * rule, and succeeds or skips itself. So whoever cannot evaluate the condition cannot start the operator either.
  */
-export function withGuards(written: readonly PlanOperator[], conditions: Conditions): readonly PlanOperator[] {
+export function withGuards(
+  written: readonly PlanOperator[],
+  conditions: Conditions,
+): readonly PlanOperator[] {
   if (conditions.size === 0) return written
   const operators = [...written]
   for (const [{ ordinal }, condition] of conditions) {
@@ -83,11 +120,16 @@ export function withGuards(written: readonly PlanOperator[], conditions: Conditi
     operators[ordinal] = { ...guarded, guard, triggerRule: 'all_success', upstream: [...kept, guard] }
   }
   const downstream = operators.map((): number[] => [])
-  for (const { ordinal, upstream } of operators) for (const source of upstream) downstream[source]?.push(ordinal)
+  for (const { ordinal, upstream } of operators)
+    for (const source of upstream) downstream[source]?.push(ordinal)
   return operators.map((operator) => ({ ...operator, downstream: downstream[operator.ordinal] ?? [] }))
 }
 
-function guardOf({ id, upstream, triggerRule, retry }: PlanOperator, ordinal: number, condition: Condition): PlanOperator {
+function guardOf(
+  { id, upstream, triggerRule, retry, priority }: PlanOperator,
+  ordinal: number,
+  condition: Condition,
+): PlanOperator {
   const { expression, templates, references, sources, words } = condition
   return {
     ordinal,
@@ -103,5 +145,6 @@ function guardOf({ id, upstream, triggerRule, retry }: PlanOperator, ordinal: nu
     triggerRule,
     retry,
     timeoutMs: null,
+    ...(priority !== undefined && { priority }),
   }
 }

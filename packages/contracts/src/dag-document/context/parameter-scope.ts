@@ -8,7 +8,10 @@ import type { ProblemList } from '../problem-list.ts'
 import { type Declaration, type DeclarationFault, isRunTime, readDeclaration } from './declared-parameters.ts'
 
 const maxParameters = 200
-const tooMuch: DeclarationFault = { fault: `a document has at most ${maxParameters} parameters, with defaults of ${maxValueCharacters} characters in all`, path: [] }
+const tooMuch: DeclarationFault = {
+  fault: `a document has at most ${maxParameters} parameters, with defaults of ${maxValueCharacters} characters in all`,
+  path: [],
+}
 const runNames = ['id', ...Object.keys(runTimeTypes)]
 
 /**
@@ -58,7 +61,10 @@ export class ParameterScope {
     const found = this.find(reference)
     if (found !== null || (scope === 'parameters' && this.declares(name))) return found
     const nearest = this.#problems.nearest(name, scope === 'run' ? runNames : this.#firstNames())
-    const otherwise = scope === 'run' ? `a run has ${runNames.join(', ')}` : 'declare it below parameters, at the top of the document'
+    const otherwise =
+      scope === 'run'
+        ? `a run has ${runNames.join(', ')}`
+        : 'declare it below parameters, at the top of the document'
     const message = `there is no ${show(referenceName(reference))}; ${nearest === undefined ? otherwise : `did you mean ${scope}.${nearest}?`}`
     this.#problems.add({ code: 'invalid_value', message, path })
     return null
@@ -69,9 +75,14 @@ export class ParameterScope {
     const scheduleValues = schedule === undefined ? {} : this.#valuesOf(schedule)
     const parameters = [...this.#declared].flatMap(([name, found]): Parameter[] => {
       const isUsed = this.#used.has(`parameters.${name}`)
-      if (!('fault' in found)) return [{ ...found, isRequired: isUsed && (found.default ?? found.defaultFrom) === undefined }]
+      if (!('fault' in found))
+        return [{ ...found, isRequired: isUsed && (found.default ?? found.defaultFrom) === undefined }]
       const message = `parameter ${show(name)}${isUsed ? '' : ' is ignored'}: ${found.fault}`
-      this.#problems.add({ code: isUsed ? 'invalid_value' : 'ignored_key', message, path: [...this.#path, name, ...found.path] })
+      this.#problems.add({
+        code: isUsed ? 'invalid_value' : 'ignored_key',
+        message,
+        path: [...this.#path, name, ...found.path],
+      })
       return []
     })
     for (const { name, isRequired } of parameters) {
@@ -100,7 +111,8 @@ export class ParameterScope {
       const at = [...path, 'parameters', name]
       const declaration = this.use({ scope: 'parameters', name }, at)
       const read = declaration === null ? { value: null } : readValue(declaration, entry.node.value)
-      if ('fault' in read) this.#problems.add({ code: 'invalid_value', message: `${name} ${read.fault}`, path: at })
+      if ('fault' in read)
+        this.#problems.add({ code: 'invalid_value', message: `${name} ${read.fault}`, path: at })
       return [name, entry.node.value]
     })
     return Object.fromEntries(values)

@@ -26,7 +26,8 @@ export function readCondition(text: string, site: ConditionSite): Condition {
   for (const name of names) {
     const reference = referenceOf(name, site)
     const type = reference === null ? undefined : scope.use(reference, path)?.type
-    if (reference !== null && type === 'list') refuse(`${name} is a list; write IN (\${{ ${referenceName(reference)} }})`)
+    if (reference !== null && type === 'list')
+      refuse(`${name} is a list; write IN (\${{ ${referenceName(reference)} }})`)
     else if (reference !== null && type !== undefined) references.push({ ...reference, type })
     const source = reference === null && name.includes('.') ? sourceOf(name, site) : undefined
     if (source?.isPlainTask === true) refuse(`${show(source.id)} is a task, and a task has no metrics`)
@@ -52,14 +53,20 @@ function referenceOf(name: string, { scope, ids }: ConditionSite): Reference | n
 }
 
 /** Ids and metrics may both hold dots, so the longest id that fits is meant. */
-function sourceOf(name: string, { operators, ids, problems, path }: ConditionSite): CheckedOperator | undefined {
+function sourceOf(
+  name: string,
+  { operators, ids, problems, path }: ConditionSite,
+): CheckedOperator | undefined {
   for (let dot = name.lastIndexOf('.', 200); dot > 0; dot = name.lastIndexOf('.', dot - 1)) {
     const operator = operators.get(name.slice(0, dot))
     if (operator !== undefined) return operator
   }
   const id = name.slice(0, name.lastIndexOf('.'))
   const nearest = problems.nearest(id, ids)
-  const hint = nearest === undefined ? 'a metric is written "operator.metric", and a text in \'single quotes\'' : `did you mean ${nearest}?`
+  const hint =
+    nearest === undefined
+      ? 'a metric is written "operator.metric", and a text in \'single quotes\''
+      : `did you mean ${nearest}?`
   problems.add({ code: 'unknown_operator', message: `there is no operator ${show(id)}; ${hint}`, path })
   return undefined
 }
@@ -79,7 +86,10 @@ function quoteNames(text: string): { expression: string; names: ReadonlySet<stri
     if (isColumn) names.add(name)
     expression += isColumn && name.includes('.') ? `"${name}"` : written
   }
-  const depth = tokens.reduce((sum, token) => sum + Number(token.text === '(') - Number(token.text === ')'), 0)
+  const depth = tokens.reduce(
+    (sum, token) => sum + Number(token.text === '(') - Number(token.text === ')'),
+    0,
+  )
   const isOpen = /^(?:'[^']*|"[^"]*)$/.test(textAt(tokens.length - 1))
   return { expression, names, isBalanced: (depth === 0 && !isOpen) || tokens.at(-1)?.isDoubtful === true }
 }

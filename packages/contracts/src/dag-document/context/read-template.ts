@@ -31,7 +31,9 @@ type Placement = Omit<Placeholder, keyof Reference> | { readonly fault: string }
 /** Takes a text apart into what is written and what a run fills in. Problems are reported. */
 export function readTemplate(text: string, language: Language, site: TemplateSite): Template['parts'] {
   if (language === 'code')
-    return split(text, site, () => ({ fault: 'cannot be written into code; hand it to the code through its params' }))
+    return split(text, site, () => ({
+      fault: 'cannot be written into code; hand it to the code through its params',
+    }))
   if (language === 'text') {
     const isWhole = braces.exec(text)?.[0] === text
     const isPath = /^(?:[a-z][\w+.-]*:\/\/|[\w.~-]*\/)/i.test(text)
@@ -39,22 +41,40 @@ export function readTemplate(text: string, language: Language, site: TemplateSit
   }
   const isForeign = language === 'sql'
   const parts = sqlTokens(text, isForeign).flatMap((token) =>
-    token.kind === 'comment' ? [token.text] : split(token.text, site, (declaration) => placeInSql(token, declaration, isForeign)),
+    token.kind === 'comment'
+      ? [token.text]
+      : split(token.text, site, (declaration) => placeInSql(token, declaration, isForeign)),
   )
   return joined(parts)
 }
 
-function placeInSql({ kind, isDoubtful }: SqlToken, { type, enum: choices }: Declaration, isForeign: boolean): Placement {
-  const isFreeText = (type === 'string' || type === 'list') && choices?.every((choice) => typeof choice !== 'string' || /^[\p{L}\p{N}_ .]+$/u.test(choice)) !== true
-  if (type === 'list' && kind !== 'reference') return { fault: 'is a list; write it without quotes, as in IN (…)' }
+function placeInSql(
+  { kind, isDoubtful }: SqlToken,
+  { type, enum: choices }: Declaration,
+  isForeign: boolean,
+): Placement {
+  const isFreeText =
+    (type === 'string' || type === 'list') &&
+    choices?.every((choice) => typeof choice !== 'string' || /^[\p{L}\p{N}_ .]+$/u.test(choice)) !== true
+  if (type === 'list' && kind !== 'reference')
+    return { fault: 'is a list; write it without quotes, as in IN (…)' }
   if (isFreeText && kind === 'quoted')
-    return { fault: "would be a name here; write a value in 'single quotes', or list the allowed names in its enum" }
+    return {
+      fault: "would be a name here; write a value in 'single quotes', or list the allowed names in its enum",
+    }
   if (isFreeText && isDoubtful)
-    return { fault: "follows SQL that dialects read differently (such as $$, E'…', \\' or a nested comment), so it might not stay a value; rewrite that, or give the parameter an enum" }
+    return {
+      fault:
+        "follows SQL that dialects read differently (such as $$, E'…', \\' or a nested comment), so it might not stay a value; rewrite that, or give the parameter an enum",
+    }
   return { place: kind === 'reference' ? 'sql_value' : 'sql_string', isForeign }
 }
 
-function split(text: string, site: TemplateSite, placeOf: (declaration: Declaration) => Placement): Template['parts'] {
+function split(
+  text: string,
+  site: TemplateSite,
+  placeOf: (declaration: Declaration) => Placement,
+): Template['parts'] {
   const { path, scope, problems } = site
   const refuse = (message: string): void => problems.add({ code: 'invalid_value', message, path })
   const parts = text.split(braces).map((piece, index): string | Placeholder => {
@@ -67,13 +87,18 @@ function split(text: string, site: TemplateSite, placeOf: (declaration: Declarat
     if (isBraced && piece.startsWith('$$')) return piece.slice(1)
     const [, area, name] = /^\$\{\{\s*(parameters|run)\.(\w+)\s*\}\}$/.exec(piece) ?? []
     if (name === undefined) {
-      refuse(`${show(piece)} is no reference; write one name between the braces, as in \${{ parameters.day }}`)
+      refuse(
+        `${show(piece)} is no reference; write one name between the braces, as in \${{ parameters.day }}`,
+      )
       return piece
     }
     const reference: Reference = { scope: area === 'run' ? 'run' : 'parameters', name }
     const declaration = scope.use(reference, path)
     const placement = declaration === null ? { place: 'text' as const } : placeOf(declaration)
-    const placeholder: Placeholder = { ...reference, ...('fault' in placement ? { place: 'text' } : placement) }
+    const placeholder: Placeholder = {
+      ...reference,
+      ...('fault' in placement ? { place: 'text' } : placement),
+    }
     const fault = 'fault' in placement ? placement.fault : defaultFault(placeholder, declaration)
     if (fault !== null) refuse(`${referenceName(reference)} ${fault}`)
     return placeholder

@@ -33,7 +33,9 @@ def run(ctx: Context) -> None:
 
 def value_of(name: str, values: dict[str, Any], metrics: dict[str, dict[str, float] | None]) -> Any:
     """The value of a full name, or of a short one that only one parameter or metric has."""
-    known = {f"{source}.{metric}": float(value) for source, own in metrics.items() for metric, value in (own or {}).items()}
+    known = {
+        f"{source}.{metric}": float(value) for source, own in metrics.items() for metric, value in (own or {}).items()
+    }
     for full, given in values.items():
         known[full] = READERS[given["type"]](given["value"]) if given["type"] in READERS else given["value"]
     if name in known:

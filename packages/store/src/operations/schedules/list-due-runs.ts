@@ -20,6 +20,9 @@ const statement: Statement = {
     order by found.created_at, found.id`,
 }
 
-export async function listDueRuns(database: Database, { dagId, due }: DueRunsQuery): Promise<readonly DueRun[]> {
+export async function listDueRuns(
+  database: Database,
+  { dagId, due }: DueRunsQuery,
+): Promise<readonly DueRun[]> {
   return isUuid(dagId) ? database.call<DueRun>(statement, [dagId, JSON.stringify(due)]) : []
 }

@@ -110,6 +110,7 @@ export async function writeStart(
         // A scheduled run has the pool and the priority of its document.
         null,
         null,
+        start.context === undefined ? null : storableJson(start.context),
       ]
       const [inserted] = await rowsOf(db, inlined(insertRun, params))
       if (inserted !== undefined) return
