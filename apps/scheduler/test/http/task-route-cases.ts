@@ -14,7 +14,11 @@ const notJson = [
 /** Backfills, training, batch predictions, tasks. */
 export const taskRouteCases: Readonly<Record<string, RouteCase>> = {
   backfillDag: {
-    good: () => ({ path: '/api/v1/dags/world/backfill', status: 200, options: json('{"from":"2024-01-01","to":"2024-01-01","when":{"every":"1d"}}') }),
+    good: () => ({
+      path: '/api/v1/dags/world/backfill',
+      status: 200,
+      options: json('{"from":"2024-01-01","to":"2024-01-01","when":{"every":"1d"}}'),
+    }),
     bad: [...notJson, ['no end', 400, json('{"from":"2024-01-01"}')]],
   },
   train: {
