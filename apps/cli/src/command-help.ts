@@ -77,7 +77,11 @@ export const commandHelp: Readonly<Record<string, CommandHelp>> = {
   'dags register': { group: runs, examples: ['celeriac dags register examples/demo.yaml'] },
   'dags run': {
     group: runs,
-    examples: ['celeriac dags run credit --watch', 'celeriac dags run credit --version 2 --json'],
+    examples: [
+      'celeriac dags run credit --watch',
+      'celeriac dags run credit --from train --plan',
+      'celeriac dags run credit --version 2 --json',
+    ],
   },
   outputs: { group: runs, examples: ['celeriac outputs list latest'] },
   'outputs list': { group: runs, examples: [`celeriac outputs list ${exampleRun}`] },

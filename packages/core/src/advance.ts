@@ -188,6 +188,8 @@ function onRerunRequested(
   while (pile.length > 0) {
     const ordinal = pile.pop()
     if (ordinal === undefined || chosen.has(ordinal)) continue
+    // What a partial run left out, a deployment for example, runs only when it is named.
+    if (ordinal !== from && draft.task(ordinal).result?.reuse?.kind === 'left_out') continue
     chosen.add(ordinal)
     // A condition is evaluated anew, because what it read may have been run again since.
     const { guard } = draft.operator(ordinal)

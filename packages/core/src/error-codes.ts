@@ -83,6 +83,7 @@ export const errorCodes = {
     false,
     'The schedule is part of a DAG document; register a new version of the document to change it.',
   ),
+  CONFLICT_OUTPUTS_UNAVAILABLE: code(409, false, 'A partial run needs outputs that no earlier run can give.'),
   CONFLICT_RUN_FINISHED: code(409, false, 'The run is already in a final state.'),
   CONFLICT_RUN_ACTIVE: code(409, false, 'The run is not finished yet; cancel it or wait.'),
   CONFLICT_TASK_ACTIVE: code(409, true, 'The task has not ended yet; ask again later.'),

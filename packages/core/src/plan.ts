@@ -53,6 +53,8 @@ export interface PlanOperator extends PoolChoice {
   /** Present when it evaluates the `when` of the one operator downstream of it. */
   readonly condition?: PlanCondition
   readonly inputs: readonly PlanInput[]
+  /** Present when the operator may take the outputs of an equal earlier one. */
+  readonly cache?: true
   /** Distinct upstream and downstream operators, ascending. */
   readonly upstream: readonly number[]
   readonly downstream: readonly number[]

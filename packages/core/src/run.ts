@@ -3,6 +3,7 @@ import type { Instant, JsonObject, JsonValue } from './json.ts'
 import type { DagPlan } from './plan.ts'
 import type { PoolChoice } from './pool.ts'
 import type { RunContext } from './run-context.ts'
+import type { Reuse, RunSelection } from './reuse.ts'
 import { isFinalTaskState, type OperatorTaskState, type RunState } from './states.ts'
 import { countStates, type UpstreamCounts } from './trigger-rules.ts'
 
@@ -39,6 +40,8 @@ export interface TaskResult {
   readonly deployment?: JsonObject
   /** Present when the operator chose to be skipped. */
   readonly skipped?: string
+  /** Present when the operator uses the cache, or a partial run did not run it. */
+  readonly reuse?: Reuse
   /** Present when the operator is a plain task. */
   readonly returned?: ReturnedValue
 }
@@ -89,11 +92,19 @@ export interface OperatorTask {
   readonly progress: TaskProgress | null
 }
 
+/** An operator task that is final from the moment at which its partial run is created. */
+export interface SettledTask extends Pick<OperatorTask, 'ordinal' | 'attempt'> {
+  readonly state: 'succeeded' | 'skipped'
+  readonly result: TaskResult
+}
+
 /** The head of a run: all but its operator tasks. */
 export interface RunHead extends PoolChoice {
   readonly id: string
   readonly dagId: string
   readonly dagVersion: number
+  /** Present when the run is partial or was asked not to use the cache. */
+  readonly selection?: RunSelection
   readonly partition: number
   readonly state: RunState
   /** Grows by one with each stored change of the head; also tells clients that a cancel or rerun was taken up. */

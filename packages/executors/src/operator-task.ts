@@ -12,5 +12,6 @@ export const operatorTaskOf = (attempt: OperatorAttempt): JsonObject => ({
   artifact_root: attempt.artifactRoot,
   datasets: attempt.datasets,
   ...(attempt.context !== undefined && { context: attempt.context }),
+  ...(attempt.cache && { cache: attempt.cache }),
   ...(attempt.spark === undefined ? {} : { spark: attempt.spark }),
 })

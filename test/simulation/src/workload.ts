@@ -1,4 +1,4 @@
-import type { DagPlan, PlanOperator, TriggerRule } from '@celeriac/core'
+import type { DagPlan, PlanOperator, RunSelection, TriggerRule } from '@celeriac/core'
 import fc from 'fast-check'
 
 /** What a seed has the platform do: DAGs to run, and what users then ask for. */
@@ -13,6 +13,8 @@ export interface PlannedRun {
   /** False: whoever submitted it died before it told the engine. */
   readonly isAnnounced: boolean
   readonly cancelAtMs: number | null
+  /** A partial run that is submitted this long after it, and takes its outputs. */
+  readonly sequel?: { readonly afterMs: number; readonly selection: RunSelection }
   /** Asked for once the run is final. */
   readonly rerun: {
     /** 'failed', or an operator's id. */ readonly from: string

@@ -1,6 +1,7 @@
 import {
   runPageSchema,
   runSchema,
+  runPlanSchema,
   submittedRunSchema,
   type RunView,
   type SubmittedRunView,
@@ -13,14 +14,16 @@ import { connect } from '../client/connect.ts'
 import { runArgument, runIdOf } from '../client/run-reference.ts'
 import { aboutFile } from '../cli-fault.ts'
 import { metricsTable } from '../output/metrics-table.ts'
+import { planTable } from '../output/plan-table.ts'
 import { problemLines } from '../output/problem-lines.ts'
 import { contextLines, failureLines, operatorTable, runHeadline, runListTable } from '../output/run-table.ts'
 import { documentScheduleLine } from '../output/schedule-tables.ts'
 import { followRun } from '../watch/watch-run.ts'
 import { paramOption, type ParamFlags } from './param-option.ts'
 import { readInput } from './read-input.ts'
+import { selectionOf, withSelection, type SelectionFlags } from './selection-options.ts'
 
-interface RunFlags extends RemoteFlags, ParamFlags {
+interface RunFlags extends RemoteFlags, ParamFlags, SelectionFlags {
   readonly watch?: boolean
   readonly name?: string
   readonly idempotencyKey?: string
@@ -44,7 +47,7 @@ export const wholeNumber = (text: string): number => {
 
 export const runCommands: AddCommands = (program, cli) => {
   const { io } = cli
-  withServer(program.command('run'))
+  withSelection(withServer(program.command('run')))
     .description('submit a DAG document and run it')
     .argument('<file>', 'YAML or JSON document; - is standard input')
     .option('-w, --watch', 'follow the run to its end; exit code 1 when it does not succeed')
@@ -53,13 +56,23 @@ export const runCommands: AddCommands = (program, cli) => {
     .option('--idempotency-key <key>', 'makes a repeated submission safe')
     .action(async (file: string, flags: RunFlags) => {
       const client = await connect(flags)
-      const data = await readInput(file)
+      const content = { type: 'application/yaml', data: await readInput(file) }
+      const parameters = flags.param && JSON.stringify(flags.param)
+      const query = { name: flags.name, parameters, ...(await selectionOf(client, flags)) }
+      if (flags.plan === true) {
+        const plan = await aboutFile(
+          file,
+          client.post('/api/v1/run-plans', runPlanSchema, { query, content }),
+        )
+        printResult(io, flags, plan, () => planTable(plan, io))
+        return
+      }
       const submitted = await aboutFile(
         file,
         client.post('/api/v1/runs', submittedRunSchema, {
-          query: { name: flags.name, parameters: flags.param && JSON.stringify(flags.param) },
+          query,
           idempotencyKey: flags.idempotencyKey,
-          content: { type: 'application/yaml', data },
+          content,
         }),
       )
       if (flags.json !== true) {

@@ -27,6 +27,7 @@ import { predictRoutes } from '../models/routes/predict.ts'
 import { retentionRoutes } from '../housekeeping/routes.ts'
 import { runChangeRoutes } from '../runs/routes/run-changes.ts'
 import { runEventRoutes } from '../runs/routes/run-events.ts'
+import { runPlanRoutes } from '../runs/routes/run-plans.ts'
 import { runRoutes } from '../runs/routes/runs.ts'
 import { backfillRoutes } from '../schedules/backfill/routes.ts'
 import { scheduleFiringRoutes } from '../schedules/routes/schedule-firings.ts'
@@ -42,6 +43,7 @@ export const routes: readonly Route[] = [
   ...dagRoutes,
   ...dagColumnRoutes,
   ...runRoutes,
+  ...runPlanRoutes,
   ...runChangeRoutes,
   ...explainRoutes,
   ...runEventRoutes,

@@ -1,9 +1,11 @@
+import { isDeepStrictEqual } from 'node:util'
 import { AppError } from '@celeriac/core'
 import type {
   Broker,
   DagVersionRecord,
   PoolChoice,
   JsonObject,
+  NewRun,
   RunHead,
   RunTimes,
   Store,
@@ -37,6 +39,9 @@ export interface Submission extends PoolChoice {
   /** What the run stands for, if not the moment of its submission. */
   readonly times?: RunTimes | undefined
   readonly backfillLimit?: number
+  readonly part?: Pick<NewRun, 'selection' | 'settled'>
+  /** Given when they are inherited from the run that outputs are taken from. */
+  readonly inputs?: Pick<RunHead, 'context' | 'datasets'>
   readonly idempotencyKey: string | null
   /** True when the caller named this very version, so that a retry must mean it too. */
   readonly isVersionExplicit: boolean
@@ -55,7 +60,7 @@ export async function submitRun(
 ): Promise<{ readonly head: RunHead; readonly isNew: boolean }> {
   const { dag, idempotencyKey, submittedBy } = submission
   const id = submission.runId ?? deps.newId()
-  const { datasets, context } = await inputsOf(id, submission, deps)
+  const { datasets, context } = submission.inputs ?? (await inputsOf(id, submission, deps))
   const { head, isNew, isAdmitted } = await deps.store.createRun({
     id,
     dagId: dag.dagId,
@@ -68,6 +73,7 @@ export async function submitRun(
     pool: submission.pool,
     priority: submission.priority,
     gate: deps.admission.gate(),
+    ...submission.part,
   })
   if (!isAdmitted) deps.admission.kick()
   else if (isNew) announceRun(head.id, deps)
@@ -75,9 +81,13 @@ export async function submitRun(
   return { head, isNew }
 }
 
-async function inputsOf(
+export async function inputsOf(
   id: string,
-  { dag: { plan }, parameters = {}, times }: Submission,
+  {
+    dag: { plan },
+    parameters = {},
+    times,
+  }: Pick<Submission, 'parameters' | 'times'> & { readonly dag: Pick<DagVersionRecord, 'plan'> },
   deps: SubmissionDeps,
 ): Promise<RunInputs> {
   if (plan.parameters === undefined && times === undefined && Object.keys(parameters).length === 0)
@@ -86,10 +96,14 @@ async function inputsOf(
 }
 
 /** Defaults are worked out for the times of the run that exists. Those of another version say nothing about it. */
-function asksForSameValues({ context, dagVersion }: RunHead, { dag, parameters = {} }: Submission): boolean {
+function asksForSameValues(
+  { context, dagVersion }: RunHead,
+  { dag, parameters = {}, inputs }: Submission,
+): boolean {
   if (context === undefined) return Object.keys(parameters).length === 0
-  const asked = Object.entries(contextOf(dag.plan, parameters, context).parameters)
-  const comparable = asked.filter(([name]) => dagVersion === dag.version || Object.hasOwn(parameters, name))
+  const asked = Object.entries((inputs?.context ?? contextOf(dag.plan, parameters, context)).parameters)
+  const hasSameDefaults = dagVersion === dag.version && inputs === undefined
+  const comparable = asked.filter(([name]) => hasSameDefaults || Object.hasOwn(parameters, name))
   return isSameValues(Object.fromEntries(comparable), context.parameters)
 }
 
@@ -97,7 +111,8 @@ function asksForSameValues({ context, dagVersion }: RunHead, { dag, parameters =
 function requireSameRequest(head: RunHead, submission: Submission): void {
   const { dag, idempotencyKey, isVersionExplicit } = submission
   const isSameDag = head.dagId === dag.dagId && (!isVersionExplicit || head.dagVersion === dag.version)
-  if (isSameDag && asksForSameValues(head, submission)) return
+  const isSamePart = isDeepStrictEqual(head.selection, submission.part?.selection)
+  if (isSameDag && isSamePart && asksForSameValues(head, submission)) return
   throw new AppError('CONFLICT_IDEMPOTENCY_KEY', 'the idempotency key was used for a different request', {
     details: { idempotency_key: idempotencyKey, run_id: head.id },
   })

@@ -76,6 +76,7 @@ function taskView(
         ? null
         : { value: result.returned.value, is_cut_off: result.returned.isCutOff },
     skipped: result?.skipped ?? null,
+    ...(result?.reuse && { reuse: result.reuse }),
     upstream: operator.upstream.map(idOf),
     attempts: attempts.map((attempt) => ({
       attempt: attempt.attempt,

@@ -6,6 +6,7 @@ import { explainTask } from '../../src/explain/explain-task.ts'
 import { reasonCodes, type TaskExplanation } from '../../src/explain/explanation.ts'
 import type { Facts } from '../../src/explain/facts.ts'
 import { admissionFacts, factsOf, recordOf, underWay } from './explain-fixture.ts'
+import { reuseCases } from './reuse-cases.ts'
 
 const told = new Set<string>()
 
@@ -386,6 +387,10 @@ test('what holds up the engine is said of every operator that has not ended', ()
     'run_set_aside',
     'database_away',
   ])
+})
+
+test.each(reuseCases)('reuse is explained: %s', (words, harness) => {
+  expect(JSON.stringify(explain(harness, 'fit').reasons)).toContain(words)
 })
 
 test('every code has been told in these tests', () => {

@@ -13,6 +13,7 @@ import { ParameterScope } from './context/parameter-scope.ts'
 import { type DagLimits, defaultDagLimits } from './limits.ts'
 import type { Problem } from './problem.ts'
 import { ProblemList } from './problem-list.ts'
+import { cachedOperators } from './read-cache.ts'
 import { readShape } from './read-shape.ts'
 import { readYaml } from './yaml/read-yaml.ts'
 
@@ -74,6 +75,7 @@ export function checkDagDocument(source: string, options: CheckDagOptions): DagP
   const refused = (): DagParseResult => ({ ok: false, problems: problems.toProblems() })
   if (parts === null) return refused()
   const { root, shape, operators, edges, scope } = parts
+  const cached = cachedOperators(shape, operators, problems)
   const inputs = checkWiring(operators, edges, problems)
   const conditions = readConditions(shape, operators, scope, problems)
   const allEdges = edges.edges.concat(conditionEdges(conditions))
@@ -81,7 +83,7 @@ export function checkDagDocument(source: string, options: CheckDagOptions): DagP
   checkAlways(edges.edges, problems)
   checkGraph(operators, { edges: allEdges, spokenFor: edges.spokenFor }, problems)
   if (problems.hasErrors) return refused()
-  const plan = compilePlan(operators, inputs, allEdges)
+  const plan = compilePlan(operators, inputs, allEdges, cached)
   return {
     ok: true,
     document: root.value as DagDocument,

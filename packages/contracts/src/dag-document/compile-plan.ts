@@ -6,6 +6,7 @@ export function compilePlan(
   operators: ReadonlyMap<string, CheckedOperator>,
   inputs: ReadonlyMap<CheckedOperator, readonly PlanInput[]>,
   edges: readonly CheckedEdge[],
+  cached: ReadonlySet<CheckedOperator>,
 ): DagPlan {
   const checked = [...operators.values()]
   const sources = checked.map((): number[] => [])
@@ -27,6 +28,7 @@ export function compilePlan(
       params: operator.params,
       ...(operator.templates !== null && { templates: operator.templates }),
       inputs: inputs.get(operator) ?? [],
+      ...(cached.has(operator) && { cache: true }),
       upstream: upstream[ordinal] ?? [],
       downstream: downstream[ordinal] ?? [],
       triggerRule: operator.triggerRule,

@@ -15,7 +15,7 @@ export interface KnownKeys {
 export const dependencyKeys = ['depends_on', 'dependsOn', 'dependencies', 'needs'] as const
 
 export const documentKeys: KnownKeys = {
-  used: ['dag', 'name', 'params', 'parameters', 'schedule', 'timezone', 'tz', 'max_active_runs'],
+  used: ['dag', 'name', 'params', 'parameters', 'schedule', 'timezone', 'tz', 'cache', 'max_active_runs'],
   ignored: ['pool', 'priority'],
   unsupported: [],
 }
@@ -27,6 +27,7 @@ export const dagKeys: KnownKeys = {
     'operator_details',
     'params',
     'name',
+    'cache',
     'schedule',
     'max_active_runs',
   ],
@@ -46,6 +47,7 @@ export const operatorKeys: KnownKeys = {
     'platform',
     'retries',
     'retry_delay',
+    'cache',
     'timeout',
     'trigger_rule',
     'when',
@@ -55,7 +57,7 @@ export const operatorKeys: KnownKeys = {
     'kwargs',
     'queue',
   ],
-  ignored: ['cache', 'resources', 'pool', 'priority'],
+  ignored: ['resources', 'pool', 'priority'],
   unsupported: [],
 }
 

@@ -6,6 +6,7 @@ import { checkKeys, dagKeys, documentKeys } from './document-keys.ts'
 import type { DocumentPath } from './document-path.ts'
 import type { DagLimits } from './limits.ts'
 import type { ProblemList } from './problem-list.ts'
+import { readCache } from './read-cache.ts'
 import { readMaxActiveRuns } from './read-max-active-runs.ts'
 import { readOperatorList } from './read-operator-list.ts'
 import { readSchedule } from './read-schedule.ts'
@@ -23,6 +24,8 @@ export interface DagShape {
   readonly listed: ReadonlyMap<string, DocumentPath>
   readonly details: ReadonlyMap<string, YamlEntry>
   readonly hasDetails: boolean
+  /** Whether operators that say nothing themselves use the cache. */
+  readonly cache: boolean
   readonly rels: ReadonlyMap<string, YamlEntry>
 }
 
@@ -64,6 +67,7 @@ export function readShape(root: YamlNode, limits: DagLimits, problems: ProblemLi
     listed: list ?? describedOperators(details ?? nothing),
     details: details ?? nothing,
     hasDetails: details !== null,
+    cache: readCache(setting('cache'), problems),
     rels: isEmptySection(dag, 'operator_rels')
       ? nothing
       : (sectionOf(dag, 'operator_rels', problems) ?? nothing),

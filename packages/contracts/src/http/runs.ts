@@ -1,6 +1,7 @@
 import { operatorTaskStates, runStates } from '@celeriac/core'
 import { z } from 'zod'
 import { remoteJobSchema } from '../remote-job.ts'
+import { reuseSchema } from '../reuse.ts'
 import {
   countSchema,
   flagSchema,
@@ -12,6 +13,7 @@ import {
   textSchema,
 } from './common.ts'
 import { givenParametersSchema, runContextField } from './run-context.ts'
+import { selectionFields } from './run-plans.ts'
 import { documentScheduleField } from './schedules.ts'
 import { named } from './schema-registry.ts'
 
@@ -144,6 +146,9 @@ export const operatorTaskSchema = named(
       .nullable()
       .describe('What a plain task returned; of a large value, cut off, the beginning of its JSON text.'),
     skipped: z.string().nullable().describe('Why the operator chose not to run.'),
+    reuse: reuseSchema
+      .exactOptional()
+      .describe('Present when the operator uses the cache, or a partial run did not run it.'),
     upstream: z.array(z.string()),
     attempts: z.array(attemptSchema).describe('Attempts before the current one, oldest first.'),
   }),
@@ -166,6 +171,7 @@ export const createRunBodySchema = named(
   z.strictObject({
     version: z.number().int().positive().optional().describe('DAG version to run; the newest when left out.'),
     parameters: givenParametersSchema.optional(),
+    ...selectionFields,
   }),
 )
 

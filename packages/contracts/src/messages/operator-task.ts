@@ -24,6 +24,7 @@ const kwargsSchema = z.object({
   algo_name: z.string().min(1),
   params: jsonObject,
   inputs: z.record(z.string().regex(/^\d+$/), z.array(artifactRef)),
+  cache: z.object({ dag: z.string(), refresh: z.boolean() }).optional(),
   output_prefix: z.string().min(1),
   artifact_root: z.string().min(1),
   datasets: jsonObject.default({}),
@@ -48,6 +49,7 @@ export function operatorTaskMessage(
     artifact_root: attempt.artifactRoot,
     datasets: attempt.datasets,
     ...(attempt.context !== undefined && { context: attempt.context }),
+    ...(attempt.cache && { cache: attempt.cache }),
     ...(attempt.platform === undefined ? {} : { platform: attempt.platform }),
     ...(attempt.workKey === undefined ? {} : { work_key: attempt.workKey }),
   }
@@ -87,6 +89,7 @@ export function operatorAttemptOf(message: TaskMessage): OperatorAttempt {
     softTimeLimitS: message.timelimit[1],
     timeLimitS: message.timelimit[0],
     ...(kwargs.context !== undefined && { context: kwargs.context }),
+    ...(kwargs.cache && { cache: kwargs.cache }),
     ...(kwargs.platform === undefined ? {} : { platform: kwargs.platform }),
     ...(kwargs.work_key === undefined ? {} : { workKey: kwargs.work_key }),
   }

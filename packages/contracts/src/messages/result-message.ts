@@ -12,6 +12,7 @@ import {
 import { z } from 'zod'
 import { decodePythonJson, encodeJson, jsonObject, parseWith } from './json-body.ts'
 import { celeryStates, returnedState } from './names.ts'
+import { reuseSchema } from '../reuse.ts'
 import { plainTaskEvent } from './plain-task-result.ts'
 import { failureOf } from './result-failure.ts'
 import {
@@ -37,6 +38,8 @@ export const taskResultSchema = z.object({
   outputs: z.record(z.string().regex(/^\d+$/), artifactSchema).default({}),
   metrics: z.record(z.string(), z.number()).default({}),
   compat: z.array(jsonObject).default([]),
+  // An executor of the user's may return a field of this name that means something else.
+  reuse: reuseSchema.optional().catch(undefined),
   deployment: jsonObject.optional(),
   skipped: z.string().optional(),
 })

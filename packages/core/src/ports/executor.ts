@@ -1,5 +1,6 @@
 import type { JsonObject, JsonValue } from '../json.ts'
 import type { RunContext } from '../run-context.ts'
+import type { CacheRequest } from '../reuse.ts'
 import type { TaskFailure, TaskProgress, TaskResult } from '../run.ts'
 
 /** An attempt of an operator task, as a worker hands it to an executor: kwargs of `celeriac.run_operator`. */
@@ -11,6 +12,8 @@ export interface OperatorAttempt {
   readonly algoName: string
   readonly params: JsonObject
   readonly inputs: Readonly<Record<string, readonly JsonObject[]>>
+  /** Present when the operator asks for the cache. An executor may ignore it. */
+  readonly cache?: CacheRequest
   readonly outputPrefix: string
   readonly artifactRoot: string
   readonly datasets: Readonly<Record<string, JsonValue>>

@@ -2,7 +2,7 @@ import type { DatasetReading } from './dataset-reading.ts'
 import type { EndedAttempt } from '../engine-event.ts'
 import type { Instant, JsonObject, JsonValue } from '../json.ts'
 import type { DagPlan, PlanOperator } from '../plan.ts'
-import type { OperatorTask, RunHead } from '../run.ts'
+import type { OperatorTask, RunHead, SettledTask } from '../run.ts'
 import type { RunContext } from '../run-context.ts'
 import type { OpenRunState, OperatorTaskState, RunState } from '../states.ts'
 import type { ScheduleRecord, ScheduleSettings } from '../schedule.ts'
@@ -70,7 +70,9 @@ export interface RegisteredDag {
   readonly schedule?: DocumentScheduleChange | null
 }
 
-export interface NewRun extends PoolChoice {
+export interface NewRun extends PoolChoice, Pick<RunHead, 'selection'> {
+  /** The operator tasks that the selection does not run. */
+  readonly settled?: readonly SettledTask[]
   readonly id: string
   readonly dagId: string
   readonly dagVersion: number

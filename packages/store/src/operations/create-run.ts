@@ -5,6 +5,7 @@ import { storableJson, storableText } from '../storable-json.ts'
 import { isUuid } from '../uuid.ts'
 import { openRunLimitReached, reachedLimit } from './open-run-limits.ts'
 import { runHeadColumns, toRunHead, type RunHeadRow } from './run-head.ts'
+import { storeSelection } from './store-selection.ts'
 
 /**
  * Run and operator tasks in one statement: 5,000 rows are made by the server, none of them crosses the wire. A taken id
@@ -69,9 +70,10 @@ export async function createRun(database: Database, run: NewRun): Promise<Create
   const { dagId, dagVersion, gate = openGate } = run
   if (isUuid(dagId)) {
     const isCounted = gate.maxOpenRuns !== null || gate.maxOpenRunsPerDag !== null
-    const created = isCounted
-      ? await database.transaction((db) => insertWithinLimits(db, run, gate))
-      : await insertOrFind((statement, params) => database.call<CreatedRow>(statement, params), run, gate)
+    const created =
+      isCounted || run.selection !== undefined
+        ? await database.transaction((db) => insertWithinLimits(db, run, gate))
+        : await insertOrFind((statement, params) => database.call<CreatedRow>(statement, params), run, gate)
     if (created !== null) return created
   }
   throw new AppError('NOT_FOUND_DAG', 'no such DAG version', { details: { dagId, dagVersion } })
@@ -88,7 +90,11 @@ async function insertWithinLimits(
   if (taken !== undefined) return toCreated(taken, false)
   const reached = await reachedLimit(db, run.dagId, gate)
   if (reached !== null) throw openRunLimitReached(reached)
-  return insertOrFind(call, run, gate)
+  const created = await insertOrFind(call, run, gate)
+  const { selection } = run
+  if (selection === undefined || created?.isNew !== true) return created
+  await storeSelection(db, run)
+  return { ...created, head: { ...created.head, selection } }
 }
 
 /** Null: there is no such DAG version. */

@@ -17,6 +17,7 @@ import {
   runStates,
   type JsonValue,
   type RunContext,
+  type RunSelection,
   type RunState,
 } from '@celeriac/core'
 import { instant, literals } from './columns.ts'
@@ -45,6 +46,8 @@ export const runs = pgTable(
     createdAt: instant('created_at').notNull(),
     /** When a limit of active runs let it through. Means something while it is queued: what was taken up is active anyway. */
     admittedAt: instant('admitted_at'),
+    /** Null for a run of the whole DAG as its document says. */
+    selection: jsonb('selection').$type<RunSelection>(),
     startedAt: instant('started_at'),
     finishedAt: instant('finished_at'),
     cancelDeadlineAt: instant('cancel_deadline_at'),

@@ -8,6 +8,7 @@ export const invariants = {
   stored_before_sent: 'an attempt is sent, or runs, only once it is stored',
   effects_of_one_attempt: 'what is accepted comes from an execution of the current attempt that ended so',
   inputs_are_accepted: 'the inputs of an attempt are outputs that were accepted',
+  reuse_as_asked: 'the cache answers only where it may, and what is taken or left out never runs',
   guarded: 'an attempt in flight has a ready row, a message, a delivery or a lease',
   leases_of_the_lost: 'a lease ends only when its worker was in trouble or has given it back',
   no_needless_execution: 'without faults an attempt runs once, also when partitions change hands',

@@ -22,6 +22,7 @@ import type { BrokerWatch } from '../sim-publisher.ts'
 import type { SimProcess } from '../sim-process.ts'
 import type { MemoryDatabase, StoredRun } from '../store/memory-database.ts'
 import type { StoreWatch } from '../store/sim-store.ts'
+import { reuseFault } from './reuse-oracle.ts'
 import { allowedByTrigger } from './trigger-oracle.ts'
 import type { Invariant, Violation } from './violation.ts'
 
@@ -205,6 +206,8 @@ export class Watch implements BrokerWatch, StoreWatch {
 
   #checkTask(run: StoredRun, before: OperatorTask, task: OperatorTask, isRestarted: boolean): void {
     const name = `${run.head.id}/op-${task.ordinal}`
+    const fault = reuseFault(run, before, task)
+    if (fault !== null) this.fail('reuse_as_asked', `${name} ${fault}`)
     if (task.attempt < before.attempt)
       this.fail('attempts_grow', `${name} goes from attempt ${before.attempt} to ${task.attempt}`)
     if (isFinalTaskState(before.state)) {

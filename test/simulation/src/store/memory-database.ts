@@ -100,6 +100,7 @@ export class MemoryDatabase {
       partition: partitionOf(run.id),
       state: 'queued',
       version: 1,
+      ...(run.selection && { selection: run.selection }),
       createdAt: this.#now(),
       startedAt: null,
       finishedAt: null,
@@ -107,6 +108,8 @@ export class MemoryDatabase {
       datasets: run.datasets,
     }
     const tasks = dag.plan.operators.map(({ ordinal }) => newOperatorTask(ordinal))
+    for (const task of run.settled ?? [])
+      tasks[task.ordinal] = { ...newOperatorTask(task.ordinal), ...task, finishedAt: head.createdAt }
     const { idempotencyKey } = run
     const { submittedBy } = storable({ submittedBy: run.submittedBy ?? null })
     this.runs.set(run.id, { head, dag, tasks, attempts: new Map(), idempotencyKey, submittedBy })

@@ -251,6 +251,14 @@ export const schemaExamples: Readonly<Record<string, unknown>> = {
   Validation: { valid: false, name: null, operator_count: 0, problems: [problem] },
   RunSummary: runSummary,
   RunPage: { items: [runSummary], next_cursor: null },
+  RunPlan: {
+    reuse: null,
+    context: null,
+    operators: [
+      { id: 'read', action: 'run', cache: true, skipped: false, changes: [] },
+      { id: 'train', action: 'leave_out', cache: false, skipped: false, changes: [] },
+    ],
+  },
   SubmittedRun: {
     ...runSummary,
     state: 'queued',

@@ -47,6 +47,10 @@ export function attemptMessage(run: Run, ordinal: number, deps: EngineDeps): Out
       datasets,
       context,
       ...limits,
+      // Whoever reruns an operator wants it computed, and a retry has had its miss already.
+      ...(operator.cache && {
+        cache: { dag: run.head.dagId, refresh: attempt > 1 || run.head.selection?.cache === false },
+      }),
       ...(operator.platform === undefined ? {} : { platform: operator.platform }),
       // The version of the head stays the same from the start of a run, or of a rerun, until it is cancelled or ends.
       ...(operator.executor === 'dc' ? { workKey: `${run.head.version}.${state.retries}` } : {}),

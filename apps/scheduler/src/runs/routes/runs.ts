@@ -4,15 +4,20 @@ import {
   runPageSchema,
   runSchema,
   runsQuerySchema,
+  selectionQueryFields,
   submittedRunSchema,
   type DocumentScheduleView,
   type ProblemView,
+  type SelectionRequest,
 } from '@celeriac/contracts'
 import type { RunSummary } from '@celeriac/core'
 import type { z } from 'zod'
 import { nameOf } from '../../accounts/caller.ts'
 import { registerDocument } from '../../dags/register-document.ts'
 import { runNotFound } from '../change-run.ts'
+import { submitSelection } from '../partial/submit-selection.ts'
+import { selectionOf } from '../partial/views.ts'
+import { selectionErrors } from './run-plans.ts'
 import { submitRun, type Submission } from '../submit-run.ts'
 import type { ApiDeps } from '../../api/api-deps.ts'
 import { jsonBody } from '../../http/body-readers.ts'
@@ -37,7 +42,7 @@ export const runRoutes: readonly Route[] = [
     summary: 'Registers a DAG document and runs it.',
     access: 'editor',
     audit: { action: 'run.submit', target: (_params, { id }) => id, details: scheduleChanged },
-    query: dagNameQuery.extend({ parameters: parametersQueryField }),
+    query: dagNameQuery.extend({ parameters: parametersQueryField, ...selectionQueryFields }),
     headers: idempotencyHeader,
     body: documentBody,
     answers: { 202: submitted },
@@ -50,6 +55,7 @@ export const runRoutes: readonly Route[] = [
       'CONFLICT_DAG_CHANGED',
       'LIMIT_OPEN_RUNS',
       'LIMIT_DOCUMENTS',
+      ...selectionErrors,
     ],
     takesWork: true,
     async handle({ query, body, headers, caller }, deps) {
@@ -67,7 +73,7 @@ export const runRoutes: readonly Route[] = [
         submittedBy,
       }
       const told = { warnings, schedule: schedule ? documentScheduleView(schedule) : null }
-      return submit(submission, told, deps)
+      return submit(submission, query, told, deps)
     },
   }),
   defineRoute({
@@ -88,6 +94,7 @@ export const runRoutes: readonly Route[] = [
       'VALIDATION_PARAMETERS_INVALID',
       'CONFLICT_IDEMPOTENCY_KEY',
       'LIMIT_OPEN_RUNS',
+      ...selectionErrors,
     ],
     takesWork: true,
     async handle({ params, body, headers, caller }, deps) {
@@ -103,6 +110,7 @@ export const runRoutes: readonly Route[] = [
           parameters: body.parameters,
           submittedBy,
         },
+        body,
         { warnings: [] },
         deps,
       )
@@ -179,10 +187,14 @@ export async function readRun(runId: string, { store }: Pick<ApiDeps, 'store'>) 
 
 async function submit(
   submission: Submission,
+  request: SelectionRequest,
   told: { readonly warnings: readonly ProblemView[]; readonly schedule?: DocumentScheduleView | null },
   deps: ApiDeps,
 ): Promise<RouteAnswer> {
-  const { head, isNew } = await submitRun(submission, deps)
+  const selection = selectionOf(request)
+  const { head, isNew } = await (selection
+    ? submitSelection(submission, selection, deps)
+    : submitRun(submission, deps))
   return {
     status: 202,
     headers: { location: `/api/v1/runs/${head.id}` },
