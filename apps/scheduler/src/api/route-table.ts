@@ -27,7 +27,9 @@ import { predictRoutes } from '../models/routes/predict.ts'
 import { retentionRoutes } from '../housekeeping/routes.ts'
 import { runChangeRoutes } from '../runs/routes/run-changes.ts'
 import { runEventRoutes } from '../runs/routes/run-events.ts'
+import { runPlanRoutes } from '../runs/routes/run-plans.ts'
 import { runRoutes } from '../runs/routes/runs.ts'
+import { backfillRoutes } from '../schedules/backfill/routes.ts'
 import { scheduleFiringRoutes } from '../schedules/routes/schedule-firings.ts'
 import { scheduleRoutes } from '../schedules/routes/schedules.ts'
 import { sessionRoutes } from '../accounts/routes/session.ts'
@@ -41,6 +43,7 @@ export const routes: readonly Route[] = [
   ...dagRoutes,
   ...dagColumnRoutes,
   ...runRoutes,
+  ...runPlanRoutes,
   ...runChangeRoutes,
   ...explainRoutes,
   ...runEventRoutes,
@@ -53,6 +56,7 @@ export const routes: readonly Route[] = [
   ...taskRoutes,
   ...scheduleRoutes,
   ...scheduleFiringRoutes,
+  ...backfillRoutes,
   ...datasetRoutes,
   ...algorithmRoutes,
   ...modelRoutes,

@@ -6,6 +6,7 @@ export function compilePlan(
   operators: ReadonlyMap<string, CheckedOperator>,
   inputs: ReadonlyMap<CheckedOperator, readonly PlanInput[]>,
   edges: readonly CheckedEdge[],
+  cached: ReadonlySet<CheckedOperator>,
 ): DagPlan {
   const checked = [...operators.values()]
   const sources = checked.map((): number[] => [])
@@ -25,7 +26,9 @@ export function compilePlan(
       executor: operator.executor,
       ...(operator.platform === null ? {} : { platform: operator.platform }),
       params: operator.params,
+      ...(operator.templates !== null && { templates: operator.templates }),
       inputs: inputs.get(operator) ?? [],
+      ...(cached.has(operator) && { cache: true }),
       upstream: upstream[ordinal] ?? [],
       downstream: downstream[ordinal] ?? [],
       triggerRule: operator.triggerRule,

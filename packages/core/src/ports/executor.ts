@@ -1,4 +1,6 @@
 import type { JsonObject, JsonValue } from '../json.ts'
+import type { RunContext } from '../run-context.ts'
+import type { CacheRequest } from '../reuse.ts'
 import type { TaskFailure, TaskProgress, TaskResult } from '../run.ts'
 
 /** An attempt of an operator task, as a worker hands it to an executor: kwargs of `celeriac.run_operator`. */
@@ -10,9 +12,13 @@ export interface OperatorAttempt {
   readonly algoName: string
   readonly params: JsonObject
   readonly inputs: Readonly<Record<string, readonly JsonObject[]>>
+  /** Present when the operator asks for the cache. An executor may ignore it. */
+  readonly cache?: CacheRequest
   readonly outputPrefix: string
   readonly artifactRoot: string
   readonly datasets: Readonly<Record<string, JsonValue>>
+  /** The parameters and times of the run, if it has any. */
+  readonly context?: RunContext | undefined
   /** Seconds after which the operator is asked to end; null = never. */
   readonly softTimeLimitS: number | null
   /** Seconds after which its process is killed; null = never. */

@@ -2,11 +2,14 @@ import type { DatasetReading } from './dataset-reading.ts'
 import type { EndedAttempt } from '../engine-event.ts'
 import type { Instant, JsonObject, JsonValue } from '../json.ts'
 import type { DagPlan, PlanOperator } from '../plan.ts'
-import type { OperatorTask, RunHead } from '../run.ts'
+import type { OperatorTask, RunHead, SettledTask } from '../run.ts'
+import type { RunContext } from '../run-context.ts'
 import type { OpenRunState, OperatorTaskState, RunState } from '../states.ts'
 import type { ScheduleRecord, ScheduleSettings } from '../schedule.ts'
 import type { AccountStore } from './account-store.ts'
 import type { AdmissionStore, SubmissionGate } from './admission-store.ts'
+import type { PoolChoice } from '../pool.ts'
+import type { PoolStore } from './pool-store.ts'
 import type { IrisStore } from './iris-store.ts'
 import type { ModelRegistry } from './model-registry.ts'
 import type { Page } from './page.ts'
@@ -67,10 +70,15 @@ export interface RegisteredDag {
   readonly schedule?: DocumentScheduleChange | null
 }
 
-export interface NewRun {
+export interface NewRun extends PoolChoice, Pick<RunHead, 'selection'> {
+  /** The operator tasks that the selection does not run. */
+  readonly settled?: readonly SettledTask[]
   readonly id: string
   readonly dagId: string
   readonly dagVersion: number
+  readonly context?: RunContext | undefined
+  /** Present for a run of a backfill: it waits while so many backfill runs of its DAG are active. */
+  readonly backfillLimit?: number | undefined
   readonly datasets: Readonly<Record<string, JsonValue>>
   readonly idempotencyKey: string | null
   /** Who asks for it: the name of a user or a token, `schedule:<name>`. Left out: nobody knows. */
@@ -215,6 +223,7 @@ export interface Store
     RetentionStore,
     AccountStore,
     IrisStore,
+    PoolStore,
     ModelRegistry,
     Pick<TaskResultStore, 'findTaskResults'> {
   /** Opens connections and checks the schema version. STORE_SCHEMA_OLDER / STORE_SCHEMA_NEWER. */
