@@ -2,6 +2,7 @@ import { AppError } from '@celeriac/core'
 import { ProcessPool } from '@celeriac/runtime'
 import { PoolChild, type ChildEnd } from './pool-child.ts'
 import { Runner, type ChildConnection, type RunnerOptions } from './runner.ts'
+import { limitStart, processorWaitMs } from './start-limit.ts'
 
 export interface PythonPoolOptions extends Omit<RunnerOptions, 'listener'> {
   readonly size: number
@@ -133,7 +134,12 @@ export class PythonPool extends ProcessPool<PoolChild> {
       listener: { onIdle: (idle) => this.onIdle(idle), onGone: (gone) => this.onGone(gone) },
     })
     this.members.add(child)
-    const cancelTimeout = clock.after(startTimeoutMs, () => child.kill())
+    const cancelTimeout = limitStart({
+      clock,
+      limitMs: startTimeoutMs,
+      waitedMs: () => processorWaitMs(connection.pid),
+      onExceeded: () => child.kill(),
+    })
     this.#unproven.set(child, cancelTimeout)
   }
 
