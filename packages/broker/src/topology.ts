@@ -156,6 +156,17 @@ function refuseUnusableNames(ownExecutors: readonly string[], { prefix, queues, 
   })
 }
 
+/**
+ * All workers consume this queue, so that a question which any of them can answer reaches only one. It goes with its last
+ * consumer, or by its expiry if the broker restarts and no worker returns.
+ */
+export const anyWorkerQueue = ({ prefix }: Pick<Topology, 'prefix'>): QueueSpec => ({
+  name: `${prefix}celeriac.any-worker.pidbox`,
+  type: 'classic',
+  isAutoDelete: true,
+  expiresMs: 10_000,
+})
+
 /** A queue that every service asserts cannot be deleted. */
 export const fixedQueue = (queue: string): AppError =>
   new AppError('CONFIG_INVALID', 'the queue belongs to the fixed topology and cannot be deleted', {

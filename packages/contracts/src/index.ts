@@ -1,6 +1,7 @@
 export {
   decodeControlMessage,
   encodeControlReply,
+  encodeHeartbeatRequest,
   encodeRevoke,
   type ControlMessage,
 } from '@celeriac/celery/protocol'

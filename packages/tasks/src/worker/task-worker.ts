@@ -6,6 +6,7 @@ import { Consumers } from './consumers.ts'
 import { Patience } from './delivery/patience.ts'
 import { ResultPublisher } from './delivery/result-publisher.ts'
 import { controlCommands } from './node/control-commands.ts'
+import { Greetings } from './node/greetings.ts'
 import { Heartbeat } from './node/heartbeat.ts'
 import { Mingle } from './node/mingle.ts'
 import { listenToControl } from './node/remote-control.ts'
@@ -33,6 +34,7 @@ class Worker implements TaskWorker {
   readonly #node: WorkerNode
   readonly #consumers: Consumers
   readonly #mingle: Mingle
+  readonly #greetings: Greetings
   readonly #heartbeat: Heartbeat
   #stopControl?: StopListening
   #starting: Promise<void> | null = null
@@ -51,6 +53,7 @@ class Worker implements TaskWorker {
     this.#consumers = new Consumers(this.#node, options)
     this.#heartbeat = new Heartbeat(this.#node, this.#consumers)
     this.#mingle = new Mingle(this.#node)
+    this.#greetings = new Greetings(this.#node)
   }
 
   get isConsuming(): boolean {
@@ -95,9 +98,10 @@ class Worker implements TaskWorker {
     })
     try {
       await Promise.all(this.#executors().map((executor) => executor.start()))
-      const hasPeers = await this.#mingle.start()
-      this.#stopControl = await listenToControl(this.#node, commands)
+      const hasPeers = await this.#mingle.hasPeers()
+      this.#stopControl = await listenToControl(this.#node, commands, this.#greetings)
       if (hasPeers) await this.#mingle.catchUp()
+      await this.#greetings.start()
       await this.#consumers.start()
     } catch (error) {
       await this.#consumers.stopTaking()
@@ -166,6 +170,7 @@ class Worker implements TaskWorker {
   }
 
   async #stopListening(): Promise<void> {
+    await this.#greetings.stop()
     await this.#stopControl?.()
     await this.#mingle.stop()
   }

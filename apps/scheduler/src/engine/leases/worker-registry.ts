@@ -1,4 +1,9 @@
-import { decodeWorkerEvent, type SlotCounts, type WorkerEvent } from '@celeriac/contracts'
+import {
+  decodeWorkerEvent,
+  encodeHeartbeatRequest,
+  type SlotCounts,
+  type WorkerEvent,
+} from '@celeriac/contracts'
 import { isAppError, type Broker, type Clock, type Delivery, type Instant } from '@celeriac/core'
 import type { Topology } from '@celeriac/broker'
 import { listenToBroadcasts } from '../../listen-to-broadcasts.ts'
@@ -81,6 +86,7 @@ export class WorkerRegistry {
       onDelivery: (delivery) => this.#onEvent(delivery),
       onState: (state) => {
         this.#isListening = state === 'active'
+        if (this.#isListening) this.#askForHeartbeats()
       },
     })
   }
@@ -125,6 +131,12 @@ export class WorkerRegistry {
   /** When the worker was last heard of, or null if it is unknown, has been lost for ten minutes or said farewell. */
   seenAt(worker: string): Instant | null {
     return this.#workers.get(worker)?.info.lastSeenAt ?? null
+  }
+
+  /** Idle workers beat rarely, and what they said while nobody listened is gone. If this fails, their next beat tells. */
+  #askForHeartbeats(): void {
+    const { broker, topology } = this.#deps
+    broker.publish([encodeHeartbeatRequest(topology.controlExchange)]).catch(() => undefined)
   }
 
   #alive(): KnownWorker[] {

@@ -6,16 +6,12 @@ import { z } from 'zod'
 import type { Consumers } from '../consumers.ts'
 import type { TaskOptions } from '../plain/registered-task.ts'
 import { flag, idsSchema, nok, ok, type Commands, type ControlledNode } from './controlled-node.ts'
+import { helloSchema } from './greetings.ts'
 import type { ControlCommand } from './remote-control.ts'
-import { revokedListSchema } from './revoked-ids.ts'
 
 const registeredSchema = z.looseObject({
   taskinfoitems: z.array(z.string()).nullish(),
   builtins: flag,
-})
-const helloSchema = z.looseObject({
-  from_node: z.string(),
-  revoked: revokedListSchema,
 })
 
 export function inspectCommands(node: ControlledNode): Commands {
