@@ -2,7 +2,7 @@
 export type Figures = { readonly cost: number } & Readonly<Record<string, number>>
 
 export interface Surroundings {
-  /** The built checkout that is measured, for subjects that start processes. */
+  /** The built checkout that is measured, for subjects that start workers or clients. */
   readonly checkout: string
   /** Registers a clean-up. They run in reverse order when the subject is done, also after a failure. */
   readonly defer: (cleanUp: () => unknown) => void

@@ -1,8 +1,11 @@
 import { anyWorkerQueue } from '@celeriac/broker'
 import type { TaskObject } from '@celeriac/celery'
 import { maxMessageBytes, maxTaskBytes } from '@celeriac/core'
+import { silentLogger, systemClock } from '@celeriac/runtime'
 import { expect, test } from 'vitest'
 import { encodeControlRequest, type ControlTarget } from '../../src/control/control-message.ts'
+import { Patience } from '../../src/worker/delivery/patience.ts'
+import { ResultPublisher } from '../../src/worker/delivery/result-publisher.ts'
 import { aFleet } from './fleet-setup.ts'
 
 async function aFleetThatRevoked(size: number, count: number) {
@@ -60,6 +63,16 @@ test.each(['w0', 'w1'])('a worker that joins hears the list although %s is silen
   await pass(1)
   await joined
   expect(await revokedOn('new')).toEqual(ids)
+})
+
+test('an answer that is too large for a message does not take the rest of its batch along', async () => {
+  const { broker, topology } = await aFleet(0)
+  const [clock, logger] = [systemClock, silentLogger()]
+  const publisher = new ResultPublisher({ broker, topology, clock, logger, worker: 'w' }, new Patience(clock, logger))
+  const outcomes = [1, maxMessageBytes + 1, 1].map((bytes) =>
+    publisher.send({ exchange: '', routingKey: topology.celeryQueue, body: new Uint8Array(bytes) }),
+  )
+  expect(await Promise.all(outcomes)).toEqual(['confirmed', 'rejected', 'confirmed'])
 })
 
 test('a worker starts although nobody answers', async () => {
