@@ -39,7 +39,10 @@ export async function startInstallation({ checkout, defer }: Surroundings) {
   }
   let workers = 0
   /** Starts workers one after the other. `onPublished` is told the size of each message that they send. */
-  const growTo = async (size: number, onPublished?: (exchange: string, bytes: number) => void): Promise<void> => {
+  const growTo = async (
+    size: number,
+    onPublished?: (exchange: string, bytes: number) => void,
+  ): Promise<void> => {
     while (workers < size) {
       const nodeName = `worker-${workers++}@bench`
       const broker = await connect(nodeName)
@@ -58,7 +61,10 @@ export async function startInstallation({ checkout, defer }: Surroundings) {
   const timed = async (work: () => Promise<unknown>): Promise<{ seconds: number; brokerMs: number }> => {
     const [startedAt, usBefore] = [performance.now(), cpuTimeOf(rabbit.pid)]
     await work()
-    return { seconds: (performance.now() - startedAt) / 1_000, brokerMs: (cpuTimeOf(rabbit.pid) - usBefore) / 1_000 }
+    return {
+      seconds: (performance.now() - startedAt) / 1_000,
+      brokerMs: (cpuTimeOf(rabbit.pid) - usBefore) / 1_000,
+    }
   }
   const callMany = async (count: number, options: { readonly countdown?: number } = {}): Promise<void> => {
     for (let left = count; left > 0; left -= 500)

@@ -68,7 +68,10 @@ test.each(['w0', 'w1'])('a worker that joins hears the list although %s is silen
 test('an answer that is too large for a message does not take the rest of its batch along', async () => {
   const { broker, topology } = await aFleet(0)
   const [clock, logger] = [systemClock, silentLogger()]
-  const publisher = new ResultPublisher({ broker, topology, clock, logger, worker: 'w' }, new Patience(clock, logger))
+  const publisher = new ResultPublisher(
+    { broker, topology, clock, logger, worker: 'w' },
+    new Patience(clock, logger),
+  )
   const outcomes = [1, maxMessageBytes + 1, 1].map((bytes) =>
     publisher.send({ exchange: '', routingKey: topology.celeryQueue, body: new Uint8Array(bytes) }),
   )

@@ -13,7 +13,10 @@ export const subject: GrowthSubject = {
     const { topology, app, growTo } = await startInstallation(surroundings)
     let bytes = 0
     const grow = async (workers: number): Promise<void> => {
-      await growTo(workers, (exchange, size) => void (bytes += exchange === topology.eventExchange ? 0 : size))
+      await growTo(
+        workers,
+        (exchange, size) => void (bytes += exchange === topology.eventExchange ? 0 : size),
+      )
       // A worker that answers this has dealt with all commands before it.
       await app.control.ping({ limit: workers, timeout: 60 })
     }
