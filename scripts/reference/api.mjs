@@ -16,6 +16,7 @@ const exampleValues = {
   version: '1',
   operator: 'select',
   port: '0',
+  pool: 'production',
   name: 'breast-cancer',
   alias: 'champion',
 }

@@ -17,6 +17,12 @@ export const mutations = [
     points: { 'no-fence': skip },
   },
   {
+    name: 'peers-not-counted',
+    what: 'a scheduler ignores what its peers run in a pool',
+    seed: 558,
+    points: { 'peers-not-counted': skip },
+  },
+  {
     name: 'ack-before-commit',
     what: 'events are acked before what they change is stored',
     seed: 3,

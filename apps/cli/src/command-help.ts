@@ -206,6 +206,17 @@ export const commandHelp: Readonly<Record<string, CommandHelp>> = {
   queues: { group: fleet, examples: ['celeriac queues --json'] },
   backup: { group: services, examples: ['celeriac backup /backups/monday'] },
   restore: { group: services, examples: ['celeriac restore /backups/monday'] },
+  pools: { group: services, examples: ['celeriac pools list'] },
+  'pools list': { group: services, examples: ['celeriac pools list --json'] },
+  'pools set': {
+    group: services,
+    examples: [
+      'celeriac pools set production --weight 3 --min-share 2',
+      'celeriac pools set warehouse --max-running 4',
+    ],
+  },
+  'pools remove': { group: services, examples: ['celeriac pools remove warehouse'] },
+  'pools import': { group: services, examples: ['celeriac pools import fairscheduler.xml'] },
   retention: { group: services, examples: ['celeriac retention --dry-run', 'celeriac retention --json'] },
   context: { group: accounts, examples: ['celeriac context list'] },
   'context list': { group: accounts, examples: ['celeriac context list --json'] },

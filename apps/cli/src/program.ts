@@ -17,6 +17,7 @@ import { loginCommands } from './commands/login.ts'
 import { logsCommand } from './commands/logs.ts'
 import { modelCommands } from './commands/models.ts'
 import { outputCommands } from './commands/outputs.ts'
+import { poolCommands } from './commands/pools.ts'
 import { retentionCommand } from './commands/retention.ts'
 import { runChangeCommands } from './commands/run-changes.ts'
 import { runCommands } from './commands/runs.ts'
@@ -49,6 +50,7 @@ const clientCommands = [
   batchPredictCommand,
   taskCommand,
   fleetCommands,
+  poolCommands,
   retentionCommand,
   consoleCommand,
   contextCommands,

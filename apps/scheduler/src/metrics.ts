@@ -7,6 +7,7 @@ import { engineMetricTable } from './engine/metrics.ts'
 import { retentionMetricTable } from './housekeeping/retention-metrics.ts'
 import { httpMetricTable } from './http/metrics.ts'
 import { platformMetricTable } from './platform-metrics.ts'
+import { poolMetricTable } from './pools/metrics.ts'
 import { limitMetricTable, waitingMetricTable } from './models/predict/limit-metrics.ts'
 import { gatewayMetricTable } from './models/predict/metrics.ts'
 import { scoreMetricTable } from './models/drift/score-metrics.ts'
@@ -16,6 +17,7 @@ export const schedulerMetrics: readonly MetricDefinition[] = [
   engineMetricTable,
   beatMetricTable,
   platformMetricTable,
+  poolMetricTable,
   retentionMetricTable,
   httpMetricTable,
   accountMetricTable,

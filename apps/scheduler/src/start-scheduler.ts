@@ -41,6 +41,8 @@ import { createApi } from './api/api.ts'
 import { httpMeter } from './http/metrics.ts'
 import { LiveFeed } from './live/live-feed.ts'
 import { LivePublisher } from './live/live-publisher.ts'
+import { reportPools } from './pools/metrics.ts'
+import { PoolCatalog } from './pools/pool-catalog.ts'
 import { reportPlatform } from './platform-metrics.ts'
 import { createPredictions } from './models/predict/start-predictions.ts'
 import { ModelMemory } from './compat/v2/model-memory.ts'
@@ -111,6 +113,7 @@ export async function startScheduler(parts: SchedulerParts): Promise<RunningSche
     name,
     onLeases: (event) => engine.workerHeard(event),
   })
+  const pools = new PoolCatalog({ store, clock, logger: logger.child({ component: 'pools' }) })
   const engine = new Engine({
     ...parts,
     broker,
@@ -118,6 +121,7 @@ export async function startScheduler(parts: SchedulerParts): Promise<RunningSche
     logger: logger.child({ component: 'engine' }),
     metrics: createEngineMetrics(metrics, parts.algorithms.all()),
     random: Math.random,
+    poolSources: { defined: pools.defined, slots: () => workers.counts().slots },
     workers,
     onCommitted: (runs) => {
       const changed = admission.isWaiting ? [...runs] : runs
@@ -141,6 +145,11 @@ export async function startScheduler(parts: SchedulerParts): Promise<RunningSche
   })
   const predictionCounts = new PredictionCounts(predictions.gateway, clock)
   reportBuild(metrics, { service: 'scheduler', version: parts.version })
+  reportPools(metrics, {
+    executors: topology.operatorExecutors,
+    defined: pools.defined,
+    standings: engine.poolStandings,
+  })
   reportEngine(metrics, engine, clock)
   reportPlatform(metrics, { store, broker, topology, clock, fleet: () => workers.counts() })
   const retention = new Retention({
@@ -165,6 +174,7 @@ export async function startScheduler(parts: SchedulerParts): Promise<RunningSche
     logger: logger.child({ component: 'http' }),
     newId,
     live: liveFeed,
+    pools: { standings: engine.poolStandings, refresh: pools.refresh },
     workers: () => workers.live(),
     readiness: () =>
       readinessOf({ probe, intake, ...(parts.hasWorker === true && { predictions: predictions.health }) }),
@@ -195,6 +205,7 @@ export async function startScheduler(parts: SchedulerParts): Promise<RunningSche
     { name: 'intake', start: async () => {}, stop: async () => intake.stop() },
     { name: 'documents', start: async () => {}, stop: () => documents.stop() },
     admission,
+    pools,
     { name: 'engine', start: () => engine.start(), stop: () => engine.stop() },
     new Beat({
       ...parts,

@@ -18,6 +18,7 @@ export {
   type PlainTaskSender,
 } from './messages/plain-task.ts'
 export { maxReturnedCharacters } from './messages/plain-task-result.ts'
+export * from './messages/pool-report.ts'
 export * from './messages/result-message.ts'
 export { type ResultEvent, type TaskEvent, taskProgressSchema } from './messages/result-meta.ts'
 export * from './messages/run-changes.ts'

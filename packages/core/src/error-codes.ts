@@ -63,6 +63,7 @@ export const errorCodes = {
   NOT_FOUND_TASK: code(404, false, 'No such task.'),
   NOT_FOUND_IRIS: code(404, false, 'No such row of the iris table.'),
   NOT_FOUND_SCHEDULE: code(404, false, 'No such schedule.'),
+  NOT_FOUND_POOL: code(404, false, 'No scheduling pool of this name is defined.'),
   NOT_FOUND_USER: code(404, false, 'No such user.'),
   NOT_FOUND_TOKEN: code(404, false, 'No such token, or it belongs to somebody else.'),
   CONFLICT_USER_EXISTS: code(409, false, 'A user of this name exists.'),

@@ -1,5 +1,5 @@
 import type { JsonObject, JsonValue } from './json.ts'
-import type { PoolChoice } from './pool.ts'
+import type { PoolChoice } from './pool-choice.ts'
 import type { RetryPolicy } from './retry-policy.ts'
 import type { TriggerRule } from './trigger-rules.ts'
 

@@ -16,13 +16,6 @@ export interface Pool {
   readonly maxRunning: number | null
 }
 
-/** What a document, a submission or an operator may say about its turn. */
-export interface PoolChoice {
-  readonly pool?: string | undefined
-  /** A head start in seconds. A negative one lets others go first. */
-  readonly priority?: number | undefined
-}
-
 export const defaultPoolName = 'default'
 export const backfillPoolName = 'backfill'
 export const builtInPoolNames: readonly string[] = [backfillPoolName, defaultPoolName]

@@ -1,7 +1,7 @@
 import type { ErrorCode } from './error-codes.ts'
 import type { Instant, JsonObject, JsonValue } from './json.ts'
 import type { DagPlan } from './plan.ts'
-import type { PoolChoice } from './pool.ts'
+import type { PoolChoice } from './pool-choice.ts'
 import { isFinalTaskState, type OperatorTaskState, type RunState } from './states.ts'
 
 /** Why an attempt ended badly, as users see it. */

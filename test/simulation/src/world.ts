@@ -1,11 +1,12 @@
 /** All that one seed is made of: servers, machines, the network between them, and the watch over it. */
 import { buildTopology, createMemoryServer, type Topology } from '@celeriac/broker'
-import type { Store } from '@celeriac/core'
+import type { Pool, Store } from '@celeriac/core'
 import type { EngineMetrics } from '../../../apps/scheduler/src/engine/metrics.ts'
 import { EventLoop } from './event-loop.ts'
 import { Executions } from './executions.ts'
 import { Watch } from './invariants/watch.ts'
 import { frameLatency, Machine } from './machine.ts'
+import { drawPools, watchPoolLimits } from './pools.ts'
 import { createScheduler, createWorker } from './programs.ts'
 import { Random } from './random.ts'
 import { ScriptedExecutor } from './scripted-executor.ts'
@@ -25,6 +26,7 @@ export class World {
   readonly seed: number
   readonly random: Random
   readonly weather: Weather
+  readonly pools: ReadonlyMap<string, Pool>
   readonly loop: EventLoop
   readonly database: MemoryDatabase
   readonly executions = new Executions()
@@ -45,6 +47,7 @@ export class World {
     this.seed = seed
     this.random = new Random(seed, 1)
     this.weather = drawWeather(new Random(seed, 2))
+    this.pools = drawPools(seed)
     this.loop = new EventLoop(this.random)
     this.isFaulty = this.weather.faultyMs > 0
     this.tell = isTold ? (what) => story(this.loop.now, what()) : () => {}
@@ -66,7 +69,10 @@ export class World {
       isCalm: !this.isFaulty,
       tell: this.tell,
     })
-    this.executions.onBegin = (execution) => this.watch.onExecution(execution)
+    this.executions.onBegin = (execution) => {
+      this.watch.onExecution(execution)
+      watchPoolLimits(this)
+    }
     const machines = (
       name: string,
       count: number,
@@ -141,6 +147,7 @@ export class World {
       topology,
       logger: simLogger(process, this),
       store: this.storeFor(process, machine),
+      pools: this.pools,
       metrics: this.#metrics(process),
       random: () => this.random.next(),
     })

@@ -16,6 +16,7 @@ import { problemLines } from '../output/problem-lines.ts'
 import { documentScheduleLine } from '../output/schedule-tables.ts'
 import { renderTable } from '../output/table.ts'
 import { withPage, type PageFlags } from './page-options.ts'
+import { poolOption, priorityOption } from './pool-options.ts'
 import { readInput } from './read-input.ts'
 import { showSubmittedRun, wholeNumber } from './runs.ts'
 
@@ -26,6 +27,8 @@ interface VersionFlags extends RemoteFlags {
 interface RunFlags extends VersionFlags {
   readonly watch?: boolean
   readonly idempotencyKey?: string
+  readonly pool?: string
+  readonly priority?: number
 }
 
 const dagArgument = ['<dag>', 'name or id of the DAG'] as const
@@ -113,12 +116,14 @@ export const dagCommands: AddCommands = (program, cli) => {
     .argument(...dagArgument)
     .option('--version <number>', 'an earlier version (default: the newest)', wholeNumber)
     .option('-w, --watch', 'follow the run to its end; exit code 1 when it does not succeed')
+    .addOption(poolOption())
+    .addOption(priorityOption())
     .option('--idempotency-key <key>', 'makes a repeated submission safe')
     .action(async (name: string, flags: RunFlags) => {
       const client = await connect(flags)
       const submitted = await client.post(`${pathOf(name)}/runs`, submittedRunSchema, {
         idempotencyKey: flags.idempotencyKey,
-        body: flags.version === undefined ? {} : { version: flags.version },
+        body: { version: flags.version, pool: flags.pool, priority: flags.priority },
       })
       await showSubmittedRun(client, submitted, cli, flags)
     })

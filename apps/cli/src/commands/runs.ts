@@ -17,12 +17,15 @@ import { problemLines } from '../output/problem-lines.ts'
 import { failureLines, operatorTable, runHeadline, runListTable } from '../output/run-table.ts'
 import { documentScheduleLine } from '../output/schedule-tables.ts'
 import { followRun } from '../watch/watch-run.ts'
+import { poolOption, priorityOption } from './pool-options.ts'
 import { readInput } from './read-input.ts'
 
 interface RunFlags extends RemoteFlags {
   readonly watch?: boolean
   readonly name?: string
   readonly idempotencyKey?: string
+  readonly pool?: string
+  readonly priority?: number
 }
 
 interface ListFlags extends RemoteFlags {
@@ -48,6 +51,8 @@ export const runCommands: AddCommands = (program, cli) => {
     .argument('<file>', 'YAML or JSON document; - is standard input')
     .option('-w, --watch', 'follow the run to its end; exit code 1 when it does not succeed')
     .option('--name <name>', "name of the DAG (default: the document's own)")
+    .addOption(poolOption())
+    .addOption(priorityOption())
     .option('--idempotency-key <key>', 'makes a repeated submission safe')
     .action(async (file: string, flags: RunFlags) => {
       const client = await connect(flags)
@@ -55,7 +60,7 @@ export const runCommands: AddCommands = (program, cli) => {
       const submitted = await aboutFile(
         file,
         client.post('/api/v1/runs', submittedRunSchema, {
-          query: { name: flags.name },
+          query: { name: flags.name, pool: flags.pool, priority: flags.priority },
           idempotencyKey: flags.idempotencyKey,
           content: { type: 'application/yaml', data },
         }),

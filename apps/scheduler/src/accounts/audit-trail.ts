@@ -38,6 +38,9 @@ export const auditActions = {
   'iris.update': 'a row of the iris table was changed',
   'iris.delete': 'a row of the iris table was removed',
   'iris.train': 'a training on the iris table was started',
+  'pool.set': 'a scheduling pool was defined or changed',
+  'pool.import': "the pools of a file of Spark's were defined",
+  'pool.remove': 'a scheduling pool was removed',
   'retention.start': 'old runs, logs and artifacts were deleted by hand',
 } as const satisfies Record<string, string>
 export type AuditAction = keyof typeof auditActions

@@ -1,5 +1,5 @@
 import type { AlgorithmCatalog } from '@celeriac/contracts'
-import type { Broker, Store } from '@celeriac/core'
+import type { Broker, ExecutorStanding, Store } from '@celeriac/core'
 import type { ArtifactLayout } from '@celeriac/runtime'
 import type { Topology } from '@celeriac/broker'
 import type { Accounts } from '../accounts/accounts.ts'
@@ -42,6 +42,11 @@ export interface ApiDeps extends TransportDeps {
   readonly intake: Pick<Intake, 'take' | 'watch' | 'require'>
   /** What explanations need to know beside the stored facts. */
   readonly explain: ExplainView
+  /** The engine's view of the pools. Without it they are listed without their work. */
+  readonly pools?: {
+    readonly standings: () => readonly ExecutorStanding[] | null
+    readonly refresh: () => Promise<void>
+  }
   /** What lets runs through to the engine. */
   readonly admission: Pick<Admission, 'gate' | 'kick'>
   readonly metrics: MetricsSource

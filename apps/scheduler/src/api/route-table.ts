@@ -23,6 +23,7 @@ import { modelRoutes } from '../models/routes/models.ts'
 import { outputDownloadRoutes } from '../runs/routes/output-download.ts'
 import { outputRowRoutes } from '../runs/routes/output-rows.ts'
 import { outputRoutes } from '../runs/routes/outputs.ts'
+import { poolRoutes } from '../pools/routes.ts'
 import { predictRoutes } from '../models/routes/predict.ts'
 import { retentionRoutes } from '../housekeeping/routes.ts'
 import { runChangeRoutes } from '../runs/routes/run-changes.ts'
@@ -48,6 +49,7 @@ export const routes: readonly Route[] = [
   ...outputRoutes,
   ...outputRowRoutes,
   ...outputDownloadRoutes,
+  ...poolRoutes,
   ...trainRoutes,
   ...batchPredictRoutes,
   ...taskRoutes,

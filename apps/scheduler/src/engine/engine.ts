@@ -13,14 +13,17 @@
  * - Between publish and ack the events come again and change nothing.
  */
 import type { WorkerEvent } from '@celeriac/contracts'
+import type { ExecutorStanding } from '@celeriac/core'
 import { BatchLoop } from './batch/batch-loop.ts'
 import { Inbox } from './batch/inbox.ts'
 import type { EngineDeps } from './engine-deps.ts'
 import type { EngineState } from './engine-state.ts'
 import type { EngineLoad } from './metrics.ts'
+import { dispatchOf } from './outbox/ready-attempt.ts'
 import { DatabaseWatch } from './partitions/database-watch.ts'
 import { Ownership } from './partitions/ownership.ts'
 import { Partitions } from './partitions/partitions.ts'
+import { PoolGate } from './pools/pool-gate.ts'
 import { RunCache } from './runs/run-cache.ts'
 import { Runs } from './runs/runs.ts'
 import { SetAside } from './runs/set-aside.ts'
@@ -32,6 +35,8 @@ export class Engine {
   readonly #batches: BatchLoop
 
   constructor(deps: EngineDeps) {
+    const ownership = new Ownership()
+    const cache = new RunCache()
     this.#state = {
       ...deps,
       inbox: new Inbox(deps.clock, () => this.#batches.wake()),
@@ -41,8 +46,15 @@ export class Engine {
         onAway: () => this.#onDatabaseAway(),
         onBack: () => this.#partitions.resume(),
       }),
-      ownership: new Ownership(),
-      cache: new RunCache(),
+      ownership,
+      cache,
+      pools: new PoolGate({
+        ...deps,
+        ownership,
+        cache,
+        kindOf: () => null,
+        onTurn: (tasks) => this.#batches.outbox.publish(tasks.map(dispatchOf)),
+      }),
       setAside: new SetAside(deps),
     }
     this.#runs = new Runs(this.#state)
@@ -68,6 +80,9 @@ export class Engine {
       unpublished: this.#batches.outbox.unconfirmed,
     }
   }
+
+  /** Where the pools stand over all schedulers, or null while pools are not in use. */
+  readonly poolStandings = (): readonly ExecutorStanding[] | null => this.#state.pools.standings
 
   /** Whether the run can be neither loaded nor stored. Such a run is tried again every minute. */
   isSetAside(runId: string): boolean {
@@ -96,6 +111,7 @@ export class Engine {
     this.#runs.stop()
     await this.#state.database.stop()
     await this.#partitions.stop()
+    await this.#state.pools.stop()
     await this.#batches.stop()
   }
 

@@ -1,4 +1,4 @@
-import type { Instant } from '@celeriac/core'
+import type { ExecutorStanding, Instant } from '@celeriac/core'
 import type { WorkerRegistry } from '../engine/leases/worker-registry.ts'
 import type { ExplainView } from './gather-facts.ts'
 
@@ -14,6 +14,7 @@ export interface EngineView {
   /** The live scheduler that owns the partition; null: none that this one has heard of. */
   ownerOf(partition: number): string | null
   isSetAside(runId: string): boolean
+  readonly poolStandings: () => readonly ExecutorStanding[] | null
 }
 
 export const explainView = (parts: {
@@ -24,6 +25,7 @@ export const explainView = (parts: {
   const { engine, workers, maxActiveRuns } = parts
   return {
     maxActiveRuns,
+    pools: engine.poolStandings,
     partitionOf: ({ id, partition }) => {
       const isHere = engine.partitions.includes(partition)
       return {

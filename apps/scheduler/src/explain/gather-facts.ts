@@ -16,6 +16,7 @@ import type { Facts, LeaseFacts, PartitionFacts } from './facts.ts'
 /** The fleet and the engines, as this scheduler sees them. */
 export interface ExplainView {
   readonly maxActiveRuns: number | null
+  readonly pools?: () => Facts['pools']
   readonly partitionOf: (head: RunHead) => PartitionFacts
   readonly leaseOf: (attemptId: string) => LeaseFacts | null
   readonly consumersOf: (queue: string) => readonly string[]
@@ -64,6 +65,7 @@ export async function gatherFacts(
     maxActiveRuns: view.maxActiveRuns,
     partition: view.partitionOf(run.head),
     broker: broker.state,
+    pools: view.pools?.(),
     queueOf,
     depthOf: (queue) => depths.get(queue) ?? null,
     consumersOf: view.consumersOf,

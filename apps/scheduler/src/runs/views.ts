@@ -39,6 +39,8 @@ export function runView(run: RunRecord, attempts: readonly AttemptRecord[]): Run
   const idOf = (ordinal: number): string => run.plan.operators[ordinal]?.id ?? String(ordinal)
   return {
     ...runSummaryView(run),
+    pool: run.head.pool ?? run.plan.pool,
+    priority: run.head.priority ?? run.plan.priority,
     operators: run.plan.operators.flatMap((operator) => {
       const task = run.tasks[operator.ordinal]
       if (task === undefined) return []

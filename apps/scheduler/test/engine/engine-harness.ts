@@ -13,6 +13,7 @@ import {
   type Clock,
   type DagPlan,
   type PlanOperator,
+  type Pool,
   type RunRecord,
   type Store,
 } from '@celeriac/core'
@@ -91,6 +92,8 @@ export interface EngineOptions {
 export class EngineHarness {
   readonly server = createMemoryServer({ topology, clock: systemClock })
   readonly store: Store
+  /** The pools that all engines take for defined. */
+  readonly pools = new Map<string, Pool>()
   readonly topology: Topology
   readonly #database: TestDatabase
   readonly #rabbit: TestRabbit | null
@@ -165,6 +168,7 @@ export class EngineHarness {
       artifacts: artifactLayout('file:///artifacts'),
       metrics: createEngineMetrics(registry ?? createMetrics({ processMetrics: false })),
       random: Math.random,
+      poolSources: { defined: () => this.pools, slots: () => workers.counts().slots },
     })
     const undelivered = new UndeliveredConsumer(deps)
     await workers.start()

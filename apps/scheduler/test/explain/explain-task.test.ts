@@ -1,4 +1,10 @@
-import { maxWorkerLosses, type BrokerState, type TriggerRule } from '@celeriac/core'
+import {
+  maxWorkerLosses,
+  poolDefaults,
+  standingsOf,
+  type BrokerState,
+  type TriggerRule,
+} from '@celeriac/core'
 import { describe, expect, test } from 'vitest'
 import { aResult, RunHarness, type OperatorSpec } from '../../../../packages/core/test/builders.ts'
 import { explainTask } from '../../src/explain/explain-task.ts'
@@ -27,6 +33,35 @@ const lease = (harness: RunHarness, id: string, isLeased: boolean): void => {
   const { ordinal, attempt } = harness.task(id)
   harness.send({ type: 'started', ordinal, attempt, worker: 'w1', startedAt: harness.now, isLeased })
 }
+
+test.each([
+  [
+    8,
+    null,
+    'it waits for a slot: its pool default (weight 1, min share 0) is due 1.6 of 8 slots of the executor local and has 3 operators in flight; night has 7 at weight 4',
+  ],
+  [8, 3, 'its pool default is at its limit: 3 operators in flight, and max_running is 3'],
+  [8, 0, 'its pool default is paused: its max_running is 0'],
+  [
+    0,
+    null,
+    'no worker tells of slots for the executor local; it is held in the pool default, behind 10 operators in the queue',
+  ],
+])('an operator that its pool holds back, with %s slots and a limit of %s', (slots, maxRunning, summary) => {
+  const demand = { executor: 'local', kind: null, started: 0, waiting: 20, claims: [] }
+  const pools = standingsOf(
+    [
+      { ...demand, pool: 'default', running: 3 },
+      { ...demand, pool: 'night', running: 7 },
+    ],
+    (name) => ({ ...poolDefaults(name), ...(name === 'night' ? { weight: 4 } : { maxRunning }) }),
+    () => slots,
+  )
+  expect(explain(underWay(one()), 'fit', { pools }).reasons.map(({ message }) => message)).toEqual([
+    summary,
+    'the pool holds back 20 operators and serves the oldest run first; this one has a head start of 0 s',
+  ])
+})
 
 describe('a run that is queued', () => {
   const queued = new RunHarness(chain)

@@ -5,6 +5,7 @@ import { asChampion, finishRun } from './finish-run.ts'
 import { inferenceRouteCases } from './inference-route-cases.ts'
 import { irisRouteCases } from './iris-route-cases.ts'
 import { consoleRouteCases } from './console-route-cases.ts'
+import { poolRouteCases } from './pool-route-cases.ts'
 import { taskRouteCases } from './task-route-cases.ts'
 
 /** An API with one of everything: finished runs with an output, their DAG, a data set, a model. */
@@ -296,7 +297,7 @@ export const routeCases: Readonly<Record<string, RouteCase>> = {
       ['rows that are numbers', 400, json('{"rows":[1]}')],
     ],
   },
-  listWorkers: { good: () => ({ path: '/api/v1/workers', status: 200 }) },
+  ...poolRouteCases(notJson),
   getRetention: { good: () => ({ path: '/api/v1/retention', status: 200 }) },
   previewRetention: { good: () => ({ path: '/api/v1/retention/preview', status: 200 }) },
   startRetention: { good: () => ({ path: '/api/v1/retention', status: 202 }) },

@@ -11,6 +11,7 @@ import { compilePlan } from './compile-plan.ts'
 import { type DagLimits, defaultDagLimits } from './limits.ts'
 import type { Problem } from './problem.ts'
 import { ProblemList } from './problem-list.ts'
+import { withPools } from './read-pools.ts'
 import { readShape } from './read-shape.ts'
 import { readYaml } from './yaml/read-yaml.ts'
 
@@ -71,7 +72,7 @@ export function checkDagDocument(source: string, options: CheckDagOptions): DagP
   return {
     ok: true,
     document: root.value as DagDocument,
-    plan: compilePlan(operators, inputs, edges.edges),
+    plan: withPools(compilePlan(operators, inputs, edges.edges), shape.pools),
     name: shape.name,
     schedule: shape.schedule,
     maxActiveRuns: shape.maxActiveRuns,

@@ -15,8 +15,8 @@ export interface KnownKeys {
 export const dependencyKeys = ['depends_on', 'dependsOn', 'dependencies', 'needs'] as const
 
 export const documentKeys: KnownKeys = {
-  used: ['dag', 'name', 'params', 'schedule', 'timezone', 'tz', 'max_active_runs'],
-  ignored: ['pool', 'priority'],
+  used: ['dag', 'name', 'params', 'schedule', 'timezone', 'tz', 'max_active_runs', 'pool', 'priority'],
+  ignored: [],
   unsupported: [],
 }
 
@@ -29,8 +29,10 @@ export const dagKeys: KnownKeys = {
     'name',
     'schedule',
     'max_active_runs',
+    'pool',
+    'priority',
   ],
-  ignored: ['pool', 'priority'],
+  ignored: [],
   unsupported: [],
 }
 
@@ -53,8 +55,10 @@ export const operatorKeys: KnownKeys = {
     'args',
     'kwargs',
     'queue',
+    'pool',
+    'priority',
   ],
-  ignored: ['cache', 'resources', 'pool', 'priority'],
+  ignored: ['cache', 'resources'],
   unsupported: ['when'],
 }
 

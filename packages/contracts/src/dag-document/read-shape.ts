@@ -8,6 +8,7 @@ import type { DagLimits } from './limits.ts'
 import type { ProblemList } from './problem-list.ts'
 import { readMaxActiveRuns } from './read-max-active-runs.ts'
 import { readOperatorList } from './read-operator-list.ts'
+import { readPools, type PoolChoices } from './read-pools.ts'
 import { readSchedule } from './read-schedule.ts'
 import type { YamlEntry, YamlMapping, YamlNode } from './yaml/yaml-tree.ts'
 
@@ -19,6 +20,7 @@ export interface DagShape {
   /** Operator id → its path in operator_list, in the order of the list; without a list, all described operators. */
   readonly listed: ReadonlyMap<string, DocumentPath>
   readonly details: ReadonlyMap<string, YamlEntry>
+  readonly pools: PoolChoices
   readonly hasDetails: boolean
   readonly rels: ReadonlyMap<string, YamlEntry>
 }
@@ -56,6 +58,7 @@ export function readShape(root: YamlNode, limits: DagLimits, problems: ProblemLi
     maxActiveRuns: readMaxActiveRuns(setting('max_active_runs'), problems),
     listed: list ?? describedOperators(details ?? nothing),
     details: details ?? nothing,
+    pools: readPools(document, dag, details ?? nothing, problems),
     hasDetails: details !== null,
     rels: isEmptySection(dag, 'operator_rels')
       ? nothing

@@ -12,6 +12,7 @@ import {
   textSchema,
 } from './common.ts'
 import { documentScheduleField } from './schedules.ts'
+import { poolChoiceFields } from './pools.ts'
 import { named } from './schema-registry.ts'
 
 const runFields = {
@@ -155,6 +156,8 @@ export const runSchema = named(
     ...runFields,
     submitted_by: submitterField,
     operators: z.array(operatorTaskSchema),
+    pool: z.string().optional().describe('Its scheduling pool, if its submission or document names one.'),
+    priority: z.number().int().optional().describe('Its head start in seconds, if it has one.'),
   }),
 )
 export type RunView = z.output<typeof runSchema>
@@ -162,6 +165,7 @@ export type RunView = z.output<typeof runSchema>
 export const createRunBodySchema = named(
   'CreateRunBody',
   z.strictObject({
+    ...poolChoiceFields,
     version: z.number().int().positive().optional().describe('DAG version to run; the newest when left out.'),
   }),
 )

@@ -13,6 +13,7 @@ import { exerciseLists } from './lists.ts'
 import { exerciseModelDeletion } from './model-deletion.ts'
 import { exerciseModels } from './models.ts'
 import { exerciseOpenWork } from './open-work.ts'
+import { exercisePools } from './pools.ts'
 import { exerciseRetention } from './retention.ts'
 import { exerciseRuns } from './runs.ts'
 import { exerciseFirings } from './schedule-firings.ts'
@@ -45,6 +46,7 @@ export function exerciseStore(name: string, makeStore: MakeStore): void {
     describe('model registry', () => exerciseModels(use))
     describe('deleted model versions', () => exerciseModelDeletion(use))
     describe('data sets', () => exerciseDatasets(use))
+    describe('pools', () => exercisePools(use))
     describe('lists', () => exerciseLists(use))
     describe('counts of open work', () => exerciseOpenWork(use))
     describe('schedules', () => {

@@ -9,6 +9,7 @@ import { encodeSchedulerBeat, decodeSchedulerBeat, surplusPartition, SchedulerPe
 type Shared = 'store' | 'broker' | 'topology' | 'clock' | 'logger' | 'name' | 'ownership' | 'database'
 
 interface EventConsumersDeps extends Pick<EngineState, Shared> {
+  readonly pools?: Pick<EngineState['pools'], 'heard' | 'pause'>
   readonly onDelivery: (partition: number, delivery: Delivery) => void
   /** The consumer of the partition is gone, or about to be: someone else may be active now. */
   readonly onLost: (partition: number) => void
@@ -58,6 +59,7 @@ export class EventConsumers {
     await listenToBroadcasts(broker, binding, {
       queue: `${topology.liveExchange}.${name}`,
       onDelivery: (delivery) => {
+        this.#deps.pools?.heard(delivery)
         const beat = decodeSchedulerBeat(delivery)
         if (beat !== null) this.#peers.seen(beat, clock.now())
       },
@@ -188,6 +190,7 @@ export class EventConsumers {
     const wasStopped = this.#isStopped
     const isOvertaken = (): boolean => this.#isSuspended || this.#isStopped !== wasStopped
     const endsAt = clock.now() + settleMs.atMost
+    const resumePools = this.#deps.pools?.pause()
     try {
       while (clock.now() < endsAt && !isOvertaken() && partitions.some(hasUnsettled))
         await sleep(settleMs.lookEvery, clock)
@@ -197,6 +200,7 @@ export class EventConsumers {
       await Promise.all(consumers.map((consumer) => consumer.cancel()))
       for (const partition of partitions) this.#consumers.delete(partition)
     } finally {
+      resumePools?.()
       for (const partition of partitions) {
         const held = this.#held.get(partition) ?? []
         this.#held.delete(partition)

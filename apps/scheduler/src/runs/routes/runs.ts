@@ -1,5 +1,6 @@
 import {
   createRunBodySchema,
+  poolChoiceQuery,
   runPageSchema,
   runSchema,
   runsQuerySchema,
@@ -11,6 +12,7 @@ import type { RunSummary } from '@celeriac/core'
 import type { z } from 'zod'
 import { nameOf } from '../../accounts/caller.ts'
 import { registerDocument } from '../../dags/register-document.ts'
+import { requirePool } from '../../pools/require-pool.ts'
 import { runNotFound } from '../change-run.ts'
 import { submitRun, type Submission } from '../submit-run.ts'
 import type { ApiDeps } from '../../api/api-deps.ts'
@@ -36,7 +38,7 @@ export const runRoutes: readonly Route[] = [
     summary: 'Registers a DAG document and runs it.',
     access: 'editor',
     audit: { action: 'run.submit', target: (_params, { id }) => id, details: scheduleChanged },
-    query: dagNameQuery,
+    query: dagNameQuery.extend(poolChoiceQuery),
     headers: idempotencyHeader,
     body: documentBody,
     answers: { 202: submitted },
@@ -48,16 +50,26 @@ export const runRoutes: readonly Route[] = [
       'CONFLICT_DAG_CHANGED',
       'LIMIT_OPEN_RUNS',
       'LIMIT_DOCUMENTS',
+      'NOT_FOUND_POOL',
     ],
     takesWork: true,
     async handle({ query, body, headers, caller }, deps) {
       const idempotencyKey = idempotencyKeyOf(headers)
+      const { pool, priority } = query
+      await requirePool(pool, deps.store)
       const { version, warnings, schedule } = await registerDocument(body, query.name, deps, {
         idempotencyKey,
         baseVersion: query.base_version,
       })
       const submittedBy = nameOf(caller)
-      const submission = { dag: version, idempotencyKey, isVersionExplicit: true, submittedBy }
+      const submission = {
+        dag: version,
+        idempotencyKey,
+        isVersionExplicit: true,
+        submittedBy,
+        pool,
+        priority,
+      }
       const told = { warnings, schedule: schedule ? documentScheduleView(schedule) : null }
       return submit(submission, told, deps)
     },
@@ -74,15 +86,23 @@ export const runRoutes: readonly Route[] = [
     headers: idempotencyHeader,
     body: jsonBody(createRunBodySchema, { optional: true }),
     answers: { 202: submitted },
-    errors: ['NOT_FOUND_DAG', 'VALIDATION_DATASET_MISSING', 'CONFLICT_IDEMPOTENCY_KEY', 'LIMIT_OPEN_RUNS'],
+    errors: [
+      'NOT_FOUND_DAG',
+      'NOT_FOUND_POOL',
+      'VALIDATION_DATASET_MISSING',
+      'CONFLICT_IDEMPOTENCY_KEY',
+      'LIMIT_OPEN_RUNS',
+    ],
     takesWork: true,
     async handle({ params, body, headers, caller }, deps) {
       const idempotencyKey = idempotencyKeyOf(headers)
       const { version } = body
+      const { pool, priority } = body
+      await requirePool(pool, deps.store)
       const dag = await findDag({ idOrName: params.id, ...(version === undefined ? {} : { version }) }, deps)
       const submittedBy = nameOf(caller)
       return submit(
-        { dag, idempotencyKey, isVersionExplicit: version !== undefined, submittedBy },
+        { dag, idempotencyKey, isVersionExplicit: version !== undefined, submittedBy, pool, priority },
         { warnings: [] },
         deps,
       )
