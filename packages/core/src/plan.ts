@@ -1,5 +1,5 @@
 import type { JsonObject, JsonValue } from './json.ts'
-import type { PoolChoice } from './pool.ts'
+import type { PoolChoice } from './pool-choice.ts'
 import type { RetryPolicy } from './retry-policy.ts'
 import type { Parameter, ParameterType, Reference } from './run-context.ts'
 import type { Template } from './template.ts'

@@ -19,6 +19,7 @@ import { documentScheduleLine } from '../output/schedule-tables.ts'
 import { renderTable } from '../output/table.ts'
 import { withPage, type PageFlags } from './page-options.ts'
 import { paramOption, type ParamFlags } from './param-option.ts'
+import { poolOption, priorityOption } from './pool-options.ts'
 import { readInput } from './read-input.ts'
 import { selectionOf, withSelection, type SelectionFlags } from './selection-options.ts'
 import { showSubmittedRun, wholeNumber } from './runs.ts'
@@ -30,6 +31,8 @@ interface VersionFlags extends RemoteFlags {
 interface RunFlags extends VersionFlags, ParamFlags, SelectionFlags {
   readonly watch?: boolean
   readonly idempotencyKey?: string
+  readonly pool?: string
+  readonly priority?: number
 }
 
 const dagArgument = ['<dag>', 'name or id of the DAG'] as const
@@ -118,6 +121,8 @@ export const dagCommands: AddCommands = (program, cli) => {
     .option('--version <number>', 'an earlier version (default: the newest)', wholeNumber)
     .option('-w, --watch', 'follow the run to its end; exit code 1 when it does not succeed')
     .addOption(paramOption())
+    .addOption(poolOption())
+    .addOption(priorityOption())
     .option('--idempotency-key <key>', 'makes a repeated submission safe')
     .action(async (name: string, flags: RunFlags) => {
       const client = await connect(flags)
@@ -129,7 +134,7 @@ export const dagCommands: AddCommands = (program, cli) => {
       }
       const submitted = await client.post(`${pathOf(name)}/runs`, submittedRunSchema, {
         idempotencyKey: flags.idempotencyKey,
-        body,
+body: { ...body, pool: flags.pool, priority: flags.priority },
       })
       await showSubmittedRun(client, submitted, cli, flags)
     })

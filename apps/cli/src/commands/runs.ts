@@ -20,6 +20,7 @@ import { contextLines, failureLines, operatorTable, runHeadline, runListTable } 
 import { documentScheduleLine } from '../output/schedule-tables.ts'
 import { followRun } from '../watch/watch-run.ts'
 import { paramOption, type ParamFlags } from './param-option.ts'
+import { poolOption, priorityOption } from './pool-options.ts'
 import { readInput } from './read-input.ts'
 import { selectionOf, withSelection, type SelectionFlags } from './selection-options.ts'
 
@@ -27,6 +28,8 @@ interface RunFlags extends RemoteFlags, ParamFlags, SelectionFlags {
   readonly watch?: boolean
   readonly name?: string
   readonly idempotencyKey?: string
+  readonly pool?: string
+  readonly priority?: number
 }
 
 interface ListFlags extends RemoteFlags {
@@ -53,6 +56,8 @@ export const runCommands: AddCommands = (program, cli) => {
     .option('-w, --watch', 'follow the run to its end; exit code 1 when it does not succeed')
     .addOption(paramOption())
     .option('--name <name>', "name of the DAG (default: the document's own)")
+    .addOption(poolOption())
+    .addOption(priorityOption())
     .option('--idempotency-key <key>', 'makes a repeated submission safe')
     .action(async (file: string, flags: RunFlags) => {
       const client = await connect(flags)
@@ -70,7 +75,7 @@ export const runCommands: AddCommands = (program, cli) => {
       const submitted = await aboutFile(
         file,
         client.post('/api/v1/runs', submittedRunSchema, {
-          query,
+query: { ...query, pool: flags.pool, priority: flags.priority },
           idempotencyKey: flags.idempotencyKey,
           content,
         }),

@@ -40,6 +40,8 @@ export function runView(run: RunRecord, attempts: readonly AttemptRecord[]): Run
   return {
     ...runSummaryView(run),
     ...(run.head.context && { context: run.head.context }),
+    pool: run.head.pool ?? run.plan.pool,
+    priority: run.head.priority ?? run.plan.priority,
     operators: run.plan.operators.flatMap((operator) => {
       const task = run.tasks[operator.ordinal]
       if (task === undefined) return []

@@ -14,6 +14,7 @@ import { type DagLimits, defaultDagLimits } from './limits.ts'
 import type { Problem } from './problem.ts'
 import { ProblemList } from './problem-list.ts'
 import { cachedOperators } from './read-cache.ts'
+import { withPools } from './read-pools.ts'
 import { readShape } from './read-shape.ts'
 import { readYaml } from './yaml/read-yaml.ts'
 
@@ -83,7 +84,7 @@ export function checkDagDocument(source: string, options: CheckDagOptions): DagP
   checkAlways(edges.edges, problems)
   checkGraph(operators, { edges: allEdges, spokenFor: edges.spokenFor }, problems)
   if (problems.hasErrors) return refused()
-  const plan = compilePlan(operators, inputs, allEdges, cached)
+  const plan = withPools(compilePlan(operators, inputs, allEdges, cached), shape.pools)
   return {
     ok: true,
     document: root.value as DagDocument,

@@ -15,8 +15,8 @@ export interface KnownKeys {
 export const dependencyKeys = ['depends_on', 'dependsOn', 'dependencies', 'needs'] as const
 
 export const documentKeys: KnownKeys = {
-  used: ['dag', 'name', 'params', 'parameters', 'schedule', 'timezone', 'tz', 'cache', 'max_active_runs'],
-  ignored: ['pool', 'priority'],
+  used: ['dag', 'name', 'params', 'parameters', 'schedule', 'timezone', 'tz', 'cache', 'max_active_runs', 'pool', 'priority'],
+  ignored: [],
   unsupported: [],
 }
 
@@ -30,8 +30,10 @@ export const dagKeys: KnownKeys = {
     'cache',
     'schedule',
     'max_active_runs',
+    'pool',
+    'priority',
   ],
-  ignored: ['pool', 'priority'],
+  ignored: [],
   unsupported: [],
 }
 
@@ -56,8 +58,10 @@ export const operatorKeys: KnownKeys = {
     'args',
     'kwargs',
     'queue',
+    'pool',
+    'priority',
   ],
-  ignored: ['resources', 'pool', 'priority'],
+  ignored: ['resources'],
   unsupported: [],
 }
 

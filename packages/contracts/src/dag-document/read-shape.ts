@@ -9,6 +9,7 @@ import type { ProblemList } from './problem-list.ts'
 import { readCache } from './read-cache.ts'
 import { readMaxActiveRuns } from './read-max-active-runs.ts'
 import { readOperatorList } from './read-operator-list.ts'
+import { readPools, type PoolChoices } from './read-pools.ts'
 import { readSchedule } from './read-schedule.ts'
 import type { YamlEntry, YamlMapping, YamlNode } from './yaml/yaml-tree.ts'
 
@@ -23,6 +24,7 @@ export interface DagShape {
   /** Operator id → its path in operator_list, in the order of the list; without a list, all described operators. */
   readonly listed: ReadonlyMap<string, DocumentPath>
   readonly details: ReadonlyMap<string, YamlEntry>
+  readonly pools: PoolChoices
   readonly hasDetails: boolean
   /** Whether operators that say nothing themselves use the cache. */
   readonly cache: boolean
@@ -66,6 +68,7 @@ export function readShape(root: YamlNode, limits: DagLimits, problems: ProblemLi
     maxActiveRuns: readMaxActiveRuns(setting('max_active_runs'), problems),
     listed: list ?? describedOperators(details ?? nothing),
     details: details ?? nothing,
+    pools: readPools(document, dag, details ?? nothing, problems),
     hasDetails: details !== null,
     cache: readCache(setting('cache'), problems),
     rels: isEmptySection(dag, 'operator_rels')

@@ -15,6 +15,7 @@ import {
 import { givenParametersSchema, runContextField } from './run-context.ts'
 import { selectionFields } from './run-plans.ts'
 import { documentScheduleField } from './schedules.ts'
+import { poolChoiceFields } from './pools.ts'
 import { named } from './schema-registry.ts'
 
 const runFields = {
@@ -162,6 +163,8 @@ export const runSchema = named(
     submitted_by: submitterField,
     context: runContextField,
     operators: z.array(operatorTaskSchema),
+    pool: z.string().optional().describe('Its scheduling pool, if its submission or document names one.'),
+    priority: z.number().int().optional().describe('Its head start in seconds, if it has one.'),
   }),
 )
 export type RunView = z.output<typeof runSchema>
@@ -169,6 +172,7 @@ export type RunView = z.output<typeof runSchema>
 export const createRunBodySchema = named(
   'CreateRunBody',
   z.strictObject({
+    ...poolChoiceFields,
     version: z.number().int().positive().optional().describe('DAG version to run; the newest when left out.'),
     parameters: givenParametersSchema.optional(),
     ...selectionFields,

@@ -1,6 +1,7 @@
 import {
   createRunBodySchema,
   parametersQueryField,
+  poolChoiceQuery,
   runPageSchema,
   runSchema,
   runsQuerySchema,
@@ -14,6 +15,7 @@ import type { RunSummary } from '@celeriac/core'
 import type { z } from 'zod'
 import { nameOf } from '../../accounts/caller.ts'
 import { registerDocument } from '../../dags/register-document.ts'
+import { requirePool } from '../../pools/require-pool.ts'
 import { runNotFound } from '../change-run.ts'
 import { submitSelection } from '../partial/submit-selection.ts'
 import { selectionOf } from '../partial/views.ts'
@@ -42,7 +44,7 @@ export const runRoutes: readonly Route[] = [
     summary: 'Registers a DAG document and runs it.',
     access: 'editor',
     audit: { action: 'run.submit', target: (_params, { id }) => id, details: scheduleChanged },
-    query: dagNameQuery.extend({ parameters: parametersQueryField, ...selectionQueryFields }),
+    query: dagNameQuery.extend({ parameters: parametersQueryField, ...selectionQueryFields, ...poolChoiceQuery }),
     headers: idempotencyHeader,
     body: documentBody,
     answers: { 202: submitted },
@@ -56,10 +58,13 @@ export const runRoutes: readonly Route[] = [
       'LIMIT_OPEN_RUNS',
       'LIMIT_DOCUMENTS',
       ...selectionErrors,
+      'NOT_FOUND_POOL',
     ],
     takesWork: true,
     async handle({ query, body, headers, caller }, deps) {
       const idempotencyKey = idempotencyKeyOf(headers)
+      const { pool, priority } = query
+      await requirePool(pool, deps.store)
       const { version, warnings, schedule } = await registerDocument(body, query.name, deps, {
         idempotencyKey,
         baseVersion: query.base_version,
@@ -71,6 +76,7 @@ export const runRoutes: readonly Route[] = [
         isVersionExplicit: true,
         parameters: query.parameters,
         submittedBy,
+pool, priority,
       }
       const told = { warnings, schedule: schedule ? documentScheduleView(schedule) : null }
       return submit(submission, query, told, deps)
@@ -90,6 +96,7 @@ export const runRoutes: readonly Route[] = [
     answers: { 202: submitted },
     errors: [
       'NOT_FOUND_DAG',
+'NOT_FOUND_POOL',
       'VALIDATION_DATASET_MISSING',
       'VALIDATION_PARAMETERS_INVALID',
       'CONFLICT_IDEMPOTENCY_KEY',
@@ -100,6 +107,8 @@ export const runRoutes: readonly Route[] = [
     async handle({ params, body, headers, caller }, deps) {
       const idempotencyKey = idempotencyKeyOf(headers)
       const { version } = body
+      const { pool, priority } = body
+      await requirePool(pool, deps.store)
       const dag = await findDag({ idOrName: params.id, ...(version === undefined ? {} : { version }) }, deps)
       const submittedBy = nameOf(caller)
       return submit(
@@ -108,7 +117,7 @@ export const runRoutes: readonly Route[] = [
           idempotencyKey,
           isVersionExplicit: version !== undefined,
           parameters: body.parameters,
-          submittedBy,
+          submittedBy, pool, priority,
         },
         body,
         { warnings: [] },
