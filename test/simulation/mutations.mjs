@@ -142,6 +142,18 @@ export const mutations = [
     points: { 'hand-over-acks-first': ackFirst },
   },
   {
+    name: 'assignment-not-leased',
+    what: 'a worker runs an assigned attempt without a lease',
+    seed: 1,
+    points: { 'assignment-not-leased': { before: () => 'return this.#execute()' } },
+  },
+  {
+    name: 'declined-forgotten',
+    what: 'an attempt that its worker has declined is not placed again',
+    seed: 1,
+    points: { 'declined-forgotten': skip },
+  },
+  {
     name: 'result-acked-first',
     what: 'a worker acks a task before the broker has its result',
     seed: 3,

@@ -11,6 +11,7 @@ import {
   type ConfigOf,
 } from '@celeriac/runtime'
 import { availableParallelism } from 'node:os'
+import { placementSettings } from './placement-settings.ts'
 import { plainTaskSettings } from './plain-task-settings.ts'
 
 /** RabbitMQ's `consumer_timeout`, unless its operator changed it. */
@@ -46,6 +47,7 @@ export const workerConfigSchema = {
     default: availableParallelism() * 2,
     description: 'Attempts at a time, and Python processes (-c); default: CPUs × 2.',
   }),
+  ...placementSettings,
   name: optionalSetting({
     type: textSetting(),
     env: 'CELERIAC_WORKER_NAME',

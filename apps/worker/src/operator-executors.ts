@@ -1,5 +1,5 @@
 import type { Topology } from '@celeriac/broker'
-import type { Clock, Executor } from '@celeriac/core'
+import type { Clock, Executor, JsonObject } from '@celeriac/core'
 import {
   createDcExecutor,
   createLocalExecutor,
@@ -48,6 +48,7 @@ export async function operatorExecutors(
     readonly logger: Logger
     readonly clock: Clock
     readonly metrics: MetricsRegistry
+    readonly host?: JsonObject | undefined
   },
 ): Promise<OperatorExecutors> {
   // A worker of plain tasks alone needs no Python.
@@ -62,6 +63,7 @@ export async function operatorExecutors(
     createLocalExecutor({
       name,
       python,
+      host: parts.host,
       poolSize: concurrency,
       logger,
       clock,

@@ -156,6 +156,10 @@ function refuseUnusableNames(ownExecutors: readonly string[], { prefix, queues, 
   })
 }
 
+/** Names the private queue through which a worker is assigned operators. */
+export const workerQueue = ({ prefix }: Topology, worker: string): string =>
+  `${prefix}celeriac.worker.${worker}`
+
 /** A queue that every service asserts cannot be deleted. */
 export const fixedQueue = (queue: string): AppError =>
   new AppError('CONFIG_INVALID', 'the queue belongs to the fixed topology and cannot be deleted', {

@@ -67,3 +67,5 @@ export type { DocumentSchedule, ScheduleSettingsInput } from './schedule/documen
 export { dueTimesOf } from './schedule/due-times.ts'
 export { catchUpKinds, scheduleDefaults } from './schedule/schedule-settings.ts'
 export { scheduleSpecSchema, storedScheduleSpecSchema, type ScheduleSpec } from './schedule/schedule-spec.ts'
+export * from './messages/placement.ts'
+export * from './quantities.ts'

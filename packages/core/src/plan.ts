@@ -1,4 +1,5 @@
 import type { JsonObject, JsonValue } from './json.ts'
+import type { Resources } from './placement/resources.ts'
 import type { RetryPolicy } from './retry-policy.ts'
 import type { TriggerRule } from './trigger-rules.ts'
 
@@ -33,6 +34,8 @@ export interface PlanOperator {
   readonly executor: string
   /** Present when an operator of the executor `dc` names its compute platform. */
   readonly platform?: string
+  /** Present when the operator asks its worker for resources or labels. */
+  readonly resources?: Resources
   readonly params: JsonObject
   readonly inputs: readonly PlanInput[]
   /** Distinct upstream and downstream operators, ascending. */

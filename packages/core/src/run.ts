@@ -12,10 +12,17 @@ export interface TaskFailure {
   readonly details?: JsonObject
 }
 
+/** Where a worker is. */
+export type Site = { readonly worker: string; readonly host: string; readonly zone: string | null }
+
+/** A copy of an artifact on the disk of a host. It is a hint: the copy may be gone, and the store has the original. */
+export type HeldCopy = Site & { readonly bytes: number }
+
 export interface ArtifactRef {
   readonly type: 'Table' | 'Model' | 'Transform' | 'Report' | 'Deployment'
   readonly uri: string
   readonly rows?: number
+  readonly held?: HeldCopy
 }
 
 /** What a plain task returned. */

@@ -11,5 +11,6 @@ export const operatorTaskOf = (attempt: OperatorAttempt): JsonObject => ({
   output_prefix: attempt.outputPrefix,
   artifact_root: attempt.artifactRoot,
   datasets: attempt.datasets,
+  ...(attempt.grant && { grant: { milli_cpu: attempt.grant.milliCpu, gpus: attempt.grant.gpus } }),
   ...(attempt.spark === undefined ? {} : { spark: attempt.spark }),
 })

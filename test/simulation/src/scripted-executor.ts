@@ -1,4 +1,5 @@
 import type {
+  ArtifactRef,
   AttemptHandle,
   AttemptListener,
   AttemptOutcome,
@@ -28,6 +29,7 @@ export interface ScriptedExecutorOptions {
   readonly seed: number
   readonly now: () => number
   readonly poisonChance: number
+  readonly held: () => Pick<ArtifactRef, 'held'>
   /** An attempt kills the process that it runs in. */
   readonly onPoisoned: () => void
 }
@@ -84,7 +86,7 @@ export class ScriptedExecutor implements Executor {
         resolve(outcome)
       }
       process.after(script.durationMs, 'execution', () => {
-        const [how, outcome] = endOf(script.end, execution)
+        const [how, outcome] = endOf(script.end, execution, this.#options.held())
         end(how, outcome)
       })
       if (timeLimitS !== null)
@@ -116,9 +118,13 @@ export class ScriptedExecutor implements Executor {
   }
 }
 
-function endOf(end: Script['end'], { number, attempt }: Execution): [Execution['end'], AttemptOutcome] {
+function endOf(
+  end: Script['end'],
+  { number, attempt }: Execution,
+  held: Pick<ArtifactRef, 'held'>,
+): [Execution['end'], AttemptOutcome] {
   const result = {
-    outputs: { '0': { type: 'Table', uri: `${attempt.outputPrefix}/${number}` } },
+    outputs: { '0': { type: 'Table', uri: `${attempt.outputPrefix}/${number}`, ...held } },
     metrics: { execution: number },
     compat: [],
   } as const

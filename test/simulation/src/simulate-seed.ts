@@ -30,7 +30,7 @@ const aftermathMs = 25_000
 export async function simulateSeed(seed: number, { story }: SeedOptions = {}): Promise<SeedResult> {
   const world = new World(seed, story ?? (() => {}), story !== undefined)
   const { loop, watch, weather, database, executions } = world
-  const users = new Users(world, drawWorkload(seed))
+  const users = new Users(world, world.sites.withDemands(drawWorkload(seed)))
   const faults = new Faults(world)
   world.tell(() => `weather ${JSON.stringify({ ...weather, faults: [...weather.faults] })}`)
   for (const machine of world.machines) machine.start(world.random.between(0, 500))

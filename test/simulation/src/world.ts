@@ -12,6 +12,7 @@ import { ScriptedExecutor } from './scripted-executor.ts'
 import { SimBroker } from './sim-broker.ts'
 import type { Network } from './sim-connection.ts'
 import { epochMs, type SimProcess } from './sim-process.ts'
+import { Sites } from './sites.ts'
 import { MemoryDatabase } from './store/memory-database.ts'
 import { createSimStore } from './store/sim-store.ts'
 import { simLogger } from './sim-logger.ts'
@@ -25,6 +26,7 @@ export class World {
   readonly seed: number
   readonly random: Random
   readonly weather: Weather
+  readonly sites: Sites
   readonly loop: EventLoop
   readonly database: MemoryDatabase
   readonly executions = new Executions()
@@ -45,6 +47,7 @@ export class World {
     this.seed = seed
     this.random = new Random(seed, 1)
     this.weather = drawWeather(new Random(seed, 2))
+    this.sites = new Sites(seed)
     this.loop = new EventLoop(this.random)
     this.isFaulty = this.weather.faultyMs > 0
     this.tell = isTold ? (what) => story(this.loop.now, what()) : () => {}
@@ -66,7 +69,11 @@ export class World {
       isCalm: !this.isFaulty,
       tell: this.tell,
     })
-    this.executions.onBegin = (execution) => this.watch.onExecution(execution)
+    this.executions.onBegin = (execution) => {
+      this.watch.onExecution(execution)
+      if (this.sites.isOvercommitted(execution.process, this.executions.running()))
+        this.watch.fail('never_overcommitted', `${execution.process} runs more than it has declared`)
+    }
     const machines = (
       name: string,
       count: number,
@@ -153,6 +160,7 @@ export class World {
     settings: { readonly keepsName: boolean } & FleetSettings,
   ): Parts {
     const { keepsName, ...rest } = settings
+    const nodeName = `${keepsName ? machine.name : process.name}@sim`
     const broker = this.connect(process)
     const program = createWorker({
       process,
@@ -164,10 +172,11 @@ export class World {
         executions: this.executions,
         seed: this.seed,
         now: () => this.loop.now,
+        held: () => this.sites.heldBy(machine.name, nodeName),
         poisonChance: this.weather.poisonChance,
         onPoisoned: () => machine.crash(this.random.between(50, 300)),
       }),
-      settings: { ...rest, nodeName: `${keepsName ? machine.name : process.name}@sim` },
+      settings: { ...rest, nodeName, ...this.sites.placementOf(machine.name) },
     })
     return { broker, program }
   }

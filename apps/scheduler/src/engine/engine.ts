@@ -21,6 +21,7 @@ import type { EngineLoad } from './metrics.ts'
 import { DatabaseWatch } from './partitions/database-watch.ts'
 import { Ownership } from './partitions/ownership.ts'
 import { Partitions } from './partitions/partitions.ts'
+import { Placement } from './placement/placement.ts'
 import { RunCache } from './runs/run-cache.ts'
 import { Runs } from './runs/runs.ts'
 import { SetAside } from './runs/set-aside.ts'
@@ -32,9 +33,12 @@ export class Engine {
   readonly #batches: BatchLoop
 
   constructor(deps: EngineDeps) {
+    const inbox = new Inbox(deps.clock, () => this.#batches.wake())
+    const cache = new RunCache()
     this.#state = {
       ...deps,
-      inbox: new Inbox(deps.clock, () => this.#batches.wake()),
+      inbox,
+      placement: new Placement({ inbox, cache, ...deps }),
       database: new DatabaseWatch({
         ...deps,
         ping: () => deps.store.ping(),
@@ -42,7 +46,7 @@ export class Engine {
         onBack: () => this.#partitions.resume(),
       }),
       ownership: new Ownership(),
-      cache: new RunCache(),
+      cache,
       setAside: new SetAside(deps),
     }
     this.#runs = new Runs(this.#state)
@@ -53,6 +57,10 @@ export class Engine {
   /** The partitions that this scheduler owns now. */
   get partitions(): number[] {
     return this.#state.ownership.owned()
+  }
+
+  get offers(): Placement['offers'] {
+    return this.#state.placement.offers
   }
 
   get load(): EngineLoad {
@@ -79,12 +87,14 @@ export class Engine {
     return this.#partitions.ownerOf(partition)
   }
 
-  /** Renews the leases of the attempts that a heartbeat lists. */
+  /** Renews the leases of the attempts that a heartbeat lists, and notes what its worker offers. */
   workerHeard(event: WorkerEvent): void {
     this.#runs.leases.heard(event)
+    this.#state.placement.heard(event)
   }
 
   async start(): Promise<void> {
+    this.#state.placement.start()
     await this.#partitions.start()
     this.#runs.leases.start()
     // Behind a broker inside this process there is no peer that could take over.
@@ -94,6 +104,7 @@ export class Engine {
   /** Stops consuming and finishes the batch in progress with what it publishes. It may be called twice, or first. */
   async stop(): Promise<void> {
     this.#runs.stop()
+    this.#state.placement.stop()
     await this.#state.database.stop()
     await this.#partitions.stop()
     await this.#batches.stop()

@@ -5,6 +5,7 @@ import type { ExplainView } from './gather-facts.ts'
 /** What explanations ask an engine for. */
 export interface EngineView {
   readonly partitions: readonly number[]
+  readonly offers?: ExplainView['offers']
   readonly load: {
     readonly backlog: number
     readonly oldestEventAt: Instant | null
@@ -35,6 +36,7 @@ export const explainView = (parts: {
     leaseOf: (attemptId) => workers.leaseOf(attemptId),
     consumersOf: (queue) => workers.consumersOf(queue).map(({ name }) => name),
     workerSeenAt: (worker) => workers.seenAt(worker),
+    offers: engine.offers,
     canHear: () => workers.isListening,
   }
 }

@@ -1,5 +1,6 @@
 import { isFinalTaskState, type FinalOperatorTaskState, type OperatorTaskState } from '@celeriac/core'
 import { explainEnd } from './explain-end.ts'
+import { explainPlacement } from './explain-placement.ts'
 import { nextOf, runReasons } from './explain-run.ts'
 import { explainRunning } from './explain-running.ts'
 import { reason, type Reason, type TaskExplanation } from './explanation.ts'
@@ -206,7 +207,7 @@ const byState: Readonly<
   Record<Exclude<OperatorTaskState, FinalOperatorTaskState>, (subject: Subject) => Told>
 > = {
   pending: explainPending,
-  ready: explainReady,
+  ready: (subject) => explainPlacement(subject) ?? explainReady(subject),
   queued: explainQueued,
   running: explainRunning,
   retry_wait: explainRetryWait,

@@ -8,6 +8,7 @@ import type {
   QueueDepth,
   RunRecord,
 } from '@celeriac/core'
+import type { Offers } from '../engine/placement/offers.ts'
 import type { Reason } from './explanation.ts'
 
 /** Who owns the run's partition, as this scheduler sees it. */
@@ -54,6 +55,8 @@ export interface Facts {
   readonly workerSeenAt: (worker: string) => Instant | null
   /** False while heartbeats cannot arrive: the silence of a worker says nothing then. */
   readonly canHear: boolean
+  /** What the workers offer that declare resources or keep copies. */
+  readonly offers?: Pick<Offers, 'serving' | 'isDeclared'> | undefined
 }
 
 /** An operator task within the facts about its run. */

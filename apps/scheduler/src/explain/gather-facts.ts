@@ -21,6 +21,7 @@ export interface ExplainView {
   readonly consumersOf: (queue: string) => readonly string[]
   readonly workerSeenAt: (worker: string) => Instant | null
   readonly canHear: () => boolean
+  readonly offers?: Facts['offers']
 }
 
 export interface GatherDeps {
@@ -69,6 +70,7 @@ export async function gatherFacts(
     consumersOf: view.consumersOf,
     leaseOf: view.leaseOf,
     workerSeenAt: view.workerSeenAt,
+    offers: view.offers,
     canHear: view.canHear(),
   }
 }

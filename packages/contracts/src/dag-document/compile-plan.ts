@@ -24,6 +24,7 @@ export function compilePlan(
       ...(operator.task === null ? {} : { task: operator.task }),
       executor: operator.executor,
       ...(operator.platform === null ? {} : { platform: operator.platform }),
+      ...(operator.resources && { resources: operator.resources }),
       params: operator.params,
       inputs: inputs.get(operator) ?? [],
       upstream: upstream[ordinal] ?? [],

@@ -44,6 +44,7 @@ export const operatorKeys: KnownKeys = {
     'params',
     'executor',
     'platform',
+    'resources',
     'retries',
     'retry_delay',
     'timeout',
@@ -54,7 +55,7 @@ export const operatorKeys: KnownKeys = {
     'kwargs',
     'queue',
   ],
-  ignored: ['cache', 'resources', 'pool', 'priority'],
+  ignored: ['cache', 'pool', 'priority'],
   unsupported: ['when'],
 }
 

@@ -2,6 +2,7 @@ import type { JsonObject, OperatorAttempt } from '@celeriac/core'
 import { z } from 'zod'
 import { jsonObject, parseWith } from './json-body.ts'
 import { operatorTaskName } from './names.ts'
+import { optionalResourcesSchema, resourcesJson, resourcesOfJson } from './placement.ts'
 import type { TaskMessage } from './task-message.ts'
 import { requireKnownVersion, versionHeader, writtenVersion } from './versions.ts'
 
@@ -18,6 +19,7 @@ const kwargsSchema = z.object({
   output_prefix: z.string().min(1),
   artifact_root: z.string().min(1),
   datasets: jsonObject.default({}),
+  resources: optionalResourcesSchema,
   platform: z.string().min(1).optional(),
   work_key: z.string().min(1).optional(),
 })
@@ -37,6 +39,7 @@ export function operatorTaskMessage(
     output_prefix: attempt.outputPrefix,
     artifact_root: attempt.artifactRoot,
     datasets: attempt.datasets,
+    ...(attempt.resources && { resources: resourcesJson(attempt.resources) }),
     ...(attempt.platform === undefined ? {} : { platform: attempt.platform }),
     ...(attempt.workKey === undefined ? {} : { work_key: attempt.workKey }),
   }
@@ -75,6 +78,7 @@ export function operatorAttemptOf(message: TaskMessage): OperatorAttempt {
     datasets: kwargs.datasets,
     softTimeLimitS: message.timelimit[1],
     timeLimitS: message.timelimit[0],
+    ...(kwargs.resources && { resources: resourcesOfJson(kwargs.resources) }),
     ...(kwargs.platform === undefined ? {} : { platform: kwargs.platform }),
     ...(kwargs.work_key === undefined ? {} : { workKey: kwargs.work_key }),
   }

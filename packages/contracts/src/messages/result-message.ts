@@ -12,6 +12,7 @@ import {
 import { z } from 'zod'
 import { decodePythonJson, encodeJson, jsonObject, parseWith } from './json-body.ts'
 import { celeryStates, returnedState } from './names.ts'
+import { heldCopySchema } from './placement.ts'
 import { plainTaskEvent } from './plain-task-result.ts'
 import { failureOf } from './result-failure.ts'
 import {
@@ -30,6 +31,7 @@ const artifactSchema = z.object({
   type: z.enum(['Table', 'Model', 'Transform', 'Report', 'Deployment']),
   uri: z.string().min(1),
   rows: z.number().int().nonnegative().optional(),
+  held: heldCopySchema.optional(),
 })
 
 /** An operator returns this, and it is also the `result` of its SUCCESS message. */

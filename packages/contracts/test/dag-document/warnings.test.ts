@@ -38,7 +38,6 @@ test('what is not acted upon yet is kept, with a warning', () => {
     'ignored_key 1:1 pool',
     'ignored_key 2:1 priority',
     'ignored_key 10:7 dag.operator_details.read.cache',
-    'ignored_key 11:7 dag.operator_details.read.resources',
   ])
   expect(parsed(source).document).toMatchObject({ pool: 'night', priority: 5 })
 })

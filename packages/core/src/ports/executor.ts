@@ -1,4 +1,5 @@
 import type { JsonObject, JsonValue } from '../json.ts'
+import type { Resources } from '../placement/resources.ts'
 import type { TaskFailure, TaskProgress, TaskResult } from '../run.ts'
 
 /** An attempt of an operator task, as a worker hands it to an executor: kwargs of `celeriac.run_operator`. */
@@ -19,6 +20,10 @@ export interface OperatorAttempt {
   readonly timeLimitS: number | null
   /** The compute platform that the operator names. Without it the executor `dc` chooses one. */
   readonly platform?: string
+  /** What the operator asks of its worker. */
+  readonly resources?: Resources
+  /** A worker that declares resources adds it; it is in no message. */
+  readonly grant?: ResourceGrant
   /**
    * Set for the executor `dc`. Attempts of an operator task share it when one only replaces another whose worker went
    * away, so the later one may adopt the job of the earlier one. A retry and a rerun have another key.
@@ -26,6 +31,12 @@ export interface OperatorAttempt {
   readonly workKey?: string
   /** The Spark Connect session that Python is to use. A worker adds it; it is in no message. */
   readonly spark?: JsonObject
+}
+
+/** What a worker has set aside for one attempt. No other attempt has these GPUs while it runs. */
+export interface ResourceGrant {
+  readonly milliCpu: number
+  readonly gpus: readonly string[]
 }
 
 export type AttemptOutcome =

@@ -90,6 +90,7 @@ export type RequestFrame =
       readonly delivery_id: string
       readonly task: object
       readonly soft_time_limit_s: number | null
+      readonly host?: object | undefined
       readonly memory_limit_bytes: number | null
     }
   | {

@@ -1,4 +1,4 @@
-import { isAppError } from '@celeriac/core'
+import { isAppError, type JsonObject } from '@celeriac/core'
 import { Attempt, type AttemptOptions } from '../attempts.ts'
 import { operatorTaskOf } from '../operator-task.ts'
 import { LogBudget } from './log-budget.ts'
@@ -9,6 +9,7 @@ import type { PythonPool } from './python-pool.ts'
 interface LocalAttemptOptions extends AttemptOptions {
   readonly deliveryId: string
   readonly pool: PythonPool
+  readonly host: JsonObject | undefined
   readonly memoryBytes: number | null
 }
 
@@ -44,6 +45,7 @@ export class LocalAttempt extends Attempt<LocalAttemptOptions> {
           task: operatorTaskOf(attempt),
           soft_time_limit_s: attempt.softTimeLimitS,
           memory_limit_bytes: memoryBytes,
+          host: this.options.host,
         },
         logs: {
           budget: new LogBudget(logs, clock),

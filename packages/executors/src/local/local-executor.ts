@@ -1,4 +1,11 @@
-import type { AttemptHandle, AttemptListener, Clock, Executor, OperatorAttempt } from '@celeriac/core'
+import type {
+  AttemptHandle,
+  AttemptListener,
+  Clock,
+  Executor,
+  JsonObject,
+  OperatorAttempt,
+} from '@celeriac/core'
 import { systemClock, type Logger, type MetricsRegistry } from '@celeriac/runtime'
 import { availableParallelism } from 'node:os'
 import { Attempts } from '../attempts.ts'
@@ -32,6 +39,8 @@ export interface LocalExecutorOptions {
   /** Name of the executor. @default 'local' */
   readonly name?: string
   readonly python: PythonCommand
+  /** Tells Python where this host keeps copies of tables, and whether its GPUs are shared out. */
+  readonly host?: JsonObject | undefined
   /** The number of Python processes. @default CPUs × 2 */
   readonly poolSize?: number
   readonly logger: Logger
@@ -82,6 +91,7 @@ export function createLocalExecutor(options: LocalExecutorOptions): LocalExecuto
       listener,
       deliveryId: `d${++deliveries}`,
       pool,
+      host: options.host,
       clock,
       memoryBytes: limits.memoryBytes,
       graceMs: limits.cancelGraceMs,

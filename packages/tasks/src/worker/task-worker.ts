@@ -111,6 +111,8 @@ class Worker implements TaskWorker {
     if (this.state !== 'starting') return
     this.state = 'running'
     this.#heartbeat.start()
+    const { assignments } = this.#consumers
+    if (assignments) assignments.onChange = () => void this.#heartbeat.tell('worker-heartbeat')
     this.#consumers.plain?.autoscaler?.start()
     const { concurrency } = this.#options
     this.#node.logger.info({ queues: this.#consumers.queues, concurrency }, 'worker started')
@@ -167,6 +169,7 @@ class Worker implements TaskWorker {
 
   async #stopListening(): Promise<void> {
     await this.#stopControl?.()
+    await this.#consumers.assignments?.stop()
     await this.#mingle.stop()
   }
 

@@ -11,6 +11,7 @@ export const invariants = {
   guarded: 'an attempt in flight has a ready row, a message, a delivery or a lease',
   leases_of_the_lost: 'a lease ends only when its worker was in trouble or has given it back',
   no_needless_execution: 'without faults an attempt runs once, also when partitions change hands',
+  never_overcommitted: 'a worker runs no more than it has declared, and gives a GPU to one attempt',
   heads_follow_tasks: 'a run is final exactly when all of its operator tasks are',
   cancel_is_heard: 'a cancel that was accepted is taken up, and ends what runs',
   rerun_is_heard: 'a rerun that was accepted happens, once',

@@ -46,6 +46,7 @@ export function attemptMessage(run: Run, ordinal: number, deps: EngineDeps): Out
       artifactRoot: artifacts.root,
       datasets,
       ...limits,
+      ...(operator.resources && { resources: operator.resources }),
       ...(operator.platform === undefined ? {} : { platform: operator.platform }),
       // The version of the head stays the same from the start of a run, or of a rerun, until it is cancelled or ends.
       ...(operator.executor === 'dc' ? { workKey: `${run.head.version}.${state.retries}` } : {}),

@@ -122,6 +122,7 @@ export class Outbox {
   /** A task that can never be sent fails alone, so that it does not hold up the tasks of other runs. */
   #encode(task: ReadyAttempt): Dispatch | null {
     try {
+      if (this.#state.placement.takes(task.run, task.ordinal)) return null
       const message = attemptMessage(task.run, task.ordinal, this.#state)
       return message === null ? null : { task, message }
     } catch (error) {

@@ -24,7 +24,9 @@ export class Partitions {
         inbox.add({ kind: 'delivery', partition, delivery, term: ownership.termOf(partition) }),
       onLost: (partition) => this.#giveUpWithDeliveries(partition),
       // What was sent to a broker inside this process is gone with it, and is sent again in any case.
-      hasUnsettled: (partition) => broker.isDurable && cache.hasReady(partition),
+      hasUnsettled: (partition) =>
+        broker.isDurable &&
+        cache.hasReady(partition, (runId, ordinal) => state.placement.isSettled(runId, ordinal)),
       mayTakeUp: () => !runs.backpressure.isBehind(),
       setAside: () => setAside.size,
       onQueuedRuns: (runIds, isAll) => runs.takeUp(runIds, isAll),

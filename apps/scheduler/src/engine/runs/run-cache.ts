@@ -102,11 +102,14 @@ export class RunCache {
     if (shared !== undefined && --shared.users === 0) this.#plans.delete(key)
   }
 
-  /** Whether an operator task of the partition is `ready`, in memory or in the database. */
-  hasReady(partition: number): boolean {
-    for (const { run, storedTasks } of this.#runs.values())
+  /** Whether an operator task of the partition is `ready`, in memory or in the database, and not held back. */
+  hasReady(partition: number, isHeld: (runId: string, ordinal: number) => boolean): boolean {
+    for (const { run, storedTasks } of this.#runs.values()) {
+      const isReady = ({ state }: { readonly state: OperatorTaskState }, ordinal: number): boolean =>
+        state === 'ready' && !isHeld(run.head.id, ordinal)
       if (run.head.partition === partition && (run.tasks.some(isReady) || storedTasks.some(isReady)))
         return true
+    }
     return false
   }
 
@@ -123,5 +126,3 @@ export class RunCache {
     return shared.plan
   }
 }
-
-const isReady = ({ state }: { readonly state: OperatorTaskState }): boolean => state === 'ready'

@@ -15,6 +15,7 @@ import type { CheckedOperator } from './operator.ts'
 import { readOperatorSettings } from './operator-settings.ts'
 import { isPlainTask, readPlainTask, warnOfTaskKeys } from './read-plain-task.ts'
 import { readPlatform } from './read-platform.ts'
+import { readResources } from './read-resources.ts'
 
 export interface OperatorContext {
   readonly algorithms: AlgorithmCatalog
@@ -84,6 +85,7 @@ function checkOperator(
   const settings = readOperatorSettings(details, path, problems)
   if (isPlainTask(details)) {
     const task = readPlainTask(details, path, context.limits, problems)
+    readResources(details, path, plainTaskExecutor, problems)
     const platform = readPlatform(details, path, plainTaskExecutor, problems)
     return { ...unreadOperator, id, ordinal, path, ...settings, ...plainTaskParts, task, platform }
   }
@@ -107,6 +109,7 @@ function checkOperator(
     params,
     ...settings,
     executor,
+    resources: readResources(details, path, executor, problems),
     platform: readPlatform(details, path, executor, problems),
   }
 }
@@ -120,6 +123,7 @@ const unreadOperator = {
   algoName: '',
   executor: '',
   platform: null,
+  resources: null,
   params: {},
   triggerRule: 'all_success',
   retry: { max: 0, backoffMs: 0, backoffMaxMs: 0, jitter: false },

@@ -18,6 +18,7 @@ from ..operator_task import execute
 from ..serving import LoadedDeployments
 from . import descendants, limits
 from .frames import Connection, FrameTooLong, ProtocolError, encode
+from .host import Host
 
 SENTINEL = "\x00celeriac-end {}\n"
 COLLECT_AFTER_S = 0.05  # a task that ran longer may have left cycles worth collecting
@@ -95,6 +96,7 @@ class Child:
         delivery_id, memory_limit = frame["delivery_id"], frame.get("memory_limit_bytes")
         started = time.monotonic()
         reset_warnings()
+        host = Host(frame)
 
         def report(current: float, total: float, message: str) -> None:
             with self._signals.shielded_io():
@@ -105,7 +107,7 @@ class Child:
         answer: dict[str, Any]
         try:
             with self._signals.task(frame.get("soft_time_limit_s")), limits.memory(memory_limit):
-                result = execute(frame["task"], report, self._signals.shielded)
+                result = host.run(lambda: execute(frame["task"], report, self._signals.shielded))
             answer = {"status": "SUCCESS", "result": result}
         except limits.Quit:
             raise
@@ -113,7 +115,7 @@ class Child:
             answer = {"status": "FAILURE", "error": describe(error, memory_limit)}
             error.__traceback__ = None  # frees what the operator's frames hold
         # Libraries that keep processes for later, as joblib does, would find them gone: this one ends as well.
-        is_last = descendants.has_any() and descendants.end_all()
+        is_last = (descendants.has_any() and descendants.end_all()) or host.spoils_process()
         self._answer(delivery_id, {**answer, "is_last": is_last})
         if is_last:
             return False
