@@ -144,13 +144,13 @@ export const mutations = [
   {
     name: 'assignment-not-leased',
     what: 'a worker runs an assigned attempt without a lease',
-    seed: 1,
+    seed: 4,
     points: { 'assignment-not-leased': { before: () => 'return this.#execute()' } },
   },
   {
     name: 'declined-forgotten',
     what: 'an attempt that its worker has declined is not placed again',
-    seed: 1,
+    seed: 94,
     points: { 'declined-forgotten': skip },
   },
   {

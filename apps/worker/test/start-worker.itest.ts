@@ -237,8 +237,14 @@ test('an operator sees the GPUs that it has reserved, in a process that no later
   await writeFile(`${file}.json`, manifest.replace('algo_local_pass_through', 'algo_local_devices'))
   const body = 'ctx.pass_on(0, None); ctx.metric("sees " + os.environ["CUDA_VISIBLE_DEVICES"], os.getpid())'
   await writeFile(`${file}.py`, `import os\ndef run(ctx): ${body}\n`)
-  const { heard, send, anAttempt } = await setup({ algorithmsDir, gpus: 'device=2,5', concurrency: 1, queues: ['local'] })
-  const seen = () => heard.flatMap(({ event }) => (event.status === 'SUCCESS' ? Object.entries(event.result.metrics) : []))
+  const { heard, send, anAttempt } = await setup({
+    algorithmsDir,
+    gpus: 'device=2,5',
+    concurrency: 1,
+    queues: ['local'],
+  })
+  const seen = () =>
+    heard.flatMap(({ event }) => (event.status === 'SUCCESS' ? Object.entries(event.result.metrics) : []))
   await send({ ...anAttempt('algo_local_devices'), resources: { ...noResources, gpu: 2 } })
   await expect.poll(seen, { timeout: 60_000 }).toHaveLength(1)
   await send({ ...anAttempt('algo_local_devices'), attemptId: 'second' })

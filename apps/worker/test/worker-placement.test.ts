@@ -3,7 +3,8 @@ import { afterEach, expect, test, vi } from 'vitest'
 import { placementSettings } from '../src/placement-settings.ts'
 import { placementOf } from '../src/worker-placement.ts'
 
-const placed = async (flags: Record<string, string>) => placementOf(loadConfig(placementSettings, { flags }).config, 'w1')
+const placed = async (flags: Record<string, string>) =>
+  placementOf(loadConfig(placementSettings, { flags }).config, 'w1')
 afterEach(() => void vi.unstubAllEnvs())
 
 test('a worker offers nothing unless it is told to', async () => {
@@ -11,8 +12,18 @@ test('a worker offers nothing unless it is told to', async () => {
 })
 
 test('a worker offers what it is told to', async () => {
-  const placement = await placed({ cpus: '1.5', memory: '2GiB', gpus: 'device=0,3', labels: 'disk=ssd,licensed' })
-  expect(placement?.options.resources).toEqual({ milliCpu: 1_500, memoryMib: 2_048, gpus: ['0', '3'], labels: { disk: 'ssd', licensed: 'true' } })
+  const placement = await placed({
+    cpus: '1.5',
+    memory: '2GiB',
+    gpus: 'device=0,3',
+    labels: 'disk=ssd,licensed',
+  })
+  expect(placement?.options.resources).toEqual({
+    milliCpu: 1_500,
+    memoryMib: 2_048,
+    gpus: ['0', '3'],
+    labels: { disk: 'ssd', licensed: 'true' },
+  })
 })
 
 test('a number of GPUs counts among the visible ones', async () => {

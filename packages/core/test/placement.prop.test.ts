@@ -29,7 +29,8 @@ const aRequest: fc.Arbitrary<PlacementRequest> = fc.record({
 })
 
 const within = (demand: Amounts, room: Amounts) => resourceKinds.every((kind) => demand[kind] <= room[kind])
-const far = ({ worker, host, zone }: Candidate) => (host === 'a' ? Number(worker !== 'w0') : zone === 'east' ? 2 : 3)
+const far = ({ worker, host, zone }: Candidate) =>
+  host === 'a' ? Number(worker !== 'w0') : zone === 'east' ? 2 : 3
 
 interface Case extends PlacementRequest {
   readonly choice: WorkerChoice
@@ -44,7 +45,9 @@ function always(check: (found: Case) => void): void {
     const able = fleet.filter(
       ({ capacity }) =>
         demand === null ||
-        (capacity !== null && within(demand, capacity) && [undefined, capacity.labels['disk']].includes(demand.labels['disk'])),
+        (capacity !== null &&
+          within(demand, capacity) &&
+          [undefined, capacity.labels['disk']].includes(demand.labels['disk'])),
     )
     const free = able.filter(({ freeSlots, room }) => freeSlots > 0 && within(demand ?? noResources, room))
     const choice = chooseWorker(request, fleet)
@@ -86,9 +89,17 @@ test('a second operator of a kind never waits at a busy worker', () =>
 
 test('an operator moves from the host to the zone to the shared queue as it waits', () => {
   const idle = { capacity: null, room: noResources, freeSlots: 1, hasLine: false, zone: 'east' }
-  const fleet = [{ ...idle, ...home, freeSlots: 0 }, { ...idle, worker: 'w1', host: 'b' }]
-  const after = (waitedMs: number) => chooseWorker({ demand: null, home, levelWaitMs: 100, waitedMs, declines: 0 }, fleet)
-  expect([30, 100, 200].map(after)).toMatchObject([{ level: 'process', waitMs: 70 }, { level: 'zone' }, { kind: 'shared' }])
+  const fleet = [
+    { ...idle, ...home, freeSlots: 0 },
+    { ...idle, worker: 'w1', host: 'b' },
+  ]
+  const after = (waitedMs: number) =>
+    chooseWorker({ demand: null, home, levelWaitMs: 100, waitedMs, declines: 0 }, fleet)
+  expect([30, 100, 200].map(after)).toMatchObject([
+    { level: 'process', waitMs: 70 },
+    { level: 'zone' },
+    { kind: 'shared' },
+  ])
 })
 
 test('a line never gets more than is free, and those who pass the first that waits leave it its share', () => {

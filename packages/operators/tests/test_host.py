@@ -79,7 +79,9 @@ def test_the_copy_that_was_unused_longest_makes_way(tmp_path):
         os.utime(copy, (0, copy.stat().st_mtime - 60))
     read(host, first)
     third = write(host, tmp_path / "3", 3)
-    assert {copy.read_bytes() for copy in (tmp_path / "a").iterdir()} == {stored(each).read_bytes() for each in (first, third)}
+    assert {copy.read_bytes() for copy in (tmp_path / "a").iterdir()} == {
+        stored(each).read_bytes() for each in (first, third)
+    }
 
 
 @pytest.mark.parametrize(("directory", "most_bytes"), [("missing/a", 3_000_000), ("a", 1_100_000)])

@@ -30,11 +30,23 @@ const hosts = ['a', 'b', 'c', 'd']
 
 async function hearWorkers({ broker, topology, engine }: EngineUnderTest): Promise<void> {
   const queue = `${topology.eventExchange}.bench`
-  await broker.declarePrivateQueue({ name: queue, bindings: [{ exchange: topology.eventExchange, routingKey: 'worker.#' }] })
-  await broker.consume({ queue, prefetch: 0, noAck: true, onDelivery: (delivery) => engine.workerHeard(decodeWorkerEvent(delivery)) })
+  await broker.declarePrivateQueue({
+    name: queue,
+    bindings: [{ exchange: topology.eventExchange, routingKey: 'worker.#' }],
+  })
+  await broker.consume({
+    queue,
+    prefetch: 0,
+    noAck: true,
+    onDelivery: (delivery) => engine.workerHeard(decodeWorkerEvent(delivery)),
+  })
 }
 
-async function startHost({ topology }: EngineUnderTest, name: string, localDir: string | null): Promise<() => Promise<void>> {
+async function startHost(
+  { topology }: EngineUnderTest,
+  name: string,
+  localDir: string | null,
+): Promise<() => Promise<void>> {
   const logger = silentLogger()
   const broker = createAmqpBroker({ url: amqpUrl, topology, name, logger })
   await broker.start()
@@ -53,23 +65,53 @@ async function startHost({ topology }: EngineUnderTest, name: string, localDir: 
     localHost: name,
   }
   const metrics = createMetrics({ processMetrics: false })
-  const worker = await startWorker({ broker, topology, settings, logger, metrics, http: null, version: 'bench' })
+  const worker = await startWorker({
+    broker,
+    topology,
+    settings,
+    logger,
+    metrics,
+    http: null,
+    version: 'bench',
+  })
   return () => worker.stop().then(() => broker.stop())
 }
 
 async function measure(subject: EngineUnderTest, name: 'without' | 'with'): Promise<void> {
   const directory = await mkdtemp(join(tmpdir(), 'celeriac-bench-'))
   const params = { bytes: megabytes * 1e6, ledger: join(directory, 'ledger') }
-  const chain = planOf(operators, (ordinal) => (ordinal === 0 ? [] : [ordinal - 1]), 'algo_local_bench_rewrite')
-  const stops = await Promise.all(hosts.map((host) => startHost(subject, host, name === 'with' ? join(directory, host) : null)))
+  const chain = planOf(
+    operators,
+    (ordinal) => (ordinal === 0 ? [] : [ordinal - 1]),
+    'algo_local_bench_rewrite',
+  )
+  const stops = await Promise.all(
+    hosts.map((host) => startHost(subject, host, name === 'with' ? join(directory, host) : null)),
+  )
   try {
-    const seconds = await subject.runAll({ operators: chain.operators.map((each) => ({ ...each, params })) }, 1)
+    const seconds = await subject.runAll(
+      { operators: chain.operators.map((each) => ({ ...each, params })) },
+      1,
+    )
     const lines = (await readFile(params.ledger, 'utf8')).trim().split('\n')
     const moved = lines.map((line) => JSON.parse(line) as Record<'read' | 'written', number>)
-    const total = (key: 'read' | 'written'): number => Math.round(moved.reduce((sum, each) => sum + each[key], 0) / 1e6)
-    const setting = { cpus: cpus().length, node: process.version, operators, megabytes, workers: hosts.length }
-    const result = { store_read_mb: total('read'), store_written_mb: total('written'), seconds: Number(seconds.toFixed(1)) }
-    console.log(JSON.stringify({ bench: `locality/${name}`, at: new Date().toISOString(), ...setting, ...result }))
+    const total = (key: 'read' | 'written'): number =>
+      Math.round(moved.reduce((sum, each) => sum + each[key], 0) / 1e6)
+    const setting = {
+      cpus: cpus().length,
+      node: process.version,
+      operators,
+      megabytes,
+      workers: hosts.length,
+    }
+    const result = {
+      store_read_mb: total('read'),
+      store_written_mb: total('written'),
+      seconds: Number(seconds.toFixed(1)),
+    }
+    console.log(
+      JSON.stringify({ bench: `locality/${name}`, at: new Date().toISOString(), ...setting, ...result }),
+    )
   } finally {
     await Promise.all(stops.map((stop) => stop()))
     await rm(directory, { recursive: true, force: true })

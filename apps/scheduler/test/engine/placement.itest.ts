@@ -10,12 +10,17 @@ import { gatherFacts } from '../../src/explain/gather-facts.ts'
 import { EngineHarness, planOf } from './engine-harness.ts'
 
 const patience = { timeout: 60_000, interval: 20 }
-const has = (gpus: string[], labels = {}) => ({ resources: { milliCpu: 4_000, memoryMib: 8_192, gpus, labels } })
+const has = (gpus: string[], labels = {}) => ({
+  resources: { milliCpu: 4_000, memoryMib: 8_192, gpus, labels },
+})
 const asks = (demand: Partial<Resources>) => () => ({ resources: { ...noResources, ...demand } })
 const forEver = () => new Promise<AttemptOutcome>(() => {})
 const heldBy = (worker: string, bytes = 1e9): AttemptOutcome => {
   const held = { worker, host: worker, zone: null, bytes }
-  return { status: 'succeeded', result: { outputs: { 0: { type: 'Table', uri: 'file:///t', held } }, metrics: {}, compat: [] } }
+  return {
+    status: 'succeeded',
+    result: { outputs: { 0: { type: 'Table', uri: 'file:///t', held } }, metrics: {}, compat: [] },
+  }
 }
 
 async function setup(kind: 'memory' | 'rabbit' = 'memory') {
@@ -23,7 +28,12 @@ async function setup(kind: 'memory' | 'rabbit' = 'memory') {
   onTestFinished(() => harness.close())
   const { store, topology, client } = harness
   const { engine, workers } = await harness.startEngine('scheduler')
-  const start = async (name: string, site: Partial<TaskWorkerOptions['placement']>, script: Script = succeeded, concurrency = 4) => {
+  const start = async (
+    name: string,
+    site: Partial<TaskWorkerOptions['placement']>,
+    script: Script = succeeded,
+    concurrency = 4,
+  ) => {
     const executor = new ScriptedExecutor(script)
     const broker = await harness.connect()
     const worker = createTaskWorker({
@@ -71,7 +81,9 @@ test('an operator that fits nowhere says what is missing, and runs when such a w
   const { harness, start, why } = await setup()
   await start('cpu', has([]))
   await harness.startWorker()
-  const runId = await harness.submit(planOf({ a: [] }, asks({ gpu: 1, memoryMib: 2_048, labels: { disk: 'ssd' } })))
+  const runId = await harness.submit(
+    planOf({ a: [] }, asks({ gpu: 1, memoryMib: 2_048, labels: { disk: 'ssd' } })),
+  )
   await expect
     .poll(() => why(runId), patience)
     .toBe(
@@ -118,7 +130,9 @@ test('a busy worker does not hold an operator whose data it has, and neither doe
   const runId = await harness.submit(plan)
   await expect
     .poll(() => why(runId, 1), patience)
-    .toBe('it waits for holder, since the host holder holds 954 MiB of its inputs; it waits at most 3 s at this level of locality (process)')
+    .toBe(
+      'it waits for holder, since the host holder holds 954 MiB of its inputs; it waits at most 3 s at this level of locality (process)',
+    )
   const elsewhere = { worker: 'other', attempt: 1 }
   expect((await harness.waitFor(runId, 'succeeded')).tasks[1]).toMatchObject(elsewhere)
   await holder.broker.stop()

@@ -1,4 +1,4 @@
-import { maxWorkerLosses, type BrokerState, type TriggerRule } from '@celeriac/core'
+import { maxWorkerLosses, noResources, type BrokerState, type TriggerRule } from '@celeriac/core'
 import { describe, expect, test } from 'vitest'
 import { aResult, RunHarness, type OperatorSpec } from '../../../../packages/core/test/builders.ts'
 import { explainTask } from '../../src/explain/explain-task.ts'
@@ -27,6 +27,31 @@ const lease = (harness: RunHarness, id: string, isLeased: boolean): void => {
   const { ordinal, attempt } = harness.task(id)
   harness.send({ type: 'started', ordinal, attempt, worker: 'w1', startedAt: harness.now, isLeased })
 }
+
+test('a ready operator tells whether resources or its data keep it', () => {
+  const site = { worker: 'w1', host: 'a', zone: null }
+  const harness = underWay(chain)
+  const outputs = { 0: { type: 'Table', uri: 'file:///t', held: { ...site, bytes: 2e8 } } } as const
+  const result = { outputs, metrics: {}, compat: [] }
+  harness.send({ type: 'succeeded', ordinal: 0, attempt: 1, result, worker: 'w1', startedAt: null })
+  const offer = {
+    ...site,
+    capacity: { ...noResources, gpu: 1 },
+    room: noResources,
+    slots: new Map([['local', { all: 1, free: 0 }]]),
+    attempts: new Set([harness.task('split').attemptId!]),
+    declined: new Set<string>(),
+    heardAt: 0,
+    lapsesAt: Infinity,
+  }
+  const asking = (gpu: number): string[] => {
+    const resources = gpu === 0 ? {} : { resources: { ...noResources, gpu } }
+    const operators = harness.run.plan.operators.map((operator) => ({ ...operator, ...resources }))
+    const offers = { serving: () => [offer], isDeclared: () => true }
+    return codes(explain(harness, 'split', { run: { ...recordOf(harness), plan: { operators } }, offers }))
+  }
+  expect([0, 1, 2].flatMap(asking)).toEqual(['waits_for_locality', 'waits_for_resources', 'fits_nowhere'])
+})
 
 describe('a run that is queued', () => {
   const queued = new RunHarness(chain)

@@ -3,14 +3,15 @@ import { encodeAssignment } from '@celeriac/contracts'
 import { noResources, roomAfter } from '@celeriac/core'
 import type { Assignment, Candidate, Instant, OutgoingMessage, Run } from '@celeriac/core'
 import { newId, RecentMap } from '@celeriac/runtime'
+import type { Inbox } from '../batch/inbox.ts'
 import type { EngineDeps } from '../engine-deps.ts'
-import type { EngineState } from '../engine-state.ts'
 import { leaseTtlMs } from '../leases/leases.ts'
 import { attemptMessage } from '../outbox/attempt-message.ts'
+import type { RunCache } from '../runs/run-cache.ts'
 import type { Offer, Offers } from './offers.ts'
 import { taskOf, type Unplaced } from './unplaced.ts'
 
-export type PlacementDeps = EngineDeps & Pick<EngineState, 'cache' | 'inbox'>
+export type PlacementDeps = EngineDeps & { readonly cache: RunCache; readonly inbox: Inbox }
 
 const repeatAfterMs = 1_000
 const rememberedDurations = 10_000
