@@ -14,6 +14,7 @@ const programs = [
   'tasks',
   'predict',
   'overload',
+  'locality',
   'responsiveness',
   'console',
   'training',

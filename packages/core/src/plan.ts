@@ -1,5 +1,6 @@
 import type { JsonObject, JsonValue } from './json.ts'
 import type { PoolChoice } from './pool-choice.ts'
+import type { Resources } from './placement/resources.ts'
 import type { RetryPolicy } from './retry-policy.ts'
 import type { Parameter, ParameterType, Reference } from './run-context.ts'
 import type { Template } from './template.ts'
@@ -45,6 +46,8 @@ export interface PlanOperator extends PoolChoice {
   readonly executor: string
   /** Present when an operator of the executor `dc` names its compute platform. */
   readonly platform?: string
+  /** Present when the operator asks its worker for resources or labels. */
+  readonly resources?: Resources
   readonly params: JsonObject
   /** Present when params or arguments refer to values of the run; `resolvedOperator` fills them in. */
   readonly templates?: readonly Template[]

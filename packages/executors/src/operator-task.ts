@@ -13,5 +13,6 @@ export const operatorTaskOf = (attempt: OperatorAttempt): JsonObject => ({
   datasets: attempt.datasets,
   ...(attempt.context !== undefined && { context: attempt.context }),
   ...(attempt.cache && { cache: attempt.cache }),
+  ...(attempt.grant && { grant: { milli_cpu: attempt.grant.milliCpu, gpus: attempt.grant.gpus } }),
   ...(attempt.spark === undefined ? {} : { spark: attempt.spark }),
 })

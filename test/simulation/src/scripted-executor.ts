@@ -1,4 +1,5 @@
 import type {
+  ArtifactRef,
   AttemptHandle,
   AttemptListener,
   AttemptOutcome,
@@ -29,6 +30,7 @@ export interface ScriptedExecutorOptions {
   readonly seed: number
   readonly now: () => number
   readonly poisonChance: number
+  readonly held: () => Pick<ArtifactRef, 'held'>
   /** An attempt kills the process that it runs in. */
   readonly onPoisoned: () => void
 }
@@ -86,7 +88,7 @@ export class ScriptedExecutor implements Executor {
         resolve(outcome)
       }
       process.after(cached ? 1 : script.durationMs, 'execution', () => {
-        const [how, outcome] = endOf(cached ? 'succeeded' : script.end, execution, cached)
+        const [how, outcome] = endOf(cached ? 'succeeded' : script.end, execution, this.#options.held(), cached)
         end(how, outcome)
       })
       if (timeLimitS !== null)
@@ -121,10 +123,11 @@ export class ScriptedExecutor implements Executor {
 function endOf(
   end: Script['end'],
   { number, attempt }: Execution,
+  held: Pick<ArtifactRef, 'held'>,
   cached?: Execution,
 ): [Execution['end'], AttemptOutcome] {
   const result = {
-    outputs: { '0': { type: 'Table', uri: `${attempt.outputPrefix}/${number}` } },
+    outputs: { '0': { type: 'Table', uri: `${attempt.outputPrefix}/${number}`, ...held } },
     metrics: { execution: number },
     compat: [],
     ...(cached && { reuse: { kind: 'hit' as const, run: cached.attempt.runId } }),

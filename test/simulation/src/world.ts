@@ -13,6 +13,7 @@ import { ScriptedExecutor } from './scripted-executor.ts'
 import { SimBroker } from './sim-broker.ts'
 import type { Network } from './sim-connection.ts'
 import { epochMs, type SimProcess } from './sim-process.ts'
+import { Sites } from './sites.ts'
 import { MemoryDatabase } from './store/memory-database.ts'
 import { createSimStore } from './store/sim-store.ts'
 import { simLogger } from './sim-logger.ts'
@@ -27,6 +28,7 @@ export class World {
   readonly random: Random
   readonly weather: Weather
   readonly pools: ReadonlyMap<string, Pool>
+  readonly sites: Sites
   readonly loop: EventLoop
   readonly database: MemoryDatabase
   readonly executions = new Executions()
@@ -48,6 +50,7 @@ export class World {
     this.random = new Random(seed, 1)
     this.weather = drawWeather(new Random(seed, 2))
     this.pools = drawPools(seed)
+    this.sites = new Sites(seed)
     this.loop = new EventLoop(this.random)
     this.isFaulty = this.weather.faultyMs > 0
     this.tell = isTold ? (what) => story(this.loop.now, what()) : () => {}
@@ -72,6 +75,8 @@ export class World {
     this.executions.onBegin = (execution) => {
       this.watch.onExecution(execution)
       watchPoolLimits(this)
+      if (this.sites.isOvercommitted(execution.process, this.executions.running()))
+        this.watch.fail('never_overcommitted', `${execution.process} runs more than it has declared`)
     }
     const machines = (
       name: string,
@@ -160,6 +165,7 @@ export class World {
     settings: { readonly keepsName: boolean } & FleetSettings,
   ): Parts {
     const { keepsName, ...rest } = settings
+    const nodeName = `${keepsName ? machine.name : process.name}@sim`
     const broker = this.connect(process)
     const program = createWorker({
       process,
@@ -171,10 +177,11 @@ export class World {
         executions: this.executions,
         seed: this.seed,
         now: () => this.loop.now,
+        held: () => this.sites.heldBy(machine.name, nodeName),
         poisonChance: this.weather.poisonChance,
         onPoisoned: () => machine.crash(this.random.between(50, 300)),
       }),
-      settings: { ...rest, nodeName: `${keepsName ? machine.name : process.name}@sim` },
+      settings: { ...rest, nodeName, ...this.sites.placementOf(machine.name) },
     })
     return { broker, program }
   }

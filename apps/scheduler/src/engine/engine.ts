@@ -24,6 +24,7 @@ import { DatabaseWatch } from './partitions/database-watch.ts'
 import { Ownership } from './partitions/ownership.ts'
 import { Partitions } from './partitions/partitions.ts'
 import { PoolGate } from './pools/pool-gate.ts'
+import { Placement } from './placement/placement.ts'
 import { RunCache } from './runs/run-cache.ts'
 import { Runs } from './runs/runs.ts'
 import { SetAside } from './runs/set-aside.ts'
@@ -36,10 +37,12 @@ export class Engine {
 
   constructor(deps: EngineDeps) {
     const ownership = new Ownership()
+    const inbox = new Inbox(deps.clock, () => this.#batches.wake())
     const cache = new RunCache()
     this.#state = {
       ...deps,
-      inbox: new Inbox(deps.clock, () => this.#batches.wake()),
+      inbox,
+      placement: new Placement({ inbox, cache, ...deps }),
       database: new DatabaseWatch({
         ...deps,
         ping: () => deps.store.ping(),
@@ -52,7 +55,7 @@ export class Engine {
         ...deps,
         ownership,
         cache,
-        kindOf: () => null,
+        kindOf: (operator) => this.#state.placement.laneOf(operator),
         onTurn: (tasks) => this.#batches.outbox.publish(tasks.map(dispatchOf)),
       }),
       setAside: new SetAside(deps),
@@ -65,6 +68,10 @@ export class Engine {
   /** The partitions that this scheduler owns now. */
   get partitions(): number[] {
     return this.#state.ownership.owned()
+  }
+
+  get offers(): Placement['offers'] {
+    return this.#state.placement.offers
   }
 
   get load(): EngineLoad {
@@ -94,12 +101,14 @@ export class Engine {
     return this.#partitions.ownerOf(partition)
   }
 
-  /** Renews the leases of the attempts that a heartbeat lists. */
+  /** Renews the leases of the attempts that a heartbeat lists, and notes what its worker offers. */
   workerHeard(event: WorkerEvent): void {
     this.#runs.leases.heard(event)
+    this.#state.placement.heard(event)
   }
 
   async start(): Promise<void> {
+    this.#state.placement.start()
     await this.#partitions.start()
     this.#runs.leases.start()
     // Behind a broker inside this process there is no peer that could take over.
@@ -109,6 +118,7 @@ export class Engine {
   /** Stops consuming and finishes the batch in progress with what it publishes. It may be called twice, or first. */
   async stop(): Promise<void> {
     this.#runs.stop()
+    this.#state.placement.stop()
     await this.#state.database.stop()
     await this.#partitions.stop()
     await this.#state.pools.stop()

@@ -2,6 +2,7 @@ import { isFinalTaskState, type FinalOperatorTaskState, type OperatorTaskState }
 import { explainCondition } from './explain-condition.ts'
 import { explainEnd } from './explain-end.ts'
 import { explainPool } from './explain-pool.ts'
+import { explainPlacement } from './explain-placement.ts'
 import { nextOf, runReasons } from './explain-run.ts'
 import { explainRunning } from './explain-running.ts'
 import { reason, type Reason, type TaskExplanation } from './explanation.ts'
@@ -210,7 +211,7 @@ const byState: Readonly<
   Record<Exclude<OperatorTaskState, FinalOperatorTaskState>, (subject: Subject) => Told>
 > = {
   pending: explainPending,
-  ready: (subject) => explainPool(subject) ?? explainReady(subject),
+  ready: (subject) => explainPlacement(subject) ?? explainPool(subject) ?? explainReady(subject),
   queued: explainQueued,
   running: explainRunning,
   retry_wait: explainRetryWait,

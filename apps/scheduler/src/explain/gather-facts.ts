@@ -22,6 +22,7 @@ export interface ExplainView {
   readonly consumersOf: (queue: string) => readonly string[]
   readonly workerSeenAt: (worker: string) => Instant | null
   readonly canHear: () => boolean
+  readonly offers?: Facts['offers']
 }
 
 export interface GatherDeps {
@@ -71,6 +72,7 @@ export async function gatherFacts(
     consumersOf: view.consumersOf,
     leaseOf: view.leaseOf,
     workerSeenAt: view.workerSeenAt,
+    offers: view.offers,
     canHear: view.canHear(),
   }
 }

@@ -1,6 +1,6 @@
 import {
   maxWorkerLosses,
-  poolDefaults,
+  noResources, poolDefaults,
   standingsOf,
   type BrokerState,
   type TriggerRule,
@@ -94,6 +94,31 @@ test.each([
     summary,
     'the pool holds back 20 operators and serves the oldest run first; this one has a head start of 0 s',
   ])
+})
+
+test('a ready operator tells whether resources or its data keep it', () => {
+  const site = { worker: 'w1', host: 'a', zone: null }
+  const harness = underWay(chain)
+  const outputs = { 0: { type: 'Table', uri: 'file:///t', held: { ...site, bytes: 2e8 } } } as const
+  const result = { outputs, metrics: {}, compat: [] }
+  harness.send({ type: 'succeeded', ordinal: 0, attempt: 1, result, worker: 'w1', startedAt: null })
+  const offer = {
+    ...site,
+    capacity: { ...noResources, gpu: 1 },
+    room: noResources,
+    slots: new Map([['local', { all: 1, free: 0 }]]),
+    attempts: new Set([harness.task('split').attemptId!]),
+    declined: new Set<string>(),
+    heardAt: 0,
+    lapsesAt: Infinity,
+  }
+  const asking = (gpu: number): string[] => {
+    const resources = gpu === 0 ? {} : { resources: { ...noResources, gpu } }
+    const operators = harness.run.plan.operators.map((operator) => ({ ...operator, ...resources }))
+    const offers = { serving: () => [offer], isDeclared: () => true }
+    return codes(explain(harness, 'split', { run: { ...recordOf(harness), plan: { operators } }, offers }))
+  }
+  expect([0, 1, 2].flatMap(asking)).toEqual(['waits_for_locality', 'waits_for_resources', 'fits_nowhere'])
 })
 
 describe('a run that is queued', () => {

@@ -25,6 +25,7 @@ export function compilePlan(
       ...(operator.task === null ? {} : { task: operator.task }),
       executor: operator.executor,
       ...(operator.platform === null ? {} : { platform: operator.platform }),
+      ...(operator.resources && { resources: operator.resources }),
       params: operator.params,
       ...(operator.templates !== null && { templates: operator.templates }),
       inputs: inputs.get(operator) ?? [],

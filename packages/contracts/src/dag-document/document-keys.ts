@@ -47,6 +47,7 @@ export const operatorKeys: KnownKeys = {
     'params',
     'executor',
     'platform',
+    'resources',
     'retries',
     'retry_delay',
     'cache',
@@ -61,7 +62,7 @@ export const operatorKeys: KnownKeys = {
     'pool',
     'priority',
   ],
-  ignored: ['resources'],
+  ignored: [],
   unsupported: [],
 }
 

@@ -2,6 +2,7 @@ import type { JsonObject, OperatorAttempt } from '@celeriac/core'
 import { z } from 'zod'
 import { jsonObject, parseWith } from './json-body.ts'
 import { operatorTaskName } from './names.ts'
+import { optionalResourcesSchema, resourcesJson, resourcesOfJson } from './placement.ts'
 import type { TaskMessage } from './task-message.ts'
 import { requireKnownVersion, versionHeader, writtenVersion } from './versions.ts'
 
@@ -29,6 +30,7 @@ const kwargsSchema = z.object({
   artifact_root: z.string().min(1),
   datasets: jsonObject.default({}),
   context: contextSchema.optional(),
+  resources: optionalResourcesSchema,
   platform: z.string().min(1).optional(),
   work_key: z.string().min(1).optional(),
 })
@@ -50,6 +52,7 @@ export function operatorTaskMessage(
     datasets: attempt.datasets,
     ...(attempt.context !== undefined && { context: attempt.context }),
     ...(attempt.cache && { cache: attempt.cache }),
+    ...(attempt.resources && { resources: resourcesJson(attempt.resources) }),
     ...(attempt.platform === undefined ? {} : { platform: attempt.platform }),
     ...(attempt.workKey === undefined ? {} : { work_key: attempt.workKey }),
   }
@@ -90,6 +93,7 @@ export function operatorAttemptOf(message: TaskMessage): OperatorAttempt {
     timeLimitS: message.timelimit[0],
     ...(kwargs.context !== undefined && { context: kwargs.context }),
     ...(kwargs.cache && { cache: kwargs.cache }),
+    ...(kwargs.resources && { resources: resourcesOfJson(kwargs.resources) }),
     ...(kwargs.platform === undefined ? {} : { platform: kwargs.platform }),
     ...(kwargs.work_key === undefined ? {} : { workKey: kwargs.work_key }),
   }

@@ -51,6 +51,7 @@ export function attemptMessage(run: Run, ordinal: number, deps: EngineDeps): Out
       ...(operator.cache && {
         cache: { dag: run.head.dagId, refresh: attempt > 1 || run.head.selection?.cache === false },
       }),
+      ...(operator.resources && { resources: operator.resources }),
       ...(operator.platform === undefined ? {} : { platform: operator.platform }),
       // The version of the head stays the same from the start of a run, or of a rerun, until it is cancelled or ends.
       ...(operator.executor === 'dc' ? { workKey: `${run.head.version}.${state.retries}` } : {}),

@@ -17,6 +17,7 @@ import type { CheckedOperator } from './operator.ts'
 import { readOperatorSettings } from './operator-settings.ts'
 import { isPlainTask, readPlainTask, warnOfTaskKeys } from './read-plain-task.ts'
 import { readPlatform } from './read-platform.ts'
+import { readResources } from './read-resources.ts'
 
 export interface OperatorContext {
   readonly algorithms: AlgorithmCatalog
@@ -89,6 +90,7 @@ function checkOperator(
   if (isPlainTask(details)) {
     const task = readPlainTask(details, path, context.limits, problems)
     const templates = task === null ? null : templatesOf(details, null, path, context, problems)
+    readResources(details, path, plainTaskExecutor, problems)
     const platform = readPlatform(details, path, plainTaskExecutor, problems)
     return { id, ordinal, path, ...unreadOperator, ...settings, ...plainTaskParts, task, templates, platform }
   }
@@ -115,6 +117,7 @@ function checkOperator(
     templates,
     ...settings,
     executor,
+    resources: readResources(details, path, executor, problems),
     platform: readPlatform(details, path, executor, problems),
   }
 }
@@ -128,6 +131,7 @@ const unreadOperator = {
   algoName: '',
   executor: '',
   platform: null,
+  resources: null,
   params: {},
   templates: null,
   triggerRule: 'all_success',

@@ -98,6 +98,7 @@ export class Heartbeat {
       concurrency,
       ...counts,
       slots,
+      offer: this.#consumers.assignments?.offer,
       leases: leases.map(({ id }) => id),
       lease_runs: leases.map(({ attempt }) => attempt.runId),
       handed_over: leases.filter(({ isLeased }) => isLeased).map(({ id }) => id),
