@@ -1,4 +1,5 @@
 import type { JsonObject, JsonValue } from './json.ts'
+import type { NotificationRules } from './notification.ts'
 import type { RetryPolicy } from './retry-policy.ts'
 import type { TriggerRule } from './trigger-rules.ts'
 
@@ -49,5 +50,7 @@ export interface PlanOperator {
 
 /** A DAG version, compiled: what the engine needs and nothing else. Stored beside the document, immutable. */
 export interface DagPlan {
+  /** Present when the document says who is told of its runs. */
+  readonly notify?: NotificationRules
   readonly operators: readonly PlanOperator[]
 }

@@ -9,10 +9,12 @@ import type { AccountStore } from './account-store.ts'
 import type { AdmissionStore, SubmissionGate } from './admission-store.ts'
 import type { IrisStore } from './iris-store.ts'
 import type { ModelRegistry } from './model-registry.ts'
+import type { NotificationStore } from './notification-store.ts'
 import type { Page } from './page.ts'
 import type { RetentionStore } from './retention-store.ts'
 import type { ScheduleStore } from './schedule-store.ts'
 import type { TaskResultStore } from './task-result-store.ts'
+import type { UnusedStore } from './unused-store.ts'
 
 export interface DagVersionRecord {
   readonly dagId: string
@@ -213,6 +215,8 @@ export interface Store
     ScheduleStore,
     AdmissionStore,
     RetentionStore,
+    UnusedStore,
+    NotificationStore,
     AccountStore,
     IrisStore,
     ModelRegistry,

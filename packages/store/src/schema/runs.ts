@@ -29,6 +29,8 @@ export const runs = pgTable(
     idempotencyKey: text('idempotency_key'),
     /** Who asked for it; null: accepted by a version that did not write it down. */
     submittedBy: text('submitted_by'),
+    /** The HTTP request that submitted the run, for the logs. */
+    requestId: text('request_id'),
     createdAt: instant('created_at').notNull(),
     /** When a limit of active runs let it through. Means something while it is queued: what was taken up is active anyway. */
     admittedAt: instant('admitted_at'),
@@ -48,6 +50,8 @@ export const runs = pgTable(
     index('runs_list_by_state').on(table.state, table.createdAt, table.id),
     index('runs_list_by_dag').on(table.dagId, table.createdAt, table.id),
     index('runs_list_by_submitter').on(table.submittedBy, table.createdAt, table.id),
+    // Without it, each version that is deleted would read all runs of its DAG.
+    index('runs_of_version').on(table.dagVersion, table.dagId),
     index('runs_open')
       .on(table.partition, table.createdAt, table.id)
       .where(sql`${table.state} in ${literals(openRunStates)}`),
