@@ -53,7 +53,12 @@ export { rollbackModel } from './models/rollback-model.ts'
 export { removeModelAlias, setModelAlias } from './models/set-model-alias.ts'
 export { setModelTraffic } from './models/set-model-traffic.ts'
 export { deleteOldNotifications, listNotifications } from './notifications/history.ts'
-export { claimNotifications, readNotificationBacklog, resendNotification, settleNotification } from './notifications/outbox.ts'
+export {
+  claimNotifications,
+  readNotificationBacklog,
+  resendNotification,
+  settleNotification,
+} from './notifications/outbox.ts'
 export { expireRunDeadlines, setNotificationDefaults } from './notifications/rules.ts'
 export { ping } from './ping.ts'
 export { registerDag } from './register-dag.ts'

@@ -48,6 +48,9 @@ export const notifications = pgTable(
     index('notifications_list_by_state').on(table.state, table.createdAt, table.id),
     index('notifications_list_by_run').on(table.runId, table.createdAt, table.id),
     check('notifications_state', sql`${table.state} in ${literals(notificationStates)}`),
-    check('notifications_next_attempt_at', sql`(${table.nextAttemptAt} is not null) = (${table.state} = 'pending')`),
+    check(
+      'notifications_next_attempt_at',
+      sql`(${table.nextAttemptAt} is not null) = (${table.state} = 'pending')`,
+    ),
   ],
 )

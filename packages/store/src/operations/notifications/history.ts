@@ -25,7 +25,12 @@ export async function listNotifications(
       .orderBy(desc(notifications.createdAt), desc(notifications.id))
       .limit(size + 1),
   )
-  return toPage(rows, size, (row) => row, ({ createdAt, id }) => encodeCursor('notifications', [createdAt, id]))
+  return toPage(
+    rows,
+    size,
+    (row) => row,
+    ({ createdAt, id }) => encodeCursor('notifications', [createdAt, id]),
+  )
 }
 
 function behind(cursor: string): SQL {
@@ -41,7 +46,10 @@ export async function deleteOldNotifications(
     select n.id from notifications n where n.created_at < ${fromEpochMs(madeBefore)} and n.state <> 'pending'
     order by n.created_at limit ${limit} for update skip locked`
   const rows = await database.query((db) =>
-    db.delete(notifications).where(sql`${notifications.id} = any(array(${old}))`).returning({ id: notifications.id }),
+    db
+      .delete(notifications)
+      .where(sql`${notifications.id} = any(array(${old}))`)
+      .returning({ id: notifications.id }),
   )
   return rows.length
 }

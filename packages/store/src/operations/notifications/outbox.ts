@@ -1,5 +1,10 @@
 import { and, eq, sql, type SQL } from 'drizzle-orm'
-import type { NotificationBacklog, NotificationOutcome, NotificationRecord, NotificationStore } from '@celeriac/core'
+import type {
+  NotificationBacklog,
+  NotificationOutcome,
+  NotificationRecord,
+  NotificationStore,
+} from '@celeriac/core'
 import type { Database, Statement } from '../../database.ts'
 import { notifications } from '../../schema/index.ts'
 import { storableText } from '../../storable-json.ts'

@@ -31,6 +31,9 @@ export async function setNotificationDefaults(
   return row?.rules ?? null
 }
 
-export async function expireRunDeadlines(database: Database, { limit }: { readonly limit: number }): Promise<number> {
+export async function expireRunDeadlines(
+  database: Database,
+  { limit }: { readonly limit: number },
+): Promise<number> {
   return (await database.call(expire, [limit])).length
 }

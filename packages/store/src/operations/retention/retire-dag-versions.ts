@@ -52,7 +52,10 @@ export function retireDagVersions(
 /** A registration locks the DAG, and a new run locks its version. With both locks held, the second look is final. */
 async function retire(db: Queryable, key: DagVersionKey, replacedBefore: Instant): Promise<number> {
   const isThisOne = sql`d.id = v.dag_id and (v.dag_id, v.version) = ${keyOf(key)}`
-  const locked = await rowsOf(db, sql`select 1 from dags d, dag_versions v where ${isThisOne} for update skip locked`)
+  const locked = await rowsOf(
+    db,
+    sql`select 1 from dags d, dag_versions v where ${isThisOne} for update skip locked`,
+  )
   if (locked.length === 0) return 0
   const gone = await rowsOf(
     db,
