@@ -10,6 +10,7 @@ const exampleValues = {
     datasets: '7',
     users: 'ann',
     tokens: '01a1fc21-0d2f-7be0-8f6c-5f0c2d9a7e41',
+    notifications: '7c0e5a52-3b1f-4d0c-9a67-2f4be1d0c8a3',
     iris: '1',
     tasks: '01a1fc1c-c625-74b9-83de-9685714d747d',
   },

@@ -24,6 +24,7 @@ beforeAll(async () => {
   // The demo leaves its data, run and models in the data directory that the platform then uses.
   const { stdout } = await runCommand(['demo', '--json', '--data-dir', platform.dataDir])
   holds('demo', stdout)
+  platform.env['CELERIAC_NOTIFY_TARGETS'] = '{"team": {"kind": "task", "task": "tell", "queue": "told", "on": ["failure"]}}'
   await platform.start({ args: ['--json'] })
   holds('standalone', await firstLine(platform.schedulers[0]!.process))
   given.run = (JSON.parse(stdout) as { run: { id: string } }).run.id
@@ -199,6 +200,19 @@ test('the commands of accounts print what the reference says, and never a passwo
   expect(refused).toMatchObject({ code: 77, stderr: expect.stringContaining('AUTH_FORBIDDEN') })
   await run('logout', [], '', ann)
   await expect(stat(file)).rejects.toMatchObject({ code: 'ENOENT' })
+})
+
+test('the commands of notifications print what the reference says', async () => {
+  const run = async (name: Name, ...args: string[]) => {
+    const result = await inProcessCli(platform, ...name.split(' '), ...args, '--json')
+    expect(result).toMatchObject({ code: 0, stderr: '' })
+    holds(name, result.stdout)
+    return JSON.parse(result.stdout)
+  }
+  await run('notifications targets')
+  await run('notifications test', 'team')
+  const { items } = await run('notifications list', '--run', given.failed)
+  await run('notifications resend', items[0].id)
 })
 
 test('the commands of contexts print what the reference says', async () => {

@@ -16,6 +16,7 @@ import { initCommand } from './commands/init.ts'
 import { loginCommands } from './commands/login.ts'
 import { logsCommand } from './commands/logs.ts'
 import { modelCommands } from './commands/models.ts'
+import { notificationCommands } from './commands/notifications.ts'
 import { outputCommands } from './commands/outputs.ts'
 import { retentionCommand } from './commands/retention.ts'
 import { runChangeCommands } from './commands/run-changes.ts'
@@ -50,6 +51,7 @@ const clientCommands = [
   taskCommand,
   fleetCommands,
   retentionCommand,
+  notificationCommands,
   consoleCommand,
   contextCommands,
   loginCommands,

@@ -5,6 +5,7 @@ import { accountMetricTable } from './accounts/metrics.ts'
 import { beatMetricTable } from './schedules/metrics.ts'
 import { engineMetricTable } from './engine/metrics.ts'
 import { retentionMetricTable } from './housekeeping/retention-metrics.ts'
+import { notificationMetricTable } from './notifications/metrics.ts'
 import { httpMetricTable } from './http/metrics.ts'
 import { platformMetricTable } from './platform-metrics.ts'
 import { limitMetricTable, waitingMetricTable } from './models/predict/limit-metrics.ts'
@@ -17,6 +18,7 @@ export const schedulerMetrics: readonly MetricDefinition[] = [
   beatMetricTable,
   platformMetricTable,
   retentionMetricTable,
+  notificationMetricTable,
   httpMetricTable,
   accountMetricTable,
   gatewayMetricTable,

@@ -37,6 +37,9 @@ import { Housekeeper } from './housekeeping/housekeeper.ts'
 import { retentionMetricTable } from './housekeeping/retention-metrics.ts'
 import type { RetentionPolicy } from './housekeeping/retention-policy.ts'
 import { Retention } from './housekeeping/retention.ts'
+import { notificationMetricTable } from './notifications/metrics.ts'
+import { Notifier } from './notifications/notifier.ts'
+import type { NotificationSettings } from './notifications/settings.ts'
 import { createApi } from './api/api.ts'
 import { httpMeter } from './http/metrics.ts'
 import { LiveFeed } from './live/live-feed.ts'
@@ -57,6 +60,8 @@ export interface SchedulerParts {
   readonly logger: Logger
   readonly clock: SteadyClock
   readonly retention: RetentionPolicy
+  /** Without them there are no targets. */
+  readonly notifications?: NotificationSettings
   readonly metrics: MetricsRegistry
   readonly http: { readonly host: string; readonly port: number }
   readonly limits: RunLimits
@@ -102,7 +107,13 @@ export async function startScheduler(parts: SchedulerParts): Promise<RunningSche
   const probe = new StoreProbe({ store, clock })
   const disk = new DiskGuard({ path: pathOf(parts.artifacts.root), minFreeBytes: parts.minFreeBytes, clock })
   const intake = new Intake({ broker, probe, disk, clock })
-  const documents = new DocumentDesk({ ...parts, executors: topology.operatorExecutors })
+  const notifier = new Notifier({
+    store, broker, topology, clock: systemClock, settings: parts.notifications ?? {},
+    logger: logger.child({ component: 'notifier' }),
+    metrics: metrics.register(notificationMetricTable),
+  })
+  const notifyTargets = notifier.targets.map((target) => target.name)
+  const documents = new DocumentDesk({ ...parts, executors: topology.operatorExecutors, notifyTargets })
   const admission = new Admission({ ...parts, broker, logger: logger.child({ component: 'admission' }) })
   const workers = new WorkerRegistry({
     broker,
@@ -174,6 +185,7 @@ export async function startScheduler(parts: SchedulerParts): Promise<RunningSche
     explain: explainView({ engine, workers, maxActiveRuns: parts.limits.maxActiveRuns }),
     metrics: { contentType: metrics.contentType, metrics: () => metrics.expose() },
     retention,
+    notifier,
     observeRequest: httpMeter(metrics),
     predictions: predictionCounts,
     predictionCounts,
@@ -191,6 +203,8 @@ export async function startScheduler(parts: SchedulerParts): Promise<RunningSche
     predictions,
     { name: 'live-feed', start: () => liveFeed.start(), stop: async () => liveFeed.close() },
     { name: 'live-publisher', start: async () => {}, stop: () => livePublisher.stop() },
+    // It stores the rules of the installation, so it starts before a run can end.
+    notifier,
     { name: 'disk-guard', start: () => disk.start(), stop: async () => disk.stop() },
     { name: 'intake', start: async () => {}, stop: async () => intake.stop() },
     { name: 'documents', start: async () => {}, stop: () => documents.stop() },

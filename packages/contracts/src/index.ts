@@ -32,6 +32,7 @@ export { dagNameFault } from './dag-document/dag-name.ts'
 export { datasetUsesOf, type DatasetUse } from './dag-document/dataset-ids.ts'
 export { dumpDagDocument } from './dag-document/dump-dag-document.ts'
 export { parseDurationMs } from './dag-document/duration.ts'
+export { deadlineRule, parseDeadlineMs } from './dag-document/read-notify.ts'
 export { type DagLimits, defaultDagLimits } from './dag-document/limits.ts'
 export {
   type DagDocument,

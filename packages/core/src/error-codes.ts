@@ -64,6 +64,7 @@ export const errorCodes = {
   NOT_FOUND_IRIS: code(404, false, 'No such row of the iris table.'),
   NOT_FOUND_SCHEDULE: code(404, false, 'No such schedule.'),
   NOT_FOUND_USER: code(404, false, 'No such user.'),
+  NOT_FOUND_NOTIFICATION: code(404, false, 'No such notification, or no such target.'),
   NOT_FOUND_TOKEN: code(404, false, 'No such token, or it belongs to somebody else.'),
   CONFLICT_USER_EXISTS: code(409, false, 'A user of this name exists.'),
   CONFLICT_DAG_CHANGED: code(

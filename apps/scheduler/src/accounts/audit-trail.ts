@@ -34,6 +34,8 @@ export const auditActions = {
   'model.restore': 'an archived version of a model was restored',
   'model.load': 'predict workers were told to load a model',
   'model.unload': 'predict workers were told to drop a model from memory',
+  'notify.test': 'a test message was sent to a target',
+  'notify.resend': 'a notification was sent again by hand',
   'iris.create': 'a row was added to the iris table',
   'iris.update': 'a row of the iris table was changed',
   'iris.delete': 'a row of the iris table was removed',

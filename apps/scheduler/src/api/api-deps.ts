@@ -5,6 +5,7 @@ import type { Topology } from '@celeriac/broker'
 import type { Accounts } from '../accounts/accounts.ts'
 import type { WorkerInfo } from '../engine/leases/worker-registry.ts'
 import type { Retention } from '../housekeeping/retention.ts'
+import type { Notifier } from '../notifications/notifier.ts'
 import type { ExplainView } from '../explain/gather-facts.ts'
 import type { LiveFeed } from '../live/live-feed.ts'
 import type { ModelHealth } from '../models/predict/model-health.ts'
@@ -46,6 +47,7 @@ export interface ApiDeps extends TransportDeps {
   readonly admission: Pick<Admission, 'gate' | 'kick'>
   readonly metrics: MetricsSource
   readonly retention: Pick<Retention, 'policy' | 'state' | 'preview' | 'startNow'>
+  readonly notifier: Pick<Notifier, 'targets' | 'test'>
   /** Without it nothing serves predictions, and their routes answer PREDICT_SHED. */
   readonly predictions?: PredictService
   /** Tells whether a worker serves a model. Without it every model counts as served. */

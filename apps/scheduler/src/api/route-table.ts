@@ -20,6 +20,7 @@ import { modelChangeRoutes } from '../models/routes/model-changes.ts'
 import { modelDriftRoutes } from '../models/routes/model-drift.ts'
 import { modelImportRoutes } from '../models/routes/model-import.ts'
 import { modelRoutes } from '../models/routes/models.ts'
+import { notificationRoutes } from '../notifications/routes.ts'
 import { outputDownloadRoutes } from '../runs/routes/output-download.ts'
 import { outputRowRoutes } from '../runs/routes/output-rows.ts'
 import { outputRoutes } from '../runs/routes/outputs.ts'
@@ -66,6 +67,7 @@ export const routes: readonly Route[] = [
   ...mlflowRoutes,
   ...fleetRoutes,
   ...retentionRoutes,
+  ...notificationRoutes,
   ...authRoutes,
   ...sessionRoutes,
   ...tokenRoutes,

@@ -4,6 +4,7 @@ import { chainDocument, type CallOptions, type Harness } from './api-harness.ts'
 import { asChampion, finishRun } from './finish-run.ts'
 import { inferenceRouteCases } from './inference-route-cases.ts'
 import { irisRouteCases } from './iris-route-cases.ts'
+import { finishNotifiedRun, notificationRouteCases } from './notification-route-cases.ts'
 import { consoleRouteCases } from './console-route-cases.ts'
 import { taskRouteCases } from './task-route-cases.ts'
 
@@ -13,6 +14,7 @@ export interface World {
   readonly runId: string
   /** A finished run that may be run again. */
   readonly otherRunId: string
+  readonly notificationId: string
   /** An API token of nobody. */
   readonly tokenId: string
   /** The token of a login. */
@@ -49,7 +51,7 @@ export async function makeWorld(api: Harness): Promise<World> {
   const logins = { session: await loginOf('ann'), changer: await loginOf('changer') }
   const training = await api.call('POST', '/api/train', json('{"cluster_number":3}'))
   const ids = { tokenId, ...logins, trainingId: training.body.train_task_id }
-  return { api, ...ids, runId: await finishRun(api), otherRunId: await finishRun(api) }
+  return { api, ...ids, runId: await finishRun(api), ...(await finishNotifiedRun(api)) }
 }
 
 export interface RouteCase {
@@ -390,6 +392,7 @@ export const routeCases: Readonly<Record<string, RouteCase>> = {
   listQueues: { good: () => ({ path: '/api/v1/queues', status: 200 }) },
   ...inferenceRouteCases,
   ...irisRouteCases,
+  ...notificationRouteCases,
   ...taskRouteCases,
   ...consoleRouteCases,
   health: { good: () => ({ path: '/healthz', status: 200 }) },

@@ -11,6 +11,7 @@ import { compilePlan } from './compile-plan.ts'
 import { type DagLimits, defaultDagLimits } from './limits.ts'
 import type { Problem } from './problem.ts'
 import { ProblemList } from './problem-list.ts'
+import { readNotify } from './read-notify.ts'
 import { readShape } from './read-shape.ts'
 import { readYaml } from './yaml/read-yaml.ts'
 
@@ -22,6 +23,8 @@ export interface CheckDagOptions {
   readonly limits?: Partial<DagLimits>
   /** Executors that an operator may name. Default: `local` and `dc`. */
   readonly executors?: readonly string[]
+  /** The notification targets of the installation. Without them any name passes. */
+  readonly notifyTargets?: readonly string[] | undefined
   /** Who checks parameters: the server compiles their schemas, which a page must not. */
   readonly validatorOf: (manifest: AlgorithmManifest) => ParamsValidator
 }
@@ -67,11 +70,12 @@ export function checkDagDocument(source: string, options: CheckDagOptions): DagP
   const { root, shape, operators, edges } = parts
   const inputs = checkWiring(operators, edges, problems)
   checkGraph(operators, edges, problems)
+  const notify = readNotify(root, options.notifyTargets, problems)
   if (problems.hasErrors) return refused()
   return {
     ok: true,
     document: root.value as DagDocument,
-    plan: compilePlan(operators, inputs, edges.edges),
+    plan: Object.assign(compilePlan(operators, inputs, edges.edges), notify && { notify }),
     name: shape.name,
     schedule: shape.schedule,
     maxActiveRuns: shape.maxActiveRuns,

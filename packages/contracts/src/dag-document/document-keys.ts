@@ -15,7 +15,7 @@ export interface KnownKeys {
 export const dependencyKeys = ['depends_on', 'dependsOn', 'dependencies', 'needs'] as const
 
 export const documentKeys: KnownKeys = {
-  used: ['dag', 'name', 'params', 'schedule', 'timezone', 'tz', 'max_active_runs'],
+  used: ['dag', 'name', 'params', 'schedule', 'timezone', 'tz', 'notify', 'max_active_runs'],
   ignored: ['pool', 'priority'],
   unsupported: [],
 }

@@ -49,6 +49,7 @@ const coveredElsewhere: readonly ProblemCode[] = [
   'too_many_operators',
   'params_too_large',
   'too_many_edges',
+  'unusable_notification',
   'too_many_problems',
   'ignored_key',
   'malformed_canvas',

@@ -18,6 +18,7 @@ import { bindStore } from '../../src/store.ts'
 import { accountCases, fillAccounts } from './account-plan-cases.ts'
 import { ExplainedDatabase, type PlanNode } from './explained-database.ts'
 import { fillModels, modelCases } from './model-plan-cases.ts'
+import { fillNotifications, notificationCases, unusedCases } from './notification-plan-cases.ts'
 import { irisCases } from './iris-plan-cases.ts'
 import { fillRetention, retentionCases } from './retention-plan-cases.ts'
 import { fillSchedules, scheduleCases } from './schedule-plan-cases.ts'
@@ -301,6 +302,8 @@ const operations: Record<keyof Store, string | readonly Case[]> = {
   ...modelCases,
   ...scheduleCases,
   ...retentionCases,
+  ...unusedCases,
+  ...notificationCases,
   ...accountCases,
   ...irisCases,
   findTaskResults: 'task-result-plans.itest.ts has it, over a full table',
@@ -314,6 +317,7 @@ beforeAll(async () => {
   await fillHistory(database.sql, history)
   await fillSchedules(database.sql)
   await fillRetention(database.sql)
+  await fillNotifications(database.sql)
   await fillAccounts(database.sql)
   await fillModels(database.sql)
   explained = await ExplainedDatabase.open(database.url)

@@ -12,6 +12,7 @@ import { exerciseIris } from './iris.ts'
 import { exerciseLists } from './lists.ts'
 import { exerciseModelDeletion } from './model-deletion.ts'
 import { exerciseModels } from './models.ts'
+import { exerciseNotifications } from './notifications.ts'
 import { exerciseOpenWork } from './open-work.ts'
 import { exerciseRetention } from './retention.ts'
 import { exerciseRuns } from './runs.ts'
@@ -53,6 +54,7 @@ export function exerciseStore(name: string, makeStore: MakeStore): void {
       exerciseOverlap(use)
     })
     describe('retention', () => exerciseRetention(use))
+    describe('notifications', () => exerciseNotifications(use))
     describe('accounts', () => exerciseAccounts(use))
     describe('the iris table', () => exerciseIris(use))
     describe('constraints', () => exerciseConstraints(use))

@@ -7,6 +7,7 @@ import { inferenceExamples } from './inference.ts'
 import { irisExamples } from './iris.ts'
 import { taskExamples } from './task.ts'
 import { modelExamples } from './model.ts'
+import { notificationExamples } from './notification.ts'
 
 const runId = '01a1fc1c-c625-74b9-83de-9685714d747d'
 const dagId = '6fed062e-8d2d-47f4-85fd-012311453373'
@@ -341,6 +342,7 @@ export const schemaExamples: Readonly<Record<string, unknown>> = {
     bytes: 73_400_320,
     measured_runs: 200,
   },
+  ...notificationExamples,
   RetentionStarted: { status: 'started' },
   WorkerList: { items: [worker] },
   QueueList: { items: [{ queue: 'celeriac.local', messages: 3, consumers: 2 }] },
