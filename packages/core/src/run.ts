@@ -92,6 +92,8 @@ export interface RunHead {
   readonly dagId: string
   readonly dagVersion: number
   readonly partition: number
+  /** The HTTP request that submitted the run, for the logs. */
+  readonly requestId?: string
   readonly state: RunState
   /** Grows by one with each stored change of the head; also tells clients that a cancel or rerun was taken up. */
   readonly version: number

@@ -1,5 +1,5 @@
-import { createLogger, type Logger, type LogLevel } from '@celeriac/runtime'
+import { createLogger, gatheredLines, type Logger, type LogLevel } from '@celeriac/runtime'
 
 /** Logs of commands go to standard error: standard output is for results. */
 export const processLogger = (service: string, level: LogLevel): Logger =>
-  createLogger({ service, level, destination: process.stderr })
+  createLogger({ service, level, destination: gatheredLines(process.stderr) })

@@ -35,6 +35,8 @@ export interface ApiDeps extends TransportDeps {
   /** Who calls, and what is known of those who may. */
   readonly accounts: Accounts
   readonly version: string
+  /** Routes that change something get the id of their request, for the logs. */
+  readonly requestId?: string | undefined
   /** Changes of runs as they happen. */
   readonly live: Pick<LiveFeed, 'watch'>
   readonly workers: () => readonly WorkerInfo[]

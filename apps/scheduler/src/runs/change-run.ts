@@ -18,12 +18,15 @@ import {
 } from '@celeriac/core'
 import { encodeEngineMessage, type EngineMessage } from '@celeriac/contracts'
 import type { Topology } from '@celeriac/broker'
+import type { Logger } from '@celeriac/runtime'
 
 export interface ChangeRunDeps {
   readonly store: Store
   readonly broker: Broker
   readonly topology: Topology
   readonly clock: Clock
+  readonly logger: Logger
+  readonly requestId?: string | undefined
 }
 
 /** How long an answer waits for the engine. Later the caller sees the change by reading the run. */
@@ -80,7 +83,7 @@ export const runNotFound = (runId: string): AppError =>
 async function tellEngine(
   message: EngineMessage & { readonly run_id: string },
   isTakenUp: (head: RunHead) => boolean,
-  { store, broker, topology, clock }: ChangeRunDeps,
+  { store, broker, topology, clock, logger, requestId }: ChangeRunDeps,
 ): Promise<void> {
   const runId = message.run_id
   const [outcome] = await broker.publish([
@@ -90,6 +93,7 @@ async function tellEngine(
     throw new AppError('BROKER_UNAVAILABLE', 'the broker did not take the request; try again', {
       details: { run_id: runId, outcome: outcome ?? 'unknown' },
     })
+  logger.info({ run_id: runId, request_id: requestId, event: message.event }, 'change of run accepted')
   const deadlineAt = clock.now() + takeUpTimeoutMs
   while (clock.now() < deadlineAt) {
     const head = await store.findRunHead(runId)

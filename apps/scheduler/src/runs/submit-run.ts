@@ -14,6 +14,7 @@ export interface SubmissionDeps {
   readonly algorithms: AlgorithmCatalog
   readonly documents?: DocumentChecks
   readonly logger: Logger
+  readonly requestId?: string | undefined
   readonly newId: () => string
   readonly admission: Pick<Admission, 'gate' | 'kick'>
 }
@@ -41,6 +42,7 @@ export async function submitRun(
   const { dag, idempotencyKey, submittedBy } = submission
   const { head, isNew, isAdmitted } = await deps.store.createRun({
     id: submission.runId ?? deps.newId(),
+    requestId: deps.requestId,
     dagId: dag.dagId,
     dagVersion: dag.version,
     datasets: await pinDatasets(dag.plan, deps),
@@ -51,6 +53,10 @@ export async function submitRun(
   if (!isAdmitted) deps.admission.kick()
   else if (isNew) announceRun(head.id, deps)
   if (!isNew) requireSameRequest(head, submission)
+  deps.logger.info(
+    { run_id: head.id, request_id: deps.requestId, dag: dag.name, dag_version: head.dagVersion, by: submittedBy },
+    isNew ? 'run accepted' : 'run was accepted before',
+  )
   return { head, isNew }
 }
 

@@ -71,6 +71,7 @@ export interface RegisteredDag {
 
 export interface NewRun {
   readonly id: string
+  readonly requestId?: string | undefined
   readonly dagId: string
   readonly dagVersion: number
   readonly datasets: Readonly<Record<string, JsonValue>>

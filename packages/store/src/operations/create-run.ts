@@ -21,9 +21,9 @@ export const insertRun: Statement = {
     ), r as (
       insert into runs
         (id, dag_id, dag_version, partition, state, version, datasets, idempotency_key, created_at, admitted_at,
-          submitted_by)
+          submitted_by, request_id)
       select $1, dag_id, version, $4, 'queued', 1, $5::jsonb, $6, now(),
-        case when $7::boolean and max_active_runs is null then now() end, $8
+        case when $7::boolean and max_active_runs is null then now() end, $8, $9
       from dag_version
       on conflict do nothing
       returning *
@@ -106,6 +106,7 @@ async function insertOrFind(
     idempotencyKey,
     isAdmitted,
     submittedBy === null ? null : storableText(submittedBy),
+    run.requestId ?? null,
   ])
   if (inserted !== undefined) return toCreated(inserted, true)
   const [taken] = await call(findTaken, [id, idempotencyKey])

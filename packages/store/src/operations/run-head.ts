@@ -6,11 +6,12 @@ export const runHeadColumns = `
   round(date_part('epoch', r.created_at) * 1000) as created_at,
   round(date_part('epoch', r.started_at) * 1000) as started_at,
   round(date_part('epoch', r.finished_at) * 1000) as finished_at,
-  round(date_part('epoch', r.cancel_deadline_at) * 1000) as cancel_deadline_at`
+  round(date_part('epoch', r.cancel_deadline_at) * 1000) as cancel_deadline_at, r.request_id`
 
 export interface RunHeadRow {
   readonly id: string
   readonly dag_id: string
+  readonly request_id: string | null
   readonly dag_version: number
   readonly partition: number
   readonly state: RunState
@@ -34,4 +35,5 @@ export const toRunHead = (row: RunHeadRow): RunHead => ({
   finishedAt: row.finished_at,
   cancelDeadlineAt: row.cancel_deadline_at,
   datasets: row.datasets,
+  ...(row.request_id !== null && { requestId: row.request_id }),
 })
