@@ -14,6 +14,8 @@ import { retentionSettings } from './housekeeping/retention-policy.ts'
 import { notificationSettings } from './notifications/settings.ts'
 import { modelSetting } from './compat/mlflow/model-setting.ts'
 
+export type { Target as NotificationTarget } from './notifications/targets.ts'
+
 const limitSetting = integerSetting({ min: 0, max: 1_000_000_000 })
 
 /** Settings of the scheduler; `docs/reference/configuration.md` lists them (test-synced). */
