@@ -24,7 +24,8 @@ beforeAll(async () => {
   // The demo leaves its data, run and models in the data directory that the platform then uses.
   const { stdout } = await runCommand(['demo', '--json', '--data-dir', platform.dataDir])
   holds('demo', stdout)
-  platform.env['CELERIAC_NOTIFY_TARGETS'] = '{"team": {"kind": "task", "task": "tell", "queue": "told", "on": ["failure"]}}'
+  platform.env['CELERIAC_NOTIFY_TARGETS'] =
+    '{"team": {"kind": "task", "task": "tell", "queue": "told", "on": ["failure"]}}'
   await platform.start({ args: ['--json'] })
   holds('standalone', await firstLine(platform.schedulers[0]!.process))
   given.run = (JSON.parse(stdout) as { run: { id: string } }).run.id

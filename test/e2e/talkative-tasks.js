@@ -2,7 +2,10 @@
 import { Celeriac } from 'celeriac'
 import { z } from 'zod'
 
-export const app = new Celeriac({ broker: process.env.CELERIAC_AMQP_URL, prefix: process.env.CELERIAC_QUEUE_PREFIX })
+export const app = new Celeriac({
+  broker: process.env.CELERIAC_AMQP_URL,
+  prefix: process.env.CELERIAC_QUEUE_PREFIX,
+})
 
 process.emitWarning('an old feature is used')
 process.once('SIGUSR2', () => {

@@ -39,7 +39,9 @@ test('a late run that fails is told and logged across a killed scheduler, in JSO
     platform.startWorker(1, ['--import', tasks, '--pool', 'child', '-Q', queues]),
   ])
   await expect.poll(() => worker.stdout, patient).toContain(`run.failed ${id}`)
-  await expect.poll(() => calls.map(({ body }) => JSON.parse(body).type), patient).toEqual(['run.deadline_missed', 'run.failed'])
+  await expect
+    .poll(() => calls.map(({ body }) => JSON.parse(body).type), patient)
+    .toEqual(['run.deadline_missed', 'run.failed'])
   const listed = await inProcessCli(platform, 'notifications', 'list', '--run', 'latest')
   expect(listed.stdout).toMatch(/nightly +deadline +hook +delivered +1/)
   const [, crashed] = await Promise.all([second.stop(), worker.stop('SIGUSR2')])
@@ -54,6 +56,12 @@ test('a late run that fails is told and logged across a killed scheduler, in JSO
     .map((line) => JSON.parse(line))
     .filter((line) => line.run_id === id && line.request_id === answer.headers.get('x-request-id'))
   expect(thread.map(({ msg }) => msg)).toEqual(
-    expect.arrayContaining(['run accepted', 'run started', 'operator finished', 'operator failed', 'run finished']),
+    expect.arrayContaining([
+      'run accepted',
+      'run started',
+      'operator finished',
+      'operator failed',
+      'run finished',
+    ]),
   )
 })

@@ -208,10 +208,16 @@ export const commandHelp: Readonly<Record<string, CommandHelp>> = {
   restore: { group: services, examples: ['celeriac restore /backups/monday'] },
   retention: { group: services, examples: ['celeriac retention --dry-run', 'celeriac retention --json'] },
   notifications: { group: runs, examples: ['celeriac notifications list'] },
-  'notifications list': { group: runs, examples: ['celeriac notifications list --state failed', 'celeriac notifications list --run latest'] },
+  'notifications list': {
+    group: runs,
+    examples: ['celeriac notifications list --state failed', 'celeriac notifications list --run latest'],
+  },
   'notifications targets': { group: runs, examples: ['celeriac notifications targets'] },
   'notifications test': { group: runs, examples: ['celeriac notifications test on-call'] },
-  'notifications resend': { group: runs, examples: ['celeriac notifications resend 7c0e5a52-3b1f-4d0c-9a67-2f4be1d0c8a3'] },
+  'notifications resend': {
+    group: runs,
+    examples: ['celeriac notifications resend 7c0e5a52-3b1f-4d0c-9a67-2f4be1d0c8a3'],
+  },
   context: { group: accounts, examples: ['celeriac context list'] },
   'context list': { group: accounts, examples: ['celeriac context list --json'] },
   'context add': {

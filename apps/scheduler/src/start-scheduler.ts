@@ -108,7 +108,11 @@ export async function startScheduler(parts: SchedulerParts): Promise<RunningSche
   const disk = new DiskGuard({ path: pathOf(parts.artifacts.root), minFreeBytes: parts.minFreeBytes, clock })
   const intake = new Intake({ broker, probe, disk, clock })
   const notifier = new Notifier({
-    store, broker, topology, clock: systemClock, settings: parts.notifications ?? {},
+    store,
+    broker,
+    topology,
+    clock: systemClock,
+    settings: parts.notifications ?? {},
     logger: logger.child({ component: 'notifier' }),
     metrics: metrics.register(notificationMetricTable),
   })

@@ -12,7 +12,12 @@ function setup() {
     },
   })
   keepAsJson(stream, 'worker', 'stderr')
-  const records = (): unknown[] => writes.join('').trimEnd().split('\n').map((line) => JSON.parse(line))
+  const records = (): unknown[] =>
+    writes
+      .join('')
+      .trimEnd()
+      .split('\n')
+      .map((line) => JSON.parse(line))
   return { stream, writes, records }
 }
 

@@ -1,4 +1,9 @@
-import { notificationPageSchema, notificationSchema, notificationTargetListSchema, notificationTestSchema } from '@celeriac/contracts/http'
+import {
+  notificationPageSchema,
+  notificationSchema,
+  notificationTargetListSchema,
+  notificationTestSchema,
+} from '@celeriac/contracts/http'
 import { notificationStates } from '@celeriac/core'
 import { Option } from 'commander'
 import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
@@ -17,7 +22,9 @@ const targetsPath = '/api/v1/notification-targets'
 
 export const notificationCommands: AddCommands = (program, cli) => {
   const { io } = cli
-  const notifications = program.command('notifications').description('webhooks, e-mails and tasks that tell of runs')
+  const notifications = program
+    .command('notifications')
+    .description('webhooks, e-mails and tasks that tell of runs')
 
   withPage(withServer(notifications.command('list')))
     .description('list notifications and what became of them, newest first')
@@ -44,8 +51,13 @@ export const notificationCommands: AddCommands = (program, cli) => {
     .argument('<target>', 'name of the target')
     .action(async (name: string, flags: RemoteFlags) => {
       const client = await connect(flags)
-      const tried = await client.post(`${targetsPath}/${encodeURIComponent(name)}/test`, notificationTestSchema)
-      printResult(io, flags, tried, () => (tried.is_delivered ? `delivered to ${name}` : `not delivered: ${tried.error}`))
+      const tried = await client.post(
+        `${targetsPath}/${encodeURIComponent(name)}/test`,
+        notificationTestSchema,
+      )
+      printResult(io, flags, tried, () =>
+        tried.is_delivered ? `delivered to ${name}` : `not delivered: ${tried.error}`,
+      )
       if (!tried.is_delivered) cli.end('runFailed')
     })
 

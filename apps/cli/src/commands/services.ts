@@ -1,4 +1,11 @@
-import { createMetrics, createSteadyClock, runServices, writeJsonOnly, type Logger, type Service } from '@celeriac/runtime'
+import {
+  createMetrics,
+  createSteadyClock,
+  runServices,
+  writeJsonOnly,
+  type Logger,
+  type Service,
+} from '@celeriac/runtime'
 import type { AdminToken } from '@celeriac/scheduler'
 import { schedulerConfigSchema } from '@celeriac/scheduler/config'
 import type { MigrationStatus } from '@celeriac/store'

@@ -23,7 +23,10 @@ export interface IncomingFile extends WrittenFile {
   readonly path: string
   write(chunk: Buffer): Promise<void>
   /** Makes the file durable and gives it its final place, after `note` has told retention of that place. */
-  commit(format: 'csv' | 'parquet', note: (file: LooseFile) => Promise<void>): Promise<{ readonly uri: string; readonly sha256: string }>
+  commit(
+    format: 'csv' | 'parquet',
+    note: (file: LooseFile) => Promise<void>,
+  ): Promise<{ readonly uri: string; readonly sha256: string }>
   /** Removes what was written. Idempotent; does nothing after `commit`. */
   discard(): Promise<void>
 }

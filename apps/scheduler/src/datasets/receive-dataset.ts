@@ -58,7 +58,9 @@ export async function receiveDataset(
     const options = { ...query, format: query.format ?? claimedFormat(upload) }
     const { file, format, rows, columns, reading } = await readTable(chunks, staging, rename, options)
     const { bytes } = file
-    const { uri, sha256 } = await file.commit(format, (loose) => deps.intake.watch(deps.store.noteLooseFile(loose)))
+    const { uri, sha256 } = await file.commit(format, (loose) =>
+      deps.intake.watch(deps.store.noteLooseFile(loose)),
+    )
     const created = deps.store.createDataset({
       ...(query.id === undefined ? {} : { id: query.id }),
       name: query.name ?? (datasetNameOf(upload.fileName ?? '') || `dataset-${sha256.slice(0, 12)}`),

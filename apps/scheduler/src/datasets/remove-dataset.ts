@@ -29,7 +29,10 @@ export async function removeDataset(id: number, deps: RemoveDeps): Promise<Datas
 }
 
 /** Returns false if the file stays because it is used. */
-export async function removeUnusedFile(uri: string, { store, artifacts, newId }: RemoveDeps): Promise<boolean> {
+export async function removeUnusedFile(
+  uri: string,
+  { store, artifacts, newId }: RemoveDeps,
+): Promise<boolean> {
   if (!isBelow(artifacts.root, uri)) return true
   if (await store.isDatasetFileUsed(uri)) return false
   const directory = dirname(pathOf(uri))

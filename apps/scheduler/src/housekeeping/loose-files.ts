@@ -14,7 +14,10 @@ export const looseForMs = 86_400_000
 
 /** Every upload passes through this folder. Without it the store is not mounted, and would only seem to be empty. */
 export const hasUploads = (artifacts: ArtifactLayout): Promise<boolean> =>
-  access(datasetsDirectory(artifacts)).then(() => true, () => false)
+  access(datasetsDirectory(artifacts)).then(
+    () => true,
+    () => false,
+  )
 
 /** Returns false if the file stays for a run that was pinned to it. */
 export async function removeLooseFile(

@@ -1,6 +1,7 @@
 /**
- * One pass through what is old: versions of models that were archived, rows of runs, then what stays behind of others (logs, artifacts), results of plain
- * tasks, entries of the audit log, and at last the files of all that was given up, now or by a pass that did not come to its end.
+ * One pass through what is old: versions of models that were archived, rows of runs, the versions of documents and
+ * notifications that they leave, what stays behind of other runs (logs, artifacts), results of plain tasks,
+ * entries of the audit log, and at last the files of all that was given up, now or by a pass that did not come to its end.
  *
  * Every step is one short transaction, or the removal of files that the database no longer speaks of, and can be taken
  * again. Between the deletion of a run and that of its files stands a record in the database: whoever dies there leaves

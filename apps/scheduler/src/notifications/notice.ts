@@ -18,9 +18,15 @@ const wording: Readonly<Record<NotificationEvent, { readonly type: string; reado
   deadline: { type: 'run.deadline_missed', verb: 'missed its deadline' },
 }
 
-export function noticeOf({ id, runId, event, run, createdAt }: NotificationRecord, publicUrl: string | null): Notice {
+export function noticeOf(
+  { id, runId, event, run, createdAt }: NotificationRecord,
+  publicUrl: string | null,
+): Notice {
   const { type, verb } = wording[event]
-  const operators = run.operators.map((each) => ({ ...each, message: each.message && hidePasswords(each.message) }))
+  const operators = run.operators.map((each) => ({
+    ...each,
+    message: each.message && hidePasswords(each.message),
+  }))
   const data = {
     run_id: runId,
     dag: run.dag,

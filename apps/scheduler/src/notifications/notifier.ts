@@ -81,7 +81,12 @@ export class Notifier implements Service {
     const target = this.#targets.get(name)
     if (target === undefined)
       throw new AppError('NOT_FOUND_NOTIFICATION', unknownTarget.error, { details: { target: name } })
-    return sendNotice(target, testNotice(newId(), name, this.#deps.clock.now()), this.#deps, this.#loop.signal)
+    return sendNotice(
+      target,
+      testNotice(newId(), name, this.#deps.clock.now()),
+      this.#deps,
+      this.#loop.signal,
+    )
   }
 
   async #openLanes(): Promise<void> {
@@ -104,7 +109,9 @@ export class Notifier implements Service {
     for (const target of names)
       while (!this.#loop.signal.aborted) {
         const claimed = await this.#deps.store.claimNotifications({ target, limit: attemptsAtOnce, leaseMs })
-        await Promise.all(claimed.map((each) => this.#attempt(each).catch((err: unknown) => this.#report(err))))
+        await Promise.all(
+          claimed.map((each) => this.#attempt(each).catch((err: unknown) => this.#report(err))),
+        )
         if (claimed.length < attemptsAtOnce) break
       }
   }
@@ -114,11 +121,19 @@ export class Notifier implements Service {
     const { id, runId, event, attempts } = claimed
     const target = this.#targets.get(claimed.target)
     const notice = noticeOf(claimed, settings.publicUrl ?? null)
-    const refusal = target === undefined ? unknownTarget : await sendNotice(target, notice, this.#deps, this.#loop.signal)
+    const refusal =
+      target === undefined ? unknownTarget : await sendNotice(target, notice, this.#deps, this.#loop.signal)
     const outcome = outcomeOf(refusal, attempts, Math.random())
     await store.settleNotification(claimed, outcome)
     metrics.attempts.inc({ outcome: outcome.state === 'pending' ? 'retried' : outcome.state })
-    const fields = { run_id: runId, notification_id: id, event, target: claimed.target, attempt: attempts, reason: refusal?.error }
+    const fields = {
+      run_id: runId,
+      notification_id: id,
+      event,
+      target: claimed.target,
+      attempt: attempts,
+      reason: refusal?.error,
+    }
     if (outcome.state === 'delivered') logger.info(fields, 'notification delivered')
     else if (outcome.state === 'failed') logger.error(fields, 'notification given up')
     else logger.warn(fields, 'notification not delivered; it will be tried again')

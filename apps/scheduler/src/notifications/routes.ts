@@ -1,6 +1,12 @@
 import {
-  notificationPageSchema, notificationParamsSchema, notificationQuerySchema, notificationSchema,
-  notificationTargetListSchema, notificationTargetParamsSchema, notificationTestSchema, type NotificationView,
+  notificationPageSchema,
+  notificationParamsSchema,
+  notificationQuerySchema,
+  notificationSchema,
+  notificationTargetListSchema,
+  notificationTargetParamsSchema,
+  notificationTestSchema,
+  type NotificationView,
 } from '@celeriac/contracts'
 import { AppError, type NotificationRecord } from '@celeriac/core'
 import { isoOf, isoOrNull } from '../http/instant.ts'
@@ -36,7 +42,8 @@ export const notificationRoutes: readonly Route[] = [
     errors: ['NOT_FOUND_NOTIFICATION'],
     async handle({ params: { id } }, { store }) {
       const found = await store.resendNotification(id)
-      if (found === null) throw new AppError('NOT_FOUND_NOTIFICATION', 'there is no such notification', { details: { id } })
+      if (found === null)
+        throw new AppError('NOT_FOUND_NOTIFICATION', 'there is no such notification', { details: { id } })
       return { status: 202, body: notificationView(found) }
     },
   }),
@@ -64,7 +71,10 @@ export const notificationRoutes: readonly Route[] = [
     errors: ['NOT_FOUND_NOTIFICATION'],
     async handle({ params: { name } }, { notifier }) {
       const refusal = await notifier.test(name)
-      return { status: 200, body: { target: name, is_delivered: refusal === null, error: refusal?.error ?? null } }
+      return {
+        status: 200,
+        body: { target: name, is_delivered: refusal === null, error: refusal?.error ?? null },
+      }
     },
   }),
 ]

@@ -20,7 +20,10 @@ export async function sendNotice(
   const { signal } = attempt
   const cutShort = new Promise<Refusal>((resolve) => {
     const error = `there was no answer within ${attemptLimitMs / 1_000} s`
-    signal.addEventListener('abort', deps.clock.after(attemptLimitMs, () => resolve({ error })))
+    signal.addEventListener(
+      'abort',
+      deps.clock.after(attemptLimitMs, () => resolve({ error })),
+    )
     stopping.addEventListener('abort', () => resolve(stopped), { signal })
   })
   try {

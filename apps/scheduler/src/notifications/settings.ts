@@ -15,23 +15,33 @@ export const notificationSettings = {
   notifyDeadline: optionalSetting({
     type: z.coerce.string().refine((text) => parseDeadlineMs(text) !== null, { error: deadlineRule }),
     env: 'CELERIAC_NOTIFY_DEADLINE',
-    description: 'How long a run may take before it is reported as late, unless its document says; default: any time.',
+    description:
+      'How long a run may take before it is reported as late, unless its document says; default: any time.',
   }),
   publicUrl: optionalSetting({
     type: urlSetting(['https', 'http']),
     env: 'CELERIAC_PUBLIC_URL',
-    description: 'The address at which people open the console, for links in notifications; default: no links.',
+    description:
+      'The address at which people open the console, for links in notifications; default: no links.',
   }),
 } as const
 
 export type NotificationSettings = Partial<ConfigOf<typeof notificationSettings>>
 
 /** Returns the rules for all DAGs, or null if the settings make none. */
-export function defaultRulesOf({ notifyTargets, notifyDeadline }: NotificationSettings): NotificationRules | null {
+export function defaultRulesOf({
+  notifyTargets,
+  notifyDeadline,
+}: NotificationSettings): NotificationRules | null {
   const listening = Object.entries(notifyTargets ?? {}).filter(([, { on }]) => on.length > 0)
   const deadlineMs = parseDeadlineMs(notifyDeadline)
   if (listening.length === 0 && deadlineMs === null) return null
   const namesOn = (event: NotificationEvent): string[] =>
     listening.flatMap(([name, { on }]) => (on.includes(event) ? [name] : [])).toSorted()
-  return { failure: namesOn('failure'), success: namesOn('success'), deadline: namesOn('deadline'), deadlineMs }
+  return {
+    failure: namesOn('failure'),
+    success: namesOn('success'),
+    deadline: namesOn('deadline'),
+    deadlineMs,
+  }
 }

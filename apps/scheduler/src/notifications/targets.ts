@@ -16,7 +16,9 @@ const secret = z.string().regex(/^whsec_[A-Za-z0-9+/]{32,}={0,2}$/, {
 })
 const mailbox = textSchema(320).regex(/\S@\S/, { error: 'must be an e-mail address' })
 const serverUrl = (schemes: readonly string[]) =>
-  urlSetting(schemes).refine((url) => !/%(?![0-9a-f]{2})/i.test(url), { error: 'must have %25 in place of %' })
+  urlSetting(schemes).refine((url) => !/%(?![0-9a-f]{2})/i.test(url), {
+    error: 'must have %25 in place of %',
+  })
 
 const webhookSchema = z.strictObject({
   kind: z.literal('webhook'),

@@ -54,7 +54,13 @@ export async function submitRun(
   else if (isNew) announceRun(head.id, deps)
   if (!isNew) requireSameRequest(head, submission)
   deps.logger.info(
-    { run_id: head.id, request_id: deps.requestId, dag: dag.name, dag_version: head.dagVersion, by: submittedBy },
+    {
+      run_id: head.id,
+      request_id: deps.requestId,
+      dag: dag.name,
+      dag_version: head.dagVersion,
+      by: submittedBy,
+    },
     isNew ? 'run accepted' : 'run was accepted before',
   )
   return { head, isNew }

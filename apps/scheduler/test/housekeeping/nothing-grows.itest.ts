@@ -28,7 +28,12 @@ const pass = () => harness.retention().passOnce({ restMs: 0 })
 const column = async (query: string) => (await harness.database.sql(query)).flatMap(Object.values)
 
 async function letYearsPass(): Promise<void> {
-  const times = { dags: 'latest_at', dag_versions: 'created_at', notifications: 'created_at', loose_files: 'noted_at' }
+  const times = {
+    dags: 'latest_at',
+    dag_versions: 'created_at',
+    notifications: 'created_at',
+    loose_files: 'noted_at',
+  }
   for (const [table, at] of Object.entries(times))
     await harness.database.sql(`update ${table} set ${at} = ${at} - interval '2 years'`)
 }

@@ -120,7 +120,11 @@ export async function startApi(overrides: Partial<ApiDeps> = {}): Promise<Harnes
     topology,
     retention,
     notifier: new Notifier({
-      store, broker, topology, logger, clock: systemClock,
+      store,
+      broker,
+      topology,
+      logger,
+      clock: systemClock,
       settings: { notifyTargets: { team: { kind: 'task', task: 'tell', on: [] } } },
       metrics: createMetrics({ processMetrics: false }).register(notificationMetricTable),
     }),

@@ -3,8 +3,15 @@ import { finishRun } from './finish-run.ts'
 import type { RouteCase } from './route-cases.ts'
 
 /** Ends a run of which the harness's target is told, and returns the ids of both. */
-export async function finishNotifiedRun(api: Harness): Promise<{ otherRunId: string; notificationId: string }> {
-  await api.store.setNotificationDefaults({ failure: ['team'], success: ['team'], deadline: [], deadlineMs: null })
+export async function finishNotifiedRun(
+  api: Harness,
+): Promise<{ otherRunId: string; notificationId: string }> {
+  await api.store.setNotificationDefaults({
+    failure: ['team'],
+    success: ['team'],
+    deadline: [],
+    deadlineMs: null,
+  })
   const otherRunId = await finishRun(api)
   const { body } = await api.call('GET', `/api/v1/notifications?run_id=${otherRunId}`)
   return { otherRunId, notificationId: body.items[0].id }

@@ -27,14 +27,26 @@ afterAll(async () => {
 
 function setup(targets: object, over: Partial<Store> = {}) {
   const log: string[] = []
-  const logger = createLogger({ service: 'test', level: 'debug', destination: { write: (line) => void log.push(line) } })
+  const logger = createLogger({
+    service: 'test',
+    level: 'debug',
+    destination: { write: (line) => void log.push(line) },
+  })
   const topology = buildTopology({ prefix: '', executors: [] })
   const broker = createMemoryBroker({ server: createMemoryServer({ topology, clock: systemClock }), logger })
   const clock = new FakeClock()
   const registry = createMetrics({ processMetrics: false })
   const metrics = registry.register(notificationMetricTable)
   const settings = { notifyTargets: targetsSetting().parse(targets), publicUrl: 'https://example.org/' }
-  const notifier = new Notifier({ store: { ...store, ...over }, broker, topology, clock, logger, metrics, settings })
+  const notifier = new Notifier({
+    store: { ...store, ...over },
+    broker,
+    topology,
+    clock,
+    logger,
+    metrics,
+    settings,
+  })
   onTestFinished(() => notifier.stop())
   return { notifier, clock, log, registry }
 }
@@ -42,8 +54,20 @@ function setup(targets: object, over: Partial<Store> = {}) {
 async function failRun(...failure: string[]): Promise<string> {
   const id = randomUUID()
   const plan = { ...chainPlan(1), notify: { failure, success: [], deadline: [], deadlineMs: null } }
-  const { version } = await store.registerDag({ name: 'nightly', source: '', document: {}, plan, contentHash: id })
-  await store.createRun({ id, dagId: version.dagId, dagVersion: version.version, datasets: {}, idempotencyKey: null })
+  const { version } = await store.registerDag({
+    name: 'nightly',
+    source: '',
+    document: {},
+    plan,
+    contentHash: id,
+  })
+  await store.createRun({
+    id,
+    dagId: version.dagId,
+    dagVersion: version.version,
+    datasets: {},
+    idempotencyKey: null,
+  })
   await database.sql(`
     update operator_tasks set state = 'failed', attempt = 1, attempt_id = 'a', finished_at = now(),
       error = '{"code": "TASK_FAILED", "message": "no db://u:hidden@h"}' where run_id = '${id}'`)
@@ -59,7 +83,9 @@ test('a webhook is signed, waits as long as it is asked to, and comes again with
   const { calls, target } = await webhookReceiver((response, call) =>
     response.writeHead(call === 1 ? 503 : 204, { 'retry-after': '600' }).end(),
   )
-  const { notifier, clock, log, registry } = setup({ hook: { ...target, headers: { authorization: 'hidden' } } })
+  const { notifier, clock, log, registry } = setup({
+    hook: { ...target, headers: { authorization: 'hidden' } },
+  })
   const runId = await failRun('hook')
   await notifier.runOnce()
   await notifier.runOnce()
@@ -70,11 +96,21 @@ test('a webhook is signed, waits as long as it is asked to, and comes again with
   await notifier.runOnce()
   expect(await stored()).toMatchObject([{ state: 'delivered', attempts: 2, error: null }])
   const { body } = calls[0]!
-  const headers = { authorization: 'hidden', ...signedHeaders({ id: waiting.id, body, now: clock.now() }, [secret]) }
-  expect(calls).toMatchObject([{ body, headers }, { body, headers }])
+  const headers = {
+    authorization: 'hidden',
+    ...signedHeaders({ id: waiting.id, body, now: clock.now() }, [secret]),
+  }
+  expect(calls).toMatchObject([
+    { body, headers },
+    { body, headers },
+  ])
   expect(JSON.parse(body)).toMatchObject({
     type: 'run.failed',
-    data: { dag: 'nightly', url: `https://example.org/runs/${runId}`, operators: [{ message: 'no db://u:***@h' }] },
+    data: {
+      dag: 'nightly',
+      url: `https://example.org/runs/${runId}`,
+      operators: [{ message: 'no db://u:***@h' }],
+    },
   })
   expect(log.join('')).toContain(runId)
   expect(log.join('')).not.toMatch(/hidden|whsec_|127\.0/)
@@ -98,7 +134,10 @@ test.each([
 test('what a scheduler sent and could not settle is sent again by another one', async () => {
   const { calls, target } = await webhookReceiver()
   await failRun('hook')
-  await setup({ hook: target }, { settleNotification: () => Promise.reject(new Error('dead')) }).notifier.runOnce()
+  await setup(
+    { hook: target },
+    { settleNotification: () => Promise.reject(new Error('dead')) },
+  ).notifier.runOnce()
   await letTimePass()
   await setup({ hook: target }).notifier.runOnce()
   const { id, state } = (await stored())[0]!
@@ -112,18 +151,23 @@ test('three schedulers send each notification once', async () => {
   expect([calls.length, new Set(calls.map(({ body }) => body)).size]).toEqual([30, 30])
 })
 
-test.each(['no answer within 20 s', 'the scheduler stopped'])('a receiver that hangs holds up no other: %s', async (end) => {
-  const [silent, well] = [await webhookReceiver(() => {}), await webhookReceiver()]
-  const { notifier, clock } = setup({ silent: silent.target, well: well.target })
-  await failRun('silent', 'well')
-  const ended = notifier.runOnce()
-  const pending = async () => (await stored()).filter(({ state }) => state === 'pending')
-  await expect.poll(async () => [silent.calls.length, (await pending()).length], { timeout: 20_000 }).toEqual([1, 1])
-  if (end.includes('stopped')) await notifier.stop()
-  else clock.advance(attemptLimitMs)
-  await ended
-  expect(await pending()).toMatchObject([{ target: 'silent', error: expect.stringContaining(end) }])
-})
+test.each(['no answer within 20 s', 'the scheduler stopped'])(
+  'a receiver that hangs holds up no other: %s',
+  async (end) => {
+    const [silent, well] = [await webhookReceiver(() => {}), await webhookReceiver()]
+    const { notifier, clock } = setup({ silent: silent.target, well: well.target })
+    await failRun('silent', 'well')
+    const ended = notifier.runOnce()
+    const pending = async () => (await stored()).filter(({ state }) => state === 'pending')
+    await expect
+      .poll(async () => [silent.calls.length, (await pending()).length], { timeout: 20_000 })
+      .toEqual([1, 1])
+    if (end.includes('stopped')) await notifier.stop()
+    else clock.advance(attemptLimitMs)
+    await ended
+    expect(await pending()).toMatchObject([{ target: 'silent', error: expect.stringContaining(end) }])
+  },
+)
 
 test('a name that is no target waits with that cause', async () => {
   await failRun('constructor', 'nobody')
@@ -141,14 +185,22 @@ test('an e-mail names the run and the cause, and is not repeated for a mailbox t
   const { mails, target } = await mailServer()
   const runId = await failRun('mail')
   await setup({ mail: { ...target, to: [target.to, 'gone@example.org'] } }).notifier.runOnce()
-  for (const part of ['Subject: [celeriac] nightly failed', runId, 'Operator op-0: failed', 'no db://u:***@h'])
+  for (const part of [
+    'Subject: [celeriac] nightly failed',
+    runId,
+    'Operator op-0: failed',
+    'no db://u:***@h',
+  ])
     expect(mails).toEqual([expect.stringContaining(part)])
   expect(await stored()).toMatchObject([{ state: 'failed', error: expect.stringContaining('refused 1 of') }])
 })
 
 test('a refused login is told without the words of the server', async () => {
   const { target } = await mailServer()
-  const { notifier } = setup({ right: target, wrong: { ...target, url: target.url.replace('p%40ss', 'hidden') } })
+  const { notifier } = setup({
+    right: target,
+    wrong: { ...target, url: target.url.replace('p%40ss', 'hidden') },
+  })
   expect(await notifier.test('right')).toBeNull()
   expect(await notifier.test('wrong')).toEqual({ error: 'the mail server refused the login (535)' })
 })

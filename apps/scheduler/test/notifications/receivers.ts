@@ -34,7 +34,8 @@ export async function mailServer({ hasTls = false } = {}) {
       if (password === 'p@ss') done(null, { user: 'sender' })
       else done(new Error(`${password} is wrong`))
     },
-    onRcptTo: ({ address }, _session, done) => done(address.startsWith('gone@') ? new Error('unknown') : null),
+    onRcptTo: ({ address }, _session, done) =>
+      done(address.startsWith('gone@') ? new Error('unknown') : null),
     onData: (stream, _session, done) =>
       void text(stream).then((mail) => {
         mails.push(mail)
@@ -47,5 +48,9 @@ export async function mailServer({ hasTls = false } = {}) {
   await once(listener, 'listening')
   onTestFinished(() => void listener.close())
   const url = `smtp://sender:p%40ss@127.0.0.1:${(listener.address() as AddressInfo).port}`
-  return { mails, logins, target: { kind: 'email', url, from: 'runs@example.org', to: 'team@example.org', plaintext: true } }
+  return {
+    mails,
+    logins,
+    target: { kind: 'email', url, from: 'runs@example.org', to: 'team@example.org', plaintext: true },
+  }
 }

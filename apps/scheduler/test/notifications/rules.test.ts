@@ -8,11 +8,16 @@ import { secret } from './receivers.ts'
 test('the signature is that of the example of Standard Webhooks, once for each secret', () => {
   const message = { id: 'msg_p5jXN8AQM9LWM0D4loKWxJek', body: '{"test": 2432232314}', now: 1_614_265_330_999 }
   const signatures = signedHeaders(message, [`whsec_${'A'.repeat(32)}`, secret])['webhook-signature']
-  expect(signatures?.split(' ')).toEqual([expect.stringMatching(/^v1,/), 'v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE='])
+  expect(signatures?.split(' ')).toEqual([
+    expect.stringMatching(/^v1,/),
+    'v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=',
+  ])
 })
 
 test('pauses double from five seconds to an hour, and end after three days', () => {
-  const outcomes = Array.from({ length: mostAttempts }, (_, index) => outcomeOf({ error: 'no' }, index + 1, 0))
+  const outcomes = Array.from({ length: mostAttempts }, (_, index) =>
+    outcomeOf({ error: 'no' }, index + 1, 0),
+  )
   const pauses = outcomes.flatMap((outcome) => (outcome.state === 'pending' ? [outcome.retryInMs] : []))
   expect([pauses[0], pauses[1], pauses.at(-1)]).toEqual([5_000, 10_000, 3_600_000])
   expect(pauses.reduce((sum, ms) => sum + ms) / 86_400_000).toBeCloseTo(3, 1)
@@ -26,7 +31,10 @@ test.each([
   [{ a: { kind: 'hidden' } }, 'a.kind: a target is'],
   [{ a: { kind: 'webhook', url: 'ftp://hidden', secret } }, 'a.url: must be a URL'],
   [{ a: { kind: 'webhook', url: 'https://hidden', secret: 'hidden' } }, 'a.secret.0: must be whsec_'],
-  [{ a: { kind: 'email', url: 'smtp://u:hidden@h?debug=1', from: 'a@b', to: 'a@b' } }, 'a.url: must name a host'],
+  [
+    { a: { kind: 'email', url: 'smtp://u:hidden@h?debug=1', from: 'a@b', to: 'a@b' } },
+    'a.url: must name a host',
+  ],
   [{ a: { kind: 'task', task: 'hidden', on: ['failed'] } }, 'a.on.0'],
 ])('the targets %j are refused with the place and without the value', (value, expected) => {
   const message = targetsSetting().safeParse(value).error?.message
@@ -36,7 +44,10 @@ test.each([
 
 function read(notify: string) {
   const source = `notify: ${notify}\ndag: {operator_list: [a], operator_details: {a: {task: add}}}`
-  const parsed = parseDagDocument(source, { algorithms: createAlgorithmCatalog([]), notifyTargets: ['team', 'pager'] })
+  const parsed = parseDagDocument(source, {
+    algorithms: createAlgorithmCatalog([]),
+    notifyTargets: ['team', 'pager'],
+  })
   if (!parsed.ok) throw new Error(JSON.stringify(parsed.problems))
   return { rules: parsed.plan.notify, warnings: parsed.warnings }
 }

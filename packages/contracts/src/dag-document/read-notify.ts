@@ -2,7 +2,12 @@
  * Reads who is told of a DAG's runs. A fault here is a warning, because it does not change what runs. No message repeats
  * a value that is not a name: it may be an address with a secret in it.
  */
-import { notificationEvents, targetNamePattern, type NotificationEvent, type NotificationRules } from '@celeriac/core'
+import {
+  notificationEvents,
+  targetNamePattern,
+  type NotificationEvent,
+  type NotificationRules,
+} from '@celeriac/core'
 import { checkKeys, type KnownKeys } from './document-keys.ts'
 import type { DocumentPath } from './document-path.ts'
 import { parseDurationMs } from './duration.ts'
@@ -62,7 +67,11 @@ function readTargets(
   return given.slice(0, mostTargets).flatMap((name, index) => {
     const place = Array.isArray(value) ? [...path, index] : path
     if (typeof name !== 'string' || !targetNamePattern.test(name)) {
-      warn(problems, place, 'this is ignored: write the name of a target (celeriac notifications targets lists them)')
+      warn(
+        problems,
+        place,
+        'this is ignored: write the name of a target (celeriac notifications targets lists them)',
+      )
       return []
     }
     if (known !== undefined && !known.includes(name)) {

@@ -41,7 +41,10 @@ const targetSchema = z.object({
 })
 export type NotificationTargetView = z.output<typeof targetSchema>
 
-export const notificationTargetListSchema = named('NotificationTargetList', z.object({ items: z.array(targetSchema) }))
+export const notificationTargetListSchema = named(
+  'NotificationTargetList',
+  z.object({ items: z.array(targetSchema) }),
+)
 
 export const notificationTestSchema = named(
   'NotificationTest',

@@ -60,7 +60,11 @@ export const retentionPreviewSchema = named(
       .describe(
         'Versions of models that were archived so long ago; one that a rollback would go back to stays.',
       ),
-    dag_versions: z.number().int().optional().describe('Old versions of documents that have no run or schedule. More may follow their last runs.'),
+    dag_versions: z
+      .number()
+      .int()
+      .optional()
+      .describe('Old versions of documents that have no run or schedule. More may follow their last runs.'),
     files_waiting: z
       .number()
       .int()

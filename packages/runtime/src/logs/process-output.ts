@@ -35,7 +35,11 @@ export function keepAsJson(stream: Writable, service: string, name: 'stdout' | '
   const write = stream.write.bind(stream)
   directWrites.set(stream, write)
   let converted = ''
-  const logger = createLogger({ service, level: 'info', destination: { write: (line) => void (converted = line) } })
+  const logger = createLogger({
+    service,
+    level: 'info',
+    destination: { write: (line) => void (converted = line) },
+  })
   const convert = (text: string): string => {
     if (text === '') return ''
     if (text.split('\n').every(isJsonObject)) return `${text}\n`
@@ -68,7 +72,10 @@ export function writeJsonOnly(service: string): void {
   process.on('uncaughtException', (err) => {
     // Whoever else listens has chosen to go on, as it would without this listener.
     if (process.listenerCount('uncaughtException') > 1) return
-    createLogger({ service, level: 'error', destination: process.stderr }).fatal({ err }, 'the process has crashed')
+    createLogger({ service, level: 'error', destination: process.stderr }).fatal(
+      { err },
+      'the process has crashed',
+    )
     process.exit(1)
   })
 }

@@ -23,23 +23,38 @@ const limit = 8
 const file = { kind: 'run', key: id, notedAt: 0 } as const
 
 export const notificationCases: Record<keyof NotificationStore, Cases> = {
-  setNotificationDefaults: [{ what: 'the row', run: (store) => store.setNotificationDefaults(null), scans: { notification_defaults: 'one row' } }],
+  setNotificationDefaults: [
+    {
+      what: 'the row',
+      run: (store) => store.setNotificationDefaults(null),
+      scans: { notification_defaults: 'one row' },
+    },
+  ],
   expireRunDeadlines: [{ what: 'a batch', run: (store) => store.expireRunDeadlines({ limit }) }],
   readNotificationBacklog: [{ what: 'three targets', run: (store) => store.readNotificationBacklog() }],
-  claimNotifications: [{ what: 'a batch', run: (store) => store.claimNotifications({ target: 'team1', limit, leaseMs: 1 }) }],
-  settleNotification: [{ what: 'one', run: (store) => store.settleNotification({ id, attempts: 1 }, { state: 'delivered' }) }],
+  claimNotifications: [
+    { what: 'a batch', run: (store) => store.claimNotifications({ target: 'team1', limit, leaseMs: 1 }) },
+  ],
+  settleNotification: [
+    { what: 'one', run: (store) => store.settleNotification({ id, attempts: 1 }, { state: 'delivered' }) },
+  ],
   resendNotification: [{ what: 'one', run: (store) => store.resendNotification(id) }],
   listNotifications: [
     { what: 'all', run: (store) => store.listNotifications({ limit }) },
     { what: 'a rare state', run: (store) => store.listNotifications({ limit, state: 'failed' }) },
     { what: 'of a run', run: (store) => store.listNotifications({ limit, runId: id }) },
   ],
-  deleteOldNotifications: [{ what: 'a batch', run: (store) => store.deleteOldNotifications({ madeBefore: Date.now(), limit }) }],
+  deleteOldNotifications: [
+    { what: 'a batch', run: (store) => store.deleteOldNotifications({ madeBefore: Date.now(), limit }) },
+  ],
 }
 
 export const unusedCases: Record<keyof UnusedStore, Cases> = {
   retireDagVersions: [
-    { what: 'a batch', run: (store) => store.retireDagVersions({ replacedBefore: Date.now(), after: null, limit }) },
+    {
+      what: 'a batch',
+      run: (store) => store.retireDagVersions({ replacedBefore: Date.now(), after: null, limit }),
+    },
   ],
   countUnusedDagVersions: [
     {

@@ -1,7 +1,15 @@
 import { randomUUID } from 'node:crypto'
 import type { NotificationRules, RunState, TaskWrite } from '@celeriac/core'
 import { afterEach, expect, test } from 'vitest'
-import { aBatch, aDag, aWrite, chainPlan, pendingTask, readyTask, type StoreUnderTest } from './store-fixture.ts'
+import {
+  aBatch,
+  aDag,
+  aWrite,
+  chainPlan,
+  pendingTask,
+  readyTask,
+  type StoreUnderTest,
+} from './store-fixture.ts'
 
 const nobody: NotificationRules = { failure: [], success: [], deadline: [], deadlineMs: null }
 const hourMs = 3_600_000
@@ -19,7 +27,8 @@ async function aWatchedRun({ store, sql }: StoreUnderTest, rules?: Partial<Notif
     list,
     told: async () => (await list()).map(({ event, target }) => `${event} ${target}`).toSorted(),
     /** Resolves with the deadlines that the run had. */
-    beLate: () => sql(`update run_deadlines set due_at = now() - interval '1 s' where run_id = '${id}' returning 1`),
+    beLate: () =>
+      sql(`update run_deadlines set due_at = now() - interval '1 s' where run_id = '${id}' returning 1`),
     async moveTo(state: RunState, tasks: readonly TaskWrite[] = []) {
       const fromVersion = (await store.findRunHead(id))?.version ?? 0
       const finishedAt = state === 'running' ? null : head.createdAt + fromVersion
@@ -36,22 +45,29 @@ export function exerciseNotifications(use: () => StoreUnderTest): void {
     ['failed', ['failure all', 'failure both', 'failure own']],
     ['succeeded', ['success glad']],
     ['cancelled', []],
-  ] as const)('a run that ends as %s tells each target of its DAG and of the installation once', async (state, told) => {
-    const run = await aWatchedRun(use(), { failure: ['own', 'both'], success: ['glad'] })
-    await use().store.setNotificationDefaults({ ...nobody, failure: ['both', 'all'] })
-    await run.moveTo(state)
-    expect(await run.told()).toEqual(told)
-  })
+  ] as const)(
+    'a run that ends as %s tells each target of its DAG and of the installation once',
+    async (state, told) => {
+      const run = await aWatchedRun(use(), { failure: ['own', 'both'], success: ['glad'] })
+      await use().store.setNotificationDefaults({ ...nobody, failure: ['both', 'all'] })
+      await run.moveTo(state)
+      expect(await run.told()).toEqual(told)
+    },
+  )
 
   test('a notification is committed with its batch or not at all, and a rerun does not change it', async () => {
     const run = await aWatchedRun(use(), { failure: ['team'] })
     const error = { code: 'TASK_FAILED', message: 'no rows' } as const
     const failed = { ...readyTask(1), state: 'failed', finishedAt: 1, error } as const
-    expect(await run.moveTo('failed', [aWrite(run.id, readyTask(1), failed)])).toMatchObject({ kind: 'conflict' })
+    expect(await run.moveTo('failed', [aWrite(run.id, readyTask(1), failed)])).toMatchObject({
+      kind: 'conflict',
+    })
     expect(await run.told()).toEqual([])
     await run.moveTo('failed', [aWrite(run.id, pendingTask(1), failed)])
     await run.moveTo('running', [aWrite(run.id, failed, readyTask(1, 2))])
-    expect(await run.list()).toMatchObject([{ run: { state: 'failed', operators: [{ id: 'op-1', ...error }] } }])
+    expect(await run.list()).toMatchObject([
+      { run: { state: 'failed', operators: [{ id: 'op-1', ...error }] } },
+    ])
     await run.moveTo('failed')
     expect(await run.told()).toEqual(['failure team', 'failure team'])
   })

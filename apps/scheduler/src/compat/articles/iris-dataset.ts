@@ -5,7 +5,10 @@ import { receiveFile } from '../../datasets/dataset-files.ts'
 import { irisCsv, irisMeasures } from './iris-rows.ts'
 
 export interface IrisDatasetDeps {
-  readonly store: Pick<Store, 'findIrisDataset' | 'keepIrisDataset' | 'findDatasets' | 'createDataset' | 'noteLooseFile'>
+  readonly store: Pick<
+    Store,
+    'findIrisDataset' | 'keepIrisDataset' | 'findDatasets' | 'createDataset' | 'noteLooseFile'
+  >
   readonly artifacts: ArtifactLayout
   readonly newId: () => string
 }

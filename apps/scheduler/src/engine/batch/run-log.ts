@@ -20,10 +20,16 @@ export function logRuns(draft: BatchDraft, engineLogger: Logger): void {
   for (const head of draft.started) logRun(head, logger, 'run started')
   for (const move of draft.moves) logMove(move, draft, logger)
   for (const { head, acceptedAt } of draft.changedHeads())
-    if (isFinalRunState(head.state)) logRun(head, logger, 'run finished', (head.finishedAt ?? acceptedAt) - acceptedAt)
+    if (isFinalRunState(head.state))
+      logRun(head, logger, 'run finished', (head.finishedAt ?? acceptedAt) - acceptedAt)
 }
 
-function logRun({ id, requestId, dagId, state }: RunHead, logger: Logger, message: string, durationMs?: number): void {
+function logRun(
+  { id, requestId, dagId, state }: RunHead,
+  logger: Logger,
+  message: string,
+  durationMs?: number,
+): void {
   logger.info({ run_id: id, request_id: requestId, dag_id: dagId, state, duration_ms: durationMs }, message)
 }
 

@@ -17,7 +17,11 @@ export interface SendDeps {
 }
 
 /** The task counts as delivered when the broker has confirmed it. Its one argument is the payload. */
-export async function sendTask(target: CeleryTarget, { id, payload }: Notice, deps: SendDeps): Promise<Refusal | null> {
+export async function sendTask(
+  target: CeleryTarget,
+  { id, payload }: Notice,
+  deps: SendDeps,
+): Promise<Refusal | null> {
   const { broker, topology, clock } = deps
   if (broker.state !== 'open') return { error: `the connection to the broker is ${broker.state}` }
   const queue = target.queue ?? topology.celeryQueue
@@ -25,6 +29,7 @@ export async function sendTask(target: CeleryTarget, { id, payload }: Notice, de
   const route = { exchange: '', routingKey: queue, serializer: 'json', compression: null }
   const messages = [encodeTaskCall(call, route, await createMessageCodec(), clock.now())]
   let [outcome] = await broker.publish(messages)
-  if (outcome === 'unroutable' && (await declareMissingQueues([queue], deps))) [outcome] = await broker.publish(messages)
+  if (outcome === 'unroutable' && (await declareMissingQueues([queue], deps)))
+    [outcome] = await broker.publish(messages)
   return outcome === 'confirmed' ? null : { error: `the broker did not confirm the task (${outcome})` }
 }

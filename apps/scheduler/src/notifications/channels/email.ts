@@ -17,7 +17,11 @@ const causes: Readonly<Record<string, string>> = {
   ESOCKET: "the connection broke, or the mail server's certificate is not trusted",
 }
 
-export async function sendEmail(target: EmailTarget, notice: Notice, signal: AbortSignal): Promise<Refusal | null> {
+export async function sendEmail(
+  target: EmailTarget,
+  notice: Notice,
+  signal: AbortSignal,
+): Promise<Refusal | null> {
   // Installations without e-mail do not pay for loading the library.
   const { createTransport } = await import('nodemailer')
   const server = serverOf(target)
@@ -53,7 +57,9 @@ function serverOf({ url, plaintext }: EmailTarget) {
     secure,
     requireTLS: !plaintext,
     ignoreTLS: plaintext,
-    ...(username !== '' && { auth: { user: decodeURIComponent(username), pass: decodeURIComponent(password) } }),
+    ...(username !== '' && {
+      auth: { user: decodeURIComponent(username), pass: decodeURIComponent(password) },
+    }),
   }
 }
 
