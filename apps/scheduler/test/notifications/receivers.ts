@@ -36,11 +36,14 @@ export async function mailServer({ hasTls = false } = {}) {
     },
     onRcptTo: ({ address }, _session, done) =>
       done(address.startsWith('gone@') ? new Error('unknown') : null),
-    onData: (stream, _session, done) =>
-      void text(stream).then((mail) => {
+    onData: (stream, _session, done) => {
+      let mail = ''
+      stream.on('data', (chunk: Buffer) => (mail += chunk.toString()))
+      stream.on('end', () => {
         mails.push(mail)
         done()
-      }),
+      })
+    },
   })
   // A client that distrusts the certificate hangs up.
   server.on('error', () => {})
