@@ -16,6 +16,7 @@ import { initCommand } from './commands/init.ts'
 import { loginCommands } from './commands/login.ts'
 import { logsCommand } from './commands/logs.ts'
 import { modelCommands } from './commands/models.ts'
+import { notificationCommands } from './commands/notifications.ts'
 import { outputCommands } from './commands/outputs.ts'
 import { poolCommands } from './commands/pools.ts'
 import { retentionCommand } from './commands/retention.ts'
@@ -54,6 +55,7 @@ const clientCommands = [
   fleetCommands,
   poolCommands,
   retentionCommand,
+  notificationCommands,
   consoleCommand,
   contextCommands,
   loginCommands,

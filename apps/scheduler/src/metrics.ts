@@ -5,6 +5,7 @@ import { accountMetricTable } from './accounts/metrics.ts'
 import { beatMetricTable } from './schedules/metrics.ts'
 import { engineMetricTable } from './engine/metrics.ts'
 import { retentionMetricTable } from './housekeeping/retention-metrics.ts'
+import { notificationMetricTable } from './notifications/metrics.ts'
 import { httpMetricTable } from './http/metrics.ts'
 import { platformMetricTable } from './platform-metrics.ts'
 import { poolMetricTable } from './pools/metrics.ts'
@@ -19,6 +20,7 @@ export const schedulerMetrics: readonly MetricDefinition[] = [
   platformMetricTable,
   poolMetricTable,
   retentionMetricTable,
+  notificationMetricTable,
   httpMetricTable,
   accountMetricTable,
   gatewayMetricTable,

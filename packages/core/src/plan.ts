@@ -1,6 +1,7 @@
 import type { JsonObject, JsonValue } from './json.ts'
 import type { PoolChoice } from './pool-choice.ts'
 import type { Resources } from './placement/resources.ts'
+import type { NotificationRules } from './notification.ts'
 import type { RetryPolicy } from './retry-policy.ts'
 import type { Parameter, ParameterType, Reference } from './run-context.ts'
 import type { Template } from './template.ts'
@@ -76,5 +77,7 @@ export interface DagPlan extends PoolChoice {
   readonly parameters?: readonly Parameter[]
   /** The values that the document's own schedule gives them. */
   readonly scheduleValues?: JsonObject
+  /** Present when the document says who is told of its runs. */
+  readonly notify?: NotificationRules
   readonly operators: readonly PlanOperator[]
 }

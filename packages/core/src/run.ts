@@ -113,6 +113,8 @@ export interface RunHead extends PoolChoice {
   /** Present when the run is partial or was asked not to use the cache. */
   readonly selection?: RunSelection
   readonly partition: number
+  /** The HTTP request that submitted the run, for the logs. */
+  readonly requestId?: string
   readonly state: RunState
   /** Grows by one with each stored change of the head; also tells clients that a cancel or rerun was taken up. */
   readonly version: number

@@ -26,6 +26,7 @@ export interface SubmissionDeps {
   readonly algorithms: AlgorithmCatalog
   readonly documents?: DocumentChecks
   readonly logger: Logger
+  readonly requestId?: string | undefined
   readonly newId: () => string
   readonly admission: Pick<Admission, 'gate' | 'kick'>
 }
@@ -62,7 +63,8 @@ export async function submitRun(
   const id = submission.runId ?? deps.newId()
   const { datasets, context } = submission.inputs ?? (await inputsOf(id, submission, deps))
   const { head, isNew, isAdmitted } = await deps.store.createRun({
-    id,
+id,
+requestId: deps.requestId,
     dagId: dag.dagId,
     dagVersion: dag.version,
     datasets,
@@ -78,6 +80,16 @@ export async function submitRun(
   if (!isAdmitted) deps.admission.kick()
   else if (isNew) announceRun(head.id, deps)
   if (!isNew) requireSameRequest(head, submission)
+  deps.logger.info(
+    {
+      run_id: head.id,
+      request_id: deps.requestId,
+      dag: dag.name,
+      dag_version: head.dagVersion,
+      by: submittedBy,
+    },
+    isNew ? 'run accepted' : 'run was accepted before',
+  )
   return { head, isNew }
 }
 

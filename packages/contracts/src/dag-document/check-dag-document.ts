@@ -15,6 +15,7 @@ import type { Problem } from './problem.ts'
 import { ProblemList } from './problem-list.ts'
 import { cachedOperators } from './read-cache.ts'
 import { withPools } from './read-pools.ts'
+import { readNotify } from './read-notify.ts'
 import { readShape } from './read-shape.ts'
 import { readYaml } from './yaml/read-yaml.ts'
 
@@ -26,6 +27,8 @@ export interface CheckDagOptions {
   readonly limits?: Partial<DagLimits>
   /** Executors that an operator may name. Default: `local` and `dc`. */
   readonly executors?: readonly string[]
+  /** The notification targets of the installation. Without them any name passes. */
+  readonly notifyTargets?: readonly string[] | undefined
   /** Who checks parameters: the server compiles their schemas, which a page must not. */
   readonly validatorOf: (manifest: AlgorithmManifest) => ParamsValidator
 }
@@ -83,12 +86,13 @@ export function checkDagDocument(source: string, options: CheckDagOptions): DagP
   const parameters = scope.close(shape.schedule === null ? undefined : shape.writtenSchedule)
   checkAlways(edges.edges, problems)
   checkGraph(operators, { edges: allEdges, spokenFor: edges.spokenFor }, problems)
+  const notify = readNotify(root, options.notifyTargets, problems)
   if (problems.hasErrors) return refused()
   const plan = withPools(compilePlan(operators, inputs, allEdges, cached), shape.pools)
   return {
     ok: true,
     document: root.value as DagDocument,
-    plan: { ...plan, ...parameters, operators: withGuards(plan.operators, conditions) },
+    plan: { ...plan, ...parameters, ...(notify && { notify }), operators: withGuards(plan.operators, conditions) },
     name: shape.name,
     schedule: shape.schedule,
     maxActiveRuns: shape.maxActiveRuns,

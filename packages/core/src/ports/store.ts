@@ -12,10 +12,12 @@ import type { PoolChoice } from '../pool-choice.ts'
 import type { PoolStore } from './pool-store.ts'
 import type { IrisStore } from './iris-store.ts'
 import type { ModelRegistry } from './model-registry.ts'
+import type { NotificationStore } from './notification-store.ts'
 import type { Page } from './page.ts'
 import type { RetentionStore } from './retention-store.ts'
 import type { ScheduleStore } from './schedule-store.ts'
 import type { TaskResultStore } from './task-result-store.ts'
+import type { UnusedStore } from './unused-store.ts'
 
 export interface DagVersionRecord {
   readonly dagId: string
@@ -74,6 +76,7 @@ export interface NewRun extends PoolChoice, Pick<RunHead, 'selection'> {
   /** The operator tasks that the selection does not run. */
   readonly settled?: readonly SettledTask[]
   readonly id: string
+  readonly requestId?: string | undefined
   readonly dagId: string
   readonly dagVersion: number
   readonly context?: RunContext | undefined
@@ -221,6 +224,8 @@ export interface Store
     ScheduleStore,
     AdmissionStore,
     RetentionStore,
+    UnusedStore,
+    NotificationStore,
     AccountStore,
     IrisStore,
     PoolStore,

@@ -22,10 +22,10 @@ export const insertRun: Statement = {
     ), r as (
       insert into runs
         (id, dag_id, dag_version, partition, state, version, datasets, idempotency_key, created_at, admitted_at,
-          submitted_by, pool, priority, context, backfill_limit)
+          submitted_by, pool, priority, context, backfill_limit, request_id)
       select $1, dag_id, version, $4, 'queued', 1, $5::jsonb, $6, now(),
         case when $7::boolean and max_active_runs is null then now() end, $8, $9, $10::integer,
-        $11::jsonb, $12::integer
+        $11::jsonb, $12::integer, $13
       from dag_version
       on conflict do nothing
       returning *
@@ -117,6 +117,7 @@ async function insertOrFind(
     run.priority ?? null,
     run.context === undefined ? null : storableJson(run.context),
     run.backfillLimit ?? null,
+    run.requestId ?? null,
   ])
   if (inserted !== undefined) return toCreated(inserted, true)
   const [taken] = await call(findTaken, [id, idempotencyKey])

@@ -7,11 +7,12 @@ export const runHeadColumns = `
   round(date_part('epoch', r.started_at) * 1000) as started_at,
   r.selection,
   round(date_part('epoch', r.finished_at) * 1000) as finished_at,
-  round(date_part('epoch', r.cancel_deadline_at) * 1000) as cancel_deadline_at`
+  round(date_part('epoch', r.cancel_deadline_at) * 1000) as cancel_deadline_at, r.request_id`
 
 export interface RunHeadRow {
   readonly id: string
   readonly dag_id: string
+  readonly request_id: string | null
   readonly dag_version: number
   readonly partition: number
   readonly state: RunState
@@ -43,4 +44,5 @@ export const toRunHead = (row: RunHeadRow): RunHead => ({
   ...(row.pool !== null && { pool: row.pool }),
   ...(row.priority !== null && { priority: row.priority }),
   ...(row.selection && { selection: row.selection }),
+  ...(row.request_id !== null && { requestId: row.request_id }),
 })

@@ -19,6 +19,7 @@ import { accountCases, fillAccounts } from './account-plan-cases.ts'
 import { ExplainedDatabase, type PlanNode } from './explained-database.ts'
 import { fillModels, modelCases } from './model-plan-cases.ts'
 import { poolCases } from './pool-plan-cases.ts'
+import { fillNotifications, notificationCases, unusedCases } from './notification-plan-cases.ts'
 import { irisCases } from './iris-plan-cases.ts'
 import { fillRetention, retentionCases } from './retention-plan-cases.ts'
 import { fillSchedules, scheduleCases } from './schedule-plan-cases.ts'
@@ -302,6 +303,8 @@ const operations: Record<keyof Store, string | readonly Case[]> = {
   ...modelCases,
   ...scheduleCases,
   ...retentionCases,
+  ...unusedCases,
+  ...notificationCases,
   ...accountCases,
   ...irisCases,
   ...poolCases,
@@ -316,6 +319,7 @@ beforeAll(async () => {
   await fillHistory(database.sql, history)
   await fillSchedules(database.sql)
   await fillRetention(database.sql)
+  await fillNotifications(database.sql)
   await fillAccounts(database.sql)
   await fillModels(database.sql)
   explained = await ExplainedDatabase.open(database.url)
