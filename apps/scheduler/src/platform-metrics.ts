@@ -2,6 +2,7 @@ import type { Topology } from '@celeriac/broker'
 import { openRunStates, operatorTaskStates, type Broker, type Clock, type Store } from '@celeriac/core'
 import { CachedReading, type MetricsOf, type MetricsRegistry, type MetricTable } from '@celeriac/runtime'
 import type { FleetCounts } from './engine/leases/worker-registry.ts'
+import { queueNames } from './fleet/queue-names.ts'
 
 /**
  * Metrics of the installation as a whole. Every scheduler reports the same, so queries take the `max` over them. What
@@ -55,6 +56,7 @@ export interface PlatformParts {
   readonly store: Store
   readonly broker: Broker
   readonly topology: Topology
+  readonly servedPartitions?: () => readonly number[]
   readonly clock: Clock
   readonly fleet: () => FleetCounts
 }
@@ -72,8 +74,12 @@ export function reportPlatform(registry: MetricsRegistry, parts: PlatformParts):
     freshMs: 5_000,
     read: () => store.countOpenWork(),
   })
-  const queues = topology.queues.map(({ name }) => name)
-  const depths = new CachedReading({ ...patience, clock, freshMs: 2_000, read: () => broker.depths(queues) })
+  const depths = new CachedReading({
+    ...patience,
+    clock,
+    freshMs: 2_000,
+    read: () => broker.depths(queueNames(topology, parts.servedPartitions?.())),
+  })
   registry.onExpose(async () => {
     const [work, queueDepths] = await Promise.all([openWork.get(), depths.get()])
     metrics.runs.reset()

@@ -142,7 +142,8 @@ export async function startScheduler(parts: SchedulerParts): Promise<RunningSche
   const predictionCounts = new PredictionCounts(predictions.gateway, clock)
   reportBuild(metrics, { service: 'scheduler', version: parts.version })
   reportEngine(metrics, engine, clock)
-  reportPlatform(metrics, { store, broker, topology, clock, fleet: () => workers.counts() })
+  const servedPartitions = (): readonly number[] => engine.servedPartitions
+  reportPlatform(metrics, { servedPartitions, store, broker, topology, clock, fleet: () => workers.counts() })
   const retention = new Retention({
     ...parts,
     policy: parts.retention,
@@ -164,6 +165,7 @@ export async function startScheduler(parts: SchedulerParts): Promise<RunningSche
     broker,
     logger: logger.child({ component: 'http' }),
     newId,
+    servedPartitions,
     live: liveFeed,
     workers: () => workers.live(),
     readiness: () =>

@@ -29,6 +29,8 @@ export interface ApiDeps extends TransportDeps {
   readonly store: Store
   readonly broker: Broker
   readonly topology: Topology
+  /** Without it, the partitions are those of the fixed topology. */
+  readonly servedPartitions?: () => readonly number[]
   readonly algorithms: AlgorithmCatalog
   readonly artifacts: ArtifactLayout
   /** Who calls, and what is known of those who may. */

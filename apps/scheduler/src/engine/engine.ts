@@ -55,6 +55,11 @@ export class Engine {
     return this.#state.ownership.owned()
   }
 
+  /** The partitions that need an owner, as far as this scheduler knows. */
+  get servedPartitions(): readonly number[] {
+    return this.#state.ownership.served
+  }
+
   get load(): EngineLoad {
     const { cache, inbox, database, setAside } = this.#state
     return {

@@ -13,7 +13,7 @@ import { executorNames } from '@celeriac/broker'
 import type { AlgorithmManifest } from '@celeriac/contracts'
 import type { MetricsRegistry, MetricTable } from '@celeriac/runtime'
 import type { EventDisposition, TaskMove } from './batch/batch-draft.ts'
-import { allPartitions } from './partitions/ownership.ts'
+import { initialPartitions } from './partitions/ownership.ts'
 import { Tally } from './tally.ts'
 
 /**
@@ -82,7 +82,7 @@ export const engineMetricTable = {
     type: 'gauge',
     name: 'scheduler_is_leader',
     help: 'Whether this scheduler owns the partition: 1 or 0. Over all schedulers each partition should sum to 1.',
-    labels: { partition: allPartitions.map(String) },
+    labels: { partition: initialPartitions.map(String) },
   },
   openRuns: {
     type: 'gauge',
@@ -256,7 +256,11 @@ export interface EngineLoad {
 /** Sets the gauges whenever somebody looks. */
 export function reportEngine(
   registry: MetricsRegistry,
-  engine: { readonly partitions: readonly number[]; readonly load: EngineLoad },
+  engine: {
+    readonly partitions: readonly number[]
+    readonly servedPartitions?: readonly number[]
+    readonly load: EngineLoad
+  },
   clock: Clock,
 ): void {
   const metrics = registry.register(engineMetricTable)
@@ -273,7 +277,7 @@ export function reportEngine(
     )
     metrics.leases.set(held.leases)
     metrics.setAside.set(held.setAside)
-    for (const partition of allPartitions)
+    for (const partition of engine.servedPartitions ?? initialPartitions)
       metrics.isLeader.set({ partition: String(partition) }, Number(owned.has(partition)))
   })
 }

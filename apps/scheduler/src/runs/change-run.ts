@@ -9,15 +9,14 @@
 import {
   AppError,
   isFinalRunState,
-  partitionOf,
   type Broker,
   type Clock,
   type RunHead,
   type RunRecord,
   type Store,
 } from '@celeriac/core'
-import { encodeEngineMessage, type EngineMessage } from '@celeriac/contracts'
 import type { Topology } from '@celeriac/broker'
+import { runMessage, type RunEvent } from './run-message.ts'
 
 export interface ChangeRunDeps {
   readonly store: Store
@@ -40,7 +39,7 @@ export async function requestCancel(runId: string, deps: ChangeRunDeps): Promise
     })
   if (head.state === 'cancelling') return
   const isTakenUp = (now: RunHead): boolean => now.state === 'cancelling' || isFinalRunState(now.state)
-  await tellEngine({ event: 'run.cancel', run_id: runId }, isTakenUp, deps)
+  await tellEngine({ event: 'run.cancel', run_id: runId }, head.partition, isTakenUp, deps)
 }
 
 /** Throws NOT_FOUND_RUN, NOT_FOUND_OPERATOR, CONFLICT_RUN_ACTIVE, CONFLICT_RUN_FINISHED, BROKER_UNAVAILABLE. */
@@ -58,7 +57,12 @@ export async function requestRerun(
   requireSomethingToRerun(run, from)
   const isTakenUp = (now: RunHead): boolean => now.version !== run.version
   const { version } = run.head
-  await tellEngine({ event: 'run.rerun', run_id: runId, from, only, version }, isTakenUp, deps)
+  await tellEngine(
+    { event: 'run.rerun', run_id: runId, from, only, version },
+    run.head.partition,
+    isTakenUp,
+    deps,
+  )
 }
 
 function requireSomethingToRerun(run: RunRecord, from: string): void {
@@ -78,14 +82,13 @@ export const runNotFound = (runId: string): AppError =>
   new AppError('NOT_FOUND_RUN', 'there is no such run', { details: { run_id: runId } })
 
 async function tellEngine(
-  message: EngineMessage & { readonly run_id: string },
+  message: RunEvent,
+  partition: number,
   isTakenUp: (head: RunHead) => boolean,
   { store, broker, topology, clock }: ChangeRunDeps,
 ): Promise<void> {
   const runId = message.run_id
-  const [outcome] = await broker.publish([
-    encodeEngineMessage(message, topology.eventQueue(partitionOf(runId))),
-  ])
+  const [outcome] = await broker.publish([runMessage(message, partition, topology)])
   if (outcome !== 'confirmed')
     throw new AppError('BROKER_UNAVAILABLE', 'the broker did not take the request; try again', {
       details: { run_id: runId, outcome: outcome ?? 'unknown' },

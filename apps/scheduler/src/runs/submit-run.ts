@@ -49,7 +49,7 @@ export async function submitRun(
     gate: deps.admission.gate(),
   })
   if (!isAdmitted) deps.admission.kick()
-  else if (isNew) announceRun(head.id, deps)
+  else if (isNew) announceRun(head.id, deps, head.partition)
   if (!isNew) requireSameRequest(head, submission)
   return { head, isNew }
 }

@@ -6,7 +6,7 @@ import type { BeatDeps } from './beat-deps.ts'
 export function reportFirings(
   firings: readonly FiringRecord[],
   schedule: string,
-  deps: Pick<BeatDeps, 'broker' | 'topology' | 'logger' | 'metrics' | 'admission'>,
+  deps: Pick<BeatDeps, 'store' | 'broker' | 'topology' | 'logger' | 'metrics' | 'admission'>,
 ): void {
   const { logger, metrics } = deps
   for (const firing of firings) {

@@ -10,6 +10,7 @@ import type { AdmissionStore, SubmissionGate } from './admission-store.ts'
 import type { IrisStore } from './iris-store.ts'
 import type { ModelRegistry } from './model-registry.ts'
 import type { Page } from './page.ts'
+import type { PartitionStore } from './partition-store.ts'
 import type { RetentionStore } from './retention-store.ts'
 import type { ScheduleStore } from './schedule-store.ts'
 import type { TaskResultStore } from './task-result-store.ts'
@@ -212,6 +213,7 @@ export interface Store
   extends
     ScheduleStore,
     AdmissionStore,
+    PartitionStore,
     RetentionStore,
     AccountStore,
     IrisStore,

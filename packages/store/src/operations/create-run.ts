@@ -1,4 +1,11 @@
-import { AppError, partitionOf, type NewRun, type RunHead, type SubmissionGate } from '@celeriac/core'
+import {
+  AppError,
+  partitionCount,
+  runHash,
+  type NewRun,
+  type RunHead,
+  type SubmissionGate,
+} from '@celeriac/core'
 import type { Database, Queryable, Statement } from '../database.ts'
 import { inlined, rowsOf } from '../sql-rows.ts'
 import { storableJson, storableText } from '../storable-json.ts'
@@ -22,7 +29,8 @@ export const insertRun: Statement = {
       insert into runs
         (id, dag_id, dag_version, partition, state, version, datasets, idempotency_key, created_at, admitted_at,
           submitted_by)
-      select $1, dag_id, version, $4, 'queued', 1, $5::jsonb, $6, now(),
+      select $1, dag_id, version, $4::bigint % coalesce((select count from partition_layout where id = 1), ${partitionCount}),
+        'queued', 1, $5::jsonb, $6, now(),
         case when $7::boolean and max_active_runs is null then now() end, $8
       from dag_version
       on conflict do nothing
@@ -101,7 +109,7 @@ async function insertOrFind(
     id,
     dagId,
     dagVersion,
-    partitionOf(id),
+    runHash(id),
     storableJson(datasets),
     idempotencyKey,
     isAdmitted,

@@ -223,6 +223,11 @@ const operations: Record<keyof Store, string | readonly Case[]> = {
   listAttempts: [
     { what: 'of a run', run: (store) => store.listAttempts(finishedRun), sorts: 'attempts of one run' },
   ],
+  readPartitionLayout: [{ what: 'its one row', run: (store) => store.readPartitionLayout() }],
+  setPartitionCount: 'it writes ten rows by their keys',
+  countRunsByPartition: [
+    { what: 'open ones', run: (store) => store.countRunsByPartition(), sorts: 'open runs' },
+  ],
   claimPartition: [
     { what: 'a takeover', run: (store) => store.claimPartition({ partition: 1, owner: 'me' }) },
   ],
@@ -329,6 +334,8 @@ const cases = Object.entries(operations).flatMap(([operation, list]) =>
 
 /** Scanning the smallest of the large tables takes more pages; a page of a list with its joins takes half of it. */
 const mostPages = 450
+/** A constraint keeps this table at one row, which every new run reads. */
+const oneRowTable = 'partition_layout'
 const sorts = ['Sort', 'Incremental Sort']
 
 test.each(cases)(
@@ -340,7 +347,9 @@ test.each(cases)(
     expect(statements.length).toBeGreaterThan(0)
     for (const { text, isGeneric, nodes, pages } of statements) {
       const hint = `${isGeneric ? 'generic' : 'custom'} plan of ${text}\n${nodes.map(shown).join('\n')}`
-      const scanned = nodes.filter((node) => node['Node Type'] === 'Seq Scan')
+      const scanned = nodes.filter(
+        (node) => node['Node Type'] === 'Seq Scan' && node['Relation Name'] !== oneRowTable,
+      )
       expect(
         scanned.map((node) => node['Relation Name'] ?? '').filter((table) => !Object.hasOwn(scans, table)),
         hint,

@@ -9,7 +9,9 @@ import {
   newOperatorTask,
   openRunStates,
   operatorTaskStates,
-  partitionOf,
+  initialLayout,
+  runHash,
+  type PartitionLayout,
   type AttemptRecord,
   type CommitOutcome,
   type DagVersionRecord,
@@ -51,6 +53,7 @@ export class MemoryDatabase {
   readonly #now: () => Instant
   readonly #newId: () => string
   readonly #dags = new Map<string, DagVersionRecord[]>()
+  #layout = initialLayout
   readonly runs = new Map<string, StoredRun>()
   readonly partitions = new Map<number, Partition>()
   readonly models = new Map<string, ModelVersionRecord[]>()
@@ -97,7 +100,7 @@ export class MemoryDatabase {
       id: run.id,
       dagId: run.dagId,
       dagVersion: run.dagVersion,
-      partition: partitionOf(run.id),
+      partition: runHash(run.id) % this.#layout.count,
       state: 'queued',
       version: 1,
       createdAt: this.#now(),
@@ -156,6 +159,15 @@ export class MemoryDatabase {
   findModelVersion({ name, version }: { name: string; version?: number }): ModelVersionRecord | null {
     const versions = this.models.get(name) ?? []
     return (version === undefined ? versions.at(-1) : versions[version - 1]) ?? null
+  }
+
+  readPartitionLayout(): PartitionLayout {
+    return this.#layout
+  }
+
+  setPartitionCount(count: number): PartitionLayout {
+    this.#layout = { count, counts: [...new Set([...this.#layout.counts, count])] }
+    return this.#layout
   }
 
   claimPartition(claim: { partition: number; owner: string }): { readonly epoch: number } {

@@ -6,12 +6,12 @@ import {
   operatorAttemptOf,
   operatorTaskName,
 } from '@celeriac/contracts'
-import { AppError, isAppError, messageOf, partitionOf } from '@celeriac/core'
+import { AppError, isAppError, messageOf } from '@celeriac/core'
 import type { Consumer, Delivery, OutgoingMessage } from '@celeriac/core'
 import { parkMalformed, refusalOf } from '@celeriac/broker'
+import { partitionOfEvent } from '../../runs/run-message.ts'
 import { endsAttempt } from '../batch/incoming.ts'
 import type { EngineDeps } from '../engine-deps.ts'
-import { allPartitions } from '../partitions/ownership.ts'
 import {
   isNearItsLimit,
   isReturnedTooOften,
@@ -149,7 +149,7 @@ export class UndeliveredConsumer {
       const message = decodeEngineMessage(delivery)
       // It expired in a queue without a consumer: the next one is on its way.
       if (message.event === 'partition.probe') return null
-      return returnedMessage(delivery, topology.eventQueue(partitionOf(message.run_id)))
+      return returnedMessage(delivery, topology.eventQueue(partitionOfEvent(message)))
     }
     const queue = queueOfDeath(delivery)
     return queue !== null && this.#isEventQueue(queue)
@@ -158,7 +158,7 @@ export class UndeliveredConsumer {
   }
 
   #isEventQueue(queue: string): boolean {
-    return allPartitions.some((partition) => this.#deps.topology.eventQueue(partition) === queue)
+    return this.#deps.topology.partitionOfQueue(queue) !== null
   }
 
   /** The failure that the sender of an operator task waits for. */
