@@ -273,8 +273,10 @@ test('migrate, backup, restore, scheduler and worker too', async () => {
   holds('backup', (await runCommand(['backup', copy, '--json'], distributed.env)).stdout)
   await distributed.withDatabase((client) => client.query('drop schema public cascade; create schema public'))
   holds('restore', (await runCommand(['restore', copy, '--json'], distributed.env)).stdout)
+  const partitions = runCommand(['partitions', '--json'], distributed.env)
   holds('scheduler', await started('scheduler'))
   holds('worker', await started('worker', '-c', '1'))
+  holds('partitions', (await partitions).stdout)
 })
 
 test('what workers are asked over the broker too, here one of Python Celery', async () => {

@@ -153,4 +153,16 @@ export const mutations = [
     seed: 16,
     points: { 'undelivered-forgotten': skip },
   },
+  {
+    name: 'lost-message-not-resent',
+    what: 'an attempt whose message is gone is not sent again',
+    seed: 1,
+    points: { 'lost-message-not-resent': skip },
+  },
+  {
+    name: 'waiting-taken-for-lost',
+    what: 'an attempt that waits in its queue is taken for lost',
+    seed: 1,
+    points: { 'waiting-taken-for-lost': { before: (queues) => `${queues}.clear()` } },
+  },
 ]

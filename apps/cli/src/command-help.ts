@@ -31,6 +31,7 @@ export const commandHelp: Readonly<Record<string, CommandHelp>> = {
     group: services,
     examples: ['celeriac worker -c 8', 'celeriac worker --executor gpu=./gpu-executor.js -Q gpu'],
   },
+  partitions: { group: services, examples: ['celeriac partitions', 'celeriac partitions --set 16'] },
   migrate: { group: services, examples: ['celeriac migrate', 'celeriac migrate --status --json'] },
   demo: { group: services, examples: ['celeriac demo'] },
   completion: {

@@ -105,6 +105,12 @@ export const contextSchema = z.object({
 })
 export const contextListSchema = z.object({ items: z.array(contextSchema) })
 
+export const partitionsSchema = z.object({
+  count: z.int().describe('New runs are spread over this many partitions.'),
+  schedulers: z.int().describe('How many live schedulers were heard.'),
+  items: z.array(z.object({ partition: z.int(), owner: z.string().nullable(), open_runs: z.int() })),
+})
+
 export const migratedSchema = z.object({
   applied: z.array(z.string()).describe('Names of the migrations that were applied now.'),
 })
@@ -272,6 +278,7 @@ export const jsonOutputs = {
   standalone: ready,
   scheduler: ready,
   worker: ready,
+  partitions: document(partitionsSchema),
   migrate: document(migratedSchema),
   'migrate --status': document(migrationStatusSchema),
   backup: document(backupSchema),

@@ -1,5 +1,5 @@
-import { encodeEngineMessage, type EngineMessage } from '@celeriac/contracts'
-import { isFinalRunState, partitionOf, type RunRecord, type Store } from '@celeriac/core'
+import { isFinalRunState, type RunRecord, type Store } from '@celeriac/core'
+import { runMessage, type RunEvent } from '../../../apps/scheduler/src/runs/run-message.ts'
 import { SimProcess } from './sim-process.ts'
 import type { PlannedRun, Workload } from './workload.ts'
 import type { World } from './world.ts'
@@ -89,9 +89,10 @@ export class Users {
     this.#world.tell(() => `users rerun ${runId} from ${from}`)
   }
 
-  async #tell(message: EngineMessage & { readonly run_id: string }): Promise<boolean> {
-    const queue = this.#world.topology.eventQueue(partitionOf(message.run_id))
-    const [outcome] = await this.#broker.publish([encodeEngineMessage(message, queue)])
+  async #tell(message: RunEvent): Promise<boolean> {
+    const { database, topology } = this.#world
+    const partition = database.runs.get(message.run_id)?.head.partition ?? -1
+    const [outcome] = await this.#broker.publish([runMessage(message, partition, topology)])
     return outcome === 'confirmed'
   }
 

@@ -6,6 +6,7 @@ import { EventLoop } from './event-loop.ts'
 import { Executions } from './executions.ts'
 import { Watch } from './invariants/watch.ts'
 import { frameLatency, Machine } from './machine.ts'
+import { MessageLoss } from './message-loss.ts'
 import { createScheduler, createWorker } from './programs.ts'
 import { Random } from './random.ts'
 import { ScriptedExecutor } from './scripted-executor.ts'
@@ -29,6 +30,7 @@ export class World {
   readonly database: MemoryDatabase
   readonly executions = new Executions()
   readonly watch: Watch
+  readonly messageLoss: MessageLoss
   readonly schedulers: readonly Machine[]
   readonly workers: readonly Machine[]
   readonly topology = topology
@@ -66,6 +68,7 @@ export class World {
       isCalm: !this.isFaulty,
       tell: this.tell,
     })
+    this.messageLoss = new MessageLoss(this.#network, topology, this.watch)
     this.executions.onBegin = (execution) => this.watch.onExecution(execution)
     const machines = (
       name: string,
@@ -89,6 +92,12 @@ export class World {
 
   get machines(): readonly Machine[] {
     return [...this.schedulers, ...this.workers]
+  }
+
+  /** Only the database is changed, so the schedulers have to make the queues, as they do on a new broker. */
+  repartition(count: number): void {
+    this.tell(() => `new runs are spread over ${count} partitions`)
+    this.database.setPartitionCount(count)
   }
 
   /** Where everything stands, for whoever reads the story. */
@@ -116,6 +125,7 @@ export class World {
         repeatChance: chance('repeatChance'),
         lossChance: chance('broadcastLossChance'),
         blockedUntil: () => this.blockedUntil,
+        swallows: (message) => this.messageLoss.swallows(message),
       },
     })
   }

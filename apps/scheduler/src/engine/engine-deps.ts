@@ -18,9 +18,11 @@ export interface EngineDeps {
   readonly name: string
   readonly random: () => number
   /** What heartbeats say about the workers. Without it the engine assumes that it hears all of them. */
-  readonly workers?: Pick<WorkerRegistry, 'isListening' | 'leaseOf'>
+  readonly workers?: Pick<WorkerRegistry, 'live' | 'isListening' | 'leaseOf'>
   /** No queued run is taken up while memory holds this many operator tasks. The default is 200,000. */
   readonly maxLoadedTasks?: number
+  /** The pause between two looks for lost messages. The default is 4,000. */
+  readonly lossSweepMs?: number
   /** Is told what each batch has stored, before anything is published. It must return at once. */
   readonly onCommitted?: (runs: Iterable<ChangedRun>) => void
   /** Is told which models a batch has registered versions of. It must return at once. */

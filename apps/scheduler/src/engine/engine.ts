@@ -79,6 +79,11 @@ export class Engine {
     return this.#state.setAside.has(runId)
   }
 
+  /** Whether the workers were asked for the attempt, and none had it. */
+  isMissing(attemptId: string): boolean {
+    return this.#runs.losses.isMissing(attemptId)
+  }
+
   /** Names the live scheduler that owns the partition, or returns null if this one has heard of none. */
   ownerOf(partition: number): string | null {
     return this.#partitions.ownerOf(partition)
@@ -92,8 +97,10 @@ export class Engine {
   async start(): Promise<void> {
     await this.#partitions.start()
     this.#runs.leases.start()
-    // Behind a broker inside this process there is no peer that could take over.
-    if (this.#state.broker.isDurable) this.#state.database.start()
+    // Behind a broker inside this process there is no peer that could take over, and nobody who could purge a queue.
+    if (!this.#state.broker.isDurable) return
+    this.#state.database.start()
+    this.#runs.losses.start()
   }
 
   /** Stops consuming and finishes the batch in progress with what it publishes. It may be called twice, or first. */

@@ -109,6 +109,11 @@ export const engineMetricTable = {
     name: 'scheduler_leases_expired_total',
     help: 'Leases that their worker did not renew in time: it was dead, stopped or cut off.',
   },
+  messagesLost: {
+    type: 'counter',
+    name: 'scheduler_messages_lost_total',
+    help: 'Attempts that were sent again because neither their queue nor a worker had them, and no result had come.',
+  },
   setAside: {
     type: 'gauge',
     name: 'scheduler_runs_set_aside',
@@ -176,6 +181,7 @@ export interface EngineMetrics {
   task(move: TaskMove): void
   runFinished(head: RunHead, acceptedAt: number): void
   leaseExpired(): void
+  messageLost(): void
   steppedDown(): void
 }
 
@@ -225,6 +231,7 @@ export function createEngineMetrics(
       if (isFinalTaskState(after.state) && !isFinalTaskState(before.state)) tasks.add('finished', after.state)
     },
     leaseExpired: () => metrics.leasesExpired.inc(),
+    messageLost: () => metrics.messagesLost.inc(),
     steppedDown: () => metrics.stepDowns.inc(),
     runFinished: (head, acceptedAt) => {
       metrics.runs.inc({ outcome: head.state })

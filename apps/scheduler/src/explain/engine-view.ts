@@ -14,11 +14,12 @@ export interface EngineView {
   /** The live scheduler that owns the partition; null: none that this one has heard of. */
   ownerOf(partition: number): string | null
   isSetAside(runId: string): boolean
+  isMissing(attemptId: string): boolean
 }
 
 export const explainView = (parts: {
   readonly engine: EngineView
-  readonly workers: Pick<WorkerRegistry, 'leaseOf' | 'consumersOf' | 'seenAt' | 'isListening'>
+  readonly workers: Pick<WorkerRegistry, 'live' | 'leaseOf' | 'consumersOf' | 'seenAt' | 'isListening'>
   readonly maxActiveRuns: number | null
 }): ExplainView => {
   const { engine, workers, maxActiveRuns } = parts
@@ -33,6 +34,8 @@ export const explainView = (parts: {
       }
     },
     leaseOf: (attemptId) => workers.leaseOf(attemptId),
+    isMissing: (attemptId) => engine.isMissing(attemptId),
+    isWorkerAlive: (worker) => workers.live().some(({ name }) => name === worker),
     consumersOf: (queue) => workers.consumersOf(queue).map(({ name }) => name),
     workerSeenAt: (worker) => workers.seenAt(worker),
     canHear: () => workers.isListening,

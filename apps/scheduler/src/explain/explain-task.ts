@@ -1,5 +1,6 @@
 import { isFinalTaskState, type FinalOperatorTaskState, type OperatorTaskState } from '@celeriac/core'
 import { explainEnd } from './explain-end.ts'
+import { explainMissing } from './explain-missing.ts'
 import { nextOf, runReasons } from './explain-run.ts'
 import { explainRunning } from './explain-running.ts'
 import { reason, type Reason, type TaskExplanation } from './explanation.ts'
@@ -28,7 +29,7 @@ function tell(subject: Subject): Told {
   const { task, facts } = subject
   const { state } = task
   if (isFinalTaskState(state)) return explainEnd(subject, state)
-  const own = byState[state](subject)
+  const own = explainMissing(subject) ?? byState[state](subject)
   const ofRun = runReasons(facts)
   // What has not been let through, or taken up, waits for that first, whatever its upstream.
   const [first] = ofRun
@@ -135,11 +136,11 @@ function explainQueued({ operator, task, facts }: Subject): Told {
       reasons: [
         reason(
           'handed_to_worker',
-          `its message has left ${queue}${waited}: a worker has it and has not reported its start; ${by}`,
+          `its message has left ${queue}${waited}: no worker has reported its start yet; ${by}`,
           numbers,
         ),
       ],
-      next: 'a process of the worker is free; or the worker goes, and the broker hands the message on',
+      next: 'a process of the worker is free; or the worker goes, and the broker hands the message on; or the engine finds it lost',
     }
   return {
     reasons: [

@@ -19,6 +19,8 @@ export const reasonCodes = {
   in_queue: 'Its message lies in the queue of its executor, among others.',
   no_consumer: 'No worker consumes the queue of its executor.',
   handed_to_worker: 'Its message was taken from the queue; the worker has not reported a start yet.',
+  message_missing: 'Its message is not in the queue and no worker has it; it is sent again by itself.',
+  not_reported: 'No worker reports the attempt; the engine finds out whether its message is lost.',
   queue_unknown: 'The broker cannot be asked about the queue at the moment.',
   worker_lost_before: 'Workers were lost while they ran earlier attempts; that costs no retry.',
   running: 'A worker runs the current attempt.',

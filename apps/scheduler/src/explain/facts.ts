@@ -50,6 +50,9 @@ export interface Facts {
   /** Names of live workers that say they consume the queue. */
   readonly consumersOf: (queue: string) => readonly string[]
   readonly leaseOf: (attemptId: string) => LeaseFacts | null
+  /** Whether the workers were asked for the attempt, and none had it. Only the owner of its partition knows. */
+  readonly isMissing?: ((attemptId: string) => boolean) | undefined
+  readonly isWorkerAlive?: ((worker: string) => boolean) | undefined
   /** Null: never heard of, or long ago. */
   readonly workerSeenAt: (worker: string) => Instant | null
   /** False while heartbeats cannot arrive: the silence of a worker says nothing then. */

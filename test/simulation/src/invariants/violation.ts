@@ -9,6 +9,7 @@ export const invariants = {
   effects_of_one_attempt: 'what is accepted comes from an execution of the current attempt that ended so',
   inputs_are_accepted: 'the inputs of an attempt are outputs that were accepted',
   guarded: 'an attempt in flight has a ready row, a message, a delivery or a lease',
+  resent_only_if_lost: 'the engine calls a message lost only if the broker has lost one of that attempt',
   leases_of_the_lost: 'a lease ends only when its worker was in trouble or has given it back',
   no_needless_execution: 'without faults an attempt runs once, also when partitions change hands',
   heads_follow_tasks: 'a run is final exactly when all of its operator tasks are',

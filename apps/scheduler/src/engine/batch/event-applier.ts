@@ -56,8 +56,9 @@ export class EventApplier {
     switch (incoming.kind) {
       case 'probe':
         // A mark proves nothing while an item that came before it is put off.
-        if (incoming.mark?.sender === name && !inbox.hasPutOff)
-          runs.leases.marked(partition, incoming.mark.mark)
+        if (incoming.mark === undefined || inbox.hasPutOff) return true
+        if (incoming.mark.sender === name) runs.leases.marked(partition, incoming.mark.mark)
+        if (incoming.mark.sender === runs.losses.sender) runs.losses.marked(partition, incoming.mark.mark)
         return true
       case 'stale':
         metrics.event('stale', 'ignored')
@@ -106,6 +107,8 @@ export class EventApplier {
       if (!setAside.isTried(runId) && !runs.backpressure.mayTakeUp(runId)) return true
       return runs.load(runId, partition).then((loaded) => loaded === null || this.#takeEvent(draft, item))
     }
+    // An attempt that was handed over while this event waited has a worker, and must keep its lease.
+    if (event.type === 'message_lost' && this.#deps.broker.isDurable && cached.run.tasks[event.ordinal]?.isLeased) return true
     // mutation point: late-renewal-ignored
     if (event.type === 'lease_expired') {
       const attemptId = cached.run.tasks[event.ordinal]?.attemptId

@@ -62,6 +62,10 @@ export class RunCache {
     return this.#runs.get(runId)
   }
 
+  all(): Iterable<CachedRun> {
+    return this.#runs.values()
+  }
+
   readonly findAttempt = (attemptId: string): AttemptPlace | undefined => this.#attempts.get(attemptId)
 
   add(record: RunRecord): CachedRun {

@@ -2,6 +2,7 @@ import { isFinalRunState, wakeOfRun, wakeOfTask, type EngineEvent, type RunHead 
 import { isOutage } from '../../outage.ts'
 import type { EngineState } from '../engine-state.ts'
 import { LeaseWatch } from '../leases/lease-watch.ts'
+import { LossWatch } from '../lost/loss-watch.ts'
 import { Backpressure } from './backpressure.ts'
 import { recoveryEvents, wakesOfRun } from './recovery.ts'
 import type { CachedRun, ChangedRun } from './run-cache.ts'
@@ -13,6 +14,7 @@ const loadsAtATime = 6
 /** Brings runs into memory and drops them from it, and keeps their timers and leases while they are there. */
 export class Runs {
   readonly leases: LeaseWatch
+  readonly losses: LossWatch
   readonly backpressure: Backpressure
   readonly #state: EngineState
   readonly #wakes: WakeTimer
@@ -22,6 +24,7 @@ export class Runs {
     this.#state = state
     this.#wakes = new WakeTimer(clock, ({ runId, event }) => inbox.send(runId, event))
     this.backpressure = new Backpressure(state)
+    this.losses = new LossWatch(state, (attemptId) => !this.leases.isLost(attemptId))
     this.leases = new LeaseWatch({
       ...state,
       canHear: () => workers?.isListening ?? true,
@@ -33,6 +36,7 @@ export class Runs {
   stop(): void {
     this.#wakes.stop()
     this.leases.stop()
+    this.losses.stop()
   }
 
   /** Starts the queued runs that a scan has found. `isAll` says that the database has no more of them. */
@@ -122,6 +126,7 @@ export class Runs {
     for (const runId of this.#state.cache.ofPartition(partition)) this.forget(runId)
     this.#state.setAside.forget(partition)
     this.leases.forget(partition)
+    this.losses.forget(partition)
   }
 
   #owed({ run }: CachedRun): EngineEvent[] {
