@@ -84,7 +84,11 @@ export const errorCodes = {
   ),
   CONFLICT_RUN_FINISHED: code(409, false, 'The run is already in a final state.'),
   CONFLICT_RUN_ACTIVE: code(409, false, 'The run is not finished yet; cancel it or wait.'),
-  CONFLICT_OLDER_SCHEDULERS: code(409, false, 'Schedulers of an older release are running; upgrade or stop them first.'),
+  CONFLICT_OLDER_SCHEDULERS: code(
+    409,
+    false,
+    'Schedulers of an older release are running; upgrade or stop them first.',
+  ),
   CONFLICT_TASK_ACTIVE: code(409, true, 'The task has not ended yet; ask again later.'),
   CONFLICT_TASK_PLAIN: code(
     409,

@@ -22,7 +22,10 @@ const settings = {
 export const partitionsCommand: AddCommands = (program, { io }) => {
   withSettings(withJson(program.command('partitions')), settings)
     .description('show the partitions of the engine, or change their number while runs go on')
-    .option('--set <count>', `spread new runs over 1 to ${maxPartitionCount} partitions; releases without this command cannot use the database afterwards`)
+    .option(
+      '--set <count>',
+      `spread new runs over 1 to ${maxPartitionCount} partitions; releases without this command cannot use the database afterwards`,
+    )
     .action(async (flags: Flags) => {
       const report = await carryOut(flags.set === undefined ? null : countOf(flags.set), flags)
       printResult(io, flags, report, () => reportText(report, io))
@@ -40,14 +43,21 @@ async function carryOut(count: number | null, flags: Flags): Promise<Report> {
   const { changePartitionCount, hearSchedulers, partitionStandings } = await import('@celeriac/scheduler')
   const { createPgStore } = await import('@celeriac/store')
   const topology = buildTopology({ prefix: config.queuePrefix })
-  const broker = createAmqpBroker({ url: config.amqpUrl, topology, name: 'celeriac partitions', logger: silentLogger() })
+  const broker = createAmqpBroker({
+    url: config.amqpUrl,
+    topology,
+    name: 'celeriac partitions',
+    logger: silentLogger(),
+  })
   const store = createPgStore({ url: config.databaseUrl })
   const installation = { store, broker, topology, clock: systemClock }
   try {
     await store.start()
     await broker.start()
     const schedulers = await hearSchedulers(installation)
-    const layout = await (count === null ? store.readPartitionLayout() : changePartitionCount(count, schedulers, installation))
+    const layout = await (count === null
+      ? store.readPartitionLayout()
+      : changePartitionCount(count, schedulers, installation))
     const standings = await partitionStandings(layout, schedulers, installation)
     return {
       count: layout.count,

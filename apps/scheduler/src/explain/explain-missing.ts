@@ -27,14 +27,18 @@ const listedWithinMs = 5_000
 
 function doubtAboutWorker({ operator, task, facts }: Subject): string | null {
   const { worker, startedAt } = task
-  if (operator.task !== undefined || worker === null || facts.now - (startedAt ?? 0) < listedWithinMs) return null
+  if (operator.task !== undefined || worker === null || facts.now - (startedAt ?? 0) < listedWithinMs)
+    return null
   if (facts.isWorkerAlive?.(worker) === false) return `it was started on ${worker}, which sends no heartbeats`
-  if (facts.isWorkerAlive?.(worker) !== true || !facts.consumersOf(facts.queueOf(operator)).includes(worker)) return null
+  if (facts.isWorkerAlive?.(worker) !== true || !facts.consumersOf(facts.queueOf(operator)).includes(worker))
+    return null
   return `it was started on ${worker}, which no longer reports it`
 }
 
 function doubtAboutQueue({ operator, facts }: Subject, queue: string): string | null {
   const depth = facts.depthOf(queue)
   const isDeserted = depth?.messages === 0 && depth.consumers === 0 && facts.consumersOf(queue).length === 0
-  return isDeserted && operator.task === undefined ? `it was sent to ${queue}, which is empty and has no worker` : null
+  return isDeserted && operator.task === undefined
+    ? `it was sent to ${queue}, which is empty and has no worker`
+    : null
 }

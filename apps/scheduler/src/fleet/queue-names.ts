@@ -16,4 +16,3 @@ export function queueOfOperator({ task, executor }: PlanOperator, topology: Topo
     ? topology.executorQueue(executor)
     : `${topology.prefix}celeriac.${executor}`
 }
-

@@ -217,7 +217,11 @@ export class EngineHarness {
   /** Stores a run, of any partition unless told otherwise; announces it unless told otherwise. */
   async submit(
     plan: DagPlan,
-    { announce = true, partition, count = partitionCount }: { readonly announce?: boolean; readonly partition?: number; readonly count?: number } = {},
+    {
+      announce = true,
+      partition,
+      count = partitionCount,
+    }: { readonly announce?: boolean; readonly partition?: number; readonly count?: number } = {},
   ): Promise<string> {
     let id = newId()
     while (partition !== undefined && runHash(id) % count !== partition) id = newId()
@@ -241,9 +245,7 @@ export class EngineHarness {
   }
 
   async tell(message: RunEvent, partition = partitionOf(message.run_id)): Promise<void> {
-    await this.client.publish([
-      runMessage(message, partition, this.topology),
-    ])
+    await this.client.publish([runMessage(message, partition, this.topology)])
   }
 
   async waitFor(runId: string, state: string, timeout = 60_000): Promise<RunRecord> {

@@ -13,9 +13,14 @@ async function setup(kind: 'memory' | 'rabbit' = 'memory') {
   onTestFinished(() => harness.close())
   const registry = createMetrics({ processMetrics: false })
   const lossSweepMs = kind === 'rabbit' ? 200 : 30
-  const { broker } = await harness.startEngine('s1', harness.store, { isDurable: true, registry, lossSweepMs })
+  const { broker } = await harness.startEngine('s1', harness.store, {
+    isDurable: true,
+    registry,
+    lossSweepMs,
+  })
   const depths = vi.spyOn(broker, 'depths')
-  const reaches = (runId: string, state: string) => expect.poll(async () => (await harness.states(runId))['a'], patient).toBe(state)
+  const reaches = (runId: string, state: string) =>
+    expect.poll(async () => (await harness.states(runId))['a'], patient).toBe(state)
   return {
     harness,
     reaches,
@@ -30,7 +35,8 @@ async function setup(kind: 'memory' | 'rabbit' = 'memory') {
       depths.mockClear()
       await expect.poll(() => depths.mock.calls.length, patient).toBeGreaterThan(8)
     },
-    lost: async (): Promise<number> => Number(/^celeriac_scheduler_messages_lost_total\S* (\d+)/m.exec(await registry.expose())?.[1]),
+    lost: async (): Promise<number> =>
+      Number(/^celeriac_scheduler_messages_lost_total\S* (\d+)/m.exec(await registry.expose())?.[1]),
   }
 }
 
@@ -90,7 +96,11 @@ test('a loss is found in a queue that never runs empty, once it has handed out a
   const { harness, queue, queued, searched, lost } = await setup()
   const take = async (): Promise<void> => {
     const taken: Delivery[] = []
-    const consumer = await harness.client.consume({ queue, prefetch: 1, onDelivery: (each) => taken.push(each) })
+    const consumer = await harness.client.consume({
+      queue,
+      prefetch: 1,
+      onDelivery: (each) => taken.push(each),
+    })
     await expect.poll(() => taken.length, patient).toBe(1)
     await consumer.cancel()
     taken[0]!.ack()

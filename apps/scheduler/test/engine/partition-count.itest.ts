@@ -73,14 +73,18 @@ test('an older scheduler that was not heard can neither write nor claim nor star
        on conflict (id) do update set epoch = partitions.epoch + 1, owner = 'old'`,
       [partition],
     )
-  const breaking = () => harness.sql(`select name from schema_migrations where kind = 'breaking' and name !~ '^\\d'`)
+  const breaking = () =>
+    harness.sql(`select name from schema_migrations where kind = 'breaking' and name !~ '^\\d'`)
   await store.setPartitionCount(8)
   expect(await breaking()).toEqual([])
   await claimAsOlder(0)
   await store.claimPartition({ partition: 1, owner: 'new' })
   await store.setPartitionCount(16)
   const fences = [0, 1].map((partition) => ({ partition, epoch: 1 }))
-  expect(await store.commitBatch({ fences, heads: [], tasks: [], attempts: [], deployments: [] })).toEqual({ kind: 'fenced', partitions: [0] })
+  expect(await store.commitBatch({ fences, heads: [], tasks: [], attempts: [], deployments: [] })).toEqual({
+    kind: 'fenced',
+    partitions: [0],
+  })
   for (const partition of [0, 1, 2]) await expect(claimAsOlder(partition)).rejects.toThrow('partitions_aware')
   expect(await breaking()).toHaveLength(1)
   const restarted = await harness.anotherStore()

@@ -9,14 +9,24 @@ const stepMs = 10_000
 
 function setup(change: Partial<OperatorTask> = {}, plainName?: string) {
   const plan = { operators: [{ upstream: [], task: plainName && { name: plainName } }] } as unknown as DagPlan
-  const run = assembleRun({} as RunHead, plan, [{ ...newOperatorTask(0), state: 'queued', attemptId: 'a1', ...change }])
+  const run = assembleRun({} as RunHead, plan, [
+    { ...newOperatorTask(0), state: 'queued', attemptId: 'a1', ...change },
+  ])
   const attempts = new SentAttempts()
   const around = { queueOf: () => 'q', hasLease: () => false, liveStockWorkers: new Set<string>() }
   let now = 0
   attempts.sweep([{ run }], around, now)
   /** Takes so many roll calls with the same answers, and returns after which of them the attempt was sent again. */
-  const calls = (count: number, reports: Record<string, WorkerReport> = {}, live: string[] = []): number[] => {
-    const evidence = weigh(new Map(Object.entries(reports)), [], live.map((name) => ({ name, queues: ['q'] })))
+  const calls = (
+    count: number,
+    reports: Record<string, WorkerReport> = {},
+    live: string[] = [],
+  ): number[] => {
+    const evidence = weigh(
+      new Map(Object.entries(reports)),
+      [],
+      live.map((name) => ({ name, queues: ['q'] })),
+    )
     const resentAfter: number[] = []
     for (let call = 1; call <= count; call++) {
       now += stepMs
@@ -45,9 +55,12 @@ test('news of an attempt clears the suspicion at once', () => {
   expect([attempts.isMissing('a1'), calls(3)]).toEqual([false, [3]])
 })
 
-test.each<Partial<OperatorTask>>([{ state: 'ready' }, { state: 'running', isLeased: true }])('%o has no message to lose', (task) => {
-  expect(setup(task).calls(10)).toEqual([])
-})
+test.each<Partial<OperatorTask>>([{ state: 'ready' }, { state: 'running', isLeased: true }])(
+  '%o has no message to lose',
+  (task) => {
+    expect(setup(task).calls(10)).toEqual([])
+  },
+)
 
 test('nothing is decided while a worker of the queue sends heartbeats but does not answer', () => {
   const { calls } = setup()

@@ -124,6 +124,10 @@ describe('an operator that is queued', () => {
 
   test('is with a worker that has not begun', () => {
     expect(codes(explain(harness, 'fit', depth(0, 2)))).toEqual(['handed_to_worker'])
+    expect(codes(explain(harness, 'fit', { isMissing: () => true }))).toEqual(['message_missing'])
+    expect(codes(explain(harness, 'fit', { ...depth(0, 0), consumersOf: () => [] }))).toEqual([
+      'not_reported',
+    ])
   })
 
   test('waits for a worker that does not exist', () => {

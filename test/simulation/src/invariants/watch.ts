@@ -143,7 +143,10 @@ export class Watch implements BrokerWatch, StoreWatch {
 
   onCalledLost(attemptId: string, process: SimProcess): void {
     if (!this.#robbed.has(attemptId))
-      this.fail('resent_only_if_lost', `${process.name} sends ${this.nameOf(attemptId)} again, of which nothing was lost`)
+      this.fail(
+        'resent_only_if_lost',
+        `${process.name} sends ${this.nameOf(attemptId)} again, of which nothing was lost`,
+      )
   }
 
   onThrown(error: unknown, process: SimProcess): void {

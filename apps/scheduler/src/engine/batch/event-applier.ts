@@ -108,7 +108,12 @@ export class EventApplier {
       return runs.load(runId, partition).then((loaded) => loaded === null || this.#takeEvent(draft, item))
     }
     // An attempt that was handed over while this event waited has a worker, and must keep its lease.
-    if (event.type === 'message_lost' && this.#deps.broker.isDurable && cached.run.tasks[event.ordinal]?.isLeased) return true
+    if (
+      event.type === 'message_lost' &&
+      this.#deps.broker.isDurable &&
+      cached.run.tasks[event.ordinal]?.isLeased
+    )
+      return true
     // mutation point: late-renewal-ignored
     if (event.type === 'lease_expired') {
       const attemptId = cached.run.tasks[event.ordinal]?.attemptId

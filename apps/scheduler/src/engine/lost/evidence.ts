@@ -22,13 +22,16 @@ export function weigh(
 ): Evidence {
   const all = [...reports.values()]
   const answersFor = new Map<string, number>()
-  for (const queue of all.flatMap(({ queues }) => queues)) answersFor.set(queue, (answersFor.get(queue) ?? 0) + 1)
+  for (const queue of all.flatMap(({ queues }) => queues))
+    answersFor.set(queue, (answersFor.get(queue) ?? 0) + 1)
   return {
     answered: new Set(reports.keys()),
     held: new Set(all.flatMap(({ held }) => held)),
     takenNames: new Set(all.flatMap(({ taken }) => taken)),
     unaccounted: new Set([
-      ...depths.filter(({ queue, consumers }) => consumers > (answersFor.get(queue) ?? 0)).map(({ queue }) => queue),
+      ...depths
+        .filter(({ queue, consumers }) => consumers > (answersFor.get(queue) ?? 0))
+        .map(({ queue }) => queue),
       ...live.flatMap(({ name, queues }) => (reports.has(name) ? [] : queues)),
     ]),
   }

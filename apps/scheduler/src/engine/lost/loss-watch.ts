@@ -46,7 +46,8 @@ export class LossWatch {
     const { clock, logger } = this.#state
     this.#sweeps.start(clock, this.#sweepMs, async () => {
       await this.#sweep().catch((error: unknown) => {
-        if (!this.#sweeps.signal.aborted) logger.warn({ err: messageOf(error) }, 'lost messages not looked for')
+        if (!this.#sweeps.signal.aborted)
+          logger.warn({ err: messageOf(error) }, 'lost messages not looked for')
       })
       return this.#sweepMs
     })
@@ -111,7 +112,11 @@ export class LossWatch {
     const sought = quiet.filter((sent) => !filled.has(sent.queue) || this.#sent.isOvertaken(sent))
     if (sought.length === 0) return
     const hasPlainTasks = sought.some(({ plainName }) => plainName !== null)
-    const reports = await this.#rollCall.take(sought.map(({ attemptId }) => attemptId), hasPlainTasks, this.#sweeps.signal)
+    const reports = await this.#rollCall.take(
+      sought.map(({ attemptId }) => attemptId),
+      hasPlainTasks,
+      this.#sweeps.signal,
+    )
     const after = await broker.depths(queues)
     if (!this.#canHear()) return
     const evidence = weigh(reports, [...before, ...after], workers?.live() ?? [])
@@ -133,7 +138,10 @@ export class LossWatch {
       this.#marks.set(partition, due)
     }
     const probes = Array.from(this.#marks, ([partition, { mark }]) =>
-      encodeEngineMessage({ event: 'partition.probe', partition, sender: this.sender, mark }, topology.eventQueue(partition)),
+      encodeEngineMessage(
+        { event: 'partition.probe', partition, sender: this.sender, mark },
+        topology.eventQueue(partition),
+      ),
     )
     if (probes.length > 0) await broker.publish(probes)
   }

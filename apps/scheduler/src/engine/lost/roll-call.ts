@@ -22,8 +22,12 @@ const queuesSchema = z
   .array(z.object({ name: z.string(), consuming: z.boolean().default(true) }))
   .transform((queues) => queues.filter(({ consuming }) => consuming).map(({ name }) => name))
 const heldSchema = z.record(z.string(), z.array(z.unknown())).transform((tasks) => Object.keys(tasks))
-const scheduledSchema = z.array(z.object({ request: z.object({ id: z.string() }) }).transform(({ request }) => request.id))
-const takenSchema = z.object({ total: z.record(z.string(), z.number()) }).transform(({ total }) => Object.keys(total))
+const scheduledSchema = z.array(
+  z.object({ request: z.object({ id: z.string() }) }).transform(({ request }) => request.id),
+)
+const takenSchema = z
+  .object({ total: z.record(z.string(), z.number()) })
+  .transform(({ total }) => Object.keys(total))
 
 /** Asks all workers what they hold, by Celery's remote control, which stock workers and those of every release answer. */
 export class RollCall {
@@ -33,12 +37,27 @@ export class RollCall {
   constructor(deps: Pick<EngineDeps, 'broker' | 'topology' | 'clock' | 'logger'>, timeoutMs: number) {
     const { broker, topology, clock, logger } = deps
     this.#timeoutS = timeoutMs / 1_000
-    this.#requests = new ControlRequests({ broker: async () => broker, prefix: topology.prefix, serializer: 'json', clock, logger, expiryMarginS })
+    this.#requests = new ControlRequests({
+      broker: async () => broker,
+      prefix: topology.prefix,
+      serializer: 'json',
+      clock,
+      logger,
+      expiryMarginS,
+    })
   }
 
   /** Gives the reports by the names of the workers. A worker that left a question open counts as silent. */
-  async take(attemptIds: readonly string[], hasPlainTasks: boolean, signal: AbortSignal): Promise<ReadonlyMap<string, WorkerReport>> {
-    const ask = async (method: string, schema: z.ZodType<string[]>, given: TaskObject = {}): Promise<Map<string, string[] | undefined>> => {
+  async take(
+    attemptIds: readonly string[],
+    hasPlainTasks: boolean,
+    signal: AbortSignal,
+  ): Promise<ReadonlyMap<string, WorkerReport>> {
+    const ask = async (
+      method: string,
+      schema: z.ZodType<string[]>,
+      given: TaskObject = {},
+    ): Promise<Map<string, string[] | undefined>> => {
       // Each question gets a signal of its own, because Node warns of more than ten listeners on one.
       const options = { timeout: this.#timeoutS, signal: AbortSignal.any([signal]) }
       const replies = await this.#requests.request(method, given, options)

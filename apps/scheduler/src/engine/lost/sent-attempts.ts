@@ -1,4 +1,10 @@
-import { isInFlightTaskState, type Instant, type OperatorTask, type PlanOperator, type Run } from '@celeriac/core'
+import {
+  isInFlightTaskState,
+  type Instant,
+  type OperatorTask,
+  type PlanOperator,
+  type Run,
+} from '@celeriac/core'
 import type { Evidence } from './evidence.ts'
 
 /** A message that moves from a worker back to its queue can slip past one roll call. */
@@ -49,11 +55,20 @@ export class SentAttempts {
       for (const task of run.tasks) {
         const { attemptId, state, worker } = task
         const operator = run.plan.operators[task.ordinal]
-        if (attemptId === null || operator === undefined || !isInFlightTaskState(state) || task.isLeased) continue
+        if (attemptId === null || operator === undefined || !isInFlightTaskState(state) || task.isLeased)
+          continue
         if (state === 'ready' && !known.has(attemptId)) continue
         const sent = known.get(attemptId) ?? {
-          attemptId, queue: around.queueOf(operator), plainName: operator.task?.name ?? null, run, task,
-          since: now, notBefore: now, misses: 0, resends: 0, stockWorkerAt: null,
+          attemptId,
+          queue: around.queueOf(operator),
+          plainName: operator.task?.name ?? null,
+          run,
+          task,
+          since: now,
+          notBefore: now,
+          misses: 0,
+          resends: 0,
+          stockWorkerAt: null,
         }
         this.#attempts.set(attemptId, sent)
         if (worker !== sent.task.worker) sent.stockWorkerAt = null
@@ -101,7 +116,10 @@ export class SentAttempts {
     const passedAt = new Map<string, Instant>()
     for (const { attemptId, queue, run, task } of this.#attempts.values()) {
       const current = run.tasks[task.ordinal]
-      const wasTaken = task.state === 'queued' && current?.attemptId === attemptId && (current.startedAt !== null || current.state === 'succeeded')
+      const wasTaken =
+        task.state === 'queued' &&
+        current?.attemptId === attemptId &&
+        (current.startedAt !== null || current.state === 'succeeded')
       const before = passedAt.get(queue) ?? this.#passedAt.get(queue) ?? -Infinity
       passedAt.set(queue, wasTaken ? Math.max(before, task.readyAt ?? before) : before)
     }

@@ -17,16 +17,20 @@ export interface PartitionStanding {
 export async function hearSchedulers({ broker, topology, clock }: Installation): Promise<SchedulerBeat[]> {
   const beats = new Map<string, SchedulerBeat>()
   let wasDeaf = false
-  await listenToBroadcasts(broker, { exchange: topology.liveExchange, routingKey: '' }, {
-    queue: `${topology.liveExchange}.${newId()}`,
-    onDelivery: (delivery) => {
-      const beat = decodeSchedulerBeat(delivery)
-      if (beat !== null) beats.set(beat.name, beat)
+  await listenToBroadcasts(
+    broker,
+    { exchange: topology.liveExchange, routingKey: '' },
+    {
+      queue: `${topology.liveExchange}.${newId()}`,
+      onDelivery: (delivery) => {
+        const beat = decodeSchedulerBeat(delivery)
+        if (beat !== null) beats.set(beat.name, beat)
+      },
+      onState: (state) => {
+        if (state === 'lost') wasDeaf = true
+      },
     },
-    onState: (state) => {
-      if (state === 'lost') wasDeaf = true
-    },
-  })
+  )
   await sleep(peerTtlMs, clock)
   if (wasDeaf) throw new AppError('BROKER_UNAVAILABLE', 'the connection to the broker broke; try again')
   return [...beats.values()]
@@ -45,9 +49,16 @@ export async function changePartitionCount(
   if (layout.count === count) return layout
   const older = schedulers.filter((beat) => beat.partition_count === undefined).map(({ name }) => name)
   if (older.length > 0)
-    throw new AppError('CONFLICT_OLDER_SCHEDULERS', `schedulers of an older release are running, which know only ${partitionCount} partitions`, {
-      details: { schedulers: older.toSorted().join(', '), next: 'upgrade or stop them, then run this command again' },
-    })
+    throw new AppError(
+      'CONFLICT_OLDER_SCHEDULERS',
+      `schedulers of an older release are running, which know only ${partitionCount} partitions`,
+      {
+        details: {
+          schedulers: older.toSorted().join(', '),
+          next: 'upgrade or stop them, then run this command again',
+        },
+      },
+    )
   for (let partition = partitionCount; partition < count; partition++)
     await broker.declare(topology.partitionDeclaration(partition))
   return store.setPartitionCount(count)

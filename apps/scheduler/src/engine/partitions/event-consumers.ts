@@ -166,10 +166,9 @@ export class EventConsumers {
       )
     await broker.publish([encodeSchedulerBeat(topology.liveExchange, beat), ...probes])
     // A surplus goes before the scan, so that no run is taken up only to be given away.
-    const surplus =
-      this.#surplus(0, ownership.layout.count) ??
-      this.#surplus(ownership.layout.count, ownership.served.length)
-    if (surplus !== null && !this.#isStopped && !this.#isSuspended) await this.#giveUp([surplus])
+    const { count } = ownership.layout
+    const surplus = [...this.#surplus(0, count), ...this.#surplus(count, ownership.served.length)]
+    if (surplus.length > 0 && !this.#isStopped && !this.#isSuspended) await this.#giveUp(surplus)
     await this.scan()
     // This puts a partition that was given up in line behind the peers, and repeats subscriptions that failed.
     await this.#subscribeMissing()
@@ -189,14 +188,15 @@ export class EventConsumers {
   }
 
   /** Partitions that get new runs are spread apart from the others, or a scheduler could be left with idle ones only. */
-  #surplus(from: number, to: number): number | null {
+  #surplus(from: number, to: number): number[] {
     const { ownership, clock } = this.#deps
     const isCounted = (partition: number): boolean => partition >= from && partition < to
-    return surplusPartition(
-      ownership.owned().filter(isCounted),
-      this.#peers.live(clock.now(), isCounted),
-      to - from,
-    )
+    const owned = ownership.owned().filter(isCounted)
+    const peers = this.#peers.live(clock.now(), isCounted)
+    if (surplusPartition(owned, peers, to - from) === null) return []
+    // Many partitions would take minutes to spread if only one went with each beat.
+    const excess = to - from > partitionCount ? owned.length - Math.ceil((to - from) / (peers.length + 1)) : 1
+    return owned.slice(-Math.max(1, excess))
   }
 
   /**

@@ -48,7 +48,10 @@ export function inspectCommands(node: ControlledNode): Commands {
       // By Celery's convention there is an exchange of the queue's name, though senders use the default one.
       ...(plain?.queues ?? []).map((name) => queueInfo(name, name)),
       // Schedulers compare these answers with the broker's count of consumers, to learn whether a worker is silent.
-      ...consumers.executorQueues.map((name) => ({ ...queueInfo(name, ''), ...(consumers.operators.some((each) => each.isAwayFrom(name)) && { consuming: false }) })),
+      ...consumers.executorQueues.map((name) => ({
+        ...queueInfo(name, ''),
+        ...(consumers.operators.some((each) => each.isAwayFrom(name)) && { consuming: false }),
+      })),
     ],
     query_task: (given) => queryTask(node, idsSchema.parse(given['ids'])),
     memsample: () => `${Math.round(process.memoryUsage.rss() / 1_048_576)}MB`,
