@@ -212,6 +212,8 @@ export class Platform {
       for (const { name } of [...this.topology.exchanges, ...exchanges]) await channel.deleteExchange(name)
       for (let partition = partitionCount; partition < served; partition++)
         await channel.deleteQueue(this.topology.eventQueue(partition))
+      // A stock Celery worker adds this one.
+      await channel.deleteExchange(`reply.${this.topology.prefix}celery.pidbox`)
       await connection.close()
     }
     for (const directory of [this.dataDir, this.scratchDir])
