@@ -90,3 +90,10 @@ test('a plain task that a worker has or may have had is never sent again', () =>
     expect([...calls(1, { w: { ...idle, ...sign } }), ...calls(10)]).toEqual([])
   }
 })
+
+test('an attempt is watched in the run that was loaded last', () => {
+  const { run, attempts, around } = setup()
+  const reloaded = assembleRun(run.head, run.plan, run.tasks)
+  attempts.sweep([{ run: reloaded }], around, 1)
+  expect(attempts.sweep([{ run: reloaded }], around, 2)[0]?.run).toBe(reloaded)
+})

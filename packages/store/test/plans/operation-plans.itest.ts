@@ -19,6 +19,7 @@ import { accountCases, fillAccounts } from './account-plan-cases.ts'
 import { ExplainedDatabase, type PlanNode } from './explained-database.ts'
 import { fillModels, modelCases } from './model-plan-cases.ts'
 import { irisCases } from './iris-plan-cases.ts'
+import { partitionCases } from './partition-plan-cases.ts'
 import { fillRetention, retentionCases } from './retention-plan-cases.ts'
 import { fillSchedules, scheduleCases } from './schedule-plan-cases.ts'
 
@@ -223,14 +224,7 @@ const operations: Record<keyof Store, string | readonly Case[]> = {
   listAttempts: [
     { what: 'of a run', run: (store) => store.listAttempts(finishedRun), sorts: 'attempts of one run' },
   ],
-  readPartitionLayout: [{ what: 'its one row', run: (store) => store.readPartitionLayout() }],
-  setPartitionCount: 'it writes ten rows by their keys',
-  countRunsByPartition: [
-    { what: 'open ones', run: (store) => store.countRunsByPartition(), sorts: 'open runs' },
-  ],
-  claimPartition: [
-    { what: 'a takeover', run: (store) => store.claimPartition({ partition: 1, owner: 'me' }) },
-  ],
+  ...partitionCases,
   listOpenRuns: [
     {
       what: 'after a takeover',

@@ -15,7 +15,7 @@ export interface EventItem {
   readonly runId: string
   readonly event: EngineEvent
   /** With a partition, a run that is not in memory is loaded for the event. */
-  readonly partition: number | undefined
+  readonly partition?: number | undefined
 }
 
 /** A worker runs an attempt of the run that is not in flight any more, unless something that waits here says otherwise. */

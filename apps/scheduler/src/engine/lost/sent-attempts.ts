@@ -73,7 +73,7 @@ export class SentAttempts {
         this.#attempts.set(attemptId, sent)
         if (worker !== sent.task.worker) sent.stockWorkerAt = null
         if (worker !== null && around.liveStockWorkers.has(worker)) sent.stockWorkerAt = now
-        if (sent.task !== task || state === 'ready' || around.hasLease(attemptId))
+        if (sent.run !== run || sent.task !== task || state === 'ready' || around.hasLease(attemptId))
           Object.assign(sent, { run, task, since: now, misses: 0 })
         else if (sent.notBefore < now && !isLost(sent) && mayBeRepeated(sent)) quiet.push(sent)
       }
