@@ -165,8 +165,12 @@ test('a stock Celery worker answers a roll call with the attempt that it runs, a
   )
   const held = rows.map((row) => row.attempt_id)
   const rollCall = new RollCall({ broker, topology, clock: systemClock, logger }, 500)
-  const reports = async () => [...(await rollCall.take([...held, 'gone'], true, new AbortController().signal)).values()]
-  await expect.poll(reports, { timeout: 60_000 }).toEqual([{ queues: [topology.executorQueue('local')], held, taken: ['celeriac.run_operator'] }])
+  const reports = async () => [
+    ...(await rollCall.take([...held, 'gone'], true, new AbortController().signal)).values(),
+  ]
+  await expect
+    .poll(reports, { timeout: 60_000 })
+    .toEqual([{ queues: [topology.executorQueue('local')], held, taken: ['celeriac.run_operator'] }])
   await api.json('POST', `/api/v1/runs/${id}/cancel`)
   await api.waitFor(id, ['cancelled'])
   await expect.poll(() => output, { timeout: 60_000 }).toContain(`Terminating ${held[0]}`)

@@ -13,13 +13,13 @@ export const mutations = [
   {
     name: 'no-fence',
     what: 'batches are written without the epoch of their partition',
-    seed: 328,
+    seed: 456,
     points: { 'no-fence': skip },
   },
   {
     name: 'ack-before-commit',
     what: 'events are acked before what they change is stored',
-    seed: 3,
+    seed: 4,
     points: { 'ack-before-commit': ackFirst },
   },
   {
@@ -31,13 +31,13 @@ export const mutations = [
   {
     name: 'no-outbox-at-takeover',
     what: 'ready rows are not sent again by the next owner',
-    seed: 3,
+    seed: 21,
     points: { 'no-outbox-at-takeover': { before: (state) => `if (${state} === 'ready') continue` } },
   },
   {
     name: 'no-resend',
     what: 'a task message that was not confirmed is not sent again',
-    seed: 364,
+    seed: 89,
     points: { 'no-resend': skip },
   },
   {
@@ -61,25 +61,25 @@ export const mutations = [
   {
     name: 'no-reload-after-refusal',
     what: 'memory stays ahead of the database after a batch was refused',
-    seed: 6,
+    seed: 309,
     points: { 'no-reload-after-refusal': skip },
   },
   {
     name: 'give-back-forgets',
     what: 'a delivery that is for another scheduler is acked instead of given back',
-    seed: 13,
+    seed: 23,
     points: { 'give-back-forgets': { instead: (delivery) => `${delivery}.ack()` } },
   },
   {
     name: 'older-attempt-accepted',
     what: 'results of an earlier attempt count for the current one',
-    seed: 208,
+    seed: 236,
     points: { 'older-attempt-accepted': skip, 'older-attempt-remembered': skip },
   },
   {
     name: 'retry-keeps-number',
     what: 'a new attempt has the number of the one before',
-    seed: 3,
+    seed: 6,
     points: {
       'retry-keeps-number': {
         before: (task) => `${task} = { ...${task}, attempt: Math.max(0, ${task}.attempt - 1) }`,
@@ -103,13 +103,13 @@ export const mutations = [
   {
     name: 'rerun-repeats',
     what: 'a rerun that is delivered again after its end is carried out again',
-    seed: 154,
+    seed: 1528,
     points: { 'rerun-repeats': skip },
   },
   {
     name: 'lost-lease-keeps-attempt',
     what: 'a lease that expires leads to the same attempt once more',
-    seed: 32,
+    seed: 59,
     points: {
       'lost-lease-keeps-attempt': {
         instead: (draft, task) => `${draft}.resend({ ...${task}, losses: ${task}.losses + 1 })`,
@@ -119,7 +119,7 @@ export const mutations = [
   {
     name: 'lease-judged-by-the-deaf',
     what: 'leases expire at once although their renewals could not be heard, or wait to be read',
-    seed: 620,
+    seed: 30,
     points: {
       'deafness-ignored': { before: () => 'return true' },
       'mark-not-awaited': {
@@ -132,7 +132,7 @@ export const mutations = [
   {
     name: 'leases-never-expire',
     what: 'nobody looks for overdue leases',
-    seed: 85,
+    seed: 137,
     points: { 'leases-never-expire': skip },
   },
   {
@@ -144,7 +144,7 @@ export const mutations = [
   {
     name: 'result-acked-first',
     what: 'a worker acks a task before the broker has its result',
-    seed: 3,
+    seed: 4,
     points: { 'result-acked-first': ackFirst },
   },
   {
@@ -156,13 +156,13 @@ export const mutations = [
   {
     name: 'lost-message-not-resent',
     what: 'an attempt whose message is gone is not sent again',
-    seed: 1,
+    seed: 8,
     points: { 'lost-message-not-resent': skip },
   },
   {
     name: 'waiting-taken-for-lost',
     what: 'an attempt that waits in its queue is taken for lost',
-    seed: 1,
+    seed: 191,
     points: { 'waiting-taken-for-lost': { before: (queues) => `${queues}.clear()` } },
   },
 ]

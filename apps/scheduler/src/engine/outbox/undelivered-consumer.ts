@@ -6,7 +6,7 @@ import {
   operatorAttemptOf,
   operatorTaskName,
 } from '@celeriac/contracts'
-import { AppError, isAppError, messageOf } from '@celeriac/core'
+import { AppError, isAppError, messageOf, partitionCount } from '@celeriac/core'
 import type { Consumer, Delivery, OutgoingMessage } from '@celeriac/core'
 import { parkMalformed, refusalOf } from '@celeriac/broker'
 import { partitionOfEvent } from '../../runs/run-message.ts'
@@ -113,8 +113,11 @@ export class UndeliveredConsumer {
   async #send(answer: OutgoingMessage): Promise<void> {
     const [outcome] = await this.#deps.broker.publish([answer])
     if (outcome === 'confirmed') return
-    if (outcome === 'unroutable' && !this.#isEventQueue(answer.routingKey)) return
-    const reason = refusalOf(answer)
+    const partition = this.#deps.topology.partitionOfQueue(answer.routingKey)
+    if (outcome === 'unroutable' && partition === null) return
+    // Only a queue of the fixed topology is sure to come back: the installation may not have a further partition at all.
+    const isNowhere = outcome === 'unroutable' && partition !== null && partition >= partitionCount
+    const reason = isNowhere ? 'its partition has no queue' : refusalOf(answer)
     if (reason !== null)
       throw new AppError('BROKER_MESSAGE_MALFORMED', 'the answer can never be sent', { details: { reason } })
     throw new AppError('BROKER_REJECTED', 'the answer could not be sent')
