@@ -166,7 +166,8 @@ export async function startScheduler(parts: SchedulerParts): Promise<RunningSche
     standings: engine.poolStandings,
   })
   reportEngine(metrics, engine, clock)
-  reportPlatform(metrics, { store, broker, topology, clock, fleet: () => workers.counts() })
+  const servedPartitions = (): readonly number[] => engine.servedPartitions
+  reportPlatform(metrics, { servedPartitions, store, broker, topology, clock, fleet: () => workers.counts() })
   const retention = new Retention({
     ...parts,
     policy: parts.retention,
@@ -188,6 +189,7 @@ export async function startScheduler(parts: SchedulerParts): Promise<RunningSche
     broker,
     logger: logger.child({ component: 'http' }),
     newId,
+    servedPartitions,
     live: liveFeed,
     pools: { standings: engine.poolStandings, refresh: pools.refresh },
     workers: () => workers.live(),

@@ -7,6 +7,7 @@ import { Executions } from './executions.ts'
 import { Watch } from './invariants/watch.ts'
 import { frameLatency, Machine } from './machine.ts'
 import { drawPools, watchPoolLimits } from './pools.ts'
+import { MessageLoss } from './message-loss.ts'
 import { createScheduler, createWorker } from './programs.ts'
 import { Random } from './random.ts'
 import { ScriptedExecutor } from './scripted-executor.ts'
@@ -33,6 +34,7 @@ export class World {
   readonly database: MemoryDatabase
   readonly executions = new Executions()
   readonly watch: Watch
+  readonly messageLoss: MessageLoss
   readonly schedulers: readonly Machine[]
   readonly workers: readonly Machine[]
   readonly topology = topology
@@ -72,6 +74,7 @@ export class World {
       isCalm: !this.isFaulty,
       tell: this.tell,
     })
+    this.messageLoss = new MessageLoss(this.#network, topology, this.watch)
     this.executions.onBegin = (execution) => {
       this.watch.onExecution(execution)
       watchPoolLimits(this)
@@ -102,6 +105,12 @@ export class World {
     return [...this.schedulers, ...this.workers]
   }
 
+  /** Only the database is changed, so the schedulers have to make the queues, as they do on a new broker. */
+  repartition(count: number): void {
+    this.tell(() => `new runs are spread over ${count} partitions`)
+    this.database.setPartitionCount(count)
+  }
+
   /** Where everything stands, for whoever reads the story. */
   *standings(): Generator<string> {
     for (const { name, life } of this.machines)
@@ -127,6 +136,7 @@ export class World {
         repeatChance: chance('repeatChance'),
         lossChance: chance('broadcastLossChance'),
         blockedUntil: () => this.blockedUntil,
+        swallows: (message) => this.messageLoss.swallows(message),
       },
     })
   }

@@ -16,11 +16,12 @@ export interface EngineView {
   ownerOf(partition: number): string | null
   isSetAside(runId: string): boolean
   readonly poolStandings: () => readonly ExecutorStanding[] | null
+  isMissing(attemptId: string): boolean
 }
 
 export const explainView = (parts: {
   readonly engine: EngineView
-  readonly workers: Pick<WorkerRegistry, 'leaseOf' | 'consumersOf' | 'seenAt' | 'isListening'>
+  readonly workers: Pick<WorkerRegistry, 'live' | 'leaseOf' | 'consumersOf' | 'seenAt' | 'isListening'>
   readonly maxActiveRuns: number | null
 }): ExplainView => {
   const { engine, workers, maxActiveRuns } = parts
@@ -36,6 +37,8 @@ export const explainView = (parts: {
       }
     },
     leaseOf: (attemptId) => workers.leaseOf(attemptId),
+    isMissing: (attemptId) => engine.isMissing(attemptId),
+    isWorkerAlive: (worker) => workers.live().some(({ name }) => name === worker),
     consumersOf: (queue) => workers.consumersOf(queue).map(({ name }) => name),
     workerSeenAt: (worker) => workers.seenAt(worker),
     offers: engine.offers,

@@ -78,7 +78,7 @@ requestId: deps.requestId,
     ...submission.part,
   })
   if (!isAdmitted) deps.admission.kick()
-  else if (isNew) announceRun(head.id, deps)
+  else if (isNew) announceRun(head.id, deps, head.partition)
   if (!isNew) requireSameRequest(head, submission)
   deps.logger.info(
     {

@@ -14,6 +14,7 @@ import type { IrisStore } from './iris-store.ts'
 import type { ModelRegistry } from './model-registry.ts'
 import type { NotificationStore } from './notification-store.ts'
 import type { Page } from './page.ts'
+import type { PartitionStore } from './partition-store.ts'
 import type { RetentionStore } from './retention-store.ts'
 import type { ScheduleStore } from './schedule-store.ts'
 import type { TaskResultStore } from './task-result-store.ts'
@@ -223,6 +224,7 @@ export interface Store
   extends
     ScheduleStore,
     AdmissionStore,
+    PartitionStore,
     RetentionStore,
     UnusedStore,
     NotificationStore,

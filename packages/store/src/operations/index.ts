@@ -60,6 +60,7 @@ export {
   settleNotification,
 } from './notifications/outbox.ts'
 export { expireRunDeadlines, setNotificationDefaults } from './notifications/rules.ts'
+export { countRunsByPartition, readPartitionLayout, setPartitionCount } from './partition-layout.ts'
 export { ping } from './ping.ts'
 export { deletePool, listPools, savePools } from './pools.ts'
 export { registerDag } from './register-dag.ts'

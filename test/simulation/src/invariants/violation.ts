@@ -10,6 +10,7 @@ export const invariants = {
   inputs_are_accepted: 'the inputs of an attempt are outputs that were accepted',
   reuse_as_asked: 'the cache answers only where it may, and what is taken or left out never runs',
   guarded: 'an attempt in flight has a ready row, a message, a delivery or a lease',
+  resent_only_if_lost: 'the engine calls a message lost only if the broker has lost one of that attempt',
   leases_of_the_lost: 'a lease ends only when its worker was in trouble or has given it back',
   no_needless_execution: 'without faults an attempt runs once, also when partitions change hands',
   pool_limits: 'without faults no more operators of a pool run than its limit allows',
