@@ -1,5 +1,10 @@
 import { brokerMetricTable } from '@celeriac/broker'
-import { clockMetricTable, serviceMetricTable, type MetricDefinition } from '@celeriac/runtime'
+import {
+  clockMetricTable,
+  diskMetricTable,
+  serviceMetricTable,
+  type MetricDefinition,
+} from '@celeriac/runtime'
 import { storeMetricTable } from '@celeriac/store'
 import { accountMetricTable } from './accounts/metrics.ts'
 import { beatMetricTable } from './schedules/metrics.ts'
@@ -27,4 +32,5 @@ export const schedulerMetrics: readonly MetricDefinition[] = [
   brokerMetricTable,
   serviceMetricTable,
   clockMetricTable,
+  diskMetricTable,
 ].flatMap((table) => Object.values(table))

@@ -25,6 +25,11 @@ export const platformMetricTable = {
     help: 'Operator tasks of unfinished runs, from the database. The same on every scheduler: use max.',
     labels: { state: operatorTaskStates },
   },
+  oldestWait: {
+    type: 'gauge',
+    name: 'oldest_waiting_seconds',
+    help: 'How long the oldest operator task that is ready or queued has waited, from the database; 0 when none waits. The same on every scheduler: use max.',
+  },
   queueMessages: {
     type: 'gauge',
     name: 'queue_messages',
@@ -78,11 +83,14 @@ export function reportPlatform(registry: MetricsRegistry, parts: PlatformParts):
     const [work, queueDepths] = await Promise.all([openWork.get(), depths.get()])
     metrics.runs.reset()
     metrics.waitingRuns.remove()
+    metrics.oldestWait.remove()
     metrics.operatorTasks.reset()
     metrics.queueMessages.reset()
     metrics.queueConsumers.reset()
     if (work !== null) {
       metrics.waitingRuns.set(work.waitingRuns)
+      const waitedMs = work.waitingSince === undefined ? 0 : clock.now() - work.waitingSince
+      metrics.oldestWait.set(Math.max(0, waitedMs) / 1_000)
       for (const state of openRunStates) metrics.runs.set({ state }, work.runs[state])
       for (const state of operatorTaskStates) metrics.operatorTasks.set({ state }, work.operatorTasks[state])
     }

@@ -8,6 +8,7 @@ import {
   newId,
   pathOf,
   reportBuild,
+  reportDisk,
   startHttpServer,
   startServices,
   systemClock,
@@ -101,6 +102,7 @@ export async function startScheduler(parts: SchedulerParts): Promise<RunningSche
   const liveFeed = new LiveFeed({ ...liveDeps, name, onWatched: (runIds) => livePublisher.watched(runIds) })
   const probe = new StoreProbe({ store, clock })
   const disk = new DiskGuard({ path: pathOf(parts.artifacts.root), minFreeBytes: parts.minFreeBytes, clock })
+  reportDisk(metrics, disk)
   const intake = new Intake({ broker, probe, disk, clock })
   const documents = new DocumentDesk({ ...parts, executors: topology.operatorExecutors })
   const admission = new Admission({ ...parts, broker, logger: logger.child({ component: 'admission' }) })

@@ -8,6 +8,7 @@ import {
   diskReport,
   newId,
   reportBuild,
+  reportDisk,
   startHttpServer,
   systemClock,
   type HttpServer,
@@ -21,6 +22,7 @@ import { createArtifactLogs } from './artifact-logs.ts'
 import type { WorkerConfig } from './config.ts'
 import { watchDisk, type DiskSettings } from './disk.ts'
 import { createHealthApp } from './http-server.ts'
+import { reportMemory } from './memory-metrics.ts'
 import { operatorExecutors, type OperatorSettings } from './operator-executors.ts'
 import { noPlainTasks, plainTasksOf, type PlainTaskSettings } from './plain-tasks.ts'
 import { ownExecutorsOf } from './worker-executors.ts'
@@ -98,6 +100,8 @@ export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
   })
   const { pool } = operators
   const disk = watchDisk(settings, worker, { clock, logger })
+  if (operators.byQueue.size > 0) reportDisk(metrics, disk)
+  reportMemory(metrics, clock)
   await disk.start()
   try {
     await worker.start()

@@ -34,6 +34,10 @@ export const explainView = (parts: {
     },
     leaseOf: (attemptId) => workers.leaseOf(attemptId),
     consumersOf: (queue) => workers.consumersOf(queue).map(({ name }) => name),
+    pausedOn: (queue) =>
+      workers
+        .consumersOf(queue)
+        .flatMap(({ name, paused }) => (paused === undefined ? [] : [{ name, cause: paused }])),
     workerSeenAt: (worker) => workers.seenAt(worker),
     canHear: () => workers.isListening,
   }

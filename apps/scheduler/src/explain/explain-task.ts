@@ -1,5 +1,6 @@
 import { isFinalTaskState, type FinalOperatorTaskState, type OperatorTaskState } from '@celeriac/core'
 import { explainEnd } from './explain-end.ts'
+import { withPausedWorkers } from './explain-paused.ts'
 import { nextOf, runReasons } from './explain-run.ts'
 import { explainRunning } from './explain-running.ts'
 import { reason, type Reason, type TaskExplanation } from './explanation.ts'
@@ -207,7 +208,7 @@ const byState: Readonly<
 > = {
   pending: explainPending,
   ready: explainReady,
-  queued: explainQueued,
+  queued: (subject) => withPausedWorkers(explainQueued(subject), subject),
   running: explainRunning,
   retry_wait: explainRetryWait,
 }

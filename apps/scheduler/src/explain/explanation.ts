@@ -18,6 +18,7 @@ export const reasonCodes = {
   broker_blocked: 'The broker takes no messages: it is short of memory or disk.',
   in_queue: 'Its message lies in the queue of its executor, among others.',
   no_consumer: 'No worker consumes the queue of its executor.',
+  workers_paused: 'Workers of its queue are alive but take no operators, as when their disk is full.',
   handed_to_worker: 'Its message was taken from the queue; the worker has not reported a start yet.',
   queue_unknown: 'The broker cannot be asked about the queue at the moment.',
   worker_lost_before: 'Workers were lost while they ran earlier attempts; that costs no retry.',

@@ -26,6 +26,11 @@ export interface PartitionFacts {
   readonly isSetAside: boolean
 }
 
+export interface PausedWorker {
+  readonly name: string
+  readonly cause: string
+}
+
 export interface LeaseFacts {
   readonly worker: string
   readonly renewedAt: Instant
@@ -49,6 +54,8 @@ export interface Facts {
   readonly depthOf: (queue: string) => QueueDepth | null
   /** Names of live workers that say they consume the queue. */
   readonly consumersOf: (queue: string) => readonly string[]
+  /** Those of them that take no operators for the time being. */
+  readonly pausedOn?: ((queue: string) => readonly PausedWorker[]) | undefined
   readonly leaseOf: (attemptId: string) => LeaseFacts | null
   /** Null: never heard of, or long ago. */
   readonly workerSeenAt: (worker: string) => Instant | null

@@ -19,6 +19,7 @@ export interface ExplainView {
   readonly partitionOf: (head: RunHead) => PartitionFacts
   readonly leaseOf: (attemptId: string) => LeaseFacts | null
   readonly consumersOf: (queue: string) => readonly string[]
+  readonly pausedOn?: Facts['pausedOn']
   readonly workerSeenAt: (worker: string) => Instant | null
   readonly canHear: () => boolean
 }
@@ -67,6 +68,7 @@ export async function gatherFacts(
     queueOf,
     depthOf: (queue) => depths.get(queue) ?? null,
     consumersOf: view.consumersOf,
+    pausedOn: view.pausedOn,
     leaseOf: view.leaseOf,
     workerSeenAt: view.workerSeenAt,
     canHear: view.canHear(),

@@ -135,6 +135,16 @@ describe('an operator that is queued', () => {
     explain(harness, 'fit', depth(7, 0))
   })
 
+  test('names the full disk of its workers, first of all when no other worker is left', () => {
+    const pausedOn = () => [{ name: 'w1', cause: 'the disk is full' }]
+    const { summary } = explain(harness, 'fit', { ...depth(7, 0), pausedOn })
+    expect(summary).toBe('w1 takes no operators because the disk is full')
+    expect(codes(explain(harness, 'fit', { ...depth(7, 1), pausedOn }))).toEqual([
+      'in_queue',
+      'workers_paused',
+    ])
+  })
+
   test('is told of as far as is known when the broker does not answer', () => {
     expect(codes(explain(harness, 'fit', { depthOf: () => null, broker: 'connecting' }))).toEqual([
       'queue_unknown',

@@ -19,6 +19,8 @@ const workerEventSchema = z.looseObject({
   /** Ours: what the worker consumes and how much it runs at a time. */
   queues: z.array(z.string()).optional(),
   concurrency: z.number().int().optional(),
+  /** Ours: why it takes no operators, such as a full disk. It is left out while it takes them. */
+  paused: z.string().optional(),
   /** Ours: executor → attempts that run, and attempts that could run besides; none while the worker stops. */
   slots: z
     .record(z.string(), z.object({ busy: z.int().nonnegative(), free: z.int().nonnegative() }))

@@ -198,6 +198,8 @@ export interface OpenWork {
   readonly operatorTasks: Readonly<Record<OperatorTaskState, number>>
   /** Of the queued runs those that wait to be admitted. */
   readonly waitingRuns: number
+  /** Since when the oldest operator task that is ready or queued has waited. It is absent when none waits. */
+  readonly waitingSince?: Instant
 }
 
 export interface AttemptRecord extends EndedAttempt {

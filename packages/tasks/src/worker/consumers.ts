@@ -23,6 +23,7 @@ export class Consumers {
   readonly #all: readonly (PredictWorker | OperatorWorker | PlainWorker)[]
   readonly #withSlots: readonly (OperatorWorker | PlainWorker)[]
   readonly #concurrency: number
+  #pausedFor: string | undefined
 
   constructor(node: WorkerNode, options: TaskWorkerOptions) {
     const { executors, plain, predict, concurrency } = options
@@ -84,6 +85,16 @@ export class Consumers {
       active: this.#withSlots.reduce((sum, { slots }) => sum + slots.active, 0),
       processed: [...this.totals.values()].reduce((sum, count) => sum + count, 0),
     }
+  }
+
+  /** Why no operators are taken, or undefined while they are. */
+  get pausedFor(): string | undefined {
+    return this.operators.length === 0 ? undefined : this.#pausedFor
+  }
+
+  setPaused(reason: string | undefined): void {
+    this.#pausedFor = reason
+    for (const operators of this.operators) operators.setPaused(reason !== undefined)
   }
 
   held(state?: ReceivedTask['state']): readonly ReceivedTask[] {

@@ -43,8 +43,11 @@ export interface TaskWorker {
   readonly state: 'new' | 'starting' | 'running' | 'draining' | 'stopped'
   /** Attempts that executors are working on now, and attempts settled since the start. */
   counts(): { readonly active: number; readonly processed: number }
-  /** Takes no more operators, and gives back those that did not start, until `resumeOperators`. What runs goes on. */
-  pauseOperators(): void
+  /**
+   * Takes no more operators, and gives back those that did not start, until `resumeOperators`. What runs goes on.
+   * Heartbeats carry the reason, for `celeriac workers` and `celeriac explain`.
+   */
+  pauseOperators(reason?: string): void
   resumeOperators(): void
   /** Whether the broker has the consumers of all queues of plain tasks. */
   readonly isConsuming: boolean

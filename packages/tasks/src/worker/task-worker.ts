@@ -61,12 +61,12 @@ class Worker implements TaskWorker {
     return this.#consumers.counts
   }
 
-  pauseOperators(): void {
-    for (const operators of this.#consumers.operators) operators.setPaused(true)
+  pauseOperators(reason = 'it was told to pause'): void {
+    this.#consumers.setPaused(reason)
   }
 
   resumeOperators(): void {
-    for (const operators of this.#consumers.operators) operators.setPaused(false)
+    this.#consumers.setPaused(undefined)
   }
 
   start(): Promise<void> {

@@ -21,6 +21,8 @@ export interface WorkerInfo {
   readonly processed: number | null
   /** Name and version of the worker's software. */
   readonly software: string | null
+  /** Why it takes no operators, such as a full disk. */
+  readonly paused?: string | undefined
   readonly lastSeenAt: Instant
 }
 
@@ -162,6 +164,7 @@ const knownWorker = (event: WorkerEvent, now: Instant): KnownWorker => ({
     concurrency: event.concurrency ?? null,
     active: event.active ?? null,
     processed: event.processed ?? null,
+    paused: event.paused,
     software: event.sw_ident === undefined ? null : `${event.sw_ident} ${event.sw_ver ?? ''}`.trim(),
     lastSeenAt: now,
   },

@@ -67,6 +67,7 @@ export class Heartbeat {
       concurrency,
       clock: logicalClock.forward(),
       slots,
+      paused: this.#consumers.pausedFor,
       leases: leases.map(({ id }) => id),
       lease_runs: leases.map(({ attempt }) => attempt.runId),
       handed_over: leases.filter(({ isLeased }) => isLeased).map(({ id }) => id),
