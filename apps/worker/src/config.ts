@@ -81,6 +81,13 @@ export const workerConfigSchema = {
     default: 200,
     description: 'A Python process is replaced after this many attempts.',
   }),
+  maxMemoryPerChildMib: setting({
+    type: integerSetting({ min: 0, max: 16_777_216 }),
+    env: 'CELERIAC_MAX_MEMORY_PER_CHILD_MIB',
+    default: 1_024,
+    description:
+      'A Python process is replaced after an attempt that left it with more memory, in MiB; 0 = no limit.',
+  }),
   predictMemoryMib: setting({
     type: integerSetting({ min: 16, max: 16_777_216 }),
     env: 'CELERIAC_PREDICT_MEMORY_MIB',

@@ -13,6 +13,10 @@ export interface LocalExecutorLimits {
   readonly memoryBytes: number | null
   /** A process is replaced after this many attempts. @default 200 */
   readonly maxTasksPerChild: number
+  /** A process that holds more memory after an attempt is replaced. @default no limit */
+  readonly maxBytesPerChild?: number | null
+  /** A failure that a signal to all processes may have caused waits so long for the worker to get it too. @default 0 */
+  readonly stopNoticeMs?: number
   /** The time between the request to end and SIGKILL. @default 5,000 */
   readonly cancelGraceMs: number
   /** It holds for the parent, which imports the scientific stack, and for each child. @default 60,000 */
@@ -63,6 +67,7 @@ export function createLocalExecutor(options: LocalExecutorOptions): LocalExecuto
     python: options.python,
     size: options.poolSize ?? availableParallelism() * 2,
     maxJobsPerChild: limits.maxTasksPerChild,
+    maxBytesPerChild: limits.maxBytesPerChild ?? null,
     startTimeoutMs: limits.startTimeoutMs,
     stopGraceMs: limits.cancelGraceMs,
     lineBytes: limits.logs.lineBytes,
@@ -70,7 +75,9 @@ export function createLocalExecutor(options: LocalExecutorOptions): LocalExecuto
     logger: options.logger.child({ component: 'executor', executor: name }),
     onChange: () => meter?.set(counts()),
     onReplaced: (why) => meter?.replaced(why),
+    onOutgrown: ({ algorithm }) => meter?.outgrown(algorithm),
   })
+  options.metrics?.onExpose(() => meter?.leaking(pool.leaks))
   const attempts = new Attempts<LocalAttempt>()
   let deliveries = 0
 
@@ -84,6 +91,7 @@ export function createLocalExecutor(options: LocalExecutorOptions): LocalExecuto
       pool,
       clock,
       memoryBytes: limits.memoryBytes,
+      stopNoticeMs: limits.stopNoticeMs ?? 0,
       graceMs: limits.cancelGraceMs,
       logs: limits.logs,
     })

@@ -115,14 +115,28 @@ export class RunningAttempt extends ReceivedTask {
     await logs.close(this.attempt)
     // What the engine hears last must be the end, and who guards the attempt must be settled by then.
     if (this.#handingOver !== null) await this.#handingOver
-    // An attempt that ended by itself in the meantime is told although it was to be handed back.
-    if (this.#isHandedBack && outcome.status === 'revoked') await this.#tellReturned()
+    if (this.#goesBack(outcome)) await this.#tellReturned()
     else if (this.answer === null || (await this.#tell(this.answer, outcome))) {
       this.acknowledge('ack')
       return outcome
     }
     await Promise.all(this.deliveries.map((delivery) => returnUnspent(delivery, publisher)))
     return null
+  }
+
+  /**
+   * A failure during a stop may be the work of the same signal, as when it ended a program that the operator had started.
+   * Only another run can tell, and that costs no retry. A success, a time limit and a fault of the input are told.
+   */
+  #goesBack(outcome: AttemptOutcome): boolean {
+    const isSuspect = this.isWorkerStopping && this.#cancelReason === null
+    if (outcome.status === 'revoked') return this.#isHandedBack || isSuspect
+    return (
+      isSuspect &&
+      outcome.status === 'failed' &&
+      outcome.retryable &&
+      outcome.failure.code !== 'TASK_TIMED_OUT'
+    )
   }
 
   #cancel(reason: string): void {
