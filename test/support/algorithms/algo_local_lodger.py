@@ -24,8 +24,10 @@ def run(ctx):
         has_begun.wait()
         fork.terminate()
         fork.join()
-    else:
+    elif by == "itself":
         wait(until, lambda: ctx.progress(1, 2, "waiting"))
+    else:
+        raise ValueError(f"{by} cannot wait")
 
 
 def wait(until, announce):
