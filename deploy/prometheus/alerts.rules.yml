@@ -207,6 +207,17 @@ groups:
           description: No scheduler fires due times, or one schedule fails again and again. What its catch-up policy says is fired later.
           runbook_url: docs/operations/runbooks/CeleriacSchedulesOverdue.md
 
+      - alert: CeleriacNotificationsFailing
+        expr: |
+          max(celeriac_notification_oldest_pending_seconds) > 900
+            or sum(increase(celeriac_notification_attempts_total{outcome="failed"}[1h])) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Notifications do not reach their receivers'
+          description: Runs go on, but people may not hear of those that fail.
+          runbook_url: docs/operations/runbooks/CeleriacNotificationsFailing.md
+
       - alert: CeleriacRetentionStale
         # 0 until a scheduler has read it.
         expr: time() - max(celeriac_retention_last_success_timestamp_seconds != 0) > 86400
@@ -271,6 +282,14 @@ groups:
           summary: '{{ $labels.instance }} has set {{ $value }} run(s) aside'
           description: Their rows in the database are damaged or refused. They stand still until somebody mends them; the others go on.
           runbook_url: docs/operations/runbooks/CeleriacRunSetAside.md
+
+      - alert: CeleriacMessagesLost
+        expr: sum(increase(celeriac_scheduler_messages_lost_total[15m])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: 'Messages of operators were lost and have been sent again'
+          description: Neither a queue nor a worker had them. The runs go on; find out what removed the messages.
+          runbook_url: docs/operations/runbooks/CeleriacMessagesLost.md
 
       - alert: CeleriacDeadLetterNotEmpty
         expr: queue:celeriac_queue_messages:max{queue="celeriac.dead-letter"} > 0

@@ -38,6 +38,8 @@ export const runsRow: Row = {
       queries: [{ expr: 'max(celeriac_dag_runs_waiting)', legend: 'waiting' }],
     },
     {
+title: "Notifications", description: "Tries to deliver one, per second. failed: given up.", unit: 'ops',queries: [{ expr: rate('notification_attempts_total', 'outcome'), legend: '{{outcome}}' }] },
+    {
       title: 'Requests refused',
       description:
         'Per second: 429 as too many runs are open, 503 and 507 as the database, the broker or disk space is missing.',

@@ -435,3 +435,43 @@ tests:
         values: '5x90'
     alert_rule_test:
       - { alertname: CeleriacAlgorithmLeaking, eval_time: 80m }
+
+  - name: 'CeleriacNotificationsFailing fires: a receiver stays away'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_notification_oldest_pending_seconds'
+        values: '0+60x30'
+    alert_rule_test:
+      - alertname: CeleriacNotificationsFailing
+        eval_time: 22m
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations:
+              summary: 'Notifications do not reach their receivers'
+              description: Runs go on, but people may not hear of those that fail.
+              runbook_url: docs/operations/runbooks/CeleriacNotificationsFailing.md
+
+  - name: 'CeleriacNotificationsFailing fires: one was given up'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_notification_attempts_total{outcome="failed"}'
+        values: '0 1x10'
+    alert_rule_test:
+      - alertname: CeleriacNotificationsFailing
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations:
+              summary: 'Notifications do not reach their receivers'
+              description: Runs go on, but people may not hear of those that fail.
+              runbook_url: docs/operations/runbooks/CeleriacNotificationsFailing.md
+
+  - name: 'CeleriacNotificationsFailing is quiet: a receiver was away for ten minutes'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_notification_oldest_pending_seconds'
+        values: '0+60x10 0x20'
+      - series: 'celeriac_notification_attempts_total{outcome="failed"}'
+        values: '0x30'
+    alert_rule_test:
+      - { alertname: CeleriacNotificationsFailing, eval_time: 22m }
