@@ -195,7 +195,8 @@ export class Runner {
   }
 
   #refuse(socket: Socket, role: string): void {
-    this.#options.logger.warn({ role }, 'a connection of an unexpected Python process was refused')
+    // A child that was asked for just before the stop still connects.
+    if (!this.#isStopped) this.#options.logger.warn({ role }, 'a connection of an unexpected Python process was refused')
     socket.destroy()
   }
 }
