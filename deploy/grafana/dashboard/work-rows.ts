@@ -38,7 +38,11 @@ export const runsRow: Row = {
       queries: [{ expr: 'max(celeriac_dag_runs_waiting)', legend: 'waiting' }],
     },
     {
-title: "Notifications", description: "Tries to deliver one, per second. failed: given up.", unit: 'ops',queries: [{ expr: rate('notification_attempts_total', 'outcome'), legend: '{{outcome}}' }] },
+      title: 'Notifications',
+      description: 'Tries to deliver one, per second. failed: given up.',
+      unit: 'ops',
+      queries: [{ expr: rate('notification_attempts_total', 'outcome'), legend: '{{outcome}}' }],
+    },
     {
       title: 'Requests refused',
       description:

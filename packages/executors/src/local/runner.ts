@@ -196,7 +196,8 @@ export class Runner {
 
   #refuse(socket: Socket, role: string): void {
     // A child that was asked for just before the stop still connects.
-    if (!this.#isStopped) this.#options.logger.warn({ role }, 'a connection of an unexpected Python process was refused')
+    if (!this.#isStopped)
+      this.#options.logger.warn({ role }, 'a connection of an unexpected Python process was refused')
     socket.destroy()
   }
 }
