@@ -146,7 +146,10 @@ groups:
         expr: |
           executor_state:celeriac_fleet_slots:max{state="free"} == 0
             and on (executor) executor_state:celeriac_fleet_slots:max{state="busy"} > 0
-            and on (executor) label_replace(queue:celeriac_queue_messages:max, "executor", "$1", "queue", "celeriac\\.(.+)") > 0
+            and on (executor) (
+              label_replace(queue:celeriac_queue_messages:max, "executor", "$1", "queue", "celeriac\\.(.+)") > 0
+                or celeriac_pool_operators{state="waiting"} > 0
+            )
         for: 30m
         labels: { severity: warning }
         annotations:

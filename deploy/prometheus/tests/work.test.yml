@@ -475,3 +475,22 @@ tests:
         values: '0x30'
     alert_rule_test:
       - { alertname: CeleriacNotificationsFailing, eval_time: 22m }
+
+  - name: 'CeleriacNoFreeSlots fires: the backlog waits in a pool, and the queue is empty'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_fleet_slots{executor="local", state="free"}'
+        values: '0x40'
+      - series: 'celeriac_fleet_slots{executor="local", state="busy"}'
+        values: '4x40'
+      - series: 'celeriac_pool_operators{pool="backfill", executor="local", state="waiting"}'
+        values: '90x40'
+    alert_rule_test:
+      - alertname: CeleriacNoFreeSlots
+        eval_time: 35m
+        exp_alerts:
+          - exp_labels: { executor: local, state: free, severity: warning }
+            exp_annotations:
+              summary: 'All slots of executor local have been busy for half an hour while operators wait'
+              description: The fleet is full, or operators hang without a time limit.
+              runbook_url: docs/operations/runbooks/CeleriacNoFreeSlots.md

@@ -192,12 +192,16 @@ export class MemoryDatabase {
       Object.fromEntries(states.map((state) => [state, 0])) as Record<T, number>
     const runs = zero<OpenRunState>(openRunStates)
     const operatorTasks = zero<OperatorTaskState>(operatorTaskStates)
+    let waitingSince = Infinity
     for (const { head, tasks } of this.runs.values()) {
       if (finalStates.has(head.state)) continue
       runs[head.state as OpenRunState]++
-      for (const { state } of tasks) operatorTasks[state]++
+      for (const { state, readyAt } of tasks) {
+ operatorTasks[state]++
+ if (state === 'ready' || state === 'queued') waitingSince = Math.min(waitingSince, readyAt ?? Infinity)
+}
     }
-    return { runs, operatorTasks, waitingRuns: 0 }
+    return { runs, operatorTasks, waitingRuns: 0, ...(waitingSince === Infinity ? {} : { waitingSince }) }
   }
 
   /** As the SQL function `commit_batch`: the fences, then each row as believed, then all of it or nothing. */
