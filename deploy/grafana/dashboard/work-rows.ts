@@ -123,9 +123,31 @@ export const queuesRow: Row = {
       queries: [{ expr: 'queue:celeriac_queue_consumers:max', legend: '{{queue}}' }],
     },
     {
-title: "Slots by pool", description: "Operators that each pool runs, beside its fair share.", unit: 'short',queries: [{ expr: 'sum by (pool) (max by (pool, executor) (celeriac_pool_operators{state="running"}))', legend: '{{pool}}' },{ expr: 'sum by (pool) (max by (pool, executor) (celeriac_pool_share_slots))', legend: '{{pool}}, share' }] },
+      title: 'Slots by pool',
+      description: 'Operators that each pool runs, beside its fair share.',
+      unit: 'short',
+      queries: [
+        {
+          expr: 'sum by (pool) (max by (pool, executor) (celeriac_pool_operators{state="running"}))',
+          legend: '{{pool}}',
+        },
+        {
+          expr: 'sum by (pool) (max by (pool, executor) (celeriac_pool_share_slots))',
+          legend: '{{pool}}, share',
+        },
+      ],
+    },
     {
-title: "Waiting by pool", description: "Operators that wait for their turn in a pool.", unit: 'short',queries: [{ expr: 'sum by (pool) (max by (pool, executor) (celeriac_pool_operators{state="waiting"}))', legend: '{{pool}}' }] },
+      title: 'Waiting by pool',
+      description: 'Operators that wait for their turn in a pool.',
+      unit: 'short',
+      queries: [
+        {
+          expr: 'sum by (pool) (max by (pool, executor) (celeriac_pool_operators{state="waiting"}))',
+          legend: '{{pool}}',
+        },
+      ],
+    },
     {
       title: 'Wait for a worker',
       description: 'From ready to the start of the attempt.',

@@ -29,7 +29,7 @@ function tell(subject: Subject): Told {
   const { task, facts } = subject
   const { state } = task
   if (isFinalTaskState(state)) return explainEnd(subject, state)
-  const own = byState[state](subject)
+  const own = withPausedWorkers(byState[state](subject), subject)
   const ofRun = runReasons(facts)
   // What has not been let through, or taken up, waits for that first, whatever its upstream.
   const [first] = ofRun
@@ -208,7 +208,7 @@ const byState: Readonly<
 > = {
   pending: explainPending,
   ready: explainReady,
-  queued: (subject) => withPausedWorkers(explainQueued(subject), subject),
+  queued: explainQueued,
   running: explainRunning,
   retry_wait: explainRetryWait,
 }

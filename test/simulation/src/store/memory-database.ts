@@ -197,9 +197,10 @@ export class MemoryDatabase {
       if (finalStates.has(head.state)) continue
       runs[head.state as OpenRunState]++
       for (const { state, readyAt } of tasks) {
- operatorTasks[state]++
- if (state === 'ready' || state === 'queued') waitingSince = Math.min(waitingSince, readyAt ?? Infinity)
-}
+        operatorTasks[state]++
+        if (state === 'ready' || state === 'queued')
+          waitingSince = Math.min(waitingSince, readyAt ?? Infinity)
+      }
     }
     return { runs, operatorTasks, waitingRuns: 0, ...(waitingSince === Infinity ? {} : { waitingSince }) }
   }
