@@ -8,6 +8,7 @@ import {
   newId,
   pathOf,
   reportBuild,
+  reportDisk,
   startHttpServer,
   startServices,
   systemClock,
@@ -108,6 +109,7 @@ export async function startScheduler(parts: SchedulerParts): Promise<RunningSche
   const liveFeed = new LiveFeed({ ...liveDeps, name, onWatched: (runIds) => livePublisher.watched(runIds) })
   const probe = new StoreProbe({ store, clock })
   const disk = new DiskGuard({ path: pathOf(parts.artifacts.root), minFreeBytes: parts.minFreeBytes, clock })
+  reportDisk(metrics, disk)
   const intake = new Intake({ broker, probe, disk, clock })
   const notifier = new Notifier({
     store,

@@ -40,6 +40,10 @@ export const explainView = (parts: {
     isMissing: (attemptId) => engine.isMissing(attemptId),
     isWorkerAlive: (worker) => workers.live().some(({ name }) => name === worker),
     consumersOf: (queue) => workers.consumersOf(queue).map(({ name }) => name),
+    pausedOn: (queue) =>
+      workers
+        .consumersOf(queue)
+        .flatMap(({ name, paused }) => (paused === undefined ? [] : [{ name, cause: paused }])),
     workerSeenAt: (worker) => workers.seenAt(worker),
     offers: engine.offers,
     canHear: () => workers.isListening,

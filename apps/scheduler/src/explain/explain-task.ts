@@ -4,6 +4,7 @@ import { explainEnd } from './explain-end.ts'
 import { explainPool } from './explain-pool.ts'
 import { explainPlacement } from './explain-placement.ts'
 import { explainMissing } from './explain-missing.ts'
+import { withPausedWorkers } from './explain-paused.ts'
 import { nextOf, runReasons } from './explain-run.ts'
 import { explainRunning } from './explain-running.ts'
 import { reason, type Reason, type TaskExplanation } from './explanation.ts'
@@ -34,7 +35,7 @@ function tell(subject: Subject): Told {
   const { task, facts } = subject
   const { state } = task
   if (isFinalTaskState(state)) return explainEnd(subject, state)
-  const own = explainMissing(subject) ?? byState[state](subject)
+  const own = withPausedWorkers(explainMissing(subject) ?? byState[state](subject), subject)
   const ofRun = runReasons(facts)
   // What has not been let through, or taken up, waits for that first, whatever its upstream.
   const [first] = ofRun

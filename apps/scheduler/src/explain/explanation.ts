@@ -30,6 +30,7 @@ export const reasonCodes = {
   pool_order: 'How many operators wait in its pool, and in which order they go.',
   in_queue: 'Its message lies in the queue of its executor, among others.',
   no_consumer: 'No worker consumes the queue of its executor.',
+  workers_paused: 'Workers of its queue are alive but take no operators, as when their disk is full.',
   handed_to_worker: 'Its message was taken from the queue; the worker has not reported a start yet.',
   message_missing: 'Its message is not in the queue and no worker has it; it is sent again by itself.',
   not_reported: 'No worker reports the attempt; the engine finds out whether its message is lost.',

@@ -28,6 +28,11 @@ export interface PartitionFacts {
   readonly isSetAside: boolean
 }
 
+export interface PausedWorker {
+  readonly name: string
+  readonly cause: string
+}
+
 export interface LeaseFacts {
   readonly worker: string
   readonly renewedAt: Instant
@@ -53,6 +58,8 @@ export interface Facts {
   readonly depthOf: (queue: string) => QueueDepth | null
   /** Names of live workers that say they consume the queue. */
   readonly consumersOf: (queue: string) => readonly string[]
+  /** Those of them that take no operators for the time being. */
+  readonly pausedOn?: ((queue: string) => readonly PausedWorker[]) | undefined
   readonly leaseOf: (attemptId: string) => LeaseFacts | null
   /** Whether the workers were asked for the attempt, and none had it. Only the owner of its partition knows. */
   readonly isMissing?: ((attemptId: string) => boolean) | undefined

@@ -21,6 +21,7 @@ export interface ExplainView extends Pick<Facts, 'isMissing' | 'isWorkerAlive'> 
   readonly partitionOf: (head: RunHead) => PartitionFacts
   readonly leaseOf: (attemptId: string) => LeaseFacts | null
   readonly consumersOf: (queue: string) => readonly string[]
+  readonly pausedOn?: Facts['pausedOn']
   readonly workerSeenAt: (worker: string) => Instant | null
   readonly canHear: () => boolean
   readonly offers?: Facts['offers']
@@ -71,6 +72,7 @@ export async function gatherFacts(
     queueOf,
     depthOf: (queue) => depths.get(queue) ?? null,
     consumersOf: view.consumersOf,
+    pausedOn: view.pausedOn,
     leaseOf: view.leaseOf,
     isMissing: view.isMissing,
     isWorkerAlive: view.isWorkerAlive,

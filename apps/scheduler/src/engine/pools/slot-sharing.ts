@@ -2,7 +2,7 @@ import type { PoolReport } from '@celeriac/contracts'
 import { assignSlots, carryLeads, standingsOf } from '@celeriac/core'
 import type { Claim, Contest, Demand, ExecutorStanding, Instant, Leads, Pool } from '@celeriac/core'
 import type { EngineDeps } from '../engine-deps.ts'
-import { allPartitions, type Ownership } from '../partitions/ownership.ts'
+import type { Ownership } from '../partitions/ownership.ts'
 import { reserveAt } from './pace.ts'
 import { addUp, PeerReports } from './peer-reports.ts'
 import { PoolLedger, type KindOf } from './pool-ledger.ts'
@@ -78,7 +78,7 @@ export class SlotSharing {
     now: Instant,
   ): Ticket[] {
     const { poolOf, slotsOf, ownership } = this.#deps
-    const isComplete = this.peers.isComplete(ownership.owned(), allPartitions, now)
+    const isComplete = this.peers.isComplete(ownership.owned(), ownership.served, now)
     const isLimited = (pool: string): boolean => poolOf(pool).maxRunning !== null
     const lineOf = new Map<Claim, PoolLine>()
     const own = this.ledger.lines().map((line) => {

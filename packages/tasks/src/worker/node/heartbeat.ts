@@ -99,6 +99,7 @@ export class Heartbeat {
       ...counts,
       slots,
       offer: this.#consumers.assignments?.offer,
+      paused: this.#consumers.pausedFor,
       leases: leases.map(({ id }) => id),
       lease_runs: leases.map(({ attempt }) => attempt.runId),
       handed_over: leases.filter(({ isLeased }) => isLeased).map(({ id }) => id),
