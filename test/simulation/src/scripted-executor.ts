@@ -88,7 +88,12 @@ export class ScriptedExecutor implements Executor {
         resolve(outcome)
       }
       process.after(cached ? 1 : script.durationMs, 'execution', () => {
-        const [how, outcome] = endOf(cached ? 'succeeded' : script.end, execution, this.#options.held(), cached)
+        const [how, outcome] = endOf(
+          cached ? 'succeeded' : script.end,
+          execution,
+          this.#options.held(),
+          cached,
+        )
         end(how, outcome)
       })
       if (timeLimitS !== null)

@@ -32,7 +32,10 @@ const aftermathMs = 25_000
 export async function simulateSeed(seed: number, { story }: SeedOptions = {}): Promise<SeedResult> {
   const world = new World(seed, story ?? (() => {}), story !== undefined)
   const { loop, watch, weather, database, executions } = world
-  const users = new Users(world, world.sites.withDemands(intoPools(withReuse(drawWorkload(seed), seed), seed)))
+  const users = new Users(
+    world,
+    world.sites.withDemands(intoPools(withReuse(drawWorkload(seed), seed), seed)),
+  )
   const faults = new Faults(world)
   world.tell(() => `weather ${JSON.stringify({ ...weather, faults: [...weather.faults] })}`)
   for (const pool of world.pools.values()) world.tell(() => `pool ${JSON.stringify(pool)}`)

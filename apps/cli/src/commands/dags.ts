@@ -134,7 +134,7 @@ export const dagCommands: AddCommands = (program, cli) => {
       }
       const submitted = await client.post(`${pathOf(name)}/runs`, submittedRunSchema, {
         idempotencyKey: flags.idempotencyKey,
-body: { ...body, pool: flags.pool, priority: flags.priority },
+        body: { ...body, pool: flags.pool, priority: flags.priority },
       })
       await showSubmittedRun(client, submitted, cli, flags)
     })

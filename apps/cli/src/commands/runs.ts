@@ -75,7 +75,7 @@ export const runCommands: AddCommands = (program, cli) => {
       const submitted = await aboutFile(
         file,
         client.post('/api/v1/runs', submittedRunSchema, {
-query: { ...query, pool: flags.pool, priority: flags.priority },
+          query: { ...query, pool: flags.pool, priority: flags.priority },
           idempotencyKey: flags.idempotencyKey,
           content,
         }),

@@ -72,7 +72,7 @@ export class Engine {
 
   get offers(): Placement['offers'] {
     return this.#state.placement.offers
-}
+  }
 
   /** The partitions that need an owner, as far as this scheduler knows. */
   get servedPartitions(): readonly number[] {

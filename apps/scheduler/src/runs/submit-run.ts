@@ -63,8 +63,8 @@ export async function submitRun(
   const id = submission.runId ?? deps.newId()
   const { datasets, context } = submission.inputs ?? (await inputsOf(id, submission, deps))
   const { head, isNew, isAdmitted } = await deps.store.createRun({
-id,
-requestId: deps.requestId,
+    id,
+    requestId: deps.requestId,
     dagId: dag.dagId,
     dagVersion: dag.version,
     datasets,

@@ -1,6 +1,7 @@
 import {
   maxWorkerLosses,
-  noResources, poolDefaults,
+  noResources,
+  poolDefaults,
   standingsOf,
   type BrokerState,
   type TriggerRule,

@@ -92,7 +92,12 @@ export function checkDagDocument(source: string, options: CheckDagOptions): DagP
   return {
     ok: true,
     document: root.value as DagDocument,
-    plan: { ...plan, ...parameters, ...(notify && { notify }), operators: withGuards(plan.operators, conditions) },
+    plan: {
+      ...plan,
+      ...parameters,
+      ...(notify && { notify }),
+      operators: withGuards(plan.operators, conditions),
+    },
     name: shape.name,
     schedule: shape.schedule,
     maxActiveRuns: shape.maxActiveRuns,

@@ -15,7 +15,20 @@ export interface KnownKeys {
 export const dependencyKeys = ['depends_on', 'dependsOn', 'dependencies', 'needs'] as const
 
 export const documentKeys: KnownKeys = {
-  used: ['dag', 'name', 'params', 'parameters', 'schedule', 'timezone', 'tz', 'cache', 'notify', 'max_active_runs', 'pool', 'priority'],
+  used: [
+    'dag',
+    'name',
+    'params',
+    'parameters',
+    'schedule',
+    'timezone',
+    'tz',
+    'cache',
+    'notify',
+    'max_active_runs',
+    'pool',
+    'priority',
+  ],
   ignored: [],
   unsupported: [],
 }

@@ -28,7 +28,10 @@ export class Partitions {
       // What was sent to a broker inside this process is gone with it, and is sent again in any case.
       hasUnsettled: (partition) =>
         broker.isDurable &&
-        cache.hasReady(partition, (runId, ordinal) => state.pools.holds(runId, ordinal) || state.placement.isSettled(runId, ordinal)),
+        cache.hasReady(
+          partition,
+          (runId, ordinal) => state.pools.holds(runId, ordinal) || state.placement.isSettled(runId, ordinal),
+        ),
       mayTakeUp: () => !runs.backpressure.isBehind(),
       setAside: () => setAside.size,
       onQueuedRuns: (queued, isAll) => runs.takeUp(queued, isAll),
