@@ -7,7 +7,7 @@ import { usageFault } from '../cli-fault.ts'
 import { printResult, withJson, type AddCommands } from '../cli.ts'
 import { readSettings, taskClientConfigSchema } from '../config.ts'
 import type { Io } from '../io.ts'
-import type { partitionsSchema } from '../json-output.ts'
+import type { partitionsSchema } from '../json-schemas.ts'
 import { renderTable } from '../output/table.ts'
 import { withSettings } from '../setting-options.ts'
 

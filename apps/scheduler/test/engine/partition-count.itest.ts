@@ -1,5 +1,5 @@
 import { partitionOf, runHash } from '@celeriac/core'
-import { systemClock } from '@celeriac/runtime'
+import { silentLogger, systemClock } from '@celeriac/runtime'
 import { FakeClock, succeeded } from '@celeriac/testkit'
 import { expect, onTestFinished, test } from 'vitest'
 import { changePartitionCount, hearSchedulers } from '../../src/engine/partitions/change-count.ts'
@@ -14,7 +14,11 @@ async function setup() {
   const harness = await EngineHarness.create()
   onTestFinished(() => harness.close())
   const { store, client: broker, topology } = harness
-  return { harness, store, installation: { store, broker, topology, clock: systemClock } }
+  return {
+    harness,
+    store,
+    installation: { store, broker, topology, clock: systemClock, logger: silentLogger() },
+  }
 }
 
 test('runs go on, and can be cancelled and run again, while the number grows and shrinks', async () => {

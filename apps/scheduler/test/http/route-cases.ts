@@ -8,6 +8,7 @@ import { finishNotifiedRun, notificationRouteCases } from './notification-route-
 import { consoleRouteCases } from './console-route-cases.ts'
 import { poolRouteCases } from './pool-route-cases.ts'
 import { taskRouteCases } from './task-route-cases.ts'
+import { scheduleRouteCases } from './schedule-route-cases.ts'
 
 /** An API with one of everything: finished runs with an output, their DAG, a data set, a model. */
 export interface World {
@@ -161,54 +162,7 @@ export const routeCases: Readonly<Record<string, RouteCase>> = {
     good: ({ runId }) => ({ path: `/api/v1/runs/${runId}/operators/a/logs?offset=0`, status: 200 }),
   },
   getOutput: { good: ({ runId }) => ({ path: `/api/v1/runs/${runId}/operators/a/outputs/0`, status: 200 }) },
-  listSchedules: { good: () => ({ path: '/api/v1/schedules?limit=1', status: 200 }) },
-  createSchedule: {
-    good: () => ({
-      path: '/api/v1/schedules',
-      status: 201,
-      options: json(JSON.stringify({ name: newId(), when: { every: '1h' }, target: { dag: 'world' } })),
-    }),
-    bad: [
-      ...notJson,
-      ['nothing', 415, {}],
-      ['no name', 400, json('{"when":{"every":"1h"},"target":{"dag":"world"}}')],
-      ['a cron expression that is none', 400, json('{"name":"x","when":{"cron":"x"},"target":{"dag":"a"}}')],
-      ['two targets', 400, json('{"name":"x","when":{"every":"1h"},"target":{"dag":"a","task":"b"}}')],
-      [
-        'arguments that are nested too deep',
-        400,
-        json(
-          `{"name":"x","when":{"every":9},"target":{"task":"a","args":${'['.repeat(9_000)}${']'.repeat(9_000)}}}`,
-        ),
-      ],
-      [
-        'arguments that are too large',
-        400,
-        json(`{"name":"x","when":{"every":9},"target":{"task":"a","args":["${'x'.repeat(70_000)}"]}}`),
-      ],
-      [
-        'no due time',
-        422,
-        json('{"name":"x","when":{"every":9},"target":{"dag":"a"},"end_at":"2020-01-01T00:00:00Z"}'),
-      ],
-    ],
-  },
-  getSchedule: { good: () => ({ path: '/api/v1/schedules/scheduled', status: 200 }) },
-  putSchedule: {
-    good: () => ({
-      path: '/api/v1/schedules/put',
-      status: 200,
-      options: json('{"when":{"every":"1h"},"target":{"task":"tasks.add"}}'),
-    }),
-    bad: [...notJson, ['no target', 400, json('{"when":{"every":"1h"}}')]],
-  },
-  patchSchedule: {
-    good: () => ({ path: '/api/v1/schedules/scheduled', status: 200, options: json('{"enabled":false}') }),
-    bad: [...notJson, ['times of the document', 409, json('{"when":{"every":"1h"}}')]],
-  },
-  deleteSchedule: { good: () => ({ path: '/api/v1/schedules/removed', status: 200 }) },
-  triggerSchedule: { good: () => ({ path: '/api/v1/schedules/scheduled/trigger', status: 202 }) },
-  listFirings: { good: () => ({ path: '/api/v1/schedules/scheduled/firings', status: 200 }) },
+  ...scheduleRouteCases(notJson),
   uploadDataset: {
     good: () => ({ path: '/api/v1/datasets', status: 201, options: csv('x,y\n1,2\n') }),
     bad: [

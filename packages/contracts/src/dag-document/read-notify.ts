@@ -17,8 +17,6 @@ import type { YamlNode } from './yaml/yaml-tree.ts'
 
 const notifyKeys: KnownKeys = {
   used: [...notificationEvents.map((event) => `on_${event}`), 'deadline'],
-  ignored: [],
-  unsupported: [],
 }
 const mostTargets = 20
 const yearMs = 365 * 86_400_000

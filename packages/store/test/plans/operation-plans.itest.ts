@@ -4,7 +4,7 @@
  */
 import { createHash, randomUUID } from 'node:crypto'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import type { RunHead, Store } from '@celeriac/core'
+import type { Store } from '@celeriac/core'
 import { createPgStore } from '@celeriac/store'
 import {
   chainPlan,
@@ -24,6 +24,7 @@ import { irisCases } from './iris-plan-cases.ts'
 import { partitionCases } from './partition-plan-cases.ts'
 import { fillRetention, retentionCases } from './retention-plan-cases.ts'
 import { fillSchedules, scheduleCases } from './schedule-plan-cases.ts'
+import { commitSomething } from './commit-something.ts'
 
 interface Case {
   readonly what: string
@@ -66,45 +67,6 @@ const newDataset = {
   columns: [],
   replace: true,
 } as const
-
-/** An engine's batch that touches every table it can. */
-async function commitSomething(store: Store): Promise<unknown> {
-  const run = await store.findRun(runningRun)
-  if (run === null) throw new Error('the fixture has no such run')
-  const head: RunHead = { ...run.head, version: run.head.version + 1 }
-  const task = run.tasks[1]
-  if (task === undefined) throw new Error('the fixture has no such task')
-  const outcome = await store.commitBatch({
-    fences: [{ partition: head.partition, epoch: 1 }],
-    heads: [{ fromVersion: run.head.version, head }],
-    tasks: [
-      {
-        runId: head.id,
-        fromState: task.state,
-        fromAttempt: 0,
-        task: { ...task, state: 'skipped', finishedAt: 1 },
-      },
-    ],
-    attempts: [
-      {
-        runId: head.id,
-        ordinal: 0,
-        attempt: {
-          attempt: 1,
-          attemptId: 'a',
-          outcome: 'failed',
-          startedAt: 1,
-          finishedAt: 2,
-          worker: 'w',
-          error: null,
-        },
-      },
-    ],
-    deployments: [{ runId: head.id, ordinal: 0, attempt: 1, deployment: { name: 'model-1' } }],
-  })
-  expect(outcome).toEqual({ kind: 'committed' })
-  return outcome
-}
 
 /** Every operation of the port; a text says why there is nothing to explain. */
 const operations: Record<keyof Store, string | readonly Case[]> = {
@@ -281,7 +243,7 @@ const operations: Record<keyof Store, string | readonly Case[]> = {
       pages: 15_000,
     },
   ],
-  commitBatch: [{ what: 'a batch', run: commitSomething }],
+  commitBatch: [{ what: 'a batch', run: (store) => commitSomething(store, runningRun) }],
   createDataset: [
     { what: 'under the next id', run: (store) => store.createDataset(newDataset) },
     { what: 'in the place of another', run: (store) => store.createDataset({ ...newDataset, id: 5 }) },

@@ -15,7 +15,7 @@ import type { DocumentPath } from '../document-path.ts'
 import type { ProblemList } from '../problem-list.ts'
 import type { YamlMapping, YamlNode } from '../yaml/yaml-tree.ts'
 
-const resourceKeys: KnownKeys = { used: ['cpu', 'memory', 'gpu', 'labels'], ignored: [], unsupported: [] }
+const resourceKeys: KnownKeys = { used: ['cpu', 'memory', 'gpu', 'labels'] }
 const labelsForm = `a mapping such as { disk: ssd } or a list such as [ssd], of at most ${mostLabels} names and values with ${labelForm}`
 
 /**
