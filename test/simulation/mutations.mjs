@@ -13,7 +13,7 @@ export const mutations = [
   {
     name: 'no-fence',
     what: 'batches are written without the epoch of their partition',
-    seed: 456,
+    seed: 682,
     points: { 'no-fence': skip },
   },
   {
@@ -31,19 +31,19 @@ export const mutations = [
   {
     name: 'publish-before-commit',
     what: 'successors are sent before the batch that makes them ready is stored',
-    seed: 2,
+    seed: 4,
     points: { 'publish-before-commit': { before: (outbox, draft) => `${outbox}.publish(${draft}.effects)` } },
   },
   {
     name: 'no-outbox-at-takeover',
     what: 'ready rows are not sent again by the next owner',
-    seed: 21,
+    seed: 27,
     points: { 'no-outbox-at-takeover': { before: (state) => `if (${state} === 'ready') continue` } },
   },
   {
     name: 'no-resend',
     what: 'a task message that was not confirmed is not sent again',
-    seed: 89,
+    seed: 213,
     points: { 'no-resend': skip },
   },
   {
@@ -61,25 +61,25 @@ export const mutations = [
   {
     name: 'no-wakes-at-takeover',
     what: 'retries and deadlines of loaded runs are not scheduled',
-    seed: 37,
+    seed: 61,
     points: { 'no-wakes-at-takeover': skip },
   },
   {
     name: 'no-reload-after-refusal',
     what: 'memory stays ahead of the database after a batch was refused',
-    seed: 309,
+    seed: 441,
     points: { 'no-reload-after-refusal': skip },
   },
   {
     name: 'give-back-forgets',
     what: 'a delivery that is for another scheduler is acked instead of given back',
-    seed: 23,
+    seed: 61,
     points: { 'give-back-forgets': { instead: (delivery) => `${delivery}.ack()` } },
   },
   {
     name: 'older-attempt-accepted',
     what: 'results of an earlier attempt count for the current one',
-    seed: 236,
+    seed: 328,
     points: { 'older-attempt-accepted': skip, 'older-attempt-remembered': skip },
   },
   {
@@ -112,7 +112,7 @@ export const mutations = [
   {
     name: 'rerun-repeats',
     what: 'a rerun that is delivered again after its end is carried out again',
-    seed: 1528,
+    seed: 1746,
     points: { 'rerun-repeats': skip },
   },
   {
@@ -128,7 +128,7 @@ export const mutations = [
   {
     name: 'lease-judged-by-the-deaf',
     what: 'leases expire at once although their renewals could not be heard, or wait to be read',
-    seed: 30,
+    seed: 1213,
     points: {
       'deafness-ignored': { before: () => 'return true' },
       'mark-not-awaited': {
@@ -171,13 +171,13 @@ export const mutations = [
   {
     name: 'undelivered-forgotten',
     what: 'a task that the broker gave up on is acked, and its sender is not told',
-    seed: 16,
+    seed: 35,
     points: { 'undelivered-forgotten': skip },
   },
   {
     name: 'lost-message-not-resent',
     what: 'an attempt whose message is gone is not sent again',
-    seed: 8,
+    seed: 59,
     points: { 'lost-message-not-resent': skip },
   },
   {
