@@ -1,4 +1,4 @@
-import { RunHarness, type OperatorSpec } from '../../../../packages/core/test/builders.ts'
+import type { RunHarness, OperatorSpec } from '../../../../packages/core/test/builders.ts'
 import { explainTask } from '../../src/explain/explain-task.ts'
 import { type TaskExplanation } from '../../src/explain/explanation.ts'
 import type { Facts } from '../../src/explain/facts.ts'
