@@ -81,3 +81,9 @@ test('beyond the end of the bytes nothing is written, and the offset tells how m
     expect(writeTable(bytes, table, 0)).toBe(length + 4)
   }
 })
+
+test('a name that did not fit into one buffer is written whole into the next', () => {
+  const table = { a_name_that_is_cut_off: 1 }
+  expect(writeTable(Buffer.alloc(10), table, 0)).toBeGreaterThan(10)
+  expect([written(table), written(table)].map(decodeFields)).toEqual([table, table])
+})

@@ -25,10 +25,28 @@ export function writeTable(
   for (const name in table) {
     const value = table[name]
     if (value === undefined) continue
-    at = writeValue(bytes, value, writeShortText(bytes, name, at), depth)
+    at = writeValue(bytes, value, writeName(bytes, name, at), depth)
   }
   writeUint32(bytes, at - start - 4, start)
   return at
+}
+
+/** Every task has the same twenty headers, and copying a name's bytes takes a quarter of the time of encoding it. */
+const encodedNames = new Map<string, Uint8Array>()
+const mostEncodedNames = 256
+
+function writeName(bytes: Buffer, name: string, at: number): number {
+  const encoded = encodedNames.get(name)
+  if (encoded !== undefined) {
+    for (let index = 0; index < encoded.length; index++) bytes[at + index] = encoded[index] as number
+    return at + encoded.length
+  }
+  const end = writeShortText(bytes, name, at)
+  // A name that was cut off at the end of the buffer must not be remembered.
+  if (end > bytes.length) return end
+  if (encodedNames.size >= mostEncodedNames) encodedNames.clear()
+  encodedNames.set(name, new Uint8Array(bytes.subarray(at, end)))
+  return end
 }
 
 function writeValue(bytes: Buffer, value: JsonValue, at: number, depth: number): number {
