@@ -11,25 +11,48 @@ import { retryOptions } from '../plain/retry-options.ts'
 import type { JobSignal } from './job-signal.ts'
 import type { JobHost, KillReason } from './task-pool.ts'
 
+const hostKey = Symbol('host')
+const signalKey = Symbol('signal')
+
+// Signal and logger are made on first use. They are own properties, so that `{ ...ctx }` has them, and all contexts share
+// their getters, because a literal with getters of its own takes three times as long to make.
+const signalProperty: PropertyDescriptor = {
+  enumerable: true,
+  configurable: true,
+  get(this: { readonly [signalKey]: JobSignal }): AbortSignal {
+    return this[signalKey].signal
+  },
+}
+const loggerProperty: PropertyDescriptor = {
+  enumerable: true,
+  configurable: true,
+  get(this: { readonly [hostKey]: JobHost }): TaskContext['logger'] {
+    return this[hostKey].logger
+  },
+}
+
+const retry: TaskContext['retry'] = (options) => {
+  throw new RetryRequested(retryOptions(options))
+}
+const replace: TaskContext['replace'] = (signature) => {
+  throw new Replaced(dictOf(signature))
+}
+
 /** What a handler is given, in whichever process it runs. */
-export const jobContext = (request: TaskRequest, host: JobHost, source: JobSignal): TaskContext => ({
-  request,
-  get signal() {
-    return source.signal
-  },
-  get logger() {
-    return host.logger
-  },
-  retry: (options) => {
-    throw new RetryRequested(retryOptions(options))
-  },
-  replace: (signature) => {
-    throw new Replaced(dictOf(signature))
-  },
-  updateState: (state, meta = null) => host.updateState(state, meta),
-  addToChord: (signature) => host.addToChord(dictOf(signature)),
-  apply: (signature, options = {}) => host.apply(dictOf(signature), callSettings(options)),
-})
+export function jobContext(request: TaskRequest, host: JobHost, source: JobSignal): TaskContext {
+  const context: Omit<TaskContext, 'signal' | 'logger'> & { [hostKey]?: JobHost; [signalKey]?: JobSignal } = {
+    request,
+    retry,
+    replace,
+    updateState: (state, meta = null) => host.updateState(state, meta),
+    addToChord: (signature) => host.addToChord(dictOf(signature)),
+    apply: (signature, options = {}) => host.apply(dictOf(signature), callSettings(options)),
+  }
+  context[hostKey] = host
+  context[signalKey] = source
+  Object.defineProperty(context, 'signal', signalProperty)
+  return Object.defineProperty(context, 'logger', loggerProperty) as TaskContext
+}
 
 /** The reason that a handler finds in its signal. */
 export function abortReason(why: 'soft_time_limit' | KillReason): Error {
