@@ -78,14 +78,14 @@ function checkOperator(
   const path = ['dag', 'operator_details', id]
   const details = node === undefined ? null : asMapping(node, path, `operator ${show(id)}`, problems)
   if (details === null)
-    return { ...unreadOperator, id, ordinal, path: node === undefined ? entry.listPath : path }
+    return { id, ordinal, path: node === undefined ? entry.listPath : path, ...unreadOperator }
   checkKeys(details, path, operatorKeys, problems)
   checkLabels(details, path, problems)
   const settings = readOperatorSettings(details, path, problems)
   if (isPlainTask(details)) {
     const task = readPlainTask(details, path, context.limits, problems)
     const platform = readPlatform(details, path, plainTaskExecutor, problems)
-    return { ...unreadOperator, id, ordinal, path, ...settings, ...plainTaskParts, task, platform }
+    return { id, ordinal, path, ...unreadOperator, ...settings, ...plainTaskParts, task, platform }
   }
   warnOfTaskKeys(details, path, problems)
   const algoName = readAlgoName(details, path, problems)
@@ -98,10 +98,11 @@ function checkOperator(
   }
   const params = readParams(details, path, manifest, context, problems)
   return {
-    ...unreadOperator,
     id,
     ordinal,
     path,
+    // An object that begins with a spread and then gains keys is slow to make and to read (ADR 0017).
+    ...unreadOperator,
     manifest,
     algoName: algoName ?? '',
     params,

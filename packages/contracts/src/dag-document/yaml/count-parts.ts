@@ -45,7 +45,7 @@ export function partsBeyondLimits(
     }
     const parent = depth > deepest ? undefined : levels[depth - 1]
     if (parent !== undefined) {
-      if (parent.isMapping && parent.awaitsKey)
+      if (parent.isMapping && parent.awaitsKey && depth < deepest)
         parent.key = event.type === EVENT_ID.SCALAR ? getScalarValue(source, event) : ''
       parent.awaitsKey = !parent.awaitsKey
       parent.items += 1
