@@ -23,7 +23,7 @@ import { OverloadQueue } from '../http/overload-queue.ts'
 import { guardedStream } from '../http/guarded-stream.ts'
 import { recordChange } from './record-change.ts'
 import { allowedMethods, methodNotAllowed, routesByPath } from '../http/methods.ts'
-import type { RouteAnswer } from '../http/route.ts'
+import type { RouteAnswer, RouteInput } from '../http/route.ts'
 import { routes } from './route-table.ts'
 
 /**
@@ -156,6 +156,35 @@ class Exchange {
   }
 }
 
+type CheckedInput = RouteInput<unknown, unknown, unknown>
+
+/** This is a class because a literal with a getter defines the getter anew for each request. */
+class HandlerInput implements CheckedInput {
+  readonly params: unknown
+  readonly query: unknown
+  readonly body: unknown
+  readonly address: string
+  readonly request: IncomingMessage
+  readonly headers: IncomingMessage['headers']
+  readonly caller: Caller | null
+  readonly #exchange: Exchange
+
+  constructor(exchange: Exchange, read: Pick<CheckedInput, 'params' | 'query' | 'body' | 'address'>) {
+    this.params = read.params
+    this.query = read.query
+    this.body = read.body
+    this.address = read.address
+    this.request = exchange.request
+    this.headers = exchange.request.headers
+    this.caller = exchange.caller
+    this.#exchange = exchange
+  }
+
+  get signal(): AbortSignal {
+    return this.#exchange.signal
+  }
+}
+
 async function answer(match: RouteMatch, exchange: Exchange): Promise<RouteAnswer> {
   const { route } = match
   const { params, query } = match.input
@@ -165,18 +194,7 @@ async function answer(match: RouteMatch, exchange: Exchange): Promise<RouteAnswe
   const body =
     route.body === undefined ? undefined : await route.body.read(request, deps.times ?? defaultHttpTimes)
   const address = clientAddress(request, deps.isBehindProxy === true)
-  const input = {
-    params,
-    query,
-    body,
-    headers: request.headers,
-    request,
-    get signal() {
-      return exchange.signal
-    },
-    caller,
-    address,
-  }
+  const input = new HandlerInput(exchange, { params, query, body, address })
   if (route.takesWork !== true && route.audit === undefined) return route.handle(input, deps)
   const handle = async (): Promise<RouteAnswer> => route.handle(input, deps)
   const answered = await (route.takesWork === true ? deps.intake.watch(handle()) : handle())
