@@ -48,9 +48,7 @@ export async function runDemo(
   const beganAt = Date.now()
   await mkdir(config.dataDir, { recursive: true })
   const data = join(config.dataDir, 'breast-cancer.csv')
-  io.out(
-    io.paint('dim', `starting scheduler, worker, database and broker in one process (${config.dataDir}) …`),
-  )
+  io.out(io.paint('dim', `starting the whole platform in one process (${config.dataDir}) …`))
   const [platform] = await Promise.all([
     startPlatform(config, processLogger('demo', config.logLevel)),
     pythonCommand(config).then((python) => exportBreastCancer(data, python)),
@@ -170,10 +168,10 @@ function predictionText({ row, answers }: HeldOutPredictions, io: Io): string {
     io,
   )
   const facts = Object.entries(row)
-    .slice(0, 4)
+    .slice(0, 3)
     .map(([name, value]) => `${name} ${String(value)}`)
   const title = io.paint('bold', 'Prediction for a row that no model has seen')
-  return `\n${title} (${facts.join(', ')}, …)\n${table}`
+  return `\n${title}\n${facts.join(', ')}, …\n${table}`
 }
 
 function firstRow({ preview }: OutputView): Record<string, unknown> {
