@@ -74,10 +74,6 @@ export class OwnRabbit {
     return rabbit
   }
 
-  get pid(): number {
-    return this.#process.pid
-  }
-
   get isRunning(): boolean {
     return this.#process.isRunning
   }

@@ -16,13 +16,10 @@ import { initCommand } from './commands/init.ts'
 import { loginCommands } from './commands/login.ts'
 import { logsCommand } from './commands/logs.ts'
 import { modelCommands } from './commands/models.ts'
-import { notificationCommands } from './commands/notifications.ts'
 import { outputCommands } from './commands/outputs.ts'
-import { poolCommands } from './commands/pools.ts'
 import { retentionCommand } from './commands/retention.ts'
 import { runChangeCommands } from './commands/run-changes.ts'
 import { runCommands } from './commands/runs.ts'
-import { backfillCommands } from './commands/backfill.ts'
 import { scheduleCommands } from './commands/schedules.ts'
 import { taskCommand } from './commands/task.ts'
 import { tokenCommands } from './commands/tokens.ts'
@@ -45,7 +42,6 @@ const clientCommands = [
   explainCommand,
   dagCommands,
   scheduleCommands,
-  backfillCommands,
   datasetCommands,
   algorithmCommands,
   modelCommands,
@@ -53,9 +49,7 @@ const clientCommands = [
   batchPredictCommand,
   taskCommand,
   fleetCommands,
-  poolCommands,
   retentionCommand,
-  notificationCommands,
   consoleCommand,
   contextCommands,
   loginCommands,

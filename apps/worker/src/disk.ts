@@ -21,7 +21,7 @@ export function watchDisk(
     onChange: (state) => {
       if (state.isFull) {
         logger.error({ disk: diskReport(state) }, 'the disk is full; no operators are taken')
-        worker.pauseOperators(`the disk is full: less than ${minFreeDiskMib} MiB are free for artifacts`)
+        worker.pauseOperators()
       } else {
         logger.warn('the disk has space again; operators are taken')
         worker.resumeOperators()

@@ -5,13 +5,12 @@ import { buildTopology, createAmqpBroker, type Topology } from '@celeriac/broker
 import { encodeEngineMessage } from '@celeriac/contracts'
 import { defaultRetryPolicy, partitionOf, type Broker, type DagPlan, type Store } from '@celeriac/core'
 import { artifactLayout, createMetrics, newId, silentLogger, systemClock } from '@celeriac/runtime'
-import { createEngineMetrics, Engine, type EngineDeps } from '@celeriac/scheduler'
+import { createEngineMetrics, Engine } from '@celeriac/scheduler'
 import { createPgStore, migrate } from '@celeriac/store'
 
 /** An engine on RabbitMQ and a database of its own, made for one measurement. */
 export interface EngineUnderTest {
   readonly engine: Engine
-  readonly deps: EngineDeps
   readonly broker: Broker
   readonly store: Store
   readonly topology: Topology
@@ -51,7 +50,6 @@ export async function startEngineUnderTest(options: {
   readonly amqpUrl: string
   readonly databaseUrl: string
   readonly artifactUrl: string
-  readonly poolSources?: EngineDeps['poolSources']
 }): Promise<EngineUnderTest> {
   const name = `bench_${randomBytes(4).toString('hex')}`
   const admin = new pg.Client({ connectionString: options.databaseUrl })
@@ -66,9 +64,9 @@ export async function startEngineUnderTest(options: {
   const broker = createAmqpBroker({ url: options.amqpUrl, topology, name, logger: silentLogger() })
   await broker.start()
   const finished = new Map<string, string>()
-  const waiters = new Set<() => void>()
+  let onFinished = (): void => {}
   const metrics = createEngineMetrics(createMetrics({ processMetrics: false }))
-  const deps: EngineDeps = {
+  const engine = new Engine({
     store,
     broker,
     topology,
@@ -81,20 +79,17 @@ export async function startEngineUnderTest(options: {
       runFinished: (head, acceptedAt) => {
         metrics.runFinished(head, acceptedAt)
         finished.set(head.id, head.state)
-        for (const waiter of waiters) waiter()
+        onFinished()
       },
     },
     name,
     random: Math.random,
-    ...(options.poolSources && { poolSources: options.poolSources }),
-  }
-  const engine = new Engine(deps)
+  })
   await engine.start()
   while (engine.partitions.length < 8) await new Promise((resolve) => setTimeout(resolve, 20))
 
   return {
     engine,
-    deps,
     broker,
     store,
     topology,
@@ -120,13 +115,9 @@ export async function startEngineUnderTest(options: {
         ids.push(head.id)
       }
       const allFinished = new Promise<void>((resolve) => {
-        const waiter = (): void => {
-          if (!ids.every((id) => finished.has(id))) return
-          waiters.delete(waiter)
-          resolve()
+        onFinished = () => {
+          if (ids.every((id) => finished.has(id))) resolve()
         }
-        waiters.add(waiter)
-        waiter()
       })
       const startedAt = performance.now()
       await broker.publish(

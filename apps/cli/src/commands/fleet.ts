@@ -2,11 +2,7 @@ import { queueListSchema, workerListSchema, type WorkerView } from '@celeriac/co
 import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { localTime } from '../output/duration.ts'
-import { legible } from '../output/legible.ts'
 import { renderTable } from '../output/table.ts'
-
-const pauseNotice = ({ name, paused }: WorkerView): readonly string[] =>
-  paused === undefined ? [] : ['', `${legible(name)} takes no operators:`, `  ${legible(paused)}`]
 
 export const fleetCommands: AddCommands = (program, { io }) => {
   withServer(program.command('workers'))
@@ -29,7 +25,7 @@ export const fleetCommands: AddCommands = (program, { io }) => {
         list.items,
         io,
       )
-      printResult(io, flags, list, () => [table || 'no workers', ...list.items.flatMap(pauseNotice)])
+      printResult(io, flags, list, () => table || 'no workers')
     })
 
   withServer(program.command('queues'))

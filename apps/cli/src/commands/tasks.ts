@@ -4,7 +4,6 @@ import { controlCommand } from './control.ts'
 import { eventsCommand } from './events.ts'
 import { inspectCommand } from './inspect.ts'
 import { parkedCommands } from './parked.ts'
-import { partitionsCommand } from './partitions.ts'
 import { purgeCommand } from './purge.ts'
 
 /** Commands that talk to workers over the broker; they load its driver. */
@@ -16,7 +15,6 @@ export const taskCommands: AddCommands = (program, cli) => {
     callCommand,
     purgeCommand,
     parkedCommands,
-    partitionsCommand,
   ])
     add(program, cli)
 }

@@ -22,7 +22,6 @@ export interface DocumentRules {
   readonly algorithms: AlgorithmCatalog
   /** Executors that operators may name. */
   readonly executors: readonly string[]
-  readonly notifyTargets?: readonly string[] | undefined
 }
 
 /**

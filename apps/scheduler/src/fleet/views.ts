@@ -11,6 +11,5 @@ export const workerView = (worker: WorkerInfo): WorkerView => ({
   active: worker.active,
   processed: worker.processed,
   software: worker.software,
-  paused: worker.paused,
   last_seen_at: isoOf(worker.lastSeenAt),
 })

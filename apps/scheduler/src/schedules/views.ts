@@ -59,11 +59,7 @@ export const firingView = (firing: FiringRecord): FiringView => ({
 
 const targetView = (target: ScheduleTarget): ScheduleView['target'] =>
   target.kind === 'dag'
-    ? {
-        dag: target.dag,
-        version: target.version,
-        ...(target.parameters && { parameters: target.parameters }),
-      }
+    ? { dag: target.dag, version: target.version }
     : {
         task: target.task,
         args: [...target.args],
@@ -78,7 +74,7 @@ const targetView = (target: ScheduleTarget): ScheduleView['target'] =>
 
 export const targetOf = (view: ScheduleTargetView): ScheduleTarget =>
   'dag' in view
-    ? { kind: 'dag', ...view }
+    ? { kind: 'dag', dag: view.dag, version: view.version }
     : {
         kind: 'task',
         task: view.task,

@@ -17,9 +17,7 @@ export const datasetUsesOf = (plan: DagPlan, algorithms: AlgorithmCatalog): read
   plan.operators.flatMap((operator) =>
     Object.entries(algorithms.get(operator.algoName)?.params.properties ?? {}).flatMap(([param, spec]) => {
       const value = operator.params[param]
-      const isTemplate =
-        operator.templates !== undefined && typeof value === 'string' && value.includes('${{')
-      return spec.format === 'dataset-id' && isId(value) && !isTemplate
+      return spec.format === 'dataset-id' && isId(value)
         ? [{ operatorId: operator.id, param, datasetId: value }]
         : []
     }),

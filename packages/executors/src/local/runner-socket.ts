@@ -1,6 +1,7 @@
 import { messageOf, type Clock } from '@celeriac/core'
-import { createScratchFolder, type Logger, type ScratchFolder } from '@celeriac/runtime'
+import type { Logger } from '@celeriac/runtime'
 import { randomBytes, timingSafeEqual } from 'node:crypto'
+import { mkdtemp, rm } from 'node:fs/promises'
 import { createServer, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -31,17 +32,18 @@ const helloTimeoutMs = 10_000
 export class RunnerSocket {
   readonly path: string
   readonly token = randomBytes(24).toString('base64url')
-  readonly #folder: ScratchFolder
+  readonly #directory: string
   readonly #server = createServer()
   readonly #connections = new Set<Socket>()
 
-  private constructor(folder: ScratchFolder) {
-    this.#folder = folder
-    this.path = path.join(folder.path, 'runner.sock')
+  private constructor(directory: string) {
+    this.#directory = directory
+    this.path = path.join(directory, 'runner.sock')
   }
 
   static async open(options: RunnerSocketOptions): Promise<RunnerSocket> {
-    const socket = new RunnerSocket(await createScratchFolder(socketRoot()))
+    const directory = await mkdtemp(path.join(socketRoot(), 'celeriac-'))
+    const socket = new RunnerSocket(directory)
     const server = socket.#server
     server.on('connection', (connection) => socket.#greet(connection, options))
     await new Promise<void>((resolve, reject) => {
@@ -57,7 +59,7 @@ export class RunnerSocket {
     await new Promise<void>((resolve) => {
       this.#server.close(() => resolve())
     })
-    await this.#folder.remove()
+    await rm(this.#directory, { recursive: true, force: true })
   }
 
   #greet(connection: Socket, options: RunnerSocketOptions): void {

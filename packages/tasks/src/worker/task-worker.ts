@@ -6,7 +6,6 @@ import { Consumers } from './consumers.ts'
 import { Patience } from './delivery/patience.ts'
 import { ResultPublisher } from './delivery/result-publisher.ts'
 import { controlCommands } from './node/control-commands.ts'
-import { Greetings } from './node/greetings.ts'
 import { Heartbeat } from './node/heartbeat.ts'
 import { Mingle } from './node/mingle.ts'
 import { listenToControl } from './node/remote-control.ts'
@@ -34,7 +33,6 @@ class Worker implements TaskWorker {
   readonly #node: WorkerNode
   readonly #consumers: Consumers
   readonly #mingle: Mingle
-  readonly #greetings: Greetings
   readonly #heartbeat: Heartbeat
   #stopControl?: StopListening
   #starting: Promise<void> | null = null
@@ -53,7 +51,6 @@ class Worker implements TaskWorker {
     this.#consumers = new Consumers(this.#node, options)
     this.#heartbeat = new Heartbeat(this.#node, this.#consumers)
     this.#mingle = new Mingle(this.#node)
-    this.#greetings = new Greetings(this.#node)
   }
 
   get isConsuming(): boolean {
@@ -64,12 +61,12 @@ class Worker implements TaskWorker {
     return this.#consumers.counts
   }
 
-  pauseOperators(reason = 'it was told to pause'): void {
-    this.#consumers.setPaused(reason)
+  pauseOperators(): void {
+    for (const operators of this.#consumers.operators) operators.setPaused(true)
   }
 
   resumeOperators(): void {
-    this.#consumers.setPaused(undefined)
+    for (const operators of this.#consumers.operators) operators.setPaused(false)
   }
 
   start(): Promise<void> {
@@ -98,10 +95,9 @@ class Worker implements TaskWorker {
     })
     try {
       await Promise.all(this.#executors().map((executor) => executor.start()))
-      const hasPeers = await this.#mingle.hasPeers()
-      this.#stopControl = await listenToControl(this.#node, commands, this.#greetings)
+      const hasPeers = await this.#mingle.start()
+      this.#stopControl = await listenToControl(this.#node, commands)
       if (hasPeers) await this.#mingle.catchUp()
-      await this.#greetings.start()
       await this.#consumers.start()
     } catch (error) {
       await this.#consumers.stopTaking()
@@ -115,8 +111,6 @@ class Worker implements TaskWorker {
     if (this.state !== 'starting') return
     this.state = 'running'
     this.#heartbeat.start()
-    const { assignments } = this.#consumers
-    if (assignments) assignments.onChange = () => void this.#heartbeat.tell('worker-heartbeat')
     this.#consumers.plain?.autoscaler?.start()
     const { concurrency } = this.#options
     this.#node.logger.info({ queues: this.#consumers.queues, concurrency }, 'worker started')
@@ -172,9 +166,7 @@ class Worker implements TaskWorker {
   }
 
   async #stopListening(): Promise<void> {
-    await this.#greetings.stop()
     await this.#stopControl?.()
-    await this.#consumers.assignments?.stop()
     await this.#mingle.stop()
   }
 

@@ -22,7 +22,6 @@ import type { BrokerWatch } from '../sim-publisher.ts'
 import type { SimProcess } from '../sim-process.ts'
 import type { MemoryDatabase, StoredRun } from '../store/memory-database.ts'
 import type { StoreWatch } from '../store/sim-store.ts'
-import { reuseFault } from './reuse-oracle.ts'
 import { allowedByTrigger } from './trigger-oracle.ts'
 import type { Invariant, Violation } from './violation.ts'
 
@@ -56,12 +55,15 @@ export class Watch implements BrokerWatch, StoreWatch {
   readonly #attempts = new Map<string, KnownAttempt>()
   /** Messages about the attempt that the broker holds, handed out or not. */
   readonly #guards = new Map<string, number>()
-  /** The broker has lost a message about these attempts. All others must do without the engine's repair. */
-  readonly #robbed = new Set<string>()
+  readonly #eventQueues: ReadonlySet<string>
   readonly #taskQueue: string
 
   constructor(deps: WatchDeps) {
     this.#deps = deps
+    const { queues } = deps.topology
+    this.#eventQueues = new Set(
+      queues.filter(({ isSingleActiveConsumer }) => isSingleActiveConsumer === true).map(({ name }) => name),
+    )
     this.#taskQueue = deps.topology.executorQueue('local')
   }
 
@@ -121,7 +123,7 @@ export class Watch implements BrokerWatch, StoreWatch {
       if (!this.#attempts.has(correlationId))
         this.fail('stored_before_sent', `${process.name} sends an attempt that is not in the database`)
       this.#deps.tell(() => `${process.name} sends ${this.nameOf(correlationId)}`)
-    } else if (this.#deps.topology.partitionOfQueue(routingKey) === null) return
+    } else if (!this.#eventQueues.has(routingKey)) return
     else this.#deps.tell(() => `${process.name} tells ${statusOf(message)} of ${this.nameOf(correlationId)}`)
     this.#guards.set(correlationId, (this.#guards.get(correlationId) ?? 0) + 1)
   }
@@ -134,20 +136,6 @@ export class Watch implements BrokerWatch, StoreWatch {
     const known = this.#attempts.get(correlationId)
     const task = known?.run.tasks[known.ordinal]
     if (task?.attemptId === correlationId) this.#checkGuard(task, correlationId)
-  }
-
-  onMessageLost({ correlationId }: Pick<Delivery, 'correlationId'>): void {
-    if (correlationId === undefined) return
-    this.#robbed.add(correlationId)
-    this.#deps.tell(() => `the broker loses a message of ${this.nameOf(correlationId)}`)
-  }
-
-  onCalledLost(attemptId: string, process: SimProcess): void {
-    if (!this.#robbed.has(attemptId))
-      this.fail(
-        'resent_only_if_lost',
-        `${process.name} sends ${this.nameOf(attemptId)} again, of which nothing was lost`,
-      )
   }
 
   onThrown(error: unknown, process: SimProcess): void {
@@ -217,8 +205,6 @@ export class Watch implements BrokerWatch, StoreWatch {
 
   #checkTask(run: StoredRun, before: OperatorTask, task: OperatorTask, isRestarted: boolean): void {
     const name = `${run.head.id}/op-${task.ordinal}`
-    const fault = reuseFault(run, before, task)
-    if (fault !== null) this.fail('reuse_as_asked', `${name} ${fault}`)
     if (task.attempt < before.attempt)
       this.fail('attempts_grow', `${name} goes from attempt ${before.attempt} to ${task.attempt}`)
     if (isFinalTaskState(before.state)) {
@@ -267,7 +253,7 @@ export class Watch implements BrokerWatch, StoreWatch {
 
   #checkGuard(task: OperatorTask, attemptId: string): void {
     if (task.isLeased || (task.state !== 'queued' && task.state !== 'running')) return
-    if ((this.#guards.get(attemptId) ?? 0) <= 0 && !this.#robbed.has(attemptId))
+    if ((this.#guards.get(attemptId) ?? 0) <= 0)
       this.fail('guarded', `${this.nameOf(attemptId)} is ${task.state}, and nothing holds it`)
   }
 

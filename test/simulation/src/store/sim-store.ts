@@ -30,8 +30,6 @@ const operations = [
   'findOperatorTask',
   'listAttempts',
   'findModelVersion',
-  'readPartitionLayout',
-  'setPartitionCount',
   'claimPartition',
   'listOpenRuns',
   'listQueuedRuns',

@@ -14,8 +14,6 @@ export interface EventItem {
   readonly kind: 'event'
   readonly runId: string
   readonly event: EngineEvent
-  /** With a partition, a run that is not in memory is loaded for the event. */
-  readonly partition?: number | undefined
 }
 
 /** A worker runs an attempt of the run that is not in flight any more, unless something that waits here says otherwise. */
@@ -75,8 +73,8 @@ export class Inbox {
     this.#onWaiting()
   }
 
-  send(runId: string, event: EngineEvent, partition?: number): void {
-    this.add({ kind: 'event', runId, event, partition })
+  send(runId: string, event: EngineEvent): void {
+    this.add({ kind: 'event', runId, event })
   }
 
   /** Takes the next batch, which counts as in progress until `settle`. */

@@ -8,9 +8,8 @@ import {
   type EngineMessage,
   type ResultEvent,
 } from '@celeriac/contracts'
-import { AppError, isAppError } from '@celeriac/core'
+import { AppError, isAppError, partitionOf } from '@celeriac/core'
 import type { Delivery, EngineEvent, Run, TaskFailure } from '@celeriac/core'
-import { partitionOfEvent } from '../../runs/run-message.ts'
 import type { DeliveryItem } from './inbox.ts'
 import type { AttemptPlace } from '../runs/run-cache.ts'
 
@@ -51,7 +50,7 @@ export function readIncoming(delivery: Delivery, partition: number, findAttempt:
     const { sender, mark } = message
     return mark === undefined ? { kind: 'probe' } : { kind: 'probe', mark: { sender, mark } }
   }
-  if (partitionOfEvent(message) !== partition)
+  if (partitionOf(message.run_id) !== partition)
     throw new AppError('BROKER_MESSAGE_MALFORMED', 'the run belongs to another partition', {
       details: { run_id: message.run_id, partition },
     })

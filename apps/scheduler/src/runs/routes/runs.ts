@@ -1,25 +1,17 @@
 import {
   createRunBodySchema,
-  parametersQueryField,
-  poolChoiceQuery,
   runPageSchema,
   runSchema,
   runsQuerySchema,
-  selectionQueryFields,
   submittedRunSchema,
   type DocumentScheduleView,
   type ProblemView,
-  type SelectionRequest,
 } from '@celeriac/contracts'
 import type { RunSummary } from '@celeriac/core'
 import type { z } from 'zod'
 import { nameOf } from '../../accounts/caller.ts'
 import { registerDocument } from '../../dags/register-document.ts'
-import { requirePool } from '../../pools/require-pool.ts'
 import { runNotFound } from '../change-run.ts'
-import { submitSelection } from '../partial/submit-selection.ts'
-import { selectionOf } from '../partial/views.ts'
-import { selectionErrors } from './run-plans.ts'
 import { submitRun, type Submission } from '../submit-run.ts'
 import type { ApiDeps } from '../../api/api-deps.ts'
 import { jsonBody } from '../../http/body-readers.ts'
@@ -44,47 +36,30 @@ export const runRoutes: readonly Route[] = [
     summary: 'Registers a DAG document and runs it.',
     access: 'editor',
     audit: { action: 'run.submit', target: (_params, { id }) => id, details: scheduleChanged },
-    query: dagNameQuery.extend({
-      parameters: parametersQueryField,
-      ...selectionQueryFields,
-      ...poolChoiceQuery,
-    }),
+    query: dagNameQuery,
     headers: idempotencyHeader,
     body: documentBody,
     answers: { 202: submitted },
     errors: [
       'VALIDATION_DAG_INVALID',
       'VALIDATION_DATASET_MISSING',
-      'VALIDATION_PARAMETERS_INVALID',
       'CONFLICT_IDEMPOTENCY_KEY',
       'CONFLICT_SCHEDULE_EXISTS',
       'CONFLICT_DAG_CHANGED',
       'LIMIT_OPEN_RUNS',
       'LIMIT_DOCUMENTS',
-      ...selectionErrors,
-      'NOT_FOUND_POOL',
     ],
     takesWork: true,
     async handle({ query, body, headers, caller }, deps) {
       const idempotencyKey = idempotencyKeyOf(headers)
-      const { pool, priority } = query
-      await requirePool(pool, deps.store)
       const { version, warnings, schedule } = await registerDocument(body, query.name, deps, {
         idempotencyKey,
         baseVersion: query.base_version,
       })
       const submittedBy = nameOf(caller)
-      const submission = {
-        dag: version,
-        idempotencyKey,
-        isVersionExplicit: true,
-        parameters: query.parameters,
-        submittedBy,
-        pool,
-        priority,
-      }
+      const submission = { dag: version, idempotencyKey, isVersionExplicit: true, submittedBy }
       const told = { warnings, schedule: schedule ? documentScheduleView(schedule) : null }
-      return submit(submission, query, told, deps)
+      return submit(submission, told, deps)
     },
   }),
   defineRoute({
@@ -99,34 +74,15 @@ export const runRoutes: readonly Route[] = [
     headers: idempotencyHeader,
     body: jsonBody(createRunBodySchema, { optional: true }),
     answers: { 202: submitted },
-    errors: [
-      'NOT_FOUND_DAG',
-      'NOT_FOUND_POOL',
-      'VALIDATION_DATASET_MISSING',
-      'VALIDATION_PARAMETERS_INVALID',
-      'CONFLICT_IDEMPOTENCY_KEY',
-      'LIMIT_OPEN_RUNS',
-      ...selectionErrors,
-    ],
+    errors: ['NOT_FOUND_DAG', 'VALIDATION_DATASET_MISSING', 'CONFLICT_IDEMPOTENCY_KEY', 'LIMIT_OPEN_RUNS'],
     takesWork: true,
     async handle({ params, body, headers, caller }, deps) {
       const idempotencyKey = idempotencyKeyOf(headers)
       const { version } = body
-      const { pool, priority } = body
-      await requirePool(pool, deps.store)
       const dag = await findDag({ idOrName: params.id, ...(version === undefined ? {} : { version }) }, deps)
       const submittedBy = nameOf(caller)
       return submit(
-        {
-          dag,
-          idempotencyKey,
-          isVersionExplicit: version !== undefined,
-          parameters: body.parameters,
-          submittedBy,
-          pool,
-          priority,
-        },
-        body,
+        { dag, idempotencyKey, isVersionExplicit: version !== undefined, submittedBy },
         { warnings: [] },
         deps,
       )
@@ -203,14 +159,10 @@ export async function readRun(runId: string, { store }: Pick<ApiDeps, 'store'>) 
 
 async function submit(
   submission: Submission,
-  request: SelectionRequest,
   told: { readonly warnings: readonly ProblemView[]; readonly schedule?: DocumentScheduleView | null },
   deps: ApiDeps,
 ): Promise<RouteAnswer> {
-  const selection = selectionOf(request)
-  const { head, isNew } = await (selection
-    ? submitSelection(submission, selection, deps)
-    : submitRun(submission, deps))
+  const { head, isNew } = await submitRun(submission, deps)
   return {
     status: 202,
     headers: { location: `/api/v1/runs/${head.id}` },

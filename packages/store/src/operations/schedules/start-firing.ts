@@ -1,5 +1,11 @@
 import { sql, type SQL } from 'drizzle-orm'
-import { AppError, runHash, type FiringRecord, type FiringStart, type ScheduleRecord } from '@celeriac/core'
+import {
+  AppError,
+  partitionOf,
+  type FiringRecord,
+  type FiringStart,
+  type ScheduleRecord,
+} from '@celeriac/core'
 import type { Queryable } from '../../database.ts'
 import { inlined, rowsOf } from '../../sql-rows.ts'
 import { storableJson, storableText } from '../../storable-json.ts'
@@ -90,20 +96,17 @@ export async function writeStart(
       return
     case 'run': {
       const { dagId, dagVersion, datasets, gate = openGate } = start
+      const partition = partitionOf(firingId)
       const submittedBy = storableText(`schedule:${schedule.name}`)
       const params = [
         firingId,
         dagId,
         dagVersion,
-        runHash(firingId),
+        partition,
         storableJson(datasets),
         null,
         gate.isAdmitted,
         submittedBy,
-        // A scheduled run has the pool and the priority of its document.
-        null,
-        null,
-        start.context === undefined ? null : storableJson(start.context),
       ]
       const [inserted] = await rowsOf(db, inlined(insertRun, params))
       if (inserted !== undefined) return

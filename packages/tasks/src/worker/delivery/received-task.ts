@@ -22,8 +22,6 @@ export abstract class ReceivedTask {
   state: 'scheduled' | 'reserved' | 'active' | 'leaving' = 'scheduled'
   startedAt: Instant | null = null
   isAcknowledged = false
-  /** Its worker began to stop while it ran. The signal that stops a worker may hit the processes of its tasks too. */
-  isWorkerStopping = false
   /** Ends the wait of a scheduled task. */
   cancelTimer?: () => void
 
