@@ -15,7 +15,7 @@ const hostKey = Symbol('host')
 const signalKey = Symbol('signal')
 
 // Signal and logger are made on first use. They are own properties, so that `{ ...ctx }` has them, and all contexts share
-// their getters, because a literal with getters of its own takes three times as long to make.
+// their getters, because a literal with getters of its own is slow to make.
 const signalProperty: PropertyDescriptor = {
   enumerable: true,
   configurable: true,
