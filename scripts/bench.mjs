@@ -8,7 +8,17 @@ import { ensureChromium } from './chromium.mjs'
 import { build, ensurePackages, root } from './install.mjs'
 import { ensurePython } from './python-env.mjs'
 
-const programs = ['engine', 'tasks', 'predict', 'overload', 'responsiveness', 'console', 'training']
+const programs = [
+  'engine',
+  'fairness',
+  'tasks',
+  'predict',
+  'overload',
+  'locality',
+  'responsiveness',
+  'console',
+  'training',
+]
 const [name = '', ...args] = process.argv.slice(2)
 if (!programs.includes(name)) fail(`there is no benchmark "${name}"; there are ${programs.join(', ')}`)
 if (args.includes('--help')) {

@@ -27,7 +27,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: No scheduler owns partition {{ $labels.partition }}
-          description: An eighth of all runs stands still, although at least one scheduler is up.
+          description: Its runs stand still, although at least one scheduler is up.
           runbook_url: docs/operations/runbooks/CeleriacPartitionWithoutOwner.md
 
       - alert: CeleriacNoWorker
@@ -56,6 +56,36 @@ groups:
           description: Workers die, or fall silent for seconds, again and again. Long operators begin anew each time, and fail after the sixth.
           runbook_url: docs/operations/runbooks/CeleriacLeasesExpiring.md
 
+      - alert: CeleriacWorkerMemoryHigh
+        expr: instance:celeriac_worker_memory:ratio > 0.85
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} and its processes use {{ $value | humanizePercentage }} of their memory'
+          description: At the limit the kernel kills a process, and its operator fails.
+          runbook_url: docs/operations/runbooks/CeleriacWorkerMemoryHigh.md
+
+      - alert: CeleriacDiskFull
+        expr: max by (instance) (celeriac_disk_full) == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'The disk of the artifacts is full on {{ $labels.instance }}'
+          description: A worker takes no operators and a scheduler no new work. Both go on by themselves when there is space.
+          runbook_url: docs/operations/runbooks/CeleriacDiskFull.md
+
+      - alert: CeleriacDiskFilling
+        expr: |
+          max by (instance) (
+            predict_linear(celeriac_disk_free_bytes[1h], 4 * 3600) < celeriac_disk_min_free_bytes unless celeriac_disk_full == 1
+          )
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The disk of the artifacts on {{ $labels.instance }} will be full within four hours'
+          description: That is at the pace of the last hour. Work stops when it is full.
+          runbook_url: docs/operations/runbooks/CeleriacDiskFilling.md
+
       - alert: CeleriacClockSet
         expr: abs(celeriac_clock_offset_seconds) > 60
         for: 5m
@@ -67,16 +97,41 @@ groups:
 
   - name: celeriac-work
     rules:
+      - alert: CeleriacRunsFailing
+        expr: |
+          celeriac:run_failures:ratio_rate30m > 0.2
+            and sum(increase(celeriac_dag_runs_finished_total{outcome="failed"}[30m])) >= 3
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $value | humanizePercentage }} of the runs of the last 30 minutes failed'
+          description: One failing operator fails its run, however many others succeed.
+          runbook_url: docs/operations/runbooks/CeleriacRunsFailing.md
+
       - alert: CeleriacQueueWithoutConsumer
+        # Workers with a full disk stop consuming too. CeleriacDiskFull names that cause.
         expr: |
           queue:celeriac_queue_messages:max{queue!="celeriac.dead-letter"} > 0
             and on (queue) queue:celeriac_queue_consumers:max == 0
+            unless on (queue) label_replace(
+              celeriac_worker_slots > 0 and on (instance) celeriac_disk_full == 1, "queue", "celeriac.$1", "executor", "(.+)"
+            )
         for: 3m
         labels: { severity: critical }
         annotations:
           summary: '{{ $value }} messages in {{ $labels.queue }} and nobody consumes it'
           description: For an executor queue no worker serves that executor; for an event queue no scheduler serves that partition.
           runbook_url: docs/operations/runbooks/CeleriacQueueWithoutConsumer.md
+
+      - alert: CeleriacWorkWaitingLong
+        # CeleriacQueueWaitHigh learns of a wait only when it is over.
+        expr: max(celeriac_oldest_waiting_seconds) > 900
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'An operator has waited {{ $value | humanizeDuration }} for a worker'
+          description: Its upstream operators have ended and it has not started. celeriac explain says what it waits for.
+          runbook_url: docs/operations/runbooks/CeleriacWorkWaitingLong.md
 
       - alert: CeleriacQueueWaitHigh
         expr: executor:celeriac_task_queue_wait_seconds:p95_rate5m > 300
@@ -91,7 +146,10 @@ groups:
         expr: |
           executor_state:celeriac_fleet_slots:max{state="free"} == 0
             and on (executor) executor_state:celeriac_fleet_slots:max{state="busy"} > 0
-            and on (executor) label_replace(queue:celeriac_queue_messages:max, "executor", "$1", "queue", "celeriac\\.(.+)") > 0
+            and on (executor) (
+              label_replace(queue:celeriac_queue_messages:max, "executor", "$1", "queue", "celeriac\\.(.+)") > 0
+                or celeriac_pool_operators{state="waiting"} > 0
+            )
         for: 30m
         labels: { severity: warning }
         annotations:
@@ -121,6 +179,20 @@ groups:
           description: Runs still succeed, but the fleet does much of its work more than once.
           runbook_url: docs/operations/runbooks/CeleriacRetriesSurge.md
 
+      - alert: CeleriacAlgorithmLeaking
+        # A series of the counter begins at its first event, which increase() does not see.
+        expr: |
+          max by (algorithm) (max_over_time(celeriac_executor_leaked_bytes[15m])) > 512 * 1024 * 1024
+            or sum by (algorithm) (
+              (celeriac_executor_memory_renewals_total unless last_over_time(celeriac_executor_memory_renewals_total[1h] offset 1h))
+                or increase(celeriac_executor_memory_renewals_total[1h])
+            ) >= 2
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.algorithm }} keeps memory after its attempts'
+          description: Python processes grow until they are replaced at CELERIAC_MAX_MEMORY_PER_CHILD_MIB.
+          runbook_url: docs/operations/runbooks/CeleriacAlgorithmLeaking.md
+
       - alert: CeleriacPythonProcessesDying
         expr: sum by (instance) (increase(celeriac_executor_process_restarts_total{reason=~"died|start_failed"}[15m])) > 5
         labels: { severity: warning }
@@ -137,6 +209,17 @@ groups:
           summary: A schedule has been due for {{ $value | humanizeDuration }} and was not fired
           description: No scheduler fires due times, or one schedule fails again and again. What its catch-up policy says is fired later.
           runbook_url: docs/operations/runbooks/CeleriacSchedulesOverdue.md
+
+      - alert: CeleriacNotificationsFailing
+        expr: |
+          max(celeriac_notification_oldest_pending_seconds) > 900
+            or sum(increase(celeriac_notification_attempts_total{outcome="failed"}[1h])) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Notifications do not reach their receivers'
+          description: Runs go on, but people may not hear of those that fail.
+          runbook_url: docs/operations/runbooks/CeleriacNotificationsFailing.md
 
       - alert: CeleriacRetentionStale
         # 0 until a scheduler has read it.
@@ -202,6 +285,14 @@ groups:
           summary: '{{ $labels.instance }} has set {{ $value }} run(s) aside'
           description: Their rows in the database are damaged or refused. They stand still until somebody mends them; the others go on.
           runbook_url: docs/operations/runbooks/CeleriacRunSetAside.md
+
+      - alert: CeleriacMessagesLost
+        expr: sum(increase(celeriac_scheduler_messages_lost_total[15m])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: 'Messages of operators were lost and have been sent again'
+          description: Neither a queue nor a worker had them. The runs go on; find out what removed the messages.
+          runbook_url: docs/operations/runbooks/CeleriacMessagesLost.md
 
       - alert: CeleriacDeadLetterNotEmpty
         expr: queue:celeriac_queue_messages:max{queue="celeriac.dead-letter"} > 0

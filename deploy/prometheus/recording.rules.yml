@@ -17,6 +17,8 @@ groups:
         expr: max by (state) (celeriac_workers)
       - record: executor_state:celeriac_fleet_slots:max
         expr: max by (executor, state) (celeriac_fleet_slots)
+      - record: instance:celeriac_worker_memory:ratio
+        expr: max by (instance) (celeriac_worker_memory_bytes / celeriac_worker_memory_limit_bytes)
       - record: partition:celeriac_scheduler_is_leader:sum
         expr: sum by (partition) (celeriac_scheduler_is_leader)
 
@@ -26,6 +28,11 @@ groups:
         expr: sum by (outcome) (rate(celeriac_tasks_finished_total[5m]))
       - record: outcome:celeriac_dag_runs_finished:rate5m
         expr: sum by (outcome) (rate(celeriac_dag_runs_finished_total[5m]))
+      # Cancelled runs are not counted. Absent while no run ended.
+      - record: celeriac:run_failures:ratio_rate30m
+        expr: |
+          sum(rate(celeriac_dag_runs_finished_total{outcome="failed"}[30m]))
+            / (sum(rate(celeriac_dag_runs_finished_total{outcome=~"succeeded|failed"}[30m])) > 0)
       # Of the operator tasks that came to an end of their own. Absent while none did.
       - record: celeriac:task_failures:ratio_rate30m
         expr: |

@@ -1,3 +1,7 @@
+import { createAmqpBroker } from '@celeriac/broker'
+import { encodeStarted } from '@celeriac/contracts'
+import type { Delivery } from '@celeriac/core'
+import { silentLogger } from '@celeriac/runtime'
 import { dataSet } from '@celeriac/testkit'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -18,6 +22,42 @@ dag:
     train: {algo_name: algo_local_model_linear, params: {x_cols: [AGE], y_col: LIMIT_BAL}}
     deploy: {algo_name: algo_local_model_deploy, params: {name: kept, alias: champion}}
 `
+
+const reading = `
+name: in-flight
+dag:
+  operator_list: [read]
+  operator_rels: {}
+  operator_details:
+    read: {algo_name: algo_local_read_file, params: {data_id: 1}}
+`
+
+/** Leaves one run queued and one running, in the hands of a consumer that takes their messages with it at `lose`. */
+async function holdRuns(platform: Platform, worker: string) {
+  for (const each of platform.workers) await each.stop()
+  const { amqpUrl: url, topology, api } = platform
+  const broker = createAmqpBroker({ url, topology, name: 'test', logger: silentLogger() })
+  await broker.start()
+  onTestFinished(() => broker.stop())
+  const held: Delivery[] = []
+  await broker.consume({
+    queue: topology.executorQueue('local'),
+    prefetch: 10,
+    onDelivery: (each) => held.push(each),
+  })
+  const ids = [(await api.submit(reading)).id, (await api.submit(reading)).id]
+  await expect.poll(() => held.length, { timeout: 60_000 }).toBeGreaterThan(1)
+  await broker.publish([
+    encodeStarted(held[0]!.correlationId!, held[0]!.replyTo!, { worker, startedAt: Date.now() }),
+  ])
+  const states = () => Promise.all(ids.map(async (id) => (await api.run(id)).operators[0]?.state))
+  await expect.poll(states, { timeout: 60_000 }).toEqual(expect.arrayContaining(['queued', 'running']))
+  const lose = async (): Promise<void> => {
+    for (const delivery of held) delivery.ack()
+    await broker.stop()
+  }
+  return { ids, lose }
+}
 
 async function setup(mode: Mode) {
   const platform = await Platform.create(mode)
@@ -45,9 +85,11 @@ async function setup(mode: Mode) {
 test.each<Mode>(['distributed', 'embedded'])('%s: runs, data and models outlast their loss', async (mode) => {
   const { platform, run, stop, succeed, predict } = await setup(mode)
   const predictions = await predict()
+  const inFlight = mode === 'distributed' ? await holdRuns(platform, run.operators[0]!.worker!) : null
   if (mode === 'embedded') await stop()
   await succeed('backup')
   await stop()
+  await inFlight?.lose()
 
   await rm(platform.dataDir, { recursive: true })
   if (mode === 'distributed')
@@ -59,4 +101,9 @@ test.each<Mode>(['distributed', 'embedded'])('%s: runs, data and models outlast 
   expect(await predict()).toEqual(predictions)
   const again = await platform.api.waitFor((await platform.api.submit(training)).id, finalStates)
   expect(again.state).toBe('succeeded')
+  for (const id of inFlight?.ids ?? [])
+    expect(await platform.api.waitFor(id, finalStates)).toMatchObject({
+      state: 'succeeded',
+      operators: [{ attempt: 1 }],
+    })
 })

@@ -24,6 +24,8 @@ beforeAll(async () => {
   // The demo leaves its data, run and models in the data directory that the platform then uses.
   const { stdout } = await runCommand(['demo', '--json', '--data-dir', platform.dataDir])
   holds('demo', stdout)
+  platform.env['CELERIAC_NOTIFY_TARGETS'] =
+    '{"team": {"kind": "task", "task": "tell", "queue": "told", "on": ["failure"]}}'
   await platform.start({ args: ['--json'] })
   holds('standalone', await firstLine(platform.schedulers[0]!.process))
   given.run = (JSON.parse(stdout) as { run: { id: string } }).run.id
@@ -78,6 +80,7 @@ const cases: readonly [name: Name, args: () => readonly string[], code?: number]
   ['validate', () => ['validate', demo]],
   ['validate', () => ['validate', given.file], 4],
   ['run', () => ['run', demo, '--name', 'once-more']],
+  ['run --plan', () => ['run', demo, '--to', 'split', '--plan']],
   ['run --watch', () => ['run', demo, '--watch']],
   ['runs', () => ['runs', '-n', '2']],
   ['status', () => ['status', given.failed]],
@@ -92,6 +95,7 @@ const cases: readonly [name: Name, args: () => readonly string[], code?: number]
   ['dags show', () => ['dags', 'show', 'prints']],
   ['dags register', () => ['dags', 'register', demo, '--name', 'kept']],
   ['dags run', () => ['dags', 'run', 'prints']],
+  ['dags run --plan', () => ['dags', 'run', 'prints', '--plan']],
   ['dags run --watch', () => ['dags', 'run', 'prints', '--watch']],
   ['outputs list', () => ['outputs', 'list', given.run]],
   ['outputs rows', () => ['outputs', 'rows', given.run, 'split', '--offset', '60']],
@@ -106,6 +110,7 @@ const cases: readonly [name: Name, args: () => readonly string[], code?: number]
   ['schedules enable', () => ['schedules', 'enable', 'hourly']],
   ['schedules show', () => ['schedules', 'show', 'hourly']],
   ['schedules trigger', () => ['schedules', 'trigger', 'hourly']],
+  ['backfill', () => ['backfill', 'prints', '--from', '2024-01-01', '--to', '2024-01-01', '--plan']],
   ['schedules firings', () => ['schedules', 'firings', 'hourly']],
   ['schedules remove', () => ['schedules', 'remove', 'hourly']],
   ['datasets add', () => ['datasets', 'add', given.file, '--id', '7']],
@@ -147,6 +152,10 @@ const cases: readonly [name: Name, args: () => readonly string[], code?: number]
   ['task show', () => ['task', 'show', given.run]],
   ['task watch', () => ['task', 'watch', given.printed]],
   ['task logs', () => ['task', 'logs', given.printed]],
+  ['pools set', () => ['pools', 'set', 'night', '--weight', '2']],
+  ['pools import', () => ['pools', 'import', join(root, 'examples', 'fairscheduler.xml')]],
+  ['pools list', () => ['pools', 'list']],
+  ['pools remove', () => ['pools', 'remove', 'night']],
   ['workers', () => ['workers']],
   ['queues', () => ['queues']],
   ['retention --dry-run', () => ['retention', '--dry-run']],
@@ -199,6 +208,19 @@ test('the commands of accounts print what the reference says, and never a passwo
   expect(refused).toMatchObject({ code: 77, stderr: expect.stringContaining('AUTH_FORBIDDEN') })
   await run('logout', [], '', ann)
   await expect(stat(file)).rejects.toMatchObject({ code: 'ENOENT' })
+})
+
+test('the commands of notifications print what the reference says', async () => {
+  const run = async (name: Name, ...args: string[]) => {
+    const result = await inProcessCli(platform, ...name.split(' '), ...args, '--json')
+    expect(result).toMatchObject({ code: 0, stderr: '' })
+    holds(name, result.stdout)
+    return JSON.parse(result.stdout)
+  }
+  await run('notifications targets')
+  await run('notifications test', 'team')
+  const { items } = await run('notifications list', '--run', given.failed)
+  await run('notifications resend', items[0].id)
 })
 
 test('the commands of contexts print what the reference says', async () => {
@@ -273,8 +295,10 @@ test('migrate, backup, restore, scheduler and worker too', async () => {
   holds('backup', (await runCommand(['backup', copy, '--json'], distributed.env)).stdout)
   await distributed.withDatabase((client) => client.query('drop schema public cascade; create schema public'))
   holds('restore', (await runCommand(['restore', copy, '--json'], distributed.env)).stdout)
+  const partitions = runCommand(['partitions', '--json'], distributed.env)
   holds('scheduler', await started('scheduler'))
   holds('worker', await started('worker', '-c', '1'))
+  holds('partitions', (await partitions).stdout)
 })
 
 test('what workers are asked over the broker too, here one of Python Celery', async () => {

@@ -12,8 +12,9 @@ import { dashboardPanels } from '../deploy/dashboard-panels.ts'
 import { PrometheusServer } from '../deploy/prometheus-server.ts'
 import { readRules } from '../deploy/rule-files.ts'
 import { finalStates } from '../support/api-client.ts'
+import { lodgerDir, lodgers } from '../support/lodger.ts'
 import { Platform } from '../support/platform.ts'
-import { root, type PlatformProcess } from '../support/processes.ts'
+import { PlatformProcess, root } from '../support/processes.ts'
 import { until } from '../support/until.ts'
 
 const commands = ensurePrometheus() as { promtool: string; prometheus: string }
@@ -73,6 +74,8 @@ beforeAll(async () => {
   platform = await Platform.create('distributed')
   redis = await useTestRedis()
   platform.env['CELERIAC_REDIS_URL'] = redis.url
+  platform.env['CELERIAC_ALGORITHMS_DIR'] = lodgerDir
+  platform.env['CELERIAC_MAX_MEMORY_PER_CHILD_MIB'] = '300'
   await once(forgetfulRay.listen(0, '127.0.0.1'), 'listening')
   const url = `http://127.0.0.1:${(forgetfulRay.address() as AddressInfo).port}`
   platform.env['CELERIAC_PLATFORMS'] = JSON.stringify({ ray: { url, autoscaling: true } })
@@ -216,4 +219,55 @@ test('no critical alert is near firing on a platform that is well', async () => 
       },
     )
     .toEqual([])
+})
+
+/** The labels of an alert that is pending or firing. The rule tests cover how long it stays pending. */
+const raised = async (name: string): Promise<readonly object[]> =>
+  (await prometheus.query(`ALERTS{alertname="${name}"}`)).map(({ metric }) => metric)
+
+async function shownBy(title: string): Promise<number> {
+  const panel = dashboardPanels().find((each) => each.uid === 'celeriac' && each.title === title)!
+  const [sample] = await prometheus.query(filledIn(panel.targets[0]!.expr))
+  return sample?.value ?? Number.NaN
+}
+
+const runToEnd = async (document: string): Promise<unknown> =>
+  platform.api.waitFor((await platform.api.submit(document)).id, finalStates)
+
+test('runs that fail by one operator in ten raise the alert about runs', async () => {
+  const sound = Object.fromEntries(Array.from({ length: 9 }, (_, index) => [`sound${index}`, {}]))
+  await Promise.all([1, 2, 3, 4].map(() => runToEnd(lodgers({ ...sound, last: { by: 'nobody' } }))))
+  await expect.poll(() => raised('CeleriacRunsFailing')).toHaveLength(1)
+  expect(await shownBy('Failed runs, 30 min')).toBeGreaterThan(0.2)
+})
+
+test('an algorithm that keeps memory is named by an alert, and the memory of Python is seen', async () => {
+  await runToEnd(lodgers({ one: { keep_mib: 300 }, two: { keep_mib: 300 } }))
+  await expect
+    .poll(() => raised('CeleriacAlgorithmLeaking'))
+    .toMatchObject([{ algorithm: 'algo_local_lodger' }])
+  await expect
+    .poll(() => prometheus.query('celeriac_worker_memory_bytes > process_resident_memory_bytes'))
+    .not.toEqual([])
+})
+
+test('a missing worker and a full disk are told apart, by alert, `workers` and `explain`', async () => {
+  const unconsumed = expect.objectContaining({ queue: 'celeriac.local' })
+  await Promise.all(platform.workers.map((worker) => worker.stop()))
+  const { id } = await platform.api.submit(lodgers({ waits: {} }))
+  await expect.poll(() => raised('CeleriacQueueWithoutConsumer')).toContainEqual(unconsumed)
+  expect(await shownBy('Queues without a consumer')).toBeGreaterThan(0)
+
+  // It takes the address of a worker that Prometheus knows, and never gets ready.
+  const { host, port } = new URL(workerUrls[0]!)
+  const env = { ...platform.env, CELERIAC_HTTP_PORT: port, CELERIAC_MIN_FREE_DISK: '16000000' }
+  platform.workers.push(new PlatformProcess(['worker', '-c', '1', '-Q', 'local', '--name', 'full@test'], env))
+  await expect.poll(() => raised('CeleriacDiskFull')).toMatchObject([{ instance: host }])
+  await expect.poll(() => raised('CeleriacQueueWithoutConsumer')).not.toContainEqual(unconsumed)
+  await expect.poll(() => shownBy('Free disk')).toBe(0)
+  await expect.poll(() => shownBy('Oldest waiting operator')).toBeGreaterThan(0)
+  for (const command of [['workers'], ['explain', id]])
+    await expect
+      .poll(async () => (await platform.cli(...command)).stdout.replaceAll(/\s+/g, ' '))
+      .toMatch(/full@test takes no operators.* the disk is full/)
 })

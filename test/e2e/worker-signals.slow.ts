@@ -1,10 +1,16 @@
+import { processTree } from '@celeriac/runtime'
+import { mkdir, readdir, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { lodgerDir, lodgers, signalAll } from '../support/lodger.ts'
 import { Platform } from '../support/platform.ts'
 
 let platform: Platform
 
 beforeAll(async () => {
-  platform = await (await Platform.create('distributed')).start({ schedulers: 1, workers: 0 })
+  platform = await Platform.create('distributed')
+  platform.env['CELERIAC_ALGORITHMS_DIR'] = lodgerDir
+  await platform.start({ schedulers: 1, workers: 0 })
 })
 afterAll(() => platform?.destroy())
 
@@ -32,12 +38,53 @@ const untilRunning = async (id: string, worker?: string): Promise<string> => {
 }
 
 test('the first SIGTERM lets the running attempt finish, and the worker ends by itself', async () => {
-  const worker = await platform.startWorker(1)
+  const worker = await platform.startWorker(1, [], { CELERIAC_LOG_LEVEL: 'info' })
   const { id } = await platform.api.submit(sleeping('drain', 2))
   await untilRunning(id)
+  // Whoever reads its log may have ended by the same signal.
+  worker.child.stderr?.destroy()
   worker.signal('SIGTERM')
   expect((await platform.api.waitFor(id, ['succeeded'], 30_000)).operators[0]).toMatchObject({ attempt: 1 })
   expect((await worker.exited).code).toBe(0)
+})
+
+test('signals to all processes, the worker last, cost no retry and leave no folder behind', async () => {
+  const [temporary, file] = [join(platform.scratchDir, 't'), join(platform.scratchDir, 'go')]
+  await mkdir(temporary)
+  const folders = async (): Promise<string[]> =>
+    (await readdir(temporary)).filter((name) => name.startsWith('celeriac-'))
+  const start = (name: string) => platform.startWorker(2, ['--name', name], { TMPDIR: temporary })
+  const { id } = await platform.api.submit(
+    lodgers({ alone: { until: file }, starter: { until: file, by: 'program' } }),
+  )
+  const operators = async () => (await platform.api.run(id)).operators
+  const patience = { timeout: 60_000 }
+  const startAndSignal = async (name: string, signal: NodeJS.Signals) => {
+    const worker = await start(name)
+    const waiting = { worker: name, progress: { message: 'waiting' } }
+    await expect.poll(operators, patience).toMatchObject([waiting, waiting])
+    expect(await folders()).toHaveLength(1)
+    // The worker, the Python parent, two children, and the program.
+    await expect
+      .poll(async () => (await processTree(worker.child.pid!)).length, patience)
+      .toBeGreaterThanOrEqual(5)
+    signalAll((await processTree(worker.child.pid!)).toReversed(), signal)
+    return worker
+  }
+  await (
+    await startAndSignal('killed@test', 'SIGKILL')
+  ).exited
+  expect(await folders()).toHaveLength(1)
+  const stopped = await startAndSignal('stopped@test', 'SIGTERM')
+  await writeFile(file, '')
+  expect((await stopped.exited).code).toBe(0)
+  expect(await folders()).toEqual([])
+  const next = await start('next@test')
+  expect((await platform.api.waitFor(id, ['succeeded'], 60_000)).operators).toMatchObject([
+    { attempt: 1, worker: 'stopped@test' },
+    { attempt: 1, worker: 'next@test' },
+  ])
+  await next.stop()
 })
 
 test('the second SIGTERM aborts, and another worker takes the same attempt over', async () => {

@@ -100,6 +100,7 @@ export async function fuzzHttp({ examples, seed, phases }: Fuzzing): Promise<voi
   const known = {
     '/api/v1/runs': { id, operator: 'fit', port: 0 },
     '/api/v1/dags': { id: 'first', version: 1 },
+    '/api/v1/pools': { pool: 'fuzzed' },
     '/api/v1/datasets': { id: 7 },
     '/api/v1/models': { name: 'fuzzed' },
     '/v2/models': { name: 'fuzzed', version: '1' },

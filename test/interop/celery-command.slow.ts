@@ -26,7 +26,7 @@ const control = (method: string, fields: Readonly<Record<string, unknown>> = {})
   )
 
 beforeAll(async () => {
-  interop = await startInterop({ kind: 'redis' })
+  interop = await startInterop({ kind: 'redis', queues: ['further'] })
 })
 afterAll(() => interop?.close())
 

@@ -2,7 +2,10 @@ import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import { createAmqpBroker } from '@celeriac/broker'
+import { silentLogger, systemClock } from '@celeriac/runtime'
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
+import { RollCall } from '../../apps/scheduler/src/engine/lost/roll-call.ts'
 import { finalStates } from '../support/api-client.ts'
 import { Platform } from '../support/platform.ts'
 import { root } from '../support/processes.ts'
@@ -145,4 +148,30 @@ test('an error that no retry can mend keeps its code in a stock Celery worker, a
     attempt: 1,
     error: { code: 'TASK_INVALID_INPUT', message: expect.stringContaining('lable') },
   })
+})
+
+test('a stock Celery worker answers a roll call with the attempt that it runs, and stops it at a cancel', async () => {
+  const { amqpUrl: url, topology, api } = platform
+  const logger = silentLogger()
+  const broker = createAmqpBroker({ url, topology, name: 'test', logger })
+  await broker.start()
+  onTestFinished(() => broker.stop())
+  const nap = { algo_name: 'algo_local_test_sleep', params: { seconds: 300, lines: 0 } }
+  const dag = { operator_list: ['nap'], operator_rels: {}, operator_details: { nap } }
+  const { id } = await api.submit(JSON.stringify({ name: 'nap', dag }))
+  await expect.poll(async () => (await api.run(id)).operators[0]?.state, { timeout: 60_000 }).toBe('running')
+  const { rows } = await platform.withDatabase((client) =>
+    client.query<{ attempt_id: string }>('select attempt_id from operator_tasks where run_id = $1', [id]),
+  )
+  const held = rows.map((row) => row.attempt_id)
+  const rollCall = new RollCall({ broker, topology, clock: systemClock, logger }, 500)
+  const reports = async () => [
+    ...(await rollCall.take([...held, 'gone'], true, new AbortController().signal)).values(),
+  ]
+  await expect
+    .poll(reports, { timeout: 60_000 })
+    .toEqual([{ queues: [topology.executorQueue('local')], held, taken: ['celeriac.run_operator'] }])
+  await api.json('POST', `/api/v1/runs/${id}/cancel`)
+  await api.waitFor(id, ['cancelled'])
+  await expect.poll(() => output, { timeout: 60_000 }).toContain(`Terminating ${held[0]}`)
 })

@@ -35,7 +35,7 @@ interface SeenTask {
 
 beforeAll(async () => {
   // Flower switches the events of workers on by itself.
-  interop = await startInterop({ kind: 'redis' })
+  interop = await startInterop({ kind: 'redis', queues: ['further'] })
   folder = await mkdtemp(join(tmpdir(), 'celeriac-flower-'))
   const port = await freePort()
   base = `http://127.0.0.1:${port}`

@@ -13,31 +13,37 @@ export const mutations = [
   {
     name: 'no-fence',
     what: 'batches are written without the epoch of their partition',
-    seed: 328,
+    seed: 682,
     points: { 'no-fence': skip },
+  },
+  {
+    name: 'peers-not-counted',
+    what: 'a scheduler ignores what its peers run in a pool',
+    seed: 558,
+    points: { 'peers-not-counted': skip },
   },
   {
     name: 'ack-before-commit',
     what: 'events are acked before what they change is stored',
-    seed: 3,
+    seed: 4,
     points: { 'ack-before-commit': ackFirst },
   },
   {
     name: 'publish-before-commit',
     what: 'successors are sent before the batch that makes them ready is stored',
-    seed: 2,
+    seed: 4,
     points: { 'publish-before-commit': { before: (outbox, draft) => `${outbox}.publish(${draft}.effects)` } },
   },
   {
     name: 'no-outbox-at-takeover',
     what: 'ready rows are not sent again by the next owner',
-    seed: 3,
+    seed: 27,
     points: { 'no-outbox-at-takeover': { before: (state) => `if (${state} === 'ready') continue` } },
   },
   {
     name: 'no-resend',
     what: 'a task message that was not confirmed is not sent again',
-    seed: 364,
+    seed: 213,
     points: { 'no-resend': skip },
   },
   {
@@ -55,31 +61,31 @@ export const mutations = [
   {
     name: 'no-wakes-at-takeover',
     what: 'retries and deadlines of loaded runs are not scheduled',
-    seed: 37,
+    seed: 61,
     points: { 'no-wakes-at-takeover': skip },
   },
   {
     name: 'no-reload-after-refusal',
     what: 'memory stays ahead of the database after a batch was refused',
-    seed: 6,
+    seed: 441,
     points: { 'no-reload-after-refusal': skip },
   },
   {
     name: 'give-back-forgets',
     what: 'a delivery that is for another scheduler is acked instead of given back',
-    seed: 13,
+    seed: 61,
     points: { 'give-back-forgets': { instead: (delivery) => `${delivery}.ack()` } },
   },
   {
     name: 'older-attempt-accepted',
     what: 'results of an earlier attempt count for the current one',
-    seed: 208,
+    seed: 328,
     points: { 'older-attempt-accepted': skip, 'older-attempt-remembered': skip },
   },
   {
     name: 'retry-keeps-number',
     what: 'a new attempt has the number of the one before',
-    seed: 3,
+    seed: 6,
     points: {
       'retry-keeps-number': {
         before: (task) => `${task} = { ...${task}, attempt: Math.max(0, ${task}.attempt - 1) }`,
@@ -91,7 +97,10 @@ export const mutations = [
     what: 'one_success is content with an upstream operator that ended, however',
     seed: 6,
     points: {
-      'one-success-any-end': { instead: (states) => `if (${states}.some(isFinalTaskState)) return 'run'` },
+      'one-success-any-end': {
+        instead: (counts) =>
+          `if (${counts}.succeeded + ${counts}.failed + ${counts}.skipped > 0) return 'run'`,
+      },
     },
   },
   {
@@ -103,13 +112,13 @@ export const mutations = [
   {
     name: 'rerun-repeats',
     what: 'a rerun that is delivered again after its end is carried out again',
-    seed: 154,
+    seed: 1746,
     points: { 'rerun-repeats': skip },
   },
   {
     name: 'lost-lease-keeps-attempt',
     what: 'a lease that expires leads to the same attempt once more',
-    seed: 32,
+    seed: 59,
     points: {
       'lost-lease-keeps-attempt': {
         instead: (draft, task) => `${draft}.resend({ ...${task}, losses: ${task}.losses + 1 })`,
@@ -119,7 +128,7 @@ export const mutations = [
   {
     name: 'lease-judged-by-the-deaf',
     what: 'leases expire at once although their renewals could not be heard, or wait to be read',
-    seed: 620,
+    seed: 1213,
     points: {
       'deafness-ignored': { before: () => 'return true' },
       'mark-not-awaited': {
@@ -132,7 +141,7 @@ export const mutations = [
   {
     name: 'leases-never-expire',
     what: 'nobody looks for overdue leases',
-    seed: 85,
+    seed: 137,
     points: { 'leases-never-expire': skip },
   },
   {
@@ -142,15 +151,39 @@ export const mutations = [
     points: { 'hand-over-acks-first': ackFirst },
   },
   {
+    name: 'assignment-not-leased',
+    what: 'a worker runs an assigned attempt without a lease',
+    seed: 4,
+    points: { 'assignment-not-leased': { before: () => 'return this.#execute()' } },
+  },
+  {
+    name: 'declined-forgotten',
+    what: 'an attempt that its worker has declined is not placed again',
+    seed: 94,
+    points: { 'declined-forgotten': skip },
+  },
+  {
     name: 'result-acked-first',
     what: 'a worker acks a task before the broker has its result',
-    seed: 3,
+    seed: 4,
     points: { 'result-acked-first': ackFirst },
   },
   {
     name: 'undelivered-forgotten',
     what: 'a task that the broker gave up on is acked, and its sender is not told',
-    seed: 16,
+    seed: 35,
     points: { 'undelivered-forgotten': skip },
+  },
+  {
+    name: 'lost-message-not-resent',
+    what: 'an attempt whose message is gone is not sent again',
+    seed: 59,
+    points: { 'lost-message-not-resent': skip },
+  },
+  {
+    name: 'waiting-taken-for-lost',
+    what: 'an attempt that waits in its queue is taken for lost',
+    seed: 191,
+    points: { 'waiting-taken-for-lost': { before: (queues) => `${queues}.clear()` } },
   },
 ]

@@ -74,6 +74,10 @@ export class OwnRabbit {
     return rabbit
   }
 
+  get pid(): number {
+    return this.#process.pid
+  }
+
   get isRunning(): boolean {
     return this.#process.isRunning
   }

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { randomBytes } from 'node:crypto'
 import { buildTopology, delayedDeliveryTopology } from '@celeriac/broker'
+import { partitionCount } from '@celeriac/core'
 import { migrate } from '@celeriac/store'
 import { copyEmbeddedDatabase } from '@celeriac/testkit'
 import amqp from 'amqplib'
@@ -186,12 +187,21 @@ export class Platform {
     return withDatabase(this.databaseUrl, work)
   }
 
+  /** A test may have left its database without tables. */
+  #servedPartitions(): Promise<number> {
+    return this.withDatabase(async (client) => {
+      const { rows } = await client.query<{ counts: number[] }>('select counts from partition_layout')
+      return Math.max(partitionCount, ...rows.flatMap(({ counts }) => counts))
+    }).catch(() => partitionCount)
+  }
+
   /** Stops every process and removes database, queues and files. */
   async destroy(): Promise<void> {
     const processes = [...this.workers, ...this.schedulers.map(({ process: each }) => each), ...this.#others]
     await Promise.all(processes.map((each) => each.stop()))
     // Services of a test's own go with all that is in them.
     if (this.mode === 'distributed' && this.#services === sharedServices) {
+      const served = await this.#servedPartitions()
       await withDatabase(this.#services.databaseUrl, (client) =>
         client.query(`DROP DATABASE IF EXISTS ${this.name} WITH (FORCE)`),
       )
@@ -200,6 +210,10 @@ export class Platform {
       const { queues = [], exchanges = [] } = delayedDeliveryTopology({ prefix: this.topology.prefix })
       for (const { name } of [...this.topology.queues, ...queues]) await channel.deleteQueue(name)
       for (const { name } of [...this.topology.exchanges, ...exchanges]) await channel.deleteExchange(name)
+      for (let partition = partitionCount; partition < served; partition++)
+        await channel.deleteQueue(this.topology.eventQueue(partition))
+      // A stock Celery worker adds this one.
+      await channel.deleteExchange(`reply.${this.topology.prefix}celery.pidbox`)
       await connection.close()
     }
     for (const directory of [this.dataDir, this.scratchDir])

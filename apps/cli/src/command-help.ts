@@ -31,6 +31,7 @@ export const commandHelp: Readonly<Record<string, CommandHelp>> = {
     group: services,
     examples: ['celeriac worker -c 8', 'celeriac worker --executor gpu=./gpu-executor.js -Q gpu'],
   },
+  partitions: { group: services, examples: ['celeriac partitions', 'celeriac partitions --set 16'] },
   migrate: { group: services, examples: ['celeriac migrate', 'celeriac migrate --status --json'] },
   demo: { group: services, examples: ['celeriac demo'] },
   completion: {
@@ -62,6 +63,7 @@ export const commandHelp: Readonly<Record<string, CommandHelp>> = {
     group: runs,
     examples: [
       'celeriac run examples/demo.yaml --watch',
+      'celeriac run examples/sales.yaml -p day=2026-01-31 -p region=us',
       'celeriac run examples/demo.yaml --idempotency-key nightly-2026-11-21 --json',
     ],
   },
@@ -76,7 +78,11 @@ export const commandHelp: Readonly<Record<string, CommandHelp>> = {
   'dags register': { group: runs, examples: ['celeriac dags register examples/demo.yaml'] },
   'dags run': {
     group: runs,
-    examples: ['celeriac dags run credit --watch', 'celeriac dags run credit --version 2 --json'],
+    examples: [
+      'celeriac dags run credit --watch',
+      'celeriac dags run credit --from train --plan',
+      'celeriac dags run credit --version 2 --json',
+    ],
   },
   outputs: { group: runs, examples: ['celeriac outputs list latest'] },
   'outputs list': { group: runs, examples: [`celeriac outputs list ${exampleRun}`] },
@@ -102,6 +108,13 @@ export const commandHelp: Readonly<Record<string, CommandHelp>> = {
   explain: {
     group: runs,
     examples: [`celeriac explain ${exampleRun}`, `celeriac explain ${exampleRun} gbdt --json`],
+  },
+  backfill: {
+    group: runs,
+    examples: [
+      'celeriac backfill sales --from 2026-01-01 --to 2026-01-31 --plan',
+      'celeriac backfill sales --from 2026-01-01 --to 2026-01-31 --max-active 1 --reprocess failed',
+    ],
   },
   schedules: { group: runs, examples: ['celeriac schedules list'] },
   'schedules list': { group: runs, examples: ['celeriac schedules list -n 200'] },
@@ -206,7 +219,29 @@ export const commandHelp: Readonly<Record<string, CommandHelp>> = {
   queues: { group: fleet, examples: ['celeriac queues --json'] },
   backup: { group: services, examples: ['celeriac backup /backups/monday'] },
   restore: { group: services, examples: ['celeriac restore /backups/monday'] },
+  pools: { group: services, examples: ['celeriac pools list'] },
+  'pools list': { group: services, examples: ['celeriac pools list --json'] },
+  'pools set': {
+    group: services,
+    examples: [
+      'celeriac pools set production --weight 3 --min-share 2',
+      'celeriac pools set warehouse --max-running 4',
+    ],
+  },
+  'pools remove': { group: services, examples: ['celeriac pools remove warehouse'] },
+  'pools import': { group: services, examples: ['celeriac pools import fairscheduler.xml'] },
   retention: { group: services, examples: ['celeriac retention --dry-run', 'celeriac retention --json'] },
+  notifications: { group: runs, examples: ['celeriac notifications list'] },
+  'notifications list': {
+    group: runs,
+    examples: ['celeriac notifications list --state failed', 'celeriac notifications list --run latest'],
+  },
+  'notifications targets': { group: runs, examples: ['celeriac notifications targets'] },
+  'notifications test': { group: runs, examples: ['celeriac notifications test on-call'] },
+  'notifications resend': {
+    group: runs,
+    examples: ['celeriac notifications resend 7c0e5a52-3b1f-4d0c-9a67-2f4be1d0c8a3'],
+  },
   context: { group: accounts, examples: ['celeriac context list'] },
   'context list': { group: accounts, examples: ['celeriac context list --json'] },
   'context add': {

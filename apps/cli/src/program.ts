@@ -16,10 +16,13 @@ import { initCommand } from './commands/init.ts'
 import { loginCommands } from './commands/login.ts'
 import { logsCommand } from './commands/logs.ts'
 import { modelCommands } from './commands/models.ts'
+import { notificationCommands } from './commands/notifications.ts'
 import { outputCommands } from './commands/outputs.ts'
+import { poolCommands } from './commands/pools.ts'
 import { retentionCommand } from './commands/retention.ts'
 import { runChangeCommands } from './commands/run-changes.ts'
 import { runCommands } from './commands/runs.ts'
+import { backfillCommands } from './commands/backfill.ts'
 import { scheduleCommands } from './commands/schedules.ts'
 import { taskCommand } from './commands/task.ts'
 import { tokenCommands } from './commands/tokens.ts'
@@ -42,6 +45,7 @@ const clientCommands = [
   explainCommand,
   dagCommands,
   scheduleCommands,
+  backfillCommands,
   datasetCommands,
   algorithmCommands,
   modelCommands,
@@ -49,7 +53,9 @@ const clientCommands = [
   batchPredictCommand,
   taskCommand,
   fleetCommands,
+  poolCommands,
   retentionCommand,
+  notificationCommands,
   consoleCommand,
   contextCommands,
   loginCommands,

@@ -11,7 +11,10 @@ import {
 } from '@celeriac/runtime'
 import { originsSetting } from './http/cors.ts'
 import { retentionSettings } from './housekeeping/retention-policy.ts'
+import { notificationSettings } from './notifications/settings.ts'
 import { modelSetting } from './compat/mlflow/model-setting.ts'
+
+export type { Target as NotificationTarget } from './notifications/targets.ts'
 
 const limitSetting = integerSetting({ min: 0, max: 1_000_000_000 })
 
@@ -25,6 +28,7 @@ export const schedulerConfigSchema = {
   }),
   httpPort: httpPortSetting(8780),
   ...retentionSettings,
+  ...notificationSettings,
   maxOpenRuns: setting({
     type: limitSetting,
     env: 'CELERIAC_MAX_OPEN_RUNS',

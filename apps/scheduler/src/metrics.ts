@@ -1,12 +1,19 @@
 import { brokerMetricTable } from '@celeriac/broker'
-import { clockMetricTable, serviceMetricTable, type MetricDefinition } from '@celeriac/runtime'
+import {
+  clockMetricTable,
+  diskMetricTable,
+  serviceMetricTable,
+  type MetricDefinition,
+} from '@celeriac/runtime'
 import { storeMetricTable } from '@celeriac/store'
 import { accountMetricTable } from './accounts/metrics.ts'
 import { beatMetricTable } from './schedules/metrics.ts'
 import { engineMetricTable } from './engine/metrics.ts'
 import { retentionMetricTable } from './housekeeping/retention-metrics.ts'
+import { notificationMetricTable } from './notifications/metrics.ts'
 import { httpMetricTable } from './http/metrics.ts'
 import { platformMetricTable } from './platform-metrics.ts'
+import { poolMetricTable } from './pools/metrics.ts'
 import { limitMetricTable, waitingMetricTable } from './models/predict/limit-metrics.ts'
 import { gatewayMetricTable } from './models/predict/metrics.ts'
 import { scoreMetricTable } from './models/drift/score-metrics.ts'
@@ -16,7 +23,9 @@ export const schedulerMetrics: readonly MetricDefinition[] = [
   engineMetricTable,
   beatMetricTable,
   platformMetricTable,
+  poolMetricTable,
   retentionMetricTable,
+  notificationMetricTable,
   httpMetricTable,
   accountMetricTable,
   gatewayMetricTable,
@@ -27,4 +36,5 @@ export const schedulerMetrics: readonly MetricDefinition[] = [
   brokerMetricTable,
   serviceMetricTable,
   clockMetricTable,
+  diskMetricTable,
 ].flatMap((table) => Object.values(table))

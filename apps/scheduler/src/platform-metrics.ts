@@ -2,6 +2,7 @@ import type { Topology } from '@celeriac/broker'
 import { openRunStates, operatorTaskStates, type Broker, type Clock, type Store } from '@celeriac/core'
 import { CachedReading, type MetricsOf, type MetricsRegistry, type MetricTable } from '@celeriac/runtime'
 import type { FleetCounts } from './engine/leases/worker-registry.ts'
+import { queueNames } from './fleet/queue-names.ts'
 
 /**
  * Metrics of the installation as a whole. Every scheduler reports the same, so queries take the `max` over them. What
@@ -24,6 +25,11 @@ export const platformMetricTable = {
     name: 'operator_tasks',
     help: 'Operator tasks of unfinished runs, from the database. The same on every scheduler: use max.',
     labels: { state: operatorTaskStates },
+  },
+  oldestWait: {
+    type: 'gauge',
+    name: 'oldest_waiting_seconds',
+    help: 'How long the oldest operator task that is ready or queued has waited, from the database; 0 when none waits. The same on every scheduler: use max.',
   },
   queueMessages: {
     type: 'gauge',
@@ -55,6 +61,7 @@ export interface PlatformParts {
   readonly store: Store
   readonly broker: Broker
   readonly topology: Topology
+  readonly servedPartitions?: () => readonly number[]
   readonly clock: Clock
   readonly fleet: () => FleetCounts
 }
@@ -72,17 +79,24 @@ export function reportPlatform(registry: MetricsRegistry, parts: PlatformParts):
     freshMs: 5_000,
     read: () => store.countOpenWork(),
   })
-  const queues = topology.queues.map(({ name }) => name)
-  const depths = new CachedReading({ ...patience, clock, freshMs: 2_000, read: () => broker.depths(queues) })
+  const depths = new CachedReading({
+    ...patience,
+    clock,
+    freshMs: 2_000,
+    read: () => broker.depths(queueNames(topology, parts.servedPartitions?.())),
+  })
   registry.onExpose(async () => {
     const [work, queueDepths] = await Promise.all([openWork.get(), depths.get()])
     metrics.runs.reset()
     metrics.waitingRuns.remove()
+    metrics.oldestWait.remove()
     metrics.operatorTasks.reset()
     metrics.queueMessages.reset()
     metrics.queueConsumers.reset()
     if (work !== null) {
       metrics.waitingRuns.set(work.waitingRuns)
+      const waitedMs = work.waitingSince === undefined ? 0 : clock.now() - work.waitingSince
+      metrics.oldestWait.set(Math.max(0, waitedMs) / 1_000)
       for (const state of openRunStates) metrics.runs.set({ state }, work.runs[state])
       for (const state of operatorTaskStates) metrics.operatorTasks.set({ state }, work.operatorTasks[state])
     }

@@ -8,6 +8,7 @@ import {
   newId,
   pathOf,
   reportBuild,
+  reportDisk,
   startHttpServer,
   startServices,
   systemClock,
@@ -37,10 +38,15 @@ import { Housekeeper } from './housekeeping/housekeeper.ts'
 import { retentionMetricTable } from './housekeeping/retention-metrics.ts'
 import type { RetentionPolicy } from './housekeeping/retention-policy.ts'
 import { Retention } from './housekeeping/retention.ts'
+import { notificationMetricTable } from './notifications/metrics.ts'
+import { Notifier } from './notifications/notifier.ts'
+import type { NotificationSettings } from './notifications/settings.ts'
 import { createApi } from './api/api.ts'
 import { httpMeter } from './http/metrics.ts'
 import { LiveFeed } from './live/live-feed.ts'
 import { LivePublisher } from './live/live-publisher.ts'
+import { reportPools } from './pools/metrics.ts'
+import { PoolCatalog } from './pools/pool-catalog.ts'
 import { reportPlatform } from './platform-metrics.ts'
 import { createPredictions } from './models/predict/start-predictions.ts'
 import { ModelMemory } from './compat/v2/model-memory.ts'
@@ -57,6 +63,8 @@ export interface SchedulerParts {
   readonly logger: Logger
   readonly clock: SteadyClock
   readonly retention: RetentionPolicy
+  /** Without them there are no targets. */
+  readonly notifications?: NotificationSettings
   readonly metrics: MetricsRegistry
   readonly http: { readonly host: string; readonly port: number }
   readonly limits: RunLimits
@@ -101,8 +109,19 @@ export async function startScheduler(parts: SchedulerParts): Promise<RunningSche
   const liveFeed = new LiveFeed({ ...liveDeps, name, onWatched: (runIds) => livePublisher.watched(runIds) })
   const probe = new StoreProbe({ store, clock })
   const disk = new DiskGuard({ path: pathOf(parts.artifacts.root), minFreeBytes: parts.minFreeBytes, clock })
+  reportDisk(metrics, disk)
   const intake = new Intake({ broker, probe, disk, clock })
-  const documents = new DocumentDesk({ ...parts, executors: topology.operatorExecutors })
+  const notifier = new Notifier({
+    store,
+    broker,
+    topology,
+    clock: systemClock,
+    settings: parts.notifications ?? {},
+    logger: logger.child({ component: 'notifier' }),
+    metrics: metrics.register(notificationMetricTable),
+  })
+  const notifyTargets = notifier.targets.map((target) => target.name)
+  const documents = new DocumentDesk({ ...parts, executors: topology.operatorExecutors, notifyTargets })
   const admission = new Admission({ ...parts, broker, logger: logger.child({ component: 'admission' }) })
   const workers = new WorkerRegistry({
     broker,
@@ -111,6 +130,7 @@ export async function startScheduler(parts: SchedulerParts): Promise<RunningSche
     name,
     onLeases: (event) => engine.workerHeard(event),
   })
+  const pools = new PoolCatalog({ store, clock, logger: logger.child({ component: 'pools' }) })
   const engine = new Engine({
     ...parts,
     broker,
@@ -118,6 +138,7 @@ export async function startScheduler(parts: SchedulerParts): Promise<RunningSche
     logger: logger.child({ component: 'engine' }),
     metrics: createEngineMetrics(metrics, parts.algorithms.all()),
     random: Math.random,
+    poolSources: { defined: pools.defined, slots: () => workers.counts().slots },
     workers,
     onCommitted: (runs) => {
       const changed = admission.isWaiting ? [...runs] : runs
@@ -141,8 +162,14 @@ export async function startScheduler(parts: SchedulerParts): Promise<RunningSche
   })
   const predictionCounts = new PredictionCounts(predictions.gateway, clock)
   reportBuild(metrics, { service: 'scheduler', version: parts.version })
+  reportPools(metrics, {
+    executors: topology.operatorExecutors,
+    defined: pools.defined,
+    standings: engine.poolStandings,
+  })
   reportEngine(metrics, engine, clock)
-  reportPlatform(metrics, { store, broker, topology, clock, fleet: () => workers.counts() })
+  const servedPartitions = (): readonly number[] => engine.servedPartitions
+  reportPlatform(metrics, { servedPartitions, store, broker, topology, clock, fleet: () => workers.counts() })
   const retention = new Retention({
     ...parts,
     policy: parts.retention,
@@ -164,7 +191,9 @@ export async function startScheduler(parts: SchedulerParts): Promise<RunningSche
     broker,
     logger: logger.child({ component: 'http' }),
     newId,
+    servedPartitions,
     live: liveFeed,
+    pools: { standings: engine.poolStandings, refresh: pools.refresh },
     workers: () => workers.live(),
     readiness: () =>
       readinessOf({ probe, intake, ...(parts.hasWorker === true && { predictions: predictions.health }) }),
@@ -174,6 +203,7 @@ export async function startScheduler(parts: SchedulerParts): Promise<RunningSche
     explain: explainView({ engine, workers, maxActiveRuns: parts.limits.maxActiveRuns }),
     metrics: { contentType: metrics.contentType, metrics: () => metrics.expose() },
     retention,
+    notifier,
     observeRequest: httpMeter(metrics),
     predictions: predictionCounts,
     predictionCounts,
@@ -191,10 +221,13 @@ export async function startScheduler(parts: SchedulerParts): Promise<RunningSche
     predictions,
     { name: 'live-feed', start: () => liveFeed.start(), stop: async () => liveFeed.close() },
     { name: 'live-publisher', start: async () => {}, stop: () => livePublisher.stop() },
+    // It stores the rules of the installation, so it starts before a run can end.
+    notifier,
     { name: 'disk-guard', start: () => disk.start(), stop: async () => disk.stop() },
     { name: 'intake', start: async () => {}, stop: async () => intake.stop() },
     { name: 'documents', start: async () => {}, stop: () => documents.stop() },
     admission,
+    pools,
     { name: 'engine', start: () => engine.start(), stop: () => engine.stop() },
     new Beat({
       ...parts,

@@ -63,6 +63,15 @@ test('unfinished work, queues without their prefix, and the fleet are shown', as
   expect(lines.filter((line) => line.includes('unheard_of'))).toEqual([])
 })
 
+test('the age of the oldest waiting operator is shown, and 0 when none waits', async () => {
+  const { clock, registry, services } = setup()
+  expect(series(await registry.expose())).toContain('celeriac_oldest_waiting_seconds 0')
+  const waitingSince = clock.now()
+  services.countOpenWork = () => Promise.resolve({ ...openWork, waitingSince })
+  clock.advance(90_000)
+  expect(series(await registry.expose())).toContain('celeriac_oldest_waiting_seconds 90')
+})
+
 test('the database is asked every five seconds at most, however often somebody looks', async () => {
   const { clock, registry, services } = setup()
   for (let second = 0; second < 10; second++) {

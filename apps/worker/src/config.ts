@@ -11,6 +11,7 @@ import {
   type ConfigOf,
 } from '@celeriac/runtime'
 import { availableParallelism } from 'node:os'
+import { placementSettings } from './placement-settings.ts'
 import { plainTaskSettings } from './plain-task-settings.ts'
 
 /** RabbitMQ's `consumer_timeout`, unless its operator changed it. */
@@ -46,6 +47,7 @@ export const workerConfigSchema = {
     default: availableParallelism() * 2,
     description: 'Attempts at a time, and Python processes (-c); default: CPUs × 2.',
   }),
+  ...placementSettings,
   name: optionalSetting({
     type: textSetting(),
     env: 'CELERIAC_WORKER_NAME',
@@ -80,6 +82,13 @@ export const workerConfigSchema = {
     env: 'CELERIAC_MAX_TASKS_PER_CHILD',
     default: 200,
     description: 'A Python process is replaced after this many attempts.',
+  }),
+  maxMemoryPerChildMib: setting({
+    type: integerSetting({ min: 0, max: 16_777_216 }),
+    env: 'CELERIAC_MAX_MEMORY_PER_CHILD_MIB',
+    default: 1_024,
+    description:
+      'A Python process is replaced after an attempt that left it with more memory, in MiB; 0 = no limit.',
   }),
   predictMemoryMib: setting({
     type: integerSetting({ min: 16, max: 16_777_216 }),
@@ -119,6 +128,7 @@ const secretVariables = [
   'CELERIAC_AMQP_URL',
   'CELERIAC_API_TOKEN',
   'CELERIAC_DATABASE_URL',
+  'CELERIAC_NOTIFY_TARGETS',
   'CELERIAC_PLATFORMS',
   'CELERIAC_REDIS_URL',
 ]

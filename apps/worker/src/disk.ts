@@ -21,7 +21,7 @@ export function watchDisk(
     onChange: (state) => {
       if (state.isFull) {
         logger.error({ disk: diskReport(state) }, 'the disk is full; no operators are taken')
-        worker.pauseOperators()
+        worker.pauseOperators(`the disk is full: less than ${minFreeDiskMib} MiB are free for artifacts`)
       } else {
         logger.warn('the disk has space again; operators are taken')
         worker.resumeOperators()

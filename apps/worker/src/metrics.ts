@@ -1,7 +1,13 @@
 import { brokerMetricTable } from '@celeriac/broker'
 import { dcMetricTable, executorMetricTable, servingMetricTable } from '@celeriac/executors'
-import { clockMetricTable, serviceMetricTable, type MetricDefinition } from '@celeriac/runtime'
+import {
+  clockMetricTable,
+  diskMetricTable,
+  serviceMetricTable,
+  type MetricDefinition,
+} from '@celeriac/runtime'
 import { plainTaskMetricTable, taskWorkerMetricTable } from '@celeriac/tasks'
+import { memoryMetricTable } from './memory-metrics.ts'
 
 /** All that a worker reports, beside Node's process metrics. */
 export const workerMetrics: readonly MetricDefinition[] = [
@@ -13,4 +19,6 @@ export const workerMetrics: readonly MetricDefinition[] = [
   brokerMetricTable,
   serviceMetricTable,
   clockMetricTable,
+  diskMetricTable,
+  memoryMetricTable,
 ].flatMap((table) => Object.values(table))

@@ -1,5 +1,5 @@
 import type { Topology } from '@celeriac/broker'
-import type { Clock, Executor } from '@celeriac/core'
+import type { Clock, Executor, JsonObject } from '@celeriac/core'
 import {
   createDcExecutor,
   createLocalExecutor,
@@ -7,7 +7,7 @@ import {
   ModelServer,
   type LocalExecutor,
 } from '@celeriac/executors'
-import { systemClock, type Logger, type MetricsRegistry } from '@celeriac/runtime'
+import { stopNoticeMs, systemClock, type Logger, type MetricsRegistry } from '@celeriac/runtime'
 import type { TaskWorkerOptions } from '@celeriac/tasks'
 import type { WorkerConfig } from './config.ts'
 import { logLimitsOf, type LogSettings } from './log-limits.ts'
@@ -19,6 +19,7 @@ export type OperatorSettings = Pick<
   'executor' | 'concurrency' | 'python' | 'algorithmsDir' | 'taskMemoryMib' | 'maxTasksPerChild'
 > &
   Partial<LogSettings> &
+  Partial<Pick<WorkerConfig, 'maxMemoryPerChildMib'>> &
   Partial<
     Pick<WorkerConfig, 'artifactUrl' | 'dataDir' | 'predictProcesses' | 'predictMemoryMib' | 'platforms'>
   >
@@ -48,12 +49,13 @@ export async function operatorExecutors(
     readonly logger: Logger
     readonly clock: Clock
     readonly metrics: MetricsRegistry
+    readonly host?: JsonObject | undefined
   },
 ): Promise<OperatorExecutors> {
   // A worker of plain tasks alone needs no Python.
   if (served.length === 0) return none
   const { topology, logger, clock, metrics } = parts
-  const { concurrency, taskMemoryMib, maxTasksPerChild } = settings
+  const { concurrency, taskMemoryMib, maxTasksPerChild, maxMemoryPerChildMib = 0 } = settings
   const python = await pythonCommand(settings, (step) =>
     logger.info({ step }, 'making the Python environment'),
   )
@@ -62,6 +64,7 @@ export async function operatorExecutors(
     createLocalExecutor({
       name,
       python,
+      host: parts.host,
       poolSize: concurrency,
       logger,
       clock,
@@ -69,6 +72,8 @@ export async function operatorExecutors(
       limits: {
         logs,
         maxTasksPerChild,
+        maxBytesPerChild: maxMemoryPerChildMib === 0 ? null : maxMemoryPerChildMib * 1_048_576,
+        stopNoticeMs,
         memoryBytes: taskMemoryMib === null ? null : taskMemoryMib * 1_048_576,
       },
     })

@@ -1,4 +1,4 @@
-import type { Logger } from '@celeriac/runtime'
+import { stopNoticeMs, type Logger } from '@celeriac/runtime'
 import {
   ChildPool,
   loadTaskApp,
@@ -61,6 +61,7 @@ export async function plainTasksOf(
       modules,
       maxTasksPerChild: settings.maxTasksPerTaskChild,
       maxMemoryBytes: memoryMib === null ? null : memoryMib * 1_048_576,
+      stopNoticeMs,
       logger,
     })
   // Children cost memory: those of a pool that no task asks for are not started.

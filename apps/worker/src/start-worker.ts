@@ -8,6 +8,7 @@ import {
   diskReport,
   newId,
   reportBuild,
+  reportDisk,
   startHttpServer,
   systemClock,
   type HttpServer,
@@ -21,14 +22,18 @@ import { createArtifactLogs } from './artifact-logs.ts'
 import type { WorkerConfig } from './config.ts'
 import { watchDisk, type DiskSettings } from './disk.ts'
 import { createHealthApp } from './http-server.ts'
+import { reportMemory } from './memory-metrics.ts'
 import { operatorExecutors, type OperatorSettings } from './operator-executors.ts'
+import type { PlacementSettings } from './placement-settings.ts'
 import { noPlainTasks, plainTasksOf, type PlainTaskSettings } from './plain-tasks.ts'
 import { ownExecutorsOf } from './worker-executors.ts'
+import { placementOf } from './worker-placement.ts'
 import { queuesToServe } from './worker-queues.ts'
 
 /** The settings that a worker needs when it is given its broker. */
 export type WorkerSettings = Pick<WorkerConfig, 'queues' | 'name' | 'drainTimeoutS'> &
   OperatorSettings &
+  Partial<PlacementSettings> &
   Partial<PlainTaskSettings> &
   Partial<Pick<WorkerConfig, 'handOverAfterS'>> &
   Partial<DiskSettings>
@@ -76,7 +81,14 @@ export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
   reportBuild(metrics, { service: 'worker', version: parts.version })
   const nodeName = settings.name ?? newNodeName()
   const served = queuesToServe(settings, topology)
-  const operators = await operatorExecutors(served.executors, settings, { topology, logger, clock, metrics })
+  const placement = await placementOf(settings, nodeName)
+  const operators = await operatorExecutors(served.executors, settings, {
+    topology,
+    logger,
+    clock,
+    metrics,
+    host: placement?.host,
+  })
   const plain = served.plain.length === 0 ? null : await plainTasksOf(settings, served.plain, logger)
   const worker = createTaskWorker({
     broker,
@@ -84,6 +96,7 @@ export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
     executors: operators.byQueue,
     ...(operators.predict === null ? {} : { predict: operators.predict }),
     ...(plain === null ? {} : { plain }),
+    ...(placement === null ? {} : { placement: placement.options }),
     ...(parts.onShutdown === undefined ? {} : { onShutdown: parts.onShutdown }),
     concurrency: settings.concurrency,
     nodeName,
@@ -98,6 +111,8 @@ export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
   })
   const { pool } = operators
   const disk = watchDisk(settings, worker, { clock, logger })
+  if (operators.byQueue.size > 0) reportDisk(metrics, disk)
+  reportMemory(metrics, clock)
   await disk.start()
   try {
     await worker.start()

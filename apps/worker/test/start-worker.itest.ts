@@ -5,9 +5,10 @@ import {
   operatorTaskMessage,
   type TaskEvent,
 } from '@celeriac/contracts'
-import type { OperatorAttempt } from '@celeriac/core'
+import { noResources, type OperatorAttempt } from '@celeriac/core'
 import {
   artifactLayout,
+  builtinAlgorithmsDir,
   createMetrics,
   fileUrlOf,
   pathOf,
@@ -17,7 +18,7 @@ import {
 } from '@celeriac/runtime'
 import { createMessageCodec, encodeTaskCall, MemoryBackend, type TaskCall } from '@celeriac/tasks'
 import { execFileSync } from 'node:child_process'
-import { mkdtemp, rm } from 'node:fs/promises'
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -226,4 +227,28 @@ test('a worker under whose artifacts the disk is full says so, and takes no oper
   await send(anAttempt('algo_local_test_sleep'))
   const [depth] = await broker.depths([topology.executorQueue('local')])
   expect(depth).toMatchObject({ messages: 1, consumers: 0 })
+})
+
+test('an operator sees the GPUs that it has reserved, in a process that no later one gets', async () => {
+  const algorithmsDir = await mkdtemp(path.join(tmpdir(), 'celeriac-algorithms-'))
+  onTestFinished(() => rm(algorithmsDir, { recursive: true, force: true }))
+  const manifest = await readFile(path.join(builtinAlgorithmsDir(), 'algo_local_pass_through.json'), 'utf8')
+  const file = path.join(algorithmsDir, 'algo_local_devices')
+  await writeFile(`${file}.json`, manifest.replace('algo_local_pass_through', 'algo_local_devices'))
+  const body = 'ctx.pass_on(0, None); ctx.metric("sees " + os.environ["CUDA_VISIBLE_DEVICES"], os.getpid())'
+  await writeFile(`${file}.py`, `import os\ndef run(ctx): ${body}\n`)
+  const { heard, send, anAttempt } = await setup({
+    algorithmsDir,
+    gpus: 'device=2,5',
+    concurrency: 1,
+    queues: ['local'],
+  })
+  const seen = () =>
+    heard.flatMap(({ event }) => (event.status === 'SUCCESS' ? Object.entries(event.result.metrics) : []))
+  await send({ ...anAttempt('algo_local_devices'), resources: { ...noResources, gpu: 2 } })
+  await expect.poll(seen, { timeout: 60_000 }).toHaveLength(1)
+  await send({ ...anAttempt('algo_local_devices'), attemptId: 'second' })
+  await expect.poll(seen, { timeout: 60_000 }).toHaveLength(2)
+  expect(seen().map(([name]) => name)).toEqual(['sees 2,5', 'sees '])
+  expect(new Set(seen().map(([, pid]) => pid)).size).toBe(2)
 })

@@ -2,6 +2,7 @@ import type { DashboardSpec, Variable } from './build-dashboard.ts'
 import { computeRow } from './compute-row.ts'
 import { driftRow } from './drift-row.ts'
 import { fleetRow, processesRow } from './fleet-rows.ts'
+import { healthRow } from './health-row.ts'
 import { overviewRow } from './overview-row.ts'
 import { dependenciesRow, engineRow, httpRow } from './service-rows.ts'
 import { predictWorkersRow, requestsRow, servingOverviewRow, trafficRow } from './serving-rows.ts'
@@ -23,6 +24,7 @@ export const dashboards: readonly DashboardSpec[] = [
     description: 'Runs, operators, workers and the engine of a Celeriac installation.',
     variables: [instance],
     rows: [
+      healthRow,
       overviewRow,
       runsRow,
       operatorsRow,

@@ -25,6 +25,29 @@ export const fleetRow: Row = {
       queries: [{ expr: `sum by (state) (celeriac_executor_processes{${chosen}})`, legend: '{{state}}' }],
     },
     {
+      title: 'Memory of workers',
+      description: 'Each worker with its Python processes and all that they started.',
+      unit: 'bytes',
+      queries: [{ expr: `celeriac_worker_memory_bytes{${chosen}}`, legend: '{{instance}}' }],
+    },
+    {
+      title: 'Memory left behind by algorithms',
+      description: 'The most in one Python process, for the five largest. Stairs are a leak.',
+      unit: 'bytes',
+      queries: [
+        {
+          expr: `topk(5, max by (algorithm) (celeriac_executor_leaked_bytes{${chosen}}))`,
+          legend: '{{algorithm}}',
+        },
+      ],
+    },
+    {
+      title: 'Free disk by process',
+      description: 'Under the artifacts, as each scheduler and worker sees it.',
+      unit: 'bytes',
+      queries: [{ expr: `celeriac_disk_free_bytes{${chosen}}`, legend: '{{instance}}' }],
+    },
+    {
       title: 'Python processes replaced',
       description:
         'Per second. recycled after its share of attempts is normal; died and start_failed are not.',
@@ -52,7 +75,8 @@ export const processesRow: Row = {
   panels: [
     {
       title: 'Memory',
-      description: 'Resident memory of the Node process. Python processes are not in it: see sizing.md.',
+      description:
+        'Resident memory of the Node process. Python processes are not in it: see Memory of workers.',
       unit: 'bytes',
       queries: [
         { expr: `process_resident_memory_bytes{job=~"celeriac-.*", ${chosen}}`, legend: '{{instance}}' },

@@ -1,6 +1,6 @@
 import type { Row } from './panels.ts'
 
-/** The question "is all well?", answered by numbers that alerts and recorded series use too. */
+/** How much there is to do and who does it, in numbers that alerts and recorded series use too. */
 export const overviewRow: Row = {
   title: 'At a glance',
   panels: [
@@ -26,7 +26,7 @@ export const overviewRow: Row = {
       queries: [{ expr: 'sum(state:celeriac_operator_tasks:max{state=~"ready|queued"})', legend: 'waiting' }],
     },
     {
-      title: 'Failed, 30 min',
+      title: 'Failed operators, 30 min',
       description: 'Share of the operators that came to an end of their own. A dash: none did.',
       unit: 'percentunit',
       shape: 'number',
@@ -56,11 +56,11 @@ export const overviewRow: Row = {
     },
     {
       title: 'Partitions owned',
-      description: 'All 8, or some runs stand still.',
-      unit: 'short',
+      description: 'Below 100 % some runs stand still.',
+      unit: 'percentunit',
       shape: 'number',
-      thresholds: [8, 7],
-      queries: [{ expr: 'sum(partition:celeriac_scheduler_is_leader:sum)', legend: 'partitions' }],
+      thresholds: [1, 0.8],
+      queries: [{ expr: 'avg(partition:celeriac_scheduler_is_leader:sum > bool 0)', legend: 'partitions' }],
     },
     {
       title: 'Parked messages',

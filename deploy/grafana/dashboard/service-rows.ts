@@ -90,6 +90,12 @@ export const engineRow: Row = {
       ],
     },
     {
+      title: 'Lost messages sent again',
+      description: 'Attempts in 15 minutes whose message was neither in a queue nor with a worker.',
+      unit: 'short',
+      queries: [{ expr: 'sum(increase(celeriac_scheduler_messages_lost_total[15m]))', legend: 'attempts' }],
+    },
+    {
       title: 'Runs set aside',
       description:
         'Runs that can neither be loaded nor stored; the log of the scheduler names them. 0 is normal.',

@@ -38,6 +38,12 @@ export const runsRow: Row = {
       queries: [{ expr: 'max(celeriac_dag_runs_waiting)', legend: 'waiting' }],
     },
     {
+      title: 'Notifications',
+      description: 'Tries to deliver one, per second. failed: given up.',
+      unit: 'ops',
+      queries: [{ expr: rate('notification_attempts_total', 'outcome'), legend: '{{outcome}}' }],
+    },
+    {
       title: 'Requests refused',
       description:
         'Per second: 429 as too many runs are open, 503 and 507 as the database, the broker or disk space is missing.',
@@ -115,6 +121,32 @@ export const queuesRow: Row = {
       description: 'Per queue. An event queue has one at a time; others stand by.',
       unit: 'short',
       queries: [{ expr: 'queue:celeriac_queue_consumers:max', legend: '{{queue}}' }],
+    },
+    {
+      title: 'Slots by pool',
+      description: 'Operators that each pool runs, beside its fair share.',
+      unit: 'short',
+      queries: [
+        {
+          expr: 'sum by (pool) (max by (pool, executor) (celeriac_pool_operators{state="running"}))',
+          legend: '{{pool}}',
+        },
+        {
+          expr: 'sum by (pool) (max by (pool, executor) (celeriac_pool_share_slots))',
+          legend: '{{pool}}, share',
+        },
+      ],
+    },
+    {
+      title: 'Waiting by pool',
+      description: 'Operators that wait for their turn in a pool.',
+      unit: 'short',
+      queries: [
+        {
+          expr: 'sum by (pool) (max by (pool, executor) (celeriac_pool_operators{state="waiting"}))',
+          legend: '{{pool}}',
+        },
+      ],
     },
     {
       title: 'Wait for a worker',

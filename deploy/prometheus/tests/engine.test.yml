@@ -132,3 +132,26 @@ tests:
     alert_rule_test:
       - { alertname: CeleriacRunSetAside, eval_time: 4m }
       - { alertname: CeleriacRunSetAside, eval_time: 10m }
+
+  - name: 'CeleriacMessagesLost fires: a queue was purged'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_scheduler_messages_lost_total'
+        values: '0 0 4x30'
+    alert_rule_test:
+      - alertname: CeleriacMessagesLost
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations:
+              summary: 'Messages of operators were lost and have been sent again'
+              description: Neither a queue nor a worker had them. The runs go on; find out what removed the messages.
+              runbook_url: docs/operations/runbooks/CeleriacMessagesLost.md
+
+  - name: 'CeleriacMessagesLost is quiet: that was long ago'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_scheduler_messages_lost_total'
+        values: '0 0 4x30'
+    alert_rule_test:
+      - { alertname: CeleriacMessagesLost, eval_time: 25m }

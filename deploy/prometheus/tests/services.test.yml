@@ -86,7 +86,7 @@ tests:
           - exp_labels: { partition: '3', severity: critical }
             exp_annotations:
               summary: No scheduler owns partition 3
-              description: 'An eighth of all runs stands still, although at least one scheduler is up.'
+              description: 'Its runs stand still, although at least one scheduler is up.'
               runbook_url: docs/operations/runbooks/CeleriacPartitionWithoutOwner.md
 
   - name: 'CeleriacPartitionWithoutOwner is quiet: a partition moves from one scheduler to the other'
@@ -196,3 +196,84 @@ tests:
         values: '0x5 20 14 8 2 0x30'
     alert_rule_test:
       - { alertname: CeleriacClockSet, eval_time: 15m }
+
+  - name: 'CeleriacWorkerMemoryHigh fires: the processes of a worker grow'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_worker_memory_bytes{instance="w1:8781"}'
+        values: '100 900x10'
+      - series: 'celeriac_worker_memory_limit_bytes{instance="w1:8781"}'
+        values: '1000x11'
+    alert_rule_test:
+      - alertname: CeleriacWorkerMemoryHigh
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: { instance: 'w1:8781', severity: warning }
+            exp_annotations:
+              summary: 'w1:8781 and its processes use 90% of their memory'
+              description: At the limit the kernel kills a process, and its operator fails.
+              runbook_url: docs/operations/runbooks/CeleriacWorkerMemoryHigh.md
+
+  - name: 'CeleriacWorkerMemoryHigh is quiet: a short peak'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_worker_memory_bytes{instance="w1:8781"}'
+        values: '100 100 950 950 100'
+      - series: 'celeriac_worker_memory_limit_bytes{instance="w1:8781"}'
+        values: '1000x11'
+    alert_rule_test:
+      - { alertname: CeleriacWorkerMemoryHigh, eval_time: 3m }
+
+  - name: 'CeleriacDiskFull fires: a worker has paused'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_disk_full{instance="w1:8781"}'
+        values: '0 1x5'
+    alert_rule_test:
+      - alertname: CeleriacDiskFull
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { instance: 'w1:8781', severity: critical }
+            exp_annotations:
+              summary: 'The disk of the artifacts is full on w1:8781'
+              description: A worker takes no operators and a scheduler no new work. Both go on by themselves when there is space.
+              runbook_url: docs/operations/runbooks/CeleriacDiskFull.md
+
+  - name: 'CeleriacDiskFull is quiet: space was freed at once'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_disk_full{instance="w1:8781"}'
+        values: '0 1 0x5'
+    alert_rule_test:
+      - { alertname: CeleriacDiskFull, eval_time: 2m }
+
+  - name: 'CeleriacDiskFilling fires: three hours are left'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_disk_free_bytes{instance="w1:8781"}'
+        values: '18000-100x90'
+      - series: 'celeriac_disk_min_free_bytes{instance="w1:8781"}'
+        values: '100x90'
+      - series: 'celeriac_disk_full{instance="w1:8781"}'
+        values: '0x90'
+    alert_rule_test:
+      - alertname: CeleriacDiskFilling
+        eval_time: 35m
+        exp_alerts:
+          - exp_labels: { instance: 'w1:8781', severity: warning }
+            exp_annotations:
+              summary: 'The disk of the artifacts on w1:8781 will be full within four hours'
+              description: That is at the pace of the last hour. Work stops when it is full.
+              runbook_url: docs/operations/runbooks/CeleriacDiskFilling.md
+
+  - name: 'CeleriacDiskFilling is quiet: days are left'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_disk_free_bytes{instance="w1:8781"}'
+        values: '18000-1x90'
+      - series: 'celeriac_disk_min_free_bytes{instance="w1:8781"}'
+        values: '100x90'
+      - series: 'celeriac_disk_full{instance="w1:8781"}'
+        values: '0x90'
+    alert_rule_test:
+      - { alertname: CeleriacDiskFilling, eval_time: 80m }

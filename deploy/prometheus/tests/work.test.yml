@@ -296,3 +296,201 @@ tests:
         values: '0+18x60'
     alert_rule_test:
       - { alertname: CeleriacPlainTaskFailureRatioHigh, eval_time: 45m }
+
+  - name: 'CeleriacQueueWithoutConsumer is quiet: its workers are there, and their disk is full'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_queue_messages{queue="celeriac.local"}'
+        values: '7x20'
+      - series: 'celeriac_queue_consumers{queue="celeriac.local"}'
+        values: '0x20'
+      - series: 'celeriac_disk_full{instance="w1:8781"}'
+        values: '1x20'
+      - series: 'celeriac_worker_slots{instance="w1:8781", executor="local", state="free"}'
+        values: '2x20'
+      - series: 'celeriac_worker_slots{instance="w1:8781", executor="dc", state="free"}'
+        values: '0x20'
+    alert_rule_test:
+      - { alertname: CeleriacQueueWithoutConsumer, eval_time: 10m }
+
+  - name: 'CeleriacQueueWithoutConsumer fires: the worker with the full disk never served this queue'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_queue_messages{queue="celeriac.dc"}'
+        values: '7x20'
+      - series: 'celeriac_queue_consumers{queue="celeriac.dc"}'
+        values: '0x20'
+      - series: 'celeriac_disk_full{instance="w1:8781"}'
+        values: '1x20'
+      - series: 'celeriac_worker_slots{instance="w1:8781", executor="local", state="free"}'
+        values: '2x20'
+      - series: 'celeriac_worker_slots{instance="w1:8781", executor="dc", state="free"}'
+        values: '0x20'
+    alert_rule_test:
+      - alertname: CeleriacQueueWithoutConsumer
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: { queue: celeriac.dc, severity: critical }
+            exp_annotations:
+              summary: '7 messages in celeriac.dc and nobody consumes it'
+              description: For an executor queue no worker serves that executor; for an event queue no scheduler serves that partition.
+              runbook_url: docs/operations/runbooks/CeleriacQueueWithoutConsumer.md
+
+  - name: 'CeleriacRunsFailing fires: 150 of 150 runs fail'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_dag_runs_finished_total{outcome="failed"}'
+        values: '0 150x20'
+      - series: 'celeriac_dag_runs_finished_total{outcome="succeeded"}'
+        values: '0x21'
+    alert_rule_test:
+      - alertname: CeleriacRunsFailing
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations:
+              summary: '100% of the runs of the last 30 minutes failed'
+              description: One failing operator fails its run, however many others succeed.
+              runbook_url: docs/operations/runbooks/CeleriacRunsFailing.md
+
+  - name: 'CeleriacRunsFailing is quiet: one run in ten fails'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_dag_runs_finished_total{outcome="failed"}'
+        values: '0+1x40'
+      - series: 'celeriac_dag_runs_finished_total{outcome="succeeded"}'
+        values: '0+9x40'
+    alert_rule_test:
+      - { alertname: CeleriacRunsFailing, eval_time: 35m }
+
+  - name: 'CeleriacRunsFailing is quiet: a single run fails'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_dag_runs_finished_total{outcome="failed"}'
+        values: '0x10 1x20'
+      - series: 'celeriac_dag_runs_finished_total{outcome="succeeded"}'
+        values: '0x31'
+    alert_rule_test:
+      - { alertname: CeleriacRunsFailing, eval_time: 20m }
+
+  - name: 'CeleriacWorkWaitingLong fires: one operator never starts'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_oldest_waiting_seconds'
+        values: '0+60x30'
+    alert_rule_test:
+      - alertname: CeleriacWorkWaitingLong
+        eval_time: 22m
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations:
+              summary: 'An operator has waited 22m 0s for a worker'
+              description: Its upstream operators have ended and it has not started. celeriac explain says what it waits for.
+              runbook_url: docs/operations/runbooks/CeleriacWorkWaitingLong.md
+
+  - name: 'CeleriacWorkWaitingLong is quiet: a backlog moves'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_oldest_waiting_seconds'
+        values: '0+60x17 120x10'
+    alert_rule_test:
+      - { alertname: CeleriacWorkWaitingLong, eval_time: 22m }
+
+  - name: 'CeleriacAlgorithmLeaking fires: 200 MB stay with each attempt'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_executor_leaked_bytes{algorithm="algo_own"}'
+        values: '0+200000000x5'
+    alert_rule_test:
+      - alertname: CeleriacAlgorithmLeaking
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: { algorithm: algo_own, severity: warning }
+            exp_annotations:
+              summary: 'algo_own keeps memory after its attempts'
+              description: Python processes grow until they are replaced at CELERIAC_MAX_MEMORY_PER_CHILD_MIB.
+              runbook_url: docs/operations/runbooks/CeleriacAlgorithmLeaking.md
+
+  - name: 'CeleriacAlgorithmLeaking fires: processes outgrow their bound between two scrapes'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_executor_memory_renewals_total{algorithm="algo_own"}'
+        values: '_ _ 3x5'
+    alert_rule_test:
+      - alertname: CeleriacAlgorithmLeaking
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: { algorithm: algo_own, severity: warning }
+            exp_annotations:
+              summary: 'algo_own keeps memory after its attempts'
+              description: Python processes grow until they are replaced at CELERIAC_MAX_MEMORY_PER_CHILD_MIB.
+              runbook_url: docs/operations/runbooks/CeleriacAlgorithmLeaking.md
+
+  - name: 'CeleriacAlgorithmLeaking is quiet: a cache that has stopped growing, and renewals of long ago'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_executor_leaked_bytes{algorithm="algo_own"}'
+        values: '100000000x90'
+      - series: 'celeriac_executor_memory_renewals_total{algorithm="algo_own"}'
+        values: '5x90'
+    alert_rule_test:
+      - { alertname: CeleriacAlgorithmLeaking, eval_time: 80m }
+
+  - name: 'CeleriacNotificationsFailing fires: a receiver stays away'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_notification_oldest_pending_seconds'
+        values: '0+60x30'
+    alert_rule_test:
+      - alertname: CeleriacNotificationsFailing
+        eval_time: 22m
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations:
+              summary: 'Notifications do not reach their receivers'
+              description: Runs go on, but people may not hear of those that fail.
+              runbook_url: docs/operations/runbooks/CeleriacNotificationsFailing.md
+
+  - name: 'CeleriacNotificationsFailing fires: one was given up'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_notification_attempts_total{outcome="failed"}'
+        values: '0 1x10'
+    alert_rule_test:
+      - alertname: CeleriacNotificationsFailing
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations:
+              summary: 'Notifications do not reach their receivers'
+              description: Runs go on, but people may not hear of those that fail.
+              runbook_url: docs/operations/runbooks/CeleriacNotificationsFailing.md
+
+  - name: 'CeleriacNotificationsFailing is quiet: a receiver was away for ten minutes'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_notification_oldest_pending_seconds'
+        values: '0+60x10 0x20'
+      - series: 'celeriac_notification_attempts_total{outcome="failed"}'
+        values: '0x30'
+    alert_rule_test:
+      - { alertname: CeleriacNotificationsFailing, eval_time: 22m }
+
+  - name: 'CeleriacNoFreeSlots fires: the backlog waits in a pool, and the queue is empty'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_fleet_slots{executor="local", state="free"}'
+        values: '0x40'
+      - series: 'celeriac_fleet_slots{executor="local", state="busy"}'
+        values: '4x40'
+      - series: 'celeriac_pool_operators{pool="backfill", executor="local", state="waiting"}'
+        values: '90x40'
+    alert_rule_test:
+      - alertname: CeleriacNoFreeSlots
+        eval_time: 35m
+        exp_alerts:
+          - exp_labels: { executor: local, state: free, severity: warning }
+            exp_annotations:
+              summary: 'All slots of executor local have been busy for half an hour while operators wait'
+              description: The fleet is full, or operators hang without a time limit.
+              runbook_url: docs/operations/runbooks/CeleriacNoFreeSlots.md

@@ -88,12 +88,18 @@ export interface DelayedRoute {
 export function delayedRoute(delayMs: number, routingKey: string, prefix = ''): DelayedRoute | null {
   const seconds = Math.min(maxDelayS, Math.floor((delayMs + earlyMs) / 1_000))
   if (!(seconds >= 1)) return null
-  const digits = seconds.toString(2).padStart(levels, '0')
+  const binary = seconds.toString(2)
+  const digits = binary.padStart(levels, '0')
   return {
-    exchange: levelName(prefix, topLevel),
+    // The levels above the highest 1 would only pass the message on, each after matching all 28 digits.
+    exchange: levelName(prefix, binary.length - 1),
     routingKey: `${digits.split('').join('.')}.${undelayedRoutingKey(routingKey)}`,
   }
 }
+
+/** Tells whether a message to this exchange waits before it is delivered. */
+export const isDelayLevel = (exchange: string, prefix = ''): boolean =>
+  exchange !== '' && exchange === levelName(prefix, Number(exchange.slice(exchange.lastIndexOf('_') + 1)))
 
 /** Some versions of Celery put a new prefix in front of the old one with each retry. */
 const delayDigits = new RegExp(`^(?:(?:[01]\\.){${levels}})+`)

@@ -1,4 +1,12 @@
-import { AppError, partitionCount, type BindingSpec, type ExchangeSpec, type QueueSpec } from '@celeriac/core'
+import {
+  AppError,
+  maxPartitionCount,
+  partitionCount,
+  type BindingSpec,
+  type Declaration,
+  type ExchangeSpec,
+  type QueueSpec,
+} from '@celeriac/core'
 
 export type { BindingSpec, ExchangeSpec, ExchangeType, QueueSpec } from '@celeriac/core'
 
@@ -17,8 +25,12 @@ export interface Topology {
   readonly executors: readonly string[]
   /** Operators may run on these executors, which excludes `predict` because it takes calls. */
   readonly operatorExecutors: readonly string[]
-  /** Names the event queue of an engine partition (0 … partitionCount − 1). Throws INTERNAL_ERROR outside of that. */
+  /** Names the event queue of an engine partition (0 … maxPartitionCount − 1). Throws INTERNAL_ERROR outside of that. */
   eventQueue(partition: number): string
+  /** Returns null if the name is not that of an event queue. */
+  partitionOfQueue(queue: string): number | null
+  /** What a partition needs. `queues` and `bindings` hold this only for the partitions that every installation has. */
+  partitionDeclaration(partition: number): Declaration
   /** The engine consumes this queue of messages that no other consumer could handle. */
   readonly undelivered: string
   /** Malformed messages are parked in this queue, which nobody consumes. */
@@ -77,10 +89,22 @@ export function buildTopology({ prefix = '', executors = [] }: TopologyOptions =
     modelExchange: named('celeriac.models'),
   }
   const { celeryQueue, undelivered, deadLetter, deadLetterExchange, answerExchange } = names
-  const eventQueues = Array.from({ length: partitionCount }, (_, partition) =>
+  const eventQueues = Array.from({ length: maxPartitionCount }, (_, partition) =>
     named(`celeriac.events.${partition}`),
   )
   const toUndelivered = { exchange: deadLetterExchange, routingKey: undelivered }
+  const fixedEventQueues = eventQueues.slice(0, partitionCount)
+  const eventQueueSpec = (name: string): QueueSpec => ({
+    name,
+    type: 'quorum',
+    deadLetter: toUndelivered,
+    isSingleActiveConsumer: true,
+  })
+  const answerBinding = (queue: string): Topology['bindings'][number] => ({
+    exchange: answerExchange,
+    queue,
+    routingKey: queue,
+  })
 
   const topology: Topology = {
     ...names,
@@ -107,17 +131,12 @@ export function buildTopology({ prefix = '', executors = [] }: TopologyOptions =
         deadLetter: toUndelivered,
       })),
       { name: named('celeriac.predict'), type: 'classic', maxLength: predictMaxLength },
-      ...eventQueues.map((name) => ({
-        name,
-        type: 'quorum' as const,
-        deadLetter: toUndelivered,
-        isSingleActiveConsumer: true,
-      })),
+      ...fixedEventQueues.map(eventQueueSpec),
     ],
     bindings: [
       { exchange: deadLetterExchange, queue: undelivered, routingKey: undelivered },
       { exchange: celeryQueue, queue: celeryQueue, routingKey: celeryQueue },
-      ...eventQueues.map((queue) => ({ exchange: answerExchange, queue, routingKey: queue })),
+      ...fixedEventQueues.map(answerBinding),
     ],
     executors: allExecutors,
     operatorExecutors: ['local', 'dc', ...ownExecutors],
@@ -133,6 +152,11 @@ export function buildTopology({ prefix = '', executors = [] }: TopologyOptions =
       const queue = eventQueues[partition]
       if (queue !== undefined) return queue
       throw new AppError('INTERNAL_ERROR', 'there is no such partition', { details: { partition } })
+    },
+    partitionOfQueue: (queue) => (eventQueues.includes(queue) ? eventQueues.indexOf(queue) : null),
+    partitionDeclaration(partition) {
+      const queue = topology.eventQueue(partition)
+      return { queues: [eventQueueSpec(queue)], bindings: [answerBinding(queue)] }
     },
   }
   refuseUnusableNames(ownExecutors, topology)
@@ -155,6 +179,21 @@ function refuseUnusableNames(ownExecutors: readonly string[], { prefix, queues, 
     },
   })
 }
+
+/**
+ * All workers consume this queue, so that a question which any of them can answer reaches only one. It goes with its last
+ * consumer, or by its expiry if the broker restarts and no worker returns.
+ */
+export const anyWorkerQueue = ({ prefix }: Pick<Topology, 'prefix'>): QueueSpec => ({
+  name: `${prefix}celeriac.any-worker.pidbox`,
+  type: 'classic',
+  isAutoDelete: true,
+  expiresMs: 10_000,
+})
+
+/** Names the private queue through which a worker is assigned operators. */
+export const workerQueue = ({ prefix }: Topology, worker: string): string =>
+  `${prefix}celeriac.worker.${worker}`
 
 /** A queue that every service asserts cannot be deleted. */
 export const fixedQueue = (queue: string): AppError =>

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { createLogger } from '@celeriac/runtime'
 import type { Broker, BrokerState, Delivery, OutgoingMessage } from '@celeriac/core'
 import { message, text, useAmqpBench } from './amqp-fixture.ts'
 
@@ -161,6 +162,20 @@ test('a silent peer is noticed by its missing heartbeat', async () => {
   proxy.resume()
   await broker.opened()
   expect(await broker.publish([message(rabbit.topology.celeryQueue, 'a')])).toEqual(['confirmed'])
+})
+
+test('the publishing connection, which beats slowly, is renewed as soon as the other finds the link dead', async () => {
+  const { proxy, connect } = use()
+  const lost: string[] = []
+  const write = (line: string): void => void (line.includes('broker connection lost') && lost.push(line))
+  const logger = createLogger({ service: 'worker', level: 'warn', destination: { write } })
+  const broker = await connect({ heartbeatS: 1, stopGraceMs: 50, logger })
+  lost.length = 0
+  proxy.pause()
+  await expect.poll(() => lost.length, patient).toBeGreaterThanOrEqual(2)
+  expect(lost.filter((line) => line.includes('Heartbeat timeout')).length).toBeLessThan(lost.length)
+  proxy.resume()
+  await broker.opened()
 })
 
 test('private queues come back under their names, with their consumers', async () => {

@@ -4,6 +4,7 @@ import {
   delayedDeliveryBinding,
   delayedDeliveryTopology,
   delayedRoute,
+  isDelayLevel,
   queueArguments,
   undelayedRoutingKey,
 } from '@celeriac/broker'
@@ -45,12 +46,18 @@ test('the topology is that of kombu: names, arguments and bindings', () => {
   })
 })
 
-test('five seconds are written in binary in front of the key', () => {
+test('five seconds are written in binary in front of the key, and enter at the level of their highest digit', () => {
   expect(delayedRoute(5_000, 'jobs')).toEqual({
-    exchange: 'celery_delayed_27',
+    exchange: 'celery_delayed_2',
     routingKey: `${'0.'.repeat(25)}1.0.1.jobs`,
   })
-  expect(delayedRoute(5_000, 'jobs', 'p.')!.exchange).toBe('p.celery_delayed_27')
+  expect(delayedRoute(5_000, 'jobs', 'p.')!.exchange).toBe('p.celery_delayed_2')
+})
+
+test('the levels of an installation are told from all other exchanges', () => {
+  const levels = delayedDeliveryTopology({ prefix: 'p.' }).queues!.map(({ name }) => name)
+  const others = ['', 'jobs_2', 'celery_delayed_2', 'p.celery_delayed_', 'p.celery_delayed_delivery']
+  expect([...levels, ...others].filter((name) => isDelayLevel(name, 'p.'))).toEqual(levels)
 })
 
 test.each([
@@ -89,9 +96,9 @@ test('the real key comes out again, also where prefixes have piled up, and nothi
 test('a message passes exactly the levels of its digits and takes as long as they say', () => {
   const { queues, bindings } = delayedDeliveryTopology()
   fc.assert(
-    fc.property(fc.integer({ min: 1, max: 2 ** 28 - 1 }), (seconds) => {
-      const { routingKey } = delayedRoute(seconds * 1_000, 'jobs')!
-      let exchange = 'celery_delayed_27'
+    fc.property(fc.integer({ min: 1, max: 2 ** 28 - 1 }), fc.boolean(), (seconds, isFromCelery) => {
+      const { routingKey, exchange: entrance } = delayedRoute(seconds * 1_000, 'jobs')!
+      let exchange = isFromCelery ? 'celery_delayed_27' : entrance
       let waitedMs = 0
       while (exchange !== 'celery_delayed_delivery') {
         const matching = bindings!.filter(
@@ -109,7 +116,7 @@ test('a message passes exactly the levels of its digits and takes as long as the
       }
       expect(waitedMs).toBe(seconds * 1_000)
     }),
-    { numRuns: 20 },
+    { numRuns: 40 },
   )
 })
 

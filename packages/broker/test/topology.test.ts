@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { buildTopology, queueArguments } from '@celeriac/broker'
-import { partitionCount } from '@celeriac/core'
+import { maxPartitionCount, partitionCount } from '@celeriac/core'
 
 const declared = (prefix?: string) => {
   const topology = buildTopology(prefix === undefined ? {} : { prefix })
@@ -123,6 +123,6 @@ test('an executor or partition that does not exist is refused', () => {
       details: { executor: 'gpu', executors: ['local', 'dc', 'predict'] },
     }),
   )
-  for (const partition of [-1, partitionCount, 0.5])
+  for (const partition of [-1, maxPartitionCount, 0.5])
     expect(() => topology.eventQueue(partition)).toThrow(expect.objectContaining({ code: 'INTERNAL_ERROR' }))
 })

@@ -1,6 +1,7 @@
 export {
   decodeControlMessage,
   encodeControlReply,
+  encodeHeartbeatRequest,
   encodeRevoke,
   type ControlMessage,
 } from '@celeriac/celery/protocol'
@@ -18,6 +19,7 @@ export {
   type PlainTaskSender,
 } from './messages/plain-task.ts'
 export { maxReturnedCharacters } from './messages/plain-task-result.ts'
+export * from './messages/pool-report.ts'
 export * from './messages/result-message.ts'
 export { type ResultEvent, type TaskEvent, taskProgressSchema } from './messages/result-meta.ts'
 export * from './messages/run-changes.ts'
@@ -29,9 +31,12 @@ export { portCoercions } from './dag-document/checks/port-fit.ts'
 export { columnsAfter } from './dag-document/columns/column-trail.ts'
 export { type OperatorTrails, readTrails } from './dag-document/columns/read-trails.ts'
 export { dagNameFault } from './dag-document/dag-name.ts'
+export { bindParameters, bindPlan, type BindingFault } from './parameters/bind-parameters.ts'
+export { runTimes, timetableOf, type Timetable } from './schedule/run-times.ts'
 export { datasetUsesOf, type DatasetUse } from './dag-document/dataset-ids.ts'
 export { dumpDagDocument } from './dag-document/dump-dag-document.ts'
 export { parseDurationMs } from './dag-document/duration.ts'
+export { deadlineRule, parseDeadlineMs } from './dag-document/read-notify.ts'
 export { type DagLimits, defaultDagLimits } from './dag-document/limits.ts'
 export {
   type DagDocument,
@@ -67,3 +72,5 @@ export type { DocumentSchedule, ScheduleSettingsInput } from './schedule/documen
 export { dueTimesOf } from './schedule/due-times.ts'
 export { catchUpKinds, scheduleDefaults } from './schedule/schedule-settings.ts'
 export { scheduleSpecSchema, storedScheduleSpecSchema, type ScheduleSpec } from './schedule/schedule-spec.ts'
+export * from './messages/placement.ts'
+export * from './quantities.ts'

@@ -19,6 +19,7 @@ import { newOperatorTask, type OperatorTask, type Run, type RunHead } from './ru
 import { RunDraft } from './run-draft.ts'
 import { isFinalRunState, isFinalTaskState, isInFlightTaskState } from './states.ts'
 import { staleness, type IgnoredWhy } from './staleness.ts'
+import { countedAs } from './trigger-rules.ts'
 import { wakeOfTask } from './wake.ts'
 import { onLeaseExpired, onReturned } from './worker-loss.ts'
 
@@ -61,12 +62,17 @@ export function applyAdvance(run: Run, result: Extract<Advance, { kind: 'applied
   for (const task of result.tasks) {
     const before = run.tasks[task.ordinal]
     if (before === undefined) continue
-    const opened = Number(isFinalTaskState(before.state)) - Number(isFinalTaskState(task.state))
+    const from = countedAs(before.state)
+    const to = countedAs(task.state)
     run.tasks[task.ordinal] = task
-    if (opened === 0) continue
-    run.unfinished += opened
-    for (const down of run.plan.operators[task.ordinal]?.downstream ?? [])
-      run.waitingFor[down] = (run.waitingFor[down] ?? 0) + opened
+    if (from === to) continue
+    run.unfinished += Number(to === 'open') - Number(from === 'open')
+    for (const down of run.plan.operators[task.ordinal]?.downstream ?? []) {
+      const counts = run.upstreamCounts[down]
+      if (counts === undefined) continue
+      counts[from] -= 1
+      counts[to] += 1
+    }
   }
   run.head = result.head
 }
@@ -121,9 +127,7 @@ function decideAttempt(draft: RunDraft, event: AttemptEvent, ctx: AdvanceContext
 function onRunCreated(draft: RunDraft): IgnoredWhy | null {
   if (draft.head.state !== 'queued') return 'duplicate'
   draft.startRun()
-  for (const operator of draft.plan.operators) {
-    if (operator.upstream.length === 0) draft.makeReady(draft.task(operator.ordinal))
-  }
+  for (const operator of draft.plan.operators) draft.decideTask(operator.ordinal)
   return null
 }
 
@@ -184,7 +188,12 @@ function onRerunRequested(
   while (pile.length > 0) {
     const ordinal = pile.pop()
     if (ordinal === undefined || chosen.has(ordinal)) continue
+    // What a partial run left out, a deployment for example, runs only when it is named.
+    if (ordinal !== from && draft.task(ordinal).result?.reuse?.kind === 'left_out') continue
     chosen.add(ordinal)
+    // A condition is evaluated anew, because what it read may have been run again since.
+    const { guard } = draft.operator(ordinal)
+    if (guard !== undefined) chosen.add(guard)
     if (!(only && from !== 'failed')) pile.push(...draft.operator(ordinal).downstream)
   }
   if (chosen.size === 0) return 'nothing_to_do'

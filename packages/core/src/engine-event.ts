@@ -45,7 +45,7 @@ export type EngineEvent =
       readonly worker: string | null
     }
   /**
-   * The task message may never have been sent, or is gone with a broker that does not outlive its process: the same
+   * The task message may never have been sent, or the broker has lost it or its result. In each of these cases the same
    * attempt is sent again. `from`: the state that it was judged by. A task that has left it since is with a worker, and
    * maybe held by a lease alone: sent again, it would lose that lease to a message that its worker drops as a duplicate.
    */

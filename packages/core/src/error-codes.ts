@@ -28,6 +28,7 @@ export const errorCodes = {
   VALIDATION_CONTENT_TYPE: code(415, false, 'The content type is not one that this route accepts.'),
   VALIDATION_DATASET_MALFORMED: code(422, false, 'The data set file cannot be read as what it claims to be.'),
   VALIDATION_DATASET_MISSING: code(422, false, 'The DAG names a data set that does not exist.'),
+  VALIDATION_PARAMETERS_INVALID: code(422, false, 'The values do not fit the parameters of the DAG.'),
   VALIDATION_TRAINING_INVALID: code(
     422,
     false,
@@ -63,7 +64,9 @@ export const errorCodes = {
   NOT_FOUND_TASK: code(404, false, 'No such task.'),
   NOT_FOUND_IRIS: code(404, false, 'No such row of the iris table.'),
   NOT_FOUND_SCHEDULE: code(404, false, 'No such schedule.'),
+  NOT_FOUND_POOL: code(404, false, 'No scheduling pool of this name is defined.'),
   NOT_FOUND_USER: code(404, false, 'No such user.'),
+  NOT_FOUND_NOTIFICATION: code(404, false, 'No such notification, or no such target.'),
   NOT_FOUND_TOKEN: code(404, false, 'No such token, or it belongs to somebody else.'),
   CONFLICT_USER_EXISTS: code(409, false, 'A user of this name exists.'),
   CONFLICT_DAG_CHANGED: code(
@@ -82,8 +85,14 @@ export const errorCodes = {
     false,
     'The schedule is part of a DAG document; register a new version of the document to change it.',
   ),
+  CONFLICT_OUTPUTS_UNAVAILABLE: code(409, false, 'A partial run needs outputs that no earlier run can give.'),
   CONFLICT_RUN_FINISHED: code(409, false, 'The run is already in a final state.'),
   CONFLICT_RUN_ACTIVE: code(409, false, 'The run is not finished yet; cancel it or wait.'),
+  CONFLICT_OLDER_SCHEDULERS: code(
+    409,
+    false,
+    'Schedulers of an older release are running; upgrade or stop them first.',
+  ),
   CONFLICT_TASK_ACTIVE: code(409, true, 'The task has not ended yet; ask again later.'),
   CONFLICT_TASK_PLAIN: code(
     409,

@@ -1,5 +1,10 @@
 import type { JsonObject, JsonValue } from './json.ts'
+import type { PoolChoice } from './pool-choice.ts'
+import type { Resources } from './placement/resources.ts'
+import type { NotificationRules } from './notification.ts'
 import type { RetryPolicy } from './retry-policy.ts'
+import type { Parameter, ParameterType, Reference } from './run-context.ts'
+import type { Template } from './template.ts'
 import type { TriggerRule } from './trigger-rules.ts'
 
 /** An edge as its target sees it: output `fromPort` of operator `from` feeds input `port`. */
@@ -21,8 +26,17 @@ export interface PlainTask {
 /** The executor of operators that are plain tasks: workers of other systems too, so no queue of ours. */
 export const plainTaskExecutor = 'celery'
 
+/** What the `when` of an operator reads. It is evaluated by an operator of its own, which the guarded one follows. */
+export interface PlanCondition {
+  readonly references: readonly (Reference & { readonly type: ParameterType })[]
+  /** The operators whose metrics it names. */
+  readonly sources: readonly number[]
+  /** Its names without an operator in front, each of which may be a metric of any upstream operator. */
+  readonly words: readonly string[]
+}
+
 /** An operator of a DAG version, resolved: defaults filled in, executor chosen, neighbours by ordinal. */
-export interface PlanOperator {
+export interface PlanOperator extends PoolChoice {
   /** Position in `operator_list`, from 0; identifies the operator inside its DAG version. */
   readonly ordinal: number
   readonly id: string
@@ -33,8 +47,18 @@ export interface PlanOperator {
   readonly executor: string
   /** Present when an operator of the executor `dc` names its compute platform. */
   readonly platform?: string
+  /** Present when the operator asks its worker for resources or labels. */
+  readonly resources?: Resources
   readonly params: JsonObject
+  /** Present when params or arguments refer to values of the run; `resolvedOperator` fills them in. */
+  readonly templates?: readonly Template[]
+  /** Present when it has a `when`: the ordinal of the operator that evaluates it. */
+  readonly guard?: number
+  /** Present when it evaluates the `when` of the one operator downstream of it. */
+  readonly condition?: PlanCondition
   readonly inputs: readonly PlanInput[]
+  /** Present when the operator may take the outputs of an equal earlier one. */
+  readonly cache?: true
   /** Distinct upstream and downstream operators, ascending. */
   readonly upstream: readonly number[]
   readonly downstream: readonly number[]
@@ -48,6 +72,12 @@ export interface PlanOperator {
 }
 
 /** A DAG version, compiled: what the engine needs and nothing else. Stored beside the document, immutable. */
-export interface DagPlan {
+export interface DagPlan extends PoolChoice {
+  /** Present when its runs need a context, even if it declares no parameter. */
+  readonly parameters?: readonly Parameter[]
+  /** The values that the document's own schedule gives them. */
+  readonly scheduleValues?: JsonObject
+  /** Present when the document says who is told of its runs. */
+  readonly notify?: NotificationRules
   readonly operators: readonly PlanOperator[]
 }

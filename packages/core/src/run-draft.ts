@@ -11,7 +11,7 @@ import {
   type OperatorTaskState,
   type RunState,
 } from './states.ts'
-import { decideTrigger } from './trigger-rules.ts'
+import { countedAs, decideByCounts, type UpstreamCounts } from './trigger-rules.ts'
 
 /**
  * The working copy of one `advance`: changed tasks overlay the run, which itself stays untouched. Every change of
@@ -27,7 +27,7 @@ export class RunDraft {
   readonly #run: Run
   readonly #ctx: AdvanceContext
   readonly #changed = new Map<number, OperatorTask>()
-  readonly #waitingFor = new Map<number, number>()
+  readonly #upstreamCounts = new Map<number, UpstreamCounts>()
   readonly #undecided: number[] = []
   #unfinished: number
 
@@ -55,19 +55,25 @@ export class RunDraft {
     return [...this.#changed.values()]
   }
 
-  /** Replaces a task without a look at its state; keeps the counts of unfinished tasks. */
+  /** Replaces a task without a look at its state; keeps the counts of states. */
   put(task: OperatorTask): void {
-    const before = this.task(task.ordinal)
-    const opened = Number(isFinalTaskState(before.state)) - Number(isFinalTaskState(task.state))
+    const from = countedAs(this.task(task.ordinal).state)
+    const to = countedAs(task.state)
     this.#changed.set(task.ordinal, task)
-    if (opened === 0) return
-    this.#unfinished += opened
-    for (const down of this.operator(task.ordinal).downstream)
-      this.#waitingFor.set(down, this.#waiting(down) + opened)
+    if (from === to) return
+    this.#unfinished += Number(to === 'open') - Number(from === 'open')
+    for (const down of this.operator(task.ordinal).downstream) {
+      const counts = { ...this.#countsOf(down) }
+      counts[from] -= 1
+      counts[to] += 1
+      this.#upstreamCounts.set(down, counts)
+    }
   }
 
-  #waiting(ordinal: number): number {
-    return this.#waitingFor.get(ordinal) ?? this.#run.waitingFor[ordinal] ?? 0
+  #countsOf(ordinal: number): Readonly<UpstreamCounts> {
+    const counts = this.#upstreamCounts.get(ordinal) ?? this.#run.upstreamCounts[ordinal]
+    if (counts === undefined) throw new RangeError(`no operator task ${ordinal} in the run`)
+    return counts
   }
 
   move(task: OperatorTask, change: Partial<OperatorTask> & { readonly state: OperatorTaskState }): void {
@@ -113,11 +119,7 @@ export class RunDraft {
       startedAt = task.startedAt,
     } = outcome
     this.move(task, { state, result, error, worker, startedAt, finishedAt: this.#ctx.now, retryAt: null })
-    for (const down of this.operator(task.ordinal).downstream) {
-      // A success can decide only one_success before the last upstream is final: spares wide joins a scan per success.
-      const isOpen = state === 'succeeded' && this.#waiting(down) > 0
-      if (!isOpen || this.operator(down).triggerRule === 'one_success') this.#undecided.push(down)
-    }
+    for (const down of this.operator(task.ordinal).downstream) this.#undecided.push(down)
   }
 
   /** Keeps what the task's current attempt was, before it is overwritten. */
@@ -131,13 +133,7 @@ export class RunDraft {
   decideTask(ordinal: number): void {
     const task = this.task(ordinal)
     if (task.state !== 'pending') return
-    const { upstream, triggerRule } = this.operator(ordinal)
-    switch (
-      decideTrigger(
-        triggerRule,
-        upstream.map((up) => this.task(up).state),
-      )
-    ) {
+    switch (decideByCounts(this.operator(ordinal).triggerRule, this.#countsOf(ordinal))) {
       case 'wait':
         return
       case 'run':
@@ -181,10 +177,7 @@ export class RunDraft {
   }
 
   #outcome(): 'succeeded' | 'failed' {
-    const failed = this.plan.operators.some(({ ordinal }) => {
-      const { state } = this.task(ordinal)
-      return state === 'failed' || state === 'upstream_failed' || state === 'cancelled'
-    })
+    const failed = this.plan.operators.some(({ ordinal }) => countedAs(this.task(ordinal).state) === 'failed')
     return failed ? 'failed' : 'succeeded'
   }
 

@@ -1,7 +1,11 @@
 import type { ErrorCode } from './error-codes.ts'
 import type { Instant, JsonObject, JsonValue } from './json.ts'
 import type { DagPlan } from './plan.ts'
+import type { PoolChoice } from './pool-choice.ts'
+import type { RunContext } from './run-context.ts'
+import type { Reuse, RunSelection } from './reuse.ts'
 import { isFinalTaskState, type OperatorTaskState, type RunState } from './states.ts'
+import { countStates, type UpstreamCounts } from './trigger-rules.ts'
 
 /** Why an attempt ended badly, as users see it. */
 export interface TaskFailure {
@@ -12,10 +16,17 @@ export interface TaskFailure {
   readonly details?: JsonObject
 }
 
+/** Where a worker is. */
+export type Site = { readonly worker: string; readonly host: string; readonly zone: string | null }
+
+/** A copy of an artifact on the disk of a host. It is a hint: the copy may be gone, and the store has the original. */
+export type HeldCopy = Site & { readonly bytes: number }
+
 export interface ArtifactRef {
   readonly type: 'Table' | 'Model' | 'Transform' | 'Report' | 'Deployment'
   readonly uri: string
   readonly rows?: number
+  readonly held?: HeldCopy
 }
 
 /** What a plain task returned. */
@@ -36,6 +47,8 @@ export interface TaskResult {
   readonly deployment?: JsonObject
   /** Present when the operator chose to be skipped. */
   readonly skipped?: string
+  /** Present when the operator uses the cache, or a partial run did not run it. */
+  readonly reuse?: Reuse
   /** Present when the operator is a plain task. */
   readonly returned?: ReturnedValue
 }
@@ -86,12 +99,22 @@ export interface OperatorTask {
   readonly progress: TaskProgress | null
 }
 
+/** An operator task that is final from the moment at which its partial run is created. */
+export interface SettledTask extends Pick<OperatorTask, 'ordinal' | 'attempt'> {
+  readonly state: 'succeeded' | 'skipped'
+  readonly result: TaskResult
+}
+
 /** The head of a run: all but its operator tasks. */
-export interface RunHead {
+export interface RunHead extends PoolChoice {
   readonly id: string
   readonly dagId: string
   readonly dagVersion: number
+  /** Present when the run is partial or was asked not to use the cache. */
+  readonly selection?: RunSelection
   readonly partition: number
+  /** The HTTP request that submitted the run, for the logs. */
+  readonly requestId?: string
   readonly state: RunState
   /** Grows by one with each stored change of the head; also tells clients that a cancel or rerun was taken up. */
   readonly version: number
@@ -100,6 +123,8 @@ export interface RunHead {
   readonly finishedAt: Instant | null
   /** When running attempts are given up although they did not report their end; set exactly in `cancelling`. */
   readonly cancelDeadlineAt: Instant | null
+  /** Present when the run has a due time, or its document has parameters. */
+  readonly context?: RunContext
   /** Data set id → where and how to read it; pinned when the run was created. */
   readonly datasets: Readonly<Record<string, JsonValue>>
 }
@@ -111,22 +136,19 @@ export interface Run {
   readonly tasks: OperatorTask[]
   /** Number of tasks that are not final yet; derived, kept by `applyAdvance`. */
   unfinished: number
-  /** Per ordinal, how many direct upstream operators are not final yet; derived, kept by `applyAdvance`. */
-  readonly waitingFor: number[]
+  /** Per ordinal, how many direct upstream operators are in each kind of state; derived, kept by `applyAdvance`. */
+  readonly upstreamCounts: UpstreamCounts[]
 }
 
 /** A run in memory, from its stored parts. */
 export function assembleRun(head: RunHead, plan: DagPlan, tasks: readonly OperatorTask[]): Run {
-  const isOpen = (ordinal: number): boolean => {
-    const task = tasks[ordinal]
-    return task !== undefined && !isFinalTaskState(task.state)
-  }
+  const stateOf = (ordinal: number): OperatorTaskState => tasks[ordinal]?.state ?? 'pending'
   return {
     head,
     plan,
     tasks: [...tasks],
     unfinished: tasks.filter((task) => !isFinalTaskState(task.state)).length,
-    waitingFor: plan.operators.map((operator) => operator.upstream.filter(isOpen).length),
+    upstreamCounts: plan.operators.map((operator) => countStates(operator.upstream.map(stateOf))),
   }
 }
 

@@ -11,6 +11,8 @@ export interface DagTarget {
   readonly dag: string
   /** Null: the newest at the time of the firing. */
   readonly version: number | null
+  /** Values for the parameters of the document. */
+  readonly parameters?: JsonObject
 }
 
 /** A plain Celery task. */

@@ -40,7 +40,7 @@ export const inFlightOperatorTaskStates = ['ready', 'queued', 'running'] as cons
 /**
  * Allowed transitions of an operator task. Results may overtake the publisher confirm or the STARTED message,
  * so every in-flight state may go straight to an outcome. Final → `pending` happens on rerun only; in flight → `ready`
- * when a broker that does not outlive the process lost the message, or when a worker was lost that held the attempt by
+ * when the broker lost its message or its result, or when a worker was lost that held the attempt by
  * its lease alone; `running` → `queued` when a worker was lost whose delivery the broker hands to another.
  */
 export const operatorTaskTransitions: Readonly<Record<OperatorTaskState, readonly OperatorTaskState[]>> = {

@@ -21,9 +21,14 @@ function expectConsistent(harness: RunHarness): void {
     expect(task.finishedAt !== null).toBe(isFinalTaskState(task.state))
     expect(task.retryAt !== null).toBe(task.state === 'retry_wait')
     const { upstream } = run.plan.operators[task.ordinal]!
-    expect(run.waitingFor[task.ordinal]).toBe(
-      upstream.filter((up) => !isFinalTaskState(run.tasks[up]!.state)).length,
-    )
+    const count = (...states: string[]): number =>
+      upstream.filter((up) => states.includes(run.tasks[up]!.state)).length
+    expect(run.upstreamCounts[task.ordinal]).toEqual({
+      open: upstream.filter((up) => !isFinalTaskState(run.tasks[up]!.state)).length,
+      succeeded: count('succeeded'),
+      failed: count('failed', 'upstream_failed', 'cancelled'),
+      skipped: count('skipped'),
+    })
   }
 }
 

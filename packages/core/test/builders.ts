@@ -33,6 +33,9 @@ export function aPlan(specs: readonly OperatorSpec[]): DagPlan {
   const upstreamOf = specs.map(({ after = [] }) =>
     after.map((id) => ordinalOf.get(id)!).toSorted((a, b) => a - b),
   )
+  const downstreamOf = specs.map(() => new Set<number>())
+  for (const [ordinal, upstream] of upstreamOf.entries())
+    for (const from of upstream) downstreamOf[from]?.add(ordinal)
   const operators = specs.map((spec, ordinal): PlanOperator => ({
     ordinal,
     id: spec.id,
@@ -41,7 +44,7 @@ export function aPlan(specs: readonly OperatorSpec[]): DagPlan {
     params: {},
     inputs: upstreamOf[ordinal]!.map((from, port) => ({ port, from, fromPort: 0 })),
     upstream: upstreamOf[ordinal]!,
-    downstream: specs.flatMap((_, other) => (upstreamOf[other]!.includes(ordinal) ? [other] : [])),
+    downstream: [...downstreamOf[ordinal]!],
     triggerRule: spec.rule ?? 'all_success',
     retry: { ...defaultRetryPolicy, jitter: false, ...spec.retry },
     timeoutMs: spec.timeoutMs ?? null,

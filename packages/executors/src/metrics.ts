@@ -1,4 +1,5 @@
 import type { MetricsRegistry, MetricTable } from '@celeriac/runtime'
+import type { Keeper } from './local/kept-memory.ts'
 import type { PoolCounts, ReplacementReason } from './local/python-pool.ts'
 
 const replacementReasons = [
@@ -28,8 +29,20 @@ export const executorMetricTable = {
   restarts: {
     type: 'counter',
     name: 'executor_process_restarts_total',
-    help: 'Python processes that were replaced. recycled: had its share of attempts; killed: its attempt was stopped or left it unsound; died: by itself or its operator; start_failed: was never ready.',
+    help: 'Python processes that were replaced. recycled: had its share of attempts or of memory; killed: its attempt was stopped or left it unsound; died: by itself or its operator; start_failed: was never ready.',
     labels: { executor: poolNames, reason: replacementReasons },
+  },
+  leaked: {
+    type: 'gauge',
+    name: 'executor_leaked_bytes',
+    help: 'The most memory that an algorithm has left behind in one live Python process, its first attempt there not counted.',
+    labels: { executor: poolNames, algorithm: 'open' },
+  },
+  outgrown: {
+    type: 'counter',
+    name: 'executor_memory_renewals_total',
+    help: 'Python processes that were replaced for their memory, by the algorithm that had left most of it behind.',
+    labels: { executor: poolNames, algorithm: 'open' },
   },
 } as const satisfies MetricTable
 
@@ -43,6 +56,8 @@ export interface ExecutorCounts extends PoolCounts {
 export interface ExecutorMeter {
   set(counts: ExecutorCounts): void
   replaced(why: ReplacementReason): void
+  outgrown(algorithm: string): void
+  leaking(keepers: readonly Keeper[]): void
 }
 
 export function executorMeter(registry: MetricsRegistry, executor: string): ExecutorMeter {
@@ -51,6 +66,7 @@ export function executorMeter(registry: MetricsRegistry, executor: string): Exec
     metrics.processes.labels({ executor, state }),
   )
   const waiting = metrics.waiting.labels({ executor })
+  const leaked = new Map<string, number>()
   return {
     set: (counts) => {
       starting?.set(counts.starting)
@@ -59,5 +75,14 @@ export function executorMeter(registry: MetricsRegistry, executor: string): Exec
       waiting.set(counts.waiting)
     },
     replaced: (reason) => metrics.restarts.inc({ executor, reason }),
+    outgrown: (algorithm) => metrics.outgrown.inc({ executor, algorithm }),
+    leaking: (keepers) => {
+      // The gauge is shared with other executors, so it cannot be reset.
+      for (const algorithm of leaked.keys()) metrics.leaked.remove({ executor, algorithm })
+      leaked.clear()
+      for (const { algorithm, bytes } of keepers)
+        leaked.set(algorithm, Math.max(bytes, leaked.get(algorithm) ?? 0))
+      for (const [algorithm, bytes] of leaked) metrics.leaked.set({ executor, algorithm }, bytes)
+    },
   }
 }

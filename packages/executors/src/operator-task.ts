@@ -11,5 +11,8 @@ export const operatorTaskOf = (attempt: OperatorAttempt): JsonObject => ({
   output_prefix: attempt.outputPrefix,
   artifact_root: attempt.artifactRoot,
   datasets: attempt.datasets,
+  ...(attempt.context !== undefined && { context: attempt.context }),
+  ...(attempt.cache && { cache: attempt.cache }),
+  ...(attempt.grant && { grant: { milli_cpu: attempt.grant.milliCpu, gpus: attempt.grant.gpus } }),
   ...(attempt.spark === undefined ? {} : { spark: attempt.spark }),
 })

@@ -80,7 +80,13 @@ def test_manifests_are_printed_as_one_json_list(capsys: pytest.CaptureFixture) -
     assert shown == registry.manifests()
     assert main(["manifests", "--all"]) == 0
     hidden = [manifest for manifest in json.loads(capsys.readouterr().out) if manifest not in shown]
-    assert [manifest["algo_name"].rpartition("_")[2] for manifest in hidden] == ["import", "crash", "fail", "sleep"]
+    assert [manifest["algo_name"].rpartition("_")[2] for manifest in hidden] == [
+        "condition",
+        "import",
+        "crash",
+        "fail",
+        "sleep",
+    ]
 
 
 @pytest.fixture

@@ -48,13 +48,13 @@ const defaultIntervalMs = 2_000
 
 /** Watches the free space of one disk. */
 export class DiskGuard {
-  readonly #options: DiskGuardOptions
+  readonly options: DiskGuardOptions
   readonly #readFree: (path: string) => Promise<number>
   #state: DiskState = { isFull: false }
   readonly #loop = new Loop()
 
   constructor(options: DiskGuardOptions) {
-    this.#options = options
+    this.options = options
     this.#readFree = options.readFree ?? freeBytesAt
   }
 
@@ -64,7 +64,7 @@ export class DiskGuard {
 
   /** Resolves after the first reading. */
   async start(): Promise<void> {
-    const { minFreeBytes, clock, intervalMs = defaultIntervalMs } = this.#options
+    const { minFreeBytes, clock, intervalMs = defaultIntervalMs } = this.options
     if (minFreeBytes <= 0) return
     await this.check()
     // Each reading waits for the last one, so a file system that hangs is asked only once.
@@ -77,7 +77,7 @@ export class DiskGuard {
 
   /** Reads the free space once, and never rejects. */
   async check(): Promise<DiskState> {
-    const { path, minFreeBytes, onChange } = this.#options
+    const { path, minFreeBytes, onChange } = this.options
     const before = this.#state
     try {
       this.#state = judgeDisk(before, await this.#readFree(path), minFreeBytes)

@@ -1,3 +1,4 @@
+import { messageOf } from '@celeriac/core'
 import type { Logger } from './logger.ts'
 
 /**
@@ -6,8 +7,12 @@ import type { Logger } from './logger.ts'
  * Services start one after the other and stop in reverse, so a service may rely on those before it. The first SIGTERM
  * or SIGINT stops them in good order (each finishes or hands back its work); the second one aborts, and so does the first
  * SIGQUIT: services with an `abort` are told to drop their work, and nobody waits any longer. A start that fails stops what has started.
+ * SIGHUP stops in good order too, but never counts towards an abort: systemd sends it along with SIGTERM to end a session.
  * `stop` is idempotent: every caller awaits the same stop.
  */
+
+/** Whoever signals a program and all its children, one by one, is expected to be through within this time. */
+export const stopNoticeMs = 1_000
 
 export interface Service {
   /** For the log. */
@@ -65,8 +70,8 @@ export async function startServices(
 
 /** What `runServices` needs of a process; tests pass an EventEmitter. */
 export interface SignalSource {
-  on(event: 'SIGTERM' | 'SIGINT' | 'SIGQUIT', listener: () => void): unknown
-  off(event: 'SIGTERM' | 'SIGINT' | 'SIGQUIT', listener: () => void): unknown
+  on(event: 'SIGTERM' | 'SIGINT' | 'SIGQUIT' | 'SIGHUP', listener: () => void): unknown
+  off(event: 'SIGTERM' | 'SIGINT' | 'SIGQUIT' | 'SIGHUP', listener: () => void): unknown
 }
 
 export interface RunServicesOptions {
@@ -86,19 +91,18 @@ export async function runServices(
 ): Promise<'stopped' | 'aborted'> {
   const first = new AbortController()
   const second = new AbortController()
-  const onSignal = (): void => {
-    if (!first.signal.aborted) {
-      logger.info('stopping; a second signal aborts')
-      first.abort()
-    } else if (!second.signal.aborted) {
-      logger.warn('aborting')
-      second.abort()
-    }
+  const onStop = (): void => {
+    if (!first.signal.aborted) logger.info('stopping; a second signal aborts')
+    first.abort()
   }
   const onQuit = (): void => {
+    if (!second.signal.aborted) logger.warn('aborting')
     first.abort()
-    onSignal()
+    second.abort()
   }
+  let requests = 0
+  const onSignal = (): void => (++requests === 1 ? onStop() : onQuit())
+  signals.on('SIGHUP', onStop)
   signals.on('SIGTERM', onSignal)
   signals.on('SIGINT', onSignal)
   signals.on('SIGQUIT', onQuit)
@@ -111,10 +115,12 @@ export async function runServices(
     if (outcome === 'aborted') await running.abort()
     return outcome
   } catch (error) {
-    // Told to end while starting: that is a stop, not a fault.
-    if (first.signal.aborted && error === first.signal.reason) return 'stopped'
-    throw error
+    if (!first.signal.aborted) throw error
+    // A start that was told to end is no fault. The same signal may have ended a child that was just starting.
+    if (error !== first.signal.reason) logger.warn({ reason: messageOf(error) }, 'the start was cut short')
+    return 'stopped'
   } finally {
+    signals.off('SIGHUP', onStop)
     signals.off('SIGTERM', onSignal)
     signals.off('SIGINT', onSignal)
     signals.off('SIGQUIT', onQuit)

@@ -77,7 +77,7 @@ test('a service that cannot stop does not keep the others running', async () => 
   expect(events.slice(2)).toEqual(['stop broker', 'stop store'])
 })
 
-test.each(['SIGTERM', 'SIGINT'] as const)('the first %s stops in good order', async (signal) => {
+test.each(['SIGTERM', 'SIGINT', 'SIGHUP'] as const)('the first %s stops in good order', async (signal) => {
   const { events, signals, service, logger } = setup()
   const onStarted = vi.fn()
   const outcome = runServices([service('store'), service('api')], { logger, signals, onStarted })
@@ -96,6 +96,22 @@ test('a second signal aborts a stop that hangs', async () => {
   signals.emit('SIGTERM')
   await expect(outcome).resolves.toBe('aborted')
   expect(events).toContain('abort worker')
+})
+
+test.each([
+  ['SIGTERM', 'SIGHUP'],
+  ['SIGHUP', 'SIGTERM'],
+])('%s and %s together are one request to stop', async (...both) => {
+  const { signals, service, logger } = setup()
+  const onStarted = (): void => both.forEach((signal) => signals.emit(signal))
+  await expect(runServices([service('worker')], { logger, signals, onStarted })).resolves.toBe('stopped')
+})
+
+test('a start that fails after the signal to stop is a stop', async () => {
+  const { signals, service, logger } = setup()
+  const outcome = runServices([service('worker', { fails: true })], { logger, signals })
+  signals.emit('SIGTERM')
+  await expect(outcome).resolves.toBe('stopped')
 })
 
 test('SIGQUIT aborts at once', async () => {

@@ -186,6 +186,12 @@ describe('the configuration file', () => {
     expect(await readConfigFile(join(directory, 'good.json'))).toEqual({ http_port: 1 })
   })
 
+  test('a file that is not JSON is not quoted', async () => {
+    await writeFile(join(directory, 'bare.json'), '{"api_token": hidden}')
+    const details = { problems: [{ message: expect.not.stringContaining('hidden') }] }
+    await expect(readConfigFile(join(directory, 'bare.json'))).rejects.toMatchObject({ details })
+  })
+
   test.each([
     ['missing.json', null],
     ['list.json', '[1]'],

@@ -119,7 +119,7 @@ export {
   type RevokeCommandOptions,
 } from './control/control-client.ts'
 export type { ControlTarget } from './control/control-message.ts'
-export type { Replies, RequestOptions } from './control/control-requests.ts'
+export { ControlRequests, type Replies, type RequestOptions } from './control/control-requests.ts'
 export * from './control/inspect-replies.ts'
 export type { Inspect } from './control/inspect.ts'
 export {

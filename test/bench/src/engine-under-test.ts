@@ -5,12 +5,13 @@ import { buildTopology, createAmqpBroker, type Topology } from '@celeriac/broker
 import { encodeEngineMessage } from '@celeriac/contracts'
 import { defaultRetryPolicy, partitionOf, type Broker, type DagPlan, type Store } from '@celeriac/core'
 import { artifactLayout, createMetrics, newId, silentLogger, systemClock } from '@celeriac/runtime'
-import { createEngineMetrics, Engine } from '@celeriac/scheduler'
+import { createEngineMetrics, Engine, type EngineDeps } from '@celeriac/scheduler'
 import { createPgStore, migrate } from '@celeriac/store'
 
 /** An engine on RabbitMQ and a database of its own, made for one measurement. */
 export interface EngineUnderTest {
   readonly engine: Engine
+  readonly deps: EngineDeps
   readonly broker: Broker
   readonly store: Store
   readonly topology: Topology
@@ -50,6 +51,7 @@ export async function startEngineUnderTest(options: {
   readonly amqpUrl: string
   readonly databaseUrl: string
   readonly artifactUrl: string
+  readonly poolSources?: EngineDeps['poolSources']
 }): Promise<EngineUnderTest> {
   const name = `bench_${randomBytes(4).toString('hex')}`
   const admin = new pg.Client({ connectionString: options.databaseUrl })
@@ -64,9 +66,9 @@ export async function startEngineUnderTest(options: {
   const broker = createAmqpBroker({ url: options.amqpUrl, topology, name, logger: silentLogger() })
   await broker.start()
   const finished = new Map<string, string>()
-  let onFinished = (): void => {}
+  const waiters = new Set<() => void>()
   const metrics = createEngineMetrics(createMetrics({ processMetrics: false }))
-  const engine = new Engine({
+  const deps: EngineDeps = {
     store,
     broker,
     topology,
@@ -79,17 +81,20 @@ export async function startEngineUnderTest(options: {
       runFinished: (head, acceptedAt) => {
         metrics.runFinished(head, acceptedAt)
         finished.set(head.id, head.state)
-        onFinished()
+        for (const waiter of waiters) waiter()
       },
     },
     name,
     random: Math.random,
-  })
+    ...(options.poolSources && { poolSources: options.poolSources }),
+  }
+  const engine = new Engine(deps)
   await engine.start()
   while (engine.partitions.length < 8) await new Promise((resolve) => setTimeout(resolve, 20))
 
   return {
     engine,
+    deps,
     broker,
     store,
     topology,
@@ -115,9 +120,13 @@ export async function startEngineUnderTest(options: {
         ids.push(head.id)
       }
       const allFinished = new Promise<void>((resolve) => {
-        onFinished = () => {
-          if (ids.every((id) => finished.has(id))) resolve()
+        const waiter = (): void => {
+          if (!ids.every((id) => finished.has(id))) return
+          waiters.delete(waiter)
+          resolve()
         }
+        waiters.add(waiter)
+        waiter()
       })
       const startedAt = performance.now()
       await broker.publish(

@@ -82,7 +82,7 @@ export async function startInterop({
   readonly queues?: readonly string[]
 }): Promise<Interop> {
   const redis = await useTestRedis()
-  const names = await ownNames(further)
+  const names = await ownNames(['urgent', ...further])
   const { prefix } = names
   // Celery 5.2 knows no prefix of keys: `npm run test:interop:celery52` has a Redis of its own.
   const keyPrefix = process.env['CELERIAC_TEST_BARE_KEYS'] === undefined ? redis.keyPrefix : ''

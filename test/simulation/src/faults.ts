@@ -77,6 +77,10 @@ export class Faults {
       case 'clock_jump':
         machine.skewMs += random.pick([-20_000, -3_000, 3_000, 20_000]) * random.next()
         return
+      case 'message_loss':
+        return this.#world.messageLoss.begin(random.pick([100, 1_000, 4_000]) * random.next())
+      case 'repartition':
+        return this.#world.repartition(random.pick([1, 3, 9, 12]))
       case 'stop':
         return machine.stop(random.pick([100, 3_000]))
     }

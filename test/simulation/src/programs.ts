@@ -1,6 +1,6 @@
 /** The real programs: a scheduler's engine and a worker, put together as their composition roots do. */
 import type { Topology } from '@celeriac/broker'
-import type { Store } from '@celeriac/core'
+import type { Pool, Store } from '@celeriac/core'
 import { artifactLayout, createMetrics, type Logger } from '@celeriac/runtime'
 import { createTaskWorker } from '@celeriac/tasks'
 import type { EngineMetrics } from '../../../apps/scheduler/src/engine/metrics.ts'
@@ -30,6 +30,7 @@ const registry = createMetrics({ processMetrics: false })
 export function createScheduler(
   parts: ProgramParts & {
     readonly store: Store
+    readonly pools: ReadonlyMap<string, Pool>
     readonly metrics: EngineMetrics
     readonly random: () => number
   },
@@ -42,6 +43,7 @@ export function createScheduler(
     artifacts: artifactLayout('file:///artifacts'),
     metrics,
     random,
+    poolSources: { defined: () => parts.pools, slots: () => workers.counts().slots },
     workers,
   })
   const undelivered = new UndeliveredConsumer(deps)

@@ -1,4 +1,5 @@
 import type {
+  ArtifactRef,
   AttemptHandle,
   AttemptListener,
   AttemptOutcome,
@@ -8,6 +9,7 @@ import type {
 } from '@celeriac/core'
 import type { Execution, Executions } from './executions.ts'
 import { Random } from './random.ts'
+import { cachedExecution } from './reuse.ts'
 import type { SimProcess } from './sim-process.ts'
 
 /** How long a cancelled attempt takes to end: most end at once, some must be killed. */
@@ -28,6 +30,7 @@ export interface ScriptedExecutorOptions {
   readonly seed: number
   readonly now: () => number
   readonly poisonChance: number
+  readonly held: () => Pick<ArtifactRef, 'held'>
   /** An attempt kills the process that it runs in. */
   readonly onPoisoned: () => void
 }
@@ -70,6 +73,7 @@ export class ScriptedExecutor implements Executor {
     const { process, executions, now, onPoisoned } = this.#options
     const script = this.#script(`${runId}/${operatorId}/${number}`)
     const execution = executions.begin(attempt, process.name, now())
+    const cached = cachedExecution(execution, executions.all)
     listener.onStarted()
     if (script.isPoison) process.after(5, 'poison', onPoisoned)
     if (script.progresses)
@@ -83,8 +87,13 @@ export class ScriptedExecutor implements Executor {
         this.#running.delete(attemptId)
         resolve(outcome)
       }
-      process.after(script.durationMs, 'execution', () => {
-        const [how, outcome] = endOf(script.end, execution)
+      process.after(cached ? 1 : script.durationMs, 'execution', () => {
+        const [how, outcome] = endOf(
+          cached ? 'succeeded' : script.end,
+          execution,
+          this.#options.held(),
+          cached,
+        )
         end(how, outcome)
       })
       if (timeLimitS !== null)
@@ -116,11 +125,17 @@ export class ScriptedExecutor implements Executor {
   }
 }
 
-function endOf(end: Script['end'], { number, attempt }: Execution): [Execution['end'], AttemptOutcome] {
+function endOf(
+  end: Script['end'],
+  { number, attempt }: Execution,
+  held: Pick<ArtifactRef, 'held'>,
+  cached?: Execution,
+): [Execution['end'], AttemptOutcome] {
   const result = {
-    outputs: { '0': { type: 'Table', uri: `${attempt.outputPrefix}/${number}` } },
+    outputs: { '0': { type: 'Table', uri: `${attempt.outputPrefix}/${number}`, ...held } },
     metrics: { execution: number },
     compat: [],
+    ...(cached && { reuse: { kind: 'hit' as const, run: cached.attempt.runId } }),
   } as const
   switch (end) {
     case 'succeeded':

@@ -22,6 +22,8 @@ export interface ServerMood {
   readonly rejectChance: () => number
   readonly repeatChance: () => number
   readonly lossChance: () => number
+  /** Whether it confirms the message and then loses it. */
+  readonly swallows?: (message: OutgoingMessage) => boolean
   /** Until when it takes no messages. */
   readonly blockedUntil: () => number
 }
@@ -126,6 +128,7 @@ export class SimPublisher {
     const isBroadcast = message.exchange !== ''
     if (!isBroadcast && random.chance(mood.rejectChance())) return 'rejected'
     if (isBroadcast && message.mandatory === false && random.chance(mood.lossChance())) return 'confirmed'
+    if (mood.swallows?.(message) === true) return 'confirmed'
     const times = !isBroadcast && random.chance(mood.repeatChance()) ? 2 : 1
     let outcome: PublishOutcome = 'unknown'
     for (let time = 0; time < times; time++) {

@@ -1,6 +1,8 @@
 import { isFinalRunState } from '@celeriac/core'
 import { Faults } from './faults.ts'
 import type { Violation } from './invariants/violation.ts'
+import { withReuse } from './reuse.ts'
+import { intoPools } from './pools.ts'
 import { Users } from './users.ts'
 import { drawWorkload } from './workload.ts'
 import { World } from './world.ts'
@@ -30,9 +32,13 @@ const aftermathMs = 25_000
 export async function simulateSeed(seed: number, { story }: SeedOptions = {}): Promise<SeedResult> {
   const world = new World(seed, story ?? (() => {}), story !== undefined)
   const { loop, watch, weather, database, executions } = world
-  const users = new Users(world, drawWorkload(seed))
+  const users = new Users(
+    world,
+    world.sites.withDemands(intoPools(withReuse(drawWorkload(seed), seed), seed)),
+  )
   const faults = new Faults(world)
   world.tell(() => `weather ${JSON.stringify({ ...weather, faults: [...weather.faults] })}`)
+  for (const pool of world.pools.values()) world.tell(() => `pool ${JSON.stringify(pool)}`)
   for (const machine of world.machines) machine.start(world.random.between(0, 500))
   users.start()
   faults.start()

@@ -1,5 +1,6 @@
-import { encodeEngineMessage, type EngineMessage } from '@celeriac/contracts'
-import { isFinalRunState, partitionOf, type RunRecord, type Store } from '@celeriac/core'
+import { isFinalRunState, type RunRecord, type Store } from '@celeriac/core'
+import { runMessage, type RunEvent } from '../../../apps/scheduler/src/runs/run-message.ts'
+import { sequelOf } from './reuse.ts'
 import { SimProcess } from './sim-process.ts'
 import type { PlannedRun, Workload } from './workload.ts'
 import type { World } from './world.ts'
@@ -46,6 +47,7 @@ export class Users {
     await this.#sleep(planned.atMs)
     await this.#insist(() => this.#submit(planned, runId))
     if (planned.isAnnounced) await this.#tell({ event: 'run.created', run_id: runId })
+    if (planned.sequel !== undefined) void this.#follow(runId, planned.sequel)
     if (planned.cancelAtMs !== null) {
       await this.#sleep(planned.cancelAtMs)
       await this.#insist(() => this.#cancel(runId))
@@ -61,6 +63,18 @@ export class Users {
     await this.#store.createRun({ id: runId, dagId, dagVersion: 1, datasets: {}, idempotencyKey: runId })
     this.#world.tell(() => `users submit ${runId}: ${describe(plan)}`)
     return true
+  }
+
+  async #follow(runId: string, { afterMs, selection }: NonNullable<PlannedRun['sequel']>): Promise<void> {
+    this.#open++
+    await this.#sleep(afterMs)
+    await this.#insist(async () => {
+      const source = await this.#store.findRun(runId)
+      if (source !== null) await this.#store.createRun(sequelOf(source, selection))
+      return source !== null
+    })
+    this.#world.tell(() => `users follow ${runId} with ${JSON.stringify(selection)}`)
+    this.#open--
   }
 
   async #cancel(runId: string): Promise<boolean> {
@@ -89,9 +103,10 @@ export class Users {
     this.#world.tell(() => `users rerun ${runId} from ${from}`)
   }
 
-  async #tell(message: EngineMessage & { readonly run_id: string }): Promise<boolean> {
-    const queue = this.#world.topology.eventQueue(partitionOf(message.run_id))
-    const [outcome] = await this.#broker.publish([encodeEngineMessage(message, queue)])
+  async #tell(message: RunEvent): Promise<boolean> {
+    const { database, topology } = this.#world
+    const partition = database.runs.get(message.run_id)?.head.partition ?? -1
+    const [outcome] = await this.#broker.publish([runMessage(message, partition, topology)])
     return outcome === 'confirmed'
   }
 

@@ -21,7 +21,14 @@ export const faultKinds = [
   /** Told to stop; a new one takes its place. */
   'stop',
 ] as const
-export type FaultKind = (typeof faultKinds)[number]
+/** A seed has each of these beside its other faults, or not. */
+const rareFaultKinds = [
+  /** For a while the broker loses tasks, results, announcements and marks that it has confirmed. */
+  'message_loss',
+  /** The number of partitions is changed. */
+  'repartition',
+] as const
+export type FaultKind = (typeof faultKinds)[number] | (typeof rareFaultKinds)[number]
 
 export interface Slowness {
   readonly chance: number
@@ -76,7 +83,7 @@ export function drawWeather(random: Random): Weather {
     : faultKinds.filter(() => random.chance(0.6))
   const faults = new Map(kinds.map((kind): [FaultKind, number] => [kind, random.between(0.2, 1)]))
   const isRough = random.chance(0.3)
-  return {
+  const weather = {
     networkMs: random.pick([0.3, 1, 5, 20]),
     storeMs: random.pick([0.5, 2, 10, 40]),
     slowness: { chance: random.pick([0, 0.01, 0.05]), ms: random.pick([50, 300, 800]) },
@@ -90,6 +97,8 @@ export function drawWeather(random: Random): Weather {
     broadcastLossChance: isRough ? 0.1 : 0,
     poisonChance: random.pick([0, 0, 0.05]),
   }
+  for (const kind of rareFaultKinds) if (random.chance(0.15)) faults.set(kind, random.between(0.5, 2))
+  return weather
 }
 
 /** How long a frame or a query takes. */

@@ -1,4 +1,4 @@
-import { triggerRules, type DagPlan, type PlanOperator, type TriggerRule } from '@celeriac/core'
+import type { DagPlan, PlanOperator, RunSelection, TriggerRule } from '@celeriac/core'
 import fc from 'fast-check'
 
 /** What a seed has the platform do: DAGs to run, and what users then ask for. */
@@ -13,6 +13,8 @@ export interface PlannedRun {
   /** False: whoever submitted it died before it told the engine. */
   readonly isAnnounced: boolean
   readonly cancelAtMs: number | null
+  /** A partial run that is submitted this long after it, and takes its outputs. */
+  readonly sequel?: { readonly afterMs: number; readonly selection: RunSelection }
   /** Asked for once the run is final. */
   readonly rerun: {
     /** 'failed', or an operator's id. */ readonly from: string
@@ -30,7 +32,8 @@ interface OperatorDraft {
 
 const anOperator: fc.Arbitrary<OperatorDraft> = fc.record({
   links: fc.array(fc.nat({ max: 100 }), { maxLength: 3 }),
-  rule: fc.constantFrom(...triggerRules),
+  // The seeds of the planted bugs depend on this list.
+  rule: fc.constantFrom<TriggerRule>('all_success', 'all_done', 'one_success', 'none_failed'),
   retries: fc.constantFrom(0, 0, 1, 2),
   jitter: fc.boolean(),
   timeoutMs: fc.constantFrom(null, null, null, 1_500, 6_000),

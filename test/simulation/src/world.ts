@@ -1,17 +1,20 @@
 /** All that one seed is made of: servers, machines, the network between them, and the watch over it. */
 import { buildTopology, createMemoryServer, type Topology } from '@celeriac/broker'
-import type { Store } from '@celeriac/core'
+import type { Pool, Store } from '@celeriac/core'
 import type { EngineMetrics } from '../../../apps/scheduler/src/engine/metrics.ts'
 import { EventLoop } from './event-loop.ts'
 import { Executions } from './executions.ts'
 import { Watch } from './invariants/watch.ts'
 import { frameLatency, Machine } from './machine.ts'
+import { drawPools, watchPoolLimits } from './pools.ts'
+import { MessageLoss } from './message-loss.ts'
 import { createScheduler, createWorker } from './programs.ts'
 import { Random } from './random.ts'
 import { ScriptedExecutor } from './scripted-executor.ts'
 import { SimBroker } from './sim-broker.ts'
 import type { Network } from './sim-connection.ts'
 import { epochMs, type SimProcess } from './sim-process.ts'
+import { Sites } from './sites.ts'
 import { MemoryDatabase } from './store/memory-database.ts'
 import { createSimStore } from './store/sim-store.ts'
 import { simLogger } from './sim-logger.ts'
@@ -25,10 +28,13 @@ export class World {
   readonly seed: number
   readonly random: Random
   readonly weather: Weather
+  readonly pools: ReadonlyMap<string, Pool>
+  readonly sites: Sites
   readonly loop: EventLoop
   readonly database: MemoryDatabase
   readonly executions = new Executions()
   readonly watch: Watch
+  readonly messageLoss: MessageLoss
   readonly schedulers: readonly Machine[]
   readonly workers: readonly Machine[]
   readonly topology = topology
@@ -45,6 +51,8 @@ export class World {
     this.seed = seed
     this.random = new Random(seed, 1)
     this.weather = drawWeather(new Random(seed, 2))
+    this.pools = drawPools(seed)
+    this.sites = new Sites(seed)
     this.loop = new EventLoop(this.random)
     this.isFaulty = this.weather.faultyMs > 0
     this.tell = isTold ? (what) => story(this.loop.now, what()) : () => {}
@@ -66,7 +74,13 @@ export class World {
       isCalm: !this.isFaulty,
       tell: this.tell,
     })
-    this.executions.onBegin = (execution) => this.watch.onExecution(execution)
+    this.messageLoss = new MessageLoss(this.#network, topology, this.watch)
+    this.executions.onBegin = (execution) => {
+      this.watch.onExecution(execution)
+      watchPoolLimits(this)
+      if (this.sites.isOvercommitted(execution.process, this.executions.running()))
+        this.watch.fail('never_overcommitted', `${execution.process} runs more than it has declared`)
+    }
     const machines = (
       name: string,
       count: number,
@@ -89,6 +103,12 @@ export class World {
 
   get machines(): readonly Machine[] {
     return [...this.schedulers, ...this.workers]
+  }
+
+  /** Only the database is changed, so the schedulers have to make the queues, as they do on a new broker. */
+  repartition(count: number): void {
+    this.tell(() => `new runs are spread over ${count} partitions`)
+    this.database.setPartitionCount(count)
   }
 
   /** Where everything stands, for whoever reads the story. */
@@ -116,6 +136,7 @@ export class World {
         repeatChance: chance('repeatChance'),
         lossChance: chance('broadcastLossChance'),
         blockedUntil: () => this.blockedUntil,
+        swallows: (message) => this.messageLoss.swallows(message),
       },
     })
   }
@@ -141,6 +162,7 @@ export class World {
       topology,
       logger: simLogger(process, this),
       store: this.storeFor(process, machine),
+      pools: this.pools,
       metrics: this.#metrics(process),
       random: () => this.random.next(),
     })
@@ -153,6 +175,7 @@ export class World {
     settings: { readonly keepsName: boolean } & FleetSettings,
   ): Parts {
     const { keepsName, ...rest } = settings
+    const nodeName = `${keepsName ? machine.name : process.name}@sim`
     const broker = this.connect(process)
     const program = createWorker({
       process,
@@ -164,10 +187,11 @@ export class World {
         executions: this.executions,
         seed: this.seed,
         now: () => this.loop.now,
+        held: () => this.sites.heldBy(machine.name, nodeName),
         poisonChance: this.weather.poisonChance,
         onPoisoned: () => machine.crash(this.random.between(50, 300)),
       }),
-      settings: { ...rest, nodeName: `${keepsName ? machine.name : process.name}@sim` },
+      settings: { ...rest, nodeName, ...this.sites.placementOf(machine.name) },
     })
     return { broker, program }
   }

@@ -19,8 +19,8 @@ test('a few dozen seeds violate nothing', async () => {
 })
 
 test('a planted bug makes a seed fail, and its story ends with the violation and how to see it again', async () => {
-  const story = await simulate('--mutations', '--only', 'publish-before-commit', '--seed', '2', '--trace')
-  expect(story.stdout).toContain('seed 2: stored_before_sent violated')
+  const story = await simulate('--mutations', '--only', 'publish-before-commit', '--seed', '4', '--trace')
+  expect(story.stdout).toContain('seed 4: stored_before_sent violated')
   expect(story.stdout).toContain('weather')
 })
 

@@ -3,6 +3,7 @@ import {
   dagSchema,
   dagVersionPageSchema,
   registeredDagSchema,
+  runPlanSchema,
   submittedRunSchema,
   type DagSummaryView,
   type DagView,
@@ -12,20 +13,26 @@ import { aboutFile } from '../cli-fault.ts'
 import { connect } from '../client/connect.ts'
 import type { Io } from '../io.ts'
 import { localTime } from '../output/duration.ts'
+import { planTable } from '../output/plan-table.ts'
 import { problemLines } from '../output/problem-lines.ts'
 import { documentScheduleLine } from '../output/schedule-tables.ts'
 import { renderTable } from '../output/table.ts'
 import { withPage, type PageFlags } from './page-options.ts'
+import { paramOption, type ParamFlags } from './param-option.ts'
+import { poolOption, priorityOption } from './pool-options.ts'
 import { readInput } from './read-input.ts'
+import { selectionOf, withSelection, type SelectionFlags } from './selection-options.ts'
 import { showSubmittedRun, wholeNumber } from './runs.ts'
 
 interface VersionFlags extends RemoteFlags {
   readonly version?: number
 }
 
-interface RunFlags extends VersionFlags {
+interface RunFlags extends VersionFlags, ParamFlags, SelectionFlags {
   readonly watch?: boolean
   readonly idempotencyKey?: string
+  readonly pool?: string
+  readonly priority?: number
 }
 
 const dagArgument = ['<dag>', 'name or id of the DAG'] as const
@@ -108,17 +115,26 @@ export const dagCommands: AddCommands = (program, cli) => {
       },
     )
 
-  withServer(dags.command('run'))
+  withSelection(withServer(dags.command('run')))
     .description('run a registered DAG')
     .argument(...dagArgument)
     .option('--version <number>', 'an earlier version (default: the newest)', wholeNumber)
     .option('-w, --watch', 'follow the run to its end; exit code 1 when it does not succeed')
+    .addOption(paramOption())
+    .addOption(poolOption())
+    .addOption(priorityOption())
     .option('--idempotency-key <key>', 'makes a repeated submission safe')
     .action(async (name: string, flags: RunFlags) => {
       const client = await connect(flags)
+      const body = { version: flags.version, parameters: flags.param, ...(await selectionOf(client, flags)) }
+      if (flags.plan === true) {
+        const plan = await client.post(`${pathOf(name)}/run-plans`, runPlanSchema, { body })
+        printResult(io, flags, plan, () => planTable(plan, io))
+        return
+      }
       const submitted = await client.post(`${pathOf(name)}/runs`, submittedRunSchema, {
         idempotencyKey: flags.idempotencyKey,
-        body: flags.version === undefined ? {} : { version: flags.version },
+        body: { ...body, pool: flags.pool, priority: flags.priority },
       })
       await showSubmittedRun(client, submitted, cli, flags)
     })

@@ -2,7 +2,11 @@ import { queueListSchema, workerListSchema, type WorkerView } from '@celeriac/co
 import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { localTime } from '../output/duration.ts'
+import { legible } from '../output/legible.ts'
 import { renderTable } from '../output/table.ts'
+
+const pauseNotice = ({ name, paused }: WorkerView): readonly string[] =>
+  paused === undefined ? [] : ['', `${legible(name)} takes no operators:`, `  ${legible(paused)}`]
 
 export const fleetCommands: AddCommands = (program, { io }) => {
   withServer(program.command('workers'))
@@ -25,7 +29,7 @@ export const fleetCommands: AddCommands = (program, { io }) => {
         list.items,
         io,
       )
-      printResult(io, flags, list, () => table || 'no workers')
+      printResult(io, flags, list, () => [table || 'no workers', ...list.items.flatMap(pauseNotice)])
     })
 
   withServer(program.command('queues'))

@@ -61,6 +61,8 @@ function* previewLines(preview: RetentionPreviewView): Generator<string> {
   yield `results     ${preview.task_results} of plain tasks have expired`
   yield `audit log   ${keptText(policy.audit_s)}: ${preview.audit_entries} entries to delete`
   yield `models      ${keptText(policy.model_versions_s)}: ${preview.model_versions} archived versions to delete`
+  if (preview.dag_versions !== undefined)
+    yield `documents   ${keptText(policy.runs_s)}: ${preview.dag_versions} versions without runs to delete`
   const files = `${sizeText(preview.bytes)} in the files of ${preview.measured_runs} runs`
   yield `files       ${files}${preview.files_waiting > 0 ? `; of ${preview.files_waiting} runs from earlier passes` : ''}`
 }
@@ -79,5 +81,7 @@ const removedLine = ({ removed }: RetentionView): string =>
     ? 'nothing was deleted'
     : `deleted: ${removed.runs} runs, logs of ${removed.logs} and artifacts of ${removed.artifacts} others, ` +
       `${removed.task_results} results, ${removed.audit_entries} entries of the audit log, ` +
+      (removed.dag_versions ? `${removed.dag_versions} versions of documents, ` : '') +
+      (removed.uploads ? `${removed.uploads} unused uploads, ` : '') +
       `${removed.model_versions} archived versions of models; files of ${removed.files} runs` +
       (removed.files_failed > 0 ? `, and not those of ${removed.files_failed}` : '')

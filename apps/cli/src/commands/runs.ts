@@ -1,6 +1,7 @@
 import {
   runPageSchema,
   runSchema,
+  runPlanSchema,
   submittedRunSchema,
   type RunView,
   type SubmittedRunView,
@@ -13,16 +14,22 @@ import { connect } from '../client/connect.ts'
 import { runArgument, runIdOf } from '../client/run-reference.ts'
 import { aboutFile } from '../cli-fault.ts'
 import { metricsTable } from '../output/metrics-table.ts'
+import { planTable } from '../output/plan-table.ts'
 import { problemLines } from '../output/problem-lines.ts'
-import { failureLines, operatorTable, runHeadline, runListTable } from '../output/run-table.ts'
+import { contextLines, failureLines, operatorTable, runHeadline, runListTable } from '../output/run-table.ts'
 import { documentScheduleLine } from '../output/schedule-tables.ts'
 import { followRun } from '../watch/watch-run.ts'
+import { paramOption, type ParamFlags } from './param-option.ts'
+import { poolOption, priorityOption } from './pool-options.ts'
 import { readInput } from './read-input.ts'
+import { selectionOf, withSelection, type SelectionFlags } from './selection-options.ts'
 
-interface RunFlags extends RemoteFlags {
+interface RunFlags extends RemoteFlags, ParamFlags, SelectionFlags {
   readonly watch?: boolean
   readonly name?: string
   readonly idempotencyKey?: string
+  readonly pool?: string
+  readonly priority?: number
 }
 
 interface ListFlags extends RemoteFlags {
@@ -43,21 +50,34 @@ export const wholeNumber = (text: string): number => {
 
 export const runCommands: AddCommands = (program, cli) => {
   const { io } = cli
-  withServer(program.command('run'))
+  withSelection(withServer(program.command('run')))
     .description('submit a DAG document and run it')
     .argument('<file>', 'YAML or JSON document; - is standard input')
     .option('-w, --watch', 'follow the run to its end; exit code 1 when it does not succeed')
+    .addOption(paramOption())
     .option('--name <name>', "name of the DAG (default: the document's own)")
+    .addOption(poolOption())
+    .addOption(priorityOption())
     .option('--idempotency-key <key>', 'makes a repeated submission safe')
     .action(async (file: string, flags: RunFlags) => {
       const client = await connect(flags)
-      const data = await readInput(file)
+      const content = { type: 'application/yaml', data: await readInput(file) }
+      const parameters = flags.param && JSON.stringify(flags.param)
+      const query = { name: flags.name, parameters, ...(await selectionOf(client, flags)) }
+      if (flags.plan === true) {
+        const plan = await aboutFile(
+          file,
+          client.post('/api/v1/run-plans', runPlanSchema, { query, content }),
+        )
+        printResult(io, flags, plan, () => planTable(plan, io))
+        return
+      }
       const submitted = await aboutFile(
         file,
         client.post('/api/v1/runs', submittedRunSchema, {
-          query: { name: flags.name },
+          query: { ...query, pool: flags.pool, priority: flags.priority },
           idempotencyKey: flags.idempotencyKey,
-          content: { type: 'application/yaml', data },
+          content,
         }),
       )
       if (flags.json !== true) {
@@ -134,6 +154,7 @@ export async function follow(
 
 function printRun(run: RunView, cli: Cli): void {
   cli.io.out(runHeadline(run, Date.now(), cli.io))
+  for (const line of contextLines(run)) cli.io.out(line)
   cli.io.out(operatorTable(run, Date.now(), cli.io))
   printEnd(run, cli)
 }

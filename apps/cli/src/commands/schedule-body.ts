@@ -1,10 +1,11 @@
 import type { z } from 'zod'
 import type { putScheduleBodySchema } from '@celeriac/contracts'
 import { usageFault } from '../cli-fault.ts'
+import type { ParamFlags } from './param-option.ts'
 import { jsonOption } from './read-input.ts'
 
 /** Options of `schedules add`. What they mean is for the server to check; here only which of them go together. */
-export interface AddFlags {
+export interface AddFlags extends ParamFlags {
   readonly cron?: string
   readonly timezone?: string
   readonly every?: string
@@ -39,7 +40,7 @@ export function scheduleBody(flags: AddFlags): Body {
   } as Body
 }
 
-function whenOf({ cron, timezone, every, solar, at }: AddFlags): object {
+export function whenOf({ cron, timezone, every, solar, at }: AddFlags): object {
   const [when, ...others] = [
     cron === undefined ? [] : [{ cron, timezone }],
     every === undefined ? [] : [{ every }],
@@ -59,9 +60,11 @@ function placeOf(at: string | undefined): { latitude: number; longitude: number 
   throw usageFault('--solar needs --at with degrees north and east, such as --at 52.5,13.4')
 }
 
-function targetOf({ dag, dagVersion, task, args, kwargs, queue, expires }: AddFlags): object {
+function targetOf({ dag, dagVersion, task, args, kwargs, queue, expires, param }: AddFlags): object {
   if ((dag === undefined) === (task === undefined))
     throw usageFault('name what to start with --dag or --task')
+  if (dag === undefined && param !== undefined)
+    throw usageFault('--param belongs to --dag; a task takes --kwargs')
   if (dag === undefined)
     return {
       task,
@@ -72,5 +75,5 @@ function targetOf({ dag, dagVersion, task, args, kwargs, queue, expires }: AddFl
     }
   for (const [name, value] of Object.entries({ args, kwargs, queue, expires }))
     if (value !== undefined) throw usageFault(`--${name} belongs to --task`)
-  return { dag, version: dagVersion }
+  return { dag, version: dagVersion, parameters: param }
 }

@@ -12,6 +12,7 @@ import { printJson, printResult, withServer, type AddCommands, type Cli, type Re
 import { connect } from '../client/connect.ts'
 import { firingTable, scheduleLines, scheduleTable, zoneOf } from '../output/schedule-tables.ts'
 import { withPage, type PageFlags } from './page-options.ts'
+import { paramOption } from './param-option.ts'
 import { wholeNumber } from './runs.ts'
 import { scheduleBody, type AddFlags } from './schedule-body.ts'
 
@@ -101,6 +102,7 @@ function addCommand(command: Command, cli: Cli): void {
     .option('--at <north,east>', 'of --solar: degrees, such as 52.5,13.4')
     .option('--dag <dag>', 'run this DAG, by id or name')
     .option('--dag-version <number>', 'of --dag (default: the newest at the time)', wholeNumber)
+    .addOption(paramOption())
     .option('--task <name>', 'send this Celery task')
     .option('--args <json>', 'of --task: a list')
     .option('--kwargs <json>', 'of --task: an object')

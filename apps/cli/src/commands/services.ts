@@ -1,4 +1,11 @@
-import { createMetrics, createSteadyClock, runServices, type Logger, type Service } from '@celeriac/runtime'
+import {
+  createMetrics,
+  createSteadyClock,
+  runServices,
+  writeJsonOnly,
+  type Logger,
+  type Service,
+} from '@celeriac/runtime'
 import type { AdminToken } from '@celeriac/scheduler'
 import { schedulerConfigSchema } from '@celeriac/scheduler/config'
 import type { MigrationStatus } from '@celeriac/store'
@@ -32,6 +39,7 @@ export const serviceCommands: AddCommands = (program, cli) => {
     .description('run everything in this process: API, engine, worker, and unless named, database and broker')
     .action(async (flags: Flags) => {
       const { config, warnings } = await readSettings(standaloneConfigSchema, flags)
+      if (flags['json'] === true) writeJsonOnly('standalone')
       const logger = processLogger('standalone', config.logLevel)
       for (const warning of warnings) logger.warn({ warning }, 'configuration')
       await preparePython(config.python, io)
@@ -56,6 +64,7 @@ export const serviceCommands: AddCommands = (program, cli) => {
     .description('run an API and engine on RabbitMQ and PostgreSQL; as many as you like')
     .action(async (flags: Flags) => {
       const { config, warnings, printable } = await readSettings(schedulerConfigSchema, flags)
+      writeJsonOnly('scheduler')
       const logger = processLogger('scheduler', config.logLevel)
       for (const warning of warnings) logger.warn({ warning }, 'configuration')
       logger.info({ config: printable }, 'scheduler is starting')
@@ -96,7 +105,7 @@ export const serviceCommands: AddCommands = (program, cli) => {
           printJsonLine(io, readyReport('scheduler', { url, tokenFile: token.file }))
           return
         }
-        io.out(`scheduler is ready at ${url}`)
+        io.out(`scheduler is ready at ${url} (celeriac ${cliVersion})`)
         printToken(token, io)
       })
     })
@@ -107,6 +116,7 @@ export const serviceCommands: AddCommands = (program, cli) => {
     )
     .action(async (flags: Flags) => {
       const { config, warnings, printable } = await readSettings(workerConfigSchema, flags)
+      writeJsonOnly('worker')
       const logger = processLogger('worker', config.logLevel)
       for (const warning of warnings) logger.warn({ warning }, 'configuration')
       logger.info({ config: printable }, 'worker is starting')

@@ -4,6 +4,7 @@ import { controlCommand } from './control.ts'
 import { eventsCommand } from './events.ts'
 import { inspectCommand } from './inspect.ts'
 import { parkedCommands } from './parked.ts'
+import { partitionsCommand } from './partitions.ts'
 import { purgeCommand } from './purge.ts'
 
 /** Commands that talk to workers over the broker; they load its driver. */
@@ -15,6 +16,7 @@ export const taskCommands: AddCommands = (program, cli) => {
     callCommand,
     purgeCommand,
     parkedCommands,
+    partitionsCommand,
   ])
     add(program, cli)
 }

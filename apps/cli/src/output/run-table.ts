@@ -33,6 +33,17 @@ export function runHeadline(
   return `${run.id}  ${run.dag_name} v${run.dag_version}  ${state}${took === '' ? '' : `  ${took}`}${by === '' ? '' : `  by ${by}`}`
 }
 
+/** The interval that the run stands for and its values, as far as it has any. */
+export function contextLines({ context }: RunView): string[] {
+  if (context === undefined) return []
+  const { interval_start: start, interval_end: end, parameters } = context
+  const values = Object.entries(parameters).map(([name, value]) => `${name}=${JSON.stringify(value)}`)
+  return [
+    ...(start === end ? [] : [`for ${start} to ${end}`]),
+    ...(values.length === 0 ? [] : [`with ${values.join(' ')}`]),
+  ]
+}
+
 export const operatorTable = (run: RunView, now: number, io: Io): string =>
   renderTable<OperatorTaskView>(
     [
@@ -60,6 +71,8 @@ export function noteOf(operator: OperatorTaskView): string {
   if (operator.error !== null && operator.state !== 'succeeded')
     return `${operator.error.code}: ${operator.error.message}`
   if (operator.skipped !== null) return operator.skipped
+  if (operator.reuse?.kind === 'hit') return 'from the cache'
+  if (operator.reuse?.kind === 'taken') return `taken from ${operator.reuse.run}`
   const { progress, returned } = operator
   if (operator.state === 'succeeded' && returned !== null && returned.value !== null) return textOf(returned)
   if (progress === null || operator.state !== 'running') return ''

@@ -79,6 +79,9 @@ export function scheduleLines(schedule: ScheduleView): readonly string[] {
     ['name', schedule.name],
     ['when', whenText(schedule)],
     ['starts', targetText(schedule)],
+    ...('parameters' in schedule.target
+      ? [['with', JSON.stringify(schedule.target['parameters'])] as const]
+      : []),
     [
       'next due',
       `${nextText(schedule)}${schedule.enabled && schedule.next_due_at !== null ? ` ${zone}` : ''}`,

@@ -28,6 +28,7 @@ export function schedulerService(
         ...parts,
         artifacts: artifactLayout(artifactRootUrl(config)),
         retention: retentionPolicyOf(config),
+        notifications: config,
         http: { host: config.httpHost, port: config.httpPort },
         limits: runLimitsOf(config),
         minFreeBytes: config.minFreeDiskMib * 1_048_576,

@@ -13,6 +13,7 @@ export const auditActions = {
   'token.revoke': 'a token was revoked',
   'user.create': 'an admin made a user',
   'user.update': 'an admin changed a user: role, e-mail, password, disabled',
+  'dag.backfill': 'a backfill was planned or submitted',
   'dag.register': 'a DAG version was registered',
   'run.submit': 'a run was submitted',
   'run.cancel': 'a run was cancelled',
@@ -34,10 +35,15 @@ export const auditActions = {
   'model.restore': 'an archived version of a model was restored',
   'model.load': 'predict workers were told to load a model',
   'model.unload': 'predict workers were told to drop a model from memory',
+  'notify.test': 'a test message was sent to a target',
+  'notify.resend': 'a notification was sent again by hand',
   'iris.create': 'a row was added to the iris table',
   'iris.update': 'a row of the iris table was changed',
   'iris.delete': 'a row of the iris table was removed',
   'iris.train': 'a training on the iris table was started',
+  'pool.set': 'a scheduling pool was defined or changed',
+  'pool.import': "the pools of a file of Spark's were defined",
+  'pool.remove': 'a scheduling pool was removed',
   'retention.start': 'old runs, logs and artifacts were deleted by hand',
 } as const satisfies Record<string, string>
 export type AuditAction = keyof typeof auditActions

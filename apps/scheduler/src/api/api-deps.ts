@@ -1,10 +1,11 @@
 import type { AlgorithmCatalog } from '@celeriac/contracts'
-import type { Broker, Store } from '@celeriac/core'
+import type { Broker, ExecutorStanding, Store } from '@celeriac/core'
 import type { ArtifactLayout } from '@celeriac/runtime'
 import type { Topology } from '@celeriac/broker'
 import type { Accounts } from '../accounts/accounts.ts'
 import type { WorkerInfo } from '../engine/leases/worker-registry.ts'
 import type { Retention } from '../housekeeping/retention.ts'
+import type { Notifier } from '../notifications/notifier.ts'
 import type { ExplainView } from '../explain/gather-facts.ts'
 import type { LiveFeed } from '../live/live-feed.ts'
 import type { ModelHealth } from '../models/predict/model-health.ts'
@@ -29,11 +30,15 @@ export interface ApiDeps extends TransportDeps {
   readonly store: Store
   readonly broker: Broker
   readonly topology: Topology
+  /** Without it, the partitions are those of the fixed topology. */
+  readonly servedPartitions?: () => readonly number[]
   readonly algorithms: AlgorithmCatalog
   readonly artifacts: ArtifactLayout
   /** Who calls, and what is known of those who may. */
   readonly accounts: Accounts
   readonly version: string
+  /** Routes that change something get the id of their request, for the logs. */
+  readonly requestId?: string | undefined
   /** Changes of runs as they happen. */
   readonly live: Pick<LiveFeed, 'watch'>
   readonly workers: () => readonly WorkerInfo[]
@@ -42,10 +47,16 @@ export interface ApiDeps extends TransportDeps {
   readonly intake: Pick<Intake, 'take' | 'watch' | 'require'>
   /** What explanations need to know beside the stored facts. */
   readonly explain: ExplainView
+  /** The engine's view of the pools. Without it they are listed without their work. */
+  readonly pools?: {
+    readonly standings: () => readonly ExecutorStanding[] | null
+    readonly refresh: () => Promise<void>
+  }
   /** What lets runs through to the engine. */
   readonly admission: Pick<Admission, 'gate' | 'kick'>
   readonly metrics: MetricsSource
   readonly retention: Pick<Retention, 'policy' | 'state' | 'preview' | 'startNow'>
+  readonly notifier: Pick<Notifier, 'targets' | 'test'>
   /** Without it nothing serves predictions, and their routes answer PREDICT_SHED. */
   readonly predictions?: PredictService
   /** Tells whether a worker serves a model. Without it every model counts as served. */

@@ -196,7 +196,8 @@ async function answer(match: RouteMatch, exchange: Exchange): Promise<RouteAnswe
   const address = clientAddress(request, deps.isBehindProxy === true)
   const input = new HandlerInput(exchange, { params, query, body, address })
   if (route.takesWork !== true && route.audit === undefined) return route.handle(input, deps)
-  const handle = async (): Promise<RouteAnswer> => route.handle(input, deps)
+  const { requestId } = exchange.response.locals
+  const handle = async (): Promise<RouteAnswer> => route.handle(input, { requestId, ...deps })
   const answered = await (route.takesWork === true ? deps.intake.watch(handle()) : handle())
   await recordChange(route, { params, answered, caller, address }, deps)
   return answered

@@ -20,14 +20,18 @@ import { modelChangeRoutes } from '../models/routes/model-changes.ts'
 import { modelDriftRoutes } from '../models/routes/model-drift.ts'
 import { modelImportRoutes } from '../models/routes/model-import.ts'
 import { modelRoutes } from '../models/routes/models.ts'
+import { notificationRoutes } from '../notifications/routes.ts'
 import { outputDownloadRoutes } from '../runs/routes/output-download.ts'
 import { outputRowRoutes } from '../runs/routes/output-rows.ts'
 import { outputRoutes } from '../runs/routes/outputs.ts'
+import { poolRoutes } from '../pools/routes.ts'
 import { predictRoutes } from '../models/routes/predict.ts'
 import { retentionRoutes } from '../housekeeping/routes.ts'
 import { runChangeRoutes } from '../runs/routes/run-changes.ts'
 import { runEventRoutes } from '../runs/routes/run-events.ts'
+import { runPlanRoutes } from '../runs/routes/run-plans.ts'
 import { runRoutes } from '../runs/routes/runs.ts'
+import { backfillRoutes } from '../schedules/backfill/routes.ts'
 import { scheduleFiringRoutes } from '../schedules/routes/schedule-firings.ts'
 import { scheduleRoutes } from '../schedules/routes/schedules.ts'
 import { sessionRoutes } from '../accounts/routes/session.ts'
@@ -41,6 +45,7 @@ export const routes: readonly Route[] = [
   ...dagRoutes,
   ...dagColumnRoutes,
   ...runRoutes,
+  ...runPlanRoutes,
   ...runChangeRoutes,
   ...explainRoutes,
   ...runEventRoutes,
@@ -48,11 +53,13 @@ export const routes: readonly Route[] = [
   ...outputRoutes,
   ...outputRowRoutes,
   ...outputDownloadRoutes,
+  ...poolRoutes,
   ...trainRoutes,
   ...batchPredictRoutes,
   ...taskRoutes,
   ...scheduleRoutes,
   ...scheduleFiringRoutes,
+  ...backfillRoutes,
   ...datasetRoutes,
   ...algorithmRoutes,
   ...modelRoutes,
@@ -66,6 +73,7 @@ export const routes: readonly Route[] = [
   ...mlflowRoutes,
   ...fleetRoutes,
   ...retentionRoutes,
+  ...notificationRoutes,
   ...authRoutes,
   ...sessionRoutes,
   ...tokenRoutes,

@@ -22,6 +22,7 @@ export interface DocumentRules {
   readonly algorithms: AlgorithmCatalog
   /** Executors that operators may name. */
   readonly executors: readonly string[]
+  readonly notifyTargets?: readonly string[] | undefined
 }
 
 /**

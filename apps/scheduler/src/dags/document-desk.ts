@@ -33,8 +33,8 @@ export class DocumentDesk implements DocumentChecks {
   readonly #thread: JobThread<DocumentJob, unknown>
 
   constructor(options: DocumentDeskOptions) {
-    const { algorithms, executors, execArgv, clock } = options
-    const workerData: ThreadRules = { manifests: algorithms.all(), executors }
+    const { algorithms, executors, notifyTargets, execArgv, clock } = options
+    const workerData: ThreadRules = { manifests: algorithms.all(), executors, notifyTargets }
     this.#options = options
     this.#thread = new JobThread({
       entry: entryBeside(import.meta.url, 'document-thread'),

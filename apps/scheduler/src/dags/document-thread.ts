@@ -8,6 +8,7 @@ import type { SentDocument } from './sent-document.ts'
 export interface ThreadRules {
   readonly manifests: readonly AlgorithmManifest[]
   readonly executors: readonly string[]
+  readonly notifyTargets: readonly string[] | undefined
 }
 
 export interface DocumentJob {
@@ -16,7 +17,7 @@ export interface DocumentJob {
   readonly givenName: string | undefined
 }
 
-const { manifests, executors } = workerData as ThreadRules
-const rules = { algorithms: createAlgorithmCatalog(manifests), executors }
+const { manifests, executors, notifyTargets } = workerData as ThreadRules
+const rules = { algorithms: createAlgorithmCatalog(manifests), executors, notifyTargets }
 
 answerJobs(({ work, sent, givenName }: DocumentJob) => documentWork[work](sent, givenName, rules))

@@ -1,7 +1,7 @@
-import { createHash, type Hash } from 'node:crypto'
+import { createHash } from 'node:crypto'
 import { mkdir, open, rename, rm, stat, type FileHandle } from 'node:fs/promises'
 import { join } from 'node:path'
-import { AppError } from '@celeriac/core'
+import { AppError, type LooseFile } from '@celeriac/core'
 import { fileUrlOf, pathOf, type ArtifactLayout } from '@celeriac/runtime'
 
 /** Name of the private directory of an upload, before the upload's id. */
@@ -22,8 +22,11 @@ export interface IncomingFile extends WrittenFile {
   /** Where the file lies until it is committed. */
   readonly path: string
   write(chunk: Buffer): Promise<void>
-  /** Makes the file durable and gives it its final place. */
-  commit(format: 'csv' | 'parquet'): Promise<{ readonly uri: string; readonly sha256: string }>
+  /** Makes the file durable and gives it its final place, after `note` has told retention of that place. */
+  commit(
+    format: 'csv' | 'parquet',
+    note: (file: LooseFile) => Promise<void>,
+  ): Promise<{ readonly uri: string; readonly sha256: string }>
   /** Removes what was written. Idempotent; does nothing after `commit`. */
   discard(): Promise<void>
 }
@@ -59,7 +62,14 @@ export async function receiveFile(artifacts: ArtifactLayout, id: string): Promis
         const { bytesRead } = await file.read(buffer, 0, length, offset)
         return buffer.subarray(0, bytesRead)
       }),
-    commit: (format) => guard(() => commit({ file, staging, staged, root, format, hash })),
+    async commit(format, note) {
+      const sha256 = hash.digest('hex')
+      const [target, name] = [join(root, sha256), `data.${format}`]
+      const uri = `${fileUrlOf(target)}/${name}`
+      await note({ kind: 'dataset', key: uri })
+      await guard(() => commit({ file, staging, staged, target, name }))
+      return { uri, sha256 }
+    },
     async discard() {
       await file.close().catch(() => undefined)
       await rm(staging, { recursive: true, force: true })
@@ -71,17 +81,13 @@ interface Commit {
   readonly file: FileHandle
   readonly staging: string
   readonly staged: string
-  readonly root: string
-  readonly format: 'csv' | 'parquet'
-  readonly hash: Hash
+  readonly target: string
+  readonly name: string
 }
 
-async function commit({ file, staging, staged, root, format, hash }: Commit) {
+async function commit({ file, staging, staged, target, name }: Commit): Promise<void> {
   await file.datasync()
   await file.close()
-  const sha256 = hash.digest('hex')
-  const name = `data.${format}`
-  const target = join(root, sha256)
   await rename(staged, join(staging, name))
   try {
     // One step from nothing to a whole directory: a reader never sees half a data set.
@@ -91,7 +97,6 @@ async function commit({ file, staging, staged, root, format, hash }: Commit) {
     await stat(join(target, name)).catch(() => Promise.reject(error))
     await rm(staging, { recursive: true, force: true })
   }
-  return { uri: `${fileUrlOf(target)}/${name}`, sha256 }
 }
 
 /** No space, no space for this user, no space for a file this large. */

@@ -1,8 +1,8 @@
 /**
  * An upload becomes a data set: streamed to disk, hashed, counted and checked, then registered.
  *
- * Order: file (durable, under its content's hash) → row. A crash in between leaves a file that no data set names; the
- * next upload of the same content takes it over. A row never names a file that is not whole.
+ * Order: note → file (durable, under its content's hash) → row. A crash in between leaves a file that no data set names,
+ * which retention finds by the note. A row never names a file that is not whole.
  */
 import { datasetNameOf } from '@celeriac/contracts'
 import { AppError, type DatasetRecord, type Store } from '@celeriac/core'
@@ -58,7 +58,9 @@ export async function receiveDataset(
     const options = { ...query, format: query.format ?? claimedFormat(upload) }
     const { file, format, rows, columns, reading } = await readTable(chunks, staging, rename, options)
     const { bytes } = file
-    const { uri, sha256 } = await file.commit(format)
+    const { uri, sha256 } = await file.commit(format, (loose) =>
+      deps.intake.watch(deps.store.noteLooseFile(loose)),
+    )
     const created = deps.store.createDataset({
       ...(query.id === undefined ? {} : { id: query.id }),
       name: query.name ?? (datasetNameOf(upload.fileName ?? '') || `dataset-${sha256.slice(0, 12)}`),

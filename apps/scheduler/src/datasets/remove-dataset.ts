@@ -28,18 +28,25 @@ export async function removeDataset(id: number, deps: RemoveDeps): Promise<Datas
   return dataset
 }
 
-async function removeUnusedFile(uri: string, { store, artifacts, newId }: RemoveDeps): Promise<void> {
-  if (!isBelow(artifacts.root, uri) || (await store.isDatasetFileUsed(uri))) return
+/** Returns false if the file stays because it is used. */
+export async function removeUnusedFile(
+  uri: string,
+  { store, artifacts, newId }: RemoveDeps,
+): Promise<boolean> {
+  if (!isBelow(artifacts.root, uri)) return true
+  if (await store.isDatasetFileUsed(uri)) return false
   const directory = dirname(pathOf(uri))
   const aside = join(datasetsDirectory(artifacts), `${incomingPrefix}${newId()}`)
   try {
     await rename(directory, aside)
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return true
     throw error
   }
-  if (await store.isDatasetFileUsed(uri)) await rename(aside, directory)
+  const isUsed = await store.isDatasetFileUsed(uri)
+  if (isUsed) await rename(aside, directory)
   else await rm(aside, { recursive: true, force: true })
+  return !isUsed
 }
 
 /**

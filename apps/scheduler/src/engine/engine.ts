@@ -13,14 +13,18 @@
  * - Between publish and ack the events come again and change nothing.
  */
 import type { WorkerEvent } from '@celeriac/contracts'
+import type { ExecutorStanding } from '@celeriac/core'
 import { BatchLoop } from './batch/batch-loop.ts'
 import { Inbox } from './batch/inbox.ts'
 import type { EngineDeps } from './engine-deps.ts'
 import type { EngineState } from './engine-state.ts'
 import type { EngineLoad } from './metrics.ts'
+import { dispatchOf } from './outbox/ready-attempt.ts'
 import { DatabaseWatch } from './partitions/database-watch.ts'
 import { Ownership } from './partitions/ownership.ts'
 import { Partitions } from './partitions/partitions.ts'
+import { PoolGate } from './pools/pool-gate.ts'
+import { Placement } from './placement/placement.ts'
 import { RunCache } from './runs/run-cache.ts'
 import { Runs } from './runs/runs.ts'
 import { SetAside } from './runs/set-aside.ts'
@@ -32,17 +36,28 @@ export class Engine {
   readonly #batches: BatchLoop
 
   constructor(deps: EngineDeps) {
+    const ownership = new Ownership()
+    const inbox = new Inbox(deps.clock, () => this.#batches.wake())
+    const cache = new RunCache()
     this.#state = {
       ...deps,
-      inbox: new Inbox(deps.clock, () => this.#batches.wake()),
+      inbox,
+      placement: new Placement({ inbox, cache, ...deps }),
       database: new DatabaseWatch({
         ...deps,
         ping: () => deps.store.ping(),
         onAway: () => this.#onDatabaseAway(),
         onBack: () => this.#partitions.resume(),
       }),
-      ownership: new Ownership(),
-      cache: new RunCache(),
+      ownership,
+      cache,
+      pools: new PoolGate({
+        ...deps,
+        ownership,
+        cache,
+        kindOf: (operator) => this.#state.placement.laneOf(operator),
+        onTurn: (tasks) => this.#batches.outbox.publish(tasks.map(dispatchOf)),
+      }),
       setAside: new SetAside(deps),
     }
     this.#runs = new Runs(this.#state)
@@ -53,6 +68,15 @@ export class Engine {
   /** The partitions that this scheduler owns now. */
   get partitions(): number[] {
     return this.#state.ownership.owned()
+  }
+
+  get offers(): Placement['offers'] {
+    return this.#state.placement.offers
+  }
+
+  /** The partitions that need an owner, as far as this scheduler knows. */
+  get servedPartitions(): readonly number[] {
+    return this.#state.ownership.served
   }
 
   get load(): EngineLoad {
@@ -69,9 +93,17 @@ export class Engine {
     }
   }
 
+  /** Where the pools stand over all schedulers, or null while pools are not in use. */
+  readonly poolStandings = (): readonly ExecutorStanding[] | null => this.#state.pools.standings
+
   /** Whether the run can be neither loaded nor stored. Such a run is tried again every minute. */
   isSetAside(runId: string): boolean {
     return this.#state.setAside.has(runId)
+  }
+
+  /** Whether the workers were asked for the attempt, and none had it. */
+  isMissing(attemptId: string): boolean {
+    return this.#runs.losses.isMissing(attemptId)
   }
 
   /** Names the live scheduler that owns the partition, or returns null if this one has heard of none. */
@@ -79,23 +111,29 @@ export class Engine {
     return this.#partitions.ownerOf(partition)
   }
 
-  /** Renews the leases of the attempts that a heartbeat lists. */
+  /** Renews the leases of the attempts that a heartbeat lists, and notes what its worker offers. */
   workerHeard(event: WorkerEvent): void {
     this.#runs.leases.heard(event)
+    this.#state.placement.heard(event)
   }
 
   async start(): Promise<void> {
+    this.#state.placement.start()
     await this.#partitions.start()
     this.#runs.leases.start()
-    // Behind a broker inside this process there is no peer that could take over.
-    if (this.#state.broker.isDurable) this.#state.database.start()
+    // Behind a broker inside this process there is no peer that could take over, and nobody who could purge a queue.
+    if (!this.#state.broker.isDurable) return
+    this.#state.database.start()
+    this.#runs.losses.start()
   }
 
   /** Stops consuming and finishes the batch in progress with what it publishes. It may be called twice, or first. */
   async stop(): Promise<void> {
     this.#runs.stop()
+    this.#state.placement.stop()
     await this.#state.database.stop()
     await this.#partitions.stop()
+    await this.#state.pools.stop()
     await this.#batches.stop()
   }
 

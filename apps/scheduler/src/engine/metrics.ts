@@ -13,7 +13,7 @@ import { executorNames } from '@celeriac/broker'
 import type { AlgorithmManifest } from '@celeriac/contracts'
 import type { MetricsRegistry, MetricTable } from '@celeriac/runtime'
 import type { EventDisposition, TaskMove } from './batch/batch-draft.ts'
-import { allPartitions } from './partitions/ownership.ts'
+import { initialPartitions } from './partitions/ownership.ts'
 import { Tally } from './tally.ts'
 
 /**
@@ -82,7 +82,7 @@ export const engineMetricTable = {
     type: 'gauge',
     name: 'scheduler_is_leader',
     help: 'Whether this scheduler owns the partition: 1 or 0. Over all schedulers each partition should sum to 1.',
-    labels: { partition: allPartitions.map(String) },
+    labels: { partition: initialPartitions.map(String) },
   },
   openRuns: {
     type: 'gauge',
@@ -108,6 +108,11 @@ export const engineMetricTable = {
     type: 'counter',
     name: 'scheduler_leases_expired_total',
     help: 'Leases that their worker did not renew in time: it was dead, stopped or cut off.',
+  },
+  messagesLost: {
+    type: 'counter',
+    name: 'scheduler_messages_lost_total',
+    help: 'Attempts that were sent again because neither their queue nor a worker had them, and no result had come.',
   },
   setAside: {
     type: 'gauge',
@@ -176,6 +181,7 @@ export interface EngineMetrics {
   task(move: TaskMove): void
   runFinished(head: RunHead, acceptedAt: number): void
   leaseExpired(): void
+  messageLost(): void
   steppedDown(): void
 }
 
@@ -225,6 +231,7 @@ export function createEngineMetrics(
       if (isFinalTaskState(after.state) && !isFinalTaskState(before.state)) tasks.add('finished', after.state)
     },
     leaseExpired: () => metrics.leasesExpired.inc(),
+    messageLost: () => metrics.messagesLost.inc(),
     steppedDown: () => metrics.stepDowns.inc(),
     runFinished: (head, acceptedAt) => {
       metrics.runs.inc({ outcome: head.state })
@@ -256,7 +263,11 @@ export interface EngineLoad {
 /** Sets the gauges whenever somebody looks. */
 export function reportEngine(
   registry: MetricsRegistry,
-  engine: { readonly partitions: readonly number[]; readonly load: EngineLoad },
+  engine: {
+    readonly partitions: readonly number[]
+    readonly servedPartitions?: readonly number[]
+    readonly load: EngineLoad
+  },
   clock: Clock,
 ): void {
   const metrics = registry.register(engineMetricTable)
@@ -273,7 +284,7 @@ export function reportEngine(
     )
     metrics.leases.set(held.leases)
     metrics.setAside.set(held.setAside)
-    for (const partition of allPartitions)
+    for (const partition of engine.servedPartitions ?? initialPartitions)
       metrics.isLeader.set({ partition: String(partition) }, Number(owned.has(partition)))
   })
 }

@@ -5,6 +5,7 @@ import {
   type FinalOperatorTaskState,
   type OperatorTaskState,
 } from '@celeriac/core'
+import { withReuse } from './explain-reuse.ts'
 import { reason, type Reason } from './explanation.ts'
 import type { Subject, Told } from './facts.ts'
 import { counted, isoOf, lasting, listed, ruleInWords } from './wording.ts'
@@ -15,11 +16,11 @@ const rerunHint = 'nothing by itself; a rerun (`celeriac rerun`) starts it again
 export function explainEnd(subject: Subject, state: FinalOperatorTaskState): Told {
   switch (state) {
     case 'succeeded':
-      return { reasons: [succeeded(subject)], next: null }
+      return { reasons: withReuse(succeeded(subject), subject.task.result?.reuse), next: null }
     case 'failed':
       return { reasons: failed(subject), next: rerunHint }
     case 'skipped':
-      return { reasons: [skipped(subject)], next: null }
+      return { reasons: withReuse(skipped(subject), subject.task.result?.reuse), next: null }
     case 'upstream_failed':
       return { reasons: [upstreamFailed(subject)], next: rerunHint }
     case 'cancelled':
@@ -93,6 +94,12 @@ function skipped(subject: Subject): Reason {
       {
         reason: own,
       },
+    )
+  if (operator.triggerRule === 'one_failed')
+    return reason(
+      'nothing_failed',
+      `it was skipped, because ${counted(operator.upstream.length, 'upstream operator')} ended without a failure; it runs ${ruleInWords.one_failed}`,
+      { upstream: operator.upstream.length },
     )
   const names = upstreamIn(subject, ['skipped'])
   return reason(

@@ -39,7 +39,7 @@ export function runReasons(facts: Facts): readonly Reason[] {
 
 function admissionReason({ run, admission, maxActiveRuns }: Facts): Reason | null {
   if (run.isAdmitted || admission === null || admission.isAdmitted) return null
-  const { maxActiveRunsOfDag: dagLimit, activeOfDag, active, aheadOfDag } = admission
+  const { maxActiveRunsOfDag: dagLimit, activeOfDag, active, aheadOfDag, backfill } = admission
   const ahead =
     aheadOfDag === 0 ? 'it is the next of its DAG' : `${counted(aheadOfDag, 'run')} of the DAG wait before it`
   const details = { dag: run.dagName, active_of_dag: activeOfDag, active, ahead_of_dag: aheadOfDag }
@@ -48,6 +48,12 @@ function admissionReason({ run, admission, maxActiveRuns }: Facts): Reason | nul
       'run_waits_for_dag_limit',
       `the run waits: ${activeOfDag} of ${dagLimit} runs of the DAG ${run.dagName} are active; ${ahead}`,
       { ...details, limit: dagLimit },
+    )
+  if (backfill !== undefined && backfill.active >= backfill.limit)
+    return reason(
+      'run_waits_for_backfill_limit',
+      `the run waits: ${backfill.active} of ${backfill.limit} backfill runs of the DAG ${run.dagName} are active; ${ahead}`,
+      { ...details, active_backfills: backfill.active, limit: backfill.limit },
     )
   if (maxActiveRuns !== null && active >= maxActiveRuns)
     return reason(
@@ -135,6 +141,7 @@ const next: Partial<Readonly<Record<ReasonCode, string>>> = {
   run_waits_for_dag_limit:
     'a run of the DAG that ends, or a higher max_active_runs in a new version of its document',
   run_waits_for_overall_limit: 'runs that end, or a higher CELERIAC_MAX_ACTIVE_RUNS',
+  run_waits_for_backfill_limit: 'a backfill run of the DAG that ends',
   run_waits_for_admission: soon,
   run_not_taken_up: soon,
   engine_behind: 'the engine catches up; more schedulers share the partitions',

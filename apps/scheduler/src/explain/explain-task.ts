@@ -1,5 +1,10 @@
 import { isFinalTaskState, type FinalOperatorTaskState, type OperatorTaskState } from '@celeriac/core'
+import { explainCondition } from './explain-condition.ts'
 import { explainEnd } from './explain-end.ts'
+import { explainPool } from './explain-pool.ts'
+import { explainPlacement } from './explain-placement.ts'
+import { explainMissing } from './explain-missing.ts'
+import { withPausedWorkers } from './explain-paused.ts'
 import { nextOf, runReasons } from './explain-run.ts'
 import { explainRunning } from './explain-running.ts'
 import { reason, type Reason, type TaskExplanation } from './explanation.ts'
@@ -25,10 +30,12 @@ export function explainTask(facts: Facts, ordinal: number): TaskExplanation {
 }
 
 function tell(subject: Subject): Told {
+  const ofCondition = explainCondition(subject, tell)
+  if (ofCondition !== null) return ofCondition
   const { task, facts } = subject
   const { state } = task
   if (isFinalTaskState(state)) return explainEnd(subject, state)
-  const own = byState[state](subject)
+  const own = withPausedWorkers(explainMissing(subject) ?? byState[state](subject), subject)
   const ofRun = runReasons(facts)
   // What has not been let through, or taken up, waits for that first, whatever its upstream.
   const [first] = ofRun
@@ -48,12 +55,12 @@ function explainPending({ operator, facts }: Subject): Told {
   })
   const rule = operator.triggerRule
   const names = waitsFor.map(({ id, state }) => `${id} (${state})`)
-  if (waitsFor.length === 0)
+  if (waitsFor.length === 0 || rule === 'always')
     return {
       reasons: [
         reason(
           'trigger_decided',
-          operator.upstream.length === 0
+          operator.upstream.length === 0 || rule === 'always'
             ? 'it waits for no other operator, only for its run to be taken up'
             : 'all upstream operators have ended; the engine decides about it in a moment',
           { trigger_rule: rule },
@@ -135,11 +142,11 @@ function explainQueued({ operator, task, facts }: Subject): Told {
       reasons: [
         reason(
           'handed_to_worker',
-          `its message has left ${queue}${waited}: a worker has it and has not reported its start; ${by}`,
+          `its message has left ${queue}${waited}: no worker has reported its start yet; ${by}`,
           numbers,
         ),
       ],
-      next: 'a process of the worker is free; or the worker goes, and the broker hands the message on',
+      next: 'a process of the worker is free; or the worker goes, and the broker hands the message on; or the engine finds it lost',
     }
   return {
     reasons: [
@@ -206,7 +213,7 @@ const byState: Readonly<
   Record<Exclude<OperatorTaskState, FinalOperatorTaskState>, (subject: Subject) => Told>
 > = {
   pending: explainPending,
-  ready: explainReady,
+  ready: (subject) => explainPlacement(subject) ?? explainPool(subject) ?? explainReady(subject),
   queued: explainQueued,
   running: explainRunning,
   retry_wait: explainRetryWait,

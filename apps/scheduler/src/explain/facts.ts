@@ -2,12 +2,14 @@ import type {
   AdmissionFacts,
   AttemptRecord,
   BrokerState,
+  ExecutorStanding,
   Instant,
   OperatorTask,
   PlanOperator,
   QueueDepth,
   RunRecord,
 } from '@celeriac/core'
+import type { Offers } from '../engine/placement/offers.ts'
 import type { Reason } from './explanation.ts'
 
 /** Who owns the run's partition, as this scheduler sees it. */
@@ -26,6 +28,11 @@ export interface PartitionFacts {
   readonly isSetAside: boolean
 }
 
+export interface PausedWorker {
+  readonly name: string
+  readonly cause: string
+}
+
 export interface LeaseFacts {
   readonly worker: string
   readonly renewedAt: Instant
@@ -42,6 +49,8 @@ export interface Facts {
   readonly admission: AdmissionFacts | null
   readonly maxActiveRuns: number | null
   readonly partition: PartitionFacts
+  /** Where the pools stand, if they are in use. */
+  readonly pools?: readonly ExecutorStanding[] | null | undefined
   readonly broker: BrokerState
   /** Queue that the messages of an operator go to. */
   readonly queueOf: (operator: PlanOperator) => string
@@ -49,11 +58,18 @@ export interface Facts {
   readonly depthOf: (queue: string) => QueueDepth | null
   /** Names of live workers that say they consume the queue. */
   readonly consumersOf: (queue: string) => readonly string[]
+  /** Those of them that take no operators for the time being. */
+  readonly pausedOn?: ((queue: string) => readonly PausedWorker[]) | undefined
   readonly leaseOf: (attemptId: string) => LeaseFacts | null
+  /** Whether the workers were asked for the attempt, and none had it. Only the owner of its partition knows. */
+  readonly isMissing?: ((attemptId: string) => boolean) | undefined
+  readonly isWorkerAlive?: ((worker: string) => boolean) | undefined
   /** Null: never heard of, or long ago. */
   readonly workerSeenAt: (worker: string) => Instant | null
   /** False while heartbeats cannot arrive: the silence of a worker says nothing then. */
   readonly canHear: boolean
+  /** What the workers offer that declare resources or keep copies. */
+  readonly offers?: Pick<Offers, 'serving' | 'isDeclared'> | undefined
 }
 
 /** An operator task within the facts about its run. */

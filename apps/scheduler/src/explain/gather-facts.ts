@@ -11,16 +11,20 @@ import {
   type Store,
 } from '@celeriac/core'
 import { within } from '@celeriac/runtime'
+import { queueOfOperator } from '../fleet/queue-names.ts'
 import type { Facts, LeaseFacts, PartitionFacts } from './facts.ts'
 
 /** The fleet and the engines, as this scheduler sees them. */
-export interface ExplainView {
+export interface ExplainView extends Pick<Facts, 'isMissing' | 'isWorkerAlive'> {
   readonly maxActiveRuns: number | null
+  readonly pools?: () => Facts['pools']
   readonly partitionOf: (head: RunHead) => PartitionFacts
   readonly leaseOf: (attemptId: string) => LeaseFacts | null
   readonly consumersOf: (queue: string) => readonly string[]
+  readonly pausedOn?: Facts['pausedOn']
   readonly workerSeenAt: (worker: string) => Instant | null
   readonly canHear: () => boolean
+  readonly offers?: Facts['offers']
 }
 
 export interface GatherDeps {
@@ -64,21 +68,18 @@ export async function gatherFacts(
     maxActiveRuns: view.maxActiveRuns,
     partition: view.partitionOf(run.head),
     broker: broker.state,
+    pools: view.pools?.(),
     queueOf,
     depthOf: (queue) => depths.get(queue) ?? null,
     consumersOf: view.consumersOf,
+    pausedOn: view.pausedOn,
     leaseOf: view.leaseOf,
+    isMissing: view.isMissing,
+    isWorkerAlive: view.isWorkerAlive,
     workerSeenAt: view.workerSeenAt,
+    offers: view.offers,
     canHear: view.canHear(),
   }
-}
-
-function queueOfOperator({ task, executor }: PlanOperator, topology: Topology): string {
-  if (task !== undefined) return task.queue ?? topology.celeryQueue
-  // An executor that this scheduler was not told of has a queue elsewhere, under the same rule.
-  return topology.executors.includes(executor)
-    ? topology.executorQueue(executor)
-    : `${topology.prefix}celeriac.${executor}`
 }
 
 /** Depths of the queues that operators of the run wait in. Empty when the broker does not say. */

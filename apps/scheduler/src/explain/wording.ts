@@ -35,4 +35,6 @@ export const ruleInWords: Readonly<Record<TriggerRule, string>> = {
   all_done: 'when all upstream operators have ended, however they did',
   one_success: 'as soon as one upstream operator has succeeded',
   none_failed: 'when all upstream operators have ended and none has failed',
+  one_failed: 'as soon as one upstream operator has failed',
+  always: 'as soon as its run starts',
 }

@@ -1,5 +1,6 @@
 import { queueListSchema, workerListSchema } from '@celeriac/contracts'
 import { defineRoute, type Route } from '../http/route.ts'
+import { queueNames } from './queue-names.ts'
 import { workerView } from './views.ts'
 
 export const fleetRoutes: readonly Route[] = [
@@ -23,8 +24,8 @@ export const fleetRoutes: readonly Route[] = [
     access: 'viewer',
     answers: { 200: { description: 'All queues', schema: queueListSchema } },
     errors: ['BROKER_UNAVAILABLE'],
-    async handle(_input, { broker, topology }) {
-      const depths = await broker.depths(topology.queues.map((queue) => queue.name))
+    async handle(_input, { broker, topology, servedPartitions }) {
+      const depths = await broker.depths(queueNames(topology, servedPartitions?.()))
       return { status: 200, body: { items: depths.map((depth) => ({ ...depth })) } }
     },
   }),

@@ -11,5 +11,6 @@ export const workerView = (worker: WorkerInfo): WorkerView => ({
   active: worker.active,
   processed: worker.processed,
   software: worker.software,
+  paused: worker.paused,
   last_seen_at: isoOf(worker.lastSeenAt),
 })

@@ -10,6 +10,7 @@ import {
   type Logger,
   type Service,
 } from '@celeriac/runtime'
+import { removeDeadCachePointers } from './cache-pointers.ts'
 import { findLeftovers, type Leftover } from './leftovers.ts'
 
 export interface HousekeeperDeps {
@@ -67,6 +68,7 @@ export class Housekeeper implements Service {
       if (await this.#remove(leftover)) removed += 1
       else failed += 1
     }
+    await removeDeadCachePointers(this.#deps.artifacts, this.#loop.signal)
     return { removed, failed }
   }
 

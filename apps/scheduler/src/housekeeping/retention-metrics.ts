@@ -15,6 +15,9 @@ export const retentionMetricTable = {
         'task_results',
         'audit_entries',
         'model_versions',
+        'dag_versions',
+        'notifications',
+        'uploads',
         'files',
       ],
     },
@@ -48,5 +51,8 @@ export function countRemoved({ removed }: RetentionMetrics, counts: RetentionCou
   removed.inc({ kind: 'task_results' }, counts.taskResults)
   removed.inc({ kind: 'audit_entries' }, counts.auditEntries)
   removed.inc({ kind: 'model_versions' }, counts.modelVersions)
+  removed.inc({ kind: 'dag_versions' }, counts.dagVersions ?? 0)
+  removed.inc({ kind: 'notifications' }, counts.notifications ?? 0)
+  removed.inc({ kind: 'uploads' }, counts.uploads ?? 0)
   removed.inc({ kind: 'files' }, counts.files)
 }

@@ -1,6 +1,7 @@
 /**
- * One pass through what is old: versions of models that were archived, rows of runs, then what stays behind of others (logs, artifacts), results of plain
- * tasks, entries of the audit log, and at last the files of all that was given up, now or by a pass that did not come to its end.
+ * One pass through what is old: versions of models that were archived, rows of runs, the versions of documents and
+ * notifications that they leave, what stays behind of other runs (logs, artifacts), results of plain tasks,
+ * entries of the audit log, and at last the files of all that was given up, now or by a pass that did not come to its end.
  *
  * Every step is one short transaction, or the removal of files that the database no longer speaks of, and can be taken
  * again. Between the deletion of a run and that of its files stands a record in the database: whoever dies there leaves
@@ -10,6 +11,7 @@ import {
   isAppError,
   type ArchivedVersion,
   type ArchivedVersionCursor,
+  type DagVersionKey,
   type FileRemoval,
   type FinishedRunCursor,
   type RetentionCounts,
@@ -18,6 +20,7 @@ import {
 } from '@celeriac/core'
 import type { ArtifactLayout, Logger } from '@celeriac/runtime'
 import { isOutage } from '../outage.ts'
+import { hasUploads, looseForMs, removeLooseFile } from './loose-files.ts'
 import { hasRunFiles, removeRunFiles, type RunFilesDeps } from './run-files.ts'
 
 /** Sizes of the batches: each takes some ten milliseconds, so that nothing else waits for the database because of them. */
@@ -52,6 +55,8 @@ export interface PassDeps {
   readonly signal: AbortSignal
 }
 
+const versionsAtOnce = 50
+
 /** Who deletes, in the history of a model. */
 const retentionActor = 'retention'
 const staysFor: ReadonlySet<string> = new Set([
@@ -60,7 +65,7 @@ const staysFor: ReadonlySet<string> = new Set([
   'NOT_FOUND_MODEL',
 ])
 
-type Counts = { -readonly [Key in keyof RetentionCounts]: number }
+type Counts = { -readonly [Key in keyof RetentionCounts]-?: number }
 
 const noCounts = (): Counts => ({
   runs: 0,
@@ -70,6 +75,9 @@ const noCounts = (): Counts => ({
   taskResults: 0,
   auditEntries: 0,
   modelVersions: 0,
+  dagVersions: 0,
+  notifications: 0,
+  uploads: 0,
   files: 0,
   filesFailed: 0,
 })
@@ -92,12 +100,17 @@ export class RetentionPass {
   async run(): Promise<void> {
     // First: the runs that they came from go with the others then.
     if (this.#limits.modelVersions !== null) await this.#deleteModelVersions(this.#limits.modelVersions)
-    if (this.#limits.runs !== null) await this.#retireRuns(this.#limits.runs)
+    if (this.#limits.runs !== null) {
+      await this.#retireRuns(this.#limits.runs)
+      await this.#retireDagVersions(this.#limits.runs)
+      await this.#deleteNotifications(this.#limits.runs)
+    }
     if (this.#limits.logs !== null) await this.#retireFiles('logs', this.#limits.logs)
     if (this.#limits.artifacts !== null) await this.#retireFiles('artifacts', this.#limits.artifacts)
     await this.#deleteTaskResults()
     if (this.#limits.audit !== null) await this.#deleteAudit(this.#limits.audit)
     await this.#removeFiles()
+    if (this.#limits.runs !== null) await this.#removeLooseFiles()
   }
 
   async #deleteModelVersions(archivedBefore: number): Promise<void> {
@@ -144,6 +157,43 @@ export class RetentionPass {
       after = batch.next
       await breathe()
     } while (after !== null)
+  }
+
+  async #retireDagVersions(replacedBefore: number): Promise<void> {
+    const { store, breathe } = this.#deps
+    let after: DagVersionKey | null = null
+    do {
+      const batch = await store.retireDagVersions({ replacedBefore, after, limit: versionsAtOnce })
+      this.#counts.dagVersions += batch.versions
+      after = batch.next
+      await breathe()
+    } while (after !== null)
+  }
+
+  async #deleteNotifications(madeBefore: number): Promise<void> {
+    const { store, batches, breathe } = this.#deps
+    for (let deleted = 1; deleted > 0; await breathe()) {
+      deleted = await store.deleteOldNotifications({ madeBefore, limit: batches.runs })
+      this.#counts.notifications += deleted
+    }
+  }
+
+  /** Takes one at a time, because finding out whether a run is pinned to a file reads all runs. */
+  async #removeLooseFiles(): Promise<void> {
+    const { store, artifacts, logger, breathe } = this.#deps
+    for (; await hasUploads(artifacts); await breathe()) {
+      const [file] = await store.claimLooseFiles({ ageMs: looseForMs, limit: 1 })
+      if (file === undefined) return
+      try {
+        const isRemoved = !file.isNamed && (await removeLooseFile(file, this.#deps))
+        if (isRemoved) this.#counts.uploads += 1
+        if (isRemoved || file.isNamed) await store.forgetLooseFile(file)
+      } catch (err) {
+        if (isOutage(err)) throw err
+        this.#counts.filesFailed += 1
+        logger.warn({ err, kind: file.kind, key: file.key }, 'an unused upload could not be removed')
+      }
+    }
   }
 
   async #retireFiles(kind: 'logs' | 'artifacts', finishedBefore: number): Promise<void> {

@@ -41,7 +41,7 @@ export const retentionSettings = {
     env: 'CELERIAC_RETENTION_RUNS',
     default: '90d',
     description:
-      'How long finished runs are kept, with their attempts, idempotency keys, logs and artifacts; `never` (or 0) = they are never deleted. Runs that a model version came from stay.',
+      'How long finished runs are kept, with their attempts, idempotency keys, logs and artifacts; `never` (or 0) = they are never deleted. Runs that a model version came from stay. Notifications, and replaced versions of documents without runs and schedules, are kept as long.',
   }),
   retentionLogs: setting({
     type: retentionType,

@@ -32,6 +32,7 @@ export interface RetentionDeps {
 export interface RetentionPreview {
   readonly limits: RetentionLimits
   readonly counts: ExpiredCounts
+  readonly dagVersions: number
   /** The size of the files of the runs that were measured. There may be more. */
   readonly bytes: number
   readonly measuredRuns: number
@@ -131,7 +132,8 @@ export class Retention implements Service {
     // What goes with its run has been measured; of others there are any only where their time is shorter.
     if (counts.logs > 0) await measure('logs', limits.logs)
     if (counts.artifacts > 0) await measure('artifacts', limits.artifacts)
-    return { limits, counts, bytes, measuredRuns }
+    const dagVersions = limits.runs === null ? 0 : await store.countUnusedDagVersions(limits.runs)
+    return { limits, counts, dagVersions, bytes, measuredRuns }
   }
 
   async #look(): Promise<void> {

@@ -44,7 +44,7 @@ export const retentionRoutes: readonly Route[] = [
     answers: { 200: { description: 'What is old', schema: retentionPreviewSchema } },
     errors: ['STORE_UNAVAILABLE'],
     async handle(_input, { retention }) {
-      const { counts, bytes, measuredRuns } = await retention.preview()
+      const { counts, dagVersions, bytes, measuredRuns } = await retention.preview()
       const body: RetentionPreviewView = {
         policy: policyView(retention.policy),
         runs: counts.runs,
@@ -55,6 +55,7 @@ export const retentionRoutes: readonly Route[] = [
         task_results: counts.taskResults,
         audit_entries: counts.auditEntries,
         model_versions: counts.modelVersions,
+        dag_versions: dagVersions,
         files_waiting: counts.fileRemovals,
         bytes,
         measured_runs: measuredRuns,
@@ -96,6 +97,9 @@ const countsView = (counts: RetentionCounts): NonNullable<RetentionView['removed
   task_results: counts.taskResults,
   audit_entries: counts.auditEntries,
   model_versions: counts.modelVersions,
+  dag_versions: counts.dagVersions ?? 0,
+  notifications: counts.notifications ?? 0,
+  uploads: counts.uploads ?? 0,
   files: counts.files,
   files_failed: counts.filesFailed,
 })

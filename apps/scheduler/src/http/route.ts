@@ -87,6 +87,7 @@ export const routeTags = {
   inference: 'The same predictions by the Open Inference Protocol V2 and as MLflow’s scoring server.',
   fleet: 'Workers and queues as they are now.',
   accounts: 'Users, logins, API tokens, and the log of who did what.',
+  notifications: 'Webhooks, e-mails and tasks that tell of runs, and their targets.',
   articles: 'The iris system of the articles, in its own shapes: accounts, the table, train, predict.',
   service: 'Health, metrics, retention and this document.',
 } as const

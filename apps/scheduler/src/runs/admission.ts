@@ -13,7 +13,6 @@
  * submissions without a count, a small part of what is left, until the next look. Close to a limit, or when the last look
  * is too long ago, each submission is counted, or waits.
  */
-import { encodeEngineMessage } from '@celeriac/contracts'
 import {
   isFinalRunState,
   messageOf,
@@ -28,6 +27,7 @@ import {
 import type { Topology } from '@celeriac/broker'
 import type { Logger, Service } from '@celeriac/runtime'
 import type { RunLimits } from './run-limits.ts'
+import { runMessage } from './run-message.ts'
 
 const lookMs = 1_000
 /** Runs of one transaction. */
@@ -172,7 +172,7 @@ export class Admission implements Service {
     const { broker, topology, logger } = this.#deps
     if (runs.length === 0 || broker.state !== 'open') return
     const messages = runs.map(({ id, partition }) =>
-      encodeEngineMessage({ event: 'run.created', run_id: id }, topology.eventQueue(partition)),
+      runMessage({ event: 'run.created', run_id: id }, partition, topology),
     )
     broker
       .publish(messages)

@@ -9,21 +9,23 @@
 import {
   AppError,
   isFinalRunState,
-  partitionOf,
   type Broker,
   type Clock,
   type RunHead,
   type RunRecord,
   type Store,
 } from '@celeriac/core'
-import { encodeEngineMessage, type EngineMessage } from '@celeriac/contracts'
 import type { Topology } from '@celeriac/broker'
+import type { Logger } from '@celeriac/runtime'
+import { runMessage, type RunEvent } from './run-message.ts'
 
 export interface ChangeRunDeps {
   readonly store: Store
   readonly broker: Broker
   readonly topology: Topology
   readonly clock: Clock
+  readonly logger: Logger
+  readonly requestId?: string | undefined
 }
 
 /** How long an answer waits for the engine. Later the caller sees the change by reading the run. */
@@ -40,7 +42,7 @@ export async function requestCancel(runId: string, deps: ChangeRunDeps): Promise
     })
   if (head.state === 'cancelling') return
   const isTakenUp = (now: RunHead): boolean => now.state === 'cancelling' || isFinalRunState(now.state)
-  await tellEngine({ event: 'run.cancel', run_id: runId }, isTakenUp, deps)
+  await tellEngine({ event: 'run.cancel', run_id: runId }, head.partition, isTakenUp, deps)
 }
 
 /** Throws NOT_FOUND_RUN, NOT_FOUND_OPERATOR, CONFLICT_RUN_ACTIVE, CONFLICT_RUN_FINISHED, BROKER_UNAVAILABLE. */
@@ -58,7 +60,12 @@ export async function requestRerun(
   requireSomethingToRerun(run, from)
   const isTakenUp = (now: RunHead): boolean => now.version !== run.version
   const { version } = run.head
-  await tellEngine({ event: 'run.rerun', run_id: runId, from, only, version }, isTakenUp, deps)
+  await tellEngine(
+    { event: 'run.rerun', run_id: runId, from, only, version },
+    run.head.partition,
+    isTakenUp,
+    deps,
+  )
 }
 
 function requireSomethingToRerun(run: RunRecord, from: string): void {
@@ -78,18 +85,18 @@ export const runNotFound = (runId: string): AppError =>
   new AppError('NOT_FOUND_RUN', 'there is no such run', { details: { run_id: runId } })
 
 async function tellEngine(
-  message: EngineMessage & { readonly run_id: string },
+  message: RunEvent,
+  partition: number,
   isTakenUp: (head: RunHead) => boolean,
-  { store, broker, topology, clock }: ChangeRunDeps,
+  { store, broker, topology, clock, logger, requestId }: ChangeRunDeps,
 ): Promise<void> {
   const runId = message.run_id
-  const [outcome] = await broker.publish([
-    encodeEngineMessage(message, topology.eventQueue(partitionOf(runId))),
-  ])
+  const [outcome] = await broker.publish([runMessage(message, partition, topology)])
   if (outcome !== 'confirmed')
     throw new AppError('BROKER_UNAVAILABLE', 'the broker did not take the request; try again', {
       details: { run_id: runId, outcome: outcome ?? 'unknown' },
     })
+  logger.info({ run_id: runId, request_id: requestId, event: message.event }, 'change of run accepted')
   const deadlineAt = clock.now() + takeUpTimeoutMs
   while (clock.now() < deadlineAt) {
     const head = await store.findRunHead(runId)

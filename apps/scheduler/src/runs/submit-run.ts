@@ -1,11 +1,23 @@
-import { AppError, type Broker, type DagVersionRecord, type RunHead, type Store } from '@celeriac/core'
-import type { AlgorithmCatalog } from '@celeriac/contracts'
+import { isDeepStrictEqual } from 'node:util'
+import { AppError } from '@celeriac/core'
+import type {
+  Broker,
+  DagVersionRecord,
+  PoolChoice,
+  JsonObject,
+  NewRun,
+  RunHead,
+  RunTimes,
+  Store,
+} from '@celeriac/core'
+import { runTimes, type AlgorithmCatalog } from '@celeriac/contracts'
 import type { Topology } from '@celeriac/broker'
 import type { Logger } from '@celeriac/runtime'
 import type { Admission } from './admission.ts'
 import { announceRun } from './announce-run.ts'
 import type { DocumentChecks } from '../dags/document-work.ts'
 import { pinDatasets } from '../dags/dataset-pins.ts'
+import { contextOf, inputsOfPlan, isSameValues, type RunInputs } from './run-inputs.ts'
 
 export interface SubmissionDeps {
   readonly store: Store
@@ -14,14 +26,23 @@ export interface SubmissionDeps {
   readonly algorithms: AlgorithmCatalog
   readonly documents?: DocumentChecks
   readonly logger: Logger
+  readonly requestId?: string | undefined
   readonly newId: () => string
   readonly admission: Pick<Admission, 'gate' | 'kick'>
 }
 
-export interface Submission {
+export interface Submission extends PoolChoice {
   /** Given when files for the run were stored under its id beforehand. */
   readonly runId?: string
   readonly dag: DagVersionRecord
+  /** Values for the parameters of the document. */
+  readonly parameters?: JsonObject | undefined
+  /** What the run stands for, if not the moment of its submission. */
+  readonly times?: RunTimes | undefined
+  readonly backfillLimit?: number
+  readonly part?: Pick<NewRun, 'selection' | 'settled'>
+  /** Given when they are inherited from the run that outputs are taken from. */
+  readonly inputs?: Pick<RunHead, 'context' | 'datasets'>
   readonly idempotencyKey: string | null
   /** True when the caller named this very version, so that a retry must mean it too. */
   readonly isVersionExplicit: boolean
@@ -39,24 +60,71 @@ export async function submitRun(
   deps: SubmissionDeps,
 ): Promise<{ readonly head: RunHead; readonly isNew: boolean }> {
   const { dag, idempotencyKey, submittedBy } = submission
+  const id = submission.runId ?? deps.newId()
+  const { datasets, context } = submission.inputs ?? (await inputsOf(id, submission, deps))
   const { head, isNew, isAdmitted } = await deps.store.createRun({
-    id: submission.runId ?? deps.newId(),
+    id,
+    requestId: deps.requestId,
     dagId: dag.dagId,
     dagVersion: dag.version,
-    datasets: await pinDatasets(dag.plan, deps),
+    datasets,
+    context,
+    backfillLimit: submission.backfillLimit,
     idempotencyKey,
     submittedBy,
+    pool: submission.pool,
+    priority: submission.priority,
     gate: deps.admission.gate(),
+    ...submission.part,
   })
   if (!isAdmitted) deps.admission.kick()
-  else if (isNew) announceRun(head.id, deps)
+  else if (isNew) announceRun(head.id, deps, head.partition)
   if (!isNew) requireSameRequest(head, submission)
+  deps.logger.info(
+    {
+      run_id: head.id,
+      request_id: deps.requestId,
+      dag: dag.name,
+      dag_version: head.dagVersion,
+      by: submittedBy,
+    },
+    isNew ? 'run accepted' : 'run was accepted before',
+  )
   return { head, isNew }
 }
 
+export async function inputsOf(
+  id: string,
+  {
+    dag: { plan },
+    parameters = {},
+    times,
+  }: Pick<Submission, 'parameters' | 'times'> & { readonly dag: Pick<DagVersionRecord, 'plan'> },
+  deps: SubmissionDeps,
+): Promise<RunInputs> {
+  if (plan.parameters === undefined && times === undefined && Object.keys(parameters).length === 0)
+    return { datasets: await pinDatasets(plan, deps) }
+  return inputsOfPlan(plan, deps)(id, parameters, times ?? runTimes(await deps.store.readClock()))
+}
+
+/** Defaults are worked out for the times of the run that exists. Those of another version say nothing about it. */
+function asksForSameValues(
+  { context, dagVersion }: RunHead,
+  { dag, parameters = {}, inputs }: Submission,
+): boolean {
+  if (context === undefined) return Object.keys(parameters).length === 0
+  const asked = Object.entries((inputs?.context ?? contextOf(dag.plan, parameters, context)).parameters)
+  const hasSameDefaults = dagVersion === dag.version && inputs === undefined
+  const comparable = asked.filter(([name]) => hasSameDefaults || Object.hasOwn(parameters, name))
+  return isSameValues(Object.fromEntries(comparable), context.parameters)
+}
+
 /** The key stands for the run it made. The same request asks for the same DAG; any other is a mistake of the caller. */
-function requireSameRequest(head: RunHead, { dag, idempotencyKey, isVersionExplicit }: Submission): void {
-  if (head.dagId === dag.dagId && (!isVersionExplicit || head.dagVersion === dag.version)) return
+function requireSameRequest(head: RunHead, submission: Submission): void {
+  const { dag, idempotencyKey, isVersionExplicit } = submission
+  const isSameDag = head.dagId === dag.dagId && (!isVersionExplicit || head.dagVersion === dag.version)
+  const isSamePart = isDeepStrictEqual(head.selection, submission.part?.selection)
+  if (isSameDag && isSamePart && asksForSameValues(head, submission)) return
   throw new AppError('CONFLICT_IDEMPOTENCY_KEY', 'the idempotency key was used for a different request', {
     details: { idempotency_key: idempotencyKey, run_id: head.id },
   })

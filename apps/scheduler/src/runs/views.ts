@@ -39,6 +39,9 @@ export function runView(run: RunRecord, attempts: readonly AttemptRecord[]): Run
   const idOf = (ordinal: number): string => run.plan.operators[ordinal]?.id ?? String(ordinal)
   return {
     ...runSummaryView(run),
+    ...(run.head.context && { context: run.head.context }),
+    pool: run.head.pool ?? run.plan.pool,
+    priority: run.head.priority ?? run.plan.priority,
     operators: run.plan.operators.flatMap((operator) => {
       const task = run.tasks[operator.ordinal]
       if (task === undefined) return []
@@ -75,6 +78,7 @@ function taskView(
         ? null
         : { value: result.returned.value, is_cut_off: result.returned.isCutOff },
     skipped: result?.skipped ?? null,
+    ...(result?.reuse && { reuse: result.reuse }),
     upstream: operator.upstream.map(idOf),
     attempts: attempts.map((attempt) => ({
       attempt: attempt.attempt,

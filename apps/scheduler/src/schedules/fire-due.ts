@@ -1,14 +1,8 @@
-import {
-  isAppError,
-  type FireRequest,
-  type FiringStart,
-  type Instant,
-  type ScheduleRecord,
-} from '@celeriac/core'
+import { isAppError, type FireRequest, type Instant, type ScheduleRecord } from '@celeriac/core'
 import type { BeatDeps, Look } from './beat-deps.ts'
 import { inParallel } from './in-parallel.ts'
 import { reportFirings } from './report-firings.ts'
-import { gated, resolveStart } from './resolve-start.ts'
+import { findStarter, gated, type Starter } from './resolve-start.ts'
 import { firingId, planOf } from './schedule-times.ts'
 
 /** Entries of one look. */
@@ -25,7 +19,7 @@ export async function fireDue(deps: BeatDeps, signal: AbortSignal): Promise<Look
   const { store, logger, metrics } = deps
   const { now, schedules, nextDueAt } = await store.listDueSchedules({ limit: dueBatch })
   metrics.looked(now, schedules[0]?.nextDueAt ?? null)
-  const starts = new Map<string, Promise<FiringStart>>()
+  const starts = new Map<string, Promise<Starter>>()
   let fired = 0
   let failed = 0
   await inParallel(schedules, parallel, async (schedule) => {
@@ -47,7 +41,7 @@ export async function fireDue(deps: BeatDeps, signal: AbortSignal): Promise<Look
 async function requestOf(
   schedule: ScheduleRecord,
   now: Instant,
-  starts: Map<string, Promise<FiringStart>>,
+  starts: Map<string, Promise<Starter>>,
   deps: BeatDeps,
 ): Promise<FireRequest> {
   const plan = planOf(schedule, now)
@@ -65,27 +59,32 @@ async function requestOf(
     }
   }
   const { due, missed, nextDueAt } = plan
+  const startOf = (await starterOf(schedule, starts, deps))(schedule)
+  const gate = deps.admission.gate(schedule.target.kind === 'dag' ? due.length : 0)
+  const firings: FireRequest['due'][number][] = []
+  for (const firing of due.map(at))
+    firings.push({ ...firing, start: gated(await startOf(firing), { gate: () => gate }) })
   return {
     schedule,
     cause: 'due',
-    due: due.map(at),
+    due: firings,
     missed: missed === null ? null : at(missed),
     nextDueAt,
-    start: gated(await startOf(schedule, starts, deps), deps.admission, due.length),
+    start: firings[0]?.start ?? (await startOf(at(now))),
   }
 }
 
 const unreadable = 'this version of Celeriac cannot read the times of the schedule'
 
 /** Looked up once for all entries of a look that start the same. */
-function startOf(
+function starterOf(
   { target }: ScheduleRecord,
-  known: Map<string, Promise<FiringStart>>,
+  known: Map<string, Promise<Starter>>,
   deps: BeatDeps,
-): Promise<FiringStart> {
-  if (target.kind === 'task') return resolveStart(target, deps)
+): Promise<Starter> {
+  if (target.kind === 'task') return findStarter(target, deps)
   const key = `${target.version ?? ''} ${target.dag}`
-  const start = known.get(key) ?? resolveStart(target, deps)
+  const start = known.get(key) ?? findStarter(target, deps)
   known.set(key, start)
   return start
 }

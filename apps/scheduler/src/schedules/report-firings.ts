@@ -6,7 +6,7 @@ import type { BeatDeps } from './beat-deps.ts'
 export function reportFirings(
   firings: readonly FiringRecord[],
   schedule: string,
-  deps: Pick<BeatDeps, 'broker' | 'topology' | 'logger' | 'metrics' | 'admission'>,
+  deps: Pick<BeatDeps, 'store' | 'broker' | 'topology' | 'logger' | 'metrics' | 'admission'>,
 ): void {
   const { logger, metrics } = deps
   for (const firing of firings) {
@@ -17,6 +17,7 @@ export function reportFirings(
       logger.warn({ ...fields, code: reason, reason: message }, 'schedule could not be fired')
     else logger.info({ ...fields, ...(reason === null ? {} : { reason }) }, 'schedule fired')
     if (state !== 'started' || kind !== 'run') continue
+    logger.info({ run_id: id, by: `schedule:${schedule}` }, 'run accepted')
     announceRun(id, deps)
     // It may wait for a limit.
     deps.admission.kick()

@@ -14,6 +14,8 @@ import {
   storedScheduleSpecSchema,
   type ScheduleSettingsInput,
   type ScheduleSpec,
+  timetableOf,
+  type Timetable,
 } from '@celeriac/contracts'
 import { derivedId } from '@celeriac/runtime'
 
@@ -25,6 +27,12 @@ export const firingId = (scheduleId: string, dueAt: Instant): string =>
 export function dueTimesOfSchedule(schedule: Pick<ScheduleRecord, 'spec' | 'anchorAt'>): DueTimes | null {
   const spec = storedScheduleSpecSchema.safeParse(schedule.spec)
   return spec.success ? dueTimesOf(spec.data, schedule.anchorAt) : null
+}
+
+/** Returns null if its times cannot be read. */
+export function timetableOfSchedule(schedule: Pick<ScheduleRecord, 'spec' | 'anchorAt'>): Timetable | null {
+  const spec = storedScheduleSpecSchema.safeParse(schedule.spec)
+  return spec.success ? timetableOf(spec.data, schedule.anchorAt) : null
 }
 
 /** What is to be fired of an entry at `now`; null: its times cannot be read. */

@@ -1,5 +1,6 @@
-import { encodeEngineMessage, encodeRevoke } from '@celeriac/contracts'
-import { isAppError, partitionOf, type ActiveFiring, type Instant, type WaitingFiring } from '@celeriac/core'
+import { encodeRevoke } from '@celeriac/contracts'
+import { isAppError, type ActiveFiring, type Instant, type WaitingFiring } from '@celeriac/core'
+import { runMessage } from '../runs/run-message.ts'
 import type { BeatDeps } from './beat-deps.ts'
 import { reportFirings } from './report-firings.ts'
 import { gated, resolveStart } from './resolve-start.ts'
@@ -49,7 +50,7 @@ export class WaitingFirings {
 
   async #start({ firing, schedule }: WaitingFiring): Promise<boolean> {
     const { store } = this.#deps
-    const start = gated(await resolveStart(schedule.target, this.#deps), this.#deps.admission)
+    const start = gated(await resolveStart(schedule, firing, this.#deps), this.#deps.admission)
     const outcome = await store.startWaitingFiring({ firingId: firing.id, scheduleId: schedule.id, start })
     if (outcome.kind === 'taken') return false
     reportFirings(outcome.firings, schedule.name, this.#deps)
@@ -57,7 +58,7 @@ export class WaitingFirings {
   }
 
   async #cancelActive({ schedule, active }: WaitingFiring): Promise<void> {
-    const { broker, topology, clock, logger } = this.#deps
+    const { store, broker, topology, clock, logger } = this.#deps
     if (schedule.overlap !== 'cancel_previous' || broker.state !== 'open') return
     const now = clock.now()
     const due = active.filter(({ id }) => now - (this.#cancelledAt.get(id) ?? -Infinity) >= cancelAgainMs)
@@ -69,10 +70,11 @@ export class WaitingFirings {
       { schedule: schedule.name, firing_ids: due.map(({ id }) => id) },
       'earlier firings are cancelled',
     )
+    const heads = await Promise.all(ids('run').map((id) => store.findRunHead(id)))
     await broker.publish([
-      ...ids('run').map((run_id) =>
-        encodeEngineMessage({ event: 'run.cancel', run_id }, topology.eventQueue(partitionOf(run_id))),
-      ),
+      ...heads
+        .filter((head) => head !== null)
+        .map(({ id, partition }) => runMessage({ event: 'run.cancel', run_id: id }, partition, topology)),
       ...(tasks.length === 0 ? [] : [encodeRevoke(topology.controlExchange, tasks)]),
     ])
   }

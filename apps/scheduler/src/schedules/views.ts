@@ -59,7 +59,11 @@ export const firingView = (firing: FiringRecord): FiringView => ({
 
 const targetView = (target: ScheduleTarget): ScheduleView['target'] =>
   target.kind === 'dag'
-    ? { dag: target.dag, version: target.version }
+    ? {
+        dag: target.dag,
+        version: target.version,
+        ...(target.parameters && { parameters: target.parameters }),
+      }
     : {
         task: target.task,
         args: [...target.args],
@@ -74,7 +78,7 @@ const targetView = (target: ScheduleTarget): ScheduleView['target'] =>
 
 export const targetOf = (view: ScheduleTargetView): ScheduleTarget =>
   'dag' in view
-    ? { kind: 'dag', dag: view.dag, version: view.version }
+    ? { kind: 'dag', ...view }
     : {
         kind: 'task',
         task: view.task,

@@ -5,14 +5,16 @@ import {
   createMemoryServer,
   type Topology,
 } from '@celeriac/broker'
-import { encodeEngineMessage } from '@celeriac/contracts'
 import {
   defaultRetryPolicy,
+  partitionCount,
   partitionOf,
+  runHash,
   type Broker,
   type Clock,
   type DagPlan,
   type PlanOperator,
+  type Pool,
   type RunRecord,
   type Store,
 } from '@celeriac/core'
@@ -39,6 +41,7 @@ import { expect } from 'vitest'
 import { createEngineMetrics, Engine } from '../../src/index.ts'
 import { UndeliveredConsumer } from '../../src/engine/outbox/undelivered-consumer.ts'
 import { WorkerRegistry } from '../../src/engine/leases/worker-registry.ts'
+import { runMessage, type RunEvent } from '../../src/runs/run-message.ts'
 
 export const topology = buildTopology()
 
@@ -76,6 +79,7 @@ function withEventDeliveryLimit(topology: Topology, deliveryLimit?: number): Top
 export interface EngineOptions {
   readonly clock?: Clock
   readonly maxLoadedTasks?: number
+  readonly lossSweepMs?: number
   /** As if the broker in memory outlived its process: there are peers, and nothing is sent anew at a takeover. */
   readonly isDurable?: boolean
   /** Where a test reads what the engine counts. */
@@ -91,6 +95,8 @@ export interface EngineOptions {
 export class EngineHarness {
   readonly server = createMemoryServer({ topology, clock: systemClock })
   readonly store: Store
+  /** The pools that all engines take for defined. */
+  readonly pools = new Map<string, Pool>()
   readonly topology: Topology
   readonly #database: TestDatabase
   readonly #rabbit: TestRabbit | null
@@ -165,6 +171,7 @@ export class EngineHarness {
       artifacts: artifactLayout('file:///artifacts'),
       metrics: createEngineMetrics(registry ?? createMetrics({ processMetrics: false })),
       random: Math.random,
+      poolSources: { defined: () => this.pools, slots: () => workers.counts().slots },
     })
     const undelivered = new UndeliveredConsumer(deps)
     await workers.start()
@@ -214,10 +221,14 @@ export class EngineHarness {
   /** Stores a run, of any partition unless told otherwise; announces it unless told otherwise. */
   async submit(
     plan: DagPlan,
-    { announce = true, partition }: { readonly announce?: boolean; readonly partition?: number } = {},
+    {
+      announce = true,
+      partition,
+      count = partitionCount,
+    }: { readonly announce?: boolean; readonly partition?: number; readonly count?: number } = {},
   ): Promise<string> {
     let id = newId()
-    while (partition !== undefined && partitionOf(id) !== partition) id = newId()
+    while (partition !== undefined && runHash(id) % count !== partition) id = newId()
     const content = newId()
     const { version } = await this.store.registerDag({
       name: `dag-${content}`,
@@ -233,14 +244,12 @@ export class EngineHarness {
       datasets: {},
       idempotencyKey: null,
     })
-    if (announce) await this.tell({ event: 'run.created', run_id: head.id })
+    if (announce) await this.tell({ event: 'run.created', run_id: head.id }, head.partition)
     return head.id
   }
 
-  async tell(message: Parameters<typeof encodeEngineMessage>[0] & { run_id: string }): Promise<void> {
-    await this.client.publish([
-      encodeEngineMessage(message, this.topology.eventQueue(partitionOf(message.run_id))),
-    ])
+  async tell(message: RunEvent, partition = partitionOf(message.run_id)): Promise<void> {
+    await this.client.publish([runMessage(message, partition, this.topology)])
   }
 
   async waitFor(runId: string, state: string, timeout = 60_000): Promise<RunRecord> {

@@ -10,7 +10,7 @@ import { SetAside } from '../../src/engine/runs/set-aside.ts'
 
 const runId = 'run-1'
 
-function setup() {
+function setup(storedPartition = partitionOf(runId)) {
   const clock = new FakeClock()
   const setAside = new SetAside({ clock, logger: silentLogger() })
   const ownership = new Ownership()
@@ -18,6 +18,8 @@ function setup() {
   const intake = new EventApplier({
     ownership,
     setAside,
+    store: { findRunHead: async () => ({ partition: storedPartition }) },
+    database: { whileThere: (call: () => unknown) => call() },
     cache: new RunCache(),
     logger: silentLogger(),
   } as unknown as BatchDeps)
@@ -42,4 +44,8 @@ test('nobody is told to stop for a run that is set aside, nor while that is trie
   clock.advance(60_000)
   expect(setAside.takeDue()).toEqual([runId])
   expect(await told()).toEqual([])
+})
+
+test('an attempt in a partition that this scheduler has not heard of is left alone', async () => {
+  expect(await setup(partitionOf(runId) + 8).told()).toEqual([])
 })

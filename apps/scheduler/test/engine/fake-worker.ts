@@ -73,8 +73,8 @@ export async function listenToRevocations({ client, topology }: EngineHarness): 
     prefetch: 0,
     noAck: true,
     onDelivery: (delivery) => {
-      const { arguments: given } = decodeControlMessage(delivery)
-      revoked.push(...(given['task_id'] as string[]))
+      const { method, arguments: given } = decodeControlMessage(delivery)
+      if (method === 'revoke') revoked.push(...(given['task_id'] as string[]))
     },
   })
   return revoked

@@ -126,7 +126,10 @@ test('a cancel tells every worker to drop the task, and an answer that comes lat
     queue: 'pidbox',
     prefetch: 0,
     noAck: true,
-    onDelivery: (delivery) => void revoked.push(decodeControlMessage(delivery).arguments),
+    onDelivery: (delivery) => {
+      const { method, arguments: given } = decodeControlMessage(delivery)
+      if (method === 'revoke') revoked.push(given)
+    },
   })
   const worker = await workerOf()
   const runId = await harness.submit(plain())

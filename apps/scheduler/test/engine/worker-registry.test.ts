@@ -1,5 +1,5 @@
 import { buildTopology, createMemoryBroker, createMemoryServer } from '@celeriac/broker'
-import { encodeWorkerEvent, type WorkerEvent } from '@celeriac/contracts'
+import { decodeControlMessage, encodeWorkerEvent, type WorkerEvent } from '@celeriac/contracts'
 import { FakeClock } from '@celeriac/testkit'
 import { expect, onTestFinished, test } from 'vitest'
 import { WorkerRegistry } from '../../src/engine/leases/worker-registry.ts'
@@ -17,7 +17,7 @@ async function setup() {
     const event: WorkerEvent = { type: 'worker-heartbeat', hostname, timestamp: 0, freq: 2, ...more }
     await broker.publish([encodeWorkerEvent(topology.eventExchange, event, clock.now())])
   }
-  return { clock, registry, tell }
+  return { broker, topology, clock, registry, tell }
 }
 
 test('a worker is alive while it beats, then lost, and forgotten after ten minutes', async () => {
@@ -33,6 +33,27 @@ test('a worker is alive while it beats, then lost, and forgotten after ten minut
   expect(registry.counts()).toMatchObject({ lost: 1 })
   clock.advance(1)
   expect(registry.counts()).toMatchObject({ alive: 0, lost: 0 })
+})
+
+test('a scheduler that begins to listen asks the workers for a heartbeat', async () => {
+  const { broker, topology, clock, tell } = await setup()
+  await broker.declarePrivateQueue({
+    name: 'idle',
+    bindings: [{ exchange: topology.controlExchange, routingKey: '' }],
+  })
+  await broker.consume({
+    queue: 'idle',
+    prefetch: 0,
+    noAck: true,
+    onDelivery: (delivery) => {
+      if (decodeControlMessage(delivery).method === 'heartbeat') void tell('idle', { freq: 30 })
+    },
+  })
+  const late = new WorkerRegistry({ broker, topology, clock, name: 's2' })
+  await late.start()
+  await expect.poll(() => late.counts().alive).toBe(1)
+  clock.advance(119_999)
+  expect(late.counts().alive).toBe(1)
 })
 
 test('a lost worker that beats again is alive', async () => {

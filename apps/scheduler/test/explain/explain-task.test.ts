@@ -1,24 +1,13 @@
 import { maxWorkerLosses, type BrokerState, type TriggerRule } from '@celeriac/core'
 import { describe, expect, test } from 'vitest'
-import { aResult, RunHarness, type OperatorSpec } from '../../../../packages/core/test/builders.ts'
-import { explainTask } from '../../src/explain/explain-task.ts'
-import { reasonCodes, type TaskExplanation } from '../../src/explain/explanation.ts'
+import { aResult, RunHarness } from '../../../../packages/core/test/builders.ts'
+import { reasonCodes } from '../../src/explain/explanation.ts'
 import type { Facts } from '../../src/explain/facts.ts'
-import { admissionFacts, factsOf, recordOf, underWay } from './explain-fixture.ts'
+import { admissionFacts, recordOf, underWay } from './explain-fixture.ts'
+import { reuseCases } from './reuse-cases.ts'
+import { chain, codes, explain, one, told } from './told-reasons.ts'
+import { heldBackCases } from './held-back-cases.ts'
 
-const told = new Set<string>()
-
-function explain(harness: RunHarness, id: string, over: Partial<Facts> = {}): TaskExplanation {
-  const { ordinal } = harness.run.plan.operators.find((operator) => operator.id === id)!
-  const explanation = explainTask(factsOf(harness, over), ordinal)
-  for (const { code } of explanation.reasons) told.add(code)
-  return explanation
-}
-
-const codes = ({ reasons }: TaskExplanation): string[] => reasons.map(({ code }) => code)
-
-const chain: readonly OperatorSpec[] = [{ id: 'read' }, { id: 'split', after: ['read'] }]
-const one = (spec: Partial<OperatorSpec> = {}): readonly OperatorSpec[] => [{ id: 'fit', ...spec }]
 const publish = (harness: RunHarness, id: string): void => {
   const { ordinal, attempt } = harness.task(id)
   harness.send({ type: 'published', ordinal, attempt })
@@ -28,11 +17,19 @@ const lease = (harness: RunHarness, id: string, isLeased: boolean): void => {
   harness.send({ type: 'started', ordinal, attempt, worker: 'w1', startedAt: harness.now, isLeased })
 }
 
+describe('what holds an operator back', heldBackCases)
+
 describe('a run that is queued', () => {
   const queued = new RunHarness(chain)
   const waiting = (over: Parameters<typeof admissionFacts>[0]): Partial<Facts> => ({
     run: recordOf(queued, false),
     admission: admissionFacts(over),
+  })
+
+  test('waits for the limit of its backfill', () => {
+    expect(
+      explain(queued, 'read', waiting({ backfill: { active: 4, limit: 4 }, aheadOfDag: 9 })).summary,
+    ).toBe('the run waits: 4 of 4 backfill runs of the DAG demo are active; 9 runs of the DAG wait before it')
   })
 
   test('waits for the limit of its DAG', () => {
@@ -124,6 +121,10 @@ describe('an operator that is queued', () => {
 
   test('is with a worker that has not begun', () => {
     expect(codes(explain(harness, 'fit', depth(0, 2)))).toEqual(['handed_to_worker'])
+    expect(codes(explain(harness, 'fit', { isMissing: () => true }))).toEqual(['message_missing'])
+    expect(codes(explain(harness, 'fit', { ...depth(0, 0), consumersOf: () => [] }))).toEqual([
+      'not_reported',
+    ])
   })
 
   test('waits for a worker that does not exist', () => {
@@ -133,6 +134,16 @@ describe('an operator that is queued', () => {
     )
     expect(next).toBe('a worker of the executor local is started')
     explain(harness, 'fit', depth(7, 0))
+  })
+
+  test('names the full disk of its workers, first of all when no other worker is left', () => {
+    const pausedOn = () => [{ name: 'w1', cause: 'the disk is full' }]
+    const { summary } = explain(harness, 'fit', { ...depth(7, 0), pausedOn })
+    expect(summary).toBe('w1 takes no operators because the disk is full')
+    expect(codes(explain(harness, 'fit', { ...depth(7, 1), pausedOn }))).toEqual([
+      'in_queue',
+      'workers_paused',
+    ])
   })
 
   test('is told of as far as is known when the broker does not answer', () => {
@@ -348,6 +359,10 @@ test('what holds up the engine is said of every operator that has not ended', ()
     'run_set_aside',
     'database_away',
   ])
+})
+
+test.each(reuseCases)('reuse is explained: %s', (words, harness) => {
+  expect(JSON.stringify(explain(harness, 'fit').reasons)).toContain(words)
 })
 
 test('every code has been told in these tests', () => {

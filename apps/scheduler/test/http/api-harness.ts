@@ -35,6 +35,8 @@ import { PasswordHasher } from '../../src/accounts/password-hasher.ts'
 import { retentionMetricTable } from '../../src/housekeeping/retention-metrics.ts'
 import { keepAll } from '../housekeeping/keep-all.ts'
 import { Retention } from '../../src/housekeeping/retention.ts'
+import { notificationMetricTable } from '../../src/notifications/metrics.ts'
+import { Notifier } from '../../src/notifications/notifier.ts'
 import { createApi } from '../../src/api/api.ts'
 import type { ApiDeps } from '../../src/api/api-deps.ts'
 import { problemForm } from '../../src/http/error-form.ts'
@@ -117,6 +119,15 @@ export async function startApi(overrides: Partial<ApiDeps> = {}): Promise<Harnes
     broker,
     topology,
     retention,
+    notifier: new Notifier({
+      store,
+      broker,
+      topology,
+      logger,
+      clock: systemClock,
+      settings: { notifyTargets: { team: { kind: 'task', task: 'tell', on: [] } } },
+      metrics: createMetrics({ processMetrics: false }).register(notificationMetricTable),
+    }),
     algorithms: await loadAlgorithms([builtinAlgorithmsDir()]),
     artifacts,
     logger,

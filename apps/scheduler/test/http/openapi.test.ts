@@ -118,6 +118,8 @@ test('every route that changes something says how that is recorded', () => {
   const changesNothing = [
     'validateDag',
     'findColumns',
+    'planRun',
+    'planDagRun',
     'predict',
     'v2Infer',
     'v2InferVersion',

@@ -4,8 +4,11 @@ import { chainDocument, type CallOptions, type Harness } from './api-harness.ts'
 import { asChampion, finishRun } from './finish-run.ts'
 import { inferenceRouteCases } from './inference-route-cases.ts'
 import { irisRouteCases } from './iris-route-cases.ts'
+import { finishNotifiedRun, notificationRouteCases } from './notification-route-cases.ts'
 import { consoleRouteCases } from './console-route-cases.ts'
+import { poolRouteCases } from './pool-route-cases.ts'
 import { taskRouteCases } from './task-route-cases.ts'
+import { scheduleRouteCases } from './schedule-route-cases.ts'
 
 /** An API with one of everything: finished runs with an output, their DAG, a data set, a model. */
 export interface World {
@@ -13,6 +16,7 @@ export interface World {
   readonly runId: string
   /** A finished run that may be run again. */
   readonly otherRunId: string
+  readonly notificationId: string
   /** An API token of nobody. */
   readonly tokenId: string
   /** The token of a login. */
@@ -49,7 +53,7 @@ export async function makeWorld(api: Harness): Promise<World> {
   const logins = { session: await loginOf('ann'), changer: await loginOf('changer') }
   const training = await api.call('POST', '/api/train', json('{"cluster_number":3}'))
   const ids = { tokenId, ...logins, trainingId: training.body.train_task_id }
-  return { api, ...ids, runId: await finishRun(api), otherRunId: await finishRun(api) }
+  return { api, ...ids, runId: await finishRun(api), ...(await finishNotifiedRun(api)) }
 }
 
 export interface RouteCase {
@@ -158,54 +162,7 @@ export const routeCases: Readonly<Record<string, RouteCase>> = {
     good: ({ runId }) => ({ path: `/api/v1/runs/${runId}/operators/a/logs?offset=0`, status: 200 }),
   },
   getOutput: { good: ({ runId }) => ({ path: `/api/v1/runs/${runId}/operators/a/outputs/0`, status: 200 }) },
-  listSchedules: { good: () => ({ path: '/api/v1/schedules?limit=1', status: 200 }) },
-  createSchedule: {
-    good: () => ({
-      path: '/api/v1/schedules',
-      status: 201,
-      options: json(JSON.stringify({ name: newId(), when: { every: '1h' }, target: { dag: 'world' } })),
-    }),
-    bad: [
-      ...notJson,
-      ['nothing', 415, {}],
-      ['no name', 400, json('{"when":{"every":"1h"},"target":{"dag":"world"}}')],
-      ['a cron expression that is none', 400, json('{"name":"x","when":{"cron":"x"},"target":{"dag":"a"}}')],
-      ['two targets', 400, json('{"name":"x","when":{"every":"1h"},"target":{"dag":"a","task":"b"}}')],
-      [
-        'arguments that are nested too deep',
-        400,
-        json(
-          `{"name":"x","when":{"every":9},"target":{"task":"a","args":${'['.repeat(9_000)}${']'.repeat(9_000)}}}`,
-        ),
-      ],
-      [
-        'arguments that are too large',
-        400,
-        json(`{"name":"x","when":{"every":9},"target":{"task":"a","args":["${'x'.repeat(70_000)}"]}}`),
-      ],
-      [
-        'no due time',
-        422,
-        json('{"name":"x","when":{"every":9},"target":{"dag":"a"},"end_at":"2020-01-01T00:00:00Z"}'),
-      ],
-    ],
-  },
-  getSchedule: { good: () => ({ path: '/api/v1/schedules/scheduled', status: 200 }) },
-  putSchedule: {
-    good: () => ({
-      path: '/api/v1/schedules/put',
-      status: 200,
-      options: json('{"when":{"every":"1h"},"target":{"task":"tasks.add"}}'),
-    }),
-    bad: [...notJson, ['no target', 400, json('{"when":{"every":"1h"}}')]],
-  },
-  patchSchedule: {
-    good: () => ({ path: '/api/v1/schedules/scheduled', status: 200, options: json('{"enabled":false}') }),
-    bad: [...notJson, ['times of the document', 409, json('{"when":{"every":"1h"}}')]],
-  },
-  deleteSchedule: { good: () => ({ path: '/api/v1/schedules/removed', status: 200 }) },
-  triggerSchedule: { good: () => ({ path: '/api/v1/schedules/scheduled/trigger', status: 202 }) },
-  listFirings: { good: () => ({ path: '/api/v1/schedules/scheduled/firings', status: 200 }) },
+  ...scheduleRouteCases(notJson),
   uploadDataset: {
     good: () => ({ path: '/api/v1/datasets', status: 201, options: csv('x,y\n1,2\n') }),
     bad: [
@@ -296,7 +253,7 @@ export const routeCases: Readonly<Record<string, RouteCase>> = {
       ['rows that are numbers', 400, json('{"rows":[1]}')],
     ],
   },
-  listWorkers: { good: () => ({ path: '/api/v1/workers', status: 200 }) },
+  ...poolRouteCases(notJson),
   getRetention: { good: () => ({ path: '/api/v1/retention', status: 200 }) },
   previewRetention: { good: () => ({ path: '/api/v1/retention/preview', status: 200 }) },
   startRetention: { good: () => ({ path: '/api/v1/retention', status: 202 }) },
@@ -390,6 +347,7 @@ export const routeCases: Readonly<Record<string, RouteCase>> = {
   listQueues: { good: () => ({ path: '/api/v1/queues', status: 200 }) },
   ...inferenceRouteCases,
   ...irisRouteCases,
+  ...notificationRouteCases,
   ...taskRouteCases,
   ...consoleRouteCases,
   health: { good: () => ({ path: '/healthz', status: 200 }) },

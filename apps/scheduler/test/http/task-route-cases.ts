@@ -1,4 +1,4 @@
-import type { CallOptions } from './api-harness.ts'
+import { chainDocument, type CallOptions } from './api-harness.ts'
 import type { RouteCase } from './route-cases.ts'
 
 const json = (body: string): CallOptions => ({ type: 'application/json', body })
@@ -11,8 +11,28 @@ const notJson = [
   ['too much', 413, json(`{"algorithm":"${'x'.repeat(1_100_000)}"}`)],
 ] as const
 
-/** Training, batch predictions, tasks. */
+/** Plans of runs, backfills, training, batch predictions, tasks. */
 export const taskRouteCases: Readonly<Record<string, RouteCase>> = {
+  planRun: {
+    good: () => ({
+      path: '/api/v1/run-plans?to=a',
+      status: 200,
+      options: { type: 'text/yaml', body: chainDocument(['a']) },
+    }),
+    bad: [['half of a document', 422, { type: 'text/yaml', body: 'dag: [' }]],
+  },
+  planDagRun: {
+    good: () => ({ path: '/api/v1/dags/world/run-plans', status: 200 }),
+    bad: [...notJson, ['an empty choice', 400, json('{"only":[]}')]],
+  },
+  backfillDag: {
+    good: () => ({
+      path: '/api/v1/dags/world/backfill',
+      status: 200,
+      options: json('{"from":"2024-01-01","to":"2024-01-01","when":{"every":"1d"}}'),
+    }),
+    bad: [...notJson, ['no end', 400, json('{"from":"2024-01-01"}')]],
+  },
   train: {
     good: () => ({
       path: '/api/v1/train',

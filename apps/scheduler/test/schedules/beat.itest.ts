@@ -43,7 +43,9 @@ describe('three beats at once', () => {
         (select count(*)::int from runs r join schedule_firings f on f.id = r.id) as runs
       from schedule_firings`)
     expect(counts).toEqual({ firings: 500, schedules: 500, started: 500, runs: 250 })
-    expect(harness.messages.filter(({ event }) => event === 'run.created')).toHaveLength(250)
+    await expect
+      .poll(() => harness.messages.filter(({ event }) => event === 'run.created'), { timeout: 30_000 })
+      .toHaveLength(250)
   })
 })
 

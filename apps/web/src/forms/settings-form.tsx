@@ -28,7 +28,14 @@ export interface SettingsFormProps {
   readonly onChange: (setting: Setting, value: JsonValue | undefined) => void
 }
 
-const triggerRules = ['all_success', 'all_done', 'one_success', 'none_failed'] as const
+const triggerRules = [
+  'all_success',
+  'all_done',
+  'one_success',
+  'none_failed',
+  'one_failed',
+  'always',
+] as const
 
 export const objectIn = (value: JsonValue | undefined): JsonObject =>
   typeof value === 'object' && value !== null && !Array.isArray(value) ? (value as JsonObject) : {}

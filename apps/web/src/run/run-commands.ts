@@ -26,10 +26,10 @@ export const useRerun = () =>
     runs,
   )
 
-/** A new run of the same version, from the beginning. */
+/** A new run of the same version with the same values, from the beginning. */
 export const useRunAnew = () =>
   useChange(
-    ({ dag_id: dag, dag_version: version }: Pick<RunView, 'dag_id' | 'dag_version'>) =>
-      post<SubmittedRunView>(at`/api/v1/dags/${dag}/runs`, { version }),
+    ({ dag_id: dag, dag_version: version, context }: Pick<RunView, 'context' | 'dag_id' | 'dag_version'>) =>
+      post<SubmittedRunView>(at`/api/v1/dags/${dag}/runs`, { version, parameters: context?.parameters }),
     runs,
   )

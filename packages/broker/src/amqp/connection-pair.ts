@@ -7,6 +7,9 @@
  * While RabbitMQ is short of memory or disk it reads nothing more from a connection that has published. An ack behind a
  * message would wait as long, and so would the backlog that has to shrink before the alarm ends. Each connection is lost
  * and found again on its own; the broker is open when both are.
+ *
+ * Quick heartbeats free what a dead consumer holds, and they are much of what an idle service costs the broker. The publishing
+ * connection holds nothing, so it beats more slowly. It then relies on the other to notice a dead link, and is renewed with it.
  */
 import type { BrokerState } from '@celeriac/core'
 import { StateCell } from '../state-cell.ts'
@@ -21,16 +24,23 @@ export interface ConnectionPairOptions extends Omit<ConnectionLoopOptions, 'prep
   readonly publish: (session: Session) => Promise<void>
 }
 
+const shortestPublishingHeartbeatS = 5
+
 export class ConnectionPair {
   readonly #consuming: ConnectionLoop
   readonly #publishing: ConnectionLoop
 
   constructor(options: ConnectionPairOptions) {
-    const { name, state, declare, consume, publish, onBlocked } = options
+    const { name, address, state, declare, consume, publish, onBlocked } = options
     const [consuming, publishing] = [new StateCell(), new StateCell()]
     const follow = (): void => state.set(together(consuming.value, publishing.value))
     consuming.onChange(follow)
     publishing.onChange(follow)
+    const { heartbeat } = address.options
+    const isSlower = heartbeat > 0 && heartbeat < shortestPublishingHeartbeatS
+    consuming.onChange((now) => {
+      if (isSlower && now === 'connecting') this.#publishing.session?.abort()
+    })
     this.#consuming = new ConnectionLoop({
       ...options,
       state: consuming,
@@ -41,6 +51,9 @@ export class ConnectionPair {
     this.#publishing = new ConnectionLoop({
       ...options,
       name: `${name} (publishing)`,
+      address: isSlower
+        ? { ...address, options: { ...address.options, heartbeat: shortestPublishingHeartbeatS } }
+        : address,
       state: publishing,
       prepare: async (session) => {
         // Exchanges that went with the broker are there again before anything is sent to them.

@@ -31,22 +31,23 @@ export interface ControlMessage {
   readonly replyTo: { readonly exchange: string; readonly routingKey: string } | null
 }
 
-/** Tells every worker to drop these tasks, and to stop them where they run. */
-export const encodeRevoke = (exchange: string, taskIds: readonly string[]): OutgoingMessage => ({
+const encodeBroadcast = (exchange: string, method: string, given: JsonObject): OutgoingMessage => ({
   exchange,
   routingKey: '',
   mandatory: false,
   contentType: 'application/json',
   contentEncoding: 'utf-8',
   headers: { clock: 0, expires: 0 },
-  body: encodeJsonBody({
-    method: 'revoke',
-    arguments: { task_id: [...taskIds], terminate: true, signal: 'SIGTERM' },
-    destination: null,
-    pattern: null,
-    matcher: null,
-  }),
+  body: encodeJsonBody({ method, arguments: given, destination: null, pattern: null, matcher: null }),
 })
+
+/** Tells every worker to drop these tasks, and to stop them where they run. */
+export const encodeRevoke = (exchange: string, taskIds: readonly string[]): OutgoingMessage =>
+  encodeBroadcast(exchange, 'revoke', { task_id: [...taskIds], terminate: true, signal: 'SIGTERM' })
+
+/** Asks every worker to send a heartbeat at once. */
+export const encodeHeartbeatRequest = (exchange: string): OutgoingMessage =>
+  encodeBroadcast(exchange, 'heartbeat', {})
 
 /** Throws BROKER_MESSAGE_MALFORMED. */
 export function decodeControlMessage(delivery: Delivery): ControlMessage {

@@ -8,9 +8,14 @@ import { checkGraph } from './checks/check-graph.ts'
 import { checkOperators } from './checks/check-operators.ts'
 import { checkWiring } from './checks/check-wiring.ts'
 import { compilePlan } from './compile-plan.ts'
+import { checkAlways, conditionEdges, readConditions, withGuards } from './context/guards.ts'
+import { ParameterScope } from './context/parameter-scope.ts'
 import { type DagLimits, defaultDagLimits } from './limits.ts'
 import type { Problem } from './problem.ts'
 import { ProblemList } from './problem-list.ts'
+import { cachedOperators } from './read-cache.ts'
+import { withPools } from './read-pools.ts'
+import { readNotify } from './read-notify.ts'
 import { readShape } from './read-shape.ts'
 import { readYaml } from './yaml/read-yaml.ts'
 
@@ -22,6 +27,8 @@ export interface CheckDagOptions {
   readonly limits?: Partial<DagLimits>
   /** Executors that an operator may name. Default: `local` and `dc`. */
   readonly executors?: readonly string[]
+  /** The notification targets of the installation. Without them any name passes. */
+  readonly notifyTargets?: readonly string[] | undefined
   /** Who checks parameters: the server compiles their schemas, which a page must not. */
   readonly validatorOf: (manifest: AlgorithmManifest) => ParamsValidator
 }
@@ -53,10 +60,17 @@ export function readDagParts(source: string, options: CheckDagOptions) {
   if (shape === null) return { parts: null, problems }
   const executors = options.executors ?? ['local', 'dc']
   const { algorithms, validatorOf } = options
-  const context = { algorithms, executors, limits, validatorOf }
+  const scope = new ParameterScope(shape.parameters, problems)
+  const context = {
+    scope: scope.hasTemplates || text.includes('${{') ? scope : null,
+    algorithms,
+    executors,
+    limits,
+    validatorOf,
+  }
   const operators = checkOperators(shape, context, problems)
   const edges = checkEdges(shape, operators, limits, problems)
-  return { parts: { root, shape, operators, edges }, problems }
+  return { parts: { root, shape, operators, edges, scope }, problems }
 }
 
 /** As `parseDagDocument`, for places that check parameters by other means. */
@@ -64,14 +78,26 @@ export function checkDagDocument(source: string, options: CheckDagOptions): DagP
   const { parts, problems } = readDagParts(source, options)
   const refused = (): DagParseResult => ({ ok: false, problems: problems.toProblems() })
   if (parts === null) return refused()
-  const { root, shape, operators, edges } = parts
+  const { root, shape, operators, edges, scope } = parts
+  const cached = cachedOperators(shape, operators, problems)
   const inputs = checkWiring(operators, edges, problems)
-  checkGraph(operators, edges, problems)
+  const conditions = readConditions(shape, operators, scope, problems)
+  const allEdges = edges.edges.concat(conditionEdges(conditions))
+  const parameters = scope.close(shape.schedule === null ? undefined : shape.writtenSchedule)
+  checkAlways(edges.edges, problems)
+  checkGraph(operators, { edges: allEdges, spokenFor: edges.spokenFor }, problems)
+  const notify = readNotify(root, options.notifyTargets, problems)
   if (problems.hasErrors) return refused()
+  const plan = withPools(compilePlan(operators, inputs, allEdges, cached), shape.pools)
   return {
     ok: true,
     document: root.value as DagDocument,
-    plan: compilePlan(operators, inputs, edges.edges),
+    plan: {
+      ...plan,
+      ...parameters,
+      ...(notify && { notify }),
+      operators: withGuards(plan.operators, conditions),
+    },
     name: shape.name,
     schedule: shape.schedule,
     maxActiveRuns: shape.maxActiveRuns,

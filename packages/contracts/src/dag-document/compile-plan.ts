@@ -6,6 +6,7 @@ export function compilePlan(
   operators: ReadonlyMap<string, CheckedOperator>,
   inputs: ReadonlyMap<CheckedOperator, readonly PlanInput[]>,
   edges: readonly CheckedEdge[],
+  cached: ReadonlySet<CheckedOperator>,
 ): DagPlan {
   const checked = [...operators.values()]
   const sources = checked.map((): number[] => [])
@@ -24,8 +25,11 @@ export function compilePlan(
       ...(operator.task === null ? {} : { task: operator.task }),
       executor: operator.executor,
       ...(operator.platform === null ? {} : { platform: operator.platform }),
+      ...(operator.resources && { resources: operator.resources }),
       params: operator.params,
+      ...(operator.templates !== null && { templates: operator.templates }),
       inputs: inputs.get(operator) ?? [],
+      ...(cached.has(operator) && { cache: true }),
       upstream: upstream[ordinal] ?? [],
       downstream: downstream[ordinal] ?? [],
       triggerRule: operator.triggerRule,

@@ -22,7 +22,13 @@ export function findSetting(
   })
   if (second !== undefined && (key === 'schedule' || second.node.value !== first?.node.value)) {
     const message = `the document has two ${key.replace(/s?$/, 's')}, at the top and below dag; keep one`
-    problems.add({ code: 'duplicate_key', message, path: second.path, atKey: true })
+    // Registered documents may have `cache` in both places, and must stay valid.
+    problems.add({
+      code: key === 'cache' ? 'ignored_key' : 'duplicate_key',
+      message,
+      path: second.path,
+      atKey: true,
+    })
   }
   return first
 }

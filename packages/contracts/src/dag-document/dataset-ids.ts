@@ -17,7 +17,9 @@ export const datasetUsesOf = (plan: DagPlan, algorithms: AlgorithmCatalog): read
   plan.operators.flatMap((operator) =>
     Object.entries(algorithms.get(operator.algoName)?.params.properties ?? {}).flatMap(([param, spec]) => {
       const value = operator.params[param]
-      return spec.format === 'dataset-id' && isId(value)
+      const isTemplate =
+        operator.templates !== undefined && typeof value === 'string' && value.includes('${{')
+      return spec.format === 'dataset-id' && isId(value) && !isTemplate
         ? [{ operatorId: operator.id, param, datasetId: value }]
         : []
     }),

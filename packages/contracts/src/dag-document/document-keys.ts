@@ -2,22 +2,29 @@ import type { DocumentPath } from './document-path.ts'
 import type { ProblemList } from './problem-list.ts'
 import type { YamlMapping } from './yaml/yaml-tree.ts'
 
-/** Keys of one kind of mapping, by what Celeriac does with them. */
+/** The keys of one kind of mapping. */
 export interface KnownKeys {
   readonly used: readonly string[]
-  /** Kept, but not acted upon yet: a warning. */
-  readonly ignored: readonly string[]
-  /** Not acted upon yet, and they would change what runs: an error. */
-  readonly unsupported: readonly string[]
 }
 
 /** Keys under which an operator names those that it runs after: ours, and those of Argo, Azkaban and GitLab. */
 export const dependencyKeys = ['depends_on', 'dependsOn', 'dependencies', 'needs'] as const
 
 export const documentKeys: KnownKeys = {
-  used: ['dag', 'name', 'params', 'schedule', 'timezone', 'tz', 'max_active_runs'],
-  ignored: ['pool', 'priority'],
-  unsupported: [],
+  used: [
+    'dag',
+    'name',
+    'params',
+    'parameters',
+    'schedule',
+    'timezone',
+    'tz',
+    'cache',
+    'notify',
+    'max_active_runs',
+    'pool',
+    'priority',
+  ],
 }
 
 export const dagKeys: KnownKeys = {
@@ -27,11 +34,12 @@ export const dagKeys: KnownKeys = {
     'operator_details',
     'params',
     'name',
+    'cache',
     'schedule',
     'max_active_runs',
+    'pool',
+    'priority',
   ],
-  ignored: ['pool', 'priority'],
-  unsupported: [],
 }
 
 export const operatorKeys: KnownKeys = {
@@ -44,30 +52,29 @@ export const operatorKeys: KnownKeys = {
     'params',
     'executor',
     'platform',
+    'resources',
     'retries',
     'retry_delay',
+    'cache',
     'timeout',
     'trigger_rule',
+    'when',
     ...dependencyKeys,
     'task',
     'args',
     'kwargs',
     'queue',
+    'pool',
+    'priority',
   ],
-  ignored: ['cache', 'resources', 'pool', 'priority'],
-  unsupported: ['when'],
 }
 
 export const edgeKeys: KnownKeys = {
   used: ['target', 'source_index', 'target_index', 'order'],
-  ignored: [],
-  unsupported: [],
 }
 
 export const retryKeys: KnownKeys = {
   used: ['max', 'backoff', 'backoff_max', 'jitter'],
-  ignored: [],
-  unsupported: [],
 }
 
 /** Keys of other systems whose meaning has another spelling here. */
@@ -88,40 +95,26 @@ const spellings: Readonly<Record<string, string>> = {
   catchup: "schedule: { cron: '0 2 * * *', catch_up: none }",
 }
 
-/**
- * Reports the keys of a mapping that are unknown or not acted upon. Keys that start with `x-` are the author's own;
- * a key whose value is null counts as absent.
- */
+/** Warns of keys that Celeriac does not know. Keys that begin with `x-` are the author's own. */
 export function checkKeys(
   mapping: YamlMapping,
   path: DocumentPath,
   known: KnownKeys,
   problems: ProblemList,
 ): void {
-  const all = [...known.used, ...known.ignored, ...known.unsupported]
-  for (const [key, { node }] of mapping.entries) {
+  for (const key of mapping.entries.keys()) {
     if (known.used.includes(key) || key.startsWith('x-')) continue
     const keyPath = [...path, key]
-    if (known.unsupported.includes(key)) {
-      if (node.value === null) continue
-      const message = `${key} is not supported by this version, and without it the run would be another one; remove it`
-      problems.add({ code: 'unsupported_feature', message, path: keyPath, atKey: true })
-    } else if (known.ignored.includes(key)) {
-      if (node.value === null) continue
-      const message = `${key} is kept, but this version does not act upon it`
-      problems.add({ code: 'ignored_key', message, path: keyPath, atKey: true })
-    } else {
-      const spelling = Object.hasOwn(spellings, key) ? spellings[key] : undefined
-      const [name = ''] = spelling?.split(':') ?? []
-      const suggestion = all.includes(name) ? name : problems.nearest(key, all)
-      const spelt = spelling !== undefined && suggestion === name
-      const hint = spelt
-        ? `it is ignored; write ${spelling}`
-        : suggestion === undefined
-          ? 'it is kept and ignored'
-          : `did you mean ${suggestion}?`
-      const message = `${JSON.stringify(key.slice(0, 80))} is not a key that Celeriac knows; ${hint}`
-      problems.add({ code: 'unknown_key', message, path: keyPath, atKey: true, suggestion })
-    }
+    const spelling = Object.hasOwn(spellings, key) ? spellings[key] : undefined
+    const [name = ''] = spelling?.split(':') ?? []
+    const suggestion = known.used.includes(name) ? name : problems.nearest(key, known.used)
+    const spelt = spelling !== undefined && suggestion === name
+    const hint = spelt
+      ? `it is ignored; write ${spelling}`
+      : suggestion === undefined
+        ? 'it is kept and ignored'
+        : `did you mean ${suggestion}?`
+    const message = `${JSON.stringify(key.slice(0, 80))} is not a key that Celeriac knows; ${hint}`
+    problems.add({ code: 'unknown_key', message, path: keyPath, atKey: true, suggestion })
   }
 }

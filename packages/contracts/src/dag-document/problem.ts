@@ -36,6 +36,10 @@ export const problemCodes = {
   unsupported_feature: error(
     'A feature that this version does not have; ignoring it would change what runs.',
   ),
+  plain_braces: warning(
+    'A text holds `${{ … }}` that is no reference to a value of the run. It stays as it is.',
+  ),
+  unusable_notification: warning('A part of notify cannot be read, or names a target that does not exist.'),
   malformed_canvas: warning('Canvas data is not as the console writes it; the run is not affected.'),
   // Operators
   no_operators: error('The document lists no operators.'),

@@ -6,8 +6,10 @@ import { checkKeys, dagKeys, documentKeys } from './document-keys.ts'
 import type { DocumentPath } from './document-path.ts'
 import type { DagLimits } from './limits.ts'
 import type { ProblemList } from './problem-list.ts'
+import { readCache } from './read-cache.ts'
 import { readMaxActiveRuns } from './read-max-active-runs.ts'
 import { readOperatorList } from './read-operator-list.ts'
+import { readPools, type PoolChoices } from './read-pools.ts'
 import { readSchedule } from './read-schedule.ts'
 import type { YamlEntry, YamlMapping, YamlNode } from './yaml/yaml-tree.ts'
 
@@ -15,11 +17,17 @@ import type { YamlEntry, YamlMapping, YamlNode } from './yaml/yaml-tree.ts'
 export interface DagShape {
   readonly name: string | null
   readonly schedule: DocumentSchedule | null
+  /** `parameters` and `schedule` as they are written. */
+  readonly parameters: DagSetting | undefined
+  readonly writtenSchedule: DagSetting | undefined
   readonly maxActiveRuns: number | null
   /** Operator id → its path in operator_list, in the order of the list; without a list, all described operators. */
   readonly listed: ReadonlyMap<string, DocumentPath>
   readonly details: ReadonlyMap<string, YamlEntry>
+  readonly pools: PoolChoices
   readonly hasDetails: boolean
+  /** Whether operators that say nothing themselves use the cache. */
+  readonly cache: boolean
   readonly rels: ReadonlyMap<string, YamlEntry>
 }
 
@@ -50,13 +58,19 @@ export function readShape(root: YamlNode, limits: DagLimits, problems: ProblemLi
   const details = sectionOf(dag, 'operator_details', problems)
   const list = isPresent(dag, 'operator_list', problems) ? readOperatorList(dag, limits, problems) : null
   const setting = (key: string) => findSetting(key, document, dag, problems)
+  const writtenSchedule = setting('schedule')
+  const parameters = document.entries.get('parameters')?.node
   return {
     name: readName(setting('name'), problems),
-    schedule: readSchedule(setting('schedule'), document, problems),
+    parameters: parameters?.value == null ? undefined : { node: parameters, path: ['parameters'] },
+    writtenSchedule,
+    schedule: readSchedule(writtenSchedule, document, problems),
     maxActiveRuns: readMaxActiveRuns(setting('max_active_runs'), problems),
     listed: list ?? describedOperators(details ?? nothing),
     details: details ?? nothing,
+    pools: readPools(document, dag, details ?? nothing, problems),
     hasDetails: details !== null,
+    cache: readCache(setting('cache'), problems),
     rels: isEmptySection(dag, 'operator_rels')
       ? nothing
       : (sectionOf(dag, 'operator_rels', problems) ?? nothing),

@@ -13,6 +13,10 @@ export const workerSchema = named(
     active: z.number().int().nullable(),
     processed: z.number().int().nullable(),
     software: z.string().nullable(),
+    paused: z
+      .string()
+      .optional()
+      .describe('Why it takes no operators, such as a full disk; absent while it does.'),
     last_seen_at: instantSchema,
   }),
 )

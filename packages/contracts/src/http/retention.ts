@@ -20,6 +20,9 @@ const countsSchema = z.object({
   task_results: z.number().int(),
   audit_entries: z.number().int().describe('Entries of the audit log.'),
   model_versions: z.number().int().describe('Archived versions of models.'),
+  dag_versions: z.number().int().optional().describe('Versions of documents without runs and schedules.'),
+  notifications: z.number().int().optional(),
+  uploads: z.number().int().optional().describe('Uploaded files that no run or data set names.'),
   files: z.number().int().describe('Runs whose files were removed.'),
   files_failed: z
     .number()
@@ -57,6 +60,11 @@ export const retentionPreviewSchema = named(
       .describe(
         'Versions of models that were archived so long ago; one that a rollback would go back to stays.',
       ),
+    dag_versions: z
+      .number()
+      .int()
+      .optional()
+      .describe('Old versions of documents that have no run or schedule. More may follow their last runs.'),
     files_waiting: z
       .number()
       .int()

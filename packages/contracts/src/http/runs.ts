@@ -1,6 +1,7 @@
 import { operatorTaskStates, runStates } from '@celeriac/core'
 import { z } from 'zod'
 import { remoteJobSchema } from '../remote-job.ts'
+import { reuseSchema } from '../reuse.ts'
 import {
   countSchema,
   flagSchema,
@@ -11,7 +12,10 @@ import {
   problemSchema,
   textSchema,
 } from './common.ts'
+import { givenParametersSchema, runContextField } from './run-context.ts'
+import { selectionFields } from './run-plans.ts'
 import { documentScheduleField } from './schedules.ts'
+import { poolChoiceFields } from './pools.ts'
 import { named } from './schema-registry.ts'
 
 const runFields = {
@@ -143,6 +147,9 @@ export const operatorTaskSchema = named(
       .nullable()
       .describe('What a plain task returned; of a large value, cut off, the beginning of its JSON text.'),
     skipped: z.string().nullable().describe('Why the operator chose not to run.'),
+    reuse: reuseSchema
+      .exactOptional()
+      .describe('Present when the operator uses the cache, or a partial run did not run it.'),
     upstream: z.array(z.string()),
     attempts: z.array(attemptSchema).describe('Attempts before the current one, oldest first.'),
   }),
@@ -154,7 +161,10 @@ export const runSchema = named(
   z.object({
     ...runFields,
     submitted_by: submitterField,
+    context: runContextField,
     operators: z.array(operatorTaskSchema),
+    pool: z.string().optional().describe('Its scheduling pool, if its submission or document names one.'),
+    priority: z.number().int().optional().describe('Its head start in seconds, if it has one.'),
   }),
 )
 export type RunView = z.output<typeof runSchema>
@@ -162,7 +172,10 @@ export type RunView = z.output<typeof runSchema>
 export const createRunBodySchema = named(
   'CreateRunBody',
   z.strictObject({
+    ...poolChoiceFields,
     version: z.number().int().positive().optional().describe('DAG version to run; the newest when left out.'),
+    parameters: givenParametersSchema.optional(),
+    ...selectionFields,
   }),
 )
 

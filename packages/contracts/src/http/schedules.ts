@@ -3,6 +3,7 @@ import { z } from 'zod'
 import { scheduleSpecSchema } from '../schedule/schedule-spec.ts'
 import { scheduleSettingFields, scheduleSettingsWithDefaults } from '../schedule/schedule-settings.ts'
 import { instantSchema, jsonObjectSchema, pageSchema, textSchema } from './common.ts'
+import { givenParametersSchema } from './run-context.ts'
 import { named } from './schema-registry.ts'
 
 export { catchUpKinds } from '../schedule/schedule-settings.ts'
@@ -32,6 +33,7 @@ const dagTargetSchema = z.strictObject({
     .nullable()
     .default(null)
     .describe('DAG version; null: the newest at the time of the firing.'),
+  parameters: givenParametersSchema.exactOptional(),
 })
 
 const taskTargetSchema = z

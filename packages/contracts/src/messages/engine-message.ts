@@ -1,16 +1,22 @@
-import type { Delivery, OutgoingMessage } from '@celeriac/core'
+import { maxPartitionCount, type Delivery, type OutgoingMessage } from '@celeriac/core'
 import { z } from 'zod'
 import { decodeJson, encodeJson, parseWith } from './json-body.ts'
 import { engineMessageType } from './names.ts'
 import { requireKnownVersion, unknownVersion, versionHeaders } from './versions.ts'
 
+const aboutRun = {
+  run_id: z.string().min(1),
+  /** It is left out where it is the one that the id has under the initial number of partitions. */
+  partition: z.number().int().nonnegative().lt(maxPartitionCount).optional(),
+}
+
 /** What the API and the schedulers themselves say on a partition's event queue. */
 export const engineMessageSchema = z.discriminatedUnion('event', [
-  z.object({ event: z.literal('run.created'), run_id: z.string().min(1) }),
-  z.object({ event: z.literal('run.cancel'), run_id: z.string().min(1) }),
+  z.object({ event: z.literal('run.created'), ...aboutRun }),
+  z.object({ event: z.literal('run.cancel'), ...aboutRun }),
   z.object({
     event: z.literal('run.rerun'),
-    run_id: z.string().min(1),
+    ...aboutRun,
     /** 'failed' or an operator id. */
     from: z.string().min(1),
     only: z.boolean().default(false),

@@ -2,10 +2,20 @@ import type { JsonObject, OperatorAttempt } from '@celeriac/core'
 import { z } from 'zod'
 import { jsonObject, parseWith } from './json-body.ts'
 import { operatorTaskName } from './names.ts'
+import { optionalResourcesSchema, resourcesJson, resourcesOfJson } from './placement.ts'
 import type { TaskMessage } from './task-message.ts'
 import { requireKnownVersion, versionHeader, writtenVersion } from './versions.ts'
 
 const artifactRef = z.looseObject({ uri: z.string(), type: z.string() })
+
+const contextSchema = z.object({
+  parameters: jsonObject,
+  due_at: z.string(),
+  due_date: z.string(),
+  interval_start: z.string(),
+  interval_end: z.string(),
+  interval_date: z.string(),
+})
 
 /** kwargs of `celeriac.run_operator`; unknown keys are ignored, so that newer schedulers can add some. */
 const kwargsSchema = z.object({
@@ -15,9 +25,12 @@ const kwargsSchema = z.object({
   algo_name: z.string().min(1),
   params: jsonObject,
   inputs: z.record(z.string().regex(/^\d+$/), z.array(artifactRef)),
+  cache: z.object({ dag: z.string(), refresh: z.boolean() }).optional(),
   output_prefix: z.string().min(1),
   artifact_root: z.string().min(1),
   datasets: jsonObject.default({}),
+  context: contextSchema.optional(),
+  resources: optionalResourcesSchema,
   platform: z.string().min(1).optional(),
   work_key: z.string().min(1).optional(),
 })
@@ -37,6 +50,9 @@ export function operatorTaskMessage(
     output_prefix: attempt.outputPrefix,
     artifact_root: attempt.artifactRoot,
     datasets: attempt.datasets,
+    ...(attempt.context !== undefined && { context: attempt.context }),
+    ...(attempt.cache && { cache: attempt.cache }),
+    ...(attempt.resources && { resources: resourcesJson(attempt.resources) }),
     ...(attempt.platform === undefined ? {} : { platform: attempt.platform }),
     ...(attempt.workKey === undefined ? {} : { work_key: attempt.workKey }),
   }
@@ -75,6 +91,9 @@ export function operatorAttemptOf(message: TaskMessage): OperatorAttempt {
     datasets: kwargs.datasets,
     softTimeLimitS: message.timelimit[1],
     timeLimitS: message.timelimit[0],
+    ...(kwargs.context !== undefined && { context: kwargs.context }),
+    ...(kwargs.cache && { cache: kwargs.cache }),
+    ...(kwargs.resources && { resources: resourcesOfJson(kwargs.resources) }),
     ...(kwargs.platform === undefined ? {} : { platform: kwargs.platform }),
     ...(kwargs.work_key === undefined ? {} : { workKey: kwargs.work_key }),
   }

@@ -1,4 +1,4 @@
-import type { Delivery, PlainTask } from '@celeriac/core'
+import type { Delivery, PlainTask, RunTimes } from '@celeriac/core'
 import { z } from 'zod'
 import { decodePythonJson, jsonArray, jsonObject, parseWith } from './json-body.ts'
 import { taskFailedName, taskSucceededName } from './names.ts'
@@ -12,6 +12,7 @@ export interface PlainTaskAttempt {
   readonly attemptId: string
   readonly runId: string
   readonly task: PlainTask
+  readonly times?: RunTimes | undefined
   /** Seconds after which the task is asked to end; null = never. */
   readonly softTimeLimitS: number | null
   /** Seconds after which its process is killed; null = never. */
@@ -31,7 +32,7 @@ export interface PlainTaskSender {
  * result backend is `rpc://`; and as a callback, which every worker publishes, wherever it stores its results.
  */
 export function plainTaskMessage(
-  { attemptId, runId, task, softTimeLimitS, timeLimitS }: PlainTaskAttempt,
+  { attemptId, runId, task, times, softTimeLimitS, timeLimitS }: PlainTaskAttempt,
   { replyTo, answerExchange, origin }: PlainTaskSender,
 ): TaskMessage {
   const callback = (name: string): TaskSignature => ({
@@ -56,6 +57,7 @@ export function plainTaskMessage(
     eta: null,
     expires: null,
     origin,
+    times,
     callbacks: [callback(taskSucceededName)],
     errbacks: [callback(taskFailedName)],
   }

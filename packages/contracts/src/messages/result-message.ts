@@ -12,6 +12,8 @@ import {
 import { z } from 'zod'
 import { decodePythonJson, encodeJson, jsonObject, parseWith } from './json-body.ts'
 import { celeryStates, returnedState } from './names.ts'
+import { reuseSchema } from '../reuse.ts'
+import { heldCopySchema } from './placement.ts'
 import { plainTaskEvent } from './plain-task-result.ts'
 import { failureOf } from './result-failure.ts'
 import {
@@ -30,6 +32,7 @@ const artifactSchema = z.object({
   type: z.enum(['Table', 'Model', 'Transform', 'Report', 'Deployment']),
   uri: z.string().min(1),
   rows: z.number().int().nonnegative().optional(),
+  held: heldCopySchema.optional(),
 })
 
 /** An operator returns this, and it is also the `result` of its SUCCESS message. */
@@ -37,6 +40,8 @@ export const taskResultSchema = z.object({
   outputs: z.record(z.string().regex(/^\d+$/), artifactSchema).default({}),
   metrics: z.record(z.string(), z.number()).default({}),
   compat: z.array(jsonObject).default([]),
+  // An executor of the user's may return a field of this name that means something else.
+  reuse: reuseSchema.optional().catch(undefined),
   deployment: jsonObject.optional(),
   skipped: z.string().optional(),
 })

@@ -13,6 +13,7 @@ import {
   type JsonObject,
   type JsonValue,
   type OutgoingMessage,
+  type RunTimes,
 } from '@celeriac/core'
 import { z } from 'zod'
 import { jsonObject, parseWith } from './json-body.ts'
@@ -32,6 +33,8 @@ export interface TaskMessage extends Pick<TaskCall, SharedField> {
   readonly isLeasable?: boolean
   /** This is the version of our own format inside the task. Celery's own tasks have none. @default none */
   readonly version?: number | undefined
+  /** A plain task gets the times of its run as headers, which Celery shows on its request. @default none */
+  readonly times?: RunTimes | undefined
   /** These are called with what the task returned. @default none */
   readonly callbacks?: readonly TaskSignature[]
   /** These are called with the id of the task when it has failed for good. @default none */
@@ -77,6 +80,9 @@ export function encodeTaskMessage(task: TaskMessage, queue: string): OutgoingMes
   if (task.expirationMs !== undefined) message.expirationMs = task.expirationMs
   if (task.isLeasable === true) message.headers[leaseHeader] = true
   if (task.version !== undefined) message.headers[versionHeader] = task.version
+  if (task.times !== undefined)
+    for (const name of ['due_at', 'interval_start', 'interval_end'] as const)
+      message.headers[`celeriac_${name}`] = task.times[name]
   return message
 }
 

@@ -1,6 +1,7 @@
 import type { Delivery, Instant, OutgoingMessage } from '@celeriac/core'
 import { z } from 'zod'
 import { decodeJson, encodeJson, parseWith } from './json-body.ts'
+import { workerOfferSchema } from './placement.ts'
 import { versionHeaders } from './versions.ts'
 
 /** Celery's worker events: liveness of the fleet. One per worker every `freq` seconds, besides online and offline. */
@@ -19,6 +20,10 @@ const workerEventSchema = z.looseObject({
   /** Ours: what the worker consumes and how much it runs at a time. */
   queues: z.array(z.string()).optional(),
   concurrency: z.number().int().optional(),
+  /** Ours: present when the worker declares resources or keeps local copies. */
+  offer: workerOfferSchema.optional(),
+  /** Ours: why it takes no operators, such as a full disk. It is left out while it takes them. */
+  paused: z.string().optional(),
   /** Ours: executor → attempts that run, and attempts that could run besides; none while the worker stops. */
   slots: z
     .record(z.string(), z.object({ busy: z.int().nonnegative(), free: z.int().nonnegative() }))

@@ -25,7 +25,8 @@ export function readDocumentSchedule(
   const given = typeof value === 'string' ? { cron: value } : value
   if (typeof given !== 'object' || given === null || Array.isArray(given))
     return { problems: [[[], 'a cron expression or a mapping with cron, every or solar is expected']] }
-  const entries = Object.entries(given)
+  // Its `parameters` are read together with those of the document.
+  const entries = Object.entries(given).filter(([key]) => key !== 'parameters')
   const pick = (isSetting: boolean): object =>
     Object.fromEntries(entries.filter(([key]) => settingNames.has(key) === isSetting))
   const spec = scheduleSpecSchema.safeParse(pick(false))

@@ -49,9 +49,11 @@ const coveredElsewhere: readonly ProblemCode[] = [
   'too_many_operators',
   'params_too_large',
   'too_many_edges',
+  'unusable_notification',
   'too_many_problems',
   'ignored_key',
   'malformed_canvas',
+  'plain_braces',
 ]
 
 test('every problem code is shown by a broken document', () => {

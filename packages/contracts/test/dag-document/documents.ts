@@ -42,3 +42,14 @@ export const passThroughDag = (
     operator_details: Object.fromEntries(ids.map((id) => [id, { algo_name: 'algo_local_pass_through' }])),
   },
 })
+
+/** The text of a document with these operators and further top-level keys. */
+export const documentWith = (details: Readonly<Record<string, object>>, top: object = {}): string =>
+  JSON.stringify({ dag: { operator_list: Object.keys(details), operator_details: details }, ...top })
+
+/** The messages of a document that must be refused. */
+export function refusal(source: string): string {
+  const result = parse(source)
+  if (result.ok) throw new Error('the document was accepted')
+  return result.problems.map(({ message }) => message).join('\n')
+}

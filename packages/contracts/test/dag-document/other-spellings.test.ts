@@ -150,7 +150,7 @@ test("keys of other systems are answered with this one's spelling", () => {
 
 test("Airflow's trigger rules are understood, or answered with the nearest one", () => {
   expect(b('trigger_rule: none_failed_min_one_success')).toMatchObject({ triggerRule: 'none_failed' })
-  expect(parse(withKeys('trigger_rule: one_failed'))).toMatchObject({
+  expect(parse(withKeys('trigger_rule: one_done'))).toMatchObject({
     ok: false,
     problems: [{ code: 'invalid_value', message: expect.stringContaining('all_done') }],
   })

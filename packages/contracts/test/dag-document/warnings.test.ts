@@ -33,13 +33,8 @@ test('keys that begin with x- are the author’s own', () => {
 })
 
 test('what is not acted upon yet is kept, with a warning', () => {
-  const source = `pool: night\npriority: 5\n${read}      cache: true\n      resources: {memory: 2GiB}\n`
-  expect(findings(source)).toEqual([
-    'ignored_key 1:1 pool',
-    'ignored_key 2:1 priority',
-    'ignored_key 10:7 dag.operator_details.read.cache',
-    'ignored_key 11:7 dag.operator_details.read.resources',
-  ])
+  const source = `pool: night\npriority: 5\n${read}      cache: 1d\n      resources: {memory: 2GiB}\n`
+  expect(findings(source)).toEqual(['ignored_key 10:7 dag.operator_details.read.cache'])
   expect(parsed(source).document).toMatchObject({ pool: 'night', priority: 5 })
 })
 

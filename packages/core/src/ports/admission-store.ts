@@ -39,8 +39,10 @@ export interface AdmissionFacts {
   readonly activeOfDag: number
   /** Active runs of all DAGs; counted as far as the limit that was asked about, 0 without one. */
   readonly active: number
-  /** Runs of its DAG that were accepted before it and wait too; counted to 1,000. */
+  /** Runs of its DAG that wait too and go before it; counted to 1,000. */
   readonly aheadOfDag: number
+  /** Present for a run of a backfill: the active backfill runs of its DAG, and how many there may be. */
+  readonly backfill?: { readonly active: number; readonly limit: number }
   /** Who claimed the run's partition last; null: nobody ever. */
   readonly owner: { readonly name: string; readonly claimedAt: Instant } | null
 }
@@ -53,7 +55,8 @@ export interface AdmissionFacts {
 export interface AdmissionStore {
   /**
    * Admits runs that wait, oldest first: of each DAG as many as its own limit leaves room for, of all as many as
-   * `maxActiveRuns` does. A DAG that is full holds up no other. Concurrent calls follow one another.
+   * `maxActiveRuns` does. A DAG that is full holds up no other. Runs of backfills come after all others, by due
+   * time and within their own limit. Concurrent calls follow one another.
    */
   admitRuns(request: AdmitRequest): Promise<Admitted>
   /** Null: there is no such run. */

@@ -1,4 +1,7 @@
 import type { JsonObject, JsonValue } from '../json.ts'
+import type { RunContext } from '../run-context.ts'
+import type { CacheRequest } from '../reuse.ts'
+import type { Resources } from '../placement/resources.ts'
 import type { TaskFailure, TaskProgress, TaskResult } from '../run.ts'
 
 /** An attempt of an operator task, as a worker hands it to an executor: kwargs of `celeriac.run_operator`. */
@@ -10,15 +13,23 @@ export interface OperatorAttempt {
   readonly algoName: string
   readonly params: JsonObject
   readonly inputs: Readonly<Record<string, readonly JsonObject[]>>
+  /** Present when the operator asks for the cache. An executor may ignore it. */
+  readonly cache?: CacheRequest
   readonly outputPrefix: string
   readonly artifactRoot: string
   readonly datasets: Readonly<Record<string, JsonValue>>
+  /** The parameters and times of the run, if it has any. */
+  readonly context?: RunContext | undefined
   /** Seconds after which the operator is asked to end; null = never. */
   readonly softTimeLimitS: number | null
   /** Seconds after which its process is killed; null = never. */
   readonly timeLimitS: number | null
   /** The compute platform that the operator names. Without it the executor `dc` chooses one. */
   readonly platform?: string
+  /** What the operator asks of its worker. */
+  readonly resources?: Resources
+  /** A worker that declares resources adds it; it is in no message. */
+  readonly grant?: ResourceGrant
   /**
    * Set for the executor `dc`. Attempts of an operator task share it when one only replaces another whose worker went
    * away, so the later one may adopt the job of the earlier one. A retry and a rerun have another key.
@@ -26,6 +37,12 @@ export interface OperatorAttempt {
   readonly workKey?: string
   /** The Spark Connect session that Python is to use. A worker adds it; it is in no message. */
   readonly spark?: JsonObject
+}
+
+/** What a worker has set aside for one attempt. No other attempt has these GPUs while it runs. */
+export interface ResourceGrant {
+  readonly milliCpu: number
+  readonly gpus: readonly string[]
 }
 
 export type AttemptOutcome =

@@ -20,6 +20,10 @@ export interface RetentionCounts {
   readonly auditEntries: number
   /** Archived versions of models. */
   readonly modelVersions: number
+  /** These three are missing from a pass of the release before. */
+  readonly dagVersions?: number
+  readonly notifications?: number
+  readonly uploads?: number
   /** Removals of files that were carried out, and that failed and are tried again. */
   readonly files: number
   readonly filesFailed: number

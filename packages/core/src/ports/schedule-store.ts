@@ -1,4 +1,6 @@
-import type { Instant, JsonValue } from '../json.ts'
+import type { Instant, JsonObject, JsonValue } from '../json.ts'
+import type { RunContext } from '../run-context.ts'
+import type { RunState } from '../states.ts'
 import type {
   FiringCause,
   FiringRecord,
@@ -22,17 +24,34 @@ export type FiringStart =
       readonly dagId: string
       readonly dagVersion: number
       readonly datasets: Readonly<Record<string, JsonValue>>
+      readonly context?: RunContext | undefined
       readonly gate?: SubmissionGate
     }
   | { readonly kind: 'task'; readonly task: TaskTarget }
   | { readonly kind: 'refused'; readonly code: string; readonly message: string }
 
+/** A run that stands for a due time. A firing that waits to start its run counts as a queued one. */
+export interface DueRun {
+  readonly id: string
+  /** As the context of a run writes it. */
+  readonly dueAt: string
+  readonly state: RunState
+  readonly parameters: JsonObject
+  readonly isBackfill: boolean
+}
+
+export interface DueRunsQuery {
+  readonly dagId: string
+  /** By the id of its firing a run is found that has no context, because an older scheduler fired it. */
+  readonly due: readonly { readonly dueAt: string; readonly firingId: string | null }[]
+}
+
 export interface FireRequest {
   /** As the caller read it: nothing is fired when it was edited or fired by somebody else in the meantime. */
   readonly schedule: ScheduleRecord
   readonly cause: FiringCause
-  /** Due times with the ids of their firings, ascending. */
-  readonly due: readonly { readonly id: string; readonly dueAt: Instant }[]
+  /** Due times with the ids of their firings, ascending. One with a `start` of its own starts that. */
+  readonly due: readonly { readonly id: string; readonly dueAt: Instant; readonly start?: FiringStart }[]
   /** A due time to record as missed. */
   readonly missed: { readonly id: string; readonly dueAt: Instant } | null
   /** The due time to wait for from now on; a firing that was asked for changes nothing about it. */
@@ -73,6 +92,8 @@ export interface ScheduledTask {
  * entry's next due time are written together.
  */
 export interface ScheduleStore {
+  /** The runs of a DAG for these due times, in the order in which they were made. */
+  listDueRuns(query: DueRunsQuery): Promise<readonly DueRun[]>
   /** The database's time. */
   readClock(): Promise<Instant>
 

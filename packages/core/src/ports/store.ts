@@ -2,17 +2,23 @@ import type { DatasetReading } from './dataset-reading.ts'
 import type { EndedAttempt } from '../engine-event.ts'
 import type { Instant, JsonObject, JsonValue } from '../json.ts'
 import type { DagPlan, PlanOperator } from '../plan.ts'
-import type { OperatorTask, RunHead } from '../run.ts'
+import type { OperatorTask, RunHead, SettledTask } from '../run.ts'
+import type { RunContext } from '../run-context.ts'
 import type { OpenRunState, OperatorTaskState, RunState } from '../states.ts'
 import type { ScheduleRecord, ScheduleSettings } from '../schedule.ts'
 import type { AccountStore } from './account-store.ts'
 import type { AdmissionStore, SubmissionGate } from './admission-store.ts'
+import type { PoolChoice } from '../pool-choice.ts'
+import type { PoolStore } from './pool-store.ts'
 import type { IrisStore } from './iris-store.ts'
 import type { ModelRegistry } from './model-registry.ts'
+import type { NotificationStore } from './notification-store.ts'
 import type { Page } from './page.ts'
+import type { PartitionStore } from './partition-store.ts'
 import type { RetentionStore } from './retention-store.ts'
 import type { ScheduleStore } from './schedule-store.ts'
 import type { TaskResultStore } from './task-result-store.ts'
+import type { UnusedStore } from './unused-store.ts'
 
 export interface DagVersionRecord {
   readonly dagId: string
@@ -67,10 +73,16 @@ export interface RegisteredDag {
   readonly schedule?: DocumentScheduleChange | null
 }
 
-export interface NewRun {
+export interface NewRun extends PoolChoice, Pick<RunHead, 'selection'> {
+  /** The operator tasks that the selection does not run. */
+  readonly settled?: readonly SettledTask[]
   readonly id: string
+  readonly requestId?: string | undefined
   readonly dagId: string
   readonly dagVersion: number
+  readonly context?: RunContext | undefined
+  /** Present for a run of a backfill: it waits while so many backfill runs of its DAG are active. */
+  readonly backfillLimit?: number | undefined
   readonly datasets: Readonly<Record<string, JsonValue>>
   readonly idempotencyKey: string | null
   /** Who asks for it: the name of a user or a token, `schedule:<name>`. Left out: nobody knows. */
@@ -198,6 +210,8 @@ export interface OpenWork {
   readonly operatorTasks: Readonly<Record<OperatorTaskState, number>>
   /** Of the queued runs those that wait to be admitted. */
   readonly waitingRuns: number
+  /** Since when the oldest operator task that is ready or queued has waited. It is absent when none waits. */
+  readonly waitingSince?: Instant
 }
 
 export interface AttemptRecord extends EndedAttempt {
@@ -212,9 +226,13 @@ export interface Store
   extends
     ScheduleStore,
     AdmissionStore,
+    PartitionStore,
     RetentionStore,
+    UnusedStore,
+    NotificationStore,
     AccountStore,
     IrisStore,
+    PoolStore,
     ModelRegistry,
     Pick<TaskResultStore, 'findTaskResults'> {
   /** Opens connections and checks the schema version. STORE_SCHEMA_OLDER / STORE_SCHEMA_NEWER. */

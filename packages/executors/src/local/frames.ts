@@ -44,7 +44,7 @@ export const errorSchema = z.looseObject({
 })
 export type ErrorOfChild = z.output<typeof errorSchema>
 
-const readySchema = z.looseObject({ v, type: z.literal('ready') })
+const readySchema = z.looseObject({ v, type: z.literal('ready'), held_bytes: z.number().optional() })
 const progressSchema = z.looseObject({
   v,
   type: z.literal('progress'),
@@ -59,7 +59,11 @@ const anyResult = z.looseObject({ v, type: z.literal('result'), delivery_id: z.s
 const resultSchema = z.discriminatedUnion('status', [
   // Whoever asked checks the result, because that of an operator and a prediction look different.
   anyResult.extend({ status: z.literal('SUCCESS'), result: z.unknown() }),
-  anyResult.extend({ status: z.literal('FAILURE'), error: errorSchema }),
+  anyResult.extend({
+    status: z.literal('FAILURE'),
+    error: errorSchema,
+    had_processes: z.boolean().optional(),
+  }),
 ])
 const childFrameSchema = z.union([resultSchema, readySchema, progressSchema])
 export type ChildFrame = z.output<typeof childFrameSchema>
@@ -90,6 +94,7 @@ export type RequestFrame =
       readonly delivery_id: string
       readonly task: object
       readonly soft_time_limit_s: number | null
+      readonly host?: object | undefined
       readonly memory_limit_bytes: number | null
     }
   | {

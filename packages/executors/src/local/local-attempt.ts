@@ -1,15 +1,17 @@
-import { isAppError } from '@celeriac/core'
+import { isAppError, type JsonObject } from '@celeriac/core'
 import { Attempt, type AttemptOptions } from '../attempts.ts'
 import { operatorTaskOf } from '../operator-task.ts'
 import { LogBudget } from './log-budget.ts'
-import { isTainted, ofError, outcomeOf } from './outcome.ts'
+import { isTainted, mayBeSignalled, ofError, outcomeOf } from './outcome.ts'
 import type { JobEnd, PoolChild } from './pool-child.ts'
 import type { PythonPool } from './python-pool.ts'
 
 interface LocalAttemptOptions extends AttemptOptions {
   readonly deliveryId: string
   readonly pool: PythonPool
+  readonly host: JsonObject | undefined
   readonly memoryBytes: number | null
+  readonly stopNoticeMs: number
 }
 
 /** An attempt that waits for a Python process of the pool and runs in it. While it waits, a cancel ends it at once. */
@@ -44,6 +46,7 @@ export class LocalAttempt extends Attempt<LocalAttemptOptions> {
           task: operatorTaskOf(attempt),
           soft_time_limit_s: attempt.softTimeLimitS,
           memory_limit_bytes: memoryBytes,
+          host: this.options.host,
         },
         logs: {
           budget: new LogBudget(logs, clock),
@@ -60,6 +63,7 @@ export class LocalAttempt extends Attempt<LocalAttemptOptions> {
       return this.finish(ofError(error))
     }
     this.#child = child
+    child.memory.algorithm = attempt.algoName
     this.started()
   }
 
@@ -67,6 +71,10 @@ export class LocalAttempt extends Attempt<LocalAttemptOptions> {
     this.#child = null
     if (this.decided !== null || isTainted(end)) this.options.pool.remove(child)
     else this.options.pool.release(child)
-    this.finish(outcomeOf(end, this.decided))
+    const { clock, stopNoticeMs } = this.options
+    const outcome = outcomeOf(end, this.decided)
+    if (stopNoticeMs === 0 || this.decided !== null || !mayBeSignalled(end)) return this.finish(outcome)
+    // A stop of the whole machine may reach the worker last. Once it is stopping, it hands failures back.
+    this.#withdraw = clock.after(stopNoticeMs, () => this.finish(outcome))
   }
 }

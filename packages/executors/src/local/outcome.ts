@@ -41,6 +41,12 @@ export function isTainted(end: JobEnd): boolean {
   return ['TASK_TIMED_OUT', 'TASK_CANCELLED', 'TASK_OUT_OF_MEMORY'].includes(end.frame.error.code)
 }
 
+/** True when a signal from outside may have caused this end: to the process, its parent or a program that it started. */
+export function mayBeSignalled(end: JobEnd): boolean {
+  if (end.kind === 'result') return end.frame.status === 'FAILURE' && end.frame.had_processes === true
+  return end.kind === 'died' && end.exitCode === null
+}
+
 export function succeeded(result: unknown, author = 'operator'): AttemptOutcome {
   const parsed = taskResultSchema.safeParse(result)
   if (parsed.success) return { status: 'succeeded', result: parsed.data as TaskResult }

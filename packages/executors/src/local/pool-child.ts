@@ -9,6 +9,7 @@ import {
   type RequestFrame,
   type ResultFrame,
 } from './frames.ts'
+import { KeptMemory } from './kept-memory.ts'
 import { LineSplitter } from './line-splitter.ts'
 import type { LogBudget } from './log-budget.ts'
 import { killGroup, type ChildConnection } from './runner.ts'
@@ -65,6 +66,7 @@ export class PoolChild {
   readonly pid: number
   /** Jobs taken so far. */
   jobs = 0
+  readonly memory = new KeptMemory()
   readonly #control: Socket
   readonly #clock: Clock
   readonly #lineBytes: number
@@ -118,8 +120,12 @@ export class PoolChild {
     this.#control.write(bytes)
   }
 
-  /** Asks the running job to end: raised as an exception in the operator. */
+  /** Asks the running job to end: raised as an exception in the operator. The frame tells this signal from anybody else's. */
   interrupt(): void {
+    if (this.#state === 'busy') this.#control.write(encodeFrame({ type: 'cancel' }), () => this.#signal())
+  }
+
+  #signal(): void {
     if (this.#state !== 'busy') return
     try {
       process.kill(this.pid, 'SIGTERM')
@@ -186,6 +192,7 @@ export class PoolChild {
   #onFrame(frame: ChildFrame): void {
     if (frame.type === 'ready') {
       this.#isReady = true
+      if (frame.held_bytes !== undefined) this.memory.measured(frame.held_bytes)
       this.#settleResult()
       return
     }

@@ -1,11 +1,16 @@
 import { AppError } from '@celeriac/core'
 import { ProcessPool } from '@celeriac/runtime'
+import type { Keeper } from './kept-memory.ts'
 import { PoolChild, type ChildEnd } from './pool-child.ts'
 import { Runner, type ChildConnection, type RunnerOptions } from './runner.ts'
+import { limitStart, processorWaitMs } from './start-limit.ts'
 
 export interface PythonPoolOptions extends Omit<RunnerOptions, 'listener'> {
   readonly size: number
   readonly maxJobsPerChild: number
+  /** A process that holds more after an attempt is replaced. @default no limit */
+  readonly maxBytesPerChild?: number | null
+  readonly onOutgrown?: (keeper: Keeper) => void
   readonly stopGraceMs: number
   readonly lineBytes: number
   /** The counts may have changed. */
@@ -67,6 +72,10 @@ export class PythonPool extends ProcessPool<PoolChild> {
     return { starting: this.#starting.size, idle: live.length - busy, busy }
   }
 
+  get leaks(): readonly Keeper[] {
+    return this.live.flatMap(({ memory }) => memory.leaks)
+  }
+
   /** When it rejects, no process is left behind. */
   async start(): Promise<void> {
     this.isStopped = false
@@ -115,13 +124,28 @@ export class PythonPool extends ProcessPool<PoolChild> {
   protected override onIdle(child: PoolChild): void {
     this.#endOutage()
     if (endTimeout(this.#unproven, child)) this.#options.onReady?.(child)
-    super.onIdle(child)
+    const isTooLarge = child.memory.heldBytes > (this.#options.maxBytesPerChild ?? Infinity)
+    // A new process has no keeper, so a bound below its size does not make the pool spin.
+    const keeper = isTooLarge ? child.memory.largest : null
+    if (keeper === null) super.onIdle(child)
+    else this.#renew(child, keeper)
   }
 
   protected override onGone(child: PoolChild): void {
     if (endTimeout(this.#unproven, child)) this.#countFailure('ended before it was ready')
     else if (!this.isStopped) this.#options.onReplaced?.(child.end ?? 'died')
     super.onGone(child)
+  }
+
+  #renew(child: PoolChild, keeper: Keeper): void {
+    const { logger, onOutgrown, stopGraceMs } = this.#options
+    logger.warn(
+      { algorithm: keeper.algorithm, kept_bytes: keeper.bytes, held_bytes: child.memory.heldBytes },
+      'a Python process holds more than --max-memory-per-child-mib and is replaced',
+    )
+    onOutgrown?.(keeper)
+    child.retire(stopGraceMs)
+    this.refill()
   }
 
   #onChild(connection: ChildConnection): void {
@@ -133,7 +157,12 @@ export class PythonPool extends ProcessPool<PoolChild> {
       listener: { onIdle: (idle) => this.onIdle(idle), onGone: (gone) => this.onGone(gone) },
     })
     this.members.add(child)
-    const cancelTimeout = clock.after(startTimeoutMs, () => child.kill())
+    const cancelTimeout = limitStart({
+      clock,
+      limitMs: startTimeoutMs,
+      waitedMs: () => processorWaitMs(connection.pid),
+      onExceeded: () => child.kill(),
+    })
     this.#unproven.set(child, cancelTimeout)
   }
 

@@ -2,6 +2,7 @@ import { AppError, messageOf, type Clock } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
 import { spawn, type ChildProcess } from 'node:child_process'
 import type { Socket } from 'node:net'
+import { dirname } from 'node:path'
 import { createInterface } from 'node:readline'
 import { encodeFrame, FrameDecoder } from './frame-codec.ts'
 import { parseExited, type ExitedFrame } from './frames.ts'
@@ -49,12 +50,12 @@ export class RunnerParent {
     this.#logger = options.logger
     this.#clock = options.clock
     this.#listener = options.listener
-    const args = [...(python.args ?? ['-m', 'celeriac.runner']), '--socket', socket.path]
+    const args = [...(python.args ?? ['-m', 'celeriac.runner']), '--socket', socket.path, '--supervised']
     this.#process = spawn(python.command, args, {
       stdio: ['pipe', 'pipe', 'pipe'],
       detached: true,
       // Not as an argument: every user of the machine can read those.
-      env: { ...python.env, CELERIAC_RUNNER_TOKEN: socket.token },
+      env: { ...python.env, CELERIAC_RUNNER_TOKEN: socket.token, CELERIAC_SCRATCH_DIR: dirname(socket.path) },
       ...(python.cwd === undefined ? {} : { cwd: python.cwd }),
     })
     this.#exited = new Promise((resolve) => {
@@ -125,7 +126,8 @@ export class RunnerParent {
   async #end(): Promise<void> {
     this.#socket?.destroy()
     this.#process.stdin?.destroy()
-    this.#process.kill('SIGTERM')
+    // The end of its socket is what asks it to end. Before it has one, it has started nothing either.
+    if (this.#socket === null) this.#process.kill('SIGKILL')
     const cancelKill = this.#clock.after(stopGraceMs, () => this.#process.kill('SIGKILL'))
     await this.#exited
     cancelKill()

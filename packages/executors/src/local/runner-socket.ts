@@ -1,7 +1,6 @@
 import { messageOf, type Clock } from '@celeriac/core'
-import type { Logger } from '@celeriac/runtime'
+import { createScratchFolder, type Logger, type ScratchFolder } from '@celeriac/runtime'
 import { randomBytes, timingSafeEqual } from 'node:crypto'
-import { mkdtemp, rm } from 'node:fs/promises'
 import { createServer, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -32,18 +31,17 @@ const helloTimeoutMs = 10_000
 export class RunnerSocket {
   readonly path: string
   readonly token = randomBytes(24).toString('base64url')
-  readonly #directory: string
+  readonly #folder: ScratchFolder
   readonly #server = createServer()
   readonly #connections = new Set<Socket>()
 
-  private constructor(directory: string) {
-    this.#directory = directory
-    this.path = path.join(directory, 'runner.sock')
+  private constructor(folder: ScratchFolder) {
+    this.#folder = folder
+    this.path = path.join(folder.path, 'runner.sock')
   }
 
   static async open(options: RunnerSocketOptions): Promise<RunnerSocket> {
-    const directory = await mkdtemp(path.join(socketRoot(), 'celeriac-'))
-    const socket = new RunnerSocket(directory)
+    const socket = new RunnerSocket(await createScratchFolder(socketRoot()))
     const server = socket.#server
     server.on('connection', (connection) => socket.#greet(connection, options))
     await new Promise<void>((resolve, reject) => {
@@ -59,7 +57,7 @@ export class RunnerSocket {
     await new Promise<void>((resolve) => {
       this.#server.close(() => resolve())
     })
-    await rm(this.#directory, { recursive: true, force: true })
+    await this.#folder.remove()
   }
 
   #greet(connection: Socket, options: RunnerSocketOptions): void {

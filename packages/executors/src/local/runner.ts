@@ -4,6 +4,7 @@ import type { Socket } from 'node:net'
 import type { ChildRole, ExitedFrame } from './frames.ts'
 import { RunnerParent, type PythonCommand } from './runner-parent.ts'
 import { RunnerSocket, type Handshake } from './runner-socket.ts'
+import { limitStart, processorWaitMs } from './start-limit.ts'
 
 /**
  * DESIGN
@@ -142,9 +143,17 @@ export class Runner {
       },
     })
     this.#parent = parent
-    this.#cancelTimer = clock.after(startTimeoutMs, () =>
-      parent.giveUp(`no hello within ${startTimeoutMs} ms`),
-    )
+    this.#cancelTimer = limitStart({
+      clock,
+      limitMs: startTimeoutMs,
+      waitedMs: () => processorWaitMs(parent.pid),
+      onExtended: (byMs) =>
+        logger.warn(
+          { waited_ms: byMs },
+          'Python had to wait for a processor; its start is given that time again',
+        ),
+      onExceeded: () => parent.giveUp(`no hello within ${startTimeoutMs} ms`),
+    })
   }
 
   #onLost(parent: RunnerParent, error: AppError): void {
@@ -195,7 +204,9 @@ export class Runner {
   }
 
   #refuse(socket: Socket, role: string): void {
-    this.#options.logger.warn({ role }, 'a connection of an unexpected Python process was refused')
+    // A child that was asked for just before the stop still connects.
+    if (!this.#isStopped)
+      this.#options.logger.warn({ role }, 'a connection of an unexpected Python process was refused')
     socket.destroy()
   }
 }

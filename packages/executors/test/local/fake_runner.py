@@ -66,7 +66,7 @@ def child(child_id):
     while True:
         control.sendall(pack("ready"))
         frame = receive(control)
-        if frame is None or frame["type"] == "stop":
+        if frame is None or frame["type"] in ("stop", "cancel"):
             os._exit(0)
         delivery = frame["delivery_id"]
         if frame["type"] in ("predict", "load", "unload"):
@@ -120,6 +120,8 @@ def load(frame):
         return failure("TASK_ARTIFACT_NOT_FOUND", "no such deployment")
     if uri.endswith("/fatal"):
         os.kill(os.getpid(), signal.SIGKILL)
+    if uri.endswith("/endless"):
+        time.sleep(3600)
     loaded.append(uri)
     _, _, size = uri.rpartition("bytes=")
     sizes = [1, 2, 3] if frame["warm_up"] else []

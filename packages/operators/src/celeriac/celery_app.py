@@ -37,6 +37,9 @@ app = Celery("celeriac", broker=os.environ.get("CELERIAC_AMQP_URL", "amqp://"), 
 app.conf.update(
     task_queues=QUEUES,
     task_default_queue=QUEUES[0].name,
+    # Schedulers send revocations and questions, and listen to heartbeats, under the prefix too.
+    control_exchange=f"{PREFIX}celery",
+    event_exchange=f"{PREFIX}celeryev",
     task_acks_late=True,
     task_reject_on_worker_lost=True,
     task_track_started=True,

@@ -14,7 +14,8 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Iterable
 from contextlib import AbstractContextManager, ExitStack
-from typing import Any, TypeVar
+from datetime import datetime
+from typing import Any, NoReturn, TypeVar
 
 import pyarrow as pa
 
@@ -24,10 +25,11 @@ from .artifacts.commit import Outputs
 from .artifacts.models import ModelArtifact
 from .artifacts.table_writer import TableWriter
 from .artifacts.tables import TableArtifact
-from .errors import InvalidInput, InvalidParams, OperatorError
+from .errors import InvalidInput, InvalidParams, OperatorError, Skipped
 from .transforms import Transform
 
 PROGRESS_INTERVAL_S = 0.1
+SKIP_REASON_LIMIT = 1_000
 
 Reporter = Callable[[float, float, str], None]
 Held = TypeVar("Held")
@@ -57,6 +59,7 @@ class Context:
         self.artifact_root: str | None = task.get("artifact_root")
         self.outputs = Outputs(task.get("output_prefix") or "")
         self.spark_connect: dict[str, str] | None = task.get("spark")
+        self.run_context: dict[str, Any] = task.get("context") or {}
         self._held: dict[Any, Any] = {}
         self._releases = ExitStack()
         self._manifest = manifest
@@ -66,6 +69,29 @@ class Context:
         self._reported_at = 0.0
         self._left_out: set[int] = set()
         self._result: dict[str, Any] = {"outputs": {}, "metrics": {}, "compat": []}
+
+    # The run
+
+    @property
+    def parameters(self) -> dict[str, Any]:
+        """The run's values of the document's `parameters`, as JSON has them."""
+        return self.run_context.get("parameters", {})
+
+    @property
+    def due_at(self) -> datetime | None:
+        """When the run was due, in UTC. None for a run that has neither a schedule nor parameters."""
+        return datetime.fromisoformat(self.run_context["due_at"]) if self.run_context else None
+
+    @property
+    def interval(self) -> tuple[datetime, datetime] | None:
+        """The time that the run stands for: from the due time before its own, up to and without its own."""
+        if not (times := self.run_context):
+            return None
+        return datetime.fromisoformat(times["interval_start"]), datetime.fromisoformat(times["interval_end"])
+
+    def skip(self, reason: str = "") -> NoReturn:
+        """Ends the operator as `skipped`. What it has written so far is discarded."""
+        raise Skipped(str(reason)[:SKIP_REASON_LIMIT])
 
     # Resources
 

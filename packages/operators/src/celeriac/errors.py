@@ -31,6 +31,10 @@ class OperatorError(Exception):
         self.details = details if details is not None else facts
 
 
+class Skipped(BaseException):
+    """Raised by `ctx.skip`. It is no Exception, so that an algorithm's own `except Exception` lets it pass."""
+
+
 class InvalidParams(OperatorError):
     """A parameter is missing, unknown or has a value the algorithm does not take."""
 

@@ -9,8 +9,10 @@ from typing import Any
 from . import params, registry
 from .artifacts import strict_json
 from .artifacts.commit import stored_result
+from .cache.attempt import CachedAttempt
+from .cache.key import WatchedContext
 from .context import Context, Reporter
-from .errors import InvalidInput, InvalidParams, OperatorError
+from .errors import InvalidInput, InvalidParams, OperatorError, Skipped
 
 RESULT_LIMIT_BYTES = 64 * 1024
 
@@ -35,21 +37,30 @@ def execute(
     earlier = stored_result(task["output_prefix"])
     if earlier is not None:
         return earlier
-    ctx = Context(task, manifest, given, report)
+    ctx = (WatchedContext if task.get("cache") else Context)(task, manifest, given, report)
     if manifest.get("executor") == "local" and manifest.get("category") in ("preprocess", "feature"):
         ctx.outputs.task = {"algo_name": algorithm.name, "params": given, "inputs": task.get("inputs") or {}}
     for port in manifest["inputs"]:
         if port["required"] and not ctx.has_input(port["index"]):
             raise InvalidInput(f"{algorithm.name}: input {port['index']} ({port['name']}) is not wired")
     try:
-        with ctx:
-            algorithm.run(ctx)
-        result = strict_json.plain(ctx.result())
+        cached = CachedAttempt(task, algorithm, ctx) if isinstance(ctx, WatchedContext) else None
+        result = cached.result(lambda: _computed(algorithm, ctx)) if cached else _computed(algorithm, ctx)
         size = len(strict_json.dumps(result))
         if size > RESULT_LIMIT_BYTES:
             raise OperatorError(f"the result has {size} bytes, more than {RESULT_LIMIT_BYTES}; write a report instead")
         with shield():
-            return ctx.outputs.commit(result)
+            return (cached or ctx.outputs).commit(result)
+    except Skipped as skipped:
+        ctx.outputs.discard()
+        print(f"skipped: {skipped}")
+        return {"outputs": {}, "metrics": {}, "compat": [], "skipped": str(skipped)}
     except BaseException:
         ctx.outputs.discard()
         raise
+
+
+def _computed(algorithm: registry.Algorithm, ctx: Context) -> dict[str, Any]:
+    with ctx:
+        algorithm.run(ctx)
+    return strict_json.plain(ctx.result())

@@ -9,7 +9,7 @@ import pyarrow as pa
 
 from .artifacts.columns import require
 from .artifacts.features import Describe, Feature, feature_matrix
-from .artifacts.tables import TableArtifact, open_parquet
+from .artifacts.tables import TableArtifact
 from .context import Context
 
 # Every read parses the file's footer, so a wide table is not read one column at a time.
@@ -28,7 +28,7 @@ def row_batches(source: TableArtifact, names: list[str], rows: int) -> Iterator[
     """The named columns, `rows` rows at a time. Only the last batch is shorter, however the files divide the rows."""
     waiting = source.schema.empty_table().select(names)
     for part in source.parts:
-        with open_parquet(part) as file:
+        with source.open_part(part) as file:
             for batch in file.iter_batches(READ_ROWS, columns=names, use_threads=False):
                 waiting = pa.concat_tables([waiting, pa.Table.from_batches([batch]).select(names)])
                 while waiting.num_rows >= rows:

@@ -8,6 +8,7 @@ the first time its algorithm runs; an algorithm outside the package is loaded ag
 from __future__ import annotations
 
 import functools
+import hashlib
 import importlib
 import importlib.util
 import json
@@ -30,6 +31,7 @@ class Algorithm(NamedTuple):
     name: str
     manifest: dict[str, Any]
     run: Callable[[Any], None]
+    source_hash: str | None = None  # Of the text that `run` was compiled from; None for a built-in algorithm.
 
 
 def find(algo_name: str) -> Algorithm:
@@ -126,9 +128,10 @@ def _from_files(source: Path, manifest: Path, *_mtimes: int) -> Algorithm:
     if spec is None or spec.loader is None:
         raise AlgorithmNotFound(f"{source} cannot be loaded as a Python module")
     module = importlib.util.module_from_spec(spec)
+    text = source.read_bytes()
     # Python's cache of compiled files would miss an edit that keeps the size and falls into the same second.
-    exec(compile(source.read_bytes(), source, "exec", dont_inherit=True), module.__dict__)
+    exec(compile(text, source, "exec", dont_inherit=True), module.__dict__)
     run = getattr(module, "run", None)
     if not callable(run):
         raise AlgorithmNotFound(f"{source} has no function run(ctx)")
-    return Algorithm(source.stem, read_manifest(manifest), run)
+    return Algorithm(source.stem, read_manifest(manifest), run, hashlib.sha256(text).hexdigest())

@@ -15,7 +15,8 @@ export async function readConfigFile(path: string): Promise<JsonObject> {
   try {
     content = JSON.parse(await readFile(path, 'utf8'))
   } catch (cause) {
-    throw problem(messageOf(cause), cause)
+    // The parser quotes the text around a fault, where a secret may stand.
+    throw problem(messageOf(cause).replace(/, (\.{3})?".* is not valid JSON$/s, ' in JSON'), cause)
   }
   if (typeof content !== 'object' || content === null || Array.isArray(content)) {
     throw problem('must hold one JSON object')

@@ -21,7 +21,7 @@ export const serviceSettings = {
     env: 'CELERIAC_AMQP_HEARTBEAT_S',
     default: 1,
     description:
-      'Seconds between heartbeats on connections to RabbitMQ: what a service held that was frozen or cut off goes to others after two to three of them. 0 = no heartbeats; a `heartbeat` in the URL wins.',
+      'Seconds between heartbeats on connections to RabbitMQ: what a service held that was frozen or cut off goes to others after two to three of them. The connection that only publishes takes 5 or more. 0 = no heartbeats; a `heartbeat` in the URL wins.',
   }),
   queuePrefix: setting({
     type: queuePrefixSetting(),

@@ -17,6 +17,12 @@ export interface MigrationStatus {
   readonly breaking: readonly string[]
 }
 
+/**
+ * A change of the number of partitions is noted under this name as a breaking migration, so that releases with a fixed
+ * number refuse to start. For this release it is no migration.
+ */
+export const partitionCountMarker = 'number_of_partitions_changed'
+
 /** Any constant will do, as long as nothing else takes an advisory lock with it. ASCII of "celeriac". */
 const lockKey = '7162257311364378979'
 
@@ -116,7 +122,9 @@ interface AppliedRow {
 
 async function appliedRows(run: RunScript): Promise<readonly AppliedRow[]> {
   const kind = (await hasKinds(run)) ? 'kind' : 'null::text as kind'
-  return run<AppliedRow>(`select name, ${kind} from schema_migrations where $1::int = 1 order by name`, [1])
+  return run<AppliedRow>(`select name, ${kind} from schema_migrations where name <> $1 order by name`, [
+    partitionCountMarker,
+  ])
 }
 
 function compare(migrations: readonly Migration[], rows: readonly AppliedRow[]): MigrationStatus {

@@ -2,7 +2,7 @@ import type { Admitted, AdmitRequest } from '@celeriac/core'
 import type { Database, Statement } from '../database.ts'
 
 /**
- * One call of the SQL function `admit_runs` (migrations/0005_admission.sql). Slots are counted from the rows, under an
+ * One call of the SQL function `admit_runs` (migrations/*_run_context.sql). Slots are counted from the rows, under an
  * advisory lock that all calls share: two of them never give the same slot away. A process that dies at any moment
  * leaves a run admitted, which the engine's scan finds, or waiting, which the next call finds.
  *

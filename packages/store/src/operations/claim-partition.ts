@@ -10,13 +10,14 @@ export async function claimPartition(
   database: Database,
   claim: { readonly partition: number; readonly owner: string },
 ): Promise<{ readonly epoch: number }> {
+  const next = sql`${partitions.epoch} + 1`
   const [claimed] = await database.query((db) =>
     db
       .insert(partitions)
-      .values({ id: claim.partition, epoch: 1, owner: claim.owner, claimedAt: sql`now()` })
+      .values({ id: claim.partition, epoch: 1, awareEpoch: 1, owner: claim.owner, claimedAt: sql`now()` })
       .onConflictDoUpdate({
         target: partitions.id,
-        set: { epoch: sql`${partitions.epoch} + 1`, owner: claim.owner, claimedAt: sql`now()` },
+        set: { epoch: next, awareEpoch: next, owner: claim.owner, claimedAt: sql`now()` },
       })
       .returning({ epoch: partitions.epoch }),
   )

@@ -7,13 +7,13 @@ const statement: Statement = {
   // repeated here, and the tasks of each run by their key. `lateral` with a grouping or an offset of its own keeps the
   // planner from joining by a scan. The tasks of queued runs are all pending: the DAG version says how many they are.
   text: `
-    select 'run' as kind, state, count(*)::float8 as count from runs
+    select 'run' as kind, state, count(*)::float8 as count, null::float8 as ready_at from runs
     where state in ('queued', 'running', 'cancelling')
     group by state
     union all
-    select 'run', 'waiting', count(*)::float8 from runs where state = 'queued' and admitted_at is null
+    select 'run', 'waiting', count(*)::float8, null from runs where state = 'queued' and admitted_at is null
     union all
-    select 'task', 'pending', coalesce(sum(q.count * v.operator_count), 0)::float8
+    select 'task', 'pending', coalesce(sum(q.count * v.operator_count), 0)::float8, null
     from (
       select dag_id, dag_version, count(*) as count from runs where state = 'queued' group by dag_id, dag_version
     ) q
@@ -21,9 +21,9 @@ const statement: Statement = {
       select operator_count from dag_versions where dag_id = q.dag_id and version = q.dag_version offset 0
     ) v
     union all
-    select 'task', t.state, sum(t.count)::float8 from runs r
+    select 'task', t.state, sum(t.count)::float8, (extract(epoch from min(t.ready_at)) * 1000)::float8 from runs r
     cross join lateral (
-      select state, count(*) as count from operator_tasks where run_id = r.id group by state
+      select state, count(*) as count, min(ready_at) as ready_at from operator_tasks where run_id = r.id group by state
     ) t
     where r.state in ('running', 'cancelling')
     group by t.state`,
@@ -33,15 +33,20 @@ interface Row {
   readonly kind: 'run' | 'task'
   readonly state: string
   readonly count: number
+  readonly ready_at: number | null
 }
 
 /** Unfinished runs and all of their operator tasks, by state; a state that none is in counts 0. */
 export async function countOpenWork(database: Database): Promise<OpenWork> {
   const rows = await database.call<Row>(statement)
+  const readyAts = rows.flatMap(({ state, ready_at: at }) =>
+    at !== null && (state === 'ready' || state === 'queued') ? [Math.round(at)] : [],
+  )
   return {
     runs: countsOf(openRunStates, rows, 'run'),
     operatorTasks: countsOf(operatorTaskStates, rows, 'task'),
     waitingRuns: rows.find(({ state }) => state === 'waiting')?.count ?? 0,
+    ...(readyAts.length === 0 ? {} : { waitingSince: Math.min(...readyAts) }),
   }
 }
 

@@ -1,10 +1,18 @@
-import { AppError, partitionOf, type NewRun, type RunHead, type SubmissionGate } from '@celeriac/core'
+import {
+  AppError,
+  partitionCount,
+  runHash,
+  type NewRun,
+  type RunHead,
+  type SubmissionGate,
+} from '@celeriac/core'
 import type { Database, Queryable, Statement } from '../database.ts'
 import { inlined, rowsOf } from '../sql-rows.ts'
 import { storableJson, storableText } from '../storable-json.ts'
 import { isUuid } from '../uuid.ts'
 import { openRunLimitReached, reachedLimit } from './open-run-limits.ts'
 import { runHeadColumns, toRunHead, type RunHeadRow } from './run-head.ts'
+import { storeSelection } from './store-selection.ts'
 
 /**
  * Run and operator tasks in one statement: 5,000 rows are made by the server, none of them crosses the wire. A taken id
@@ -21,9 +29,11 @@ export const insertRun: Statement = {
     ), r as (
       insert into runs
         (id, dag_id, dag_version, partition, state, version, datasets, idempotency_key, created_at, admitted_at,
-          submitted_by)
-      select $1, dag_id, version, $4, 'queued', 1, $5::jsonb, $6, now(),
-        case when $7::boolean and max_active_runs is null then now() end, $8
+          submitted_by, pool, priority, context, backfill_limit, request_id)
+      select $1, dag_id, version, $4::bigint % coalesce((select count from partition_layout where id = 1), ${partitionCount}),
+        'queued', 1, $5::jsonb, $6, now(),
+        case when $7::boolean and max_active_runs is null then now() end, $8, $9, $10::integer,
+        $11::jsonb, $12::integer, $13
       from dag_version
       on conflict do nothing
       returning *
@@ -68,9 +78,10 @@ export async function createRun(database: Database, run: NewRun): Promise<Create
   const { dagId, dagVersion, gate = openGate } = run
   if (isUuid(dagId)) {
     const isCounted = gate.maxOpenRuns !== null || gate.maxOpenRunsPerDag !== null
-    const created = isCounted
-      ? await database.transaction((db) => insertWithinLimits(db, run, gate))
-      : await insertOrFind((statement, params) => database.call<CreatedRow>(statement, params), run, gate)
+    const created =
+      isCounted || run.selection !== undefined
+        ? await database.transaction((db) => insertWithinLimits(db, run, gate))
+        : await insertOrFind((statement, params) => database.call<CreatedRow>(statement, params), run, gate)
     if (created !== null) return created
   }
   throw new AppError('NOT_FOUND_DAG', 'no such DAG version', { details: { dagId, dagVersion } })
@@ -87,7 +98,11 @@ async function insertWithinLimits(
   if (taken !== undefined) return toCreated(taken, false)
   const reached = await reachedLimit(db, run.dagId, gate)
   if (reached !== null) throw openRunLimitReached(reached)
-  return insertOrFind(call, run, gate)
+  const created = await insertOrFind(call, run, gate)
+  const { selection } = run
+  if (selection === undefined || created?.isNew !== true) return created
+  await storeSelection(db, run)
+  return { ...created, head: { ...created.head, selection } }
 }
 
 /** Null: there is no such DAG version. */
@@ -101,11 +116,16 @@ async function insertOrFind(
     id,
     dagId,
     dagVersion,
-    partitionOf(id),
+    runHash(id),
     storableJson(datasets),
     idempotencyKey,
     isAdmitted,
     submittedBy === null ? null : storableText(submittedBy),
+    run.pool ?? null,
+    run.priority ?? null,
+    run.context === undefined ? null : storableJson(run.context),
+    run.backfillLimit ?? null,
+    run.requestId ?? null,
   ])
   if (inserted !== undefined) return toCreated(inserted, true)
   const [taken] = await call(findTaken, [id, idempotencyKey])

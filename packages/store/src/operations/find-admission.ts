@@ -32,10 +32,19 @@ const statement: Statement = {
         select count(*)::int from (
           select 1 from runs a
           where a.dag_id = r.dag_id and a.state = 'queued' and a.admitted_at is null
-            and (a.created_at, a.id) < (r.created_at, r.id)
+            and case
+              when r.backfill_limit is null then a.backfill_limit is null and (a.created_at, a.id) < (r.created_at, r.id)
+              else a.backfill_limit is null or a.context ->> 'due_at' < r.context ->> 'due_at'
+            end
           limit 1000
         ) x
       ) as ahead_of_dag,
+      r.backfill_limit,
+      (
+        select count(*)::int from runs a
+        where r.backfill_limit is not null and a.dag_id = r.dag_id and a.backfill_limit is not null
+          and (a.state in ('running', 'cancelling') or (a.state = 'queued' and a.admitted_at is not null))
+      ) as active_backfills,
       p.owner,
       round(date_part('epoch', p.claimed_at) * 1000) as claimed_at
     from runs r join dags d on d.id = r.dag_id left join partitions p on p.id = r.partition
@@ -48,6 +57,8 @@ interface Row {
   readonly active_of_dag: number
   readonly active: number
   readonly ahead_of_dag: number
+  readonly backfill_limit: number | null
+  readonly active_backfills: number
   readonly owner: string | null
   readonly claimed_at: Instant | null
 }
@@ -66,6 +77,9 @@ export async function findAdmission(
     activeOfDag: row.active_of_dag,
     active: row.active,
     aheadOfDag: row.ahead_of_dag,
+    ...(row.backfill_limit !== null && {
+      backfill: { active: row.active_backfills, limit: row.backfill_limit },
+    }),
     owner: owner === null || claimedAt === null ? null : { name: owner, claimedAt },
   }
 }

@@ -52,15 +52,28 @@ export { findModel } from './models/model-summary.ts'
 export { rollbackModel } from './models/rollback-model.ts'
 export { removeModelAlias, setModelAlias } from './models/set-model-alias.ts'
 export { setModelTraffic } from './models/set-model-traffic.ts'
+export { deleteOldNotifications, listNotifications } from './notifications/history.ts'
+export {
+  claimNotifications,
+  readNotificationBacklog,
+  resendNotification,
+  settleNotification,
+} from './notifications/outbox.ts'
+export { expireRunDeadlines, setNotificationDefaults } from './notifications/rules.ts'
+export { countRunsByPartition, readPartitionLayout, setPartitionCount } from './partition-layout.ts'
 export { ping } from './ping.ts'
+export { deletePool, listPools, savePools } from './pools.ts'
 export { registerDag } from './register-dag.ts'
 export { claimRetention, endRetention, readRetention } from './retention/claim-retention.ts'
 export { countExpired, listExpiredRuns } from './retention/count-expired.ts'
 export { forgetFileRemovals, listFileRemovals } from './retention/file-removals.ts'
+export { claimLooseFiles, forgetLooseFile, noteLooseFile } from './retention/loose-files.ts'
+export { countUnusedDagVersions, retireDagVersions } from './retention/retire-dag-versions.ts'
 export { retireFiles } from './retention/retire-files.ts'
 export { retireRuns } from './retention/retire-runs.ts'
 export { findSchedule, listDueSchedules, listSchedules, readClock } from './schedules/find-schedules.ts'
 export { fireSchedule } from './schedules/fire-schedule.ts'
+export { listDueRuns } from './schedules/list-due-runs.ts'
 export { deleteOldFirings, listFirings } from './schedules/list-firings.ts'
 export { claimScheduledTasks, removeScheduledTasks } from './schedules/scheduled-tasks.ts'
 export { listWaitingFirings, startWaitingFiring } from './schedules/waiting-firings.ts'

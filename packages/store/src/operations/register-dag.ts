@@ -140,7 +140,13 @@ async function insertVersion(db: Queryable, dag: NewDag): Promise<DagVersionReco
   }
   const [inserted] = await db
     .insert(dagVersions)
-    .values({ ...raised, ...content, operatorCount: dag.plan.operators.length, createdAt: sql`now()` })
+    .values({
+      ...raised,
+      ...content,
+      operatorCount: dag.plan.operators.length,
+      notify: dag.plan.notify ?? null,
+      createdAt: sql`now()`,
+    })
     .returning({ createdAt: epochMs(dagVersions.createdAt) })
   if (inserted === undefined) throw new Error('an insert returned nothing')
   return { ...raised, name: dag.name, ...content, ...inserted }

@@ -1,22 +1,28 @@
-import type { Instant, JsonValue, RunHead, RunState } from '@celeriac/core'
+import type { Instant, JsonValue, RunContext, RunHead, RunSelection, RunState } from '@celeriac/core'
 
 /** Columns of a run's head in a hand-written statement; the table must be called `r`. */
 export const runHeadColumns = `
-  r.id, r.dag_id, r.dag_version, r.partition, r.state, r.version, r.datasets,
+  r.id, r.dag_id, r.dag_version, r.partition, r.state, r.version, r.datasets, r.context, r.pool, r.priority,
   round(date_part('epoch', r.created_at) * 1000) as created_at,
   round(date_part('epoch', r.started_at) * 1000) as started_at,
+  r.selection,
   round(date_part('epoch', r.finished_at) * 1000) as finished_at,
-  round(date_part('epoch', r.cancel_deadline_at) * 1000) as cancel_deadline_at`
+  round(date_part('epoch', r.cancel_deadline_at) * 1000) as cancel_deadline_at, r.request_id`
 
 export interface RunHeadRow {
   readonly id: string
   readonly dag_id: string
+  readonly request_id: string | null
   readonly dag_version: number
   readonly partition: number
   readonly state: RunState
   readonly version: number
   readonly datasets: Readonly<Record<string, JsonValue>>
+  readonly pool: string | null
+  readonly priority: number | null
+  readonly context: RunContext | null
   readonly created_at: Instant
+  readonly selection: RunSelection | null
   readonly started_at: Instant | null
   readonly finished_at: Instant | null
   readonly cancel_deadline_at: Instant | null
@@ -34,4 +40,9 @@ export const toRunHead = (row: RunHeadRow): RunHead => ({
   finishedAt: row.finished_at,
   cancelDeadlineAt: row.cancel_deadline_at,
   datasets: row.datasets,
+  ...(row.context !== null && { context: row.context }),
+  ...(row.pool !== null && { pool: row.pool }),
+  ...(row.priority !== null && { priority: row.priority }),
+  ...(row.selection && { selection: row.selection }),
+  ...(row.request_id !== null && { requestId: row.request_id }),
 })

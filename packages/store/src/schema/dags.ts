@@ -1,6 +1,6 @@
 import { sql } from 'drizzle-orm'
 import { check, index, integer, jsonb, pgTable, primaryKey, text, unique, uuid } from 'drizzle-orm/pg-core'
-import type { DagPlan, JsonObject } from '@celeriac/core'
+import type { DagPlan, JsonObject, NotificationRules } from '@celeriac/core'
 import { instant } from './columns.ts'
 
 /** A DAG: its name and its newest version. The row is the lock under which version numbers are given. */
@@ -37,6 +37,8 @@ export const dagVersions = pgTable(
     plan: jsonb('plan').$type<DagPlan>().notNull(),
     /** Length of the plan: creating a run must not unpack the whole plan to count it. */
     operatorCount: integer('operator_count').notNull(),
+    /** A copy of that part of the plan, which the triggers on `runs` read without unpacking the plan. */
+    notify: jsonb('notify').$type<NotificationRules>(),
     contentHash: text('content_hash').notNull(),
     createdAt: instant('created_at').notNull(),
   },

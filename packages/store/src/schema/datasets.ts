@@ -26,6 +26,7 @@ export const datasets = pgTable(
   },
   (table) => [
     index('datasets_list').on(table.createdAt, table.id),
+    index('datasets_of_file').on(table.uri),
     check('datasets_format', sql`${table.format} in ${literals(formats)}`),
     check('datasets_counts', sql`${table.id} >= 0 and ${table.bytes} >= 0 and ${table.rows} >= 0`),
   ],

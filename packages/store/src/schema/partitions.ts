@@ -1,5 +1,6 @@
 import { sql } from 'drizzle-orm'
-import { check, integer, pgTable, smallint, text } from 'drizzle-orm/pg-core'
+import { boolean, check, integer, pgTable, smallint, text } from 'drizzle-orm/pg-core'
+import { maxPartitionCount } from '@celeriac/core'
 import { instant } from './columns.ts'
 
 /** Who writes the runs of a partition. Rows appear with the first claim; the epoch is the fencing token. */
@@ -10,6 +11,30 @@ export const partitions = pgTable(
     epoch: integer('epoch').notNull(),
     owner: text('owner').notNull(),
     claimedAt: instant('claimed_at').notNull(),
+    /** The last epoch that was claimed by a release which knows that the number of partitions can change. */
+    awareEpoch: integer('aware_epoch').notNull().default(0),
+    /** Once the number has changed, other releases would look for runs in the wrong partitions. */
+    requiresAware: boolean('requires_aware').notNull().default(false),
   },
-  (table) => [check('partitions_epoch', sql`${table.id} >= 0 and ${table.epoch} >= 1`)],
+  (table) => [
+    check('partitions_epoch', sql`${table.id} >= 0 and ${table.epoch} >= 1`),
+    check('partitions_aware', sql`not ${table.requiresAware} or ${table.awareEpoch} = ${table.epoch}`),
+  ],
+)
+
+/** Its one row appears when the number of partitions is first changed. */
+export const partitionLayout = pgTable(
+  'partition_layout',
+  {
+    id: smallint('id').primaryKey(),
+    count: smallint('count').notNull(),
+    counts: smallint('counts').array().notNull(),
+  },
+  ({ id, count, counts }) => [
+    check('partition_layout_one_row', sql`${id} = 1`),
+    check(
+      'partition_layout_count',
+      sql`${count} between 1 and ${sql.raw(String(maxPartitionCount))} and ${count} = any(${counts})`,
+    ),
+  ],
 )

@@ -11,7 +11,15 @@ import {
   unique,
   uuid,
 } from 'drizzle-orm/pg-core'
-import { finalRunStates, openRunStates, runStates, type JsonValue, type RunState } from '@celeriac/core'
+import {
+  finalRunStates,
+  openRunStates,
+  runStates,
+  type JsonValue,
+  type RunContext,
+  type RunSelection,
+  type RunState,
+} from '@celeriac/core'
 import { instant, literals } from './columns.ts'
 import { dagVersions } from './dags.ts'
 
@@ -26,12 +34,22 @@ export const runs = pgTable(
     state: text('state').$type<RunState>().notNull(),
     version: integer('version').notNull(),
     datasets: jsonb('datasets').$type<Readonly<Record<string, JsonValue>>>().notNull(),
+    context: jsonb('context').$type<RunContext>(),
+    /** Set for a run of a backfill, which waits while so many backfill runs of its DAG are active. */
+    backfillLimit: integer('backfill_limit'),
     idempotencyKey: text('idempotency_key'),
     /** Who asked for it; null: accepted by a version that did not write it down. */
     submittedBy: text('submitted_by'),
+    /** What the submission chose in place of the pool and the priority of its document. */
+    pool: text('pool'),
+    priority: integer('priority'),
+    /** The HTTP request that submitted the run, for the logs. */
+    requestId: text('request_id'),
     createdAt: instant('created_at').notNull(),
     /** When a limit of active runs let it through. Means something while it is queued: what was taken up is active anyway. */
     admittedAt: instant('admitted_at'),
+    /** Null for a run of the whole DAG as its document says. */
+    selection: jsonb('selection').$type<RunSelection>(),
     startedAt: instant('started_at'),
     finishedAt: instant('finished_at'),
     cancelDeadlineAt: instant('cancel_deadline_at'),
@@ -48,6 +66,8 @@ export const runs = pgTable(
     index('runs_list_by_state').on(table.state, table.createdAt, table.id),
     index('runs_list_by_dag').on(table.dagId, table.createdAt, table.id),
     index('runs_list_by_submitter').on(table.submittedBy, table.createdAt, table.id),
+    // Without it, each version that is deleted would read all runs of its DAG.
+    index('runs_of_version').on(table.dagVersion, table.dagId),
     index('runs_open')
       .on(table.partition, table.createdAt, table.id)
       .where(sql`${table.state} in ${literals(openRunStates)}`),
@@ -64,6 +84,14 @@ export const runs = pgTable(
       .on(table.dagId)
       .where(
         sql`${table.state} in ('running', 'cancelling') or (${table.state} = 'queued' and ${table.admittedAt} is not null)`,
+      ),
+    index('runs_due')
+      .on(table.dagId, sql`(${table.context} ->> 'due_at')`)
+      .where(sql`${table.context} is not null`),
+    index('runs_waiting_backfill')
+      .on(table.dagId, sql`(${table.context} ->> 'due_at')`)
+      .where(
+        sql`${table.state} = 'queued' and ${table.admittedAt} is null and ${table.backfillLimit} is not null`,
       ),
     // For retention: final runs in the order in which they ended.
     index('runs_finished')

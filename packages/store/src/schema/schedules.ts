@@ -57,6 +57,7 @@ export const schedules = pgTable(
   (table) => [
     unique('schedules_name_key').on(table.name),
     unique('schedules_owner_dag_key').on(table.ownerDagId),
+    index('schedules_of_dag').on(sql`lower(${table.target} ->> 'dag')`),
     index('schedules_due')
       .on(table.nextDueAt)
       .where(sql`${table.isEnabled}`),

@@ -4,7 +4,7 @@
  */
 import { createHash, randomUUID } from 'node:crypto'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import type { RunHead, Store } from '@celeriac/core'
+import type { Store } from '@celeriac/core'
 import { createPgStore } from '@celeriac/store'
 import {
   chainPlan,
@@ -18,9 +18,13 @@ import { bindStore } from '../../src/store.ts'
 import { accountCases, fillAccounts } from './account-plan-cases.ts'
 import { ExplainedDatabase, type PlanNode } from './explained-database.ts'
 import { fillModels, modelCases } from './model-plan-cases.ts'
+import { poolCases } from './pool-plan-cases.ts'
+import { fillNotifications, notificationCases, unusedCases } from './notification-plan-cases.ts'
 import { irisCases } from './iris-plan-cases.ts'
+import { partitionCases } from './partition-plan-cases.ts'
 import { fillRetention, retentionCases } from './retention-plan-cases.ts'
 import { fillSchedules, scheduleCases } from './schedule-plan-cases.ts'
+import { commitSomething } from './commit-something.ts'
 
 interface Case {
   readonly what: string
@@ -63,45 +67,6 @@ const newDataset = {
   columns: [],
   replace: true,
 } as const
-
-/** An engine's batch that touches every table it can. */
-async function commitSomething(store: Store): Promise<unknown> {
-  const run = await store.findRun(runningRun)
-  if (run === null) throw new Error('the fixture has no such run')
-  const head: RunHead = { ...run.head, version: run.head.version + 1 }
-  const task = run.tasks[1]
-  if (task === undefined) throw new Error('the fixture has no such task')
-  const outcome = await store.commitBatch({
-    fences: [{ partition: head.partition, epoch: 1 }],
-    heads: [{ fromVersion: run.head.version, head }],
-    tasks: [
-      {
-        runId: head.id,
-        fromState: task.state,
-        fromAttempt: 0,
-        task: { ...task, state: 'skipped', finishedAt: 1 },
-      },
-    ],
-    attempts: [
-      {
-        runId: head.id,
-        ordinal: 0,
-        attempt: {
-          attempt: 1,
-          attemptId: 'a',
-          outcome: 'failed',
-          startedAt: 1,
-          finishedAt: 2,
-          worker: 'w',
-          error: null,
-        },
-      },
-    ],
-    deployments: [{ runId: head.id, ordinal: 0, attempt: 1, deployment: { name: 'model-1' } }],
-  })
-  expect(outcome).toEqual({ kind: 'committed' })
-  return outcome
-}
 
 /** Every operation of the port; a text says why there is nothing to explain. */
 const operations: Record<keyof Store, string | readonly Case[]> = {
@@ -223,9 +188,7 @@ const operations: Record<keyof Store, string | readonly Case[]> = {
   listAttempts: [
     { what: 'of a run', run: (store) => store.listAttempts(finishedRun), sorts: 'attempts of one run' },
   ],
-  claimPartition: [
-    { what: 'a takeover', run: (store) => store.claimPartition({ partition: 1, owner: 'me' }) },
-  ],
+  ...partitionCases,
   listOpenRuns: [
     {
       what: 'after a takeover',
@@ -280,7 +243,7 @@ const operations: Record<keyof Store, string | readonly Case[]> = {
       pages: 15_000,
     },
   ],
-  commitBatch: [{ what: 'a batch', run: commitSomething }],
+  commitBatch: [{ what: 'a batch', run: (store) => commitSomething(store, runningRun) }],
   createDataset: [
     { what: 'under the next id', run: (store) => store.createDataset(newDataset) },
     { what: 'in the place of another', run: (store) => store.createDataset({ ...newDataset, id: 5 }) },
@@ -301,8 +264,11 @@ const operations: Record<keyof Store, string | readonly Case[]> = {
   ...modelCases,
   ...scheduleCases,
   ...retentionCases,
+  ...unusedCases,
+  ...notificationCases,
   ...accountCases,
   ...irisCases,
+  ...poolCases,
   findTaskResults: 'task-result-plans.itest.ts has it, over a full table',
 }
 
@@ -314,6 +280,7 @@ beforeAll(async () => {
   await fillHistory(database.sql, history)
   await fillSchedules(database.sql)
   await fillRetention(database.sql)
+  await fillNotifications(database.sql)
   await fillAccounts(database.sql)
   await fillModels(database.sql)
   explained = await ExplainedDatabase.open(database.url)
@@ -329,6 +296,8 @@ const cases = Object.entries(operations).flatMap(([operation, list]) =>
 
 /** Scanning the smallest of the large tables takes more pages; a page of a list with its joins takes half of it. */
 const mostPages = 450
+/** A constraint keeps this table at one row, which every new run reads. */
+const oneRowTable = 'partition_layout'
 const sorts = ['Sort', 'Incremental Sort']
 
 test.each(cases)(
@@ -340,7 +309,9 @@ test.each(cases)(
     expect(statements.length).toBeGreaterThan(0)
     for (const { text, isGeneric, nodes, pages } of statements) {
       const hint = `${isGeneric ? 'generic' : 'custom'} plan of ${text}\n${nodes.map(shown).join('\n')}`
-      const scanned = nodes.filter((node) => node['Node Type'] === 'Seq Scan')
+      const scanned = nodes.filter(
+        (node) => node['Node Type'] === 'Seq Scan' && node['Relation Name'] !== oneRowTable,
+      )
       expect(
         scanned.map((node) => node['Relation Name'] ?? '').filter((table) => !Object.hasOwn(scans, table)),
         hint,

@@ -150,6 +150,18 @@ export const scheduleCases: Record<keyof ScheduleStore, string | readonly Case[]
       sorts: 'what is active of one entry',
     },
   ],
+  listDueRuns: [
+    {
+      what: 'of a DAG with a long history',
+      run: (store) =>
+        store.listDueRuns({
+          dagId: md5Uuid('dag1'),
+          due: [{ dueAt: '2026-01-01T00:00:00.000Z', firingId: md5Uuid('firing10') }],
+        }),
+      index: 'runs_due',
+      sorts: 'the runs that were found',
+    },
+  ],
   listFirings: [
     {
       what: 'the first page of a long history',

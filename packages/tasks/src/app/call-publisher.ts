@@ -1,7 +1,7 @@
 import {
   delayedDeliveryBinding,
   delayedDeliveryTopology,
-  delayedRoute,
+  isDelayLevel,
   refusalOf,
   undelayedRoutingKey,
 } from '@celeriac/broker'
@@ -34,11 +34,9 @@ export class CallPublisher {
   readonly #options: CallPublisherOptions
   readonly #delayed = new Map<string, Promise<void>>()
   readonly #made = new Map<string, Promise<void>>()
-  readonly #delayExchange: string | undefined
 
   constructor(options: CallPublisherOptions) {
     this.#options = options
-    this.#delayExchange = delayedRoute(1_000, '', options.prefix)?.exchange
   }
 
   /**
@@ -102,7 +100,7 @@ export class CallPublisher {
     const now = clock.now()
     const giveUpAt = now + publishTimeoutMs
     let waiting = steps.map((step) => this.#options.messageOf(step, now))
-    const delayed = waiting.filter(({ exchange }) => exchange === this.#delayExchange)
+    const delayed = waiting.filter(({ exchange }) => isDelayLevel(exchange, this.#options.prefix))
     if (delayed.length > 0) await Promise.all(delayed.map((message) => this.#prepareDelay(message)))
     if (this.#options.tracksPending)
       await this.#storePending(

@@ -19,6 +19,8 @@ export interface ControlRequestsOptions {
   readonly prefix: string
   /** Requests are written in this format. Answers are read in all formats but pickle. */
   readonly serializer: string
+  /** A request stays valid for so many seconds beyond its timeout. @default 0 */
+  readonly expiryMarginS?: number
   readonly clock: Clock
   readonly logger: Logger
 }
@@ -72,7 +74,7 @@ export class ControlRequests {
     const inbox = await (this.#inbox ??= this.#openInbox(broker))
     const ticket = newId()
     const answers = new Map<string, TaskValue>()
-    const { clock } = this.#options
+    const { clock, expiryMarginS = 0 } = this.#options
     let end = (): void => undefined
     const ended = new Promise<void>((resolve) => (end = resolve))
     this.#waiting.set(ticket, (reply) => {
@@ -90,7 +92,7 @@ export class ControlRequests {
         arguments: given,
         target: options,
         replyTo: { exchange: this.#topology.controlReplyExchange, routingKey: inbox.routingKey, ticket },
-        expires: clock.now() / 1_000 + timeout,
+        expires: clock.now() / 1_000 + timeout + expiryMarginS,
       })
       await within(timeout * 1_000, ended, clock)
       signal?.throwIfAborted()

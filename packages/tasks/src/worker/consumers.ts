@@ -2,6 +2,7 @@ import { createMetrics } from '@celeriac/runtime'
 import type { ReceivedTask } from './delivery/received-task.ts'
 import { TaskEvents } from './node/task-events.ts'
 import type { WorkerNode } from './node/worker-node.ts'
+import { AssignmentQueue } from './operators/assignment-queue.ts'
 import { noLogs } from './operators/log-sink.ts'
 import { taskWorkerMetricTable } from './operators/metrics.ts'
 import { OperatorWorker } from './operators/operator-worker.ts'
@@ -18,11 +19,13 @@ const defaultHandOverAfterMs = 600_000
 export class Consumers {
   readonly operators: readonly OperatorWorker[]
   readonly plain: PlainWorker | undefined
+  readonly assignments: AssignmentQueue | undefined
   readonly events: TaskEvents
   readonly executorQueues: readonly string[]
   readonly #all: readonly (PredictWorker | OperatorWorker | PlainWorker)[]
   readonly #withSlots: readonly (OperatorWorker | PlainWorker)[]
   readonly #concurrency: number
+  #pausedFor: string | undefined
 
   constructor(node: WorkerNode, options: TaskWorkerOptions) {
     const { executors, plain, predict, concurrency } = options
@@ -31,6 +34,8 @@ export class Consumers {
     const metrics = registry.register(taskWorkerMetricTable)
     const plainMetrics = registry.register(plainTaskMetricTable)
     this.events = new TaskEvents(node, plain?.sendsEvents ?? false)
+    if (options.placement && executors.size > 0)
+      this.assignments = new AssignmentQueue(node, options.placement)
     this.operators = [...executors].map(
       ([queue, executor]) =>
         new OperatorWorker({
@@ -40,6 +45,7 @@ export class Consumers {
           concurrency,
           prefetchSurplus: options.prefetchSurplus ?? defaultPrefetchSurplus,
           handOverAfterMs: options.handOverAfterMs ?? defaultHandOverAfterMs,
+          placed: this.assignments?.placed,
           logs: options.logs ?? noLogs,
           logger: node.logger.child({ queue }),
           metrics,
@@ -86,6 +92,16 @@ export class Consumers {
     }
   }
 
+  /** Why no operators are taken, or undefined while they are. */
+  get pausedFor(): string | undefined {
+    return this.operators.length === 0 ? undefined : this.#pausedFor
+  }
+
+  setPaused(reason: string | undefined): void {
+    this.#pausedFor = reason
+    for (const operators of this.operators) operators.setPaused(reason !== undefined)
+  }
+
   held(state?: ReceivedTask['state']): readonly ReceivedTask[] {
     return this.#withSlots.flatMap<ReceivedTask>(({ held }) => held.all(state))
   }
@@ -97,6 +113,7 @@ export class Consumers {
 
   async start(): Promise<void> {
     for (const consumer of this.#all) await consumer.start()
+    await this.assignments?.start(this.operators)
   }
 
   /** Takes no more tasks, and gives back those that have not started. */

@@ -1,6 +1,7 @@
 import type { Topology } from '@celeriac/broker'
 import type { Broker, Clock, Executor } from '@celeriac/core'
 import type { Logger, MetricsRegistry } from '@celeriac/runtime'
+import type { PlacementOptions } from './operators/assignment-queue.ts'
 import type { LogSink } from './operators/log-sink.ts'
 import type { PlainTasksOptions } from './plain/plain-tasks-options.ts'
 import type { PredictOptions } from './predict/predict-runtime.ts'
@@ -15,6 +16,8 @@ export interface TaskWorkerOptions {
   readonly concurrency: number
   /** So many further tasks of each queue are reserved, which hides the round trip to the broker. @default 2 */
   readonly prefetchSurplus?: number
+  /** Without it the worker has no queue of its own, and takes operators from the shared queues only. */
+  readonly placement?: PlacementOptions
   /** Without it the worker takes no predictions. */
   readonly predict?: PredictOptions
   /** Without it the worker takes no plain tasks. */
@@ -43,8 +46,11 @@ export interface TaskWorker {
   readonly state: 'new' | 'starting' | 'running' | 'draining' | 'stopped'
   /** Attempts that executors are working on now, and attempts settled since the start. */
   counts(): { readonly active: number; readonly processed: number }
-  /** Takes no more operators, and gives back those that did not start, until `resumeOperators`. What runs goes on. */
-  pauseOperators(): void
+  /**
+   * Takes no more operators, and gives back those that did not start, until `resumeOperators`. What runs goes on.
+   * Heartbeats carry the reason, for `celeriac workers` and `celeriac explain`.
+   */
+  pauseOperators(reason?: string): void
   resumeOperators(): void
   /** Whether the broker has the consumers of all queues of plain tasks. */
   readonly isConsuming: boolean

@@ -6,6 +6,7 @@ import { Consumers } from './consumers.ts'
 import { Patience } from './delivery/patience.ts'
 import { ResultPublisher } from './delivery/result-publisher.ts'
 import { controlCommands } from './node/control-commands.ts'
+import { Greetings } from './node/greetings.ts'
 import { Heartbeat } from './node/heartbeat.ts'
 import { Mingle } from './node/mingle.ts'
 import { listenToControl } from './node/remote-control.ts'
@@ -33,6 +34,7 @@ class Worker implements TaskWorker {
   readonly #node: WorkerNode
   readonly #consumers: Consumers
   readonly #mingle: Mingle
+  readonly #greetings: Greetings
   readonly #heartbeat: Heartbeat
   #stopControl?: StopListening
   #starting: Promise<void> | null = null
@@ -51,6 +53,7 @@ class Worker implements TaskWorker {
     this.#consumers = new Consumers(this.#node, options)
     this.#heartbeat = new Heartbeat(this.#node, this.#consumers)
     this.#mingle = new Mingle(this.#node)
+    this.#greetings = new Greetings(this.#node)
   }
 
   get isConsuming(): boolean {
@@ -61,12 +64,12 @@ class Worker implements TaskWorker {
     return this.#consumers.counts
   }
 
-  pauseOperators(): void {
-    for (const operators of this.#consumers.operators) operators.setPaused(true)
+  pauseOperators(reason = 'it was told to pause'): void {
+    this.#consumers.setPaused(reason)
   }
 
   resumeOperators(): void {
-    for (const operators of this.#consumers.operators) operators.setPaused(false)
+    this.#consumers.setPaused(undefined)
   }
 
   start(): Promise<void> {
@@ -95,9 +98,10 @@ class Worker implements TaskWorker {
     })
     try {
       await Promise.all(this.#executors().map((executor) => executor.start()))
-      const hasPeers = await this.#mingle.start()
-      this.#stopControl = await listenToControl(this.#node, commands)
+      const hasPeers = await this.#mingle.hasPeers()
+      this.#stopControl = await listenToControl(this.#node, commands, this.#greetings)
       if (hasPeers) await this.#mingle.catchUp()
+      await this.#greetings.start()
       await this.#consumers.start()
     } catch (error) {
       await this.#consumers.stopTaking()
@@ -111,6 +115,8 @@ class Worker implements TaskWorker {
     if (this.state !== 'starting') return
     this.state = 'running'
     this.#heartbeat.start()
+    const { assignments } = this.#consumers
+    if (assignments) assignments.onChange = () => void this.#heartbeat.tell('worker-heartbeat')
     this.#consumers.plain?.autoscaler?.start()
     const { concurrency } = this.#options
     this.#node.logger.info({ queues: this.#consumers.queues, concurrency }, 'worker started')
@@ -166,7 +172,9 @@ class Worker implements TaskWorker {
   }
 
   async #stopListening(): Promise<void> {
+    await this.#greetings.stop()
     await this.#stopControl?.()
+    await this.#consumers.assignments?.stop()
     await this.#mingle.stop()
   }
 

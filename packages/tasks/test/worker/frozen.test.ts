@@ -22,8 +22,10 @@ async function aWorkerToFreeze() {
     get state() {
       return context.broker.state
     },
-    depths: () =>
+    depths: (queues) =>
       new Promise<readonly QueueDepth[]>((resolve, reject) => {
+        // The count of the fleet asks about another queue.
+        if (!queues.includes(context.queue)) return resolve([])
         questions.push({
           answer: () => resolve([]),
           refuse: () => reject(new Error('the connection is gone')),

@@ -31,6 +31,27 @@ test('what does not finish in time goes back to the queue, neither failed nor re
   expect(heard).toEqual([])
 })
 
+test.each([
+  ['TASK_FAILED', true, []],
+  ['TASK_PROCESS_DIED', true, []],
+  ['TASK_TIMED_OUT', true, ['FAILURE']],
+  ['TASK_INVALID_INPUT', false, ['FAILURE']],
+] as const)(
+  'during a stop, %s goes back only if a signal may be its cause',
+  async (code, retryable, told) => {
+    const { send, executor, startWorker, statuses, waiting } = await setup()
+    const worker = await startWorker()
+    const attempt = anAttempt()
+    await send(attempt)
+    await expect.poll(() => executor.runs).toHaveLength(1)
+    const stopped = worker.stop()
+    executor.finish(attempt.attemptId, { status: 'failed', failure: { code, message: 'no' }, retryable })
+    await stopped
+    await expect.poll(() => statuses(attempt.attemptId)).toEqual(told)
+    expect(await waiting()).toBe(1 - told.length)
+  },
+)
+
 test('abort ends a stop that waits, and gives back what ran', async () => {
   const { send, executor, startWorker, heard, waiting } = await setup()
   executor.isObedient = false

@@ -12,7 +12,9 @@ import { exerciseIris } from './iris.ts'
 import { exerciseLists } from './lists.ts'
 import { exerciseModelDeletion } from './model-deletion.ts'
 import { exerciseModels } from './models.ts'
+import { exerciseNotifications } from './notifications.ts'
 import { exerciseOpenWork } from './open-work.ts'
+import { exercisePools } from './pools.ts'
 import { exerciseRetention } from './retention.ts'
 import { exerciseRuns } from './runs.ts'
 import { exerciseFirings } from './schedule-firings.ts'
@@ -45,6 +47,7 @@ export function exerciseStore(name: string, makeStore: MakeStore): void {
     describe('model registry', () => exerciseModels(use))
     describe('deleted model versions', () => exerciseModelDeletion(use))
     describe('data sets', () => exerciseDatasets(use))
+    describe('pools', () => exercisePools(use))
     describe('lists', () => exerciseLists(use))
     describe('counts of open work', () => exerciseOpenWork(use))
     describe('schedules', () => {
@@ -53,6 +56,7 @@ export function exerciseStore(name: string, makeStore: MakeStore): void {
       exerciseOverlap(use)
     })
     describe('retention', () => exerciseRetention(use))
+    describe('notifications', () => exerciseNotifications(use))
     describe('accounts', () => exerciseAccounts(use))
     describe('the iris table', () => exerciseIris(use))
     describe('constraints', () => exerciseConstraints(use))

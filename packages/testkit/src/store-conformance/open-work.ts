@@ -54,6 +54,23 @@ export function exerciseOpenWork(use: () => StoreUnderTest): void {
     })
   })
 
+  test('the oldest wait is that of an operator that has not started', async () => {
+    const { store } = use()
+    const { head, fence } = await aRun(store, { length: 3 })
+    await store.commitBatch(
+      aBatch({
+        fences: [fence],
+        heads: [{ fromVersion: 1, head: startedHead(head) }],
+        tasks: [
+          aWrite(head.id, pendingTask(0), succeededTask({ ...readyTask(0), readyAt: 1 })),
+          aWrite(head.id, pendingTask(1), { ...readyTask(1), state: 'queued', readyAt: 2 }),
+          aWrite(head.id, pendingTask(2), { ...readyTask(2), readyAt: 3 }),
+        ],
+      }),
+    )
+    expect((await store.countOpenWork()).waitingSince).toBe(2)
+  })
+
   test('a finished run counts no more, nor do its operators', async () => {
     const { store } = use()
     const { head, fence } = await aRun(store, { length: 2 })

@@ -18,7 +18,8 @@ export function allowedByTrigger(
   const isOver = succeeded + failed + skipped === total
   switch (what) {
     case 'dispatched':
-      if (total === 0) return true
+      if (total === 0 || rule === 'always') return true
+      if (rule === 'one_failed') return failed > 0
       if (rule === 'all_success') return succeeded === total
       if (rule === 'all_done') return isOver
       if (rule === 'one_success') return succeeded > 0
@@ -26,7 +27,8 @@ export function allowedByTrigger(
     case 'skipped':
       // A verdict falls as early as it is certain: what fails later does not change it.
       if (rule === 'all_success') return skipped > 0
-      if (rule === 'all_done') return false
+      if (rule === 'all_done' || rule === 'always') return false
+      if (rule === 'one_failed') return total > 0 && isOver && failed === 0
       return total > 0 && skipped === total
     case 'upstream_failed':
       if (rule === 'all_success' || rule === 'none_failed') return failed > 0

@@ -22,6 +22,7 @@ import type { BrokerWatch } from '../sim-publisher.ts'
 import type { SimProcess } from '../sim-process.ts'
 import type { MemoryDatabase, StoredRun } from '../store/memory-database.ts'
 import type { StoreWatch } from '../store/sim-store.ts'
+import { reuseFault } from './reuse-oracle.ts'
 import { allowedByTrigger } from './trigger-oracle.ts'
 import type { Invariant, Violation } from './violation.ts'
 
@@ -55,15 +56,12 @@ export class Watch implements BrokerWatch, StoreWatch {
   readonly #attempts = new Map<string, KnownAttempt>()
   /** Messages about the attempt that the broker holds, handed out or not. */
   readonly #guards = new Map<string, number>()
-  readonly #eventQueues: ReadonlySet<string>
+  /** The broker has lost a message about these attempts. All others must do without the engine's repair. */
+  readonly #robbed = new Set<string>()
   readonly #taskQueue: string
 
   constructor(deps: WatchDeps) {
     this.#deps = deps
-    const { queues } = deps.topology
-    this.#eventQueues = new Set(
-      queues.filter(({ isSingleActiveConsumer }) => isSingleActiveConsumer === true).map(({ name }) => name),
-    )
     this.#taskQueue = deps.topology.executorQueue('local')
   }
 
@@ -123,7 +121,7 @@ export class Watch implements BrokerWatch, StoreWatch {
       if (!this.#attempts.has(correlationId))
         this.fail('stored_before_sent', `${process.name} sends an attempt that is not in the database`)
       this.#deps.tell(() => `${process.name} sends ${this.nameOf(correlationId)}`)
-    } else if (!this.#eventQueues.has(routingKey)) return
+    } else if (this.#deps.topology.partitionOfQueue(routingKey) === null) return
     else this.#deps.tell(() => `${process.name} tells ${statusOf(message)} of ${this.nameOf(correlationId)}`)
     this.#guards.set(correlationId, (this.#guards.get(correlationId) ?? 0) + 1)
   }
@@ -136,6 +134,20 @@ export class Watch implements BrokerWatch, StoreWatch {
     const known = this.#attempts.get(correlationId)
     const task = known?.run.tasks[known.ordinal]
     if (task?.attemptId === correlationId) this.#checkGuard(task, correlationId)
+  }
+
+  onMessageLost({ correlationId }: Pick<Delivery, 'correlationId'>): void {
+    if (correlationId === undefined) return
+    this.#robbed.add(correlationId)
+    this.#deps.tell(() => `the broker loses a message of ${this.nameOf(correlationId)}`)
+  }
+
+  onCalledLost(attemptId: string, process: SimProcess): void {
+    if (!this.#robbed.has(attemptId))
+      this.fail(
+        'resent_only_if_lost',
+        `${process.name} sends ${this.nameOf(attemptId)} again, of which nothing was lost`,
+      )
   }
 
   onThrown(error: unknown, process: SimProcess): void {
@@ -205,6 +217,8 @@ export class Watch implements BrokerWatch, StoreWatch {
 
   #checkTask(run: StoredRun, before: OperatorTask, task: OperatorTask, isRestarted: boolean): void {
     const name = `${run.head.id}/op-${task.ordinal}`
+    const fault = reuseFault(run, before, task)
+    if (fault !== null) this.fail('reuse_as_asked', `${name} ${fault}`)
     if (task.attempt < before.attempt)
       this.fail('attempts_grow', `${name} goes from attempt ${before.attempt} to ${task.attempt}`)
     if (isFinalTaskState(before.state)) {
@@ -253,7 +267,7 @@ export class Watch implements BrokerWatch, StoreWatch {
 
   #checkGuard(task: OperatorTask, attemptId: string): void {
     if (task.isLeased || (task.state !== 'queued' && task.state !== 'running')) return
-    if ((this.#guards.get(attemptId) ?? 0) <= 0)
+    if ((this.#guards.get(attemptId) ?? 0) <= 0 && !this.#robbed.has(attemptId))
       this.fail('guarded', `${this.nameOf(attemptId)} is ${task.state}, and nothing holds it`)
   }
 

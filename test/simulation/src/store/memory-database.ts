@@ -9,7 +9,9 @@ import {
   newOperatorTask,
   openRunStates,
   operatorTaskStates,
-  partitionOf,
+  initialLayout,
+  runHash,
+  type PartitionLayout,
   type AttemptRecord,
   type CommitOutcome,
   type DagVersionRecord,
@@ -51,6 +53,7 @@ export class MemoryDatabase {
   readonly #now: () => Instant
   readonly #newId: () => string
   readonly #dags = new Map<string, DagVersionRecord[]>()
+  #layout = initialLayout
   readonly runs = new Map<string, StoredRun>()
   readonly partitions = new Map<number, Partition>()
   readonly models = new Map<string, ModelVersionRecord[]>()
@@ -97,9 +100,10 @@ export class MemoryDatabase {
       id: run.id,
       dagId: run.dagId,
       dagVersion: run.dagVersion,
-      partition: partitionOf(run.id),
+      partition: runHash(run.id) % this.#layout.count,
       state: 'queued',
       version: 1,
+      ...(run.selection && { selection: run.selection }),
       createdAt: this.#now(),
       startedAt: null,
       finishedAt: null,
@@ -107,6 +111,8 @@ export class MemoryDatabase {
       datasets: run.datasets,
     }
     const tasks = dag.plan.operators.map(({ ordinal }) => newOperatorTask(ordinal))
+    for (const task of run.settled ?? [])
+      tasks[task.ordinal] = { ...newOperatorTask(task.ordinal), ...task, finishedAt: head.createdAt }
     const { idempotencyKey } = run
     const { submittedBy } = storable({ submittedBy: run.submittedBy ?? null })
     this.runs.set(run.id, { head, dag, tasks, attempts: new Map(), idempotencyKey, submittedBy })
@@ -158,6 +164,15 @@ export class MemoryDatabase {
     return (version === undefined ? versions.at(-1) : versions[version - 1]) ?? null
   }
 
+  readPartitionLayout(): PartitionLayout {
+    return this.#layout
+  }
+
+  setPartitionCount(count: number): PartitionLayout {
+    this.#layout = { count, counts: [...new Set([...this.#layout.counts, count])] }
+    return this.#layout
+  }
+
   claimPartition(claim: { partition: number; owner: string }): { readonly epoch: number } {
     const epoch = (this.partitions.get(claim.partition)?.epoch ?? 0) + 1
     this.partitions.set(claim.partition, { epoch, owner: claim.owner })
@@ -192,12 +207,17 @@ export class MemoryDatabase {
       Object.fromEntries(states.map((state) => [state, 0])) as Record<T, number>
     const runs = zero<OpenRunState>(openRunStates)
     const operatorTasks = zero<OperatorTaskState>(operatorTaskStates)
+    let waitingSince = Infinity
     for (const { head, tasks } of this.runs.values()) {
       if (finalStates.has(head.state)) continue
       runs[head.state as OpenRunState]++
-      for (const { state } of tasks) operatorTasks[state]++
+      for (const { state, readyAt } of tasks) {
+        operatorTasks[state]++
+        if (state === 'ready' || state === 'queued')
+          waitingSince = Math.min(waitingSince, readyAt ?? Infinity)
+      }
     }
-    return { runs, operatorTasks, waitingRuns: 0 }
+    return { runs, operatorTasks, waitingRuns: 0, ...(waitingSince === Infinity ? {} : { waitingSince }) }
   }
 
   /** As the SQL function `commit_batch`: the fences, then each row as believed, then all of it or nothing. */

@@ -30,6 +30,8 @@ const operations = [
   'findOperatorTask',
   'listAttempts',
   'findModelVersion',
+  'readPartitionLayout',
+  'setPartitionCount',
   'claimPartition',
   'listOpenRuns',
   'listQueuedRuns',

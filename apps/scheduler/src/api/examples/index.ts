@@ -5,8 +5,10 @@ import { consoleExamples } from './console.ts'
 import { accountExamples } from './account.ts'
 import { inferenceExamples } from './inference.ts'
 import { irisExamples } from './iris.ts'
+import { poolExamples } from './pool.ts'
 import { taskExamples } from './task.ts'
 import { modelExamples } from './model.ts'
+import { notificationExamples } from './notification.ts'
 
 const runId = '01a1fc1c-c625-74b9-83de-9685714d747d'
 const dagId = '6fed062e-8d2d-47f4-85fd-012311453373'
@@ -251,6 +253,14 @@ export const schemaExamples: Readonly<Record<string, unknown>> = {
   Validation: { valid: false, name: null, operator_count: 0, problems: [problem] },
   RunSummary: runSummary,
   RunPage: { items: [runSummary], next_cursor: null },
+  RunPlan: {
+    reuse: null,
+    context: null,
+    operators: [
+      { id: 'read', action: 'run', cache: true, skipped: false, changes: [] },
+      { id: 'train', action: 'leave_out', cache: false, skipped: false, changes: [] },
+    ],
+  },
   SubmittedRun: {
     ...runSummary,
     state: 'queued',
@@ -270,6 +280,24 @@ export const schemaExamples: Readonly<Record<string, unknown>> = {
   RunChange: runChange,
   OperatorChange: operatorChange,
   RunEnd: runEnd,
+  BackfillBody: { from: '2024-01-01', to: '2024-01-01', when: { cron: '0 2 * * *' }, dry_run: true },
+  Backfill: {
+    dag_name: 'credit-default',
+    dag_version: 1,
+    pool: 'backfill',
+    max_active: 4,
+    dry_run: true,
+    items: [
+      {
+        due_at: '2024-01-01T02:00:00.000Z',
+        interval_start: '2023-12-31T02:00:00.000Z',
+        action: 'run',
+        run_id: null,
+        state: null,
+        is_backfill: false,
+      },
+    ],
+  },
   CreateRunBody: { version: 1 },
   RerunBody: { from: 'failed', only: false },
   Reason: reason,
@@ -309,6 +337,7 @@ export const schemaExamples: Readonly<Record<string, unknown>> = {
   ...consoleExamples,
   ...inferenceExamples,
   ...irisExamples,
+  ...poolExamples,
   ...taskExamples,
   Retention: {
     policy: retentionPolicy,
@@ -341,6 +370,7 @@ export const schemaExamples: Readonly<Record<string, unknown>> = {
     bytes: 73_400_320,
     measured_runs: 200,
   },
+  ...notificationExamples,
   RetentionStarted: { status: 'started' },
   WorkerList: { items: [worker] },
   QueueList: { items: [{ queue: 'celeriac.local', messages: 3, consumers: 2 }] },

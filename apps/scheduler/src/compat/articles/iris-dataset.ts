@@ -5,7 +5,10 @@ import { receiveFile } from '../../datasets/dataset-files.ts'
 import { irisCsv, irisMeasures } from './iris-rows.ts'
 
 export interface IrisDatasetDeps {
-  readonly store: Pick<Store, 'findIrisDataset' | 'keepIrisDataset' | 'findDatasets' | 'createDataset'>
+  readonly store: Pick<
+    Store,
+    'findIrisDataset' | 'keepIrisDataset' | 'findDatasets' | 'createDataset' | 'noteLooseFile'
+  >
   readonly artifacts: ArtifactLayout
   readonly newId: () => string
 }
@@ -26,7 +29,7 @@ export async function irisDataset(rows: readonly IrisRow[], deps: IrisDatasetDep
   const file = await receiveFile(artifacts, newId())
   try {
     await file.write(content)
-    const { uri } = await file.commit('csv')
+    const { uri } = await file.commit('csv', (loose) => store.noteLooseFile(loose))
     const { id } = await store.createDataset({
       name: `iris-${sha256.slice(0, 12)}`,
       format: 'csv',

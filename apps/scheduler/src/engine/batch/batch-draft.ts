@@ -14,6 +14,7 @@ import {
   type Instant,
   type OperatorTask,
   type PlanOperator,
+  type RunHead,
   type TaskWrite,
 } from '@celeriac/core'
 import type { CachedRun, ChangedRun, RunCache } from '../runs/run-cache.ts'
@@ -43,6 +44,8 @@ export class BatchDraft {
   readonly effects: RunEffect[] = []
   /** All changes in their order. One task may have several. */
   readonly moves: TaskMove[] = []
+  /** The runs that begin in this batch, or begin again. */
+  readonly started: RunHead[] = []
   /** These deliveries are parked instead of acked, once the end of their attempt is stored. */
   readonly unreadable = new Map<Delivery, AppError>()
   readonly #touched = new Map<string, { cached: CachedRun; ordinals: Set<number> }>()
@@ -92,6 +95,7 @@ export class BatchDraft {
     }
     if (event.type === 'rerun_requested') cached.acceptedAt = ctx.now
     applyAdvance(run, result)
+    if (event.type === 'run_created' || event.type === 'rerun_requested') this.started.push(run.head)
     for (const fact of result.facts) this.#addFact(cached, fact)
     for (const effect of result.effects) this.effects.push({ runId, effect })
     return 'applied'
@@ -129,6 +133,10 @@ export class BatchDraft {
   /** Names of the models of which the batch registers versions. */
   get deployedModels(): readonly string[] {
     return this.#deployments.flatMap(({ deployment: { name } }) => (typeof name === 'string' ? [name] : []))
+  }
+
+  headOf(runId: string): RunHead | undefined {
+    return this.#touched.get(runId)?.cached.run.head
   }
 
   /** Yields the head of each changed run, and the time at which the run was asked for. */

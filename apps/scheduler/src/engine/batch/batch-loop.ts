@@ -1,6 +1,6 @@
 import { parkMalformed } from '@celeriac/broker'
 import { isUnknownVersion, unknownVersionReason } from '@celeriac/contracts'
-import { AppError, messageOf, partitionOf, type CommitOutcome, type EngineBatch } from '@celeriac/core'
+import { AppError, messageOf, type CommitOutcome, type EngineBatch } from '@celeriac/core'
 import { sleep } from '@celeriac/runtime'
 import { isOutage } from '../../outage.ts'
 import { Outbox } from '../outbox/outbox.ts'
@@ -188,8 +188,10 @@ export class BatchLoop {
    */
   async #onDefect(items: readonly InboxItem[], error: unknown): Promise<void> {
     this.#deps.logger.error({ err: error }, 'engine batch failed')
+    const { partitions } = this.#deps
     for (const item of items)
-      this.#deps.partitions.giveUp(item.kind === 'delivery' ? item.partition : partitionOf(item.runId))
+      for (const partition of item.kind === 'delivery' ? [item.partition] : partitions.of(item.runId))
+        partitions.giveUp(partition)
     for (const item of items) {
       if (item.kind !== 'delivery') continue
       if (items.length === 1) item.delivery.reject()

@@ -56,8 +56,9 @@ export class EventApplier {
     switch (incoming.kind) {
       case 'probe':
         // A mark proves nothing while an item that came before it is put off.
-        if (incoming.mark?.sender === name && !inbox.hasPutOff)
-          runs.leases.marked(partition, incoming.mark.mark)
+        if (incoming.mark === undefined || inbox.hasPutOff) return true
+        if (incoming.mark.sender === name) runs.leases.marked(partition, incoming.mark.mark)
+        if (incoming.mark.sender === runs.losses.sender) runs.losses.marked(partition, incoming.mark.mark)
         return true
       case 'stale':
         metrics.event('stale', 'ignored')
@@ -73,15 +74,20 @@ export class EventApplier {
       case 'run':
         // An announcement may be dropped, because the scan finds the row when there is room for the run.
         if (incoming.isCreation && !runs.backpressure.mayTakeUp(incoming.runId)) return true
-        return this.#takeRequest(draft, incoming).then(() => this.#isOurs(item))
+        return this.#takeRequest(draft, incoming, partition).then(() => this.#isOurs(item))
     }
   }
 
-  async #takeRequest(draft: BatchDraft, { runId, isCreation, toEvent }: RunRequest): Promise<void> {
+  async #takeRequest(
+    draft: BatchDraft,
+    { runId, isCreation, toEvent }: RunRequest,
+    partition: number,
+  ): Promise<void> {
     const { cache, runs, setAside } = this.#deps
     const known = cache.get(runId)
-    const cached = known ?? (await runs.load(runId, { evenWaiting: !isCreation }))
-    if (cached !== null) {
+    const cached = known ?? (await runs.load(runId, partition, { evenWaiting: !isCreation }))
+    // The batch is fenced for the partition that the message names, so it must not change a run of another one.
+    if (cached?.run.head.partition === partition) {
       const event = toEvent(cached.run)
       if (event !== null) this.#advance(draft, cached, event)
       this.#forgetIfFinal(draft, cached)
@@ -94,14 +100,20 @@ export class EventApplier {
   #takeEvent(draft: BatchDraft, item: EventItem): boolean | Promise<boolean> {
     const { ownership, cache, runs, setAside } = this.#deps
     const { runId, event } = item
-    const partition = partitionOf(runId)
-    if (!ownership.owns(partition)) return true
     const cached = cache.get(runId)
+    const partition = cached?.run.head.partition ?? item.partition
+    if (partition === undefined || !ownership.owns(partition)) return true
     if (cached === undefined) {
-      if (event.type !== 'run_created') return true
       if (!setAside.isTried(runId) && !runs.backpressure.mayTakeUp(runId)) return true
-      return runs.load(runId).then((loaded) => loaded === null || this.#takeEvent(draft, item))
+      return runs.load(runId, partition).then((loaded) => loaded === null || this.#takeEvent(draft, item))
     }
+    // An attempt that was handed over while this event waited has a worker, and must keep its lease.
+    if (
+      event.type === 'message_lost' &&
+      this.#deps.broker.isDurable &&
+      cached.run.tasks[event.ordinal]?.isLeased
+    )
+      return true
     // mutation point: late-renewal-ignored
     if (event.type === 'lease_expired') {
       const attemptId = cached.run.tasks[event.ordinal]?.attemptId
@@ -114,9 +126,9 @@ export class EventApplier {
   }
 
   /** A stray waits its turn in the inbox, so that a worker is told to stop only what the database knows to be over. */
-  #takeStray(draft: BatchDraft, { runId, attemptId }: StrayItem): true {
+  async #takeStray(draft: BatchDraft, { runId, attemptId }: StrayItem): Promise<true> {
     const { ownership, setAside, cache, logger } = this.#deps
-    const partition = partitionOf(runId)
+    const partition = cache.get(runId)?.run.head.partition ?? (await this.#locate(runId))
     // A run that is being tried again may not be in memory yet.
     if (!ownership.owns(partition) || setAside.has(runId) || setAside.isTried(runId)) return true
     if (cache.findAttempt(attemptId) !== undefined) return true
@@ -124,6 +136,15 @@ export class EventApplier {
     draft.revoke(attemptId)
     logger.info({ run_id: runId, task_id: attemptId }, 'replaced attempt is told to stop')
     return true
+  }
+
+  /** The id alone would mislead a scheduler that has not yet heard of a new count into stopping a peer's attempts. */
+  async #locate(runId: string): Promise<number> {
+    const { store, database, ownership } = this.#deps
+    const head = await database.whileThere(() => store.findRunHead(runId))
+    const partition = head?.partition ?? partitionOf(runId)
+    ownership.locate(runId, partition)
+    return partition
   }
 
   #advance(draft: BatchDraft, cached: CachedRun, event: EngineEvent): void {

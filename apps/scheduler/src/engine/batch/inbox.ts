@@ -14,6 +14,8 @@ export interface EventItem {
   readonly kind: 'event'
   readonly runId: string
   readonly event: EngineEvent
+  /** With a partition, a run that is not in memory is loaded for the event. */
+  readonly partition?: number | undefined
 }
 
 /** A worker runs an attempt of the run that is not in flight any more, unless something that waits here says otherwise. */
@@ -73,8 +75,8 @@ export class Inbox {
     this.#onWaiting()
   }
 
-  send(runId: string, event: EngineEvent): void {
-    this.add({ kind: 'event', runId, event })
+  send(runId: string, event: EngineEvent, partition?: number): void {
+    this.add({ kind: 'event', runId, event, partition })
   }
 
   /** Takes the next batch, which counts as in progress until `settle`. */

@@ -8,8 +8,9 @@ import {
   type EngineMessage,
   type ResultEvent,
 } from '@celeriac/contracts'
-import { AppError, isAppError, partitionOf } from '@celeriac/core'
+import { AppError, isAppError } from '@celeriac/core'
 import type { Delivery, EngineEvent, Run, TaskFailure } from '@celeriac/core'
+import { partitionOfEvent } from '../../runs/run-message.ts'
 import type { DeliveryItem } from './inbox.ts'
 import type { AttemptPlace } from '../runs/run-cache.ts'
 
@@ -50,7 +51,7 @@ export function readIncoming(delivery: Delivery, partition: number, findAttempt:
     const { sender, mark } = message
     return mark === undefined ? { kind: 'probe' } : { kind: 'probe', mark: { sender, mark } }
   }
-  if (partitionOf(message.run_id) !== partition)
+  if (partitionOfEvent(message) !== partition)
     throw new AppError('BROKER_MESSAGE_MALFORMED', 'the run belongs to another partition', {
       details: { run_id: message.run_id, partition },
     })

@@ -1,8 +1,9 @@
 import { isFinalRunState } from '@celeriac/core'
-import { JobFolder, type Logger } from '@celeriac/runtime'
+import { JobFolder } from '@celeriac/runtime'
 import type { EngineDeps } from '../engine-deps.ts'
 import type { ChangedRun } from '../runs/run-cache.ts'
 import type { BatchDraft, TaskMove } from './batch-draft.ts'
+import { logRuns } from './run-log.ts'
 
 /**
  * Counts, logs and tells what a batch did. It is called after the commit, because what was not stored did not happen. It
@@ -24,34 +25,10 @@ export function reportCommitted(draft: BatchDraft, changed: readonly ChangedRun[
 }
 
 function countAndLog(draft: BatchDraft, { metrics, logger }: EngineDeps): void {
-  for (const move of draft.moves) {
-    metrics.task(move)
-    logMove(move, logger)
-  }
-  for (const { head, acceptedAt } of draft.changedHeads()) {
-    if (!isFinalRunState(head.state)) continue
-    metrics.runFinished(head, acceptedAt)
-    const duration_ms = (head.finishedAt ?? acceptedAt) - acceptedAt
-    logger.info({ run_id: head.id, dag_id: head.dagId, state: head.state, duration_ms }, 'run finished')
-  }
-}
-
-/** A failure is news for the run's user, not a fault of the engine; everything else is detail. */
-function logMove({ runId, operator, before, after }: TaskMove, logger: Logger): void {
-  if (after.state === before.state) return
-  const isFailure = after.state === 'failed' || after.state === 'retry_wait'
-  if (!isFailure && !logger.isLevelEnabled('debug')) return
-  const fields = {
-    run_id: runId,
-    operator_id: operator.id,
-    attempt: after.attempt,
-    task_id: after.attemptId,
-    worker: after.worker,
-  }
-  if (isFailure) {
-    const message = after.state === 'failed' ? 'operator failed' : 'attempt failed; it will be tried again'
-    logger.info({ ...fields, code: after.error?.code }, message)
-  } else logger.debug({ ...fields, from: before.state, state: after.state }, 'operator task moved')
+  for (const move of draft.moves) metrics.task(move)
+  for (const { head, acceptedAt } of draft.changedHeads())
+    if (isFinalRunState(head.state)) metrics.runFinished(head, acceptedAt)
+  logRuns(draft, logger)
 }
 
 const abandoned: ReadonlySet<string> = new Set(['cancelled', 'failed', 'retry_wait'])

@@ -1,5 +1,5 @@
 import { encodeEngineMessage, type WorkerEvent } from '@celeriac/contracts'
-import { isInFlightTaskState, messageOf, partitionOf } from '@celeriac/core'
+import { isInFlightTaskState, messageOf } from '@celeriac/core'
 import type { EngineEvent, Instant, OperatorTask } from '@celeriac/core'
 import { Loop } from '@celeriac/runtime'
 import type { EngineState } from '../engine-state.ts'
@@ -75,7 +75,7 @@ export class LeaseWatch {
       const found = this.#find(attemptId)
       if (found === null) {
         const runId = runs[index]
-        if (runId !== undefined && ownership.owns(partitionOf(runId)) && this.#isStray(attemptId, now))
+        if (runId !== undefined && ownership.mayOwn(runId) && this.#isStray(attemptId, now))
           onStray(runId, attemptId)
         return
       }
@@ -203,7 +203,11 @@ export class LeaseWatch {
     const seenAt = this.#strays.get(attemptId)
     if (seenAt !== undefined && now >= seenAt && now - seenAt < strayForgottenMs)
       return now - seenAt >= strayAfterMs
-    for (const [id, at] of this.#strays) if (now < at || now - at >= strayForgottenMs) this.#strays.delete(id)
+    for (const [id, at] of this.#strays) {
+      // They are in the order in which they were seen.
+      if (now >= at && now - at < strayForgottenMs) break
+      this.#strays.delete(id)
+    }
     this.#strays.set(attemptId, now)
     return false
   }

@@ -1,4 +1,9 @@
-import { decodeWorkerEvent, type SlotCounts, type WorkerEvent } from '@celeriac/contracts'
+import {
+  decodeWorkerEvent,
+  encodeHeartbeatRequest,
+  type SlotCounts,
+  type WorkerEvent,
+} from '@celeriac/contracts'
 import { isAppError, type Broker, type Clock, type Delivery, type Instant } from '@celeriac/core'
 import type { Topology } from '@celeriac/broker'
 import { listenToBroadcasts } from '../../listen-to-broadcasts.ts'
@@ -21,6 +26,8 @@ export interface WorkerInfo {
   readonly processed: number | null
   /** Name and version of the worker's software. */
   readonly software: string | null
+  /** Why it takes no operators, such as a full disk. */
+  readonly paused?: string | undefined
   readonly lastSeenAt: Instant
 }
 
@@ -81,6 +88,7 @@ export class WorkerRegistry {
       onDelivery: (delivery) => this.#onEvent(delivery),
       onState: (state) => {
         this.#isListening = state === 'active'
+        if (this.#isListening) this.#askForHeartbeats()
       },
     })
   }
@@ -127,6 +135,12 @@ export class WorkerRegistry {
     return this.#workers.get(worker)?.info.lastSeenAt ?? null
   }
 
+  /** Idle workers beat rarely, and what they said while nobody listened is gone. If this fails, their next beat tells. */
+  #askForHeartbeats(): void {
+    const { broker, topology } = this.#deps
+    broker.publish([encodeHeartbeatRequest(topology.controlExchange)]).catch(() => undefined)
+  }
+
   #alive(): KnownWorker[] {
     const now = this.#deps.clock.now()
     for (const [name, { lostAt }] of this.#workers)
@@ -162,6 +176,7 @@ const knownWorker = (event: WorkerEvent, now: Instant): KnownWorker => ({
     concurrency: event.concurrency ?? null,
     active: event.active ?? null,
     processed: event.processed ?? null,
+    paused: event.paused,
     software: event.sw_ident === undefined ? null : `${event.sw_ident} ${event.sw_ver ?? ''}`.trim(),
     lastSeenAt: now,
   },

@@ -1,5 +1,5 @@
 import { encodeTaskMessage, operatorTaskMessage, plainTaskMessage } from '@celeriac/contracts'
-import { AppError, maxMessageBytes } from '@celeriac/core'
+import { AppError, maxMessageBytes, resolvedOperator } from '@celeriac/core'
 import type { ArtifactRef, JsonObject, OutgoingMessage, Run } from '@celeriac/core'
 import type { EngineDeps } from '../engine-deps.ts'
 
@@ -13,10 +13,10 @@ const hardLimitGraceS = 5
 export function attemptMessage(run: Run, ordinal: number, deps: EngineDeps): OutgoingMessage | null {
   const { topology, artifacts, name: origin } = deps
   const state = run.tasks[ordinal]
-  const operator = run.plan.operators[ordinal]
-  if (state === undefined || operator === undefined || state.attemptId === null) return null
+  if (state === undefined || state.attemptId === null) return null
+  const operator = resolvedOperator(run, ordinal)
   const { attemptId, attempt } = state
-  const { id: runId, partition, datasets } = run.head
+  const { id: runId, partition, datasets, context } = run.head
   const replyTo = topology.eventQueue(partition)
   const timeoutS = operator.timeoutMs === null ? null : operator.timeoutMs / 1_000
   const limits = {
@@ -27,7 +27,7 @@ export function attemptMessage(run: Run, ordinal: number, deps: EngineDeps): Out
   if (task !== undefined) {
     const { answerExchange } = topology
     const message = plainTaskMessage(
-      { attemptId, runId, task, ...limits },
+      { attemptId, runId, task, times: context, ...limits },
       { replyTo, answerExchange, origin },
     )
     return withinLimit(encodeTaskMessage(message, task.queue ?? topology.celeryQueue))
@@ -45,7 +45,13 @@ export function attemptMessage(run: Run, ordinal: number, deps: EngineDeps): Out
       outputPrefix,
       artifactRoot: artifacts.root,
       datasets,
+      context,
       ...limits,
+      // Whoever reruns an operator wants it computed, and a retry has had its miss already.
+      ...(operator.cache && {
+        cache: { dag: run.head.dagId, refresh: attempt > 1 || run.head.selection?.cache === false },
+      }),
+      ...(operator.resources && { resources: operator.resources }),
       ...(operator.platform === undefined ? {} : { platform: operator.platform }),
       // The version of the head stays the same from the start of a run, or of a rerun, until it is cancelled or ends.
       ...(operator.executor === 'dc' ? { workKey: `${run.head.version}.${state.retries}` } : {}),

@@ -1,22 +1,18 @@
 import { parkMalformed, refusalOf } from '@celeriac/broker'
 import { encodeRevoke } from '@celeriac/contracts'
-import { chooseDispatch, isAppError, messageOf, plainTaskExecutor } from '@celeriac/core'
-import type { AppError, Delivery, OutgoingMessage, ReadyTask, Run, TaskFailure } from '@celeriac/core'
+import { isAppError, messageOf, plainTaskExecutor } from '@celeriac/core'
+import type { AppError, Delivery, OutgoingMessage, TaskFailure } from '@celeriac/core'
 import { declareMissingQueues } from '../../declare-missing-queues.ts'
 import type { RunEffect } from '../batch/batch-draft.ts'
 import { failedForGood } from '../batch/incoming.ts'
 import type { EngineState } from '../engine-state.ts'
 import { attemptMessage } from './attempt-message.ts'
+import { dispatchOf, type ReadyAttempt } from './ready-attempt.ts'
 
 /** A confirmed task is written as `queued` only if nothing newer is known about it after this time. */
 const queuedAfterMs = 100
 const retryMs = 500
 const idsPerRevocation = 1_000
-
-interface ReadyAttempt extends ReadyTask {
-  readonly run: Run
-  readonly attempt: number
-}
 
 interface Dispatch {
   readonly task: ReadyAttempt
@@ -81,7 +77,9 @@ export class Outbox {
   /** Returns the effects that have to be tried again. */
   async #send(effects: readonly RunEffect[]): Promise<readonly RunEffect[]> {
     const { broker, topology, clock, metrics } = this.#state
-    const dispatches = chooseDispatch(this.#ready(effects)).flatMap((task) => this.#encode(task) ?? [])
+    const dispatches = this.#state.pools
+      .admit(this.#ready(effects))
+      .flatMap((task) => this.#encode(task) ?? [])
     const messages = dispatches.map(({ message }) => message)
     const revoked = effects.flatMap(({ effect }) => (effect.type === 'revoke' ? effect.attemptIds : []))
     while (revoked.length > 0)
@@ -97,7 +95,7 @@ export class Outbox {
       const reason = outcome === 'rejected' ? refusalOf(message) : null
       if (reason !== null) this.#fail(task, neverTaken(reason))
       else if (outcome === 'confirmed') confirmed.push(task)
-      else unsent.push({ runId: task.runId, effect: { type: 'dispatch', ordinal: task.ordinal } })
+      else unsent.push(dispatchOf(task))
     })
     for (const { executor } of confirmed) metrics.published(executor)
     if (confirmed.length > 0) clock.after(queuedAfterMs, () => this.#confirm(confirmed))
@@ -122,6 +120,7 @@ export class Outbox {
   /** A task that can never be sent fails alone, so that it does not hold up the tasks of other runs. */
   #encode(task: ReadyAttempt): Dispatch | null {
     try {
+      if (this.#state.placement.takes(task.run, task.ordinal)) return null
       const message = attemptMessage(task.run, task.ordinal, this.#state)
       return message === null ? null : { task, message }
     } catch (error) {

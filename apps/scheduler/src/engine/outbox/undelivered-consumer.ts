@@ -6,12 +6,12 @@ import {
   operatorAttemptOf,
   operatorTaskName,
 } from '@celeriac/contracts'
-import { AppError, isAppError, messageOf, partitionOf } from '@celeriac/core'
+import { AppError, isAppError, messageOf, partitionCount } from '@celeriac/core'
 import type { Consumer, Delivery, OutgoingMessage } from '@celeriac/core'
 import { parkMalformed, refusalOf } from '@celeriac/broker'
+import { partitionOfEvent } from '../../runs/run-message.ts'
 import { endsAttempt } from '../batch/incoming.ts'
 import type { EngineDeps } from '../engine-deps.ts'
-import { allPartitions } from '../partitions/ownership.ts'
 import {
   isNearItsLimit,
   isReturnedTooOften,
@@ -113,8 +113,11 @@ export class UndeliveredConsumer {
   async #send(answer: OutgoingMessage): Promise<void> {
     const [outcome] = await this.#deps.broker.publish([answer])
     if (outcome === 'confirmed') return
-    if (outcome === 'unroutable' && !this.#isEventQueue(answer.routingKey)) return
-    const reason = refusalOf(answer)
+    const partition = this.#deps.topology.partitionOfQueue(answer.routingKey)
+    if (outcome === 'unroutable' && partition === null) return
+    // Only a queue of the fixed topology is sure to come back: the installation may not have a further partition at all.
+    const isNowhere = outcome === 'unroutable' && partition !== null && partition >= partitionCount
+    const reason = isNowhere ? 'its partition has no queue' : refusalOf(answer)
     if (reason !== null)
       throw new AppError('BROKER_MESSAGE_MALFORMED', 'the answer can never be sent', { details: { reason } })
     throw new AppError('BROKER_REJECTED', 'the answer could not be sent')
@@ -149,7 +152,7 @@ export class UndeliveredConsumer {
       const message = decodeEngineMessage(delivery)
       // It expired in a queue without a consumer: the next one is on its way.
       if (message.event === 'partition.probe') return null
-      return returnedMessage(delivery, topology.eventQueue(partitionOf(message.run_id)))
+      return returnedMessage(delivery, topology.eventQueue(partitionOfEvent(message)))
     }
     const queue = queueOfDeath(delivery)
     return queue !== null && this.#isEventQueue(queue)
@@ -158,7 +161,7 @@ export class UndeliveredConsumer {
   }
 
   #isEventQueue(queue: string): boolean {
-    return allPartitions.some((partition) => this.#deps.topology.eventQueue(partition) === queue)
+    return this.#deps.topology.partitionOfQueue(queue) !== null
   }
 
   /** The failure that the sender of an operator task waits for. */

@@ -1,21 +1,21 @@
 import { encodeEngineMessage } from '@celeriac/contracts'
-import { messageOf, type Consumer, type Delivery } from '@celeriac/core'
+import { messageOf, partitionCount, type Consumer, type Delivery, type RunHead } from '@celeriac/core'
 import { Loop, sleep } from '@celeriac/runtime'
 import { listenToBroadcasts } from '../../listen-to-broadcasts.ts'
 import type { EngineState } from '../engine-state.ts'
-import { allPartitions } from './ownership.ts'
 import { encodeSchedulerBeat, decodeSchedulerBeat, surplusPartition, SchedulerPeers } from './peers.ts'
 
 type Shared = 'store' | 'broker' | 'topology' | 'clock' | 'logger' | 'name' | 'ownership' | 'database'
 
 interface EventConsumersDeps extends Pick<EngineState, Shared> {
+  readonly pools?: Pick<EngineState['pools'], 'heard' | 'pause'>
   readonly onDelivery: (partition: number, delivery: Delivery) => void
   /** The consumer of the partition is gone, or about to be: someone else may be active now. */
   readonly onLost: (partition: number) => void
   /** Whether the partition has `ready` rows, which its next owner would send even if they were sent already. */
   readonly hasUnsettled: (partition: number) => boolean
   /** Is given the queued runs that a scan has found. `isAll` says that there are no more. */
-  readonly onQueuedRuns: (runIds: readonly string[], isAll: boolean) => void
+  readonly onQueuedRuns: (queued: readonly Pick<RunHead, 'id' | 'partition'>[], isAll: boolean) => void
   /** Returns false while the engine has enough to do, so that queued runs wait in the database. */
   readonly mayTakeUp: () => boolean
   /** Counts the runs that are set aside. A scan may find them too, so it asks for that many more. */
@@ -58,6 +58,7 @@ export class EventConsumers {
     await listenToBroadcasts(broker, binding, {
       queue: `${topology.liveExchange}.${name}`,
       onDelivery: (delivery) => {
+        this.#deps.pools?.heard(delivery)
         const beat = decodeSchedulerBeat(delivery)
         if (beat !== null) this.#peers.seen(beat, clock.now())
       },
@@ -109,10 +110,7 @@ export class EventConsumers {
     if (this.#isSuspended || !mayTakeUp()) return
     const limit = scanLimit + setAside()
     const queued = await database.whileThere(() => store.listQueuedRuns({ partitions, limit }))
-    onQueuedRuns(
-      queued.map(({ id }) => id),
-      queued.length < limit,
-    )
+    onQueuedRuns(queued, queued.length < limit)
   }
 
   /** Only one call subscribes at a time, because a second subscription would stand in line behind the first. */
@@ -124,7 +122,7 @@ export class EventConsumers {
   }
 
   async #subscribeEach(): Promise<void> {
-    for (const partition of allPartitions)
+    for (const partition of this.#deps.ownership.served)
       if (!this.#isStopped && !this.#isSuspended && !this.#consumers.has(partition))
         await this.#subscribe(partition)
   }
@@ -158,9 +156,9 @@ export class EventConsumers {
     const { broker, topology, name, ownership, onBeat } = this.#deps
     if (broker.state !== 'open' || this.#isSuspended) return
     onBeat()
-    const owned = ownership.owned()
-    const probes = allPartitions
-      .filter((partition) => !ownership.owns(partition))
+    const beat = { name, partitions: ownership.owned(), partition_count: ownership.layout.count }
+    const probes = ownership.served
+      .filter((partition) => this.#needsProbe(partition))
       .map((partition) =>
         encodeEngineMessage(
           { event: 'partition.probe', partition, sender: name },
@@ -168,13 +166,39 @@ export class EventConsumers {
           2 * beatMs,
         ),
       )
-    await broker.publish([encodeSchedulerBeat(topology.liveExchange, { name, partitions: owned }), ...probes])
+    await broker.publish([encodeSchedulerBeat(topology.liveExchange, beat), ...probes])
     // A surplus goes before the scan, so that no run is taken up only to be given away.
-    const surplus = surplusPartition(owned, this.#peers.live(this.#deps.clock.now()))
-    if (surplus !== null && !this.#isStopped && !this.#isSuspended) await this.#giveUp([surplus])
+    const { count } = ownership.layout
+    const surplus = [...this.#surplus(0, count), ...this.#surplus(count, ownership.served.length)]
+    if (surplus.length > 0 && !this.#isStopped && !this.#isSuspended) await this.#giveUp(surplus)
     await this.scan()
     // This puts a partition that was given up in line behind the peers, and repeats subscriptions that failed.
     await this.#subscribeMissing()
+  }
+
+  /**
+   * Probes of all for all grow with schedulers times partitions. So a larger installation spares those for partitions that a
+   * peer has just listed, and an idle partition of it finds its next owner up to two beats later.
+   */
+  #needsProbe(partition: number): boolean {
+    const { ownership, clock } = this.#deps
+    if (ownership.owns(partition)) return false
+    return (
+      ownership.served.length <= partitionCount ||
+      this.#peers.ownerOf(partition, clock.now(), 1.5 * beatMs) === null
+    )
+  }
+
+  /** Partitions that get new runs are spread apart from the others, or a scheduler could be left with idle ones only. */
+  #surplus(from: number, to: number): number[] {
+    const { ownership, clock } = this.#deps
+    const isCounted = (partition: number): boolean => partition >= from && partition < to
+    const owned = ownership.owned().filter(isCounted)
+    const peers = this.#peers.live(clock.now(), isCounted)
+    if (surplusPartition(owned, peers, to - from) === null) return []
+    // Many partitions would take minutes to spread if only one went with each beat.
+    const excess = to - from > partitionCount ? owned.length - Math.ceil((to - from) / (peers.length + 1)) : 1
+    return owned.slice(-Math.max(1, excess))
   }
 
   /**
@@ -188,6 +212,7 @@ export class EventConsumers {
     const wasStopped = this.#isStopped
     const isOvertaken = (): boolean => this.#isSuspended || this.#isStopped !== wasStopped
     const endsAt = clock.now() + settleMs.atMost
+    const resumePools = this.#deps.pools?.pause()
     try {
       while (clock.now() < endsAt && !isOvertaken() && partitions.some(hasUnsettled))
         await sleep(settleMs.lookEvery, clock)
@@ -197,6 +222,7 @@ export class EventConsumers {
       await Promise.all(consumers.map((consumer) => consumer.cancel()))
       for (const partition of partitions) this.#consumers.delete(partition)
     } finally {
+      resumePools?.()
       for (const partition of partitions) {
         const held = this.#held.get(partition) ?? []
         this.#held.delete(partition)

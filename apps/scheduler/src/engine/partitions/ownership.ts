@@ -1,7 +1,9 @@
-import { partitionCount } from '@celeriac/core'
+import { initialLayout, runHash, servedPartitions, type PartitionLayout } from '@celeriac/core'
+import { RecentMap } from '@celeriac/runtime'
 
-/** The engine knows the number of partitions only through this list and core's `partitionOf`. */
-export const allPartitions: readonly number[] = Array.from({ length: partitionCount }, (_, index) => index)
+export const initialPartitions: readonly number[] = servedPartitions(initialLayout)
+
+const rememberedRuns = 50_000
 
 /**
  * Records which partitions this scheduler owns.
@@ -20,6 +22,41 @@ export const allPartitions: readonly number[] = Array.from({ length: partitionCo
 export class Ownership {
   readonly #epochs = new Map<number, number>()
   readonly #terms = new Map<number, number>()
+  readonly #located = new RecentMap<string, number>(rememberedRuns)
+  #layout = initialLayout
+  #served = initialPartitions
+
+  get layout(): PartitionLayout {
+    return this.#layout
+  }
+
+  /** The partitions that need an owner. */
+  get served(): readonly number[] {
+    return this.#served
+  }
+
+  /** No count is forgotten, even if the database fails over to an earlier state, since its partitions may be owned. */
+  follow({ count, counts }: PartitionLayout): void {
+    this.#layout = { count, counts: [...new Set([...this.#layout.counts, ...counts])] }
+    this.#served = servedPartitions(this.#layout)
+  }
+
+  /** Lists the partitions in which a run can be, without asking the database. */
+  candidatesFor(runId: string): readonly number[] {
+    const located = this.#located.get(runId)
+    if (located !== undefined) return [located]
+    const hash = runHash(runId)
+    return this.#layout.counts.map((count) => hash % count)
+  }
+
+  mayOwn(runId: string): boolean {
+    return this.candidatesFor(runId).some((partition) => this.owns(partition))
+  }
+
+  /** Remembers what the database said, so that the heartbeats about a peer's run cost one query and not one each. */
+  locate(runId: string, partition: number): void {
+    this.#located.set(runId, partition)
+  }
 
   owns(partition: number): boolean {
     return this.#epochs.has(partition)

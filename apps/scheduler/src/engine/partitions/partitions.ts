@@ -1,8 +1,8 @@
-import { messageOf, partitionOf } from '@celeriac/core'
+import { messageOf } from '@celeriac/core'
 import type { EngineState } from '../engine-state.ts'
 import type { Runs } from '../runs/runs.ts'
 import { EventConsumers } from './event-consumers.ts'
-import { allPartitions } from './ownership.ts'
+import { LayoutWatch } from './layout-watch.ts'
 
 /**
  * Takes partitions over and gives them up. A partition is owned with all of its started runs or not at all, because the
@@ -13,35 +13,50 @@ export class Partitions {
   readonly #state: EngineState
   readonly #runs: Runs
   readonly #consumers: EventConsumers
+  readonly #layout: LayoutWatch
 
   constructor(state: EngineState, runs: Runs) {
     const { broker, inbox, ownership, cache, setAside } = state
     this.#state = state
     this.#runs = runs
+    this.#layout = new LayoutWatch(state)
     this.#consumers = new EventConsumers({
       ...state,
       onDelivery: (partition, delivery) =>
         inbox.add({ kind: 'delivery', partition, delivery, term: ownership.termOf(partition) }),
       onLost: (partition) => this.#giveUpWithDeliveries(partition),
       // What was sent to a broker inside this process is gone with it, and is sent again in any case.
-      hasUnsettled: (partition) => broker.isDurable && cache.hasReady(partition),
+      hasUnsettled: (partition) =>
+        broker.isDurable &&
+        cache.hasReady(
+          partition,
+          (runId, ordinal) => state.pools.holds(runId, ordinal) || state.placement.isSettled(runId, ordinal),
+        ),
       mayTakeUp: () => !runs.backpressure.isBehind(),
       setAside: () => setAside.size,
-      onQueuedRuns: (runIds, isAll) => runs.takeUp(runIds, isAll),
+      onQueuedRuns: (queued, isAll) => runs.takeUp(queued, isAll),
       onBeat: () => runs.retrySetAside(),
     })
   }
 
   start(): Promise<void> {
+    this.#layout.start()
     return this.#consumers.start()
   }
 
   stop(): Promise<void> {
+    this.#layout.stop()
     return this.#consumers.stop()
   }
 
   ownerOf(partition: number): string | null {
     return this.#consumers.ownerOf(partition)
+  }
+
+  /** Gives the partition of a run in memory, and those in which any other run can be. */
+  of(runId: string): readonly number[] {
+    const head = this.#state.cache.get(runId)?.run.head
+    return head === undefined ? this.#state.ownership.candidatesFor(runId) : [head.partition]
   }
 
   async takeOver(partition: number): Promise<void> {
@@ -53,7 +68,7 @@ export class Partitions {
     ownership.takeOver(partition, epoch)
     try {
       // mutation point: takeover-without-loading
-      await this.#runs.loadAll(runIds)
+      await this.#runs.loadAll(runIds, partition)
     } catch (error) {
       this.giveUp(partition)
       throw error
@@ -70,7 +85,7 @@ export class Partitions {
 
   /** Gives every partition up at once, and takes none over until `resume`. */
   async giveUpAll(): Promise<void> {
-    for (const partition of allPartitions) this.#giveUpWithDeliveries(partition)
+    for (const partition of this.#state.ownership.served) this.#giveUpWithDeliveries(partition)
     await this.#consumers.suspend()
   }
 
@@ -89,13 +104,14 @@ export class Partitions {
   async reload(runIds: readonly string[]): Promise<void> {
     const { cache, ownership, logger } = this.#state
     for (const runId of runIds) {
-      if (cache.get(runId) === undefined) continue
+      const partition = cache.get(runId)?.run.head.partition
+      if (partition === undefined) continue
       this.#runs.forget(runId)
       try {
-        if (ownership.owns(partitionOf(runId))) await this.#runs.load(runId)
+        if (ownership.owns(partition)) await this.#runs.load(runId, partition)
       } catch (error) {
         logger.warn({ err: messageOf(error), run_id: runId }, 'run not loaded again')
-        this.giveUp(partitionOf(runId))
+        this.giveUp(partition)
       }
     }
   }

@@ -1,22 +1,24 @@
 import { decodeJson, encodeJson, isEngineMessage, engineMessageType } from '@celeriac/contracts'
-import { isAppError, type Delivery, type Instant, type OutgoingMessage } from '@celeriac/core'
+import { isAppError, partitionCount, type Delivery, type Instant, type OutgoingMessage } from '@celeriac/core'
 import { z } from 'zod'
-import { allPartitions } from './ownership.ts'
 
 const beatSchema = z.object({
   event: z.literal('scheduler.beat'),
   name: z.string().min(1),
   partitions: z.array(z.number().int().nonnegative()),
+  partition_count: z.number().int().positive().optional(),
 })
 
 /** What a scheduler tells its peers once a second. */
 export interface SchedulerBeat {
   readonly name: string
   readonly partitions: readonly number[]
+  /** The number of partitions that it follows. Releases with a fixed number leave it out. */
+  readonly partition_count?: number | undefined
 }
 
 /** A peer that was not heard of for this long counts as gone. */
-const peerTtlMs = 4_000
+export const peerTtlMs = 4_000
 
 export const encodeSchedulerBeat = (exchange: string, beat: SchedulerBeat): OutgoingMessage => ({
   exchange,
@@ -54,16 +56,16 @@ export class SchedulerPeers {
     if (beat.name !== this.#self) this.#seen.set(beat.name, { partitions: beat.partitions, at: now })
   }
 
-  /** Returns how many partitions each live peer owns. */
-  live(now: Instant): number[] {
+  /** Returns how many of the counted partitions each live peer owns. */
+  live(now: Instant, isCounted: (partition: number) => boolean = () => true): number[] {
     for (const [name, { at }] of this.#seen) if (now - at > peerTtlMs) this.#seen.delete(name)
-    return [...this.#seen.values()].map(({ partitions }) => partitions.length)
+    return [...this.#seen.values()].map(({ partitions }) => partitions.filter(isCounted).length)
   }
 
   /** Names the live peer whose last beat listed the partition, or returns null. */
-  ownerOf(partition: number, now: Instant): string | null {
+  ownerOf(partition: number, now: Instant, heardWithinMs = peerTtlMs): string | null {
     for (const [name, { partitions, at }] of this.#seen)
-      if (now - at <= peerTtlMs && partitions.includes(partition)) return name
+      if (now - at <= heardWithinMs && partitions.includes(partition)) return name
     return null
   }
 }
@@ -72,10 +74,14 @@ export class SchedulerPeers {
  * Chooses a partition to give up, but only while this scheduler owns more than an even share and a peer owns less. That
  * way the spread settles and nothing is passed to and fro.
  */
-export function surplusPartition(owned: readonly number[], peers: readonly number[]): number | null {
+export function surplusPartition(
+  owned: readonly number[],
+  peers: readonly number[],
+  count = partitionCount,
+): number | null {
   const schedulers = peers.length + 1
-  const most = Math.ceil(allPartitions.length / schedulers)
-  const least = Math.floor(allPartitions.length / schedulers)
+  const most = Math.ceil(count / schedulers)
+  const least = Math.floor(count / schedulers)
   const hasRoom = peers.some((count) => count < least)
   if (owned.length <= most && !(owned.length > least && hasRoom)) return null
   return hasRoom || peers.some((count) => count < most) ? (owned.at(-1) ?? null) : null

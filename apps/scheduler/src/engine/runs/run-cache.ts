@@ -35,6 +35,12 @@ export interface AttemptPlace {
   readonly isPlainTask: boolean
 }
 
+/** Follows the tasks in the cache, from when their run is added until it is removed. */
+export interface CacheWatcher {
+  taskChanged(cached: CachedRun, task: OperatorTask): void
+  runRemoved(runId: string): void
+}
+
 /** A rerun goes on counting attempts, but counts retries and losses from zero. */
 const isRerun = ({ tasks }: Pick<RunRecord, 'tasks'>): boolean =>
   tasks.some(({ attempt, retries, losses }) => attempt > 1 + retries + losses)
@@ -48,6 +54,7 @@ export class RunCache {
   readonly #attempts = new Map<string, AttemptPlace>()
   readonly #plans = new Map<string, { plan: DagPlan; users: number }>()
   #tasks = 0
+  #watcher: CacheWatcher | null = null
 
   get size(): number {
     return this.#runs.size
@@ -60,6 +67,10 @@ export class RunCache {
 
   get(runId: string): CachedRun | undefined {
     return this.#runs.get(runId)
+  }
+
+  all(): Iterable<CachedRun> {
+    return this.#runs.values()
   }
 
   readonly findAttempt = (attemptId: string): AttemptPlace | undefined => this.#attempts.get(attemptId)
@@ -78,8 +89,17 @@ export class RunCache {
     return cached
   }
 
+  /** Tells the watcher of every task that is here, and of every change from now on. */
+  watch(watcher: CacheWatcher): void {
+    this.#watcher = watcher
+    for (const cached of this.#runs.values())
+      for (const task of cached.run.tasks) watcher.taskChanged(cached, task)
+  }
+
   /** Keeps the index in step with a changed task. */
   indexAttempt(runId: string, task: OperatorTask, before?: OperatorTask): void {
+    const watched = this.#watcher && this.#runs.get(runId)
+    if (watched) this.#watcher?.taskChanged(watched, task)
     const isOver = before?.attemptId !== task.attemptId || !isInFlightTaskState(task.state)
     // mutation point: older-attempt-remembered
     if (isOver && before?.attemptId != null) this.#attempts.delete(before.attemptId)
@@ -93,6 +113,7 @@ export class RunCache {
     const cached = this.#runs.get(runId)
     if (cached === undefined) return
     this.#runs.delete(runId)
+    this.#watcher?.runRemoved(runId)
     const { head, tasks } = cached.run
     this.#tasks -= tasks.length
     for (const task of tasks)
@@ -102,11 +123,14 @@ export class RunCache {
     if (shared !== undefined && --shared.users === 0) this.#plans.delete(key)
   }
 
-  /** Whether an operator task of the partition is `ready`, in memory or in the database. */
-  hasReady(partition: number): boolean {
-    for (const { run, storedTasks } of this.#runs.values())
+  /** Whether an operator task of the partition is `ready`, in memory or in the database, and not held back. */
+  hasReady(partition: number, isHeld: (runId: string, ordinal: number) => boolean): boolean {
+    for (const { run, storedTasks } of this.#runs.values()) {
+      const isReady = ({ state }: Pick<OperatorTask, 'state'>, ordinal: number): boolean =>
+        state === 'ready' && !isHeld(run.head.id, ordinal)
       if (run.head.partition === partition && (run.tasks.some(isReady) || storedTasks.some(isReady)))
         return true
+    }
     return false
   }
 
@@ -123,5 +147,3 @@ export class RunCache {
     return shared.plan
   }
 }
-
-const isReady = ({ state }: { readonly state: OperatorTaskState }): boolean => state === 'ready'

@@ -1,7 +1,8 @@
-import { isFinalRunState, wakeOfRun, wakeOfTask, type EngineEvent } from '@celeriac/core'
+import { isFinalRunState, wakeOfRun, wakeOfTask, type EngineEvent, type RunHead } from '@celeriac/core'
 import { isOutage } from '../../outage.ts'
 import type { EngineState } from '../engine-state.ts'
 import { LeaseWatch } from '../leases/lease-watch.ts'
+import { LossWatch } from '../lost/loss-watch.ts'
 import { Backpressure } from './backpressure.ts'
 import { recoveryEvents, wakesOfRun } from './recovery.ts'
 import type { CachedRun, ChangedRun } from './run-cache.ts'
@@ -13,6 +14,7 @@ const loadsAtATime = 6
 /** Brings runs into memory and drops them from it, and keeps their timers and leases while they are there. */
 export class Runs {
   readonly leases: LeaseWatch
+  readonly losses: LossWatch
   readonly backpressure: Backpressure
   readonly #state: EngineState
   readonly #wakes: WakeTimer
@@ -22,6 +24,7 @@ export class Runs {
     this.#state = state
     this.#wakes = new WakeTimer(clock, ({ runId, event }) => inbox.send(runId, event))
     this.backpressure = new Backpressure(state)
+    this.losses = new LossWatch(state, (attemptId) => !this.leases.isLost(attemptId))
     this.leases = new LeaseWatch({
       ...state,
       canHear: () => workers?.isListening ?? true,
@@ -33,15 +36,16 @@ export class Runs {
   stop(): void {
     this.#wakes.stop()
     this.leases.stop()
+    this.losses.stop()
   }
 
   /** Starts the queued runs that a scan has found. `isAll` says that the database has no more of them. */
-  takeUp(runIds: readonly string[], isAll: boolean): void {
+  takeUp(queued: readonly Pick<RunHead, 'id' | 'partition'>[], isAll: boolean): void {
     const { cache, setAside, inbox } = this.#state
     if (isAll) this.backpressure.noneLeft()
     // mutation point: no-scan
-    for (const runId of runIds)
-      if (cache.get(runId) === undefined && !setAside.has(runId)) inbox.send(runId, { type: 'run_created' })
+    for (const { id, partition } of queued)
+      if (cache.get(id) === undefined && !setAside.has(id)) inbox.send(id, { type: 'run_created' }, partition)
   }
 
   /**
@@ -49,12 +53,12 @@ export class Runs {
    * owned partition has the run, if it waits for its admission, or if it is corrupt and so is set aside. Throws if the
    * database is not reached. With `evenWaiting`, a run that waits for its admission is loaded but not started.
    */
-  async load(runId: string, { evenWaiting = false } = {}): Promise<CachedRun | null> {
+  async load(runId: string, partition: number, { evenWaiting = false } = {}): Promise<CachedRun | null> {
     const { store, database, cache, ownership, setAside, inbox } = this.#state
     if (setAside.has(runId)) return null
     try {
       const record = await database.whileThere(() => store.findRun(runId))
-      if (record === null || !ownership.owns(record.head.partition)) return null
+      if (record?.head.partition !== partition || !ownership.owns(partition)) return null
       const isWaiting = record.head.state === 'queued' && !record.isAdmitted
       if (isWaiting && !evenWaiting) return null
       const cached = cache.add(record)
@@ -66,18 +70,20 @@ export class Runs {
       return cached
     } catch (error) {
       if (isOutage(error)) throw error
-      this.setAside(runId, error)
+      this.forget(runId)
+      setAside.add(runId, error, partition)
       return null
     }
   }
 
   /** Loads many runs, a few at a time, and stops at the first that finds the database away. */
-  async loadAll(runIds: readonly string[]): Promise<void> {
+  async loadAll(runIds: readonly string[], partition: number): Promise<void> {
     const waiting = runIds.values()
     const errors: unknown[] = []
     const loadNext = async (): Promise<void> => {
       for (const runId of waiting)
-        if (errors.length === 0) await this.load(runId).catch((error: unknown) => errors.push(error))
+        if (errors.length === 0)
+          await this.load(runId, partition).catch((error: unknown) => errors.push(error))
     }
     // Every load is awaited, because a late one would put a run of a partition that was given up into memory.
     await Promise.all(Array.from({ length: loadsAtATime }, loadNext))
@@ -99,13 +105,17 @@ export class Runs {
 
   /** The run itself is at fault, so the others of its partition go on without it. */
   setAside(runId: string, error: unknown): void {
+    const partition = this.#state.cache.get(runId)?.run.head.partition
     this.forget(runId)
-    this.#state.setAside.add(runId, error)
+    // A run that is not in memory has been set aside already, or has gone with its partition.
+    if (partition !== undefined) this.#state.setAside.add(runId, error, partition)
   }
 
   /** The event makes the run load. A run that has started ignores the event itself. */
   retrySetAside(): void {
-    for (const runId of this.#state.setAside.takeDue()) this.#state.inbox.send(runId, { type: 'run_created' })
+    const { setAside, inbox } = this.#state
+    for (const runId of setAside.takeDue())
+      inbox.send(runId, { type: 'run_created' }, setAside.partitionOf(runId))
   }
 
   forget(runId: string): void {
@@ -116,6 +126,7 @@ export class Runs {
     for (const runId of this.#state.cache.ofPartition(partition)) this.forget(runId)
     this.#state.setAside.forget(partition)
     this.leases.forget(partition)
+    this.losses.forget(partition)
   }
 
   #owed({ run }: CachedRun): EngineEvent[] {

@@ -12,7 +12,7 @@ const mostConflicts = 5
  */
 export class SetAside {
   readonly #deps: Pick<EngineDeps, 'clock' | 'logger'>
-  readonly #runs = new Map<string, { retryAt: Instant; isTried: boolean }>()
+  readonly #runs = new Map<string, { retryAt: Instant; isTried: boolean; partition: number }>()
 
   constructor(deps: Pick<EngineDeps, 'clock' | 'logger'>) {
     this.#deps = deps
@@ -34,16 +34,20 @@ export class SetAside {
 
   /** Whether the partition has such a run. Its attempts are unknown, so no unknown attempt there may be revoked. */
   concerns(partition: number): boolean {
-    for (const runId of this.#runs.keys()) if (partitionOf(runId) === partition) return true
+    for (const run of this.#runs.values()) if (run.partition === partition) return true
     return false
   }
 
-  add(runId: string, error: unknown): void {
+  partitionOf(runId: string): number | undefined {
+    return this.#runs.get(runId)?.partition
+  }
+
+  add(runId: string, error: unknown, partition = partitionOf(runId)): void {
     const { clock, logger } = this.#deps
     const fields = { run_id: runId, err: error instanceof Error ? error : messageOf(error) }
     if (this.#runs.has(runId)) logger.debug(fields, 'run stays set aside')
     else logger.error(fields, 'run set aside: it cannot be loaded or stored; it is tried again every minute')
-    this.#runs.set(runId, { retryAt: clock.now() + retryAfterMs, isTried: false })
+    this.#runs.set(runId, { retryAt: clock.now() + retryAfterMs, isTried: false, partition })
   }
 
   /**
@@ -82,7 +86,7 @@ export class SetAside {
         logger.info({ run_id: runId }, 'run is no longer set aside')
         continue
       }
-      this.#runs.set(runId, { retryAt: now + retryAfterMs, isTried: true })
+      this.#runs.set(runId, { retryAt: now + retryAfterMs, isTried: true, partition: run.partition })
       due.push(runId)
     }
     return due
@@ -94,6 +98,6 @@ export class SetAside {
   }
 
   forget(partition: number): void {
-    for (const runId of this.#runs.keys()) if (partitionOf(runId) === partition) this.#runs.delete(runId)
+    for (const [runId, run] of this.#runs) if (run.partition === partition) this.#runs.delete(runId)
   }
 }

@@ -31,6 +31,8 @@ export async function importModel(
   if (sample !== undefined && (await deps.intake.watch(deps.store.findDatasets([sample]))).length === 0)
     throw new AppError('NOT_FOUND_DATASET', `the sample, data set ${sample}, does not exist`)
   const runId = deps.newId()
+  // Retention removes the file by this note if the run never comes to be.
+  await deps.intake.watch(deps.store.noteLooseFile({ kind: 'run', key: runId }))
   const sha256 = await storeUpload({ ...upload, runId, operatorId }, deps.artifacts)
   const document = documentOf(`import-${name}`, stepsOf(name, query, sha256), deps.algorithms)
   const submitted = { document, warnings: [], model: null, runId, ...requester }

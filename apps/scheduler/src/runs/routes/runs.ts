@@ -1,17 +1,25 @@
 import {
   createRunBodySchema,
+  parametersQueryField,
+  poolChoiceQuery,
   runPageSchema,
   runSchema,
   runsQuerySchema,
+  selectionQueryFields,
   submittedRunSchema,
   type DocumentScheduleView,
   type ProblemView,
+  type SelectionRequest,
 } from '@celeriac/contracts'
 import type { RunSummary } from '@celeriac/core'
 import type { z } from 'zod'
 import { nameOf } from '../../accounts/caller.ts'
 import { registerDocument } from '../../dags/register-document.ts'
+import { requirePool } from '../../pools/require-pool.ts'
 import { runNotFound } from '../change-run.ts'
+import { submitSelection } from '../partial/submit-selection.ts'
+import { selectionOf } from '../partial/views.ts'
+import { selectionErrors } from './run-plans.ts'
 import { submitRun, type Submission } from '../submit-run.ts'
 import type { ApiDeps } from '../../api/api-deps.ts'
 import { jsonBody } from '../../http/body-readers.ts'
@@ -36,30 +44,47 @@ export const runRoutes: readonly Route[] = [
     summary: 'Registers a DAG document and runs it.',
     access: 'editor',
     audit: { action: 'run.submit', target: (_params, { id }) => id, details: scheduleChanged },
-    query: dagNameQuery,
+    query: dagNameQuery.extend({
+      parameters: parametersQueryField,
+      ...selectionQueryFields,
+      ...poolChoiceQuery,
+    }),
     headers: idempotencyHeader,
     body: documentBody,
     answers: { 202: submitted },
     errors: [
       'VALIDATION_DAG_INVALID',
       'VALIDATION_DATASET_MISSING',
+      'VALIDATION_PARAMETERS_INVALID',
       'CONFLICT_IDEMPOTENCY_KEY',
       'CONFLICT_SCHEDULE_EXISTS',
       'CONFLICT_DAG_CHANGED',
       'LIMIT_OPEN_RUNS',
       'LIMIT_DOCUMENTS',
+      ...selectionErrors,
+      'NOT_FOUND_POOL',
     ],
     takesWork: true,
     async handle({ query, body, headers, caller }, deps) {
       const idempotencyKey = idempotencyKeyOf(headers)
+      const { pool, priority } = query
+      await requirePool(pool, deps.store)
       const { version, warnings, schedule } = await registerDocument(body, query.name, deps, {
         idempotencyKey,
         baseVersion: query.base_version,
       })
       const submittedBy = nameOf(caller)
-      const submission = { dag: version, idempotencyKey, isVersionExplicit: true, submittedBy }
+      const submission = {
+        dag: version,
+        idempotencyKey,
+        isVersionExplicit: true,
+        parameters: query.parameters,
+        submittedBy,
+        pool,
+        priority,
+      }
       const told = { warnings, schedule: schedule ? documentScheduleView(schedule) : null }
-      return submit(submission, told, deps)
+      return submit(submission, query, told, deps)
     },
   }),
   defineRoute({
@@ -74,15 +99,34 @@ export const runRoutes: readonly Route[] = [
     headers: idempotencyHeader,
     body: jsonBody(createRunBodySchema, { optional: true }),
     answers: { 202: submitted },
-    errors: ['NOT_FOUND_DAG', 'VALIDATION_DATASET_MISSING', 'CONFLICT_IDEMPOTENCY_KEY', 'LIMIT_OPEN_RUNS'],
+    errors: [
+      'NOT_FOUND_DAG',
+      'NOT_FOUND_POOL',
+      'VALIDATION_DATASET_MISSING',
+      'VALIDATION_PARAMETERS_INVALID',
+      'CONFLICT_IDEMPOTENCY_KEY',
+      'LIMIT_OPEN_RUNS',
+      ...selectionErrors,
+    ],
     takesWork: true,
     async handle({ params, body, headers, caller }, deps) {
       const idempotencyKey = idempotencyKeyOf(headers)
       const { version } = body
+      const { pool, priority } = body
+      await requirePool(pool, deps.store)
       const dag = await findDag({ idOrName: params.id, ...(version === undefined ? {} : { version }) }, deps)
       const submittedBy = nameOf(caller)
       return submit(
-        { dag, idempotencyKey, isVersionExplicit: version !== undefined, submittedBy },
+        {
+          dag,
+          idempotencyKey,
+          isVersionExplicit: version !== undefined,
+          parameters: body.parameters,
+          submittedBy,
+          pool,
+          priority,
+        },
+        body,
         { warnings: [] },
         deps,
       )
@@ -159,10 +203,14 @@ export async function readRun(runId: string, { store }: Pick<ApiDeps, 'store'>) 
 
 async function submit(
   submission: Submission,
+  request: SelectionRequest,
   told: { readonly warnings: readonly ProblemView[]; readonly schedule?: DocumentScheduleView | null },
   deps: ApiDeps,
 ): Promise<RouteAnswer> {
-  const { head, isNew } = await submitRun(submission, deps)
+  const selection = selectionOf(request)
+  const { head, isNew } = await (selection
+    ? submitSelection(submission, selection, deps)
+    : submitRun(submission, deps))
   return {
     status: 202,
     headers: { location: `/api/v1/runs/${head.id}` },

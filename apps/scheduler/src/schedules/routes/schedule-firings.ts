@@ -24,6 +24,7 @@ export const scheduleFiringRoutes: readonly Route[] = [
       'NOT_FOUND_SCHEDULE',
       'NOT_FOUND_DAG',
       'VALIDATION_DATASET_MISSING',
+      'VALIDATION_PARAMETERS_INVALID',
       'VALIDATION_SCHEDULE_INVALID',
       'LIMIT_OPEN_RUNS',
     ],
@@ -31,7 +32,8 @@ export const scheduleFiringRoutes: readonly Route[] = [
     async handle({ params }, deps) {
       const { store, newId } = deps
       const schedule = await findSchedule(params.name, store)
-      const start = gated(await resolveStart(schedule.target, deps), deps.admission)
+      const asked = { id: newId(), dueAt: await store.readClock() }
+      const start = gated(await resolveStart(schedule, asked, deps), deps.admission)
       if (start.kind === 'refused')
         throw new AppError(isErrorCode(start.code) ? start.code : 'INTERNAL_ERROR', start.message, {
           details: { schedule: schedule.name },
@@ -39,7 +41,7 @@ export const scheduleFiringRoutes: readonly Route[] = [
       const outcome = await store.fireSchedule({
         schedule,
         cause: 'manual',
-        due: [{ id: newId(), dueAt: await store.readClock() }],
+        due: [asked],
         missed: null,
         nextDueAt: null,
         start,

@@ -11,12 +11,15 @@ import {
   patchScheduleBodySchema,
   previewScheduleBodySchema,
   putScheduleBodySchema,
+  runTimes,
   schedulePageSchema,
   schedulePreviewSchema,
   scheduleSchema,
   storedScheduleSpecSchema,
   type PatchScheduleBody,
+  type ScheduleTargetView,
 } from '@celeriac/contracts'
+import { contextOf } from '../../runs/run-inputs.ts'
 import { changedSettings, inputOf } from '../change-settings.ts'
 import { dueAfter, settingsAt } from '../schedule-times.ts'
 import { jsonBody } from '../../http/body-readers.ts'
@@ -56,8 +59,9 @@ export const scheduleRoutes: readonly Route[] = [
     audit: { action: 'schedule.create', target: (_params, { name }) => name },
     body: jsonBody(createScheduleBodySchema),
     answers: { 201: created },
-    errors: ['CONFLICT_SCHEDULE_EXISTS', 'VALIDATION_SCHEDULE_INVALID'],
+    errors: ['CONFLICT_SCHEDULE_EXISTS', 'VALIDATION_PARAMETERS_INVALID', 'VALIDATION_SCHEDULE_INVALID'],
     async handle({ body: { name, when, target, ...input } }, { store }) {
+      await requireValues(target, store)
       const settings = requireDue(settingsAt(await store.readClock(), when, input))
       const schedule = await store.createSchedule({ ...settings, name, target: targetOf(target) })
       return { status: 201, headers: placeOf(name), body: scheduleView(schedule) }
@@ -104,8 +108,14 @@ export const scheduleRoutes: readonly Route[] = [
     params: scheduleParams,
     body: jsonBody(putScheduleBodySchema),
     answers: { 200: described('The schedule was replaced'), 201: created },
-    errors: ['CONFLICT_SCHEDULE_OWNED', 'VALIDATION_SCHEDULE_INVALID', 'STORE_CONFLICT'],
+    errors: [
+      'CONFLICT_SCHEDULE_OWNED',
+      'VALIDATION_PARAMETERS_INVALID',
+      'VALIDATION_SCHEDULE_INVALID',
+      'STORE_CONFLICT',
+    ],
     async handle({ params: { name }, body: { when, target, ...input } }, { store }) {
+      await requireValues(target, store)
       const known = await store.findSchedule(name)
       if (known === null) {
         const settings = requireDue(settingsAt(await store.readClock(), when, input))
@@ -136,12 +146,14 @@ export const scheduleRoutes: readonly Route[] = [
     errors: [
       'NOT_FOUND_SCHEDULE',
       'CONFLICT_SCHEDULE_OWNED',
+      'VALIDATION_PARAMETERS_INVALID',
       'VALIDATION_SCHEDULE_INVALID',
       'STORE_CONFLICT',
     ],
     async handle({ params, body }, { store }) {
       const known = await findSchedule(params.name, store)
       if (Object.keys(body).some((key) => key !== 'enabled')) requireOwn(known)
+      if (body.target !== undefined) await requireValues(body.target, store)
       const schedule = await change(known, store, (before, now) => patched(before, now, body))
       return { status: 200, body: scheduleView(schedule) }
     },
@@ -223,6 +235,14 @@ function readSpec({ name, spec }: ScheduleRecord) {
   throw new AppError('VALIDATION_SCHEDULE_INVALID', 'the times of the schedule cannot be read; give `when`', {
     details: { schedule: name },
   })
+}
+
+/** A wrong value is better told at once than at night. The DAG itself may still be registered later. */
+async function requireValues(target: ScheduleTargetView, store: Store): Promise<void> {
+  if (!('dag' in target)) return
+  const { dag: idOrName, version, parameters = {} } = target
+  const dag = await store.findDagVersion({ idOrName, ...(version === null ? {} : { version }) })
+  if (dag !== null) contextOf(dag.plan, parameters, runTimes(dag.createdAt))
 }
 
 /** An entry that never fires is a mistake. Throws VALIDATION_SCHEDULE_INVALID. */

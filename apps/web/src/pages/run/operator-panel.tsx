@@ -16,6 +16,7 @@ import { Tabs } from '../../ui/tabs.tsx'
 import { OperatorOutputs } from '../../run/output/operator-outputs.tsx'
 import { OperatorOverview } from './operator-overview.tsx'
 import { OperatorParameters } from './operator-parameters.tsx'
+import { PartialRunDialog, runParts, type RunPart } from './partial-run-dialog.tsx'
 import styles from './run.module.css'
 
 export interface OperatorPanelProps {
@@ -32,7 +33,9 @@ export function OperatorPanel({ run, operator, graph, onClose }: OperatorPanelPr
   const [view, setView] = useSearchState<View>('view', 'overview')
   const [isWide, setWide] = useState(false)
   const rerun = useRerun()
-  const canRun = useMay('editor') && isFinalRun(run.state)
+  const [part, setPart] = useState<RunPart | null>(null)
+  const mayRun = useMay('editor')
+  const canRun = mayRun && isFinalRun(run.state)
   const { id } = operator
   const title = graph.titleOf(id)
   const count = Object.keys(operator.outputs).length
@@ -65,6 +68,12 @@ export function OperatorPanel({ run, operator, graph, onClose }: OperatorPanelPr
               isDisabled: !canRun,
               act: () => rerun.mutate({ id: run.id, from: id, only: true }),
             },
+            ...runParts.map((each) => ({
+              id: `new-${each}`,
+              label: t(`part.${each}`),
+              isDisabled: !mayRun,
+              act: () => setPart(each),
+            })),
           ]}
         />
         <IconButton
@@ -75,6 +84,9 @@ export function OperatorPanel({ run, operator, graph, onClose }: OperatorPanelPr
         <IconButton icon={X} label={t('common:action.close')} onPress={onClose} />
       </header>
       <Fault error={rerun.error} />
+      {part !== null && (
+        <PartialRunDialog run={run} operatorId={id} part={part} onClose={() => setPart(null)} />
+      )}
       <div className={styles['panelBody']}>
         <Tabs<View>
           label={t('panel.parts')}

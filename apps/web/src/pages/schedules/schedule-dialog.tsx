@@ -35,7 +35,7 @@ export function ScheduleDialog({ schedule, onClose }: ScheduleDialogProps) {
     () =>
       schedule === null
         ? call('POST', path, { body: { name: form.name, ...bodyOf(form) } })
-        : call('PATCH', at`/api/v1/schedules/${schedule.name}`, { body: bodyOf(form) }),
+        : call('PATCH', at`/api/v1/schedules/${schedule.name}`, { body: bodyOf(form, schedule.target) }),
     path,
   )
   const zones = [...new Set([form.timezone, 'UTC', ...Intl.supportedValuesOf('timeZone')])]

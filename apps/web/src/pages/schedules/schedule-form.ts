@@ -41,11 +41,13 @@ export function formOf(schedule: ScheduleView, timezone: string): ScheduleForm {
 export const whenOf = ({ kind, cron, timezone, every }: ScheduleForm): ScheduleView['when'] =>
   kind === 'cron' ? { cron, timezone } : { every }
 
+/** The form does not show the version and the values of a target. They stay for as long as the DAG does. */
 export const bodyOf = (
   form: ScheduleForm,
+  known: ScheduleView['target'] = {},
 ): Pick<PutScheduleBody, 'when' | 'target' | 'overlap' | 'catch_up'> => ({
   when: whenOf(form) as PutScheduleBody['when'],
-  target: { dag: form.dag } as PutScheduleBody['target'],
+  target: (known['dag'] === form.dag ? known : { dag: form.dag }) as PutScheduleBody['target'],
   overlap: form.overlap,
   catch_up: form.catchUp,
 })

@@ -72,14 +72,15 @@ export function WorkersPage() {
   )
 }
 
-/** How many of its slots are taken. */
-function Load({ active, concurrency }: Pick<WorkerView, 'active' | 'concurrency'>) {
+/** How many of its slots are taken, and why it takes no more if it has paused. */
+function Load({ active, concurrency, paused }: Pick<WorkerView, 'active' | 'concurrency' | 'paused'>) {
   const { t } = useTranslation('admin')
   if (active === null || concurrency === null || concurrency === 0) return '–'
   return (
     <span className={styles['load']}>
       <meter min={0} max={concurrency} value={active} aria-label={t('workers.load')} />
       {active} / {concurrency}
+      {paused !== undefined && <strong className={styles['bad']}>{paused}</strong>}
     </span>
   )
 }

@@ -1,8 +1,10 @@
-import { type JsonObject, plainTaskExecutor } from '@celeriac/core'
+import { type JsonObject, plainTaskExecutor, type Template } from '@celeriac/core'
 import type { AlgorithmCatalog } from '../../manifest/algorithm-catalog.ts'
 import type { AlgorithmManifest } from '../../manifest/manifest.ts'
 import type { ParamsValidator } from '../../manifest/params-validator.ts'
 import { show, typeNameOf } from '../../show-value.ts'
+import { findTemplates, templateValidator } from '../context/operator-templates.ts'
+import type { ParameterScope } from '../context/parameter-scope.ts'
 import { checkKeys, operatorKeys } from '../document-keys.ts'
 import type { DocumentPath } from '../document-path.ts'
 import type { DagLimits } from '../limits.ts'
@@ -15,11 +17,14 @@ import type { CheckedOperator } from './operator.ts'
 import { readOperatorSettings } from './operator-settings.ts'
 import { isPlainTask, readPlainTask, warnOfTaskKeys } from './read-plain-task.ts'
 import { readPlatform } from './read-platform.ts'
+import { readResources } from './read-resources.ts'
 
 export interface OperatorContext {
   readonly algorithms: AlgorithmCatalog
   readonly executors: readonly string[]
   readonly limits: DagLimits
+  /** Null when the document can hold no template, which spares the search for them. */
+  readonly scope: ParameterScope | null
   readonly validatorOf: (manifest: AlgorithmManifest) => ParamsValidator
 }
 
@@ -84,8 +89,10 @@ function checkOperator(
   const settings = readOperatorSettings(details, path, problems)
   if (isPlainTask(details)) {
     const task = readPlainTask(details, path, context.limits, problems)
+    const templates = task === null ? null : templatesOf(details, null, path, context, problems)
+    readResources(details, path, plainTaskExecutor, problems)
     const platform = readPlatform(details, path, plainTaskExecutor, problems)
-    return { id, ordinal, path, ...unreadOperator, ...settings, ...plainTaskParts, task, platform }
+    return { id, ordinal, path, ...unreadOperator, ...settings, ...plainTaskParts, task, templates, platform }
   }
   warnOfTaskKeys(details, path, problems)
   const algoName = readAlgoName(details, path, problems)
@@ -96,7 +103,8 @@ function checkOperator(
     const suggestion = problems.nearest(settings.executor, context.executors)
     problems.add({ code: 'invalid_value', message, path: [...path, 'executor'], suggestion })
   }
-  const params = readParams(details, path, manifest, context, problems)
+  const templates = manifest === null ? null : templatesOf(details, manifest, path, context, problems)
+  const params = readParams(details, path, { manifest, templates }, context, problems)
   return {
     id,
     ordinal,
@@ -106,8 +114,10 @@ function checkOperator(
     manifest,
     algoName: algoName ?? '',
     params,
+    templates,
     ...settings,
     executor,
+    resources: readResources(details, path, executor, problems),
     platform: readPlatform(details, path, executor, problems),
   }
 }
@@ -121,7 +131,9 @@ const unreadOperator = {
   algoName: '',
   executor: '',
   platform: null,
+  resources: null,
   params: {},
+  templates: null,
   triggerRule: 'all_success',
   retry: { max: 0, backoffMs: 0, backoffMaxMs: 0, jitter: false },
   timeoutMs: null,
@@ -163,11 +175,23 @@ function defaultExecutor(manifest: AlgorithmManifest | null): string {
   return manifest.algo_name.startsWith('algo_dc_') ? 'dc' : manifest.executor
 }
 
+function templatesOf(
+  details: YamlMapping,
+  manifest: AlgorithmManifest | null,
+  path: DocumentPath,
+  { scope }: OperatorContext,
+  problems: ProblemList,
+): readonly Template[] | null {
+  if (scope === null) return null
+  const templates = findTemplates(details, manifest, { path, scope, problems })
+  return templates.length === 0 ? null : templates
+}
+
 function readParams(
   details: YamlMapping,
   path: DocumentPath,
-  manifest: AlgorithmManifest | null,
-  { limits, validatorOf }: OperatorContext,
+  { manifest, templates }: Pick<CheckedOperator, 'manifest' | 'templates'>,
+  { limits, validatorOf, scope }: OperatorContext,
   problems: ProblemList,
 ): JsonObject {
   const node = details.entries.get('params')?.node
@@ -182,7 +206,9 @@ function readParams(
   const isReadable = isAbsent || (mapping !== null && !problems.isSpoiled(paramsPath))
   if (manifest === null || !isReadable) return {}
   const params = (mapping?.value ?? {}) as JsonObject
-  return checkParams(params, { manifest, validator: validatorOf(manifest) }, paramsPath, problems)
+  const plain = validatorOf(manifest)
+  const validator = templates === null || scope === null ? plain : templateValidator(plain, templates, scope)
+  return checkParams(params, { manifest, validator }, paramsPath, problems)
 }
 
 /** Labels and the place on the canvas: only the console reads them. */

@@ -35,13 +35,11 @@ const otherRuleNames: Readonly<Record<string, TriggerRule>> = {
 
 /** Airflow's rules that have no equal here, with the nearest one. */
 const missingRules: Readonly<Record<string, string>> = {
-  one_failed: 'all_done runs it whatever became of the operators before it',
-  all_failed: 'all_done runs it whatever became of the operators before it',
+  all_failed: 'one_failed runs it after the first failure',
   all_done_min_one_success: 'one_success runs it after the first success',
   one_done: 'all_done runs it when the last of the operators before it has ended',
   none_skipped: 'all_success runs it when none was skipped and none failed',
   all_skipped: 'all_done runs it whatever became of the operators before it',
-  always: 'all_done runs it whatever became of the operators before it',
 }
 
 const backoff = duration({ minMs: 0, maxMs: 7 * day, text: 'must be at most 7 days' })

@@ -1,4 +1,4 @@
-import type { JsonObject, PlainTask, RetryPolicy, TriggerRule } from '@celeriac/core'
+import type { JsonObject, PlainTask, Resources, RetryPolicy, Template, TriggerRule } from '@celeriac/core'
 import type { AlgorithmManifest } from '../../manifest/manifest.ts'
 import type { DocumentPath } from '../document-path.ts'
 
@@ -18,7 +18,10 @@ export interface CheckedOperator {
   readonly algoName: string
   readonly executor: string
   readonly platform: string | null
+  readonly resources: Resources | null
   readonly params: JsonObject
+  /** Null when nothing in its params or arguments refers to values of the run. */
+  readonly templates: readonly Template[] | null
   readonly triggerRule: TriggerRule
   readonly retry: RetryPolicy
   readonly timeoutMs: number | null

@@ -152,6 +152,7 @@ export class ModelServer {
 
   /** Requests that wait fail with EXECUTOR_UNAVAILABLE. */
   stop(): Promise<void> {
+    this.#routed.clear()
     return this.#python.stop()
   }
 
@@ -206,6 +207,8 @@ export class ModelServer {
       const deployment = await this.#cache.get(uri)
       if (deployment.scorer === null) await this.#python.load(deployment)
     } catch (error) {
+      // After a stop nothing is routed, and nobody misses the model.
+      if (!this.#isRouted(uri)) return
       this.#logger.warn({ err: error, model_uri: uri }, 'a model could not be loaded before its traffic')
     }
   }

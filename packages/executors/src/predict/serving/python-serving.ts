@@ -263,6 +263,8 @@ export class PythonServing {
       // Before another load may evict it again: two models that do not fit together still get on in turns.
       return this.#pump(model, true)
     }
+    // A load that the stop has cut short says nothing about the model.
+    if (this.#isStopped) return this.#fail(model, serverStopped())
     meter?.loadFailed('python')
     const fields = { model_uri: model.uri, err: ended.error, details: ended.error.details }
     logger.warn(fields, 'a Python process could not load a model')

@@ -1,3 +1,4 @@
+import { createLogger } from '@celeriac/runtime'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -158,3 +159,22 @@ test('a server that stops fails what waits, and leaves no process', async () => 
   expect(await ends).toMatchObject([stopped, stopped])
   expect(isAlive(pid)).toBe(false)
 })
+
+test.each(['starts', 'loads it'])(
+  'a stop right after a deployment, while Python %s, logs nothing',
+  async (phase) => {
+    const lines: string[] = []
+    const logger = createLogger({
+      service: 'test',
+      level: 'warn',
+      destination: { write: (line) => lines.push(line) },
+    })
+    const { server } = aServer({ logger })
+    const routed = server.route({ name: 'm', uris: ['file:///m/endless'] })
+    if (phase === 'starts') await new Promise(setImmediate)
+    else await expect.poll(() => server.counts()).toMatchObject({ busy: 1, waiting: 0 })
+    await server.stop()
+    await routed
+    expect(lines).toEqual([])
+  },
+)

@@ -10,6 +10,8 @@ import pyarrow as pa
 import pyarrow.compute as pc
 import pyarrow.parquet as pq
 
+from . import local_copies
+
 SAMPLE_ROWS = 4_096
 
 
@@ -29,11 +31,13 @@ def _is_measured(column: pa.ChunkedArray) -> bool:
 
 
 class HashedFile(io.RawIOBase):
-    """Passes on what is written, and hashes it."""
+    """Passes on what is written, hashes it, and keeps a copy on a host that keeps copies."""
 
     def __init__(self, file: Any) -> None:
         super().__init__()
         self._file, self.digest, self.bytes = file, hashlib.sha256(), 0
+        copies = local_copies.current.get()
+        self._copy = None if copies is None else local_copies.NewCopy(copies)
 
     def writable(self) -> bool:
         return True
@@ -42,6 +46,8 @@ class HashedFile(io.RawIOBase):
         view = memoryview(data).cast("B")
         self._file.write(view)
         self.digest.update(view)
+        if self._copy is not None:
+            self._copy.write(view)
         self.bytes += len(view)
         return len(view)
 
@@ -50,5 +56,8 @@ class HashedFile(io.RawIOBase):
 
     def close(self) -> None:
         if not self.closed:
+            copy, self._copy = self._copy, None
+            if copy is not None:
+                copy.keep("sha256:" + self.digest.hexdigest())
             self._file.close()
         super().close()

@@ -3,16 +3,19 @@
 from __future__ import annotations
 
 import json
+import os
+import shutil
 from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from functools import cached_property
+from pathlib import Path
 from typing import Any
 
 import pyarrow as pa
 import pyarrow.parquet as pq
 
 from ..errors import ArtifactNotFound
-from . import commit, statistics, storage, uris
+from . import commit, local_copies, statistics, storage, uris
 from .columns import normalised, require
 from .parquet_writer import HashedFile, write_parquet
 
@@ -45,10 +48,17 @@ class TableArtifact:
         names = self.sidecar.get("files", [TABLE_FILE])
         return [uris.join(self.uri, name) for name in names if name.endswith(".parquet")]
 
+    @property
+    def content(self) -> tuple[str, int] | None:
+        """The hash and the size of its file. A table in parts has none, since its hash is not that of a file."""
+        sidecar = self.sidecar
+        is_one_file = self.parts == [uris.join(self.uri, TABLE_FILE)] and {"data_hash", "bytes"} <= sidecar.keys()
+        return (sidecar["data_hash"], sidecar["bytes"]) if is_one_file else None
+
     @cached_property
     def schema(self) -> pa.Schema:
         """Names and types, without reading any row."""
-        with open_parquet(self.parts[0]) as file:
+        with self.open_part(self.parts[0]) as file:
             return file.schema_arrow
 
     def read(self, columns: Sequence[str] | None = None) -> pa.Table:
@@ -62,10 +72,43 @@ class TableArtifact:
                 require(self.schema.empty_table(), names)
             if self._table is not None:
                 return self._table.select(names)
-            return pa.concat_tables([read_parquet(part, names) for part in self.parts]).select(names)
+            return pa.concat_tables([self._read_part(part, names) for part in self.parts]).select(names)
         if self._table is None:
-            self._table = pa.concat_tables([read_parquet(part) for part in self.parts])
+            self._fetch()
+            self._table = pa.concat_tables([self._read_part(part) for part in self.parts])
         return self._table
+
+    @contextmanager
+    def open_part(self, part: str) -> Iterator[pq.ParquetFile]:
+        """Opens the copy on this host if there is one, and else the file in the store."""
+        copies = local_copies.current.get()
+        copy = copies.open(*self.content) if copies and self.content else None
+        if copy is None:
+            with open_parquet(part) as file:
+                yield file
+        else:
+            with copy:
+                yield pq.ParquetFile(copy, pre_buffer=False)
+
+    def _read_part(self, part: str, columns: list[str] | None = None) -> pa.Table:
+        with self.open_part(part) as file:
+            return file.read(columns, use_threads=False)
+
+    def _fetch(self) -> None:
+        """Copies the file to this host. That pays only when all of it is about to be read anyway."""
+        copies = local_copies.current.get()
+        if copies is None or self.content is None:
+            return
+        data_hash, size = self.content
+        if copies.has(data_hash, size) or not copies.takes(size):
+            return
+        with (
+            suppress(FileNotFoundError),  # The read that follows reports it.
+            storage.open_read(self.parts[0]) as source,
+            HashedFile(Path(os.devnull).open("wb")) as copy,
+        ):
+            shutil.copyfileobj(source, copy, 1 << 20)
+            copies.fetched[data_hash] = copy.bytes
 
 
 def read_sidecar(uri: str) -> dict[str, Any]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import re
 import shutil
 import tarfile
@@ -52,7 +53,7 @@ _BEGINNINGS = {
 def read_model(uri: str, *, may_run_code: bool) -> tuple[Predictor, str]:
     """The model and the ending that suits its file. Raises InvalidInput, or AlgorithmNotFound for a missing library."""
     # An ONNX graph may name files beside it, so the model is read in a directory that holds nothing else.
-    with tempfile.TemporaryDirectory(prefix="celeriac-model-") as scratch:
+    with tempfile.TemporaryDirectory(prefix="celeriac-model-", dir=os.environ.get("CELERIAC_SCRATCH_DIR")) as scratch:
         path = Path(scratch, "model")
         with storage.open_read(uri) as source, path.open("wb") as copy:
             shutil.copyfileobj(source, copy)

@@ -34,6 +34,7 @@ from typing import Any
 
 from . import descendants
 from .frames import Connection, ProtocolError
+from .supervision import sit_out_stop_signals
 
 EX_SOFTWARE, EX_OSERR = 70, 71  # exit codes as in sysexits.h
 
@@ -55,26 +56,31 @@ PRELOADED = (
 def main() -> int:
     parser = argparse.ArgumentParser(prog="python -m celeriac.runner")
     parser.add_argument("--socket", required=True, help="path of the Unix socket Node listens on")
+    parser.add_argument("--supervised", action="store_true", help="leave the signals that stop a service to the worker")
     arguments = parser.parse_args()
     # Taken out of the environment: operators and what they start have no use for it.
     token = os.environ.pop("CELERIAC_RUNNER_TOKEN", None)
     if token is None:
         parser.error("CELERIAC_RUNNER_TOKEN is not set: the shared secret that is sent in every hello")
-    return Parent(arguments.socket, token).serve()
+    return Parent(arguments.socket, token, arguments.supervised).serve()
 
 
 class Parent:
     """Forks children on demand and reports when they end."""
 
-    def __init__(self, path: str, token: str) -> None:
+    def __init__(self, path: str, token: str, is_supervised: bool = False) -> None:
+        self._is_supervised = is_supervised
         self._path = path
         self._token = token
         self._children: dict[int, str] = {}
 
     def serve(self) -> int:
+        if self._is_supervised:
+            sit_out_stop_signals()
         preload()
         descendants.adopt_orphans()
-        signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
+        if not self._is_supervised:
+            signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
         try:
             return self._serve()
         finally:
@@ -137,7 +143,7 @@ class Parent:
                 stream.close()
             from . import child
 
-            code = child.main(self._path, self._token, child_id, parent_pid)
+            code = child.main(self._path, self._token, child_id, parent_pid, self._is_supervised)
         except BaseException as problem:
             with contextlib.suppress(BaseException):
                 print(f"celeriac runner child {child_id}: {problem!r}", file=sys.stderr, flush=True)

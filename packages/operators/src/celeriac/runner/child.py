@@ -18,18 +18,21 @@ from ..operator_task import execute
 from ..serving import LoadedDeployments
 from . import descendants, limits
 from .frames import Connection, FrameTooLong, ProtocolError, encode
+from .host import Host
+from .supervision import SupervisedSignals
 
 SENTINEL = "\x00celeriac-end {}\n"
 COLLECT_AFTER_S = 0.05  # a task that ran longer may have left cycles worth collecting
+MEASURE_AFTER_S = 0.005  # in a stream of tiny tasks, only one in this time pays for a look at the memory
 
 
-def main(path: str, token: str, child_id: str, parent_pid: int) -> int:
+def main(path: str, token: str, child_id: str, parent_pid: int, is_supervised: bool = False) -> int:
     """Runs the child; returns its exit code. Called in the forked process, which must then `os._exit` with it."""
     os.setsid()
     limits.die_with_parent(parent_pid)
     descendants.adopt_orphans()
     control = _connect(path, token, child_id)
-    signals = limits.TaskSignals()
+    signals = SupervisedSignals(control) if is_supervised else limits.TaskSignals()
     child = Child(control, signals)
     try:
         return child.serve()
@@ -68,23 +71,28 @@ def _text_stream(descriptor: int) -> IO[str]:
 
 
 class Child:
-    """Answers `run`, `predict`, `load`, `unload` and `stop` frames."""
+    """Answers `run`, `predict`, `load`, `unload`, `cancel` and `stop` frames."""
 
     def __init__(self, control: Connection, signals: limits.TaskSignals) -> None:
         self._control = control
         self._signals = signals
         self._deployments = LoadedDeployments()
+        self._measured_at = float("-inf")
 
     def serve(self) -> int:
+        memory = {"held_bytes": limits.held_bytes()}
         while True:
-            self._control.send("ready")
+            self._control.send("ready", **memory)
+            memory = {}
             with self._signals.idle():
                 frame = self._control.receive()
-            if frame is None or frame["type"] == "stop":
+            # A cancel is read only when its task is over, and a process that was interrupted is not used again.
+            if frame is None or frame["type"] in ("stop", "cancel"):
                 return 0
             if frame["type"] == "run":
                 if not self._run(frame):
                     return 0
+                memory = self._measure()
             elif frame["type"] in ("predict", "load", "unload"):
                 self._serve_model(frame)
             else:
@@ -95,6 +103,7 @@ class Child:
         delivery_id, memory_limit = frame["delivery_id"], frame.get("memory_limit_bytes")
         started = time.monotonic()
         reset_warnings()
+        host = Host(frame)
 
         def report(current: float, total: float, message: str) -> None:
             with self._signals.shielded_io():
@@ -105,7 +114,7 @@ class Child:
         answer: dict[str, Any]
         try:
             with self._signals.task(frame.get("soft_time_limit_s")), limits.memory(memory_limit):
-                result = execute(frame["task"], report, self._signals.shielded)
+                result = host.run(lambda: execute(frame["task"], report, self._signals.shielded))
             answer = {"status": "SUCCESS", "result": result}
         except limits.Quit:
             raise
@@ -113,7 +122,9 @@ class Child:
             answer = {"status": "FAILURE", "error": describe(error, memory_limit)}
             error.__traceback__ = None  # frees what the operator's frames hold
         # Libraries that keep processes for later, as joblib does, would find them gone: this one ends as well.
-        is_last = descendants.has_any() and descendants.end_all()
+        is_last = (descendants.has_any() and descendants.end_all()) or host.spoils_process()
+        if answer["status"] == "FAILURE" and descendants.ever_had_any():
+            answer["had_processes"] = True
         self._answer(delivery_id, {**answer, "is_last": is_last})
         if is_last:
             return False
@@ -121,6 +132,13 @@ class Child:
             gc.collect()
             limits.release_free_memory()
         return True
+
+    def _measure(self) -> dict[str, int]:
+        now = time.monotonic()
+        if now - self._measured_at < MEASURE_AFTER_S:
+            return {}
+        self._measured_at = now
+        return {"held_bytes": limits.held_bytes()}
 
     def _serve_model(self, frame: dict[str, Any]) -> None:
         deployments, result = self._deployments, {}

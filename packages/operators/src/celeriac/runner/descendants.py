@@ -11,6 +11,7 @@ from __future__ import annotations
 import contextlib
 import ctypes
 import os
+import resource
 import signal
 import sys
 import time
@@ -52,6 +53,11 @@ def has_any() -> bool:
     except ChildProcessError:
         return False
     return True
+
+
+def ever_had_any() -> bool:
+    """Whether this process has reaped a child since it began. Every process causes page faults."""
+    return resource.getrusage(resource.RUSAGE_CHILDREN).ru_minflt > 0
 
 
 def _reap(pid: int, deadline: float) -> None:

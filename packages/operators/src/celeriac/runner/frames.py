@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import select
 import socket
 import struct
 from typing import Any
@@ -70,6 +71,14 @@ class Connection:
         chunk = self.stream.recv(65536)
         self._buffer += chunk
         return bool(chunk)
+
+    def has_more(self) -> bool:
+        """Whether the other side has sent more than was received, or has closed. It takes nothing and never waits."""
+        if self._buffer:
+            return True
+        poll = select.poll()
+        poll.register(self.stream, select.POLLIN)
+        return bool(poll.poll(0))
 
     def buffered(self) -> dict[str, Any] | None:
         """The next complete frame that was read already. Raises ProtocolError."""

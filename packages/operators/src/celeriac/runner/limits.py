@@ -2,7 +2,7 @@
 
 Signals act on the task, not on the process, while a task runs: SIGTERM raises Cancelled in the operator, SIGALRM
 raises SoftTimeLimitExceeded. Between tasks SIGTERM ends the process. While outputs are committed a signal is held back
-(`shielded`), so an attempt is either committed or not.
+(`shielded`), so an attempt is either committed or not. `supervision` narrows which SIGTERM counts.
 
 Python runs a handler between two bytecodes. A signal that arrives after the last check before a blocking system call
 waits for that call to return (seen once in some hundred cancels of a sleeping operator). The alarm therefore repeats
@@ -52,6 +52,7 @@ class TaskSignals:
         try:
             if soft_limit_s:
                 signal.setitimer(signal.ITIMER_REAL, max(soft_limit_s, 0.001), ALARM_REPEAT_S)
+            self._on_task_begun()
             yield
         finally:
             self._in_task = False
@@ -95,6 +96,9 @@ class TaskSignals:
             yield
         finally:
             self._idle = False
+
+    def _on_task_begun(self) -> None:
+        """Lets a subclass raise what came before the task."""
 
     def _on_term(self, _signal: int, _frame: FrameType | None) -> None:
         if self._in_task:
@@ -144,6 +148,16 @@ def address_space_bytes() -> int:
     try:
         with open("/proc/self/statm", "rb") as file:
             return int(file.read().split()[0]) * resource.getpagesize()
+    except (OSError, ValueError):
+        return 0
+
+
+def held_bytes() -> int:
+    """Resident memory without the pages of files, which the system can take back; 0 where it does not tell."""
+    try:
+        with open("/proc/self/statm", "rb", buffering=0) as file:
+            _, resident, of_files, *_ = file.read(128).split()
+        return (int(resident) - int(of_files)) * resource.getpagesize()
     except (OSError, ValueError):
         return 0
 

@@ -18,6 +18,7 @@ from threadpoolctl import threadpool_limits
 
 from ..errors import OperatorError
 from ..runner import limits
+from ..runner.supervision import STOP_SIGNALS
 
 Item = TypeVar("Item")
 Result = TypeVar("Result")
@@ -86,7 +87,8 @@ def _receive(pipe: Connection, jobs: int) -> Any:
 
 def _serve(pipe: Connection, work: Callable[[int], Any], memory_bytes: int | None, parent_pid: int) -> None:
     limits.die_with_parent(parent_pid)
-    signal.signal(signal.SIGTERM, signal.SIG_IGN)  # A cancel is for the parent, which must not take it for a crash.
+    for number in STOP_SIGNALS:
+        signal.signal(number, signal.SIG_IGN)  # A cancel is for the parent, which must not take it for a crash.
     with threadpool_limits(1), limits.memory(memory_bytes):
         while True:
             index = pipe.recv()

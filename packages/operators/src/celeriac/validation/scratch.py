@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import io
+import os
 import secrets
 import tempfile
 from collections.abc import Iterator
@@ -56,7 +57,7 @@ class Scratch:
 @contextlib.contextmanager
 def scratch_of(ctx: Context) -> Iterator[Scratch]:
     """For `ctx.hold`. It lies in the staging folder if that is local, where retention finds it after a kill."""
-    parent = None
+    parent: Path | str | None = os.environ.get("CELERIAC_SCRATCH_DIR")
     if uris.is_local(ctx.outputs.prefix):
         parent = uris.to_path(ctx.outputs.place("scratch")).parent
         parent.mkdir(parents=True, exist_ok=True)

@@ -5,6 +5,7 @@ import {
   type FireOutcome,
   type FireRequest,
   type FiringRecord,
+  type FiringStart,
   type ScheduleRecord,
 } from '@celeriac/core'
 import type { Database, Queryable } from '../../database.ts'
@@ -56,29 +57,29 @@ async function lockEntry(db: Queryable, { schedule, cause }: FireRequest): Promi
 /** Somebody wants it now: no policy is asked, but a limit is one. */
 async function fireNow(db: Queryable, request: FireRequest): Promise<readonly FiringRecord[]> {
   const fired: FiringRecord[] = []
-  for (const { id, dueAt } of request.due) {
-    const reached = await reachedByStart(db, request.start)
+  for (const { id, dueAt, start = request.start } of request.due) {
+    const reached = await reachedByStart(db, start)
     if (reached !== null) throw openRunLimitReached(reached)
-    const fate = fateOfStart(request.start, request.schedule)
+    const fate = fateOfStart(start, request.schedule)
     const firing = await insertFiring(db, request.schedule, { id, dueAt, cause: 'manual' }, fate)
     if (firing === null) continue
-    await writeStart(db, id, request.start, request.schedule)
+    await writeStart(db, id, start, request.schedule)
     fired.push(firing)
   }
   return fired
 }
 
 async function fireInOrder(db: Queryable, request: FireRequest): Promise<readonly FiringRecord[]> {
-  const { schedule, start } = request
+  const { schedule } = request
   const isWatched = schedule.overlap !== 'allow' && request.due.length > 0
   let active = isWatched ? (await settleActiveFirings(db, schedule)).length : 0
   let waiting = isWatched ? await countWaiting(db, schedule) : 0
   const fired: FiringRecord[] = []
-  for (const { id, dueAt } of request.due) {
+  for (const { id, dueAt, start = request.start } of request.due) {
     const decision = decideOverlap(schedule.overlap, { active, waiting })
     const fate: FiringFate =
       decision.kind === 'start'
-        ? await fateOfDue(db, request, waiting)
+        ? await fateOfDue(db, schedule, start, waiting)
         : decision.kind === 'skip'
           ? { state: 'skipped', reason: decision.reason }
           : { state: 'waiting' }
@@ -100,7 +101,8 @@ async function fireInOrder(db: Queryable, request: FireRequest): Promise<readonl
 /** What comes due while too many runs are open waits as it would for an earlier firing, if its entry lets it. */
 async function fateOfDue(
   db: Queryable,
-  { start, schedule }: FireRequest,
+  schedule: ScheduleRecord,
+  start: FiringStart,
   waiting: number,
 ): Promise<FiringFate> {
   if ((await reachedByStart(db, start)) === null) return fateOfStart(start, schedule)

@@ -1,11 +1,5 @@
 import { sql, type SQL } from 'drizzle-orm'
-import {
-  AppError,
-  partitionOf,
-  type FiringRecord,
-  type FiringStart,
-  type ScheduleRecord,
-} from '@celeriac/core'
+import { AppError, runHash, type FiringRecord, type FiringStart, type ScheduleRecord } from '@celeriac/core'
 import type { Queryable } from '../../database.ts'
 import { inlined, rowsOf } from '../../sql-rows.ts'
 import { storableJson, storableText } from '../../storable-json.ts'
@@ -96,17 +90,20 @@ export async function writeStart(
       return
     case 'run': {
       const { dagId, dagVersion, datasets, gate = openGate } = start
-      const partition = partitionOf(firingId)
       const submittedBy = storableText(`schedule:${schedule.name}`)
       const params = [
         firingId,
         dagId,
         dagVersion,
-        partition,
+        runHash(firingId),
         storableJson(datasets),
         null,
         gate.isAdmitted,
         submittedBy,
+        // A scheduled run has the pool and the priority of its document.
+        null,
+        null,
+        start.context === undefined ? null : storableJson(start.context),
       ]
       const [inserted] = await rowsOf(db, inlined(insertRun, params))
       if (inserted !== undefined) return

@@ -37,6 +37,10 @@ export class PacedConsumer {
     this.#options = options
   }
 
+  get isSubscribed(): boolean {
+    return this.isActive && this.#current !== null
+  }
+
   /** Lets the subscription follow the room. A cancel is on its way before this returns. Rejects as `Broker.consume` does. */
   follow(): Promise<void> {
     if (this.#adjusting === null && this.#wanted() !== 'same') this.#adjusting = this.#follow()

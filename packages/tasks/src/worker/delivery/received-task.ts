@@ -22,6 +22,8 @@ export abstract class ReceivedTask {
   state: 'scheduled' | 'reserved' | 'active' | 'leaving' = 'scheduled'
   startedAt: Instant | null = null
   isAcknowledged = false
+  /** Its worker began to stop while it ran. The signal that stops a worker may hit the processes of its tasks too. */
+  isWorkerStopping = false
   /** Ends the wait of a scheduled task. */
   cancelTimer?: () => void
 

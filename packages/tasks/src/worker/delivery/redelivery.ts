@@ -1,6 +1,7 @@
 /**
  * This is everything that brings a task back to its queue, with what bounds it.
  * - A worker stops or loses its subscription. That is no fault of the task, and the next worker has it.
+ *   The same goes for a task that the signal of that stop may have ended.
  * - A worker dies. The broker delivers again up to the delivery limit of the queue, if it has one. The queue of predictions
  *   has none, so they are bounded by {@link mostLostWorkers}.
  * - A plain task rejects itself with `requeue`, {@link mostRejections} times at most and later each time. Then it has failed.

@@ -27,15 +27,11 @@ const offersEndMs = 2_000
 export class ResultPublisher {
   readonly #options: ConsumerOptions
   readonly #patience: Patience
-  readonly #eventQueues: ReadonlySet<string>
   readonly #batch: Entry[] = []
 
   constructor(options: ConsumerOptions, patience: Patience) {
     this.#options = options
     this.#patience = patience
-    this.#eventQueues = new Set(
-      Array.from({ length: partitionCount }, (_, partition) => options.topology.eventQueue(partition)),
-    )
   }
 
   /** Tries once. This is for what may be lost: STARTED, PROGRESS and events. */
@@ -48,14 +44,14 @@ export class ResultPublisher {
 
   /**
    * Tries until the broker has it or the worker gives up, however long that takes. An event queue of the engine that is
-   * missing is declared again (the broker adapter does it), so its messages wait for it; any other address that is gone
+   * missing is declared again, so its messages wait for it; any other address that is gone
    * has nobody behind it. `about` is how the log names what the message is about.
    */
   async deliver(message: OutgoingMessage, about: object = {}): Promise<DeliveryReport> {
     for (let tries = 0; !this.#patience.isAbandoned; tries++) {
       const outcome = await this.send(message)
       if (outcome === 'confirmed') return outcome
-      if (outcome === 'unroutable' && !this.#eventQueues.has(message.routingKey)) return outcome
+      if (outcome === 'unroutable' && !this.#restoresQueue(message.routingKey)) return outcome
       const refusal = outcome === 'rejected' ? refusalOf(message) : null
       if (refusal !== null) {
         this.#options.logger.error({ ...about, reason: refusal }, 'the broker will never take a result')
@@ -77,6 +73,17 @@ export class ResultPublisher {
       if ((await this.send(message)) === 'confirmed') return true
     }
     return false
+  }
+
+  /** Returns false for any but an event queue. The broker adapter declares those of the fixed topology by itself. */
+  #restoresQueue(queue: string): boolean {
+    const { broker, topology, logger } = this.#options
+    const partition = topology.partitionOfQueue(queue)
+    if (partition !== null && partition >= partitionCount)
+      broker
+        .declare(topology.partitionDeclaration(partition))
+        .catch((err: unknown) => logger.warn({ err, queue }, 'queue not declared again'))
+    return partition !== null
   }
 
   async #publish(batch: readonly Entry[]): Promise<void> {

@@ -34,6 +34,7 @@ export abstract class SlotConsumer<
   }
 
   override async stopTaking(): Promise<void> {
+    for (const task of this.executing) task.isWorkerStopping = true
     await super.stopTaking()
     this.giveBackWaiting()
   }

@@ -47,6 +47,11 @@ export abstract class TaskConsumer<Call, Options extends ConsumerOptions> {
     return [...this.subscriptions.values()].every(({ isActive }) => isActive)
   }
 
+  /** Whether the queue is one of its own, at which it has no consumer for the time being. */
+  isAwayFrom(queue: string): boolean {
+    return this.subscriptions.get(queue)?.isSubscribed === false
+  }
+
   /** What the queue has delivered so far is still executed. */
   async cancel(queue: string): Promise<void> {
     const subscription = this.subscriptions.get(queue)

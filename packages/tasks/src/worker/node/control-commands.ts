@@ -91,7 +91,7 @@ function taskCommands(node: ControlledNode): Commands {
     enable_events: () => ok(events.enable(true) ? 'task events enabled' : 'task events already enabled'),
     disable_events: () => ok(events.enable(false) ? 'task events disabled' : 'task events already disabled'),
     heartbeat: () => {
-      void node.heartbeat.tell('worker-heartbeat')
+      node.heartbeat.answer()
       return null
     },
     // Celeriac elects nobody: what needs one leader is the scheduler's.

@@ -1,24 +1,25 @@
+import { anyWorkerQueue } from '@celeriac/broker'
 import { encodeWorkerEvent, type SlotCounts, type WorkerEvent } from '@celeriac/contracts'
 import { every } from '@celeriac/runtime'
 import { loadavg } from 'node:os'
 import type { Consumers } from '../consumers.ts'
+import { BeatPace, idleIntervalS } from './beat-pace.ts'
 import type { WorkerNode } from './worker-node.ts'
 
-/**
- * The seconds between heartbeats. Each renews the leases of the attempts that run, which schedulers take for expired after four
- * seconds; Celery's monitors call a worker lost after two heartbeats that are missing.
- */
-const frequencyS = 1
+/** The heartbeats of a worker that runs something renew its leases, which schedulers take for expired after four seconds. */
+const busyIntervalS = 1
 /** So many leases fit into a message. */
 const maxLeases = 2_048
 
 /**
- * Celery's worker events: online, a heartbeat every second (also while the worker drains) and at once when the connection is
- * back, offline. While the broker is away there is nobody to hear them, and what waited for it would be out of date.
+ * Sends Celery's worker events: online, heartbeats (also while the worker drains) and offline. An idle worker tells a change
+ * within a second, and otherwise beats less often the larger its fleet is. Each event promises the next within `freq` seconds,
+ * by which Celery's monitors and all schedulers judge. Nothing is sent while the broker is away, since it would be out of date.
  */
 export class Heartbeat {
   readonly #node: WorkerNode
   readonly #consumers: Consumers
+  readonly #pace = new BeatPace()
   #stopBeating?: () => void
   #stopListening?: () => void
 
@@ -29,12 +30,11 @@ export class Heartbeat {
 
   start(): void {
     const { broker, clock } = this.#node
-    const beat = (state = broker.state): void => {
-      if (state === 'open') void this.tell('worker-heartbeat')
-    }
     void this.tell('worker-online')
-    this.#stopBeating = every(frequencyS * 1_000, clock, beat)
-    this.#stopListening = broker.onState(beat)
+    this.#stopBeating = every(1_000, clock, () => this.#tick())
+    this.#stopListening = broker.onState((state) => {
+      if (state === 'open') void this.tell('worker-heartbeat')
+    })
   }
 
   stop(): void {
@@ -42,8 +42,49 @@ export class Heartbeat {
     this.#stopListening?.()
   }
 
-  async tell(type: WorkerEvent['type']): Promise<void> {
+  /** A worker that is still starting stays silent, because it would be counted on before it consumes. */
+  answer(): void {
+    if (this.#stopBeating !== undefined) void this.tell('worker-heartbeat')
+  }
+
+  async tell(type: WorkerEvent['type'], report = this.#report()): Promise<void> {
     const { worker, topology, publisher, clock, logicalClock, version } = this.#node
+    const isBusy = Boolean(report.active) || Boolean(report.leases?.length)
+    const freq = isBusy ? busyIntervalS : idleIntervalS(this.#pace.workers)
+    this.#pace.told(JSON.stringify(report), freq)
+    const event = {
+      type,
+      hostname: worker,
+      timestamp: 0,
+      pid: process.pid,
+      freq,
+      loadavg: loadavg(),
+      sw_ident: 'celeriac',
+      sw_ver: version,
+      sw_sys: process.platform,
+      clock: logicalClock.forward(),
+      ...report,
+    }
+    const outcome = await publisher.send(encodeWorkerEvent(topology.eventExchange, event, clock.now()))
+    if (outcome !== 'confirmed') this.#pace.missed()
+  }
+
+  #tick(): void {
+    if (this.#node.broker.state !== 'open') return
+    if (this.#pace.tick()) void this.#recount()
+    const report = this.#report()
+    if (this.#pace.isDue(JSON.stringify(report))) void this.tell('worker-heartbeat', report)
+  }
+
+  /** Every worker consumes the shared queue. When the broker cannot tell, the last count stands. */
+  async #recount(): Promise<void> {
+    const { broker, topology } = this.#node
+    const [shared] = await broker.depths([anyWorkerQueue(topology).name]).catch(() => [])
+    if (shared !== undefined) this.#pace.workers = shared.consumers
+  }
+
+  /** Every change in here is news that causes a heartbeat. Values that drift, such as the load, belong in `tell`. */
+  #report(): Partial<WorkerEvent> {
     const { operators, queues, concurrency, counts } = this.#consumers
     const active = operators.flatMap(({ held }) => held.all('active'))
     const leases = active.filter(({ isInFlight }) => isInFlight).slice(0, maxLeases)
@@ -52,25 +93,16 @@ export class Heartbeat {
       const { busy = 0, free = 0 } = slots[executor] ?? {}
       slots[executor] = { busy: busy + offered.busy, free: free + offered.free }
     }
-    const event = {
-      type,
-      hostname: worker,
-      timestamp: 0,
-      pid: process.pid,
-      freq: frequencyS,
-      ...counts,
-      loadavg: loadavg(),
-      sw_ident: 'celeriac',
-      sw_ver: version,
-      sw_sys: process.platform,
+    return {
       queues,
       concurrency,
-      clock: logicalClock.forward(),
+      ...counts,
       slots,
+      offer: this.#consumers.assignments?.offer,
+      paused: this.#consumers.pausedFor,
       leases: leases.map(({ id }) => id),
       lease_runs: leases.map(({ attempt }) => attempt.runId),
       handed_over: leases.filter(({ isLeased }) => isLeased).map(({ id }) => id),
     }
-    await publisher.send(encodeWorkerEvent(topology.eventExchange, event, clock.now()))
   }
 }

@@ -6,16 +6,12 @@ import { z } from 'zod'
 import type { Consumers } from '../consumers.ts'
 import type { TaskOptions } from '../plain/registered-task.ts'
 import { flag, idsSchema, nok, ok, type Commands, type ControlledNode } from './controlled-node.ts'
+import { helloSchema } from './greetings.ts'
 import type { ControlCommand } from './remote-control.ts'
-import { revokedListSchema } from './revoked-ids.ts'
 
 const registeredSchema = z.looseObject({
   taskinfoitems: z.array(z.string()).nullish(),
   builtins: flag,
-})
-const helloSchema = z.looseObject({
-  from_node: z.string(),
-  revoked: revokedListSchema,
 })
 
 export function inspectCommands(node: ControlledNode): Commands {
@@ -47,7 +43,11 @@ export function inspectCommands(node: ControlledNode): Commands {
     active_queues: () => [
       // By Celery's convention there is an exchange of the queue's name, though senders use the default one.
       ...(plain?.queues ?? []).map((name) => queueInfo(name, name)),
-      ...consumers.executorQueues.map((name) => queueInfo(name, '')),
+      // Schedulers compare these answers with the broker's count of consumers, to learn whether a worker is silent.
+      ...consumers.executorQueues.map((name) => ({
+        ...queueInfo(name, ''),
+        ...(consumers.operators.some((each) => each.isAwayFrom(name)) && { consuming: false }),
+      })),
     ],
     query_task: (given) => queryTask(node, idsSchema.parse(given['ids'])),
     memsample: () => `${Math.round(process.memoryUsage.rss() / 1_048_576)}MB`,

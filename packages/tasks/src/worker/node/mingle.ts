@@ -1,5 +1,7 @@
 import { randomUUID } from 'node:crypto'
-import { maxTaskBytes, messageOf, type Delivery, type PublishOutcome } from '@celeriac/core'
+import { anyWorkerQueue } from '@celeriac/broker'
+import type { TaskObject } from '@celeriac/celery'
+import { maxTaskBytes, messageOf, type Delivery, type OutgoingMessage } from '@celeriac/core'
 import { within } from '@celeriac/runtime'
 import { z } from 'zod'
 import { encodeControlRequest } from '../../control/control-message.ts'
@@ -12,71 +14,100 @@ const replySchema = z.record(
   z.looseObject({
     revoked: revokedListSchema,
     clock: z.number().nullish(),
+    page: z.int().optional(),
+    pages: z.int().optional(),
   }),
 )
 
-/** Workers that are there but do not answer are waited for this long. Celery waits as long in any case. */
+/** An answer, or its next page, is waited for this long. Celery waits as long in any case. */
 const patienceMs = 1_000
 
 /**
- * Asks the other workers what is revoked, as Celery's workers do when they start: the sender of a revocation does not
- * repeat it. All have heard of the same revocations, so the first answer will do; a worker that is alone does not wait.
+ * Asks what is revoked, as Celery's workers do when they start, because the sender of a revocation does not repeat it.
+ * All workers have heard the same revocations, so one is asked, through the queue that they share. The question is broadcast
+ * only if that one is silent or nobody shares the queue, as in a fleet of Celery's workers. A lone worker does not wait.
  */
 export class Mingle {
   readonly #node: WorkerNode
   readonly #replyKey = randomUUID()
-  readonly #ticket = randomUUID()
-  #onAnswer: () => void = () => {}
+  readonly #pages = new Set<number>()
+  #endWait: () => void = () => {}
+  readonly #waitEnded = new Promise<true>((resolve) => (this.#endWait = () => resolve(true)))
   #stopListening?: StopListening
 
   constructor(node: WorkerNode) {
     this.#node = node
   }
 
-  /** Tells whether there are other workers. It must be called before this one listens to remote control itself. */
-  async start(): Promise<boolean> {
-    const { broker, topology } = this.#node
+  /** It must be called before this worker listens to remote control, or the worker would find itself. */
+  async hasPeers(): Promise<boolean> {
+    const { worker, topology, publisher, logicalClock } = this.#node
+    // Nobody else obeys this command, but the broker returns it when nobody listens.
+    const probe = encodeControlRequest(topology.controlExchange, {
+      method: 'ping',
+      arguments: {},
+      target: { destination: [worker] },
+      clock: logicalClock.forward(),
+    })
+    if (await this.#sendToOne(probe)) return true
+    return (await publisher.send({ ...probe, mandatory: true })) !== 'unroutable'
+  }
+
+  /** It is called once this worker listens to remote control, so that no revocation falls between the two. */
+  async catchUp(): Promise<void> {
+    const { broker, topology, publisher, revoked, logger } = this.#node
     this.#stopListening = await listenPrivately(broker, {
       name: `${topology.prefix}${this.#replyKey}.reply.celery.pidbox`,
       bindings: [{ exchange: topology.controlReplyExchange, routingKey: this.#replyKey }],
       onDelivery: (delivery) => this.#onReply(delivery),
     })
-    return (await this.#greet(randomUUID())) !== 'unroutable'
-  }
-
-  /** It is called once this worker listens to remote control, so that no revocation falls between the two. */
-  async catchUp(): Promise<void> {
-    const { clock, logger } = this.#node
-    const answer = new Promise<true>((resolve) => (this.#onAnswer = () => resolve(true)))
-    const [isAnswered] = await Promise.all([within(patienceMs, answer, clock), this.#greet(this.#ticket)])
-    if (!isAnswered) logger.warn('no other worker has told what is revoked')
+    const isAsked = await this.#sendToOne(this.#hello({ in_pages: true }))
+    if (isAsked && (await this.#isAnswered())) return this.stop()
+    // The reply queue stays after a broadcast, because the first answer may be that of a worker that is just as new.
+    await publisher.send(this.#hello({ revoked: revoked.byTime() }))
+    if (!(await this.#isAnswered())) logger.warn('no other worker has told what is revoked')
   }
 
   async stop(): Promise<void> {
-    this.#onAnswer()
+    this.#endWait()
     await this.#stopListening?.()
   }
 
-  #greet(ticket: string): Promise<PublishOutcome> {
-    const { worker, topology, publisher, revoked, logicalClock } = this.#node
-    const hello = encodeControlRequest(topology.controlExchange, {
-      method: 'hello',
-      arguments: { from_node: worker, revoked: revoked.byTime() },
-      replyTo: { exchange: topology.controlReplyExchange, routingKey: this.#replyKey, ticket },
-      clock: logicalClock.forward(),
-    })
-    return publisher.send({ ...hello, mandatory: true, maxBytes: maxTaskBytes })
+  /** Tells whether the shared queue has taken the message. */
+  async #sendToOne(message: OutgoingMessage): Promise<boolean> {
+    const { topology, publisher } = this.#node
+    const route = { exchange: topology.controlReplyExchange, routingKey: anyWorkerQueue(topology).name }
+    return (await publisher.send({ ...message, ...route, mandatory: true })) === 'confirmed'
   }
 
-  #onReply({ body, headers }: Delivery): void {
+  async #isAnswered(): Promise<boolean> {
+    for (;;) {
+      const pagesBefore = this.#pages.size
+      if (await within(patienceMs, this.#waitEnded, this.#node.clock)) return true
+      if (this.#pages.size === pagesBefore) return false
+    }
+  }
+
+  #hello(given: TaskObject): OutgoingMessage {
+    const { worker, topology, logicalClock } = this.#node
+    const hello = encodeControlRequest(topology.controlExchange, {
+      method: 'hello',
+      arguments: { from_node: worker, ...given },
+      replyTo: { exchange: topology.controlReplyExchange, routingKey: this.#replyKey, ticket: randomUUID() },
+      clock: logicalClock.forward(),
+    })
+    return { ...hello, maxBytes: maxTaskBytes }
+  }
+
+  #onReply({ body }: Delivery): void {
     const { revoked, logicalClock, logger } = this.#node
     try {
       const replies = replySchema.parse(JSON.parse(Buffer.from(body).toString('utf8')))
-      for (const { revoked: theirs, clock } of Object.values(replies)) {
+      for (const { revoked: theirs, clock, page, pages } of Object.values(replies)) {
         for (const id of theirs) revoked.add(id)
         if (typeof clock === 'number') logicalClock.adjust(clock)
+        if (page === undefined || this.#pages.add(page).size === pages) this.#endWait()
       }
-      if (headers?.['ticket'] === this.#ticket) this.#onAnswer()
     } catch (error) {
       logger.warn({ reason: messageOf(error) }, 'the answer of another worker could not be read')
     }

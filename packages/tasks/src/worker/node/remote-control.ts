@@ -2,6 +2,7 @@ import { parkMalformed } from '@celeriac/broker'
 import { decodeControlMessage, encodeControlReply, type ControlMessage } from '@celeriac/contracts'
 import { isAppError, type Delivery, type JsonObject, type JsonValue } from '@celeriac/core'
 import { listenPrivately, type StopListening } from '../../control/private-queue.ts'
+import type { Greetings } from './greetings.ts'
 import { isMeantFor } from './node-pattern.ts'
 import type { WorkerNode } from './worker-node.ts'
 
@@ -13,23 +14,33 @@ type Commands = ReadonlyMap<string, ControlCommand>
 const messageTtlMs = 300_000
 
 /** Obeys Celery's remote control. Methods that the node does not know are left unanswered, as in Celery. */
-export function listenToControl(node: WorkerNode, commands: Commands): Promise<StopListening> {
+export function listenToControl(
+  node: WorkerNode,
+  commands: Commands,
+  greetings: Greetings,
+): Promise<StopListening> {
   const { broker, topology, worker } = node
   return listenPrivately(broker, {
     name: `${topology.prefix}${worker}.celery.pidbox`,
     bindings: [{ exchange: topology.controlExchange, routingKey: '' }],
     messageTtlMs,
-    onDelivery: (delivery) => void obey(delivery, commands, node),
+    onDelivery: (delivery) => void obey(delivery, commands, greetings, node),
   })
 }
 
-async function obey(delivery: Delivery, commands: Commands, node: WorkerNode): Promise<void> {
+async function obey(
+  delivery: Delivery,
+  commands: Commands,
+  greetings: Greetings,
+  node: WorkerNode,
+): Promise<void> {
   const { broker, topology, publisher, worker, logger, logicalClock } = node
   try {
     const message = decodeControlMessage(delivery)
     logicalClock.adjust(Number(delivery.headers?.['clock'] ?? 0))
     const expiresAt = Number(delivery.headers?.['expires'] ?? 0) * 1_000
     if (!isMeantFor(message, worker) || (expiresAt > 0 && expiresAt < node.clock.now())) return
+    if (greetings.overhear(message)) return
     const reply = await perform(message, commands, node)
     if (reply === null || message.replyTo === null) return
     const clock = logicalClock.forward()

@@ -1,4 +1,4 @@
-import { isUnknownVersion, type SlotCounts } from '@celeriac/contracts'
+import { assignmentTermsOf, isUnknownVersion, type SlotCounts } from '@celeriac/contracts'
 import type { AppError, AttemptOutcome, Delivery } from '@celeriac/core'
 import { every, type Logger } from '@celeriac/runtime'
 import type { Room } from '../delivery/paced-consumer.ts'
@@ -8,6 +8,7 @@ import { SlotConsumer } from '../delivery/slot-consumer.ts'
 import { FreezeWatch } from './freeze-watch.ts'
 import { createQueueMeters, type TaskWorkerMetrics } from './metrics.ts'
 import { outcomeMessage } from './outcome-message.ts'
+import type { PlacedAttempts } from './placed-attempts.ts'
 import {
   answerOf,
   failedForGood,
@@ -25,11 +26,14 @@ export interface OperatorWorkerOptions extends AttemptDeps {
   /** So many tasks are reserved beyond the running ones, while attempts are short. */
   readonly prefetchSurplus: number
   readonly metrics: TaskWorkerMetrics
+  readonly placed: PlacedAttempts | undefined
 }
 
 /** A task is reserved for so many hand-over times at most. Only attempts that cannot be handed over make it wait so long. */
 const reservedForHandOvers = 1.5
 const rememberedOutcomes = 256
+/** An attempt from the shared queue waits this long for its resources. By then its engine has heard the worker's offer. */
+const unassignedWaitMs = 500
 
 /**
  * Runs the operators of one executor queue.
@@ -47,6 +51,7 @@ export class OperatorWorker extends SlotConsumer<
 > {
   readonly held = new Reservations<RunningAttempt, AttemptOutcome>(rememberedOutcomes)
   readonly executor = this.options.executor.name
+  readonly queue = this.options.queue
   readonly #meters = createQueueMeters(this.options.metrics, this.executor)
   #freezes?: FreezeWatch
   /** The last attempt to end, or one that runs, was handed over. */
@@ -58,6 +63,36 @@ export class OperatorWorker extends SlotConsumer<
   get offered(): SlotCounts {
     const busy = this.executing.size
     return { busy, free: this.isTaking ? this.concurrency - busy : 0 }
+  }
+
+  get isOpen(): boolean {
+    return this.isTaking
+  }
+
+  get vacancies(): number {
+    return this.#freezes?.isFrozen() ? 0 : this.offered.free
+  }
+
+  /** What was assigned to a frozen process has gone elsewhere by now. What is here already must not be declined. */
+  assigned(delivery: Delivery): void {
+    const held = this.held.find(delivery.correlationId ?? '')
+    if (held !== undefined) held.attach(delivery)
+    else if (this.#freezes?.isFrozen()) delivery.requeue()
+    else this.onDelivery(delivery)
+  }
+
+  begin(running: RunningAttempt): void {
+    running.state = 'active'
+    this.executing.add(running)
+    this.track(this.execute(running))
+  }
+
+  decline(running: RunningAttempt): void {
+    if (assignmentTermsOf(running.deliveries[0]) !== null)
+      return this.giveBackWaiting((task) => task === running)
+    // The shared queue would only bring it here again.
+    this.held.release(running)
+    this.track(running.returnToEngine())
   }
 
   /** Brings the gauges up to date. That is done when somebody looks, and not with every attempt. */
@@ -98,7 +133,7 @@ export class OperatorWorker extends SlotConsumer<
     this.#hasLongAttempts = true
     // Tasks that were given back before the cancel would be sent here again.
     void this.adjusted().then(() => {
-      if (this.#leases >= this.concurrency) this.giveBackWaiting()
+      if (this.#leases >= this.concurrency) this.giveBackWaiting(({ state }) => state === 'reserved')
     })
   }
 
@@ -109,6 +144,7 @@ export class OperatorWorker extends SlotConsumer<
       this.#hasLongAttempts = false
       void this.adjusted()
     }
+    this.options.placed?.release(running)
     this.free(running)
   }
 
@@ -145,11 +181,12 @@ export class OperatorWorker extends SlotConsumer<
       return held.attach(delivery)
     }
     const outcome = this.held.ends.get(attempt.attemptId)
-    if (outcome === undefined) this.reserve(this.held.add(new RunningAttempt(delivery, call, this.options)))
+    if (outcome === undefined) this.#lineUp(delivery, call)
     else this.#answer(delivery, { kind: 'duplicate', outcome, answer }, logFields(attempt))
   }
 
   protected override pump(): void {
+    this.options.placed?.pump()
     if (this.held.reserved > 0 && this.isTaking && !this.#freezes?.isFrozen()) super.pump()
     if (this.#hasLongAttempts) void this.adjusted()
   }
@@ -179,6 +216,16 @@ export class OperatorWorker extends SlotConsumer<
     this.#meters.delivery('requeued')
     if (isLost) delivery.requeue()
     else this.track(returnUnspent(delivery, this.options.publisher))
+  }
+
+  #lineUp(delivery: Delivery, call: AttemptCall): void {
+    const running = this.held.add(new RunningAttempt(delivery, call, this.options))
+    const { placed } = this.options
+    if (placed === undefined || !call.isLeasable || call.answer === null) return this.reserve(running)
+    const terms = assignmentTermsOf(delivery)
+    if (terms !== null) placed.add(running, this, terms.wait_ms)
+    else if (placed.capacity && call.attempt.resources) placed.add(running, this, unassignedWaitMs)
+    else this.reserve(running)
   }
 
   get #leases(): number {

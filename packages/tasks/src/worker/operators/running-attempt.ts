@@ -5,6 +5,7 @@ import {
   type AttemptOutcome,
   type Delivery,
   type Executor,
+  type ResourceGrant,
   type Instant,
   type JsonObject,
   type OperatorAttempt,
@@ -45,13 +46,14 @@ const progressIntervalMs = 500
  * - Brokers take back a delivery that is unacked for too long (RabbitMQ: 30 minutes). Before that the attempt is handed over
  *   to the lease of this worker. If the worker dies before the confirm, the broker delivers again. If it dies after it,
  *   the engine knows of the lease and misses its renewal.
+ * - A placed attempt is handed over before it begins, because no broker would deliver its assignment again.
  * - STARTED is told only about attempts that outlast `startedDelayMs`. The result carries the moment of the start, so
  *   for a short attempt STARTED would be a message and a database write that nobody can see in time.
  */
 export class RunningAttempt extends ReceivedTask {
   readonly id = this.key
   readonly name = operatorTaskName
-  readonly attempt: OperatorAttempt
+  attempt: OperatorAttempt
   readonly answer: Answer | null
   readonly deliveredAt: Instant
   /** The engine was told of its start and counts on it, so heartbeats renew its lease. */
@@ -60,6 +62,7 @@ export class RunningAttempt extends ReceivedTask {
   isLeased = false
   readonly #deps: AttemptDeps
   readonly #isLeasable: boolean
+  #isPlaced = false
   #isHandedBack = false
   #isAborted = false
   #handingOver: Promise<void> | null = null
@@ -90,6 +93,18 @@ export class RunningAttempt extends ReceivedTask {
     }
   }
 
+  place(grant: ResourceGrant | null): void {
+    this.#isPlaced = true
+    if (grant !== null) this.attempt = { grant, ...this.attempt }
+  }
+
+  /** Leases the attempt and gives it back unstarted. The engine then places a new one, which costs no retry. */
+  async returnToEngine(): Promise<void> {
+    if (!(await this.#lease())) return this.acknowledge('requeue')
+    this.acknowledge('ack')
+    await this.#tellReturned()
+  }
+
   terminate(): void {
     this.#cancel('revoked')
   }
@@ -106,7 +121,7 @@ export class RunningAttempt extends ReceivedTask {
     const { clock, logs, publisher } = this.#deps
     const beganAt = clock.now()
     const cancelHandOver = this.#scheduleHandOver(beganAt, owner)
-    const outcome = await this.#execute()
+    const outcome = await (this.#isPlaced ? this.#executeLeased(owner) : this.#execute())
     this.#isExecuting = false
     this.#cancelStarted?.()
     this.#cancelProgress?.()
@@ -115,8 +130,7 @@ export class RunningAttempt extends ReceivedTask {
     await logs.close(this.attempt)
     // What the engine hears last must be the end, and who guards the attempt must be settled by then.
     if (this.#handingOver !== null) await this.#handingOver
-    // An attempt that ended by itself in the meantime is told although it was to be handed back.
-    if (this.#isHandedBack && outcome.status === 'revoked') await this.#tellReturned()
+    if (this.#goesBack(outcome)) await this.#tellReturned()
     else if (this.answer === null || (await this.#tell(this.answer, outcome))) {
       this.acknowledge('ack')
       return outcome
@@ -125,11 +139,46 @@ export class RunningAttempt extends ReceivedTask {
     return null
   }
 
+  /**
+   * A failure during a stop may be the work of the same signal, as when it ended a program that the operator had started.
+   * Only another run can tell, and that costs no retry. A success, a time limit and a fault of the input are told.
+   */
+  #goesBack(outcome: AttemptOutcome): boolean {
+    const isSuspect = this.isWorkerStopping && this.#cancelReason === null
+    if (outcome.status === 'revoked') return this.#isHandedBack || isSuspect
+    return (
+      isSuspect &&
+      outcome.status === 'failed' &&
+      outcome.retryable &&
+      outcome.failure.code !== 'TASK_TIMED_OUT'
+    )
+  }
+
   #cancel(reason: string): void {
     this.#cancelReason = reason
     const { executor } = this.#deps
     if (this.#isHandedBack && executor.handBack !== undefined) executor.handBack(this.id, reason)
     else executor.cancel(this.id, reason)
+  }
+
+  async #executeLeased(owner: AttemptOwner): Promise<AttemptOutcome> {
+    // mutation point: assignment-not-leased
+    if (!(await this.#lease())) this.handBack(this.#isAborted)
+    else {
+      // A heartbeat that listed it earlier would make the engine believe that a delivery guards it.
+      this.isInFlight = true
+      owner.onLeased()
+      this.acknowledge('ack')
+    }
+    return this.#execute()
+  }
+
+  /** Resolves with whether the broker has the news that the lease guards the attempt. */
+  async #lease(): Promise<boolean> {
+    if (this.answer === null) return false
+    const message = encodeStarted(this.answer.taskId, this.answer.replyTo, this, true)
+    this.isLeased = (await this.#deps.publisher.deliver(message, logFields(this.attempt))) === 'confirmed'
+    return this.isLeased
   }
 
   async #execute(): Promise<AttemptOutcome> {
@@ -186,24 +235,22 @@ export class RunningAttempt extends ReceivedTask {
   #scheduleHandOver(now: Instant, owner: AttemptOwner): (() => void) | null {
     const { handOverAfterMs, clock } = this.#deps
     const { answer, deliveredAt } = this
-    if (!this.#isLeasable || answer === null) return null
+    if (!this.#isLeasable || this.#isPlaced || answer === null) return null
     // A clock that jumped meanwhile must not put it off.
     const ageMs = Math.max(0, now - deliveredAt)
     return clock.after(Math.max(0, handOverAfterMs - ageMs), () => {
-      this.#handingOver = this.#handOver(answer, owner)
+      this.#handingOver = this.#handOver(owner)
     })
   }
 
-  async #handOver({ taskId, replyTo }: Answer, owner: AttemptOwner): Promise<void> {
-    const { publisher, logger } = this.#deps
+  async #handOver(owner: AttemptOwner): Promise<void> {
+    const { logger } = this.#deps
     this.isInFlight = true
     this.#cancelStarted?.()
-    const message = encodeStarted(taskId, replyTo, this, true)
     // mutation point: hand-over-acks-first (this.deliveries)
-    const report = await publisher.deliver(message, logFields(this.attempt))
+    const isLeased = await this.#lease()
     // When no engine has heard of the lease, the delivery stays the guard.
-    if (report !== 'confirmed') return
-    this.isLeased = true
+    if (!isLeased) return
     owner.onLeased()
     this.acknowledge('ack')
     logger.info(logFields(this.attempt), 'a long attempt is handed over from its delivery to a lease')

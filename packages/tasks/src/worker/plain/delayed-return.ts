@@ -2,6 +2,7 @@ import {
   delayedDeliveryBinding,
   delayedDeliveryTopology,
   delayedRoute,
+  isDelayLevel,
   undelayedRoutingKey,
 } from '@celeriac/broker'
 import { returnsHeader } from '@celeriac/celery'
@@ -57,7 +58,7 @@ export class DelayedReturn {
    * has bound it yet. Rejects with BROKER_UNAVAILABLE.
    */
   async prepared(message: OutgoingMessage): Promise<OutgoingMessage> {
-    if (message.exchange !== delayedRoute(1_000, '', this.#node.topology.prefix)?.exchange) return message
+    if (!isDelayLevel(message.exchange, this.#node.topology.prefix)) return message
     const queue = undelayedRoutingKey(message.routingKey)
     try {
       if (this.#isAvailable && !this.#bound.has(queue)) await this.prepareQueue(queue)

@@ -63,6 +63,7 @@ export function settle(end: TaskEnd, task: PlainTask, planner: Planner, limitS: 
       if (end.requeue) return failed(end.failure, task, planner)
       return { ...failed(end.failure, task, planner), outcome: 'rejected', acknowledgement: 'reject' }
     case 'lost': {
+      if (task.isWorkerStopping && !task.isAcknowledged) return returned
       const error = new WorkerLostError([`Worker exited prematurely: ${end.detail}`])
       return mayReturn(task) ? returned : failed(failureOf(error), task, planner)
     }

@@ -118,8 +118,7 @@ if (parentPort === null) {
   process.once('disconnect', () => process.exit(0))
   endWithParent()
   // The worker decides when its children end: a signal to the whole group is meant for it.
-  process.on('SIGINT', () => undefined)
-  process.on('SIGTERM', () => undefined)
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT']) process.on(signal, () => undefined)
 } else {
   parentPort.on('message', (text) => onFrame(decodeFrame(String(text))))
 }

@@ -13,6 +13,8 @@ export interface ChildPoolOptions {
   readonly maxTasksPerChild?: number | null
   /** A process is replaced after the task that left it with more memory. @default no limit */
   readonly maxMemoryBytes?: number | null
+  /** A task whose process was killed from outside waits so long for the worker to be stopped too. @default 0 */
+  readonly stopNoticeMs?: number
   readonly logger: Logger
 }
 
@@ -160,17 +162,28 @@ export class ChildPool extends ProcessPool<Slot> implements TaskPool {
   }
 
   #onEnd(slot: Slot, { outcome, rssBytes }: Extract<FromChild, { kind: 'end' }>): void {
+    const task = slot.assignment?.job.request.task
     endJob(slot, outcome)
     const { maxTasksPerChild, maxMemoryBytes } = this.#options
     const isUsedUp = ++slot.tasks >= (maxTasksPerChild ?? Infinity)
     const isTooLarge = this.isolation === 'process' && rssBytes > (maxMemoryBytes ?? Infinity)
+    if (isTooLarge)
+      this.#options.logger.warn(
+        { task, held_bytes: rssBytes },
+        'a child of the pool holds too much memory and is replaced',
+      )
     if (isUsedUp || isTooLarge) this.remove(slot)
     else this.onIdle(slot)
   }
 
   #onExit(slot: Slot, detail: string): void {
     slot.state = 'dead'
-    endJob(slot, { kind: 'lost', detail })
+    const lose = (): void => endJob(slot, { kind: 'lost', detail })
+    const { stopNoticeMs = 0 } = this.#options
+    // A stop of the whole machine may reach the worker last. Once it is stopping, it hands lost tasks back.
+    if (stopNoticeMs > 0 && slot.assignment?.killed === null && detail === 'signal SIGKILL')
+      systemClock.after(stopNoticeMs, lose)
+    else lose()
     if (!slot.isReady && !this.isStopped)
       this.#onStartFailed('a child of the pool ended at its start', { detail })
     this.onGone(slot)

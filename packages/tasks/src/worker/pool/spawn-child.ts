@@ -2,6 +2,7 @@ import { fork } from 'node:child_process'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Worker } from 'node:worker_threads'
+import { isKeptAsJson } from '@celeriac/runtime'
 
 /** One child that runs handlers: a process or a thread. */
 export interface Child {
@@ -28,14 +29,18 @@ export interface SpawnOptions {
   readonly env?: Readonly<Record<string, string | undefined>>
 }
 
+const wayTo = (stream: NodeJS.WriteStream): 'pipe' | 'inherit' => (isKeptAsJson(stream) ? 'pipe' : 'inherit')
+
 export const spawnProcess =
   ({ execArgv = process.execArgv, env }: SpawnOptions = {}): SpawnChild =>
   (listener) => {
     const child = fork(fileURLToPath(entry), {
       execArgv: [...execArgv],
-      stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
+      stdio: ['ignore', wayTo(process.stdout), wayTo(process.stderr), 'ipc'],
       ...(env === undefined ? {} : { env }),
     })
+    for (const name of ['stdout', 'stderr'] as const)
+      child[name]?.setEncoding('utf8').on('data', (text: string) => process[name].write(text))
     const exited = once((detail) => listener.onExit(detail))
     child.on('message', (frame) => listener.onFrame(frame as string))
     child.once('error', (error) => exited(error.message))

@@ -106,6 +106,14 @@ test('a child that dies loses its job and no other', async () => {
   expect(pool.children).toHaveLength(2)
 })
 
+test('a child sits out the signals that stop its worker', async () => {
+  const { pool, run } = await aPool()
+  const job = run('polite')
+  for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGQUIT']) process.kill(pool.children[0]!, signal)
+  job.abort('soft_time_limit')
+  expect(await job.end).toMatchObject({ kind: 'returned' })
+})
+
 test('a job that waits for a child is not started, and can be killed', async () => {
   const { run, started } = await aPool()
   const first = run('polite')

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import type { TaskPool } from '../../../src/worker/pool/task-pool.ts'
 import { gate, plainSetup } from './plain-setup.ts'
 
 async function setup() {
@@ -121,4 +122,24 @@ test('a worker that cannot start closes what it has opened', async () => {
   await expect(startWorker({ app: { backend: broken } })).rejects.toBe(fault)
   expect(stops).toBe(1)
   expect((await depth())?.consumers).toBe(0)
+})
+
+test('a task whose process dies during a stop goes back to its queue', async () => {
+  const { call, stateOf, startWorker, depth, release } = await setup()
+  const end = release.opened.then(() => ({ kind: 'lost', detail: 'signal SIGKILL' }) as const)
+  const dying: TaskPool = {
+    isolation: 'process',
+    children: [],
+    resize: () => Promise.resolve(),
+    stop: () => Promise.resolve(),
+    run: () => ({ pid: 2, end, abort: () => {}, kill: () => {} }),
+  }
+  const worker = await startWorker({ isolation: 'process', pools: [dying] })
+  const id = await call('slow')
+  await expect.poll(() => worker.counts().active).toBe(1)
+  const stopped = worker.stop()
+  release.open()
+  await stopped
+  expect(await depth()).toMatchObject({ messages: 1 })
+  expect(await stateOf(id)).toBe('PENDING')
 })

@@ -1,0 +1,99 @@
+import { backfillSchema, reprocessKinds, runSchema, type BackfillView } from '@celeriac/contracts/http'
+import { Option } from 'commander'
+import { CliFault } from '../cli-fault.ts'
+import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
+import type { ApiClient } from '../client/api-client.ts'
+import { connect } from '../client/connect.ts'
+import { backfillSummary, backfillTable } from '../output/backfill-lines.ts'
+import { paramOption, type ParamFlags } from './param-option.ts'
+import { wholeNumber } from './runs.ts'
+import { whenOf, type AddFlags } from './schedule-body.ts'
+
+interface BackfillFlags
+  extends RemoteFlags, ParamFlags, Pick<AddFlags, 'cron' | 'every' | 'timezone' | 'dagVersion'> {
+  readonly from: string
+  readonly to: string
+  readonly schedule?: string
+  readonly reprocess?: string
+  readonly limit?: number
+  readonly maxActive?: number
+  readonly plan?: boolean
+  readonly cancel?: boolean
+}
+
+/** A thousand runs of a large DAG take longer to store than an ordinary request may. */
+const timeoutMs = 600_000
+
+export const backfillCommands: AddCommands = (program, { io }) => {
+  withServer(program.command('backfill'))
+    .description('run a DAG for past due times that have no run; safe to repeat')
+    .argument('<dag>', 'name or id of a registered DAG')
+    .requiredOption(
+      '--from <time>',
+      "first day, in the schedule's time zone, or a time such as 2026-01-31T02:00:00Z",
+    )
+    .requiredOption('--to <time>', 'last day or time; it is included')
+    .option('--plan', 'only show what would run, and how far earlier runs are')
+    .option('--max-active <count>', 'most runs that are active at a time (default: 4)', wholeNumber)
+    .option('-n, --limit <count>', 'most runs to make, oldest first (default: 1000)', wholeNumber)
+    .addOption(
+      new Option('--reprocess <which>', 'due times with an ended run that get another').choices(
+        reprocessKinds,
+      ),
+    )
+    .addOption(paramOption())
+    .option('--schedule <name>', 'whose due times and values to take, if the DAG has several')
+    .option('--cron <expression>', 'due times in place of those of a schedule')
+    .option('--timezone <name>', 'time zone of --cron (default: UTC)')
+    .option('--every <duration>', 'an interval in place of a schedule, such as 1d')
+    .option('--dag-version <number>', "version to run (default: the schedule's, or the newest)", wholeNumber)
+    .addOption(
+      new Option('--cancel', 'cancel the open backfill runs of the range').conflicts([
+        'plan',
+        'reprocess',
+        'limit',
+      ]),
+    )
+    .action(async (dag: string, flags: BackfillFlags) => {
+      const body = bodyOf(flags)
+      const client = await connect(flags)
+      const ask = (): Promise<BackfillView> =>
+        client.post(`/api/v1/dags/${encodeURIComponent(dag)}/backfill`, backfillSchema, { body, timeoutMs })
+      const cancelled = flags.cancel === true ? await cancelOpen(await ask(), client) : null
+      const view = await ask()
+      printResult(io, flags, view, () =>
+        cancelled === null
+          ? [backfillTable(view, io), ...backfillSummary(view)].join('\n').trimStart()
+          : `runs cancelled: ${cancelled}; --reprocess failed takes them up again`,
+      )
+    })
+}
+
+const bodyOf = (flags: BackfillFlags): object => ({
+  from: flags.from,
+  to: flags.to,
+  schedule: flags.schedule,
+  when: (flags.cron ?? flags.every ?? flags.timezone) === undefined ? undefined : whenOf(flags),
+  version: flags.dagVersion,
+  parameters: flags.param,
+  reprocess: flags.reprocess,
+  limit: flags.limit,
+  max_active: flags.maxActive,
+  dry_run: flags.plan === true || flags.cancel === true,
+})
+
+/** The latest go first: to cancel an active run would make room for one that waits. */
+async function cancelOpen({ items }: BackfillView, client: ApiClient): Promise<number> {
+  let count = 0
+  for (const { run_id: id, state, is_backfill: isBackfill } of items.toReversed()) {
+    if (id === null || !isBackfill || (state !== 'queued' && state !== 'running')) continue
+    try {
+      await client.post(`/api/v1/runs/${id}/cancel`, runSchema)
+      count += 1
+    } catch (fault) {
+      // It has ended by itself meanwhile.
+      if (!(fault instanceof CliFault) || fault.code?.startsWith('CONFLICT_') !== true) throw fault
+    }
+  }
+  return count
+}

@@ -1,0 +1,72 @@
+import {
+  notificationPageSchema,
+  notificationSchema,
+  notificationTargetListSchema,
+  notificationTestSchema,
+} from '@celeriac/contracts/http'
+import { notificationStates } from '@celeriac/core'
+import { Option } from 'commander'
+import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
+import { connect } from '../client/connect.ts'
+import { runIdOf } from '../client/run-reference.ts'
+import { notificationLines, targetTable } from '../output/notification-tables.ts'
+import { withPage, type PageFlags } from './page-options.ts'
+
+interface ListFlags extends PageFlags {
+  readonly state?: string
+  readonly run?: string
+}
+
+const path = '/api/v1/notifications'
+const targetsPath = '/api/v1/notification-targets'
+
+export const notificationCommands: AddCommands = (program, cli) => {
+  const { io } = cli
+  const notifications = program
+    .command('notifications')
+    .description('webhooks, e-mails and tasks that tell of runs')
+
+  withPage(withServer(notifications.command('list')))
+    .description('list notifications and what became of them, newest first')
+    .addOption(new Option('--state <state>', 'only those in this state').choices(notificationStates))
+    .option('--run <run>', 'only those of this run: its id, its first digits, or latest')
+    .action(async (flags: ListFlags) => {
+      const client = await connect(flags)
+      const { limit, cursor, state, run } = flags
+      const query = { limit, cursor, state, run_id: run && (await runIdOf(client, run)) }
+      const page = await client.get(path, notificationPageSchema, { query })
+      printResult(io, flags, page, () => notificationLines(page.items, io))
+    })
+
+  withServer(notifications.command('targets'))
+    .description('list the targets that documents may name')
+    .action(async (flags: RemoteFlags) => {
+      const list = await (await connect(flags)).get(targetsPath, notificationTargetListSchema)
+      const none = 'no targets; an administrator sets them up in CELERIAC_NOTIFY_TARGETS'
+      printResult(io, flags, list, () => targetTable(list.items, io) || none)
+    })
+
+  withServer(notifications.command('test'))
+    .description('send a test message to a target; for admins')
+    .argument('<target>', 'name of the target')
+    .action(async (name: string, flags: RemoteFlags) => {
+      const client = await connect(flags)
+      const tried = await client.post(
+        `${targetsPath}/${encodeURIComponent(name)}/test`,
+        notificationTestSchema,
+      )
+      printResult(io, flags, tried, () =>
+        tried.is_delivered ? `delivered to ${name}` : `not delivered: ${tried.error}`,
+      )
+      if (!tried.is_delivered) cli.end('runFailed')
+    })
+
+  withServer(notifications.command('resend'))
+    .description('try a notification again at once; for admins')
+    .argument('<id>', 'id of the notification')
+    .action(async (id: string, flags: RemoteFlags) => {
+      const client = await connect(flags)
+      const due = await client.post(`${path}/${encodeURIComponent(id)}/resend`, notificationSchema)
+      printResult(io, flags, due, () => `it is on its way to ${due.target}; see celeriac notifications list`)
+    })
+}

@@ -1,0 +1,207 @@
+import { userSchema, logPageSchema, problemSchema, runSchema } from '@celeriac/contracts/http'
+import { z } from 'zod'
+import { exitCodes, type ExitReason } from './exit-codes.ts'
+
+export const logLineSchema = z.object({
+  attempt: z.int().describe('Number of the attempt that wrote the line.'),
+  ...logPageSchema.shape.lines.element.shape,
+})
+
+export const generatedSchema = z.object({
+  file: z.string(),
+  kind: z.literal('credit-default'),
+  rows: z.int(),
+  seed: z.int(),
+})
+
+export const downloadedModelSchema = z.object({
+  file: z.string(),
+  bytes: z.int(),
+  name: z.string(),
+  version: z.int(),
+})
+
+export const templateSchema = z.object({
+  document: z.string(),
+  data: z.string(),
+  dataset_id: z.int().describe('The id under which the document expects the data.'),
+})
+
+export const downloadedSchema = z.object({ file: z.string(), bytes: z.int() })
+
+export const outputListSchema = z.object({
+  items: z.array(
+    z.object({
+      operator: z.string(),
+      port: z.int(),
+      type: z.string(),
+      rows: z.number().nullable(),
+      uri: z.string(),
+    }),
+  ),
+})
+
+export const contextSchema = z.object({
+  name: z.string(),
+  server: z.string(),
+  data_dir: z.string().nullable().describe('Data directory with the admin token of the server, if any.'),
+  is_current: z.boolean().describe('Commands go there unless they name another server.'),
+})
+export const contextListSchema = z.object({ items: z.array(contextSchema) })
+
+export const partitionsSchema = z.object({
+  count: z.int().describe('New runs are spread over this many partitions.'),
+  schedulers: z.int().describe('How many live schedulers were heard.'),
+  items: z.array(z.object({ partition: z.int(), owner: z.string().nullable(), open_runs: z.int() })),
+})
+
+export const migratedSchema = z.object({
+  applied: z.array(z.string()).describe('Names of the migrations that were applied now.'),
+})
+
+export const migrationStatusSchema = z.object({
+  state: z.enum(['current', 'older', 'newer']).describe('older: migrations are pending.'),
+  applied: z.array(z.string()),
+  pending: z.array(z.object({ name: z.string(), kind: z.enum(['compatible', 'breaking']) })),
+  unknown: z.array(z.string()).describe('In the database, but not known to this version.'),
+  breaking: z
+    .array(z.string())
+    .describe('Those of `unknown` because of which this version refuses the database.'),
+})
+
+/** The first and only line of a service on standard output; its log goes to standard error. */
+export const readySchema = z.object({
+  service: z.enum(['standalone', 'scheduler', 'worker']),
+  version: z.string(),
+  url: z
+    .string()
+    .nullable()
+    .describe('Address of the API; of a worker: of its /metrics, null when they are not served.'),
+  name: z.string().nullable().describe('Node name of a worker, else null.'),
+  token_file: z.string().nullable().describe('File with the admin token, when the service keeps it in one.'),
+})
+
+export const demoSchema = z.object({
+  run: runSchema,
+  predictions: z.array(
+    z.object({
+      model: z.string(),
+      version: z.int(),
+      prediction: z.unknown(),
+      probability: z.number().nullable(),
+      truth: z.unknown(),
+      took_ms: z.number(),
+    }),
+  ),
+})
+
+export const consoleLinkSchema = z.object({
+  url: z.string().describe('Opens the console once, signed in.'),
+  expires_at: z.iso.datetime(),
+})
+
+const findingSchema = z.object({
+  step: z.string().describe('What was tried, such as `reach`, `packages` or `store`.'),
+  verdict: z.enum(['ok', 'warning', 'failed']),
+  message: z.string(),
+  advice: z.string().nullable().describe('What to do about it.'),
+})
+
+export const computeCheckSchema = z.object({
+  platforms: z.array(
+    z.object({ name: z.string(), kind: z.string(), ok: z.boolean(), findings: z.array(findingSchema) }),
+  ),
+})
+
+export const setupSchema = z.object({
+  python: z.string().describe('The interpreter.'),
+  source: z
+    .enum(['venv', 'system'])
+    .describe('`system`: an interpreter that had the packages already, because none could be fetched.'),
+  versions: z.record(z.string(), z.string()).describe('Of Python and of its packages.'),
+})
+
+const anyJson = z.unknown().describe('As the worker gives it.')
+
+export const inspectionSchema = z.object({
+  replies: z.record(z.string(), anyJson).describe('Answers by worker, as Celery gives them.'),
+})
+
+export const controlSchema = z.object({
+  replies: z
+    .record(z.string(), z.object({ ok: anyJson, error: z.string().nullable() }))
+    .describe('By worker: what it did, or why it did not. Empty for commands that workers do not answer.'),
+})
+
+/** Of `celeryev`, with whatever else its sender put into it. */
+export const eventLineSchema = z.looseObject({
+  type: z.string().describe('task-received, worker-heartbeat …'),
+  hostname: z.string().nullish().describe('Node name of the worker.'),
+  timestamp: z.number().describe('Unix time in seconds.'),
+  clock: z.number().describe('Logical time: an event that knows of another has a higher one.'),
+})
+
+export const calledSchema = z.object({ task_id: z.string() })
+
+export const calledResultSchema = z.object({
+  task_id: z.string(),
+  status: z.enum(['SUCCESS', 'FAILURE', 'REVOKED']),
+  result: z.unknown().describe('What the task returned; null when it failed.'),
+  error: z.object({ type: z.string(), message: z.string(), traceback: z.string().nullable() }).nullable(),
+})
+
+export const purgedSchema = z.object({
+  queues: z.array(z.object({ queue: z.string(), messages: z.int().describe('Messages that were dropped.') })),
+})
+
+export const parkedListSchema = z.object({
+  messages: z.array(
+    z.object({
+      id: z.string().describe('For `parked replay --id`; equal copies have the same.'),
+      reason: z
+        .string()
+        .describe('Error code (errors.md), or `unknown_version`: newer code may understand it.'),
+      problem: z.string(),
+      queue: z.string().describe('Where it came from.'),
+      type: z.string().nullable().describe('Event, AMQP type, name of the task, or state of the attempt.'),
+      parked_at: z.iso.datetime().nullable().describe('null: an older version parked it.'),
+      run_id: z.string().nullable(),
+      attempt_id: z.string().nullable(),
+      body_bytes: z.int(),
+      replayable: z
+        .boolean()
+        .describe('false: it was cut down to be parked, or does not say where it came from.'),
+    }),
+  ),
+})
+
+export const replayedSchema = z.object({
+  messages: z.array(
+    z.object({
+      id: z.string(),
+      queue: z.string(),
+      outcome: z
+        .enum(['replayed', 'not_whole', 'no_queue', 'failed', 'not_found'])
+        .describe('All but `replayed` stay parked.'),
+    }),
+  ),
+})
+
+export const loggedInSchema = z.object({
+  username: z.string(),
+  role: userSchema.shape.role,
+  expires_at: z.string(),
+  file: z.string().describe('Where the token is kept. The token itself is not printed.'),
+})
+
+/** On standard error when a command fails; standard output is then empty, but for lines that were printed before. */
+export const faultSchema = z.object({
+  error: z.object({
+    reason: z.enum(Object.keys(exitCodes) as [ExitReason, ...ExitReason[]]),
+    code: z.string().nullable().describe('Error code of the platform (errors.md), where there is one.'),
+    message: z.string(),
+    hint: z.string().nullable(),
+    problems: z.array(problemSchema),
+    details: z.record(z.string(), z.unknown()),
+  }),
+})

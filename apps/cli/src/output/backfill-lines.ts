@@ -1,0 +1,33 @@
+import type { BackfillView } from '@celeriac/contracts/http'
+import type { Io } from '../io.ts'
+import { renderTable } from './table.ts'
+
+type Item = BackfillView['items'][number]
+
+export const backfillTable = ({ items }: BackfillView, io: Io): string =>
+  renderTable<Item>(
+    [
+      { title: 'due (UTC)', value: (item) => item.due_at.slice(0, 19).replace('T', ' ') },
+      { title: 'action', value: (item) => item.action },
+      { title: 'state', value: (item) => item.state ?? '' },
+      { title: 'run', value: (item) => item.run_id ?? '' },
+    ],
+    items,
+    io,
+  )
+
+/** What was done or would be, and what is left to do. */
+export function backfillSummary(view: BackfillView): string[] {
+  const { items, dry_run: isPlan } = view
+  if (items.length === 0) return ['no past due time lies in this range']
+  const having = (action: Item['action']): Item[] => items.filter((item) => item.action === action)
+  const [made, kept, left] = [having('run').length, having('keep'), having('leave').length]
+  const failed = kept.filter(({ state }) => state === 'failed' || state === 'cancelled').length
+  const how = made === 0 ? '' : ` (${view.max_active} at a time, in the pool ${view.pool})`
+  return [
+    `${view.dag_name} v${view.dag_version}: ${made} ${isPlan ? 'to run' : 'submitted'}${how}, ${kept.length} kept`,
+    ...(left > 0 ? [`${left} left by a limit; repeat the command to go on`] : []),
+    ...(failed > 0 ? [`${failed} did not succeed; --reprocess failed runs them again`] : []),
+    ...(isPlan && made > 0 ? ['nothing was submitted; leave out --plan to start'] : []),
+  ]
+}

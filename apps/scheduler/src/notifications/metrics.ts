@@ -1,0 +1,17 @@
+import type { MetricsOf, MetricTable } from '@celeriac/runtime'
+
+export const notificationMetricTable = {
+  attempts: {
+    type: 'counter',
+    name: 'notification_attempts_total',
+    help: 'Attempts of this scheduler to deliver a notification. retried: it will be tried again; failed: it was given up.',
+    labels: { outcome: ['delivered', 'retried', 'failed'] },
+  },
+  oldestPending: {
+    type: 'gauge',
+    name: 'notification_oldest_pending_seconds',
+    help: 'Age of the oldest notification that is neither delivered nor given up. The same on every scheduler: use max.',
+  },
+} as const satisfies MetricTable
+
+export type NotificationMetrics = MetricsOf<typeof notificationMetricTable>

@@ -1,0 +1,59 @@
+/** What a notification says. It holds no parameters, tracebacks or logs, because it leaves the installation. */
+import type { Instant, JsonObject, NotificationEvent, NotificationRecord, NotifiedRun } from '@celeriac/core'
+import { hidePasswords } from '@celeriac/runtime'
+import { isoOf, isoOrNull } from '../http/instant.ts'
+
+export interface Notice {
+  readonly id: string
+  /** People read these two. */
+  readonly subject: string
+  readonly text: string
+  /** Programs read this, in the form that Standard Webhooks recommends. */
+  readonly payload: { readonly type: string; readonly timestamp: string; readonly data: JsonObject }
+}
+
+const wording: Readonly<Record<NotificationEvent, { readonly type: string; readonly verb: string }>> = {
+  failure: { type: 'run.failed', verb: 'failed' },
+  success: { type: 'run.succeeded', verb: 'succeeded' },
+  deadline: { type: 'run.deadline_missed', verb: 'missed its deadline' },
+}
+
+export function noticeOf(
+  { id, runId, event, run, createdAt }: NotificationRecord,
+  publicUrl: string | null,
+): Notice {
+  const { type, verb } = wording[event]
+  const operators = run.operators.map((each) => ({
+    ...each,
+    message: each.message && hidePasswords(each.message),
+  }))
+  const data = {
+    run_id: runId,
+    dag: run.dag,
+    dag_version: run.dagVersion,
+    state: run.state,
+    submitted_by: run.submittedBy,
+    created_at: isoOf(run.createdAt),
+    finished_at: isoOrNull(run.finishedAt),
+    operators,
+    url: publicUrl === null ? null : `${publicUrl.replace(/\/$/, '')}/runs/${runId}`,
+  }
+  const paragraphs = [
+    `A run of ${run.dag} (version ${run.dagVersion}) ${verb}.`,
+    `Run:      ${runId}\nState:    ${run.state}\nAccepted: ${data.created_at}\nFinished: ${data.finished_at ?? 'not yet'}`,
+    ...operators.map(operatorText),
+    data.url ?? `For more: celeriac explain ${runId}`,
+  ]
+  const payload = { type, timestamp: isoOf(createdAt), data }
+  return { id, subject: `${run.dag} ${verb}`, text: paragraphs.join('\n\n'), payload }
+}
+
+const operatorText = ({ id, state, attempt, code, message }: NotifiedRun['operators'][number]): string =>
+  `Operator ${id}: ${state}, attempt ${attempt}${message === null ? '' : `\n${message} (${code})`}`
+
+export const testNotice = (id: string, target: string, now: Instant): Notice => ({
+  id,
+  subject: `test of the target ${target}`,
+  text: `An administrator has tried the target ${target}. Notifications arrive here.`,
+  payload: { type: 'target.test', timestamp: isoOf(now), data: { target } },
+})

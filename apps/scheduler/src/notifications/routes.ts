@@ -1,0 +1,94 @@
+import {
+  notificationPageSchema,
+  notificationParamsSchema,
+  notificationQuerySchema,
+  notificationSchema,
+  notificationTargetListSchema,
+  notificationTargetParamsSchema,
+  notificationTestSchema,
+  type NotificationView,
+} from '@celeriac/contracts'
+import { AppError, type NotificationRecord } from '@celeriac/core'
+import { isoOf, isoOrNull } from '../http/instant.ts'
+import { given, pageView } from '../http/page-view.ts'
+import { defineRoute, type Route } from '../http/route.ts'
+
+export const notificationRoutes: readonly Route[] = [
+  defineRoute({
+    method: 'get',
+    path: '/api/v1/notifications',
+    operationId: 'listNotifications',
+    tag: 'notifications',
+    summary: 'Lists notifications and what became of them, newest first.',
+    access: 'viewer',
+    query: notificationQuerySchema,
+    answers: { 200: { description: 'A page of notifications', schema: notificationPageSchema } },
+    errors: [],
+    async handle({ query: { run_id: runId, ...query } }, { store }) {
+      const page = await store.listNotifications(given({ runId, ...query }))
+      return { status: 200, body: pageView(page, notificationView) }
+    },
+  }),
+  defineRoute({
+    method: 'post',
+    path: '/api/v1/notifications/{id}/resend',
+    operationId: 'resendNotification',
+    tag: 'notifications',
+    summary: 'Makes a notification due at once, under the same id, whatever its state.',
+    access: 'admin',
+    audit: { action: 'notify.resend', target: ({ id }) => id },
+    params: notificationParamsSchema,
+    answers: { 202: { description: 'It is pending', schema: notificationSchema } },
+    errors: ['NOT_FOUND_NOTIFICATION'],
+    async handle({ params: { id } }, { store }) {
+      const found = await store.resendNotification(id)
+      if (found === null)
+        throw new AppError('NOT_FOUND_NOTIFICATION', 'there is no such notification', { details: { id } })
+      return { status: 202, body: notificationView(found) }
+    },
+  }),
+  defineRoute({
+    method: 'get',
+    path: '/api/v1/notification-targets',
+    operationId: 'listNotificationTargets',
+    tag: 'notifications',
+    summary: 'Lists the targets that documents may name, without their addresses and secrets.',
+    access: 'viewer',
+    answers: { 200: { description: 'All targets', schema: notificationTargetListSchema } },
+    errors: [],
+    handle: (_input, { notifier }) => ({ status: 200, body: { items: notifier.targets } }),
+  }),
+  defineRoute({
+    method: 'post',
+    path: '/api/v1/notification-targets/{name}/test',
+    operationId: 'testNotificationTarget',
+    tag: 'notifications',
+    summary: 'Sends a test message to a target, once, and waits up to 20 s for the outcome.',
+    access: 'admin',
+    audit: { action: 'notify.test', target: ({ name }) => name },
+    params: notificationTargetParamsSchema,
+    answers: { 200: { description: 'Whether it was delivered', schema: notificationTestSchema } },
+    errors: ['NOT_FOUND_NOTIFICATION'],
+    async handle({ params: { name } }, { notifier }) {
+      const refusal = await notifier.test(name)
+      return {
+        status: 200,
+        body: { target: name, is_delivered: refusal === null, error: refusal?.error ?? null },
+      }
+    },
+  }),
+]
+
+const notificationView = (record: NotificationRecord): NotificationView => ({
+  id: record.id,
+  run_id: record.runId,
+  dag: record.run.dag,
+  event: record.event,
+  target: record.target,
+  state: record.state,
+  attempts: record.attempts,
+  error: record.error,
+  created_at: isoOf(record.createdAt),
+  next_attempt_at: isoOrNull(record.nextAttemptAt),
+  finished_at: isoOrNull(record.finishedAt),
+})

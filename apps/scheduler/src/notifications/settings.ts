@@ -1,0 +1,47 @@
+import { deadlineRule, parseDeadlineMs } from '@celeriac/contracts'
+import type { NotificationEvent, NotificationRules } from '@celeriac/core'
+import { optionalSetting, urlSetting, type ConfigOf } from '@celeriac/runtime'
+import { z } from 'zod'
+import { targetsSetting } from './targets.ts'
+
+export const notificationSettings = {
+  notifyTargets: optionalSetting({
+    type: targetsSetting(),
+    env: 'CELERIAC_NOTIFY_TARGETS',
+    secret: true,
+    description:
+      'Where notifications may go, as JSON of the form {"name": {"kind", …}}. Kinds: webhook, email, task. Give all schedulers the same. Default: nowhere.',
+  }),
+  notifyDeadline: optionalSetting({
+    type: z.coerce.string().refine((text) => parseDeadlineMs(text) !== null, { error: deadlineRule }),
+    env: 'CELERIAC_NOTIFY_DEADLINE',
+    description:
+      'How long a run may take before it is reported as late, unless its document says; default: any time.',
+  }),
+  publicUrl: optionalSetting({
+    type: urlSetting(['https', 'http']),
+    env: 'CELERIAC_PUBLIC_URL',
+    description:
+      'The address at which people open the console, for links in notifications; default: no links.',
+  }),
+} as const
+
+export type NotificationSettings = Partial<ConfigOf<typeof notificationSettings>>
+
+/** Returns the rules for all DAGs, or null if the settings make none. */
+export function defaultRulesOf({
+  notifyTargets,
+  notifyDeadline,
+}: NotificationSettings): NotificationRules | null {
+  const listening = Object.entries(notifyTargets ?? {}).filter(([, { on }]) => on.length > 0)
+  const deadlineMs = parseDeadlineMs(notifyDeadline)
+  if (listening.length === 0 && deadlineMs === null) return null
+  const namesOn = (event: NotificationEvent): string[] =>
+    listening.flatMap(([name, { on }]) => (on.includes(event) ? [name] : [])).toSorted()
+  return {
+    failure: namesOn('failure'),
+    success: namesOn('success'),
+    deadline: namesOn('deadline'),
+    deadlineMs,
+  }
+}

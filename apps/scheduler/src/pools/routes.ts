@@ -1,0 +1,107 @@
+import {
+  importedPoolsSchema,
+  poolBodySchema,
+  poolImportBodySchema,
+  poolListSchema,
+  poolNameSchema,
+  poolSchema,
+  type PoolView,
+} from '@celeriac/contracts'
+import { poolDefaults, type JsonObject, type PoolChange } from '@celeriac/core'
+import { z } from 'zod'
+import type { ApiDeps } from '../api/api-deps.ts'
+import { jsonBody } from '../http/body-readers.ts'
+import { defineRoute, type Route } from '../http/route.ts'
+import { readFairSchedulerFile } from './fair-scheduler-file.ts'
+import { poolNotFound } from './require-pool.ts'
+import { changeOf, poolView, poolViews } from './views.ts'
+
+const path = '/api/v1/pools'
+const poolParams = z.object({ pool: poolNameSchema.describe('Name of the pool.') })
+
+export const poolRoutes: readonly Route[] = [
+  defineRoute({
+    method: 'get',
+    path,
+    operationId: 'listPools',
+    tag: 'runs',
+    summary: 'Lists the scheduling pools, with what runs and waits in each.',
+    access: 'viewer',
+    answers: { 200: { description: 'All pools', schema: poolListSchema } },
+    errors: ['STORE_UNAVAILABLE'],
+    async handle(_input, { store, pools }) {
+      const defined = await store.listPools()
+      const standings = pools?.standings() ?? null
+      const body = {
+        in_use: defined.length > 0 || standings !== null,
+        items: poolViews(defined, standings ?? []),
+      }
+      return { status: 200, body }
+    },
+  }),
+  defineRoute({
+    method: 'post',
+    path,
+    operationId: 'importPools',
+    tag: 'runs',
+    summary: "Defines the pools of Spark's `fairscheduler.xml`, all or none. Limits and other pools stay.",
+    access: 'admin',
+    audit: {
+      action: 'pool.import',
+      target: () => null,
+      details: (answer) => ({ pools: importedPoolsSchema.parse(answer).items.map(({ name }) => name) }),
+    },
+    body: jsonBody(poolImportBodySchema),
+    answers: { 200: { description: 'The pools of the file', schema: importedPoolsSchema } },
+    errors: ['STORE_UNAVAILABLE'],
+    async handle({ body }, deps) {
+      const { changes, warnings } = readFairSchedulerFile(body.xml)
+      return { status: 200, body: { items: await save(changes, deps), warnings } }
+    },
+  }),
+  defineRoute({
+    method: 'patch',
+    path: `${path}/{pool}`,
+    operationId: 'setPool',
+    tag: 'runs',
+    summary: 'Defines a pool or changes it. Settings that are left out stay as they are.',
+    access: 'admin',
+    audit: { action: 'pool.set', target: ({ pool }) => pool, details: settingsIn },
+    params: poolParams,
+    body: jsonBody(poolBodySchema),
+    answers: { 200: { description: 'The pool', schema: poolSchema } },
+    errors: ['STORE_UNAVAILABLE'],
+    async handle({ params, body }, deps) {
+      const [pool] = await save([changeOf(params.pool, body)], deps)
+      return { status: 200, body: pool }
+    },
+  }),
+  defineRoute({
+    method: 'delete',
+    path: `${path}/{pool}`,
+    operationId: 'removePool',
+    tag: 'runs',
+    summary: 'Removes the definition of a pool. Its runs go on with the default settings.',
+    access: 'admin',
+    audit: { action: 'pool.remove', target: ({ pool }) => pool },
+    params: poolParams,
+    answers: { 200: { description: 'The pool with its default settings', schema: poolSchema } },
+    errors: ['NOT_FOUND_POOL', 'STORE_UNAVAILABLE'],
+    async handle({ params: { pool } }, { store, pools }) {
+      if (!(await store.deletePool(pool))) throw poolNotFound(pool)
+      await pools?.refresh()
+      return { status: 200, body: poolView(poolDefaults(pool), false, pools?.standings() ?? []) }
+    },
+  }),
+]
+
+async function save(changes: readonly PoolChange[], { store, pools }: ApiDeps): Promise<PoolView[]> {
+  const saved = await store.savePools(changes)
+  await pools?.refresh()
+  return saved.map((pool) => poolView(pool, true, pools?.standings() ?? []))
+}
+
+function settingsIn(answer: unknown): JsonObject {
+  const { weight, min_share, mode, max_running } = poolSchema.parse(answer)
+  return { weight, min_share, mode, max_running }
+}

@@ -1,0 +1,46 @@
+import type { PoolBody, PoolView } from '@celeriac/contracts'
+import { builtInPoolNames, poolDefaults } from '@celeriac/core'
+import type { ExecutorStanding, Pool, PoolChange } from '@celeriac/core'
+
+export const poolView = (
+  pool: Pool,
+  isDefined: boolean,
+  standings: readonly ExecutorStanding[],
+): PoolView => ({
+  name: pool.name,
+  weight: pool.weight,
+  min_share: pool.minShare,
+  mode: pool.mode,
+  max_running: pool.maxRunning,
+  is_defined: isDefined,
+  executors: standings.flatMap(({ executor, slots, pools }) =>
+    pools
+      .filter((standing) => standing.pool.name === pool.name)
+      .map(({ running, waiting, share }) => ({
+        executor,
+        running,
+        waiting,
+        share: shownShare(share),
+        slots,
+      })),
+  ),
+})
+
+export const shownShare = (share: number): number => Number(share.toFixed(2))
+
+/** Lists by name the pools that are defined, built in, or have work. */
+export function poolViews(defined: readonly Pool[], standings: readonly ExecutorStanding[]): PoolView[] {
+  const byName = new Map(defined.map((pool) => [pool.name, pool]))
+  const busy = standings.flatMap(({ pools }) => pools.map(({ pool }) => pool.name))
+  return [...new Set([...byName.keys(), ...builtInPoolNames, ...busy])]
+    .toSorted()
+    .map((name) => poolView(byName.get(name) ?? poolDefaults(name), byName.has(name), standings))
+}
+
+export const changeOf = (name: string, body: PoolBody): PoolChange => ({
+  name,
+  ...(body.weight !== undefined && { weight: body.weight }),
+  ...(body.min_share !== undefined && { minShare: body.min_share }),
+  ...(body.mode !== undefined && { mode: body.mode }),
+  ...(body.max_running !== undefined && { maxRunning: body.max_running }),
+})

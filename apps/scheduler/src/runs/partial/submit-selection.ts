@@ -1,0 +1,71 @@
+import { rm } from 'node:fs/promises'
+import { isAppError, type DagPlan, type JsonObject, type RunSelection } from '@celeriac/core'
+import { pathOf } from '@celeriac/runtime'
+import { inputsOf, submitRun, type Submission, type SubmissionDeps } from '../submit-run.ts'
+import { planRun, type PlanDeps, type RunPlan } from './plan-run.ts'
+import { takeOutputs } from './take-outputs.ts'
+
+type Deps = SubmissionDeps & PlanDeps
+
+export interface SelectedRun {
+  readonly dag: { readonly dagId: string | null; readonly plan: DagPlan }
+  readonly parameters?: JsonObject | undefined
+}
+
+/** The run inherits the times of its source, and the values that are not given. */
+export const planSelection = (
+  runId: string,
+  { dag, parameters }: SelectedRun,
+  selection: RunSelection,
+  deps: Deps,
+): Promise<RunPlan> =>
+  planRun(
+    {
+      dagId: dag.dagId,
+      plan: dag.plan,
+      selection,
+      givenAfter(source) {
+        if (source?.head.context === undefined) return inputsOf(runId, { dag, parameters }, deps)
+        const { parameters: values, ...times } = source.head.context
+        const declared = new Set(dag.plan.parameters?.map(({ name }) => name))
+        const inherited = Object.entries(values).filter(
+          ([name, value]) => declared.has(name) && value !== null,
+        )
+        return inputsOf(
+          runId,
+          { dag, times, parameters: { ...Object.fromEntries(inherited), ...parameters } },
+          deps,
+        )
+      },
+    },
+    deps,
+  )
+
+/** As `submitRun`. The files are taken first, since the engine may start the run as soon as it exists. */
+export async function submitSelection(
+  submission: Submission,
+  selection: RunSelection,
+  deps: Deps,
+): ReturnType<typeof submitRun> {
+  const runId = deps.newId()
+  const { sourceId, given, settled } = await planSelection(runId, submission, selection, deps)
+  if (sourceId === null) return submitRun({ ...submission, runId, part: { selection, settled } }, deps)
+  const discard = (): Promise<void> =>
+    rm(pathOf(deps.artifacts.runPrefix(runId)), { recursive: true, force: true })
+  let mayExist = false
+  try {
+    const taken = await takeOutputs({ runId, sourceId, plan: submission.dag.plan, settled }, deps.artifacts)
+    mayExist = true
+    const part = { selection, settled: taken }
+    const submitted = await submitRun({ ...submission, runId, part, inputs: given }, deps)
+    mayExist = submitted.head.id === runId
+    return submitted
+  } catch (error) {
+    // After any other failure the database may have stored the run.
+    if (isAppError(error) && ['LIMIT_OPEN_RUNS', 'CONFLICT_IDEMPOTENCY_KEY'].includes(error.code))
+      mayExist = false
+    throw error
+  } finally {
+    if (!mayExist) await discard()
+  }
+}

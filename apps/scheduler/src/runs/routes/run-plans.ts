@@ -1,0 +1,71 @@
+import {
+  createRunBodySchema,
+  parametersQueryField,
+  runPlanSchema,
+  selectionQueryFields,
+  type SelectionRequest,
+} from '@celeriac/contracts'
+import type { DagPlan } from '@celeriac/core'
+import type { ApiDeps } from '../../api/api-deps.ts'
+import { documentBody } from '../../dags/document-body.ts'
+import { documentChecks } from '../../dags/document-work.ts'
+import { findDag } from '../../dags/routes/dags.ts'
+import { jsonBody } from '../../http/body-readers.ts'
+import { dagNameQuery, dagParams } from '../../http/path-params.ts'
+import { defineRoute, type Route, type RouteAnswer } from '../../http/route.ts'
+import { planSelection, type SelectedRun } from '../partial/submit-selection.ts'
+import { runPlanView, selectionOf } from '../partial/views.ts'
+
+export const selectionErrors = [
+  'NOT_FOUND_OPERATOR',
+  'NOT_FOUND_RUN',
+  'CONFLICT_OUTPUTS_UNAVAILABLE',
+] as const
+const errors = ['VALIDATION_DATASET_MISSING', 'VALIDATION_PARAMETERS_INVALID', ...selectionErrors] as const
+const answers = { 200: { description: 'What would run, and what would be taken', schema: runPlanSchema } }
+
+export const runPlanRoutes: readonly Route[] = [
+  defineRoute({
+    method: 'post',
+    path: '/api/v1/run-plans',
+    operationId: 'planRun',
+    tag: 'runs',
+    summary: 'Tells what a run of a DAG document would do; stores nothing.',
+    access: 'editor',
+    query: dagNameQuery
+      .pick({ name: true })
+      .extend({ parameters: parametersQueryField, ...selectionQueryFields }),
+    body: documentBody,
+    answers,
+    errors: ['VALIDATION_DAG_INVALID', 'LIMIT_DOCUMENTS', ...errors],
+    async handle({ query, body }, deps) {
+      const { name, planJson } = await documentChecks(deps).do('check', body, query.name)
+      const known = await deps.store.findDagVersion({ idOrName: name })
+      const dag = { dagId: known?.dagId ?? null, plan: JSON.parse(planJson) as DagPlan }
+      return planned({ dag, parameters: query.parameters }, query, deps)
+    },
+  }),
+  defineRoute({
+    method: 'post',
+    path: '/api/v1/dags/{id}/run-plans',
+    operationId: 'planDagRun',
+    tag: 'runs',
+    summary: 'Tells what a run of a registered DAG would do; stores nothing.',
+    access: 'editor',
+    params: dagParams,
+    body: jsonBody(createRunBodySchema, { optional: true }),
+    answers,
+    errors: ['NOT_FOUND_DAG', ...errors],
+    async handle({ params, body }, deps) {
+      const { version, parameters } = body
+      const dag = await findDag({ idOrName: params.id, ...(version !== undefined && { version }) }, deps)
+      return planned({ dag, parameters }, body, deps)
+    },
+  }),
+]
+
+async function planned(run: SelectedRun, request: SelectionRequest, deps: ApiDeps): Promise<RouteAnswer> {
+  const selection = selectionOf(request) ?? {}
+  const plan = await planSelection(deps.newId(), run, selection, deps)
+  return { status: 200, body: runPlanView(run.dag.plan, selection, plan) }
+}

@@ -1,0 +1,127 @@
+/**
+ * A backfill is nothing but its runs. Each is made by one insert and waits for its admission like any other, so no
+ * process has to stay with it, and a request that was cut off is finished by sending it again.
+ */
+import type { BackfillBody, BackfillView } from '@celeriac/contracts'
+import {
+  backfillPoolName,
+  isAppError,
+  type DagVersionRecord,
+  type Instant,
+  type ScheduleRecord,
+  type SubmissionGate,
+} from '@celeriac/core'
+import type { ApiDeps } from '../../api/api-deps.ts'
+import { findDag } from '../../dags/routes/dags.ts'
+import { contextOf, inputsOfPlan } from '../../runs/run-inputs.ts'
+import { submitRun } from '../../runs/submit-run.ts'
+import { valuesOf } from '../resolve-start.ts'
+import { firingId } from '../schedule-times.ts'
+import { chooseTimes } from './choose-times.ts'
+import { dueRange } from './due-range.ts'
+import { nextRunId, planBackfill, type BackfillStep } from './plan-backfill.ts'
+
+export interface BackfillRequest extends BackfillBody {
+  readonly idOrName: string
+  readonly submittedBy: string
+}
+
+export async function backfill(request: BackfillRequest, deps: ApiDeps): Promise<BackfillView> {
+  const { dag, steps } = await plan(request, deps)
+  const done = request.dry_run ? steps : await carryOut(steps, dag, request, deps)
+  return {
+    dag_name: dag.name,
+    dag_version: dag.version,
+    pool: backfillPoolName,
+    max_active: request.max_active,
+    dry_run: request.dry_run,
+    items: done.map(({ context, action, latest }) => ({
+      due_at: context.due_at,
+      interval_start: context.interval_start,
+      action,
+      run_id: latest?.id ?? null,
+      state: latest?.state ?? null,
+      is_backfill: latest?.isBackfill ?? false,
+    })),
+  }
+}
+
+async function plan(
+  request: BackfillRequest,
+  deps: ApiDeps,
+): Promise<{ dag: DagVersionRecord; steps: BackfillStep[] }> {
+  const { store } = deps
+  const { idOrName } = request
+  const newest = await findDag({ idOrName }, deps)
+  const { timetable, schedule } = await chooseTimes(newest, request, store)
+  const version = request.version ?? (schedule?.target.kind === 'dag' ? schedule.target.version : null)
+  const dag = version === null ? newest : await findDag({ idOrName, version }, deps)
+  const given = { ...(schedule && valuesOf(schedule, dag.plan)), ...request.parameters }
+  const range = await dueRange(timetable, request, latestDueTime(schedule, await store.readClock()))
+  const wanted = range.map((times) => contextOf(dag.plan, given, times))
+  const due = range.map(({ due_at: dueAt }) => ({
+    dueAt,
+    firingId: schedule && firingId(schedule.id, Date.parse(dueAt)),
+  }))
+  const steps = planBackfill(wanted, await store.listDueRuns({ dagId: dag.dagId, due }), request)
+  // A plan tells of a value that an algorithm refuses, or of a missing data set, as the real request would.
+  const first = steps.find(({ action }) => action === 'run')
+  if (first !== undefined)
+    await inputsOfPlan(dag.plan, deps)(nextRunId(dag.dagId, first), given, first.context)
+  return { dag, steps }
+}
+
+/** What the schedule is still going to fire is left to it. */
+const latestDueTime = (schedule: ScheduleRecord | null, now: Instant): Instant =>
+  schedule?.isEnabled === true && schedule.nextDueAt !== null ? Math.min(now, schedule.nextDueAt - 1) : now
+
+const half = (limit: number | null): number | null => (limit === null ? null : Math.ceil(limit / 2))
+
+/** A backfill fills the limits of open runs only by half, or the schedule itself would be refused while it lasts. */
+const halved = ({ maxOpenRuns, maxOpenRunsPerDag }: SubmissionGate): SubmissionGate => ({
+  maxOpenRuns: half(maxOpenRuns),
+  maxOpenRunsPerDag: half(maxOpenRunsPerDag),
+  isAdmitted: false,
+})
+
+/** At the limit of open runs the rest is left for a repeated request, and the answer tells how far this one got. */
+async function carryOut(
+  steps: readonly BackfillStep[],
+  dag: DagVersionRecord,
+  { max_active: backfillLimit, submittedBy }: BackfillRequest,
+  deps: ApiDeps,
+): Promise<BackfillStep[]> {
+  const shared = {
+    dag,
+    idempotencyKey: null,
+    isVersionExplicit: false,
+    submittedBy,
+    pool: backfillPoolName,
+    backfillLimit,
+  }
+  // One look of the admission at the end serves all of them.
+  const admission = { gate: () => halved(deps.admission.gate()), kick: () => undefined }
+  const submit = async (step: BackfillStep): Promise<BackfillStep> => {
+    const { context } = step
+    const { head, isNew } = await submitRun(
+      { runId: nextRunId(dag.dagId, step), parameters: context.parameters, times: context, ...shared },
+      { ...deps, admission },
+    )
+    return {
+      context,
+      action: isNew ? 'run' : 'keep',
+      latest: { id: head.id, state: head.state, isBackfill: true },
+    }
+  }
+  const done: BackfillStep[] = []
+  try {
+    for (const step of steps) done.push(step.action === 'run' ? await submit(step) : step)
+  } catch (error) {
+    const isFull = isAppError(error) && error.code === 'LIMIT_OPEN_RUNS'
+    if (!isFull || done.every(({ action }) => action !== 'run')) throw error
+    for (const step of steps.slice(done.length))
+      done.push(step.action === 'run' ? { ...step, action: 'leave' } : step)
+  }
+  deps.admission.kick()
+  return done
+}

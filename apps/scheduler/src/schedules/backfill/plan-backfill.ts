@@ -1,0 +1,36 @@
+import type { BackfillBody, BackfillView } from '@celeriac/contracts'
+import { isFinalRunState, type DueRun, type RunContext } from '@celeriac/core'
+import { derivedId } from '@celeriac/runtime'
+import { isSameValues } from '../../runs/run-inputs.ts'
+
+export interface BackfillStep {
+  readonly context: RunContext
+  readonly action: BackfillView['items'][number]['action']
+  /** The latest run of this due time with these values. */
+  readonly latest: Pick<DueRun, 'id' | 'state' | 'isBackfill'> | undefined
+}
+
+/** Decides for each due time whether it gets a run. `existing` is in the order in which the runs were made. */
+export function planBackfill(
+  wanted: readonly RunContext[],
+  existing: readonly DueRun[],
+  { reprocess, limit }: Pick<BackfillBody, 'reprocess' | 'limit'>,
+): BackfillStep[] {
+  const byDueTime = new Map(wanted.map((context): [string, DueRun[]] => [context.due_at, []]))
+  for (const run of existing) byDueTime.get(run.dueAt)?.push(run)
+  const isDone = ({ state }: DueRun): boolean =>
+    reprocess === 'none' || !isFinalRunState(state) || (reprocess === 'failed' && state === 'succeeded')
+  let left = limit
+  return wanted.map((context) => {
+    const latest = byDueTime
+      .get(context.due_at)
+      ?.findLast((run) => isSameValues(run.parameters, context.parameters))
+    if (latest !== undefined && isDone(latest)) return { context, action: 'keep', latest }
+    left -= 1
+    return { context, action: left < 0 ? 'leave' : 'run', latest }
+  })
+}
+
+/** Requests that see the same state give the next run the same id, so only one of them makes it. */
+export const nextRunId = (dagId: string, { context, latest }: BackfillStep): string =>
+  derivedId(JSON.stringify([context.due_at, context.parameters, latest?.id ?? null]), dagId)

@@ -1,0 +1,45 @@
+import { backfillBodySchema, backfillSchema } from '@celeriac/contracts'
+import type { JsonObject } from '@celeriac/core'
+import { nameOf } from '../../accounts/caller.ts'
+import { jsonBody } from '../../http/body-readers.ts'
+import { dagParams } from '../../http/path-params.ts'
+import { defineRoute, type Route } from '../../http/route.ts'
+import { backfill } from './backfill.ts'
+
+/** For the audit log: how many runs were made, and for which due times. */
+function madeBy(answer: unknown): JsonObject {
+  const { data } = backfillSchema.safeParse(answer)
+  const made = data?.dry_run === false ? data.items.filter(({ action }) => action === 'run') : []
+  return { runs: made.length, from: made[0]?.due_at ?? null, to: made.at(-1)?.due_at ?? null }
+}
+
+export const backfillRoutes: readonly Route[] = [
+  defineRoute({
+    method: 'post',
+    path: '/api/v1/dags/{id}/backfill',
+    operationId: 'backfillDag',
+    tag: 'runs',
+    summary: 'Runs a DAG for past due times that have no run, in the pool `backfill`.',
+    description: 'Safe to repeat. The due times are those of its schedule, or of `when`.',
+    access: 'editor',
+    audit: { action: 'dag.backfill', target: ({ id }) => id, details: madeBy },
+    params: dagParams,
+    body: jsonBody(backfillBodySchema, { maxBytes: 262_144 }),
+    answers: { 200: { description: 'What became of each due time, or would', schema: backfillSchema } },
+    errors: [
+      'NOT_FOUND_DAG',
+      'NOT_FOUND_SCHEDULE',
+      'VALIDATION_DATASET_MISSING',
+      'VALIDATION_PARAMETERS_INVALID',
+      'VALIDATION_SCHEDULE_INVALID',
+      'LIMIT_OPEN_RUNS',
+    ],
+    takesWork: true,
+    async handle({ params, body, caller }, deps) {
+      return {
+        status: 200,
+        body: await backfill({ idOrName: params.id, submittedBy: nameOf(caller), ...body }, deps),
+      }
+    },
+  }),
+]

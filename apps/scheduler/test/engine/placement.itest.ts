@@ -1,0 +1,140 @@
+import { workerQueue } from '@celeriac/broker'
+import { noResources, type AttemptOutcome, type Resources } from '@celeriac/core'
+import { silentLogger, systemClock } from '@celeriac/runtime'
+import { createTaskWorker, type TaskWorkerOptions } from '@celeriac/tasks'
+import { ScriptedExecutor, succeeded, type Script } from '@celeriac/testkit'
+import { expect, onTestFinished, test } from 'vitest'
+import { explainView } from '../../src/explain/engine-view.ts'
+import { explainTask } from '../../src/explain/explain-task.ts'
+import { gatherFacts } from '../../src/explain/gather-facts.ts'
+import { EngineHarness, planOf } from './engine-harness.ts'
+
+const patience = { timeout: 60_000, interval: 20 }
+const has = (gpus: string[], labels = {}) => ({
+  resources: { milliCpu: 4_000, memoryMib: 8_192, gpus, labels },
+})
+const asks = (demand: Partial<Resources>) => () => ({ resources: { ...noResources, ...demand } })
+const forEver = () => new Promise<AttemptOutcome>(() => {})
+const heldBy = (worker: string, bytes = 1e9): AttemptOutcome => {
+  const held = { worker, host: worker, zone: null, bytes }
+  return {
+    status: 'succeeded',
+    result: { outputs: { 0: { type: 'Table', uri: 'file:///t', held } }, metrics: {}, compat: [] },
+  }
+}
+
+async function setup(kind: 'memory' | 'rabbit' = 'memory') {
+  const harness = await EngineHarness.create({ broker: kind })
+  onTestFinished(() => harness.close())
+  const { store, topology, client } = harness
+  const { engine, workers } = await harness.startEngine('scheduler')
+  const start = async (
+    name: string,
+    site: Partial<TaskWorkerOptions['placement']>,
+    script: Script = succeeded,
+    concurrency = 4,
+  ) => {
+    const executor = new ScriptedExecutor(script)
+    const broker = await harness.connect()
+    const worker = createTaskWorker({
+      broker,
+      topology,
+      executors: new Map([[topology.executorQueue('local'), executor]]),
+      concurrency,
+      nodeName: name,
+      logger: silentLogger(),
+      placement: { host: name, zone: null, resources: null, ...site },
+    })
+    onTestFinished(() => worker.abort())
+    await worker.start()
+    await expect.poll(() => engine.offers.of(name), patience).toBeDefined()
+    return { attempts: executor.attempts, broker }
+  }
+  const why = async (runId: string, ordinal = 0) => {
+    const view = explainView({ engine, workers, maxActiveRuns: null })
+    const facts = await gatherFacts(runId, { store, broker: client, topology, clock: systemClock, view })
+    return explainTask(facts!, ordinal).summary
+  }
+  return { harness, start, why }
+}
+
+test('each GPU is given to one attempt at a time, and other operators pass those that wait for one', async () => {
+  const { harness, start, why } = await setup('rabbit')
+  const ends: (() => void)[] = []
+  const { attempts } = await start('gpu', has(['0', '3']), ({ grant }) =>
+    grant?.gpus.length ? new Promise((resolve) => ends.push(() => resolve(succeeded()))) : succeeded(),
+  )
+  const given = () => attempts.flatMap(({ grant }) => grant?.gpus ?? [])
+  const runId = await harness.submit(planOf({ a: [], b: [], c: [] }, asks({ gpu: 1 })))
+  await expect
+    .poll(() => why(runId, 2), patience)
+    .toMatch(/^it needs 1 GPU; every worker that has that is busy: gpu \(0 GPUs, \d slots? free\)$/)
+  await harness.waitFor(await harness.submit(planOf({ small: [] }, asks({ milliCpu: 500 }))), 'succeeded')
+  expect(given()).toEqual(['0', '3'])
+  ends[1]!()
+  await expect.poll(given, patience).toEqual(['0', '3', '3'])
+  for (const end of ends) end()
+  await harness.waitFor(runId, 'succeeded')
+})
+
+test('an operator that fits nowhere says what is missing, and runs when such a worker comes', async () => {
+  const { harness, start, why } = await setup()
+  await start('cpu', has([]))
+  await harness.startWorker()
+  const runId = await harness.submit(
+    planOf({ a: [] }, asks({ gpu: 1, memoryMib: 2_048, labels: { disk: 'ssd' } })),
+  )
+  await expect
+    .poll(() => why(runId), patience)
+    .toBe(
+      'it needs 2 GiB of memory, 1 GPU and the label disk=ssd and fits on no worker of the executor local: ' +
+        'the closest is cpu, which has 0 GPUs and no label disk=ssd',
+    )
+  await start('gpu', has(['0'], { disk: 'ssd' }))
+  expect((await harness.waitFor(runId, 'succeeded')).tasks).toMatchObject([{ worker: 'gpu', attempt: 1 }])
+})
+
+test('workers that declare nothing have no queue of their own, and run whatever an operator asks for', async () => {
+  const { harness } = await setup()
+  const { worker } = await harness.startWorker()
+  await harness.waitFor(await harness.submit(planOf({ a: [] }, asks({ gpu: 8 }))), 'succeeded')
+  expect(await harness.client.depths([workerQueue(harness.topology, worker.nodeName)])).toEqual([])
+})
+
+test('a worker does not run what it finds in the shared queue and has no resources for', async () => {
+  const { harness, start, why } = await setup()
+  const runId = await harness.submit(planOf({ a: [] }, asks({ gpu: 1 })))
+  await expect.poll(() => harness.states(runId), patience).toEqual({ a: 'queued' })
+  const { attempts } = await start('cpu', has([]))
+  await expect.poll(() => why(runId), patience).toContain('fits on no worker')
+  await start('gpu', has(['0']))
+  expect((await harness.waitFor(runId, 'succeeded')).tasks).toMatchObject([{ worker: 'gpu', retries: 0 }])
+  expect(attempts).toEqual([])
+})
+
+test('a chain stays on the worker that holds its data', async () => {
+  const { harness, start } = await setup()
+  for (const name of ['a', 'b', 'c']) await start(name, {}, () => heldBy(name), 1)
+  const runId = await harness.submit(planOf({ a: [], b: ['a'], c: ['b'], d: ['c'], e: ['d'] }))
+  const { tasks } = await harness.waitFor(runId, 'succeeded')
+  expect(new Set(tasks.map(({ worker }) => worker)).size).toBe(1)
+})
+
+test('a busy worker does not hold an operator whose data it has, and neither does a dead one', async () => {
+  const { harness, start, why } = await setup()
+  const holder = await start('holder', has(['0']), forEver, 1)
+  await harness.submit(planOf({ long: [] }, asks({ gpu: 1 })))
+  await expect.poll(() => holder.attempts.length, patience).toBe(1)
+  await start('other', {}, () => heldBy('holder'))
+  const plan = planOf({ a: [], b: ['a'] })
+  const runId = await harness.submit(plan)
+  await expect
+    .poll(() => why(runId, 1), patience)
+    .toBe(
+      'it waits for holder, since the host holder holds 954 MiB of its inputs; it waits at most 3 s at this level of locality (process)',
+    )
+  const elsewhere = { worker: 'other', attempt: 1 }
+  expect((await harness.waitFor(runId, 'succeeded')).tasks[1]).toMatchObject(elsewhere)
+  await holder.broker.stop()
+  expect((await harness.waitFor(await harness.submit(plan), 'succeeded')).tasks[1]).toMatchObject(elsewhere)
+})

@@ -1,0 +1,80 @@
+import { sumOf, type DagPlan, type PoolChoice } from '@celeriac/core'
+import { succeeded } from '@celeriac/testkit'
+import { expect, onTestFinished, test } from 'vitest'
+import { aPool } from '../../../../packages/core/test/pool-model.ts'
+import type { Engine } from '../../src/index.ts'
+import { EngineHarness, planOf } from '../engine/engine-harness.ts'
+
+const patience = { timeout: 60_000, interval: 20 }
+
+const wide = (length: number, choice: PoolChoice = {}): DagPlan => ({
+  ...planOf(Object.fromEntries(Array.from({ length }, (_, index) => [`o${index}`, []]))),
+  ...choice,
+})
+
+/** How many operators are in flight and how many are held, as the engine sees all schedulers. */
+function counts(engine: Engine): [running: number, waiting: number] {
+  const pools = engine.poolStandings()?.flatMap((standing) => standing.pools) ?? []
+  return [sumOf(pools, ({ running }) => running), sumOf(pools, ({ waiting }) => waiting)]
+}
+
+async function setup(broker: 'memory' | 'rabbit' = 'memory') {
+  const harness = await EngineHarness.create({ broker })
+  onTestFinished(() => harness.close())
+  const depth = async () =>
+    (await harness.client.depths([harness.topology.executorQueue('local')]))[0]?.messages
+  return { harness, depth }
+}
+
+test('everything is sent at once until a run names a pool, and what was sent before is counted then', async () => {
+  const { harness, depth } = await setup()
+  const { engine } = await harness.startEngine('one')
+  const plain = await harness.submit(wide(30))
+  await expect
+    .poll(async () => new Set(Object.values(await harness.states(plain))), patience)
+    .toEqual(new Set(['queued']))
+  expect([await depth(), engine.poolStandings()]).toEqual([30, null])
+  await harness.submit(wide(5, { pool: 'backfill' }))
+  await expect.poll(() => counts(engine), patience).toEqual([30, 5])
+})
+
+test('a head start overtakes all but the reserve, and a cancelled run is never sent', async () => {
+  const { harness, depth } = await setup()
+  harness.pools.set('default', aPool('default'))
+  const { engine } = await harness.startEngine('one')
+  const early = await harness.submit(wide(12))
+  await expect.poll(depth, patience).toBe(8)
+  const cancelled = await harness.submit(wide(5, { priority: 7_200 }))
+  const urgent = await harness.submit(wide(2, { priority: 3_600 }))
+  await expect.poll(() => counts(engine), patience).toEqual([8, 11])
+  await harness.tell({ event: 'run.cancel', run_id: cancelled })
+  await harness.waitFor(cancelled, 'cancelled')
+  const { executor } = await harness.startWorker(undefined, 1)
+  await harness.waitFor(early, 'succeeded')
+  const letters = { [early]: 'e', [urgent]: 'U', [cancelled]: '!' }
+  expect(executor.attempts.map(({ runId }) => letters[runId]).join('')).toBe('eeeeeeeeUUeeee')
+  await expect.poll(() => counts(engine), patience).toEqual([0, 0])
+})
+
+test('the next owner holds what its predecessor held, and counts what that one sent', async () => {
+  const { harness } = await setup('rabbit')
+  harness.pools.set('warehouse', aPool('warehouse', { maxRunning: 2 }))
+  const first = await harness.startEngine('one')
+  let open = (): void => {}
+  const opened = new Promise<void>((resolve) => (open = resolve))
+  onTestFinished(() => open())
+  const { executor } = await harness.startWorker(() => opened.then(succeeded))
+  const runId = await harness.submit(wide(6, { pool: 'warehouse' }))
+  const running = async () =>
+    Object.values(await harness.states(runId)).filter((state) => state === 'running')
+  await expect.poll(running, patience).toHaveLength(2)
+  await first.stop()
+  const { engine } = await harness.startEngine('two')
+  await expect.poll(() => counts(engine), patience).toEqual([2, 4])
+  harness.pools.set('warehouse', aPool('warehouse', { maxRunning: 3 }))
+  await expect.poll(running, patience).toHaveLength(3)
+  expect(counts(engine)).toEqual([3, 3])
+  open()
+  await harness.waitFor(runId, 'succeeded')
+  expect(executor.attempts).toHaveLength(6)
+})

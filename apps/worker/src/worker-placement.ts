@@ -1,0 +1,74 @@
+import { memoryMibOf, milliCpuOf } from '@celeriac/contracts'
+import { messageOf, type JsonObject } from '@celeriac/core'
+import type { TaskWorkerOptions } from '@celeriac/tasks'
+import { access, constants, mkdir, stat } from 'node:fs/promises'
+import { availableParallelism, hostname, totalmem } from 'node:os'
+import path from 'node:path'
+import { inheritedEnvironment } from './config.ts'
+import { configFault } from './config-fault.ts'
+import { gpusOf, placementSettings, type PlacementSettings } from './placement-settings.ts'
+
+type PlacementOptions = NonNullable<TaskWorkerOptions['placement']>
+
+export interface WorkerPlacement {
+  readonly options: PlacementOptions
+  /** What the Python processes are told with each attempt. */
+  readonly host: JsonObject
+}
+
+/** Returns null for a worker that declares nothing and keeps no copies. Rejects with CONFIG_INVALID. */
+export async function placementOf(
+  settings: Partial<PlacementSettings>,
+  worker: string,
+): Promise<WorkerPlacement | null> {
+  const { localDir = null, localDirSize = placementSettings.localDirSize.default, zone = null } = settings
+  const resources = resourcesOf(settings)
+  if (resources === null && localDir === null && zone === null) return null
+  const host = settings.localHost ?? hostname()
+  const copies = localDir && {
+    directory: await copiesDirectory(localDir),
+    most_bytes: (memoryMibOf(localDirSize) ?? 0) * 2 ** 20,
+    site: { worker, host, zone },
+  }
+  return { options: { host, zone, resources }, host: { copies, shares_gpus: Boolean(settings.gpus) } }
+}
+
+function resourcesOf({
+  cpus,
+  memory,
+  gpus,
+  labels,
+}: Partial<PlacementSettings>): PlacementOptions['resources'] {
+  if (!cpus && !memory && !gpus && !labels?.length) return null
+  const visible = inheritedEnvironment()['CUDA_VISIBLE_DEVICES']
+  const devices = gpusOf(
+    gpus ?? '0',
+    visible?.split(',').filter((id) => id !== '-1'),
+  )
+  if (devices.includes('')) {
+    const message = `${gpus} is more than CUDA_VISIBLE_DEVICES="${visible}" shows; lower it, or unset that variable`
+    throw configFault([{ setting: 'gpus', source: 'CELERIAC_GPUS', message }])
+  }
+  const machineBytes = Math.min(totalmem(), process.constrainedMemory() || Infinity)
+  const pairs = (labels ?? []).map((label) => label.split('='))
+  return {
+    milliCpu: milliCpuOf(cpus) ?? availableParallelism() * 1_000,
+    memoryMib: memoryMibOf(memory) ?? Math.floor(machineBytes / 2 ** 20),
+    gpus: devices,
+    labels: Object.fromEntries(pairs.map(([name = '', value = 'true']) => [name, value])),
+  }
+}
+
+/** The copies get a folder of their own, because whatever lies in it may be deleted to make room, or read as a table. */
+async function copiesDirectory(localDir: string): Promise<string> {
+  const directory = path.resolve(localDir, 'celeriac-copies')
+  try {
+    await mkdir(directory, { recursive: true, mode: 0o700 })
+    await access(directory, constants.W_OK)
+    if ((await stat(directory)).uid !== process.getuid?.()) throw new Error('it belongs to another user')
+    return directory
+  } catch (error) {
+    const message = `copies cannot be kept in ${directory} (${messageOf(error)}); name a directory of this user`
+    throw configFault([{ setting: 'localDir', source: 'CELERIAC_LOCAL_DIR', message }])
+  }
+}

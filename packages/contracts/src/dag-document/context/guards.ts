@@ -1,0 +1,150 @@
+import type { JsonValue, PlanOperator, TriggerRule } from '@celeriac/core'
+import { show } from '../../show-value.ts'
+import type { CheckedEdge, CheckedOperator } from '../checks/operator.ts'
+import { operatorIdFault } from '../operator-id.ts'
+import type { ProblemList } from '../problem-list.ts'
+import type { DagShape } from '../read-shape.ts'
+import { yaml11Value } from '../yaml11-values.ts'
+import type { ParameterScope } from './parameter-scope.ts'
+import { type Condition, type ConditionSite, readCondition } from './read-condition.ts'
+
+const maxConditionCharacters = 10_000
+/** These rules fire while upstream operators may still run, so which metrics exist by then would be a matter of luck. */
+const earlyRules: readonly TriggerRule[] = ['one_success', 'one_failed', 'always']
+
+export type Conditions = ReadonlyMap<CheckedOperator, Condition>
+
+const guardId = (id: string): string => `${id}.when`
+
+/** Reads the `when` of each operator that has one. */
+export function readConditions(
+  shape: DagShape,
+  operators: ReadonlyMap<string, CheckedOperator>,
+  scope: ParameterScope,
+  problems: ProblemList,
+): Conditions {
+  const conditions = new Map<CheckedOperator, Condition>()
+  let ids: ReadonlySet<string> | undefined
+  for (const operator of operators.values()) {
+    const details = shape.details.get(operator.id)?.node
+    const when = details?.kind === 'mapping' ? (details.entries.get('when')?.node.value ?? null) : null
+    if (when === null) continue
+    ids ??= new Set(operators.keys())
+    const condition = checkWhen(operator, when, {
+      operators,
+      ids,
+      scope,
+      problems,
+      path: [...operator.path, 'when'],
+    })
+    if (condition !== null) conditions.set(operator, condition)
+  }
+  return conditions
+}
+
+function checkWhen(
+  { id, triggerRule }: CheckedOperator,
+  when: JsonValue,
+  site: ConditionSite,
+): Condition | null {
+  const refuse = (message: string): null => {
+    site.problems.add({ code: 'invalid_value', message, path: site.path })
+    return null
+  }
+  const meant = yaml11Value(when, ['boolean'])
+  const text = typeof meant === 'boolean' || typeof meant === 'string' ? String(meant).trim() : ''
+  if (text === '' || text.length > maxConditionCharacters)
+    return refuse(
+      `when must be an expression of at most ${maxConditionCharacters} characters, such as evaluate.auc > 0.75; got ${show(when)}`,
+    )
+  if (/^(?:always|on_failure|on_success)$/.test(text) && !site.scope.declares(text)) {
+    const message =
+      'when takes an expression; to run after failures, write trigger_rule: all_done or one_failed'
+    site.problems.add({ code: 'unsupported_feature', message, path: site.path, atKey: true })
+    return null
+  }
+  const idFault = site.ids.has(guardId(id)) ? 'is taken' : operatorIdFault(guardId(id))
+  if (idFault !== null)
+    return refuse(
+      `the condition is evaluated as ${show(guardId(id))}, and that id ${idFault}; rename the operator`,
+    )
+  // GitHub Actions puts braces around the whole expression.
+  const condition = readCondition(/^\$\{\{([^{}]+)\}\}$/.exec(text)?.[1]?.trim() || text, site)
+  if (!earlyRules.includes(triggerRule)) return condition
+  if (condition.sources.length === 0) return { ...condition, words: [] }
+  return refuse(
+    `with trigger_rule ${triggerRule} the metrics may not be there yet; use all_done or none_failed`,
+  )
+}
+
+/** An operator runs after those whose metrics its condition names. */
+export const conditionEdges = (conditions: Conditions): CheckedEdge[] =>
+  [...conditions].flatMap(([to, { sources }]) =>
+    sources.map((from) => ({
+      from,
+      fromPort: 0,
+      to,
+      toPort: 0,
+      isBare: true,
+      isOrder: true,
+      path: [...to.path, 'when'],
+    })),
+  )
+
+/** An operator that starts with its run cannot be fed by another. */
+export function checkAlways(edges: readonly CheckedEdge[], problems: ProblemList): void {
+  for (const { from, to, isOrder, path } of edges) {
+    if (isOrder || to.triggerRule !== 'always') continue
+    const message = `with trigger_rule always, ${show(to.id)} starts before ${show(from.id)} has an output; use all_done to wait for it`
+    problems.add({ code: 'invalid_value', message, path })
+  }
+}
+
+/**
+ * Puts a guard in front of each operator with a condition. The guard takes over its upstream operators and its trigger
+ * rule, and succeeds or skips itself. So whoever cannot evaluate the condition cannot start the operator either.
+ */
+export function withGuards(
+  written: readonly PlanOperator[],
+  conditions: Conditions,
+): readonly PlanOperator[] {
+  if (conditions.size === 0) return written
+  const operators = [...written]
+  for (const [{ ordinal }, condition] of conditions) {
+    const guarded = written[ordinal]
+    if (guarded === undefined) continue
+    const guard = operators.length
+    operators.push(guardOf(guarded, guard, condition))
+    // Under another rule a failed upstream operator must not hold it back once its guard has succeeded.
+    const kept = guarded.triggerRule === 'all_success' ? guarded.upstream : []
+    operators[ordinal] = { ...guarded, guard, triggerRule: 'all_success', upstream: [...kept, guard] }
+  }
+  const downstream = operators.map((): number[] => [])
+  for (const { ordinal, upstream } of operators)
+    for (const source of upstream) downstream[source]?.push(ordinal)
+  return operators.map((operator) => ({ ...operator, downstream: downstream[operator.ordinal] ?? [] }))
+}
+
+function guardOf(
+  { id, upstream, triggerRule, retry, priority }: PlanOperator,
+  ordinal: number,
+  condition: Condition,
+): PlanOperator {
+  const { expression, templates, references, sources, words } = condition
+  return {
+    ordinal,
+    id: guardId(id),
+    algoName: 'algo_local_condition',
+    executor: 'local',
+    params: { expression },
+    ...(templates.length === 0 ? {} : { templates }),
+    condition: { references, words, sources: sources.map((source) => source.ordinal) },
+    inputs: [],
+    upstream,
+    downstream: [],
+    triggerRule,
+    retry,
+    timeoutMs: null,
+    ...(priority !== undefined && { priority }),
+  }
+}

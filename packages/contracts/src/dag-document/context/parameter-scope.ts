@@ -1,0 +1,120 @@
+import { referenceName, runTimeTypes } from '@celeriac/core'
+import type { DagPlan, JsonObject, JsonValue, Parameter, Reference } from '@celeriac/core'
+import { maxValueCharacters, readValue } from '../../parameters/parameter-value.ts'
+import { show } from '../../show-value.ts'
+import type { DagSetting } from '../dag-setting.ts'
+import type { DocumentPath } from '../document-path.ts'
+import type { ProblemList } from '../problem-list.ts'
+import { type Declaration, type DeclarationFault, isRunTime, readDeclaration } from './declared-parameters.ts'
+
+const maxParameters = 200
+const tooMuch: DeclarationFault = {
+  fault: `a document has at most ${maxParameters} parameters, with defaults of ${maxValueCharacters} characters in all`,
+  path: [],
+}
+const runNames = ['id', ...Object.keys(runTimeTypes)]
+
+/**
+ * The values that a document may refer to, and which of them it does refer to. Documents may hold anything under a key
+ * that they make no use of, so a faulty declaration is an error only where something refers to it.
+ */
+export class ParameterScope {
+  /** Only a document with the key `parameters` has templates. In any other, `${{ … }}` is plain text. */
+  readonly hasTemplates: boolean
+  readonly #declared = new Map<string, Declaration | DeclarationFault>()
+  readonly #used = new Set<string>()
+  readonly #path: DocumentPath
+  readonly #problems: ProblemList
+
+  constructor(setting: DagSetting | undefined, problems: ProblemList) {
+    this.#problems = problems
+    this.#path = setting?.path ?? []
+    const entries = setting?.node.kind === 'mapping' ? setting.node.entries : null
+    this.hasTemplates = entries !== null
+    let characters = 0
+    for (const [name, { node }] of entries ?? []) {
+      const read = this.#declared.size < maxParameters ? readDeclaration(name, node.value) : tooMuch
+      if ('default' in read) characters += JSON.stringify({ [name]: read.default }).length
+      this.#declared.set(name, characters > maxValueCharacters ? tooMuch : read)
+    }
+    if (setting === undefined || entries !== null) return
+    const message = 'parameters is ignored: it must be a mapping such as { day: { type: date } }'
+    problems.add({ code: 'ignored_key', message, path: setting.path, atKey: true })
+  }
+
+  declares(name: string): boolean {
+    return this.#declared.has(name)
+  }
+
+  /** Returns null if the reference leads to nothing, or to a faulty declaration. */
+  find({ scope, name }: Reference): Declaration | null {
+    if (scope === 'run' && name === 'id') return { name, type: 'string' }
+    if (scope === 'run') return isRunTime(name) ? { name, type: runTimeTypes[name] } : null
+    const found = this.#declared.get(name)
+    return found === undefined || 'fault' in found ? null : found
+  }
+
+  /** Notes a reference at `path`, and reports it if it leads to nothing. */
+  use(reference: Reference, path: DocumentPath): Declaration | null {
+    const { scope, name } = reference
+    this.#used.add(referenceName(reference))
+    const found = this.find(reference)
+    if (found !== null || (scope === 'parameters' && this.declares(name))) return found
+    const nearest = this.#problems.nearest(name, scope === 'run' ? runNames : this.#firstNames())
+    const otherwise =
+      scope === 'run'
+        ? `a run has ${runNames.join(', ')}`
+        : 'declare it below parameters, at the top of the document'
+    const message = `there is no ${show(referenceName(reference))}; ${nearest === undefined ? otherwise : `did you mean ${scope}.${nearest}?`}`
+    this.#problems.add({ code: 'invalid_value', message, path })
+    return null
+  }
+
+  /** Ends the reading, after the last reference. Returns what the plan keeps. */
+  close(schedule: DagSetting | undefined): Pick<DagPlan, 'parameters' | 'scheduleValues'> {
+    const scheduleValues = schedule === undefined ? {} : this.#valuesOf(schedule)
+    const parameters = [...this.#declared].flatMap(([name, found]): Parameter[] => {
+      const isUsed = this.#used.has(`parameters.${name}`)
+      if (!('fault' in found))
+        return [{ ...found, isRequired: isUsed && (found.default ?? found.defaultFrom) === undefined }]
+      const message = `parameter ${show(name)}${isUsed ? '' : ' is ignored'}: ${found.fault}`
+      this.#problems.add({
+        code: isUsed ? 'invalid_value' : 'ignored_key',
+        message,
+        path: [...this.#path, name, ...found.path],
+      })
+      return []
+    })
+    for (const { name, isRequired } of parameters) {
+      if (schedule === undefined || !isRequired || Object.hasOwn(scheduleValues, name)) continue
+      const message = `the schedule has no value for ${name}; give the parameter a default, or write parameters: { ${name}: … } below schedule`
+      this.#problems.add({ code: 'missing_parameter', message, path: schedule.path, atKey: true })
+    }
+    return this.hasTemplates || this.#used.size > 0 ? { parameters, scheduleValues } : {}
+  }
+
+  #firstNames(): string[] {
+    const names: string[] = []
+    for (const name of this.#declared.keys()) if (names.push(name) === maxParameters) break
+    return names
+  }
+
+  #valuesOf({ node, path }: DagSetting): JsonObject {
+    const given = node.kind === 'mapping' ? node.entries.get('parameters')?.node : undefined
+    if (given === undefined || given.value === null) return {}
+    if (given.kind !== 'mapping') {
+      const message = `the parameters of a schedule must be a mapping from names to values, got ${show(given.value)}`
+      this.#problems.add({ code: 'wrong_type', message, path: [...path, 'parameters'] })
+      return {}
+    }
+    const values = [...given.entries].map(([name, entry]): [string, JsonValue] => {
+      const at = [...path, 'parameters', name]
+      const declaration = this.use({ scope: 'parameters', name }, at)
+      const read = declaration === null ? { value: null } : readValue(declaration, entry.node.value)
+      if ('fault' in read)
+        this.#problems.add({ code: 'invalid_value', message: `${name} ${read.fault}`, path: at })
+      return [name, entry.node.value]
+    })
+    return Object.fromEntries(values)
+  }
+}

@@ -1,0 +1,95 @@
+import { referenceName, type PlanCondition, type Reference, type Template } from '@celeriac/core'
+import { show } from '../../show-value.ts'
+import type { CheckedOperator } from '../checks/operator.ts'
+import { readTemplate, type TemplateSite } from './read-template.ts'
+import { sqlTokens } from './sql-tokens.ts'
+
+export interface Condition extends Omit<PlanCondition, 'sources'> {
+  readonly expression: string
+  readonly templates: readonly Template[]
+  readonly sources: readonly CheckedOperator[]
+}
+
+export interface ConditionSite extends TemplateSite {
+  readonly operators: ReadonlyMap<string, CheckedOperator>
+  readonly ids: ReadonlySet<string>
+}
+
+/** Finds what an expression reads. Whether it is one of the language is for DuckDB to say, on a worker. */
+export function readCondition(text: string, site: ConditionSite): Condition {
+  const { scope, problems, path } = site
+  const { expression, names, isBalanced } = quoteNames(text)
+  const refuse = (message: string): void => problems.add({ code: 'invalid_value', message, path })
+  if (!isBalanced) refuse('when has a quote or a parenthesis without its partner')
+  const references: PlanCondition['references'][number][] = []
+  const sources = new Set<CheckedOperator>()
+  for (const name of names) {
+    const reference = referenceOf(name, site)
+    const type = reference === null ? undefined : scope.use(reference, path)?.type
+    if (reference !== null && type === 'list')
+      refuse(`${name} is a list; write IN (\${{ ${referenceName(reference)} }})`)
+    else if (reference !== null && type !== undefined) references.push({ ...reference, type })
+    const source = reference === null && name.includes('.') ? sourceOf(name, site) : undefined
+    if (source?.isPlainTask === true) refuse(`${show(source.id)} is a task, and a task has no metrics`)
+    else if (source !== undefined) sources.add(source)
+  }
+  const parts = readTemplate(expression, 'duckdb', site)
+  return {
+    expression,
+    templates: parts[0] === expression ? [] : [{ path: ['params', 'expression'], parts }],
+    references,
+    sources: [...sources],
+    words: [...names].filter((name) => !name.includes('.')),
+  }
+}
+
+function referenceOf(name: string, { scope, ids }: ConditionSite): Reference | null {
+  if (scope.declares(name)) return { scope: 'parameters', name }
+  const [, area, rest = ''] = /^(parameters|run)\.(.*)$/s.exec(name) ?? []
+  if (area !== 'parameters' && area !== 'run') return null
+  const reference: Reference = { scope: area, name: rest }
+  // An operator may be called run, too.
+  return ids.has(area) && scope.find(reference) === null ? null : reference
+}
+
+/** Ids and metrics may both hold dots, so the longest id that fits is meant. */
+function sourceOf(
+  name: string,
+  { operators, ids, problems, path }: ConditionSite,
+): CheckedOperator | undefined {
+  for (let dot = name.lastIndexOf('.', 200); dot > 0; dot = name.lastIndexOf('.', dot - 1)) {
+    const operator = operators.get(name.slice(0, dot))
+    if (operator !== undefined) return operator
+  }
+  const id = name.slice(0, name.lastIndexOf('.'))
+  const nearest = problems.nearest(id, ids)
+  const hint =
+    nearest === undefined
+      ? 'a metric is written "operator.metric", and a text in \'single quotes\''
+      : `did you mean ${nearest}?`
+  problems.add({ code: 'unknown_operator', message: `there is no operator ${show(id)}; ${hint}`, path })
+  return undefined
+}
+
+/** The expression language reads columns of one table, so `evaluate.auc` becomes the one name `"evaluate.auc"`. */
+function quoteNames(text: string): { expression: string; names: ReadonlySet<string>; isBalanced: boolean } {
+  const tokens = sqlTokens(text, false)
+  const textAt = (at: number): string => tokens[at]?.text ?? ''
+  const isName = (at: number): boolean => tokens[at]?.kind === 'name' || textAt(at).startsWith('"')
+  const names = new Set<string>()
+  let expression = ''
+  for (let at = 0; at < tokens.length; at += 1) {
+    let written = textAt(at)
+    for (; isName(at) && textAt(at + 1) === '.' && isName(at + 2); at += 2) written += `.${textAt(at + 2)}`
+    const name = written.replaceAll('"', '')
+    const isColumn = isName(at) && textAt(at + 1) !== '('
+    if (isColumn) names.add(name)
+    expression += isColumn && name.includes('.') ? `"${name}"` : written
+  }
+  const depth = tokens.reduce(
+    (sum, token) => sum + Number(token.text === '(') - Number(token.text === ')'),
+    0,
+  )
+  const isOpen = /^(?:'[^']*|"[^"]*)$/.test(textAt(tokens.length - 1))
+  return { expression, names, isBalanced: (depth === 0 && !isOpen) || tokens.at(-1)?.isDoubtful === true }
+}

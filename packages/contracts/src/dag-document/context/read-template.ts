@@ -1,0 +1,126 @@
+import { placementFault, referenceName } from '@celeriac/core'
+import type { JsonObject, Placeholder, Reference, Template } from '@celeriac/core'
+import { show } from '../../show-value.ts'
+import type { DocumentPath } from '../document-path.ts'
+import type { ProblemList } from '../problem-list.ts'
+import type { Declaration } from './declared-parameters.ts'
+import type { ParameterScope } from './parameter-scope.ts'
+import { type SqlToken, sqlTokens } from './sql-tokens.ts'
+
+/** What a text is to the algorithm that reads it. */
+export type Language = 'text' | 'duckdb' | 'sql' | 'code'
+
+export function languageOf(schemas: readonly JsonObject[]): Language {
+  const marked = schemas.find((schema) => schema['contentMediaType'] !== undefined)
+  if (marked === undefined || marked['contentMediaType'] === 'text/plain') return 'text'
+  if (marked['contentMediaType'] !== 'application/sql') return 'code'
+  return marked['x-dialect'] === 'duckdb' ? 'duckdb' : 'sql'
+}
+
+export interface TemplateSite {
+  readonly path: DocumentPath
+  readonly scope: ParameterScope
+  readonly problems: ProblemList
+}
+
+const braces = /(\$?\$\{\{[^{}\n]{0,200}\}\})/
+export const ownBraces = /\$\{\{\s*(?:parameters|run)\./
+
+type Placement = Omit<Placeholder, keyof Reference> | { readonly fault: string }
+
+/** Takes a text apart into what is written and what a run fills in. Problems are reported. */
+export function readTemplate(text: string, language: Language, site: TemplateSite): Template['parts'] {
+  if (language === 'code')
+    return split(text, site, () => ({
+      fault: 'cannot be written into code; hand it to the code through its params',
+    }))
+  if (language === 'text') {
+    const isWhole = braces.exec(text)?.[0] === text
+    const isPath = /^(?:[a-z][\w+.-]*:\/\/|[\w.~-]*\/)/i.test(text)
+    return split(text, site, () => ({ place: isWhole ? 'whole' : isPath ? 'path' : 'text' }))
+  }
+  const isForeign = language === 'sql'
+  const parts = sqlTokens(text, isForeign).flatMap((token) =>
+    token.kind === 'comment'
+      ? [token.text]
+      : split(token.text, site, (declaration) => placeInSql(token, declaration, isForeign)),
+  )
+  return joined(parts)
+}
+
+function placeInSql(
+  { kind, isDoubtful }: SqlToken,
+  { type, enum: choices }: Declaration,
+  isForeign: boolean,
+): Placement {
+  const isFreeText =
+    (type === 'string' || type === 'list') &&
+    choices?.every((choice) => typeof choice !== 'string' || /^[\p{L}\p{N}_ .]+$/u.test(choice)) !== true
+  if (type === 'list' && kind !== 'reference')
+    return { fault: 'is a list; write it without quotes, as in IN (…)' }
+  if (isFreeText && kind === 'quoted')
+    return {
+      fault: "would be a name here; write a value in 'single quotes', or list the allowed names in its enum",
+    }
+  if (isFreeText && isDoubtful)
+    return {
+      fault:
+        "follows SQL that dialects read differently (such as $$, E'…', \\' or a nested comment), so it might not stay a value; rewrite that, or give the parameter an enum",
+    }
+  return { place: kind === 'reference' ? 'sql_value' : 'sql_string', isForeign }
+}
+
+function split(
+  text: string,
+  site: TemplateSite,
+  placeOf: (declaration: Declaration) => Placement,
+): Template['parts'] {
+  const { path, scope, problems } = site
+  const refuse = (message: string): void => problems.add({ code: 'invalid_value', message, path })
+  const parts = text.split(braces).map((piece, index): string | Placeholder => {
+    const isBraced = index % 2 === 1
+    if (!ownBraces.test(piece)) {
+      const message = `${show(piece)} stays as it is written; a reference begins with parameters. or run.`
+      if (isBraced) problems.add({ code: 'plain_braces', message, path })
+      return piece
+    }
+    if (isBraced && piece.startsWith('$$')) return piece.slice(1)
+    const [, area, name] = /^\$\{\{\s*(parameters|run)\.(\w+)\s*\}\}$/.exec(piece) ?? []
+    if (name === undefined) {
+      refuse(
+        `${show(piece)} is no reference; write one name between the braces, as in \${{ parameters.day }}`,
+      )
+      return piece
+    }
+    const reference: Reference = { scope: area === 'run' ? 'run' : 'parameters', name }
+    const declaration = scope.use(reference, path)
+    const placement = declaration === null ? { place: 'text' as const } : placeOf(declaration)
+    const placeholder: Placeholder = {
+      ...reference,
+      ...('fault' in placement ? { place: 'text' } : placement),
+    }
+    const fault = 'fault' in placement ? placement.fault : defaultFault(placeholder, declaration)
+    if (fault !== null) refuse(`${referenceName(reference)} ${fault}`)
+    return placeholder
+  })
+  return joined(parts)
+}
+
+/** Longer defaults are checked at submission only, so that thousands of references cannot multiply them here. */
+export const shortDefault = ({ default: usual }: Declaration): Declaration['default'] =>
+  (typeof usual === 'string' ? usual.length > 200 : Array.isArray(usual)) ? undefined : usual
+
+function defaultFault(placeholder: Placeholder, declaration: Declaration | null): string | null {
+  const usual = declaration === null ? undefined : shortDefault(declaration)
+  return usual === undefined ? null : placementFault(placeholder, usual)
+}
+
+function joined(parts: Template['parts']): Template['parts'] {
+  const all: (string | Placeholder)[] = []
+  for (const part of parts) {
+    const last = all.at(-1)
+    if (typeof part === 'string' && typeof last === 'string') all[all.length - 1] = last + part
+    else if (part !== '') all.push(part)
+  }
+  return all
+}

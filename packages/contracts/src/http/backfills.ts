@@ -1,0 +1,77 @@
+import { runStates } from '@celeriac/core'
+import { z } from 'zod'
+import { scheduleSpecSchema } from '../schedule/schedule-spec.ts'
+import { instantSchema } from './common.ts'
+import { givenParametersSchema } from './run-context.ts'
+import { scheduleNameSchema } from './schedules.ts'
+import { named } from './schema-registry.ts'
+
+const boundSchema = z
+  .union([z.iso.date(), z.iso.datetime({ offset: true })], {
+    error: 'a date such as 2026-01-31 is expected, or a time such as 2026-01-31T02:00:00Z',
+  })
+  .refine((at) => !/^\d{4}-/.test(at) || (at >= '1971' && at < '9999'), {
+    message: 'a year from 1971 to 9998 is expected',
+  })
+
+export const reprocessKinds = ['none', 'failed', 'all'] as const
+
+export const backfillBodySchema = named(
+  'BackfillBody',
+  z.strictObject({
+    from: boundSchema.describe(
+      "The first due time that counts. A date is a whole day in the schedule's time zone.",
+    ),
+    to: boundSchema.describe('The last due time, or day, that counts.'),
+    schedule: scheduleNameSchema
+      .optional()
+      .describe("Whose due times and values are taken. Default: the DAG's schedule."),
+    when: scheduleSpecSchema.optional(),
+    version: z.int32().positive().optional().describe("DAG version. Default: the schedule's, or the newest."),
+    parameters: givenParametersSchema.optional(),
+    reprocess: z
+      .enum(reprocessKinds)
+      .default('none')
+      .describe('Which due times with an ended run get another one. `failed` includes cancelled runs.'),
+    limit: z
+      .int()
+      .min(1)
+      .max(1_000)
+      .default(1_000)
+      .describe('Most runs that this request makes, oldest first.'),
+    max_active: z
+      .int()
+      .min(1)
+      .max(1_000)
+      .default(4)
+      .describe('Most backfill runs of the DAG that are active at a time.'),
+    dry_run: z.boolean().default(false).describe('True: only the plan is returned.'),
+  }),
+)
+export type BackfillBody = z.output<typeof backfillBodySchema>
+
+export const backfillSchema = named(
+  'Backfill',
+  z.object({
+    dag_name: z.string(),
+    dag_version: z.int(),
+    pool: z.string(),
+    max_active: z.int(),
+    dry_run: z.boolean(),
+    items: z.array(
+      z.object({
+        due_at: instantSchema,
+        interval_start: instantSchema,
+        action: z
+          .enum(['run', 'keep', 'leave'])
+          .describe(
+            '`run`: it gets a run. `keep`: it has one. `leave`: a limit leaves it for a repeated request.',
+          ),
+        run_id: z.string().nullable().describe('Its latest run, if there is one.'),
+        state: z.enum(runStates).nullable(),
+        is_backfill: z.boolean().describe('Whether a backfill made that run.'),
+      }),
+    ),
+  }),
+)
+export type BackfillView = z.output<typeof backfillSchema>

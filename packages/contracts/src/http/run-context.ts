@@ -1,0 +1,25 @@
+import { z } from 'zod'
+import { fromJson, givenParametersSchema } from '../parameters/parameter-value.ts'
+import { instantSchema, jsonObjectSchema } from './common.ts'
+
+export { givenParametersSchema }
+
+/** The body of such a request is the document, so its values are one JSON text in the query. */
+export const parametersQueryField = z
+  .string()
+  .transform(fromJson)
+  .pipe(givenParametersSchema)
+  .optional()
+  .describe('Values for the `parameters` of the document, as a JSON object: `{"day":"2026-01-31"}`.')
+
+export const runContextField = z
+  .object({
+    parameters: jsonObjectSchema.describe('With defaults filled in.'),
+    due_at: instantSchema,
+    due_date: z.string().describe("In the schedule's time zone."),
+    interval_start: instantSchema.describe('The due time before this one.'),
+    interval_end: instantSchema,
+    interval_date: z.string().describe('The day on which the interval starts.'),
+  })
+  .optional()
+  .describe('Present when a schedule or a backfill started the run, or its document has parameters.')

@@ -1,0 +1,69 @@
+/** What engines and workers tell each other about where operators run. */
+import type { Delivery, OutgoingMessage, Resources } from '@celeriac/core'
+import { z } from 'zod'
+
+const amount = z.int().nonnegative()
+const name = z.string().min(1).max(255)
+
+const resourcesSchema = z.object({
+  milli_cpu: amount,
+  memory_mib: amount,
+  gpu: amount,
+  labels: z.record(name, name),
+})
+type ResourcesJson = z.output<typeof resourcesSchema>
+export const optionalResourcesSchema = resourcesSchema.optional()
+
+export const resourcesJson = ({ milliCpu, memoryMib, gpu, labels }: Resources): ResourcesJson => ({
+  milli_cpu: milliCpu,
+  memory_mib: memoryMib,
+  gpu,
+  labels,
+})
+
+export const resourcesOfJson = (json: ResourcesJson): Resources => ({
+  milliCpu: json.milli_cpu,
+  memoryMib: json.memory_mib,
+  gpu: json.gpu,
+  labels: json.labels,
+})
+
+export const heldCopySchema = z.object({ worker: name, host: name, zone: name.nullable(), bytes: amount })
+
+/** The part of a heartbeat by which a worker asks for assignments. */
+export const workerOfferSchema = z.object({
+  host: name,
+  zone: name.nullable(),
+  /** What the worker has in all, and what is neither in use nor kept for an attempt that waits there. */
+  capacity: optionalResourcesSchema,
+  room: optionalResourcesSchema,
+  /** The slots of each executor. An executor is left out while it takes nothing. */
+  slots: z.record(name, z.object({ all: amount, free: amount })),
+  /** The ids of the assigned attempts that wait or run there, or have just ended. */
+  attempts: z.array(name).max(10_000),
+  /** The ids of assignments that it has lately declined, and will never start. */
+  declined: z.array(name).max(10_000),
+})
+export type WorkerOffer = z.output<typeof workerOfferSchema>
+
+const assignmentHeader = 'x-celeriac-assignment'
+const termsSchema = z.object({ id: name, executor: name, wait_ms: amount.max(60_000) })
+export type AssignmentTerms = z.output<typeof termsSchema>
+
+/** Addresses the message of an attempt to one worker. It need not last, since its task stays `ready` until it starts. */
+export const encodeAssignment = (
+  task: OutgoingMessage,
+  queue: string,
+  terms: AssignmentTerms,
+): OutgoingMessage => ({
+  ...task,
+  routingKey: queue,
+  persistent: false,
+  headers: { [assignmentHeader]: terms, ...task.headers },
+})
+
+/** Returns null for a message that is no assignment. */
+export function assignmentTermsOf({ headers }: Delivery): AssignmentTerms | null {
+  const terms = headers?.[assignmentHeader]
+  return terms === undefined ? null : (termsSchema.safeParse(terms).data ?? null)
+}

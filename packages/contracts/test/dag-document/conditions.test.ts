@@ -1,0 +1,102 @@
+import { runTimes } from '@celeriac/contracts'
+import { resolvedOperator } from '@celeriac/core'
+import { expect, test } from 'vitest'
+import { aResult, RunHarness } from '../../../core/test/builders.ts'
+import { documentWith, parsed, refusal } from './documents.ts'
+
+const pass = { algo_name: 'algo_local_pass_through' }
+const deploying = (more: object, others: object = {}): string =>
+  documentWith(
+    {
+      evaluate: pass,
+      deploy: { task: 'deploy', when: 'evaluate.auc > bar', ...more },
+      tell: { ...pass, depends_on: 'deploy' },
+      ...others,
+    },
+    { parameters: { bar: 0.75, regions: ['eu'] } },
+  )
+
+function started(more: object = {}): RunHarness {
+  const harness = new RunHarness(parsed(deploying(more)).plan)
+  harness.run.head = {
+    ...harness.run.head,
+    context: { ...runTimes(0), parameters: { bar: 0.8, regions: ['eu'] } },
+  }
+  return harness.start()
+}
+const sentToGuard = (harness: RunHarness) =>
+  resolvedOperator(harness.run, harness.task('deploy.when').ordinal).params
+
+test('a condition waits for the operator that it names, and is given its metrics and the values of the run', () => {
+  const harness = started()
+  expect(harness.task('deploy.when').state).toBe('pending')
+  harness.succeed('evaluate', aResult({ metrics: { auc: 0.9 } }))
+  expect(harness.states()).toMatchObject({ 'deploy.when': 'ready', deploy: 'pending' })
+  expect(sentToGuard(harness)).toEqual({
+    expression: '"evaluate.auc" > bar',
+    values: { 'parameters.bar': { type: 'number', value: 0.8 } },
+    metrics: { evaluate: { auc: 0.9 } },
+  })
+  harness.succeed('deploy.when')
+  expect(harness.task('deploy').state).toBe('ready')
+})
+
+test.each(['all_success', 'all_done', 'none_failed', 'one_success', 'one_failed', 'always'])(
+  'under %s an operator runs after a true condition only, and not if the worker cannot evaluate it',
+  (rule) => {
+    const after = (end: (harness: RunHarness) => unknown): string => {
+      const harness = started({ trigger_rule: rule, when: 'bar > 0', depends_on: 'evaluate' })
+      if (rule === 'one_failed' || rule === 'all_done') harness.fail('evaluate')
+      else harness.succeed('evaluate')
+      end(harness)
+      return harness.task('deploy').state
+    }
+    expect(after((harness) => harness.succeed('deploy.when'))).toBe('ready')
+    expect(after((harness) => harness.succeed('deploy.when', aResult({ skipped: 'false' })))).toBe('skipped')
+    expect(after((harness) => harness.fail('deploy.when', false))).toBe('upstream_failed')
+  },
+)
+
+test('a rerun of the operator alone evaluates its condition anew', () => {
+  const harness = started()
+  for (const id of ['evaluate', 'deploy.when', 'deploy', 'tell']) harness.succeed(id)
+  harness.send({ type: 'rerun_requested', from: harness.task('deploy').ordinal, only: true })
+  expect(harness.states()).toEqual({
+    evaluate: 'succeeded',
+    'deploy.when': 'ready',
+    deploy: 'pending',
+    tell: 'succeeded',
+  })
+})
+
+test.each([
+  ['${{ parameters.bar > 1 }}', '"parameters.bar" > 1'],
+  [
+    '"evaluate".auc > 1.5e3 AND \'a.b\' IN (${{ parameters.regions }})',
+    "\"evaluate.auc\" > 1.5e3 AND 'a.b' IN ( 'eu' )",
+  ],
+  [false, 'false'],
+])('%s is evaluated as %s', (when, expression) => {
+  expect(sentToGuard(started({ when }))['expression']).toBe(expression)
+})
+
+test.each([
+  [deploying({ when: 'evalute.auc > 0' }), 'did you mean evaluate?'],
+  [deploying({ when: 'parameters.baz' }), 'did you mean parameters.bar?'],
+  [deploying({ when: 'tell.rows > 0' }), 'wait for one another'],
+  [deploying({ when: '(bar > 0' }), 'without its partner'],
+  [deploying({ when: "'eu' IN regions" }), 'is a list'],
+  [deploying({ trigger_rule: 'one_success' }), 'may not be there yet'],
+  [deploying({}, { 'deploy.when': pass }), 'that id is taken'],
+])('a condition that cannot work is refused with its document: %#', (source, message) => {
+  expect(refusal(source)).toContain(message)
+})
+
+test('an operator that always runs cannot be fed', () => {
+  const dag = {
+    operator_list: ['a', 'b'],
+    operator_rels: { a: [{ target: 'b' }] },
+    operator_details: { a: pass, b: { ...pass, trigger_rule: 'always' } },
+  }
+  expect(refusal(JSON.stringify({ dag }))).toContain('use all_done')
+})

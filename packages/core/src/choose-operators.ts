@@ -1,0 +1,75 @@
+import { AppError } from './app-error.ts'
+import type { DagPlan, PlanOperator } from './plan.ts'
+import type { RunSelection } from './reuse.ts'
+
+/** The operators of a partial run, by ordinal. */
+export interface Choice {
+  readonly running: ReadonlySet<number>
+  /** All others that lie upstream of a running one. */
+  readonly before: ReadonlySet<number>
+  /** Those of `before` that a running operator waits for or reads. */
+  readonly needed: ReadonlySet<number>
+}
+
+const sourcesOf = ({ upstream, inputs }: PlanOperator): number[] => [
+  ...upstream,
+  ...inputs.map(({ from }) => from),
+]
+
+/**
+ * `from` chooses operators with all that follows them, `to` with all that leads to them, and both together what lies
+ * between. Throws NOT_FOUND_OPERATOR, and VALIDATION_BODY_INVALID for a selection that contradicts itself.
+ */
+export function chooseOperators(plan: DagPlan, { from, to, only }: RunSelection): Choice {
+  if (only !== undefined && (from ?? to) !== undefined)
+    throw invalid('only cannot be combined with from or to')
+  const byId = new Map(plan.operators.map(({ id, ordinal }) => [id, ordinal]))
+  const ordinalOf = (id: string): number => {
+    const ordinal = byId.get(id)
+    if (ordinal !== undefined) return ordinal
+    throw new AppError('NOT_FOUND_OPERATOR', `the DAG has no operator ${id}`, {
+      details: { operator_id: id },
+    })
+  }
+  const limits = [
+    only && new Set(only.map(ordinalOf)),
+    from && reach(plan, from.map(ordinalOf), ({ downstream }) => downstream),
+    to && reach(plan, to.map(ordinalOf), sourcesOf),
+  ]
+  const running = new Set(
+    plan.operators
+      .filter(({ ordinal }) => limits.every((limit) => limit?.has(ordinal) ?? true))
+      .flatMap(({ ordinal, guard }) => (guard === undefined ? [ordinal] : [ordinal, guard])),
+  )
+  const stray = [...(from ?? []), ...(to ?? [])].find((id) => !running.has(ordinalOf(id)))
+  if (stray !== undefined)
+    throw invalid(`${stray} lies on no way from ${from?.join(', ')} to ${to?.join(', ')}`)
+  const needed = new Set(
+    plan.operators
+      .flatMap((operator) => (running.has(operator.ordinal) ? sourcesOf(operator) : []))
+      .filter((ordinal) => !running.has(ordinal)),
+  )
+  const before = reach(plan, needed, (operator) => {
+    const sources = sourcesOf(operator)
+    // Its old outputs would be mixed with new ones of what they were made from.
+    if (sources.some((ordinal) => running.has(ordinal)))
+      throw invalid(`${operator.id} lies between operators that are to run; choose it too`)
+    return sources
+  })
+  return { running, before, needed }
+}
+
+function reach(
+  plan: DagPlan,
+  starts: Iterable<number>,
+  neighbours: (operator: PlanOperator) => readonly number[],
+): Set<number> {
+  const reached = new Set(starts)
+  for (const ordinal of reached) {
+    const operator = plan.operators[ordinal]
+    if (operator !== undefined) for (const next of neighbours(operator)) reached.add(next)
+  }
+  return reached
+}
+
+const invalid = (message: string): AppError => new AppError('VALIDATION_BODY_INVALID', message)

@@ -1,0 +1,53 @@
+import type { Instant } from './json.ts'
+import type { OperatorTaskState, RunState } from './states.ts'
+
+export const notificationEvents = ['failure', 'success', 'deadline'] as const
+export type NotificationEvent = (typeof notificationEvents)[number]
+
+/** A `pending` notification will be tried, and a `failed` one has been given up. */
+export const notificationStates = ['pending', 'delivered', 'failed'] as const
+export type NotificationState = (typeof notificationStates)[number]
+
+/** No address fits this pattern, so a document cannot pass one off as a name. */
+export const targetNamePattern = /^[A-Za-z0-9][A-Za-z0-9_-]{0,63}$/
+
+/** The names of the targets that hear of each event, as a DAG version or the installation lists them. */
+export interface NotificationRules extends Readonly<Record<NotificationEvent, readonly string[]>> {
+  /** How long a run may take from the moment that it is accepted or run again. */
+  readonly deadlineMs: number | null
+}
+
+/** A run as it was at the event. A later rerun does not change what is told. */
+export interface NotifiedRun {
+  readonly dag: string
+  readonly dagVersion: number
+  readonly state: RunState
+  readonly submittedBy: string | null
+  readonly createdAt: Instant
+  readonly finishedAt: Instant | null
+  /** The first ten operators that had failed or were under way. */
+  readonly operators: readonly {
+    readonly id: string
+    readonly state: OperatorTaskState
+    readonly attempt: number
+    readonly code: string | null
+    readonly message: string | null
+  }[]
+}
+
+/** One event of one run on its way to one target. */
+export interface NotificationRecord {
+  readonly id: string
+  readonly runId: string
+  readonly event: NotificationEvent
+  readonly target: string
+  readonly run: NotifiedRun
+  readonly state: NotificationState
+  /** How many attempts have begun. */
+  readonly attempts: number
+  /** Why the last attempt failed. */
+  readonly error: string | null
+  readonly createdAt: Instant
+  readonly nextAttemptAt: Instant | null
+  readonly finishedAt: Instant | null
+}

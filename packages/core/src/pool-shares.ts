@@ -1,0 +1,118 @@
+import type { Instant } from './json.ts'
+import type { Pool } from './pool.ts'
+
+/** Operators of one run that wait with the same priority. */
+export interface Claim {
+  readonly runId: string
+  /** When the run was asked for, less its head start. */
+  readonly rank: Instant
+  /** How many operators of the run are in flight in the same demand. */
+  readonly running: number
+  readonly waiting: number
+}
+
+/** Operators that need the same resources, and how many of them the fleet can run at a time. */
+export interface OperatorKind {
+  readonly key: string
+  readonly slots: number
+}
+
+/** What the runs of one scheduler hold and want in one pool of one executor. */
+export interface Demand {
+  readonly executor: string
+  readonly pool: string
+  /** Null for operators that any slot will do for. */
+  readonly kind: OperatorKind | null
+  /** Operators in flight: they were sent and have not ended. */
+  readonly running: number
+  /** Those of the operators in flight whose start a worker has reported. */
+  readonly started: number
+  readonly waiting: number
+  /** The first of what waits, in the order of the pool. */
+  readonly claims: readonly Claim[]
+}
+
+/** Where a pool stands on one executor, over all schedulers. */
+export interface PoolStanding extends Pick<Demand, 'running' | 'started' | 'waiting'> {
+  readonly pool: Pool
+  readonly demands: readonly Demand[]
+  /** How many slots it could use. */
+  readonly wanted: number
+  /** How many slots are due to it, which need not be a whole number. */
+  readonly share: number
+}
+
+export interface ExecutorStanding {
+  readonly executor: string
+  readonly slots: number
+  readonly pools: readonly PoolStanding[]
+}
+
+export const sumOf = <T>(items: readonly T[], valueOf: (item: T) => number): number =>
+  items.reduce((sum, item) => sum + valueOf(item), 0)
+
+function groupsOf(demands: readonly Demand[], keyOf: (demand: Demand) => string): [string, Demand[]][] {
+  const groups = new Map<string, Demand[]>()
+  for (const demand of demands) {
+    const group = groups.get(keyOf(demand))
+    if (group === undefined) groups.set(keyOf(demand), [demand])
+    else group.push(demand)
+  }
+  // Every scheduler must come to the same result, in whatever order it has heard of the demands.
+  return [...groups].toSorted(([a], [b]) => (a < b ? -1 : 1))
+}
+
+/** Counts operators, but of each kind no more than the fleet can run, since the others cannot take a slot. */
+export const countFitting = (demands: readonly Demand[], countOf: (demand: Demand) => number): number =>
+  sumOf(
+    groupsOf(demands, ({ kind }) => kind?.key ?? ''),
+    ([, ofKind]) => Math.min(sumOf(ofKind, countOf), ...ofKind.map(({ kind }) => kind?.slots ?? Infinity)),
+  )
+
+/** Sums the demands up by executor and pool, and works out the share of each pool. */
+export function standingsOf(
+  all: readonly Demand[],
+  poolOf: (name: string) => Pool,
+  toldSlotsOf: (executor: string) => number,
+): ExecutorStanding[] {
+  return groupsOf(all, ({ executor }) => executor).map(([executor, ofExecutor]) => {
+    // Workers that do not tell their slots show them by what they start.
+    const slots = Math.max(
+      toldSlotsOf(executor),
+      sumOf(ofExecutor, ({ started }) => started),
+    )
+    const pools = groupsOf(ofExecutor, ({ pool }) => pool).map(([name, demands]) => {
+      const pool = poolOf(name)
+      const fitting = countFitting(demands, ({ running, waiting }) => running + waiting)
+      return {
+        pool,
+        demands,
+        running: sumOf(demands, ({ running }) => running),
+        started: sumOf(demands, ({ started }) => started),
+        waiting: sumOf(demands, ({ waiting }) => waiting),
+        wanted: Math.min(fitting, pool.maxRunning ?? Infinity),
+        share: 0,
+      }
+    })
+    const shareOf = divide(slots, pools)
+    for (const standing of pools) standing.share = shareOf(standing)
+    return { executor, slots, pools }
+  })
+}
+
+type Want = Pick<PoolStanding, 'pool' | 'wanted'>
+
+/** The division that Spark's comparator would arrive at if slots could be cut into pieces. */
+function divide(slots: number, wants: readonly Want[]): (want: Want) => number {
+  // Minimum shares fill up while the level rises to 1, and weights count above it.
+  const shareAt = (level: number, { pool, wanted }: Want): number =>
+    Math.min(wanted, Math.max(pool.minShare * Math.min(level, 1), pool.weight * (level - 1)))
+  let low = 0
+  let high = 1 + sumOf(wants, ({ pool }) => slots / pool.weight)
+  for (let step = 0; step < 64; step++) {
+    const level = (low + high) / 2
+    if (sumOf(wants, (want) => shareAt(level, want)) < slots) low = level
+    else high = level
+  }
+  return (want) => shareAt(high, want)
+}

@@ -1,0 +1,13 @@
+import type { Pool } from '../pool.ts'
+
+/** The settings to change. A pool that is new has its defaults for the others. */
+export type PoolChange = Pick<Pool, 'name'> & Partial<Pool>
+
+/** The definitions of scheduling pools. What runs in them is derived from the runs and is never stored. */
+export interface PoolStore {
+  listPools(): Promise<readonly Pool[]>
+  /** Applies all changes or none, and returns the pools as they are afterwards. The names must differ. */
+  savePools(changes: readonly PoolChange[]): Promise<readonly Pool[]>
+  /** Returns false if the pool was not defined. */
+  deletePool(name: string): Promise<boolean>
+}

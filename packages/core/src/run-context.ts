@@ -1,0 +1,54 @@
+import type { JsonObject, JsonValue } from './json.ts'
+
+export const parameterTypes = ['string', 'integer', 'number', 'boolean', 'date', 'datetime', 'list'] as const
+export type ParameterType = (typeof parameterTypes)[number]
+
+/** A parameter that a document declares, and that each run gives a value. */
+export interface Parameter {
+  readonly name: string
+  readonly type: ParameterType
+  readonly description?: string
+  readonly default?: JsonValue
+  /** The time of the run that stands in for a default. */
+  readonly defaultFrom?: keyof RunTimes
+  /** It has no default and the document refers to it, so no run can do without a value. */
+  readonly isRequired: boolean
+  /** The allowed values, or for a list the allowed items. */
+  readonly enum?: readonly JsonValue[]
+  readonly minimum?: number
+  readonly maximum?: number
+}
+
+/**
+ * The times that a run stands for, under the names that documents, messages and the HTTP interface use. Instants are
+ * ISO 8601 in UTC, and dates are those of the schedule's time zone.
+ */
+export const runTimeTypes = {
+  due_at: 'datetime',
+  due_date: 'date',
+  interval_start: 'datetime',
+  interval_end: 'datetime',
+  interval_date: 'date',
+} as const satisfies Record<string, ParameterType>
+export type RunTimes = Readonly<Record<keyof typeof runTimeTypes, string>>
+
+/** What a run was given. It is fixed when the run is created, so retries and reruns see the same. */
+export type RunContext = RunTimes & { readonly parameters: JsonObject }
+
+/** `parameters.NAME` or `run.NAME` in a document. */
+export interface Reference {
+  readonly scope: 'parameters' | 'run'
+  readonly name: string
+}
+
+export const referenceName = ({ scope, name }: Reference): string => `${scope}.${name}`
+
+/** Returns undefined if the run has no such value. */
+export function referredValue(
+  { scope, name }: Reference,
+  { id, context }: { readonly id: string; readonly context?: RunContext },
+): JsonValue | undefined {
+  if (scope === 'run' && name === 'id') return id
+  const values: JsonObject | undefined = scope === 'run' ? context : context?.parameters
+  return values !== undefined && Object.hasOwn(values, name) ? values[name] : undefined
+}

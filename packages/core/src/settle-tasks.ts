@@ -1,0 +1,45 @@
+import type { Choice } from './choose-operators.ts'
+import type { DagPlan, PlanOperator } from './plan.ts'
+import type { FieldChange } from './reuse.ts'
+import type { OperatorTask, SettledTask } from './run.ts'
+
+const nothing = { outputs: {}, metrics: {}, compat: [] } as const
+
+/** The task as a partial run takes it from the run `runId`, or null if it has no outcome to give. */
+export function takenTask(
+  ordinal: number,
+  { state, result }: OperatorTask,
+  runId: string,
+  changes: readonly FieldChange[],
+): SettledTask | null {
+  const earlier = result?.reuse
+  if ((state !== 'succeeded' && state !== 'skipped') || earlier?.kind === 'left_out') return null
+  const isTaken = earlier?.kind === 'taken'
+  const reuse = {
+    kind: 'taken',
+    run: (isTaken || earlier?.kind === 'hit' ? earlier.run : undefined) ?? runId,
+    // Outputs that were out of date when they were taken stay so.
+    changes: [...((isTaken ? earlier.changes : undefined) ?? []), ...changes],
+  } as const
+  if (result === null) return { ordinal, state, attempt: 0, result: { reuse, ...nothing } }
+  // The model version belongs to the run that deployed it.
+  const { deployment: _registered, ...kept } = result
+  return { ordinal, state, attempt: 1, result: { ...kept, reuse } }
+}
+
+/** The tasks that a partial run does not run. What lies upstream is taken if `take` has it, and the rest is left out. */
+export const settleTasks = (
+  plan: DagPlan,
+  { running, before }: Choice,
+  take: (operator: PlanOperator) => SettledTask | null,
+): SettledTask[] =>
+  plan.operators
+    .filter(({ ordinal }) => !running.has(ordinal))
+    .map((operator) => (before.has(operator.ordinal) ? take(operator) : null) ?? leftOut(operator.ordinal))
+
+const leftOut = (ordinal: number): SettledTask => ({
+  ordinal,
+  state: 'skipped',
+  attempt: 0,
+  result: { skipped: 'left out of this run', reuse: { kind: 'left_out' }, ...nothing },
+})

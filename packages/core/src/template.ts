@@ -1,0 +1,75 @@
+import type { JsonObject, JsonValue } from './json.ts'
+import type { Reference } from './run-context.ts'
+
+/** A reference within a text, with the kind of place that it stands in. The place decides how a value is written. */
+export interface Placeholder extends Reference {
+  readonly place: 'whole' | 'text' | 'path' | 'sql_value' | 'sql_string'
+  /** The SQL is of a dialect whose escapes are not known, so a text that would need one cannot be written. */
+  readonly isForeign?: boolean
+}
+
+/** A text of an operator that refers to values of the run. It was taken apart when the document was read. */
+export interface Template {
+  /** The steps from the operator's details to the text. The first is `params`, `args` or `kwargs`. */
+  readonly path: readonly (string | number)[]
+  readonly parts: readonly (string | Placeholder)[]
+}
+
+export const placeholdersOf = ({ parts }: Template): Placeholder[] =>
+  parts.filter((part) => typeof part !== 'string')
+
+const itemsOf = (value: JsonValue): readonly JsonValue[] => (Array.isArray(value) ? value : [value])
+const asText = (value: JsonValue): string => (typeof value === 'string' ? value : JSON.stringify(value))
+
+/** Says why the value would not stay a value at this place, or returns null if it would. */
+export function placementFault({ place, isForeign }: Placeholder, value: JsonValue): string | null {
+  const items = itemsOf(value)
+  const has = (pattern: RegExp): boolean => items.some((item) => pattern.test(asText(item)))
+  if (place === 'path' && has(/(^|\/)\.\.?(\/|$)|[%\\\p{Cc}]/u))
+    return 'is part of a path, so it cannot hold "." or ".." as a step, %, a backslash or a control character'
+  if (place === 'sql_value' && items.length === 0) return 'cannot be empty, because SQL has no empty list'
+  // Spark replaces ${…} even inside of a quoted text.
+  if (isForeign === true && has(/['\\${}\p{Cc}]/u))
+    return "is part of another system's SQL, so it cannot hold ', $, braces, a backslash or a control character"
+  return null
+}
+
+const sqlString = (value: JsonValue): string => asText(value).replaceAll("'", "''")
+
+function sqlValue(value: JsonValue): string {
+  if (typeof value === 'string') return `'${sqlString(value)}'`
+  // After a minus sign, a bare negative number would begin a comment.
+  return typeof value === 'number' && value < 0 ? `(${value})` : asText(value)
+}
+
+function written({ place }: Placeholder, value: JsonValue): string {
+  if (place === 'sql_value') return ` ${itemsOf(value).map(sqlValue).join(', ')} `
+  return place === 'sql_string' ? sqlString(value) : asText(value)
+}
+
+type ValueOf = (reference: Reference) => JsonValue
+
+function filled({ parts }: Template, valueOf: ValueOf): JsonValue {
+  const [first] = parts
+  if (typeof first === 'object' && first.place === 'whole') return valueOf(first)
+  return parts.map((part) => (typeof part === 'string' ? part : written(part, valueOf(part)))).join('')
+}
+
+/**
+ * Returns a copy of `details` with the templates filled in. Values are never searched for references themselves. They
+ * must have passed `placementFault`.
+ */
+export function fillTemplates<T extends JsonObject>(
+  details: T,
+  templates: readonly Template[],
+  valueOf: ValueOf,
+): T {
+  type Branch = Record<string | number, unknown>
+  // A copy through JSON also separates what YAML aliases share.
+  const copy = JSON.parse(JSON.stringify(details)) as T
+  for (const template of templates) {
+    const parent = template.path.slice(0, -1).reduce<Branch>((branch, step) => branch[step] as Branch, copy)
+    parent[template.path.at(-1) ?? ''] = filled(template, valueOf)
+  }
+  return copy
+}

@@ -1,0 +1,129 @@
+"""Copies of table files on a disk of this host, so that an operator need not fetch what its upstream wrote here.
+
+The store stays the truth: a table is opened by its sidecar there, and a copy is found by the hash that the sidecar
+gives, so it cannot be stale. Processes share the directory without locks, since a copy appears by a rename and an open
+file outlives its removal. No fault of the directory fails an operator.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import hashlib
+import logging
+import os
+import secrets
+import time
+from contextvars import ContextVar
+from pathlib import Path
+from typing import IO
+
+import pyarrow as pa
+
+LEAST_BYTES = 1 << 20
+UNUSED_S = 24 * 3600
+
+log = logging.getLogger("celeriac")
+current: ContextVar[LocalCopies | None] = ContextVar("local_copies", default=None)
+
+
+class LocalCopies:
+    """The directory as one attempt uses it. `found` and `fetched` give the sizes of what it read, by hash."""
+
+    def __init__(self, directory: str, most_bytes: int) -> None:
+        self.directory, self.most_bytes = Path(directory), most_bytes
+        self.found: dict[str, int] = {}
+        self.fetched: dict[str, int] = {}
+
+    def takes(self, size: int) -> bool:
+        return LEAST_BYTES <= size <= self.most_bytes
+
+    def path(self, data_hash: str) -> Path:
+        """Copies are not flushed to the disk, so those from before the last boot are not to be found."""
+        return self.directory / hashlib.sha256(_boot_id() + data_hash.encode()).hexdigest()
+
+    def has(self, data_hash: str, size: int) -> bool:
+        try:
+            return self.path(data_hash).stat().st_size == size
+        except OSError:
+            return False
+
+    def open(self, data_hash: str, size: int) -> pa.OSFile | None:
+        if not self.has(data_hash, size):
+            return None
+        try:
+            os.utime(self.path(data_hash))
+            file = pa.OSFile(str(self.path(data_hash)))
+        except OSError:
+            return None
+        if data_hash not in self.fetched:
+            self.found[data_hash] = size
+        return file
+
+    def trim(self) -> None:
+        """Removes the copies that were unused longest, and with them what killed processes have left half written."""
+        files = []
+        for path in self.directory.iterdir():
+            with contextlib.suppress(FileNotFoundError):
+                facts = path.stat()
+                files.append((facts.st_mtime, facts.st_size, path))
+        total = 0
+        for used_at, size, path in sorted(files, reverse=True):
+            total += size
+            if total > self.most_bytes or used_at < time.time() - UNUSED_S:
+                path.unlink(missing_ok=True)
+
+
+class NewCopy:
+    """A copy that is being written. It is given up when it outgrows the directory or the disk refuses it."""
+
+    def __init__(self, copies: LocalCopies) -> None:
+        self._copies, self._bytes = copies, 0
+        self._path = copies.directory / f"{secrets.token_hex(8)}.partial"
+        self._file: IO[bytes] | None = None
+        try:
+            copies.directory.mkdir(mode=0o700, exist_ok=True)
+            self._file = os.fdopen(os.open(self._path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb")
+        except OSError as problem:
+            self._fail(problem)
+
+    def write(self, data: memoryview) -> None:
+        if self._file is None:
+            return
+        self._bytes += len(data)
+        try:
+            if self._bytes > self._copies.most_bytes:
+                self._discard()
+            else:
+                self._file.write(data)
+        except OSError as problem:
+            self._fail(problem)
+
+    def keep(self, data_hash: str) -> None:
+        if self._file is None or not self._copies.takes(self._bytes):
+            self._discard()
+            return
+        try:
+            self._file.close()
+            self._path.rename(self._copies.path(data_hash))
+            self._copies.trim()
+        except OSError as problem:
+            self._fail(problem)
+
+    def _fail(self, problem: OSError) -> None:
+        log.warning("no copy of the table is kept in %s: %s", self._copies.directory, problem.strerror)
+        self._discard()
+
+    def _discard(self) -> None:
+        file, self._file = self._file, None
+        if file is not None:
+            with contextlib.suppress(OSError), file:
+                self._path.unlink()
+
+
+@functools.cache
+def _boot_id() -> bytes:
+    try:
+        return Path("/proc/sys/kernel/random/boot_id").read_bytes()
+    except OSError:
+        return b""

@@ -1,0 +1,119 @@
+"""One attempt of an operator that asks for the cache. Whatever is wrong with the cache, the operator runs."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+from ..artifacts import uris
+from ..errors import ArtifactNotFound
+from ..registry import Algorithm
+from . import code, entries, key
+from .contents import Contents
+
+Result = dict[str, Any]
+
+
+class CachedAttempt:
+    """`result` stages the outputs, and `commit` makes them visible, also to later attempts."""
+
+    def __init__(self, task: dict[str, Any], algorithm: Algorithm, ctx: key.WatchedContext) -> None:
+        self._task, self._algorithm, self._ctx = task, algorithm, ctx
+        self._root: str = task["artifact_root"]
+        self._is_own = algorithm.source_hash is not None
+        self._inputs = Contents(self._root, with_steps=key.runs_others(ctx.params))
+        self._fields: key.Fields = {}
+        self._run_fields = key.run_fields(ctx)
+        # A document without a name is another DAG after each edit, and is then compared by the second of these.
+        self._last_names = [[task["cache"]["dag"], ctx.operator_id], [algorithm.name, ctx.operator_id]]
+        self._names: list[Any] = []
+
+    def result(self, compute: Callable[[], Result]) -> Result:
+        if why := self._make_key():
+            return compute() | _bypassed(why)
+        if self._task["cache"]["refresh"]:
+            return self._computed(compute, _bypassed("the run was started without it, or this is a rerun or a retry"))
+        entry = self._find()
+        if entry is not None and (result := self._take(entry)) is not None:
+            print(f"the outputs are taken from the cache; run {entry.computed_by} computed them")
+            self._stage(result, entry.fields, entry.modules, entry.computed_by)
+            return result | {"reuse": {"kind": "hit", "run": entry.computed_by}}
+        return self._computed(compute, {"reuse": self._miss()})
+
+    def commit(self, result: Result) -> Result:
+        """A hit is filed too, so that an entry lives as long as the last run that used it."""
+        committed = self._ctx.outputs.commit(result)
+        try:
+            for name in self._names:
+                entries.file_under(self._root, name, self._ctx.outputs.prefix)
+        except OSError as problem:
+            print(f"warning: the outputs could not be entered into the cache: {problem}")
+        return committed
+
+    def _make_key(self) -> str | None:
+        """Returns the reason if there can be none."""
+        if not uris.is_local(self._root):
+            return "the artifact store is not a file system"
+        try:
+            if why := key.obstacle(self._algorithm.manifest, self._ctx.params):
+                return why
+            self._fields = key.fields_of(self._task, self._algorithm, self._ctx.params, self._inputs)
+        except (code.ChangedCode, ArtifactNotFound, OSError, ValueError) as problem:
+            return str(problem)
+        return None
+
+    def _fields_like(self, entry: entries.Entry) -> key.Fields:
+        """Our fields, with those values of the run that the algorithm read when it made the entry."""
+        return self._fields | {name: value for name, value in self._run_fields.items() if name in entry.fields}
+
+    def _find(self) -> entries.Entry | None:
+        entry = entries.find(self._root, key.key_of(self._fields))
+        if entry is not None and entry.fields != self._fields_like(entry):
+            entry = entries.find(self._root, key.key_of(self._fields_like(entry)))
+        if entry is None or entry.fields != self._fields_like(entry) or code.changed_modules(entry.modules):
+            return None
+        return entry
+
+    def _take(self, entry: entries.Entry) -> Result | None:
+        try:
+            return entries.take(entry, self._ctx.outputs, self._inputs.reached)
+        except (OSError, ValueError):  # Retention may be removing the earlier run at this moment.
+            self._ctx.outputs.discard()
+            return None
+
+    def _miss(self) -> dict[str, Any]:
+        last = next(filter(None, (entries.find(self._root, name) for name in self._last_names)), None)
+        if last is None:
+            return {"kind": "miss"}
+        modules = [{"field": f"code.{name}"} for name in code.changed_modules(last.modules)]
+        changes = [*modules, *key.changes(last.fields, self._fields_like(last))]
+        return {"kind": "miss", "run": last.run, "changes": changes[: key.MOST_CHANGES]}
+
+    def _computed(self, compute: Callable[[], Result], told: Result) -> Result:
+        ctx = self._ctx
+        ctx.values_read = frozenset()
+        result = compute()
+        if "deployment" in result:
+            return result | _bypassed("deploying a model is an effect")
+        try:
+            others = key.own_sources(ctx.params)
+            if not others.items() <= self._fields.items():
+                return result | _bypassed("an algorithm was edited while the operator ran")
+            modules = code.loose_modules() if self._is_own or others else {}
+        except (code.ChangedCode, OSError) as problem:
+            return result | _bypassed(str(problem))
+        # A built-in algorithm reads only the data sets that its parameters name, and those are in the key already.
+        read = {key.RUN_VALUES[name] for name in ctx.values_read if self._is_own or name != "datasets"}
+        self._stage(result, self._fields | {name: self._run_fields[name] for name in read}, modules, ctx.run_id)
+        return result | told
+
+    def _stage(self, result: Result, fields: key.Fields, modules: dict[str, str], computed_by: str) -> None:
+        outputs, reached = self._ctx.outputs, self._inputs.reached
+        sizes = entries.staged_sizes(outputs)
+        entry = entries.Entry(outputs.prefix, self._ctx.run_id, computed_by, fields, modules, reached, sizes, result)
+        entries.stage(entry, outputs)
+        self._names = [*{key.key_of(fields), key.key_of(self._fields)}, *self._last_names]
+
+
+def _bypassed(why: str) -> Result:
+    return {"reuse": {"kind": "bypassed", "why": why}}

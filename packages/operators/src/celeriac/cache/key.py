@@ -1,0 +1,105 @@
+"""What makes two operators equal. A key is kept as named fields, so that a miss can say which of them differed."""
+
+from __future__ import annotations
+
+import json
+from typing import Any
+
+from .. import registry
+from ..context import Context
+from . import code
+from .contents import Contents, digest, file_digest
+
+Fields = dict[str, str]
+
+LONGEST_VALUE = 60
+MOST_CHANGES = 10
+# Every operator gets these values of its run, but they count only for an algorithm that reads them.
+RUN_VALUES = {"parameters": "run.parameters", "run_context": "run.context", "datasets": "run.datasets"}
+
+
+class WatchedContext(Context):
+    """Notes which values of the run an algorithm reads."""
+
+    values_read: frozenset[str] = frozenset()
+
+    def __getattribute__(self, name: str) -> Any:
+        if name not in RUN_VALUES:
+            return super().__getattribute__(name)
+        # The parameters are looked up in `run_context`, which must not make the times of the run count too.
+        read = self.values_read | {name}
+        value = super().__getattribute__(name)
+        self.values_read = read
+        return value
+
+
+def obstacle(manifest: dict[str, Any], params: dict[str, Any]) -> str | None:
+    """Why no key can stand for what this operator does, or None."""
+    if manifest.get("category") == "deploy" or any(port["type"] == "Deployment" for port in manifest["outputs"]):
+        return "deploying a model is an effect"
+    if manifest.get("category") == "read" and not _dataset_ids(manifest, params):
+        return "it reads something other than a data set, which may have changed"
+    trainers = [each for each in _own_manifests(params) if each["algo_name"] in params.values()]
+    for each in (manifest, *trainers):
+        if not each.get("deterministic"):
+            return f"{each['algo_name']} is not deterministic"
+    return None
+
+
+def runs_others(params: dict[str, Any]) -> bool:
+    """Cross-validation and parameter search run a trainer and the steps upstream, which may be the user's own."""
+    return "refit_steps" in params
+
+
+def own_sources(params: dict[str, Any]) -> Fields:
+    """The digests of the user's algorithms that this operator may run."""
+    folders = registry.user_directories() if runs_others(params) else []
+    paths = [path for folder in reversed(folders) for path in folder.glob("algo_*") if path.suffix in (".py", ".json")]
+    return {f"code.{path.name}": file_digest(path) for path in paths}
+
+
+def fields_of(task: dict[str, Any], algorithm: registry.Algorithm, params: dict[str, Any], inputs: Contents) -> Fields:
+    manifest, wired = algorithm.manifest, task.get("inputs") or {}
+    fields = {"algorithm": algorithm.name, "code": digest([algorithm.source_hash, manifest]), **own_sources(params)}
+    fields |= {f"params.{name}": _short(value) for name, value in params.items()}
+    for data_id in _dataset_ids(manifest, params):
+        # The URI of a data set holds the hash of its file, and the rest of the pin says how that is read.
+        fields[f"dataset.{data_id}"] = digest((task.get("datasets") or {}).get(data_id))
+    for port in manifest["inputs"]:
+        if references := wired.get(str(port["index"])):
+            name = f"inputs.{port['name']}"
+            fields[f"{name}.{port['index']}" if name in fields else name] = inputs.digest_of(references)
+    return fields | code.installed()
+
+
+def run_fields(ctx: Context) -> Fields:
+    return {field: _short(getattr(ctx, name)) for name, field in RUN_VALUES.items()}
+
+
+def key_of(fields: Fields) -> str:
+    return digest(sorted(fields.items()))
+
+
+def changes(was: Fields, now: Fields) -> list[dict[str, str]]:
+    """The fields that differ, with both values unless one is a digest."""
+    found = []
+    for field in now | was:
+        values = {"was": was.get(field, "absent"), "is": now.get(field, "absent")}
+        if values["was"] != values["is"]:
+            is_readable = not any(value.startswith("sha256:") for value in values.values())
+            found.append({"field": field, **(values if is_readable else {})})
+    return found
+
+
+def _short(value: Any) -> str:
+    text = json.dumps(value, ensure_ascii=False, default=str)
+    return text if len(text) <= LONGEST_VALUE else digest(text)
+
+
+def _own_manifests(params: dict[str, Any]) -> list[dict[str, Any]]:
+    return registry.manifests(include_hidden=True) if own_sources(params) else []
+
+
+def _dataset_ids(manifest: dict[str, Any], params: dict[str, Any]) -> list[str]:
+    names = [name for name, spec in manifest["params"]["properties"].items() if spec.get("format") == "dataset-id"]
+    return [str(params[name]) for name in names if params.get(name) is not None]

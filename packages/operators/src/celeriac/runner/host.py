@@ -1,0 +1,72 @@
+"""What a worker's host gives to one attempt: its GPUs, its processors, and the local copies of tables."""
+
+from __future__ import annotations
+
+import contextlib
+import math
+import os
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+from ..artifacts import local_copies
+from ..artifacts.local_copies import LocalCopies
+from ..artifacts.tables import TableArtifact
+from ..errors import ArtifactNotFound
+from ..learning.processors import GRANTED_VARIABLE
+
+GPUS_VARIABLE = "CUDA_VISIBLE_DEVICES"
+
+
+class Host:
+    """Acts on the `host` of a run frame and on the `grant` of its task."""
+
+    def __init__(self, frame: dict[str, Any]) -> None:
+        self._host = frame.get("host") or {}
+        self._grant = frame["task"].get("grant") or {"milli_cpu": 0, "gpus": []}
+
+    def run(self, execute: Callable[[], dict[str, Any]]) -> dict[str, Any]:
+        if not self._host:
+            return execute()
+        self._set_variables()
+        settings = self._host["copies"]
+        if settings is None:
+            return execute()
+        copies = LocalCopies(settings["directory"], settings["most_bytes"])
+        token = local_copies.current.set(copies)
+        try:
+            result = execute()
+        finally:
+            local_copies.current.reset(token)
+        if copies.found or copies.fetched:
+            found, fetched = sum(copies.found.values()), sum(copies.fetched.values())
+            local_copies.log.info("tables: %d bytes were on this host, %d were fetched from the store", found, fetched)
+        for output in result["outputs"].values():
+            if size := _held_bytes(output, copies):
+                output["held"] = settings["site"] | {"bytes": size}
+        return result
+
+    def spoils_process(self) -> bool:
+        """CUDA reads its variable once in a process and keeps memory on the device until that process ends."""
+        if not self._host.get("shares_gpus"):
+            return False
+        with contextlib.suppress(OSError):
+            return bool(self._grant["gpus"]) or b"/libcuda.so" in Path("/proc/self/maps").read_bytes()
+        return True
+
+    def _set_variables(self) -> None:
+        if self._host["shares_gpus"]:
+            os.environ[GPUS_VARIABLE] = ",".join(self._grant["gpus"])
+        if self._grant["milli_cpu"]:
+            os.environ[GRANTED_VARIABLE] = str(math.ceil(self._grant["milli_cpu"] / 1000))
+        else:
+            os.environ.pop(GRANTED_VARIABLE, None)
+
+
+def _held_bytes(output: dict[str, Any], copies: LocalCopies) -> int:
+    # The attempt is committed by now, and must not fail for the sake of a hint.
+    with contextlib.suppress(OSError, ValueError, ArtifactNotFound):
+        content = TableArtifact(output["uri"]).content if output["type"] == "Table" else None
+        if content is not None and copies.has(*content):
+            return content[1]
+    return 0

@@ -1,0 +1,39 @@
+import type { NotificationRules } from '@celeriac/core'
+import type { Database, Statement } from '../../database.ts'
+
+// The outer select does not see the update, so it reads the rules that are replaced.
+const setDefaults: Statement = {
+  name: 'set_notification_defaults',
+  text: `
+    with changed as (update notification_defaults set rules = $1::jsonb where rules is distinct from $1::jsonb)
+    select rules from notification_defaults`,
+}
+
+// Whoever deletes the row tells of the deadline: this statement, or the trigger at the end of the run.
+const expire: Statement = {
+  name: 'expire_run_deadlines',
+  text: `
+    with expired as (
+      delete from run_deadlines where run_id = any(array(
+        select run_id from run_deadlines where due_at <= now() order by due_at limit $1 for update skip locked
+      )) returning run_id
+    )
+    select (select queue_notifications(r, 'deadline') from runs r where r.id = e.run_id and r.finished_at is null)
+    from expired e`,
+}
+
+export async function setNotificationDefaults(
+  database: Database,
+  rules: NotificationRules | null,
+): Promise<NotificationRules | null> {
+  const json = rules === null ? null : JSON.stringify(rules)
+  const [row] = await database.call<{ readonly rules: NotificationRules | null }>(setDefaults, [json])
+  return row?.rules ?? null
+}
+
+export async function expireRunDeadlines(
+  database: Database,
+  { limit }: { readonly limit: number },
+): Promise<number> {
+  return (await database.call(expire, [limit])).length
+}

@@ -1,0 +1,57 @@
+import { initialLayout, partitionCount, type PartitionLayout } from '@celeriac/core'
+import type { Database, Statement } from '../database.ts'
+import { partitionCountMarker } from '../migration/migrate.ts'
+
+const readLayout: Statement = {
+  name: 'read_partition_layout',
+  text: 'select count, counts from partition_layout where id = $1',
+}
+
+const countRuns: Statement = {
+  name: 'count_runs_by_partition',
+  // The list of states repeats the predicate of the partial index `runs_open`.
+  text: `
+    select partition, count(*)::int as "openRuns" from runs
+    where state in ('queued', 'running', 'cancelling') group by partition`,
+}
+
+/** An owner of a release with a fixed count loses its epoch here, and the check `partitions_aware` refuses it a new one. */
+const shutOutUnaware = `
+  insert into partitions as p (id, epoch, aware_epoch, requires_aware, owner, claimed_at)
+  select id, 1, 1, true, '', now() from generate_series(0, $1::int - 1) as id
+  on conflict (id) do update set
+    epoch = p.epoch + (p.aware_epoch <> p.epoch)::int,
+    aware_epoch = p.epoch + (p.aware_epoch <> p.epoch)::int,
+    requires_aware = true`
+
+export async function readPartitionLayout(database: Database): Promise<PartitionLayout> {
+  const [layout = initialLayout] = await database.call<PartitionLayout>(readLayout, [1])
+  return layout
+}
+
+export function setPartitionCount(database: Database, count: number): Promise<PartitionLayout> {
+  return database.script(async (run) => {
+    // Batches lock several of these rows in no fixed order, so locking them one by one could end in a deadlock.
+    await run('lock table partitions in exclusive mode')
+    const [before = initialLayout] = await run<PartitionLayout>(readLayout.text, [1])
+    if (before.count === count) return before
+    const counts = [...new Set([...before.counts, count])]
+    await run(shutOutUnaware, [partitionCount])
+    await run(
+      `insert into schema_migrations (name, applied_at, kind) values ($1, now(), 'breaking') on conflict do nothing`,
+      [partitionCountMarker],
+    )
+    await run(
+      `insert into partition_layout (id, count, counts) values (1, $1, $2::smallint[])
+       on conflict (id) do update set count = excluded.count, counts = excluded.counts`,
+      [count, counts],
+    )
+    return { count, counts }
+  })
+}
+
+export function countRunsByPartition(
+  database: Database,
+): Promise<readonly { readonly partition: number; readonly openRuns: number }[]> {
+  return database.call(countRuns)
+}

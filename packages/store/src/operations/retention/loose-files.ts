@@ -1,0 +1,43 @@
+import type { LooseFile, UnusedStore } from '@celeriac/core'
+import type { Database, Statement } from '../../database.ts'
+
+const note: Statement = {
+  name: 'note_loose_file',
+  text: `
+    insert into loose_files (key, kind, noted_at) values ($1, $2, now())
+    on conflict (key) do update set noted_at = excluded.noted_at`,
+}
+
+const claim: Statement = {
+  name: 'claim_loose_files',
+  text: `
+    update loose_files f set noted_at = now() where key = any(array(
+      select key from loose_files where noted_at < now() - $1::float8 * interval '1 ms'
+      order by noted_at limit $2 for update skip locked
+    ))
+    returning key, kind, round(date_part('epoch', noted_at) * 1000) as "notedAt", case kind
+      when 'run' then (select 1 from runs r where r.id = f.key::uuid)
+      else (select 1 from datasets d where d.uri = f.key limit 1)
+    end is not null as "isNamed"`,
+}
+
+const forget: Statement = {
+  name: 'forget_loose_file',
+  text: `delete from loose_files where key = $1 and noted_at = to_timestamp($2::float8 / 1000)::timestamptz(3)`,
+}
+
+export async function noteLooseFile(database: Database, { key, kind }: LooseFile): Promise<void> {
+  await database.call(note, [key, kind])
+}
+
+export const claimLooseFiles = (
+  database: Database,
+  { ageMs, limit }: Parameters<UnusedStore['claimLooseFiles']>[0],
+): ReturnType<UnusedStore['claimLooseFiles']> => database.call(claim, [ageMs, limit])
+
+export async function forgetLooseFile(
+  database: Database,
+  { key, notedAt }: Parameters<UnusedStore['forgetLooseFile']>[0],
+): Promise<void> {
+  await database.call(forget, [key, notedAt])
+}

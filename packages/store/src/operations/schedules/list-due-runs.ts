@@ -1,0 +1,28 @@
+import type { DueRun, DueRunsQuery } from '@celeriac/core'
+import type { Database, Statement } from '../../database.ts'
+import { isUuid } from '../../uuid.ts'
+
+/** Each due time is looked up by itself, in `runs_due` and by primary keys, so the cost does not grow with the history. */
+const statement: Statement = {
+  name: 'list_due_runs',
+  text: `
+    select found.id, d."dueAt", found.state, coalesce(found.parameters, '{}') as parameters, found."isBackfill"
+    from jsonb_to_recordset($2::jsonb) as d("dueAt" text, "firingId" uuid)
+    cross join lateral (
+      select id, state, created_at, context -> 'parameters' as parameters, backfill_limit is not null as "isBackfill"
+      from runs where dag_id = $1 and context is not null and context ->> 'due_at' = d."dueAt"
+      union all
+      select id, state, created_at, null, false from runs where id = d."firingId" and context is null
+      union all
+      select id, 'queued', created_at, null, false from schedule_firings where id = d."firingId" and state = 'waiting'
+      offset 0
+    ) found
+    order by found.created_at, found.id`,
+}
+
+export async function listDueRuns(
+  database: Database,
+  { dagId, due }: DueRunsQuery,
+): Promise<readonly DueRun[]> {
+  return isUuid(dagId) ? database.call<DueRun>(statement, [dagId, JSON.stringify(due)]) : []
+}

@@ -1,0 +1,56 @@
+import { sql } from 'drizzle-orm'
+import { check, index, integer, jsonb, pgTable, smallint, text, uuid } from 'drizzle-orm/pg-core'
+import {
+  notificationStates,
+  type NotificationEvent,
+  type NotificationRules,
+  type NotificationState,
+  type NotifiedRun,
+} from '@celeriac/core'
+import { instant, literals } from './columns.ts'
+
+/** The one row holds the rules of the installation, where the triggers on `runs` can read them. */
+export const notificationDefaults = pgTable(
+  'notification_defaults',
+  { id: smallint('id').primaryKey(), rules: jsonb('rules').$type<NotificationRules>() },
+  (table) => [check('notification_defaults_id', sql`${table.id} = 1`)],
+)
+
+/** A row goes when its time has come or its run has ended. */
+export const runDeadlines = pgTable(
+  'run_deadlines',
+  { runId: uuid('run_id').primaryKey(), dueAt: instant('due_at').notNull() },
+  (table) => [index('run_deadlines_due').on(table.dueAt)],
+)
+
+/** The outbox and its history. There is no reference to the run, which may be deleted before a delivery succeeds. */
+export const notifications = pgTable(
+  'notifications',
+  {
+    id: uuid('id').primaryKey(),
+    runId: uuid('run_id').notNull(),
+    event: text('event').$type<NotificationEvent>().notNull(),
+    target: text('target').notNull(),
+    run: jsonb('run').$type<NotifiedRun>().notNull(),
+    state: text('state').$type<NotificationState>().notNull(),
+    attempts: integer('attempts').notNull(),
+    error: text('error'),
+    createdAt: instant('created_at').notNull(),
+    /** During an attempt this is the end of its lease. */
+    nextAttemptAt: instant('next_attempt_at'),
+    finishedAt: instant('finished_at'),
+  },
+  (table) => [
+    index('notifications_due')
+      .on(table.target, table.nextAttemptAt)
+      .where(sql`${table.nextAttemptAt} is not null`),
+    index('notifications_list').on(table.createdAt, table.id),
+    index('notifications_list_by_state').on(table.state, table.createdAt, table.id),
+    index('notifications_list_by_run').on(table.runId, table.createdAt, table.id),
+    check('notifications_state', sql`${table.state} in ${literals(notificationStates)}`),
+    check(
+      'notifications_next_attempt_at',
+      sql`(${table.nextAttemptAt} is not null) = (${table.state} = 'pending')`,
+    ),
+  ],
+)

@@ -1,0 +1,10 @@
+import type { Store } from '@celeriac/core'
+
+const scans = { pools: 'admins define a few pools, and each scheduler reads all of them' }
+
+/** Every operation on the table of pools. */
+export const poolCases = {
+  listPools: [{ what: 'all pools', run: (store: Store) => store.listPools(), scans }],
+  savePools: [{ what: 'a pool', run: (store: Store) => store.savePools([{ name: 'night' }]) }],
+  deletePool: [{ what: 'a pool', run: (store: Store) => store.deletePool('night'), scans }],
+}

@@ -1,0 +1,115 @@
+import { anyWorkerQueue } from '@celeriac/broker'
+import { decodeControlMessage, encodeControlReply, type ControlMessage } from '@celeriac/contracts'
+import { isAppError, messageOf, type Consumer, type Delivery, type JsonObject } from '@celeriac/core'
+import { z } from 'zod'
+import { revokedListSchema } from './revoked-ids.ts'
+import type { WorkerNode } from './worker-node.ts'
+
+/** The arguments of Celery's `hello`. Only our workers ask for pages, because Celery keeps one answer of each node. */
+export const helloSchema = z.looseObject({
+  from_node: z.string(),
+  revoked: revokedListSchema,
+  in_pages: z.boolean().optional(),
+})
+
+/** A page of UUIDs has 78 kB. */
+const idsPerPage = 2_000
+
+/**
+ * Tells workers that start what is revoked. All workers consume one shared queue, so the broker chooses the one that
+ * answers. Our workers send their greeting to that queue. Celery's broadcast theirs, and the queue gets a copy.
+ */
+export class Greetings {
+  readonly #node: WorkerNode
+  #consumer: Consumer | null = null
+  #isSharing = false
+
+  constructor(node: WorkerNode) {
+    this.#node = node
+  }
+
+  /** It is called when this worker has caught up. A worker that cannot share the queue answers every broadcast itself. */
+  async start(): Promise<void> {
+    const { broker, topology, logger } = this.#node
+    const queue = anyWorkerQueue(topology)
+    try {
+      await broker.declare({
+        queues: [queue],
+        bindings: [
+          { exchange: topology.controlExchange, routingKey: '', queue: queue.name },
+          { exchange: topology.controlReplyExchange, routingKey: queue.name, queue: queue.name },
+        ],
+      })
+      this.#consumer = await broker.consume({
+        queue: queue.name,
+        prefetch: 0,
+        noAck: true,
+        onDelivery: (delivery) => this.#answer(delivery),
+        onState: (state) => void (this.#isSharing = state === 'active'),
+      })
+    } catch (error) {
+      logger.warn(
+        { queue: queue.name, reason: messageOf(error) },
+        'the queue that workers share cannot be consumed',
+      )
+    }
+  }
+
+  async stop(): Promise<void> {
+    const { broker, topology } = this.#node
+    const consumer = this.#consumer
+    this.#consumer = null
+    this.#isSharing = false
+    broker.undeclare({ queues: [anyWorkerQueue(topology).name] })
+    await consumer?.cancel()
+  }
+
+  /** Learns from a greeting whose answer is up to the shared queue. It returns false for every other message. */
+  overhear(message: ControlMessage): boolean {
+    return this.#isSharing && this.#read(message) !== null
+  }
+
+  #read({
+    method,
+    destination,
+    pattern,
+    arguments: given,
+  }: ControlMessage): z.output<typeof helloSchema> | null {
+    if (method !== 'hello' || destination !== null || pattern !== null) return null
+    const { data: hello } = helloSchema.safeParse(given)
+    if (hello === undefined) return null
+    for (const id of hello.revoked) this.#node.revoked.add(id)
+    return hello
+  }
+
+  #answer(delivery: Delivery): void {
+    const { worker, revoked, publisher, logicalClock } = this.#node
+    const message = decoded(delivery)
+    const hello = message && this.#read(message)
+    if (!message?.replyTo || hello === null || hello.from_node === worker) return
+    const clock = logicalClock.forward()
+    for (const answer of hello.in_pages ? pagesOf(revoked.all()) : [{ revoked: revoked.byTime() }])
+      void publisher.send(
+        encodeControlReply(message.replyTo, message.ticket, worker, { clock, ...answer }, clock),
+      )
+  }
+}
+
+/** A malformed broadcast also reaches the worker's own control queue, and is parked from there. */
+function decoded(delivery: Delivery): ControlMessage | null {
+  try {
+    return decodeControlMessage(delivery)
+  } catch (error) {
+    if (isAppError(error)) return null
+    throw error
+  }
+}
+
+function pagesOf(ids: readonly string[]): readonly JsonObject[] {
+  const pages = Math.max(1, Math.ceil(ids.length / idsPerPage))
+  return Array.from({ length: pages }, (_, page) => ({
+    revoked: ids.slice(page * idsPerPage, (page + 1) * idsPerPage),
+    page,
+    pages,
+  }))
+}

@@ -1,0 +1,37 @@
+"""One link of the chain of bench:locality: it reads a table and writes it with other content."""
+
+import json
+from pathlib import Path
+
+import numpy as np
+import pyarrow as pa
+import pyarrow.compute as pc
+
+from celeriac.artifacts import local_copies, uris
+
+COLUMNS = 25
+
+
+def bytes_read():
+    """What this process has read so far, as the kernel counts it."""
+    return int(Path("/proc/self/io").read_text().split()[1])
+
+
+def run(ctx):
+    from_store = 0
+    if ctx.has_input(0):
+        source = ctx.table(0)
+        before = bytes_read()
+        table = source.read()
+        from_store = bytes_read() - before
+        if copies := local_copies.current.get():
+            from_store -= sum((copies.found | copies.fetched).values())
+        # The whole chain would fill 8 GB.
+        uris.to_path(source.parts[0]).unlink()
+    else:
+        numbers = np.random.default_rng(1).random((COLUMNS, ctx.params["bytes"] // 8 // COLUMNS))
+        table = pa.table({f"x{index}": column for index, column in enumerate(numbers)})
+    ctx.write_table(0, table.set_column(0, "x0", pc.add(table["x0"], 1.0)))
+    written = (uris.to_path(ctx.outputs.place("0")) / "table.parquet").stat().st_size
+    with Path(ctx.params["ledger"]).open("a") as ledger:
+        print(json.dumps({"read": from_store, "written": written}), file=ledger)

@@ -1,0 +1,130 @@
+/**
+ * The locality benchmark: `npm run bench:locality [-- --operators 40 --megabytes 200 --store /mnt/shared]`.
+ *
+ * A chain of operators rewrites one table on four workers, each of which stands for a host: first as they are, then each
+ * with a directory of local copies. One JSON line for each gives the bytes read from and written to the artifact store, and
+ * the time. The store is on the same disk as the copies unless `--store` names a directory on a network file system.
+ */
+import { mkdtemp, readFile, rm } from 'node:fs/promises'
+import { cpus, tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { parseArgs } from 'node:util'
+import { createAmqpBroker } from '@celeriac/broker'
+import { decodeWorkerEvent } from '@celeriac/contracts'
+import { createMetrics, silentLogger } from '@celeriac/runtime'
+import { startWorker } from '@celeriac/worker'
+import { planOf, startEngineUnderTest, type EngineUnderTest } from './engine-under-test.ts'
+
+const { values } = parseArgs({
+  options: {
+    operators: { type: 'string', default: '40' },
+    megabytes: { type: 'string', default: '200' },
+    store: { type: 'string', default: tmpdir() },
+  },
+})
+const [operators, megabytes] = [Number(values.operators), Number(values.megabytes)]
+const amqpUrl = process.env['TEST_AMQP_URL'] ?? 'amqp://guest:guest@127.0.0.1:5672'
+const databaseUrl = process.env['TEST_DATABASE_URL'] ?? 'postgres://postgres@127.0.0.1:5432/postgres'
+const hosts = ['a', 'b', 'c', 'd']
+
+async function hearWorkers({ broker, topology, engine }: EngineUnderTest): Promise<void> {
+  const queue = `${topology.eventExchange}.bench`
+  await broker.declarePrivateQueue({
+    name: queue,
+    bindings: [{ exchange: topology.eventExchange, routingKey: 'worker.#' }],
+  })
+  await broker.consume({
+    queue,
+    prefetch: 0,
+    noAck: true,
+    onDelivery: (delivery) => engine.workerHeard(decodeWorkerEvent(delivery)),
+  })
+}
+
+async function startHost(
+  { topology }: EngineUnderTest,
+  name: string,
+  localDir: string | null,
+): Promise<() => Promise<void>> {
+  const logger = silentLogger()
+  const broker = createAmqpBroker({ url: amqpUrl, topology, name, logger })
+  await broker.start()
+  const settings = {
+    queues: ['local'],
+    executor: {},
+    concurrency: 1,
+    name,
+    python: process.env['CELERIAC_PYTHON'] ?? null,
+    algorithmsDir: join(import.meta.dirname, '../python/locality'),
+    taskMemoryMib: null,
+    maxTasksPerChild: 10_000,
+    drainTimeoutS: 5,
+    localDir,
+    localDirSize: `${3 * megabytes}MB`,
+    localHost: name,
+  }
+  const metrics = createMetrics({ processMetrics: false })
+  const worker = await startWorker({
+    broker,
+    topology,
+    settings,
+    logger,
+    metrics,
+    http: null,
+    version: 'bench',
+  })
+  return () => worker.stop().then(() => broker.stop())
+}
+
+async function measure(subject: EngineUnderTest, name: 'without' | 'with'): Promise<void> {
+  const directory = await mkdtemp(join(tmpdir(), 'celeriac-bench-'))
+  const params = { bytes: megabytes * 1e6, ledger: join(directory, 'ledger') }
+  const chain = planOf(
+    operators,
+    (ordinal) => (ordinal === 0 ? [] : [ordinal - 1]),
+    'algo_local_bench_rewrite',
+  )
+  const stops = await Promise.all(
+    hosts.map((host) => startHost(subject, host, name === 'with' ? join(directory, host) : null)),
+  )
+  try {
+    const seconds = await subject.runAll(
+      { operators: chain.operators.map((each) => ({ ...each, params })) },
+      1,
+    )
+    const lines = (await readFile(params.ledger, 'utf8')).trim().split('\n')
+    const moved = lines.map((line) => JSON.parse(line) as Record<'read' | 'written', number>)
+    const total = (key: 'read' | 'written'): number =>
+      Math.round(moved.reduce((sum, each) => sum + each[key], 0) / 1e6)
+    const setting = {
+      cpus: cpus().length,
+      node: process.version,
+      operators,
+      megabytes,
+      workers: hosts.length,
+    }
+    const result = {
+      store_read_mb: total('read'),
+      store_written_mb: total('written'),
+      seconds: Number(seconds.toFixed(1)),
+    }
+    console.log(
+      JSON.stringify({ bench: `locality/${name}`, at: new Date().toISOString(), ...setting, ...result }),
+    )
+  } finally {
+    await Promise.all(stops.map((stop) => stop()))
+    await rm(directory, { recursive: true, force: true })
+  }
+}
+
+const store = await mkdtemp(join(values.store, 'celeriac-bench-'))
+const subject = await startEngineUnderTest({ amqpUrl, databaseUrl, artifactUrl: pathToFileURL(store).href })
+try {
+  await hearWorkers(subject)
+  await measure(subject, 'without')
+  await measure(subject, 'with')
+} finally {
+  await subject.close()
+  await rm(store, { recursive: true, force: true })
+}
