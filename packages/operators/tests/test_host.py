@@ -1,5 +1,6 @@
 """What a host gives to an attempt: local copies of tables, GPUs and processors."""
 
+import errno
 import os
 import shutil
 
@@ -7,9 +8,11 @@ import numpy as np
 import pyarrow as pa
 import pytest
 
-from celeriac.artifacts import uris
+from celeriac.artifacts import local_copies, uris
 from celeriac.artifacts.commit import Outputs
+from celeriac.artifacts.parquet_writer import HashedFile
 from celeriac.artifacts.tables import TableArtifact, write_table
+from celeriac.cache import code
 from celeriac.errors import ArtifactNotFound
 from celeriac.learning.processors import usable_jobs
 from celeriac.runner.host import Host
@@ -35,8 +38,8 @@ def write(host, place, seed=0):
     return host.run(execute)["outputs"]["0"]
 
 
-def read(host, output):
-    return host.run(lambda: {"outputs": {}, "table": TableArtifact(output["uri"]).read()})["table"]
+def read(host, output, columns=None):
+    return host.run(lambda: {"outputs": {}, "table": TableArtifact(output["uri"]).read(columns)})["table"]
 
 
 def stored(output):
@@ -70,6 +73,55 @@ def test_a_copy_that_was_cut_short_is_fetched_anew(tmp_path):
     assert read(host, output) == a_table()
     assert copy.read_bytes() == stored(output).read_bytes()
     assert copy.stat().st_mode & 0o077 == 0
+
+
+@pytest.mark.parametrize("columns", [None, ["x"]])
+def test_a_damaged_copy_is_removed_and_the_store_is_read(tmp_path, columns):
+    host = host_with(tmp_path / "a")
+    output = write(host, tmp_path / "out")
+    (copy,) = (tmp_path / "a").iterdir()
+    copy.write_bytes(bytes(copy.stat().st_size))
+    assert read(host, output, columns) == a_table()
+    assert not copy.exists()
+
+
+def test_a_write_that_fails_leaves_no_copy(tmp_path):
+    def execute():
+        with HashedFile((tmp_path / "out").open("wb")) as file:
+            file.write(bytes(2_000_000))
+            raise TimeoutError
+
+    with pytest.raises(TimeoutError):
+        host_with(tmp_path / "a").run(execute)
+    assert list((tmp_path / "a").iterdir()) == []
+
+
+def test_copies_make_way_when_their_disk_is_full(tmp_path, monkeypatch):
+    def refuse(descriptor, _mode):
+        os.close(descriptor)
+        raise OSError(errno.ENOSPC, "No space left on device")
+
+    host = host_with(tmp_path / "a")
+    write(host, tmp_path / "1", 1)
+    monkeypatch.setattr(local_copies.os, "fdopen", refuse)
+    assert "held" not in write(host, tmp_path / "2", 2)
+    assert sum(copy.stat().st_size for copy in (tmp_path / "a").iterdir()) == 0
+
+
+def test_a_hit_of_the_cache_names_its_host_only_if_that_has_the_copy(workspace, tmp_path, monkeypatch):
+    monkeypatch.setattr(code, "_STARTED_AT", float("inf"))
+    source = write(host_with(tmp_path / "a"), workspace.root / "runs" / "0")
+
+    def run(name, directory):
+        prefix = uris.from_path(workspace.root / "runs" / name / "scale" / "1")
+        task = {"run_id": name, "output_prefix": prefix, "cache": {"dag": "d", "refresh": False}}
+        result = host_with(tmp_path / directory).run(
+            lambda: workspace.run("algo_local_standardize", {"columns": ["x"]}, source, **task).raw
+        )
+        return result["reuse"]["kind"], "held" in result["outputs"]["0"]
+
+    assert [run("1", "a"), run("2", "b"), run("3", "a")] == [("miss", True), ("hit", False), ("hit", True)]
+    assert list(tmp_path.glob("b/*")) == []
 
 
 def test_the_copy_that_was_unused_longest_makes_way(tmp_path):

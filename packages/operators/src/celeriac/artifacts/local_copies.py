@@ -2,12 +2,13 @@
 
 The store stays the truth: a table is opened by its sidecar there, and a copy is found by the hash that the sidecar
 gives, so it cannot be stale. Processes share the directory without locks, since a copy appears by a rename and an open
-file outlives its removal. No fault of the directory fails an operator.
+file outlives its removal.
 """
 
 from __future__ import annotations
 
 import contextlib
+import errno
 import functools
 import hashlib
 import logging
@@ -60,7 +61,12 @@ class LocalCopies:
             self.found[data_hash] = size
         return file
 
-    def trim(self) -> None:
+    def drop(self, data_hash: str) -> None:
+        self.found.pop(data_hash, None)
+        with contextlib.suppress(OSError):
+            self.path(data_hash).unlink()
+
+    def trim(self, most_bytes: int) -> None:
         """Removes the copies that were unused longest, and with them what killed processes have left half written."""
         files = []
         for path in self.directory.iterdir():
@@ -70,7 +76,7 @@ class LocalCopies:
         total = 0
         for used_at, size, path in sorted(files, reverse=True):
             total += size
-            if total > self.most_bytes or used_at < time.time() - UNUSED_S:
+            if total > most_bytes or used_at < time.time() - UNUSED_S:
                 path.unlink(missing_ok=True)
 
 
@@ -93,7 +99,7 @@ class NewCopy:
         self._bytes += len(data)
         try:
             if self._bytes > self._copies.most_bytes:
-                self._discard()
+                self.discard()
             else:
                 self._file.write(data)
         except OSError as problem:
@@ -101,20 +107,24 @@ class NewCopy:
 
     def keep(self, data_hash: str) -> None:
         if self._file is None or not self._copies.takes(self._bytes):
-            self._discard()
+            self.discard()
             return
         try:
             self._file.close()
             self._path.rename(self._copies.path(data_hash))
-            self._copies.trim()
+            self._copies.trim(self._copies.most_bytes)
         except OSError as problem:
             self._fail(problem)
 
     def _fail(self, problem: OSError) -> None:
         log.warning("no copy of the table is kept in %s: %s", self._copies.directory, problem.strerror)
-        self._discard()
+        self.discard()
+        if problem.errno in (errno.ENOSPC, errno.EDQUOT):
+            # Only a new copy evicts old ones, so these would otherwise keep the disk full for ever.
+            with contextlib.suppress(OSError):
+                self._copies.trim(0)
 
-    def _discard(self) -> None:
+    def discard(self) -> None:
         file, self._file = self._file, None
         if file is not None:
             with contextlib.suppress(OSError), file:

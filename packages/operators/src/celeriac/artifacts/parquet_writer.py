@@ -54,6 +54,11 @@ class HashedFile(io.RawIOBase):
     def tell(self) -> int:
         return self.bytes
 
+    def __exit__(self, kind: type[BaseException] | None, *_: object) -> None:
+        if kind is not None and self._copy is not None:
+            self._copy.discard()  # Half a file would evict copies that are of use.
+        self.close()
+
     def close(self) -> None:
         if not self.closed:
             copy, self._copy = self._copy, None

@@ -25,6 +25,10 @@ SIDECAR_FILE = "sidecar.json"
 COLUMN_FACTS = ("score_column", "prediction_column", "cluster_column")
 
 
+class DamagedCopy(OSError):
+    """The copy on this host could not be read and was removed."""
+
+
 class TableArtifact:
     """A committed table. The sidecar is read at once, the data when first asked for."""
 
@@ -58,7 +62,9 @@ class TableArtifact:
     @cached_property
     def schema(self) -> pa.Schema:
         """Names and types, without reading any row."""
-        with self.open_part(self.parts[0]) as file:
+        with suppress(DamagedCopy), self.open_part(self.parts[0]) as file:
+            return file.schema_arrow
+        with open_parquet(self.parts[0]) as file:
             return file.schema_arrow
 
     def read(self, columns: Sequence[str] | None = None) -> pa.Table:
@@ -80,19 +86,24 @@ class TableArtifact:
 
     @contextmanager
     def open_part(self, part: str) -> Iterator[pq.ParquetFile]:
-        """Opens the copy on this host if there is one, and else the file in the store."""
-        copies = local_copies.current.get()
-        copy = copies.open(*self.content) if copies and self.content else None
-        if copy is None:
+        """Opens the copy on this host if there is one, and else the file in the store. Raises DamagedCopy."""
+        copies, content = local_copies.current.get(), self.content
+        if copies is None or content is None or (copy := copies.open(*content)) is None:
             with open_parquet(part) as file:
                 yield file
-        else:
+            return
+        try:
             with copy:
                 yield pq.ParquetFile(copy, pre_buffer=False)
+        except (OSError, pa.ArrowInvalid) as problem:
+            # Locality would bring every retry back to this copy.
+            copies.drop(content[0])
+            raise DamagedCopy(f"the copy of {part} in {copies.directory} cannot be read: {problem}") from problem
 
     def _read_part(self, part: str, columns: list[str] | None = None) -> pa.Table:
-        with self.open_part(part) as file:
+        with suppress(DamagedCopy), self.open_part(part) as file:
             return file.read(columns, use_threads=False)
+        return read_parquet(part, columns)
 
     def _fetch(self) -> None:
         """Copies the file to this host. That pays only when all of it is about to be read anyway."""
