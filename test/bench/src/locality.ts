@@ -4,6 +4,7 @@
  * A chain of operators rewrites one table on four workers, each of which stands for a host: first as they are, then each
  * with a directory of local copies. One JSON line for each gives the bytes read from and written to the artifact store, and
  * the time. The store is on the same disk as the copies unless `--store` names a directory on a network file system.
+ * On one disk a copy is read no faster than the store and has to be written too, so locality saves bytes there, but no time.
  */
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { cpus, tmpdir } from 'node:os'
@@ -27,6 +28,9 @@ const [operators, megabytes] = [Number(values.operators), Number(values.megabyte
 const amqpUrl = process.env['TEST_AMQP_URL'] ?? 'amqp://guest:guest@127.0.0.1:5672'
 const databaseUrl = process.env['TEST_DATABASE_URL'] ?? 'postgres://postgres@127.0.0.1:5432/postgres'
 const hosts = ['a', 'b', 'c', 'd']
+
+/** What each operator notes in the ledger. */
+type Link = Record<'read' | 'written' | 'seconds' | 'cpu', number>
 
 async function hearWorkers({ broker, topology, engine }: EngineUnderTest): Promise<void> {
   const queue = `${topology.eventExchange}.bench`
@@ -94,9 +98,8 @@ async function measure(subject: EngineUnderTest, name: 'without' | 'with'): Prom
       1,
     )
     const lines = (await readFile(params.ledger, 'utf8')).trim().split('\n')
-    const moved = lines.map((line) => JSON.parse(line) as Record<'read' | 'written', number>)
-    const total = (key: 'read' | 'written'): number =>
-      Math.round(moved.reduce((sum, each) => sum + each[key], 0) / 1e6)
+    const moved = lines.map((line) => JSON.parse(line) as Link)
+    const total = (key: keyof Link): number => moved.reduce((sum, each) => sum + each[key], 0)
     const setting = {
       cpus: cpus().length,
       node: process.version,
@@ -105,9 +108,11 @@ async function measure(subject: EngineUnderTest, name: 'without' | 'with'): Prom
       workers: hosts.length,
     }
     const result = {
-      store_read_mb: total('read'),
-      store_written_mb: total('written'),
+      store_read_mb: Math.round(total('read') / 1e6),
+      store_written_mb: Math.round(total('written') / 1e6),
       seconds: Number(seconds.toFixed(1)),
+      operator_cpu_seconds: Number(total('cpu').toFixed(1)),
+      seconds_between_operators: Number((seconds - total('seconds')).toFixed(1)),
     }
     console.log(
       JSON.stringify({ bench: `locality/${name}`, at: new Date().toISOString(), ...setting, ...result }),

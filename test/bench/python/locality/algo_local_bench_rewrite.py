@@ -1,6 +1,7 @@
 """One link of the chain of bench:locality: it reads a table and writes it with other content."""
 
 import json
+import time
 from pathlib import Path
 
 import numpy as np
@@ -18,6 +19,7 @@ def bytes_read():
 
 
 def run(ctx):
+    began_at, cpu_before = time.monotonic(), time.process_time()
     from_store = 0
     if ctx.has_input(0):
         source = ctx.table(0)
@@ -33,5 +35,6 @@ def run(ctx):
         table = pa.table({f"x{index}": column for index, column in enumerate(numbers)})
     ctx.write_table(0, table.set_column(0, "x0", pc.add(table["x0"], 1.0)))
     written = (uris.to_path(ctx.outputs.place("0")) / "table.parquet").stat().st_size
+    times = {"seconds": time.monotonic() - began_at, "cpu": time.process_time() - cpu_before}
     with Path(ctx.params["ledger"]).open("a") as ledger:
-        print(json.dumps({"read": from_store, "written": written}), file=ledger)
+        print(json.dumps({"read": from_store, "written": written} | times), file=ledger)
