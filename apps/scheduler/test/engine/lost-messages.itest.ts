@@ -110,7 +110,7 @@ test('a loss is found in a queue that never runs empty, once it has handed out a
   await take()
   await searched()
   expect(await lost()).toBe(0)
-  for (let round = 0; round < 20 && (await lost()) === 0; round++) {
+  while ((await lost()) === 0) {
     const next = await queued()
     await new FakeWorker(harness, 'w').succeeded((await harness.store.findRun(head))!, 0)
     await harness.waitFor(head, 'succeeded')

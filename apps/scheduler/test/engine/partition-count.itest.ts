@@ -10,8 +10,8 @@ import { EngineHarness, planOf } from './engine-harness.ts'
 const patient = { timeout: 60_000, interval: 20 }
 const plan = planOf({ a: [], b: ['a'] })
 
-async function setup() {
-  const harness = await EngineHarness.create()
+async function setup(kind: 'memory' | 'rabbit' = 'memory') {
+  const harness = await EngineHarness.create({ broker: kind })
   onTestFinished(() => harness.close())
   const { store, client: broker, topology } = harness
   return {
@@ -54,7 +54,7 @@ test('a scheduler of an older release is heard and named, and nothing changes', 
   const { client, topology } = harness
   const clock = new FakeClock()
   const hearing = hearSchedulers({ ...installation, clock })
-  await store.ping()
+  await expect.poll(() => clock.pending, patient).toBe(1)
   await client.publish([
     encodeSchedulerBeat(topology.liveExchange, { name: 'old', partitions: [] }),
     encodeSchedulerBeat(topology.liveExchange, { name: 'new', partitions: [0], partition_count: 8 }),
@@ -101,4 +101,19 @@ test('a change that fails at its last statement leaves nothing, and concurrent o
   expect(await harness.sql('select id from partitions')).toEqual([])
   await Promise.all([3, 12, 20].map((count) => store.setPartitionCount(count)))
   expect(new Set((await store.readPartitionLayout()).counts)).toEqual(new Set([3, 8, 12, 20]))
+})
+
+test('the queue of an added partition comes back when it is deleted from RabbitMQ', async () => {
+  const { harness, installation } = await setup('rabbit')
+  const queue = harness.topology.eventQueue(8)
+  await changePartitionCount(9, [], installation)
+  const { engine, stop } = await harness.startEngine('s1')
+  onTestFinished(async () => {
+    await stop()
+    await harness.client.deleteQueue(queue)
+  })
+  await harness.startWorker()
+  await expect.poll(() => engine.partitions, patient).toContain(8)
+  await harness.client.deleteQueue(queue)
+  await harness.waitFor(await harness.submit(plan, { partition: 8, count: 9 }), 'succeeded')
 })

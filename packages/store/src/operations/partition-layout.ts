@@ -31,6 +31,8 @@ export async function readPartitionLayout(database: Database): Promise<Partition
 
 export function setPartitionCount(database: Database, count: number): Promise<PartitionLayout> {
   return database.script(async (run) => {
+    // No engine commits while this lock is awaited or held, so a caller that is frozen or cut off must lose it soon.
+    await run(`set local lock_timeout = '5s'; set local idle_in_transaction_session_timeout = '3s'`)
     // Batches lock several of these rows in no fixed order, so locking them one by one could end in a deadlock.
     await run('lock table partitions in exclusive mode')
     const [before = initialLayout] = await run<PartitionLayout>(readLayout.text, [1])
