@@ -36,10 +36,18 @@ test('killed schedulers and workers leave only the queues that hold work', async
     [...(await rabbit.messages()).keys()].filter((name) => !lasting.has(name))
   const tasks = join(platform.scratchDir, 'tasks.mjs')
   await writeFile(tasks, tasksSource)
-  const startWorker = () => platform.startWorker(1, ['--import', tasks, '-Q', celeryQueue])
+  const startWorker = () =>
+    platform.startWorker(1, ['--import', tasks, '-Q', `${celeryQueue},local`, '--cpus', '1'])
 
   const processes = [await platform.startScheduler(), await startWorker(), await startWorker()]
-  const kinds = ['celeriac.reply.', '.celery.pidbox', 'any-worker', 'celeryev.', 'predict.reply.']
+  const kinds = [
+    'celeriac.worker.',
+    'celeriac.reply.',
+    '.celery.pidbox',
+    'any-worker',
+    'celeryev.',
+    'predict.reply.',
+  ]
   await expect
     .poll(others, { timeout: 60_000 })
     .toEqual(expect.arrayContaining(kinds.map((kind) => expect.stringContaining(kind) as string)))

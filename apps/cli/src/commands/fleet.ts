@@ -3,6 +3,7 @@ import { printResult, withServer, type AddCommands, type RemoteFlags } from '../
 import { connect } from '../client/connect.ts'
 import { localTime } from '../output/duration.ts'
 import { legible } from '../output/legible.ts'
+import { offerLines } from '../output/offer-table.ts'
 import { renderTable } from '../output/table.ts'
 
 const pauseNotice = ({ name, paused }: WorkerView): readonly string[] =>
@@ -29,7 +30,11 @@ export const fleetCommands: AddCommands = (program, { io }) => {
         list.items,
         io,
       )
-      printResult(io, flags, list, () => [table || 'no workers', ...list.items.flatMap(pauseNotice)])
+      printResult(io, flags, list, () => [
+        table || 'no workers',
+        ...offerLines(list.items, io),
+        ...list.items.flatMap(pauseNotice),
+      ])
     })
 
   withServer(program.command('queues'))

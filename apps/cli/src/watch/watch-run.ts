@@ -12,6 +12,7 @@ import type { Io } from '../io.ts'
 import { attemptText } from '../output/duration.ts'
 import { noteOf } from '../output/run-table.ts'
 import { stateSign, stateStyle } from '../output/state-style.ts'
+import { MisfitWatch } from './misfit-watch.ts'
 import { runScreen } from './run-screen.ts'
 import { runUpdates } from './run-updates.ts'
 
@@ -36,12 +37,15 @@ export async function watchRun(
   options: WatchOptions,
 ): Promise<RunView> {
   const show = viewer(io, options.mode)
+  const misfits = new MisfitWatch(client, (line) => show.warn(line))
   try {
     for await (const run of runUpdates(client, runId, options.signal)) {
       show.update(run)
+      misfits.update(run)
       if (isFinalRunState(run.state)) return run
     }
   } finally {
+    misfits.stop()
     show.end()
   }
   throw new Error('a run was not followed to its end')
@@ -74,12 +78,14 @@ export async function followRun(
 
 interface Viewer {
   update(run: RunView): void
+  warn(line: string): void
   /** Leaves the last picture on the screen. */
   end(): void
 }
 
 function viewer(io: Io, mode: WatchMode): Viewer {
-  if (mode === 'silent') return { update: () => undefined, end: () => undefined }
+  if (mode === 'silent')
+    return { update: () => undefined, warn: (line) => io.err(line), end: () => undefined }
   return mode === 'screen' ? screenViewer(io) : lineViewer(io)
 }
 
@@ -93,6 +99,11 @@ function screenViewer(io: Io): Viewer {
   return {
     update(run) {
       shown = run
+      draw()
+    },
+    warn(line) {
+      log.clear()
+      io.err(line)
       draw()
     },
     end() {
@@ -116,6 +127,7 @@ function lineViewer(io: Io): Viewer {
         if (!waiting.has(operator.state)) io.out(changeLine(operator, io))
       }
     },
+    warn: (line) => io.err(line),
     end: () => undefined,
   }
 }

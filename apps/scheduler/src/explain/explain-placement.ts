@@ -42,7 +42,7 @@ export function explainPlacement(subject: Subject): Told | null {
   const demand = facts.offers.isDeclared(operator.executor) ? operator.resources : undefined
   if (demand === undefined) return holder === undefined ? null : waitsForData(subject, holder)
   const able = offers.filter(({ capacity }) => timesItFits(demand, capacity) > 0)
-  if (able.length === 0) return fitsNowhere(demand, operator.executor, offers)
+  if (able.length === 0) return fitsNowhere(demand, subject, offers)
   const hasRoom = able.some(
     (offer) => fitsInto(demand, offer.room) && freeSlots(offer, operator.executor) > 0,
   )
@@ -50,9 +50,17 @@ export function explainPlacement(subject: Subject): Told | null {
   return holder === undefined ? null : waitsForData(subject, holder)
 }
 
+/** An operator that is not ready yet tells ahead that it fits nowhere, since its upstream may run for hours. */
+export function withMisfit(told: Told, subject: Subject): Told {
+  if (subject.operator.resources === undefined) return told
+  const misfit = explainPlacement(subject)?.reasons.find(({ code }) => code === 'fits_nowhere')
+  return misfit === undefined ? told : { ...told, reasons: [...told.reasons, misfit] }
+}
+
 const freeSlots = ({ slots }: Offer, executor: string): number => slots.get(executor)?.free ?? 0
 
-function fitsNowhere(demand: Resources, executor: string, offers: readonly Offer[]): Told {
+function fitsNowhere(demand: Resources, { operator, facts }: Subject, offers: readonly Offer[]): Told {
+  const { executor } = operator
   const lacks = offers.flatMap(({ worker, capacity }) => {
     if (capacity === null) return []
     const { kinds, labels } = shortfallOf(demand, capacity)
@@ -66,11 +74,16 @@ function fitsNowhere(demand: Resources, executor: string, offers: readonly Offer
     closest === undefined
       ? 'no worker that declares resources takes operators at present'
       : `the closest is ${closest.worker}, which has ${listed(closest.has)}`
-  const message = `it needs ${demandInWords(demand)} and fits on no worker of the executor ${executor}: ${missing}`
+  const undeclared = facts
+    .consumersOf(facts.queueOf(operator))
+    .filter((name) => !facts.offers?.of(name)?.capacity)
+  const others = undeclared.length === 0 ? '' : `; nothing is declared by ${listed(undeclared)}`
+  const message = `it needs ${demandInWords(demand)} and fits on no worker of the executor ${executor}: ${missing}${others}`
   const details = {
     executor,
     needs: resourcesJson(demand),
     closest: closest === undefined ? null : { worker: closest.worker, has: resourcesJson(closest.capacity) },
+    undeclared,
   }
   return {
     reasons: [reason('fits_nowhere', message, details)],

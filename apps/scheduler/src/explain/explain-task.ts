@@ -2,7 +2,7 @@ import { isFinalTaskState, type FinalOperatorTaskState, type OperatorTaskState }
 import { explainCondition } from './explain-condition.ts'
 import { explainEnd } from './explain-end.ts'
 import { explainPool } from './explain-pool.ts'
-import { explainPlacement } from './explain-placement.ts'
+import { explainPlacement, withMisfit } from './explain-placement.ts'
 import { explainMissing } from './explain-missing.ts'
 import { withPausedWorkers } from './explain-paused.ts'
 import { nextOf, runReasons } from './explain-run.ts'
@@ -212,7 +212,7 @@ function history({ operator, task, facts }: Subject): readonly Reason[] {
 const byState: Readonly<
   Record<Exclude<OperatorTaskState, FinalOperatorTaskState>, (subject: Subject) => Told>
 > = {
-  pending: explainPending,
+  pending: (subject) => withMisfit(explainPending(subject), subject),
   ready: (subject) => explainPlacement(subject) ?? explainPool(subject) ?? explainReady(subject),
   queued: explainQueued,
   running: explainRunning,

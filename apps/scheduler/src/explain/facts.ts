@@ -69,7 +69,7 @@ export interface Facts {
   /** False while heartbeats cannot arrive: the silence of a worker says nothing then. */
   readonly canHear: boolean
   /** What the workers offer that declare resources or keep copies. */
-  readonly offers?: Pick<Offers, 'serving' | 'isDeclared'> | undefined
+  readonly offers?: Pick<Offers, 'of' | 'serving' | 'isDeclared'> | undefined
 }
 
 /** An operator task within the facts about its run. */

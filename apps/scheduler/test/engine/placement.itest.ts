@@ -80,7 +80,7 @@ test('each GPU is given to one attempt at a time, and other operators pass those
 test('an operator that fits nowhere says what is missing, and runs when such a worker comes', async () => {
   const { harness, start, why } = await setup()
   await start('cpu', has([]))
-  await harness.startWorker()
+  const { worker } = await harness.startWorker()
   const runId = await harness.submit(
     planOf({ a: [] }, asks({ gpu: 1, memoryMib: 2_048, labels: { disk: 'ssd' } })),
   )
@@ -88,7 +88,7 @@ test('an operator that fits nowhere says what is missing, and runs when such a w
     .poll(() => why(runId), patience)
     .toBe(
       'it needs 2 GiB of memory, 1 GPU and the label disk=ssd and fits on no worker of the executor local: ' +
-        'the closest is cpu, which has 0 GPUs and no label disk=ssd',
+        `the closest is cpu, which has 0 GPUs and no label disk=ssd; nothing is declared by ${worker.nodeName}`,
     )
   await start('gpu', has(['0'], { disk: 'ssd' }))
   expect((await harness.waitFor(runId, 'succeeded')).tasks).toMatchObject([{ worker: 'gpu', attempt: 1 }])
@@ -121,18 +121,13 @@ test('a chain stays on the worker that holds its data', async () => {
 })
 
 test('a busy worker does not hold an operator whose data it has, and neither does a dead one', async () => {
-  const { harness, start, why } = await setup()
+  const { harness, start } = await setup()
   const holder = await start('holder', has(['0']), forEver, 1)
   await harness.submit(planOf({ long: [] }, asks({ gpu: 1 })))
   await expect.poll(() => holder.attempts.length, patience).toBe(1)
-  await start('other', {}, () => heldBy('holder'))
+  await start('other', {}, () => heldBy('holder', 1e7))
   const plan = planOf({ a: [], b: ['a'] })
   const runId = await harness.submit(plan)
-  await expect
-    .poll(() => why(runId, 1), patience)
-    .toBe(
-      'it waits for holder, since the host holder holds 954 MiB of its inputs; it waits at most 3 s at this level of locality (process)',
-    )
   const elsewhere = { worker: 'other', attempt: 1 }
   expect((await harness.waitFor(runId, 'succeeded')).tasks[1]).toMatchObject(elsewhere)
   await holder.broker.stop()

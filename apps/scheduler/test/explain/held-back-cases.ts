@@ -87,12 +87,19 @@ export function heldBackCases(): void {
       heardAt: 0,
       lapsesAt: Infinity,
     }
-    const asking = (gpu: number): string[] => {
+    const asking = (gpu: number) => {
       const resources = gpu === 0 ? {} : { resources: { ...noResources, gpu } }
       const operators = harness.run.plan.operators.map((operator) => ({ ...operator, ...resources }))
-      const offers = { serving: () => [offer], isDeclared: () => true }
-      return codes(explain(harness, 'split', { run: { ...recordOf(harness), plan: { operators } }, offers }))
+      const offers = { of: () => offer, serving: () => [offer], isDeclared: () => true }
+      return explain(harness, 'split', { run: { ...recordOf(harness), plan: { operators } }, offers })
     }
-    expect([0, 1, 2].flatMap(asking)).toEqual(['waits_for_locality', 'waits_for_resources', 'fits_nowhere'])
+    expect(asking(0).summary).toBe(
+      'it waits for w1, since the host a holds 191 MiB of its inputs; it waits at most 2 s at this level of locality (process)',
+    )
+    expect([0, 1, 2].map(asking).flatMap(codes)).toEqual([
+      'waits_for_locality',
+      'waits_for_resources',
+      'fits_nowhere',
+    ])
   })
 }

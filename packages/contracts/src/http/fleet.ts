@@ -2,6 +2,22 @@ import { z } from 'zod'
 import { instantSchema } from './common.ts'
 import { named } from './schema-registry.ts'
 
+const amountsSchema = z.object({
+  milli_cpu: z.number().int(),
+  memory_mib: z.number().int(),
+  gpu: z.number().int(),
+})
+
+const offerSchema = z.object({
+  host: z.string(),
+  zone: z.string().nullable(),
+  labels: z.record(z.string(), z.string()),
+  capacity: amountsSchema.nullable().describe('What it declares; null if it declares no resources.'),
+  free: amountsSchema
+    .nullable()
+    .describe('What is neither in use nor kept for an operator that waits there.'),
+})
+
 export const workerSchema = named(
   'Worker',
   z.object({
@@ -17,6 +33,9 @@ export const workerSchema = named(
       .string()
       .optional()
       .describe('Why it takes no operators, such as a full disk; absent while it does.'),
+    offer: offerSchema
+      .optional()
+      .describe('Absent unless it declares resources, a zone or a local directory.'),
     last_seen_at: instantSchema,
   }),
 )

@@ -49,7 +49,8 @@ export function chooseWorker(request: PlacementRequest, workers: readonly Candid
   const able = workers.filter(({ capacity }) => demand === null || timesItFits(demand, capacity) > 0)
   if (demand !== null && able.length === 0) return { kind: 'fits_nowhere' }
   for (const [index, level] of delayedLevels.entries()) {
-    const leftMs = (index + 1) * levelWaitMs - waitedMs
+    // A clock that was set back must not lengthen the wait.
+    const leftMs = (index + 1) * levelWaitMs - Math.max(0, waitedMs)
     const isLevelThere = level === 'node' || able.some((worker) => localityOf(worker, home) === level)
     if (leftMs <= 0 || !isLevelThere) continue
     const near = able.filter((worker) => distance(worker, home) <= localityLevels.indexOf(level))

@@ -28,6 +28,7 @@ export interface WorkerInfo {
   readonly software: string | null
   /** Why it takes no operators, such as a full disk. */
   readonly paused?: string | undefined
+  readonly offer?: WorkerEvent['offer']
   readonly lastSeenAt: Instant
 }
 
@@ -177,6 +178,7 @@ const knownWorker = (event: WorkerEvent, now: Instant): KnownWorker => ({
     active: event.active ?? null,
     processed: event.processed ?? null,
     paused: event.paused,
+    offer: event.offer,
     software: event.sw_ident === undefined ? null : `${event.sw_ident} ${event.sw_ver ?? ''}`.trim(),
     lastSeenAt: now,
   },

@@ -37,13 +37,15 @@ export class Offers {
     return this.#byWorker.size === 0
   }
 
-  heard({ hostname: worker, offer, freq = 1 }: WorkerEvent): void {
+  heard({ hostname: worker, offer, slots: ofAllExecutors, freq = 1 }: WorkerEvent): void {
     if (offer === undefined) return this.forget(worker)
     const now = this.#clock.now()
     if (!this.#byWorker.has(worker))
       for (const known of this.#byWorker.keys()) if (this.of(known) === undefined) this.forget(known)
     const { host, zone, capacity, room, slots } = offer
-    if (capacity !== undefined) for (const executor of Object.keys(slots)) this.#declaredAt.set(executor, now)
+    // A worker that is paused or drains offers no slots, but its resources still count.
+    if (capacity !== undefined)
+      for (const executor of Object.keys(ofAllExecutors ?? slots)) this.#declaredAt.set(executor, now)
     this.#byWorker.set(worker, {
       worker,
       host,

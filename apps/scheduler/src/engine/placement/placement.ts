@@ -28,6 +28,7 @@ export class Placement {
   /** These attempts are on their way back to the outbox. */
   readonly #shared = new Map<string, Unplaced>()
   readonly #toldNowhere = new WeakSet<Unplaced>()
+  readonly #toldUndeclared = new Set<string>()
   #listenedAt: Instant = Infinity
   #sweptAt: Instant = 0
   #next: { readonly delayMs: number; readonly cancel: () => void } | null = null
@@ -74,6 +75,8 @@ export class Placement {
     const operator = run.plan.operators[ordinal]
     if (operator === undefined || (operator.resources === undefined && this.offers.isEmpty)) return false
     const attemptId = run.tasks[ordinal]?.attemptId ?? null
+    if (operator.resources !== undefined && !this.#countsResources(operator))
+      this.#tellUndeclared(run, operator)
     if (attemptId === null || this.#shared.delete(attemptId)) return false
     if (this.#lanes.has(attemptId) || this.#assignments.isOpen(attemptId)) return true
     // A job on a compute platform reads from the store, wherever its worker is.
@@ -167,6 +170,13 @@ export class Placement {
     const { id, executor, resources } = entry.operator
     const fields = { run_id: entry.runId, operator_id: id, executor, resources }
     this.#deps.logger.warn(fields, 'the operator fits on no worker; it waits for one')
+  }
+
+  #tellUndeclared({ head }: Run, { id, executor }: PlanOperator): void {
+    if (this.#toldUndeclared.has(executor)) return
+    this.#toldUndeclared.add(executor)
+    const fields = { run_id: head.id, operator_id: id, executor }
+    this.#deps.logger.warn(fields, 'resources are ignored, because no worker of the executor declares any')
   }
 
   #share(entry: Unplaced): void {
