@@ -116,6 +116,12 @@ export const mutations = [
     points: { 'rerun-repeats': skip },
   },
   {
+    name: 'cache-never-bypassed',
+    what: 'the cache answers for a rerun, and in a run that has switched it off',
+    seed: 9,
+    points: { 'cache-never-bypassed': { before: () => 'return false' } },
+  },
+  {
     name: 'lost-lease-keeps-attempt',
     what: 'a lease that expires leads to the same attempt once more',
     seed: 59,

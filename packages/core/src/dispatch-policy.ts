@@ -105,7 +105,10 @@ class Round {
     for (const standing of standings) {
       const demands = standing.pools.flatMap((pool) => pool.demands)
       const taken = countFitting(demands, ({ running }) => running)
-      this.#freeByExecutor.set(standing.executor, standing.slots + reserveOf(standing) - taken)
+      // Operators that wait for resources may use up the reserve, but must not keep others from an idle slot.
+      const moving = countFitting(demands, ({ running, blocked }) => running - blocked)
+      const free = Math.max(standing.slots + reserveOf(standing) - taken, standing.slots - moving)
+      this.#freeByExecutor.set(standing.executor, free)
       for (const demand of demands) this.#countRunning(demand, demand.running)
     }
   }

@@ -20,7 +20,7 @@ export function carryLeads(leads: Leads, standings: readonly ExecutorStanding[],
     // Short operators end without reporting a start, so those that were sent are taken to share the remaining slots.
     const slotsPerSent = (busy - allStarted) / Math.max(allRunning - allStarted, 1)
     const next = pools
-      .filter(({ wanted, running }) => wanted > running)
+      .filter(({ waiting, wanted, running, share }) => waiting > 0 && wanted > Math.min(running, share))
       .map(({ pool, running, started, share }) => {
         const key = leadKey(executor, pool.name)
         const excess = started + (running - started) * slotsPerSent - (busy * share) / shared

@@ -6,7 +6,7 @@ export interface Claim {
   readonly runId: string
   /** When the run was asked for, less its head start. */
   readonly rank: Instant
-  /** How many operators of the run are in flight in the same demand. */
+  /** How many operators of the run are in flight in the same pool and executor. */
   readonly running: number
   readonly waiting: number
 }
@@ -27,6 +27,8 @@ export interface Demand {
   readonly running: number
   /** Those of the operators in flight whose start a worker has reported. */
   readonly started: number
+  /** Those of the operators in flight that have been waiting for their resources for a while. */
+  readonly blocked: number
   readonly waiting: number
   /** The first of what waits, in the order of the pool. */
   readonly claims: readonly Claim[]
@@ -69,6 +71,9 @@ export const countFitting = (demands: readonly Demand[], countOf: (demand: Deman
     ([, ofKind]) => Math.min(sumOf(ofKind, countOf), ...ofKind.map(({ kind }) => kind?.slots ?? Infinity)),
   )
 
+const countUsable = (demands: readonly Demand[]): number =>
+  countFitting(demands, ({ running, waiting }) => running + waiting)
+
 /** Sums the demands up by executor and pool, and works out the share of each pool. */
 export function standingsOf(
   all: readonly Demand[],
@@ -83,24 +88,51 @@ export function standingsOf(
     )
     const pools = groupsOf(ofExecutor, ({ pool }) => pool).map(([name, demands]) => {
       const pool = poolOf(name)
-      const fitting = countFitting(demands, ({ running, waiting }) => running + waiting)
       return {
         pool,
         demands,
         running: sumOf(demands, ({ running }) => running),
         started: sumOf(demands, ({ started }) => started),
         waiting: sumOf(demands, ({ waiting }) => waiting),
-        wanted: Math.min(fitting, pool.maxRunning ?? Infinity),
+        wanted: Math.min(countUsable(demands), pool.maxRunning ?? Infinity),
         share: 0,
       }
     })
-    const shareOf = divide(slots, pools)
-    for (const standing of pools) standing.share = shareOf(standing)
+    const ceded = cededResources(slots, pools)
+    const wantOf = ({ pool, wanted, demands }: PoolStanding): Want => {
+      const count = ceded.get(pool)
+      return { pool, wanted: count === undefined ? wanted : Math.min(wanted, countUsable(demands) - count) }
+    }
+    const shareOf = divide(slots, pools.map(wantOf))
+    for (const standing of pools) standing.share = shareOf(wantOf(standing))
     return { executor, slots, pools }
   })
 }
 
 type Want = Pick<PoolStanding, 'pool' | 'wanted'>
+
+/**
+ * Tells how many operators each pool cannot run because other pools are due the same resources. Otherwise two pools would
+ * each be due the only GPU, and the first by name would always get it.
+ */
+function cededResources(slots: number, pools: readonly PoolStanding[]): Map<Pool, number> {
+  const ceded = new Map<Pool, number>()
+  const withKind = pools.flatMap(({ demands }) => demands.filter(({ kind }) => kind !== null))
+  if (withKind.length === 0) return ceded
+  const usable = new Map(pools.map(({ pool, demands }) => [pool, countUsable(demands)]))
+  for (const [, ofKind] of groupsOf(withKind, ({ kind }) => kind?.key ?? '')) {
+    const rivals = [...usable].flatMap(([pool, inAll]) => {
+      const count = countUsable(ofKind.filter((demand) => demand.pool === pool.name))
+      // A pool that can fill the slots with other work may never ask for the resources, which would then lie idle.
+      if (count === 0 || inAll - count >= slots) return []
+      return { pool, count, wanted: Math.min(count, pool.maxRunning ?? Infinity) }
+    })
+    if (rivals.length < 2) continue
+    const shareOf = divide(countUsable(ofKind), rivals)
+    for (const rival of rivals) ceded.set(rival.pool, (ceded.get(rival.pool) ?? 0) + rival.count - shareOf(rival))
+  }
+  return ceded
+}
 
 /** The division that Spark's comparator would arrive at if slots could be cut into pieces. */
 function divide(slots: number, wants: readonly Want[]): (want: Want) => number {

@@ -1,9 +1,10 @@
 import { assignSlots, carryLeads, poolDefaults, reserveFor, standingsOf } from '../src/index.ts'
-import type { Demand, Leads, Pool } from '../src/index.ts'
+import type { Demand, Leads, OperatorKind, Pool } from '../src/index.ts'
 
 export interface ModelRun {
   readonly pool: string
   readonly operators: number
+  readonly kind?: OperatorKind
   readonly at?: number
   readonly priority?: number
   /** The durations of its operators, taken in turn. */
@@ -41,11 +42,11 @@ export function play(
   let leads: Leads = new Map()
   let now = 0
   // Each run is a demand of its own, as if each had a scheduler to itself.
-  const demandOf = ({ pool, at = 0, priority = 0 }: ModelRun, index: number): Demand[] => {
+  const demandOf = ({ pool, kind, at = 0, priority = 0 }: ModelRun, index: number): Demand[] => {
     const own = inFlight.filter(({ run }) => run === index)
-    const counts = { running: own.length, waiting: at <= now ? left[index]! : 0 }
+    const counts = { running: own.length, blocked: 0, waiting: at <= now ? left[index]! : 0 }
     const claims = [{ runId: String(index), rank: at - priority, ...counts }]
-    const demand = { executor: 'local', pool, kind: null, started: runningAt(own, now), claims, ...counts }
+    const demand = { executor: 'local', pool, kind: kind ?? null, started: runningAt(own, now), claims, ...counts }
     return counts.running + counts.waiting === 0 ? [] : [demand]
   }
   const standings = () => standingsOf(runs.flatMap(demandOf), poolOf, () => slots)

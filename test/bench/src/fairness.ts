@@ -20,6 +20,8 @@ const { values } = parseArgs({
 })
 const windowMs = 1_000 * Number(values.seconds)
 const operatorMs = Number(values['operator-ms'])
+/** Nothing is pre-empted, so shares count from when the runs are stored and what the light pool had sent has ended. */
+const settleMs = 500 + 3 * operatorMs
 const runsPerPool = 8
 const rounded = (value: number): number => Number(value.toFixed(3))
 const print = (line: object): void => void process.stdout.write(`${JSON.stringify(line)}\n`)
@@ -28,14 +30,16 @@ const cluster = await startCluster()
 
 /** Each pool has enough work for the whole window. What is left after it is worked off without delay. */
 async function measureShares(hasPools: boolean): Promise<void> {
-  const size = Math.ceil((slots * (windowMs + 1_000)) / operatorMs / runsPerPool)
+  const size = Math.ceil((slots * (settleMs + windowMs + 1_000)) / operatorMs / runsPerPool)
   const submit = (name: string): Promise<number> =>
     cluster.runAll({ ...planOf(size, () => [], name), ...(hasPools && { pool: name }) }, runsPerPool)
   const spans = cluster.record(operatorMs)
   const light = submit('light')
   while (spans.length < slots) await sleep(5)
-  const from = performance.now()
+  const wokeAt = performance.now()
   const heavy = submit('heavy')
+  await sleep(settleMs)
+  const from = performance.now()
   await sleep(windowMs)
   const to = performance.now()
   cluster.record(0)
@@ -49,7 +53,7 @@ async function measureShares(hasPools: boolean): Promise<void> {
     schedulers: cluster.engines.length,
     operator_ms: operatorMs,
     heavy_share: rounded(timeOf(ofHeavy) / timeOf(spans)),
-    heavy_starts_after_ms: ofHeavy[0] === undefined ? null : Math.round(ofHeavy[0].start - from),
+    heavy_starts_after_ms: ofHeavy[0] === undefined ? null : Math.round(ofHeavy[0].start - wokeAt),
     slots_busy: rounded(timeOf(spans) / (slots * (to - from))),
   })
 }

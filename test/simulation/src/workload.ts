@@ -1,5 +1,6 @@
 import type { DagPlan, PlanOperator, RunSelection, TriggerRule } from '@celeriac/core'
 import fc from 'fast-check'
+import { Random } from './random.ts'
 
 /** What a seed has the platform do: DAGs to run, and what users then ask for. */
 export interface Workload {
@@ -32,7 +33,7 @@ interface OperatorDraft {
 
 const anOperator: fc.Arbitrary<OperatorDraft> = fc.record({
   links: fc.array(fc.nat({ max: 100 }), { maxLength: 3 }),
-  // The seeds of the planted bugs depend on this list.
+  // The seeds of the planted bugs depend on this list, so `withRarerRules` draws the other rules.
   rule: fc.constantFrom<TriggerRule>('all_success', 'all_done', 'one_success', 'none_failed'),
   retries: fc.constantFrom(0, 0, 1, 2),
   jitter: fc.boolean(),
@@ -62,7 +63,21 @@ const aWorkload: fc.Arbitrary<Workload> = fc.record({ runs: fc.array(aRun, { min
 export function drawWorkload(seed: number): Workload {
   const [workload] = fc.sample(aWorkload, { seed, numRuns: 1 })
   if (workload === undefined) throw new Error('fast-check drew nothing')
-  return workload
+  return withRarerRules(workload, seed)
+}
+
+/** In every eleventh seed some operators have the rules `one_failed` and `always`. */
+function withRarerRules(workload: Workload, seed: number): Workload {
+  if (seed % 11 !== 7) return workload
+  const random = new Random(seed, 31)
+  const runs = workload.runs.map((run) => {
+    const operators = run.plan.operators.map((operator) => ({
+      ...operator,
+      triggerRule: random.pick<TriggerRule>([operator.triggerRule, 'one_failed', 'always']),
+    }))
+    return { ...run, plan: { ...run.plan, operators } }
+  })
+  return { ...workload, runs }
 }
 
 /** A plan of operators that each may come after any earlier ones. */

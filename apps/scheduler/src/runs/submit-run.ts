@@ -124,7 +124,8 @@ function requireSameRequest(head: RunHead, submission: Submission): void {
   const { dag, idempotencyKey, isVersionExplicit } = submission
   const isSameDag = head.dagId === dag.dagId && (!isVersionExplicit || head.dagVersion === dag.version)
   const isSamePart = isDeepStrictEqual(head.selection, submission.part?.selection)
-  if (isSameDag && isSamePart && asksForSameValues(head, submission)) return
+  const isSameTurn = head.pool === submission.pool && head.priority === submission.priority
+  if (isSameDag && isSameTurn && isSamePart && asksForSameValues(head, submission)) return
   throw new AppError('CONFLICT_IDEMPOTENCY_KEY', 'the idempotency key was used for a different request', {
     details: { idempotency_key: idempotencyKey, run_id: head.id },
   })

@@ -55,7 +55,7 @@ export function heldBackCases(): void {
   ])(
     'an operator that its pool holds back, with %s slots and a limit of %s',
     (slots, maxRunning, summary) => {
-      const demand = { executor: 'local', kind: null, started: 0, waiting: 20, claims: [] }
+      const demand = { executor: 'local', kind: null, started: 0, blocked: 0, waiting: 20, claims: [] }
       const pools = standingsOf(
         [
           { ...demand, pool: 'default', running: 3 },

@@ -170,6 +170,15 @@ test('an idempotency key answers with the run that it made first', async () => {
   })
 })
 
+test('an idempotency key stands for the pool and the priority too', async () => {
+  const options = { type: yaml, body: chainDocument(['turn']), headers: { 'idempotency-key': 'key-of-pool' } }
+  const statusOf = async (query: string) => (await api.call('POST', `/api/v1/runs?${query}`, options)).status
+  expect(await statusOf('pool=backfill&priority=0')).toBe(202)
+  expect(await statusOf('pool=backfill&priority=-0')).toBe(202)
+  for (const other of ['pool=default&priority=0', 'pool=backfill&priority=6', ''])
+    expect(await statusOf(other)).toBe(409)
+})
+
 test('an idempotency key of another shape is refused', async () => {
   const { status, body } = await submit(chainDocument(['a']), { 'idempotency-key': 'x'.repeat(201) })
   expect(status).toBe(400)

@@ -1,5 +1,7 @@
-import { sumOf, type DagPlan, type PoolChoice } from '@celeriac/core'
-import { succeeded } from '@celeriac/testkit'
+import { noResources, sumOf, type AttemptOutcome, type DagPlan, type PoolChoice } from '@celeriac/core'
+import { createMetrics, silentLogger } from '@celeriac/runtime'
+import { createTaskWorker } from '@celeriac/tasks'
+import { ScriptedExecutor, succeeded, type Script } from '@celeriac/testkit'
 import { expect, onTestFinished, test } from 'vitest'
 import { aPool } from '../../../../packages/core/test/pool-model.ts'
 import type { Engine } from '../../src/index.ts'
@@ -77,4 +79,61 @@ test('the next owner holds what its predecessor held, and counts what that one s
   open()
   await harness.waitFor(runId, 'succeeded')
   expect(executor.attempts).toHaveLength(6)
+})
+
+const onGpus = (length: number, pool: string): DagPlan => ({
+  operators: wide(length).operators.map((operator) => Object.assign({ resources: { ...noResources, gpu: 1 } }, operator)),
+  pool,
+})
+
+/** Starts a worker that has a host and declares its resources, and waits until the engine has its offer. */
+async function startOnHost(harness: EngineHarness, engine: Engine, host: string, gpus: string[], script?: Script) {
+  const executor = new ScriptedExecutor(script)
+  const worker = createTaskWorker({
+    broker: await harness.connect(),
+    topology: harness.topology,
+    executors: new Map([[harness.topology.executorQueue('local'), executor]]),
+    concurrency: 4,
+    nodeName: host,
+    logger: silentLogger(),
+    placement: { host, zone: null, resources: { milliCpu: 4_000, memoryMib: 8_192, gpus, labels: {} } },
+  })
+  onTestFinished(() => worker.abort())
+  await worker.start()
+  await expect.poll(() => engine.offers.of(host), patience).toBeDefined()
+  return { worker, attempts: executor.attempts }
+}
+
+test('an operator that has had its turn and then fits nowhere gives its place in the pool back', async () => {
+  const { harness } = await setup('rabbit')
+  harness.pools.set('team', aPool('team', { maxRunning: 1 }))
+  const { engine } = await harness.startEngine('one')
+  await startOnHost(harness, engine, 'cpu', [])
+  const gpu = await startOnHost(harness, engine, 'gpu', ['0'], () => new Promise<AttemptOutcome>(() => {}))
+  const resources = { ...noResources, gpu: 1, memoryMib: 512 }
+  const occupant = await harness.submit(planOf({ a: [] }, () => ({ resources })))
+  await expect.poll(() => harness.states(occupant), patience).toEqual({ a: 'running' })
+  const training = await harness.submit(onGpus(2, 'team'))
+  await expect.poll(() => counts(engine), patience).toEqual([2, 1])
+  await gpu.worker.abort()
+
+  await harness.waitFor(await harness.submit(wide(3, { pool: 'team' })), 'succeeded')
+  await startOnHost(harness, engine, 'new', ['0'])
+  await harness.waitFor(training, 'succeeded')
+})
+
+test('operators that follow their data, or go to the shared queue after all, take one place and run once', async () => {
+  const { harness } = await setup('rabbit')
+  harness.pools.set('default', aPool('default', { maxRunning: 1 }))
+  const registry = createMetrics({ processMetrics: false })
+  const { engine } = await harness.startEngine('one', harness.store, { registry })
+  const { attempts } = await startOnHost(harness, engine, 'here', [], ({ operatorId: host }) => {
+    const held = { worker: host, host, zone: null, bytes: 1e9 }
+    const outputs = { 0: { type: 'Table', uri: 'file:///t', held } }
+    return { status: 'succeeded', result: { outputs, metrics: {}, compat: [] } }
+  })
+  await harness.waitFor(await harness.submit(planOf({ here: [], gone: ['here'], last: ['gone'] })), 'succeeded')
+  expect(attempts.map(({ operatorId }) => operatorId)).toEqual(['here', 'gone', 'last'])
+  await expect.poll(() => counts(engine), patience).toEqual([0, 0])
+  expect(await registry.expose()).toMatch(/^celeriac_\w*messages_lost_total 0$/m)
 })

@@ -1,5 +1,5 @@
 import { decodePoolReport, encodePoolReport } from '@celeriac/contracts'
-import type { Pool } from '@celeriac/core'
+import { noResources, type PlanOperator, type Pool } from '@celeriac/core'
 import { expect, test } from 'vitest'
 import { RunHarness } from '../../../../packages/core/test/builders.ts'
 import { aPool } from '../../../../packages/core/test/pool-model.ts'
@@ -11,6 +11,8 @@ import type { CachedRun } from '../../src/engine/runs/run-cache.ts'
 /** Schedulers that share some slots, under a clock that the test moves. */
 function setup(slots: number, pools: readonly Pool[] = []) {
   const time = { now: 0 }
+  /** How many operators with resources fit, or null while no worker declares any. */
+  const fleet: { fitting: number | null } = { fitting: null }
   const runs = new Map<string, CachedRun>()
   const scheduler = (name: string, partitions = [0, 1, 2, 3, 4, 5, 6, 7]): SlotSharing => {
     const ownership = new Ownership()
@@ -21,12 +23,12 @@ function setup(slots: number, pools: readonly Pool[] = []) {
       clock: { now: () => time.now, after: () => () => {} },
       poolOf: (pool) => pools.find((one) => one.name === pool) ?? aPool(pool),
       slotsOf: () => slots,
-      kindOf: () => null,
+      kindOf: ({ resources }) => resources === undefined || fleet.fitting === null ? null : { key: JSON.stringify(resources), slots: fleet.fitting },
     })
   }
-  const submit = (to: SlotSharing, pool: string, length: number, algoName = 'short'): void => {
+  const submit = (to: SlotSharing, pool: string, length: number, algoName = 'short', asks?: (operator: PlanOperator) => Partial<PlanOperator>): void => {
     const { run: built } = new RunHarness(Array.from({ length }, (_, index) => ({ id: `o${index}` })))
-    const operators = built.plan.operators.map((operator) => Object.assign({}, operator, { algoName }))
+    const operators = built.plan.operators.map((operator) => Object.assign({}, operator, { algoName }, asks?.(operator)))
     const run = { ...built, head: { ...built.head, id: `run-${runs.size}`, pool }, plan: { operators } }
     const cached = { run, acceptedAt: time.now, storedTasks: [], storedVersion: 1 }
     runs.set(run.head.id, cached)
@@ -51,7 +53,7 @@ function setup(slots: number, pools: readonly Pool[] = []) {
     other.peers.heard(decodePoolReport(encodePoolReport('', one.report()))!, time.now)
   }
   const pair = () => [scheduler('one', [0, 1, 2, 3]), scheduler('two', [4, 5, 6, 7])] as const
-  return { time, scheduler, pair, submit, move, exchange }
+  return { time, fleet, scheduler, pair, submit, move, exchange }
 }
 
 test('two schedulers with a pool each divide two slots 1 : 3', () => {
@@ -110,11 +112,12 @@ test('workers that tell no slots get more as they start more', () => {
 
 test.each([
   ['grows for very short operators', 'a', 'short', 1, 10],
+  ['grows beside a paused pool', 'paused', 'training', 1, 10],
   ['stays small for long ones', 'a', 'short', 1_000, 5],
   ['stays small beside another pool', 'b', 'short', 1, 5],
   ['stays small while another algorithm waits', 'a', 'training', 1, 5],
 ])('the reserve %s', (_, pool, algorithm, tookMs, sent) => {
-  const { scheduler, submit, move } = setup(4)
+  const { scheduler, submit, move } = setup(4, [aPool('paused', { maxRunning: 0 })])
   const one = scheduler('one')
   submit(one, 'a', 50)
   submit(one, pool, 50, algorithm)
@@ -136,3 +139,39 @@ test.each(['short', 'training'])(
     expect(two.decide()).toHaveLength(1)
   },
 )
+
+const oneGpu = () => ({ resources: { ...noResources, gpu: 1 } })
+const eachItsOwn = ({ ordinal }: PlanOperator) => ({ resources: { ...noResources, gpu: 1, memoryMib: ordinal } })
+const runsOf = (tickets: readonly Ticket[]): string => tickets.map(({ runId }) => runId.at(-1)).join('')
+
+test('an operator that turns out to fit nowhere does not hold up those that waited behind it', () => {
+  const { fleet, scheduler, submit } = setup(4)
+  const one = scheduler('one')
+  submit(one, 'a', 9, 'training', oneGpu)
+  submit(one, 'a', 9)
+  fleet.fitting = 0
+  expect(runsOf(one.decide())).toBe('11111')
+})
+
+test('different demands that wait for one GPU leave the idle slots to others', () => {
+  const { time, fleet, scheduler, submit, move } = setup(4)
+  const one = scheduler('one')
+  fleet.fitting = 1
+  submit(one, 'a', 5, 'training', eachItsOwn)
+  submit(one, 'a', 9)
+  move(one, one.decide().slice(0, 1), 'running')
+  expect(runsOf(one.decide())).toBe('')
+  time.now += 1_000
+  expect(runsOf(one.decide())).toBe('111')
+})
+
+test('a run gains nothing in a fair pool by asking for different resources', () => {
+  const { fleet, scheduler, submit, move } = setup(4, [aPool('a', { mode: 'fair' })])
+  const one = scheduler('one')
+  fleet.fitting = 4
+  submit(one, 'a', 9, 'training', eachItsOwn)
+  const first = one.decide()
+  submit(one, 'a', 9)
+  move(one, first.slice(0, 2), 'succeeded')
+  expect(runsOf(one.decide())).toBe('11')
+})

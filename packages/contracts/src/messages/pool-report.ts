@@ -36,6 +36,7 @@ const reportSchema = z.object({
       kind: z.object({ key: z.string(), slots: count }).nullable(),
       running: count,
       started: count,
+      blocked: count.default(0),
       waiting: count,
       claims: z.array(z.object({ runId: z.string(), rank: z.number(), running: count, waiting: count })),
     }),

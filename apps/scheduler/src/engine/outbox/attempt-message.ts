@@ -47,9 +47,8 @@ export function attemptMessage(run: Run, ordinal: number, deps: EngineDeps): Out
       datasets,
       context,
       ...limits,
-      // Whoever reruns an operator wants it computed, and a retry has had its miss already.
       ...(operator.cache && {
-        cache: { dag: run.head.dagId, refresh: attempt > 1 || run.head.selection?.cache === false },
+        cache: { dag: run.head.dagId, refresh: mustCompute(run, attempt) },
       }),
       ...(operator.resources && { resources: operator.resources }),
       ...(operator.platform === undefined ? {} : { platform: operator.platform }),
@@ -59,6 +58,12 @@ export function attemptMessage(run: Run, ordinal: number, deps: EngineDeps): Out
     { replyTo, origin },
   )
   return withinLimit(encodeTaskMessage(message, topology.executorQueue(operator.executor)))
+}
+
+/** Whoever reruns an operator wants it computed, and a retry has had its miss already. */
+function mustCompute({ head }: Run, attempt: number): boolean {
+  // mutation point: cache-never-bypassed
+  return attempt > 1 || head.selection?.cache === false
 }
 
 function withinLimit(message: OutgoingMessage): OutgoingMessage {

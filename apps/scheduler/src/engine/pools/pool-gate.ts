@@ -16,9 +16,8 @@ import type { EngineDeps } from '../engine-deps.ts'
 import type { ReadyAttempt } from '../outbox/ready-attempt.ts'
 import type { Ownership } from '../partitions/ownership.ts'
 import type { RunCache } from '../runs/run-cache.ts'
-import type { KindOf } from './pool-ledger.ts'
 import type { Ticket } from './pool-line.ts'
-import { SlotSharing } from './slot-sharing.ts'
+import { SlotSharing, type KindOf } from './slot-sharing.ts'
 
 /** New workers and changed pools take effect within this time. */
 const tickMs = 250
@@ -38,6 +37,7 @@ export interface PoolGateDeps extends Pick<EngineDeps, Shared> {
 export class PoolGate {
   readonly #deps: PoolGateDeps
   readonly #ticks = new Loop()
+  readonly #warnedOf = new WeakSet<Ticket>()
   /** Null until pools are in use. */
   #sharing: SlotSharing | null = null
   #slots: Readonly<Record<string, SlotCounts>> = {}
@@ -111,12 +111,22 @@ export class PoolGate {
     this.#readSlots()
     this.#ticks.start(clock, 0, () => {
       this.#readSlots()
+      for (const ticket of this.#sharing?.holdUnfitting() ?? []) this.#warnOfUnfitting(ticket)
       if (clock.now() - this.#told.at >= reportMs.longest) this.#report()
       this.#release()
       return tickMs
     })
     logger.info({}, 'pools are in use; operators are sent as slots become free')
     return this.#sharing
+  }
+
+  /** Placement never sees a held operator, and so cannot warn of it. */
+  #warnOfUnfitting(ticket: Ticket): void {
+    if (this.#warnedOf.has(ticket)) return
+    this.#warnedOf.add(ticket)
+    const { id, executor, resources } = ticket.operator
+    const fields = { run_id: ticket.runId, operator_id: id, executor, resources, pool: ticket.line.pool }
+    this.#deps.logger.warn(fields, 'the operator fits on no worker; its pool holds it until there is one')
   }
 
   #readSlots(): void {

@@ -1,10 +1,9 @@
 import { poolNameOf, priorityOf } from '@celeriac/core'
-import type { Clock, OperatorKind, OperatorTask, PlanOperator } from '@celeriac/core'
+import type { Clock, OperatorTask } from '@celeriac/core'
+import { laneKey } from '../placement/unplaced.ts'
 import type { CachedRun, CacheWatcher } from '../runs/run-cache.ts'
 import { Pace } from './pace.ts'
 import { PoolLine, type Ticket } from './pool-line.ts'
-
-export type KindOf = (operator: PlanOperator) => OperatorKind | null
 
 /**
  * An index of the attempts in the run cache, by pool. A ticket exists only while its task is `ready`, `queued` or `running`
@@ -13,14 +12,12 @@ export type KindOf = (operator: PlanOperator) => OperatorKind | null
 export class PoolLedger implements CacheWatcher {
   readonly pace: Pace
   readonly #clock: Clock
-  readonly #kindOf: KindOf
   readonly #lines = new Map<string, PoolLine>()
   readonly #tickets = new Map<string, Map<number, Ticket>>()
   #revision = 0
 
-  constructor(clock: Clock, kindOf: KindOf) {
+  constructor(clock: Clock) {
     this.#clock = clock
-    this.#kindOf = kindOf
     this.pace = new Pace(clock)
   }
 
@@ -47,16 +44,17 @@ export class PoolLedger implements CacheWatcher {
     const operator = run.plan.operators[ordinal]
     if (operator === undefined || operator.task !== undefined) return
     const pool = poolNameOf(run, operator)
-    const key = `${operator.executor}/${pool}/${this.#kindOf(operator)?.key ?? ''}`
-    const line = this.#lines.get(key) ?? new PoolLine(pool, operator)
+    // Resources separate the lines even while no worker declares any, because one may do so later.
+    const key = `${pool}/${laneKey(operator)}`
+    const line = this.#lines.get(key) ?? new PoolLine(pool, operator, this.lines())
     this.#lines.set(key, line)
     const rank = acceptedAt - 1_000 * priorityOf(run, operator)
-    this.#add({ run, operator, attempt, runId: run.head.id, rank, issuedAt: this.#clock.now(), line, phase })
+    this.#add({ run, operator, attempt, runId: run.head.id, rank, since: this.#clock.now(), line, phase })
   }
 
-  markSent(ticket: Ticket): void {
+  move(ticket: Ticket, phase: Ticket['phase']): void {
     this.#remove(ticket)
-    this.#add({ ...ticket, phase: 'sent' })
+    this.#add({ ...ticket, phase, since: this.#clock.now() })
   }
 
   taskChanged(cached: CachedRun, task: OperatorTask): void {

@@ -8,7 +8,8 @@ export interface Ticket {
   readonly attempt: number
   readonly runId: string
   readonly rank: Instant
-  readonly issuedAt: Instant
+  /** When it entered its phase. */
+  readonly since: Instant
   readonly line: PoolLine
   readonly phase: 'held' | 'sent' | 'started'
 }
@@ -20,23 +21,27 @@ interface Group {
   readonly tickets: Set<Ticket>
 }
 
-/** This scheduler's tickets of one pool, executor and kind. Nothing here takes longer because more runs wait. */
+/** This scheduler's tickets of one pool that ask the same of the same executor. */
 export class PoolLine {
   readonly pool: string
   /** Any operator of the line. It stands for the executor and the resources of all of them. */
   readonly operator: PlanOperator
   readonly tickets = { held: new Set<Ticket>(), sent: new Set<Ticket>(), started: new Set<Ticket>() }
   readonly #groups: Group[] = []
-  readonly #runningByRun = new Map<string, number>()
+  readonly #runningByRun: Map<string, number>
   readonly #heldByAlgorithm = new Map<string, number>()
 
-  constructor(pool: string, operator: PlanOperator) {
+  /** Lines of the same pool and executor count together what a run has in flight, since its share spans them. */
+  constructor(pool: string, operator: PlanOperator, others: readonly PoolLine[]) {
+    const sibling = others.find((line) => line.pool === pool && line.operator.executor === operator.executor)
+    this.#runningByRun = sibling === undefined ? new Map() : sibling.#runningByRun
     this.pool = pool
     this.operator = operator
   }
 
   get isEmpty(): boolean {
-    return this.#groups.length === 0 && this.#runningByRun.size === 0
+    const { held, sent, started } = this.tickets
+    return held.size + sent.size + started.size === 0
   }
 
   get heldAlgorithms(): string[] {

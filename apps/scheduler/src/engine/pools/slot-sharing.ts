@@ -1,17 +1,21 @@
 import type { PoolReport } from '@celeriac/contracts'
 import { assignSlots, carryLeads, standingsOf } from '@celeriac/core'
-import type { Claim, Contest, Demand, ExecutorStanding, Instant, Leads, Pool } from '@celeriac/core'
+import type { Claim, Contest, Demand, ExecutorStanding, Instant, Leads, OperatorKind, PlanOperator, Pool } from '@celeriac/core'
 import type { EngineDeps } from '../engine-deps.ts'
 import type { Ownership } from '../partitions/ownership.ts'
 import { reserveAt } from './pace.ts'
 import { addUp, PeerReports } from './peer-reports.ts'
-import { PoolLedger, type KindOf } from './pool-ledger.ts'
+import { PoolLedger } from './pool-ledger.ts'
 import type { PoolLine, Ticket } from './pool-line.ts'
 
 /** One call of the policy gives out this many places at most, so it needs to know only as many claims of each line. */
 const placesPerRound = 32
 /** An operator under a limit is known to the peers for this long before it is sent, so that two do not take one place. */
 const noticeMs = 200
+/** An operator with resources is blocked if it has not started this long after its turn. */
+const blockedMs = 1_000
+
+export type KindOf = (operator: PlanOperator) => OperatorKind | null
 
 export interface SlotSharingDeps extends Pick<EngineDeps, 'clock' | 'name'> {
   readonly ownership: Ownership
@@ -32,7 +36,7 @@ export class SlotSharing {
 
   constructor(deps: SlotSharingDeps) {
     this.#deps = deps
-    this.ledger = new PoolLedger(deps.clock, deps.kindOf)
+    this.ledger = new PoolLedger(deps.clock)
   }
 
   /** Where the pools stood after the last decision. */
@@ -49,7 +53,7 @@ export class SlotSharing {
     // With peers the leads count as they were reported, or each scheduler might leave a place to the other.
     const leads =
       peers.length === 0 ? this.#leads : addUp([this.#toldLeads, ...peers.map((peer) => peer.leads)])
-    const paces = [...this.ledger.pace.measure(this.ledger.lines()), ...peers.flatMap((peer) => peer.paces)]
+    const paces = [...this.#paces(), ...peers.flatMap((peer) => peer.paces)]
     const terms = { leads, reserveOf: (standing: ExecutorStanding) => reserveAt(paces, standing) }
     const granted: Ticket[] = []
     for (;;) {
@@ -59,17 +63,36 @@ export class SlotSharing {
     }
   }
 
+  /**
+   * Holds those operators again that have had their turn and fit on no worker, so that they take nothing from the limit or
+   * the share of their pool. Returns the first of each line that fits nowhere.
+   */
+  holdUnfitting(): Ticket[] {
+    return this.ledger.lines().flatMap(({ operator, tickets }) => {
+      if (this.#deps.kindOf(operator)?.slots !== 0) return []
+      for (const ticket of tickets.sent)
+        if (ticket.run.tasks[ticket.operator.ordinal]?.state === 'ready') this.ledger.move(ticket, 'held')
+      return tickets.held.values().next().value ?? []
+    })
+  }
+
   /** Makes the report for the peers, which the caller must send. */
   report(): PoolReport {
-    const lines = this.ledger.lines()
     this.#toldLeads = Array.from(this.#leads, ([key, lead]) => [key, Math.round(lead)])
     return {
       name: this.#deps.name,
       partitions: this.#deps.ownership.owned(),
-      demands: lines.map((line) => this.#demandOf(line)),
+      demands: this.ledger.lines().map((line) => this.#demandOf(line)),
       leads: this.#toldLeads,
-      paces: this.ledger.pace.measure(lines),
+      paces: this.#paces(),
     }
+  }
+
+  /** What is paused or fits nowhere cannot get into the reserve, and so is no reason to keep it small. */
+  #paces(): PoolReport['paces'] {
+    const { poolOf, kindOf } = this.#deps
+    const canMove = ({ pool, operator }: PoolLine): boolean => poolOf(pool).maxRunning !== 0 && kindOf(operator)?.slots !== 0
+    return this.ledger.pace.measure(this.ledger.lines().filter(canMove))
   }
 
   #round(
@@ -94,20 +117,23 @@ export class SlotSharing {
     return assignSlots({ standings: this.#standings, leads, reserveOf }, placesPerRound).flatMap((claim) => {
       const ticket = lineOf.get(claim)?.nextOf(claim)
       if (ticket === undefined) return []
-      if (peers.length > 0 && isLimited(ticket.line.pool) && now - ticket.issuedAt < noticeMs) return []
-      this.ledger.markSent(ticket)
+      if (peers.length > 0 && isLimited(ticket.line.pool) && now - ticket.since < noticeMs) return []
+      this.ledger.move(ticket, 'sent')
       return ticket
     })
   }
 
   #demandOf(line: PoolLine): Demand {
     const { pool, operator, tickets } = line
+    const kind = this.#deps.kindOf(operator)
+    const isBlocked = ({ since }: Ticket): boolean => this.#deps.clock.now() - since >= blockedMs
     return {
       executor: operator.executor,
       pool,
-      kind: this.#deps.kindOf(operator),
+      kind,
       running: tickets.sent.size + tickets.started.size,
       started: tickets.started.size,
+      blocked: kind === null ? 0 : [...tickets.sent].filter(isBlocked).length,
       waiting: tickets.held.size,
       claims: line.claims(this.#deps.poolOf(pool).mode, placesPerRound),
     }
