@@ -129,7 +129,8 @@ function cededResources(slots: number, pools: readonly PoolStanding[]): Map<Pool
     })
     if (rivals.length < 2) continue
     const shareOf = divide(countUsable(ofKind), rivals)
-    for (const rival of rivals) ceded.set(rival.pool, (ceded.get(rival.pool) ?? 0) + rival.count - shareOf(rival))
+    for (const rival of rivals)
+      ceded.set(rival.pool, (ceded.get(rival.pool) ?? 0) + rival.count - shareOf(rival))
   }
   return ceded
 }

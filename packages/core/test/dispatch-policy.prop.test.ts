@@ -31,7 +31,17 @@ const someSettings = fc.record({
 
 function aDemand(runId: string, pool: string, rank: number, change: Partial<Demand> = {}): Demand {
   const claims = [{ runId, rank, running: 0, waiting: 99 }]
-  return { executor: 'local', pool, kind: null, running: 0, started: 0, blocked: 0, waiting: 99, claims, ...change }
+  return {
+    executor: 'local',
+    pool,
+    kind: null,
+    running: 0,
+    started: 0,
+    blocked: 0,
+    waiting: 99,
+    claims,
+    ...change,
+  }
 }
 
 function assigned(slots: number, pools: readonly Pool[], demands: readonly Demand[]): string {
@@ -115,7 +125,12 @@ test('pools that wait for the same few GPUs share them by weight, however many s
     fc.property(between(1, 4), drawn, (gpus, each) => {
       const pools = each.map(([weight], index) => aPool(`p${index}`, { weight }))
       const kind = { key: 'gpu', slots: gpus }
-      const runs = each.map(([, durations], index) => ({ pool: `p${index}`, operators: endless, durations, kind }))
+      const runs = each.map(([, durations], index) => ({
+        pool: `p${index}`,
+        operators: endless,
+        durations,
+        kind,
+      }))
       const gpuTime = 50_000
       const executions = play(16, pools, runs, gpuTime / gpus)
       for (const { name, weight } of pools) {
@@ -129,7 +144,11 @@ test('pools that wait for the same few GPUs share them by weight, however many s
 
 test('two pools take turns on the only GPU while a third fills the other slots', () => {
   const kind = { key: 'gpu', slots: 1 }
-  const runs = [{ pool: 'a', operators: endless, kind }, { pool: 'b', operators: endless, kind }, { pool: 'c', operators: endless }]
+  const runs = [
+    { pool: 'a', operators: endless, kind },
+    { pool: 'b', operators: endless, kind },
+    { pool: 'c', operators: endless },
+  ]
   const executions = play(4, [], runs, 20_000)
   const [a, b, c] = runs.map((run) => timeOf(executions.filter(({ pool }) => pool === run.pool)))
   expect(a! / b!).toBeCloseTo(1, 1)
@@ -139,7 +158,12 @@ test('two pools take turns on the only GPU while a third fills the other slots',
 
 test('a pool with a limit gets no more than its weight', () => {
   const pools = [aPool('a', { maxRunning: 1 }), aPool('b', { weight: 9 })]
-  const executions = play(2, pools, pools.map(({ name }) => ({ pool: name, operators: endless })), 20_000)
+  const executions = play(
+    2,
+    pools,
+    pools.map(({ name }) => ({ pool: name, operators: endless })),
+    20_000,
+  )
   expect(timeOf(executions.filter(({ pool }) => pool === 'a')) / timeOf(executions)).toBeCloseTo(0.1, 2)
 })
 

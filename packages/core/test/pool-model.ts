@@ -46,7 +46,14 @@ export function play(
     const own = inFlight.filter(({ run }) => run === index)
     const counts = { running: own.length, blocked: 0, waiting: at <= now ? left[index]! : 0 }
     const claims = [{ runId: String(index), rank: at - priority, ...counts }]
-    const demand = { executor: 'local', pool, kind: kind ?? null, started: runningAt(own, now), claims, ...counts }
+    const demand = {
+      executor: 'local',
+      pool,
+      kind: kind ?? null,
+      started: runningAt(own, now),
+      claims,
+      ...counts,
+    }
     return counts.running + counts.waiting === 0 ? [] : [demand]
   }
   const standings = () => standingsOf(runs.flatMap(demandOf), poolOf, () => slots)

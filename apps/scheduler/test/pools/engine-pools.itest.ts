@@ -82,12 +82,20 @@ test('the next owner holds what its predecessor held, and counts what that one s
 })
 
 const onGpus = (length: number, pool: string): DagPlan => ({
-  operators: wide(length).operators.map((operator) => Object.assign({ resources: { ...noResources, gpu: 1 } }, operator)),
+  operators: wide(length).operators.map((operator) =>
+    Object.assign({ resources: { ...noResources, gpu: 1 } }, operator),
+  ),
   pool,
 })
 
 /** Starts a worker that has a host and declares its resources, and waits until the engine has its offer. */
-async function startOnHost(harness: EngineHarness, engine: Engine, host: string, gpus: string[], script?: Script) {
+async function startOnHost(
+  harness: EngineHarness,
+  engine: Engine,
+  host: string,
+  gpus: string[],
+  script?: Script,
+) {
   const executor = new ScriptedExecutor(script)
   const worker = createTaskWorker({
     broker: await harness.connect(),
@@ -132,7 +140,10 @@ test('operators that follow their data, or go to the shared queue after all, tak
     const outputs = { 0: { type: 'Table', uri: 'file:///t', held } }
     return { status: 'succeeded', result: { outputs, metrics: {}, compat: [] } }
   })
-  await harness.waitFor(await harness.submit(planOf({ here: [], gone: ['here'], last: ['gone'] })), 'succeeded')
+  await harness.waitFor(
+    await harness.submit(planOf({ here: [], gone: ['here'], last: ['gone'] })),
+    'succeeded',
+  )
   expect(attempts.map(({ operatorId }) => operatorId)).toEqual(['here', 'gone', 'last'])
   await expect.poll(() => counts(engine), patience).toEqual([0, 0])
   expect(await registry.expose()).toMatch(/^celeriac_\w*messages_lost_total 0$/m)

@@ -9,7 +9,7 @@ import { SlotSharing } from '../../src/engine/pools/slot-sharing.ts'
 import type { CachedRun } from '../../src/engine/runs/run-cache.ts'
 
 /** Schedulers that share some slots, under a clock that the test moves. */
-function setup(slots: number, pools: readonly Pool[] = []) {
+function setup(slots: number, pools: readonly Pool[] = [], workers = 1) {
   const time = { now: 0 }
   /** How many operators with resources fit, or null while no worker declares any. */
   const fleet: { fitting: number | null } = { fitting: null }
@@ -22,13 +22,25 @@ function setup(slots: number, pools: readonly Pool[] = []) {
       ownership,
       clock: { now: () => time.now, after: () => () => {} },
       poolOf: (pool) => pools.find((one) => one.name === pool) ?? aPool(pool),
+      workersOf: () => workers,
       slotsOf: () => slots,
-      kindOf: ({ resources }) => resources === undefined || fleet.fitting === null ? null : { key: JSON.stringify(resources), slots: fleet.fitting },
+      kindOf: ({ resources }) =>
+        resources === undefined || fleet.fitting === null
+          ? null
+          : { key: JSON.stringify(resources), slots: fleet.fitting },
     })
   }
-  const submit = (to: SlotSharing, pool: string, length: number, algoName = 'short', asks?: (operator: PlanOperator) => Partial<PlanOperator>): void => {
+  const submit = (
+    to: SlotSharing,
+    pool: string,
+    length: number,
+    algoName = 'short',
+    asks?: (operator: PlanOperator) => Partial<PlanOperator>,
+  ): void => {
     const { run: built } = new RunHarness(Array.from({ length }, (_, index) => ({ id: `o${index}` })))
-    const operators = built.plan.operators.map((operator) => Object.assign({}, operator, { algoName }, asks?.(operator)))
+    const operators = built.plan.operators.map((operator) =>
+      Object.assign({}, operator, { algoName }, asks?.(operator)),
+    )
     const run = { ...built, head: { ...built.head, id: `run-${runs.size}`, pool }, plan: { operators } }
     const cached = { run, acceptedAt: time.now, storedTasks: [], storedVersion: 1 }
     runs.set(run.head.id, cached)
@@ -141,7 +153,9 @@ test.each(['short', 'training'])(
 )
 
 const oneGpu = () => ({ resources: { ...noResources, gpu: 1 } })
-const eachItsOwn = ({ ordinal }: PlanOperator) => ({ resources: { ...noResources, gpu: 1, memoryMib: ordinal } })
+const eachItsOwn = ({ ordinal }: PlanOperator) => ({
+  resources: { ...noResources, gpu: 1, memoryMib: ordinal },
+})
 const runsOf = (tickets: readonly Ticket[]): string => tickets.map(({ runId }) => runId.at(-1)).join('')
 
 test('an operator that turns out to fit nowhere does not hold up those that waited behind it', () => {
@@ -174,4 +188,17 @@ test('a run gains nothing in a fair pool by asking for different resources', () 
   submit(one, 'a', 9)
   move(one, first.slice(0, 2), 'succeeded')
   expect(runsOf(one.decide())).toBe('11')
+})
+
+test.each([
+  ['covers what busy workers take in advance', 5_000, 0, 15],
+  ['stays small for long operators', 3_600_000, 0, 10],
+  ['stays small when brief operators are long past', 5_000, 600_000, 10],
+])('on four workers the reserve %s', (_, tookMs, pauseMs, sent) => {
+  const { time, scheduler, submit, move } = setup(8, [], 4)
+  const one = scheduler('one')
+  submit(one, 'a', 50)
+  move(one, one.decide(), 'succeeded', tookMs)
+  time.now += pauseMs
+  expect(one.decide()).toHaveLength(sent)
 })

@@ -19,6 +19,8 @@ export interface ExecutorPace {
   /** How many very short operators have just ended, and the names of their algorithms. */
   readonly ended: number
   readonly short: readonly string[]
+  /** The algorithms whose operators have lately ended within minutes. */
+  readonly brief: readonly string[]
   /** The algorithms of the operators that are held. */
   readonly waiting: readonly string[]
 }
@@ -42,7 +44,9 @@ const reportSchema = z.object({
     }),
   ),
   leads: z.array(z.tuple([z.string(), z.number().int()])),
-  paces: z.array(z.object({ executor: z.string(), ended: count, short: names, waiting: names })),
+  paces: z.array(
+    z.object({ executor: z.string(), ended: count, short: names, brief: names.default([]), waiting: names }),
+  ),
 })
 
 export const encodePoolReport = (exchange: string, report: PoolReport): OutgoingMessage => ({

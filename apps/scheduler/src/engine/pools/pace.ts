@@ -7,6 +7,10 @@ import type { PoolLine } from './pool-line.ts'
 const windowMs = 100
 /** An operator is very short if its result is here this soon after its start. */
 const shortMs = 250
+/** An operator is brief if it ends before a worker would lease it by default. Its algorithm then counts as brief for as long. */
+const briefMs = 600_000
+/** A busy worker without leases takes this many operators from the queue in advance. */
+const prefetchedPerWorker = 2
 
 interface End {
   readonly at: Instant
@@ -16,6 +20,7 @@ interface End {
 /** Measures how fast very short operators end. Slots would idle most of the time if each waited for a round trip. */
 export class Pace {
   readonly #clock: Clock
+  readonly #briefUntil = new Map<string, Instant>()
   #ends: End[] = []
 
   constructor(clock: Clock) {
@@ -23,13 +28,18 @@ export class Pace {
   }
 
   ended(operator: PlanOperator, { startedAt, finishedAt }: OperatorTask): void {
-    if (startedAt !== null && finishedAt !== null && finishedAt - startedAt <= shortMs)
-      this.#ends.push({ at: this.#clock.now(), operator })
+    if (startedAt === null || finishedAt === null) return
+    const tookMs = finishedAt - startedAt
+    if (tookMs <= briefMs) this.#briefUntil.set(operator.algoName, this.#clock.now() + briefMs)
+    else this.#briefUntil.delete(operator.algoName)
+    if (tookMs <= shortMs) this.#ends.push({ at: this.#clock.now(), operator })
   }
 
   measure(lines: readonly PoolLine[]): ExecutorPace[] {
     const since = this.#clock.now() - windowMs
     this.#ends = this.#ends.filter(({ at }) => at > since)
+    for (const [name, until] of this.#briefUntil)
+      if (until <= this.#clock.now()) this.#briefUntil.delete(name)
     return Array.from(new Set(lines.map(({ operator }) => operator.executor)), (executor) => {
       const ends = this.#ends.filter(({ operator }) => operator.executor === executor)
       const own = lines.filter(({ operator }) => operator.executor === executor)
@@ -37,6 +47,7 @@ export class Pace {
         executor,
         ended: ends.length,
         short: [...new Set(ends.map(({ operator }) => operator.algoName))],
+        brief: [...this.#briefUntil.keys()],
         waiting: own.flatMap((line) => line.heldAlgorithms),
       }
     })
@@ -50,10 +61,18 @@ export class Pace {
 export function reserveAt(
   paces: readonly ExecutorPace[],
   { executor, slots, pools }: ExecutorStanding,
+  workers: number,
 ): number {
   const own = paces.filter((pace) => pace.executor === executor)
-  const short = new Set(own.flatMap((pace) => pace.short))
+  const allWaitingAre = (speed: 'short' | 'brief'): boolean => {
+    const known = new Set(own.flatMap((pace) => pace[speed]))
+    return own.every(({ waiting }) => waiting.every((name) => known.has(name)))
+  }
   const isAlone = pools.filter(({ wanted }) => wanted > 0).length === 1
-  const isShort = own.every(({ waiting }) => waiting.every((name) => short.has(name)))
-  return reserveFor(slots) + (isAlone && isShort ? sumOf(own, ({ ended }) => ended) : 0)
+  // One operator must be left for a worker with a free slot when all the others have taken theirs in advance.
+  const forPrefetch = allWaitingAre('brief') ? prefetchedPerWorker * (workers - 1) + 1 : 0
+  return (
+    Math.max(reserveFor(slots), forPrefetch) +
+    (isAlone && allWaitingAre('short') ? sumOf(own, ({ ended }) => ended) : 0)
+  )
 }

@@ -24,7 +24,7 @@ const tickMs = 250
 /** Peers hear of a change after the shortest pause, and get a sign of life after the longest. */
 const reportMs = { shortest: 5, longest: 750 } as const
 
-type Shared = 'broker' | 'topology' | 'clock' | 'logger' | 'name' | 'poolSources'
+type Shared = 'broker' | 'topology' | 'clock' | 'logger' | 'name' | 'poolSources' | 'workers'
 
 export interface PoolGateDeps extends Pick<EngineDeps, Shared> {
   readonly cache: RunCache
@@ -41,6 +41,7 @@ export class PoolGate {
   /** Null until pools are in use. */
   #sharing: SlotSharing | null = null
   #slots: Readonly<Record<string, SlotCounts>> = {}
+  #queuesOfWorkers: readonly (readonly string[])[] = []
   #told: { readonly revision: number; readonly at: Instant } = { revision: 0, at: -Infinity }
   #isReportDue = false
   #pauses = 0
@@ -106,11 +107,16 @@ export class PoolGate {
     const poolOf = (name: string): Pool => poolSources?.defined().get(name) ?? poolDefaults(name)
     const slotsOf = (executor: string): number =>
       (this.#slots[executor]?.busy ?? 0) + (this.#slots[executor]?.free ?? 0)
-    this.#sharing = new SlotSharing({ ...this.#deps, poolOf, slotsOf })
+    this.#sharing = new SlotSharing({
+      ...this.#deps,
+      poolOf,
+      slotsOf,
+      workersOf: (executor) => this.#workersOf(executor),
+    })
     cache.watch(this.#sharing.ledger)
-    this.#readSlots()
+    this.#readFleet()
     this.#ticks.start(clock, 0, () => {
-      this.#readSlots()
+      this.#readFleet()
       for (const ticket of this.#sharing?.holdUnfitting() ?? []) this.#warnOfUnfitting(ticket)
       if (clock.now() - this.#told.at >= reportMs.longest) this.#report()
       this.#release()
@@ -129,8 +135,17 @@ export class PoolGate {
     this.#deps.logger.warn(fields, 'the operator fits on no worker; its pool holds it until there is one')
   }
 
-  #readSlots(): void {
+  #readFleet(): void {
     this.#slots = this.#deps.poolSources?.slots() ?? {}
+    this.#queuesOfWorkers = this.#deps.workers?.live().map(({ queues }) => queues) ?? []
+  }
+
+  /** Stock Celery workers tell no queues and take nothing in advance, so all of them count as one. */
+  #workersOf(executor: string): number {
+    if (!this.#deps.topology.executors.includes(executor)) return 0
+    const queue = this.#deps.topology.executorQueue(executor)
+    const { length } = this.#queuesOfWorkers.filter((queues) => queues.includes(queue))
+    return length + Number(this.#queuesOfWorkers.some((queues) => queues.length === 0))
   }
 
   #release(): void {

@@ -1,6 +1,16 @@
 import type { PoolReport } from '@celeriac/contracts'
 import { assignSlots, carryLeads, standingsOf } from '@celeriac/core'
-import type { Claim, Contest, Demand, ExecutorStanding, Instant, Leads, OperatorKind, PlanOperator, Pool } from '@celeriac/core'
+import type {
+  Claim,
+  Contest,
+  Demand,
+  ExecutorStanding,
+  Instant,
+  Leads,
+  OperatorKind,
+  PlanOperator,
+  Pool,
+} from '@celeriac/core'
 import type { EngineDeps } from '../engine-deps.ts'
 import type { Ownership } from '../partitions/ownership.ts'
 import { reserveAt } from './pace.ts'
@@ -21,6 +31,7 @@ export interface SlotSharingDeps extends Pick<EngineDeps, 'clock' | 'name'> {
   readonly ownership: Ownership
   readonly poolOf: (name: string) => Pool
   readonly slotsOf: (executor: string) => number
+  readonly workersOf: (executor: string) => number
   readonly kindOf: KindOf
 }
 
@@ -54,7 +65,11 @@ export class SlotSharing {
     const leads =
       peers.length === 0 ? this.#leads : addUp([this.#toldLeads, ...peers.map((peer) => peer.leads)])
     const paces = [...this.#paces(), ...peers.flatMap((peer) => peer.paces)]
-    const terms = { leads, reserveOf: (standing: ExecutorStanding) => reserveAt(paces, standing) }
+    const terms = {
+      leads,
+      reserveOf: (standing: ExecutorStanding) =>
+        reserveAt(paces, standing, this.#deps.workersOf(standing.executor)),
+    }
     const granted: Ticket[] = []
     for (;;) {
       const round = this.#round(peers, terms, now)
@@ -91,7 +106,8 @@ export class SlotSharing {
   /** What is paused or fits nowhere cannot get into the reserve, and so is no reason to keep it small. */
   #paces(): PoolReport['paces'] {
     const { poolOf, kindOf } = this.#deps
-    const canMove = ({ pool, operator }: PoolLine): boolean => poolOf(pool).maxRunning !== 0 && kindOf(operator)?.slots !== 0
+    const canMove = ({ pool, operator }: PoolLine): boolean =>
+      poolOf(pool).maxRunning !== 0 && kindOf(operator)?.slots !== 0
     return this.ledger.pace.measure(this.ledger.lines().filter(canMove))
   }
 
