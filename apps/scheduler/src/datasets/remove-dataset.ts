@@ -43,7 +43,8 @@ export async function removeUnusedFile(
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return true
     throw error
   }
-  const isUsed = await store.isDatasetFileUsed(uri)
+  // Without an answer of the database the file counts as used.
+  const isUsed = await store.isDatasetFileUsed(uri).catch(() => true)
   if (isUsed) await rename(aside, directory)
   else await rm(aside, { recursive: true, force: true })
   return !isUsed

@@ -1,6 +1,7 @@
 /**
  * Removes uploads that nothing names: those whose run or data set was never stored, and the files of data sets that were
  * replaced or deleted. They are found by notes in the database and never by looking, because the store may be shared.
+ * Files of data sets are named after their content, so another installation may use the same one: they go only on request.
  */
 import { access } from 'node:fs/promises'
 import type { LooseFile, Store } from '@celeriac/core'
@@ -9,7 +10,7 @@ import { datasetsDirectory } from '../datasets/dataset-files.ts'
 import { removeUnusedFile } from '../datasets/remove-dataset.ts'
 import { discardUpload } from '../models/registry/model-upload.ts'
 
-/** No request takes this long from a file to the row that names it. A file that is still needed is asked about as often. */
+/** No request takes this long from a file to the row that names it. */
 export const looseForMs = 86_400_000
 
 /** Every upload passes through this folder. Without it the store is not mounted, and would only seem to be empty. */

@@ -14,6 +14,7 @@ import {
   type DagVersionKey,
   type FileRemoval,
   type FinishedRunCursor,
+  type LooseFile,
   type RetentionCounts,
   type RetentionLimits,
   type Store,
@@ -21,6 +22,7 @@ import {
 import type { ArtifactLayout, Logger } from '@celeriac/runtime'
 import { isOutage } from '../outage.ts'
 import { hasUploads, looseForMs, removeLooseFile } from './loose-files.ts'
+import type { RetentionPolicy } from './retention-policy.ts'
 import { hasRunFiles, removeRunFiles, type RunFilesDeps } from './run-files.ts'
 
 /** Sizes of the batches: each takes some ten milliseconds, so that nothing else waits for the database because of them. */
@@ -49,6 +51,7 @@ export interface PassDeps {
   readonly remove?: NonNullable<RunFilesDeps['remove']>
   readonly logger: Logger
   readonly batches: RetentionBatches
+  readonly policy: Pick<RetentionPolicy, 'datasetFilesMs'>
   /** Between two batches: keeps the right to go on, gives others the database for a while. Rejects to end the pass. */
   readonly breathe: () => Promise<void>
   /** Aborts when the process stops. */
@@ -110,7 +113,11 @@ export class RetentionPass {
     await this.#deleteTaskResults()
     if (this.#limits.audit !== null) await this.#deleteAudit(this.#limits.audit)
     await this.#removeFiles()
-    if (this.#limits.runs !== null) await this.#removeLooseFiles()
+    // A copy of a database that uses the storage of the original is started with this limit off.
+    if (this.#limits.runs === null) return
+    await this.#removeLooseFiles('run', looseForMs)
+    const { datasetFilesMs = null } = this.#deps.policy
+    if (datasetFilesMs !== null) await this.#removeLooseFiles('dataset', datasetFilesMs)
   }
 
   async #deleteModelVersions(archivedBefore: number): Promise<void> {
@@ -179,10 +186,10 @@ export class RetentionPass {
   }
 
   /** Takes one at a time, because finding out whether a run is pinned to a file reads all runs. */
-  async #removeLooseFiles(): Promise<void> {
+  async #removeLooseFiles(kind: LooseFile['kind'], ageMs: number): Promise<void> {
     const { store, artifacts, logger, breathe } = this.#deps
     for (; await hasUploads(artifacts); await breathe()) {
-      const [file] = await store.claimLooseFiles({ ageMs: looseForMs, limit: 1 })
+      const [file] = await store.claimLooseFiles({ kind, ageMs, limit: 1 })
       if (file === undefined) return
       try {
         const isRemoved = !file.isNamed && (await removeLooseFile(file, this.#deps))

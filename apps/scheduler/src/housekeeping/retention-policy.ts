@@ -11,6 +11,8 @@ export interface RetentionPolicy {
   readonly auditMs: number | null
   /** Of versions of models, after they were archived. */
   readonly modelVersionsMs: number | null
+  /** Of files that no data set names any more. @default for ever */
+  readonly datasetFilesMs?: number | null
 }
 
 /** An attempt that the engine has given up may still be writing: nothing is removed under its hands. */
@@ -70,6 +72,13 @@ export const retentionSettings = {
     description:
       'How long archived versions of models are kept after they were archived; `never` (or 0) = until somebody deletes them. Versions that are not archived stay.',
   }),
+  retentionDatasetFiles: setting({
+    type: retentionType,
+    env: 'CELERIAC_RETENTION_DATASET_FILES',
+    default: 'never',
+    description:
+      'How long a file is kept that no data set or run names any more, as after a replacement; `never` (or 0) = it stays. Set it only if no other installation uses the artifact storage.',
+  }),
 } as const
 
 export const retentionPolicyOf = (config: {
@@ -78,12 +87,14 @@ export const retentionPolicyOf = (config: {
   readonly retentionArtifacts: string
   readonly retentionAudit: string
   readonly retentionModelVersions: string
+  readonly retentionDatasetFiles?: string
 }): RetentionPolicy => ({
   runsMs: keptFor(config.retentionRuns),
   logsMs: keptFor(config.retentionLogs),
   artifactsMs: keptFor(config.retentionArtifacts),
   auditMs: keptFor(config.retentionAudit),
   modelVersionsMs: keptFor(config.retentionModelVersions),
+  datasetFilesMs: keptFor(config.retentionDatasetFiles ?? 'never'),
 })
 
 export function limitsAt(policy: RetentionPolicy, now: Instant): RetentionLimits {

@@ -3,7 +3,7 @@ import { AppError, type Store } from '@celeriac/core'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { chainDocument, startApi, type Harness } from '../http/api-harness.ts'
 import { keepAll } from './keep-all.ts'
-import { RetentionHarness } from './retention-harness.ts'
+import { dayMs, policy, RetentionHarness } from './retention-harness.ts'
 
 let harness: RetentionHarness
 let api: Harness
@@ -24,11 +24,12 @@ const upload = (cell: number) => post('datasets?id=1&replace=true', 'text/csv', 
 const importModel = (query = '') => post(`models/own/versions${query}`, 'application/octet-stream', 'a model')
 const edition = (number: number): string => chainDocument([`op${number}`], 'edited')
 const nameless = (number: number): string => edition(number).replace(/^name:.*\n/m, '')
-const pass = () => harness.retention().passOnce({ restMs: 0 })
+const pass = () => harness.retention({ policy: { ...policy, datasetFilesMs: dayMs } }).passOnce({ restMs: 0 })
 const column = async (query: string) => (await harness.database.sql(query)).flatMap(Object.values)
 
 async function letYearsPass(): Promise<void> {
   const times = {
+    schema_migrations: 'applied_at',
     dags: 'latest_at',
     dag_versions: 'created_at',
     notifications: 'created_at',
@@ -91,6 +92,16 @@ test('a version stays while it is current, the highest, lately replaced, or name
   await pass()
   await send('dags', edition(1))
   expect(await versions()).toEqual([2, 3, 4, 6, 7])
+})
+
+test('an upgrade deletes no document, and no data file that another installation may use', async () => {
+  for (const document of [edition(1), edition(2), nameless(1)]) await send('dags', document)
+  for (const cell of [1, 2]) await upload(cell)
+  await letYearsPass()
+  await harness.database.sql(`update schema_migrations set applied_at = now() - interval '1 year'`)
+  const before = await census()
+  expect(await harness.retention().passOnce({ restMs: 0 })).toMatchObject({ dagVersions: 0, uploads: 0 })
+  expect(await census()).toEqual(before)
 })
 
 test('versions are deleted beyond the first batch', async () => {

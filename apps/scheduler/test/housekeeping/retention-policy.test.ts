@@ -13,6 +13,7 @@ test('without settings runs and artifacts are kept for 90 days, logs for 30, the
     artifactsMs: 90 * dayMs,
     auditMs: 400 * dayMs,
     modelVersionsMs: null,
+    datasetFilesMs: null,
   })
   expect(policyOf({ CELERIAC_RETENTION_AUDIT: 'never' }).auditMs).toBeNull()
   expect(policyOf({ CELERIAC_RETENTION_MODEL_VERSIONS: '30d' }).modelVersionsMs).toBe(30 * dayMs)

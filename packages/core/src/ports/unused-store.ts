@@ -30,6 +30,7 @@ export interface UnusedStore {
   noteLooseFile(file: LooseFile): Promise<void>
   /** Renews and returns notes that are older than `ageMs`. `isNamed` says that the run or a data set has the file. */
   claimLooseFiles(batch: {
+    readonly kind: LooseFile['kind']
     readonly ageMs: number
     readonly limit: number
   }): Promise<readonly (LooseFile & { readonly isNamed: boolean; readonly notedAt: Instant })[]>

@@ -12,7 +12,7 @@ const claim: Statement = {
   name: 'claim_loose_files',
   text: `
     update loose_files f set noted_at = now() where key = any(array(
-      select key from loose_files where noted_at < now() - $1::float8 * interval '1 ms'
+      select key from loose_files where kind = $3 and noted_at < now() - $1::float8 * interval '1 ms'
       order by noted_at limit $2 for update skip locked
     ))
     returning key, kind, round(date_part('epoch', noted_at) * 1000) as "notedAt", case kind
@@ -32,8 +32,8 @@ export async function noteLooseFile(database: Database, { key, kind }: LooseFile
 
 export const claimLooseFiles = (
   database: Database,
-  { ageMs, limit }: Parameters<UnusedStore['claimLooseFiles']>[0],
-): ReturnType<UnusedStore['claimLooseFiles']> => database.call(claim, [ageMs, limit])
+  { kind, ageMs, limit }: Parameters<UnusedStore['claimLooseFiles']>[0],
+): ReturnType<UnusedStore['claimLooseFiles']> => database.call(claim, [ageMs, limit, kind])
 
 export async function forgetLooseFile(
   database: Database,

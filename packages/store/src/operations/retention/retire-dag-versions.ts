@@ -17,9 +17,12 @@ const isOldAndNameless = (moment: Instant): SQL => sql`
   d.name = 'dag-' || left(v.content_hash, 12) and d.latest_at < ${fromEpochMs(moment)}
   and (select count(*) from dag_versions n where n.dag_id = v.dag_id) = 1`
 
+/** Until this migration, users were promised that no version is ever deleted. Those that they stored by then stay. */
+const isMortal = sql`v.created_at >= (select applied_at from schema_migrations where name = '0018_notifications')`
+
 /** Whether the version `v` of the DAG `d` may go. A schedule without a version means the newest. */
 const isUnused = (moment: Instant): SQL => sql`
-  ((${wasReplaced(moment)}) or (${isOldAndNameless(moment)}))
+  ${isMortal} and ((${wasReplaced(moment)}) or (${isOldAndNameless(moment)}))
   and (select 1 from runs r where r.dag_id = v.dag_id and r.dag_version = v.version limit 1) is null
   and (
     select count(*) from schedules s
