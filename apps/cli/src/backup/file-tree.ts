@@ -1,6 +1,6 @@
 /** Folders are read and copied here while other processes add files to them and remove files from them. */
 import { constants, type Stats } from 'node:fs'
-import { copyFile, mkdir, readdir, stat, utimes } from 'node:fs/promises'
+import { copyFile, link, mkdir, readdir, stat, utimes } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 
@@ -32,16 +32,39 @@ export async function copyTree(source: string, target: string, options: CopyOpti
       if (entry.stats.isFile()) yield entry
       else await mkdir(join(target, entry.path), { recursive: true })
   }
-  const copy = async ({ path, stats }: Entry): Promise<void> => {
-    const to = join(target, path)
+  const copy = async ({ path, stats }: Entry, twin?: Promise<string>): Promise<string> => {
+    const [to, linked] = [join(target, path), await twin]
     const there = await unlessGone(stat(to))
-    if (there !== null && there.size >= stats.size && there.mtimeMs + roundingMs >= stats.mtimeMs) return
-    if ((await unlessGone(copyFile(join(source, path), to, constants.COPYFILE_FICLONE))) === null) return
+    if (there !== null && there.size >= stats.size && there.mtimeMs + roundingMs >= stats.mtimeMs) return to
+    if (linked !== undefined && (await tryLink(linked, to))) return to
+    if ((await unlessGone(copyFile(join(source, path), to, constants.COPYFILE_FICLONE))) === null) return to
     await utimes(to, stats.atime, stats.mtime)
     options.onFile?.(stats.size)
+    return to
   }
-  await Readable.from(files()).forEach(copy, { concurrency })
+  // Each hit of the cache is a hard link. As files of their own they might not fit on the disk that they came from.
+  const twins = new Map<string, Promise<string>>()
+  const copyOnce = async (entry: Entry): Promise<void> => {
+    const identity = entry.stats.nlink > 1 ? await unlessGone(identityOf(join(source, entry.path))) : null
+    const copying = copy(entry, identity === null ? undefined : twins.get(identity))
+    if (identity !== null) twins.set(identity, copying)
+    await copying
+  }
+  await Readable.from(files()).forEach(copyOnce, { concurrency })
 }
+
+/** The number of an inode may need 64 bits, and is given to another file once its own is removed. */
+async function identityOf(file: string): Promise<string> {
+  const { dev, ino, size, mtimeNs } = await stat(file, { bigint: true })
+  return [dev, ino, size, mtimeNs].join()
+}
+
+/** Not every file system has hard links, and each limits their number. */
+const tryLink = (existing: string, to: string): Promise<boolean> =>
+  link(existing, to).then(
+    () => true,
+    () => false,
+  )
 
 export async function sizeOfTrees(roots: readonly string[]): Promise<TreeSize> {
   const size = { files: 0, bytes: 0 }

@@ -1,6 +1,6 @@
 import { fileUrlOf } from '@celeriac/runtime'
 import { lockDataDir } from '@celeriac/store'
-import { appendFile, mkdir, mkdtemp, readdir, readFile, rm, stat, utimes, writeFile } from 'node:fs/promises'
+import { appendFile, link, mkdir, mkdtemp, readdir, readFile, rm, stat, utimes, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join, relative } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
@@ -67,6 +67,17 @@ test('unfinished files and attempts that commit after the dump are left out', as
     'datasets/a/data.csv',
     'runs/r/1.staging-is-its-name/1/_committed.json',
   ])
+})
+
+test('outputs that the cache has linked take their space once, in the copy and after a restore', async () => {
+  const { at, write, backUp, restore } = await setup()
+  await write('files/runs/first', 'table')
+  for (const name of ['second', 'third']) await link(at('files/runs/first'), at(`files/runs/${name}`))
+  await backUp()
+  for (const lost of ['db', 'files']) await rm(at(lost), { recursive: true })
+  await restore()
+  for (const root of ['copy/artifacts', 'files'])
+    expect(await stat(at(`${root}/runs/third`))).toMatchObject({ nlink: 3, size: 5 })
 })
 
 test('a restore that was interrupted in a file completes it, and keeps other files', async () => {
