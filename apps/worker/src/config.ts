@@ -83,12 +83,11 @@ export const workerConfigSchema = {
     default: 200,
     description: 'A Python process is replaced after this many attempts.',
   }),
-  maxMemoryPerChildMib: setting({
+  maxMemoryPerChildMib: optionalSetting({
     type: integerSetting({ min: 0, max: 16_777_216 }),
     env: 'CELERIAC_MAX_MEMORY_PER_CHILD_MIB',
-    default: 1_024,
     description:
-      'A Python process is replaced after an attempt that left it with more memory, in MiB; 0 = no limit.',
+      'A Python process is replaced after an attempt that left it with more memory, in MiB; 0 = no limit; default: 1024 on top of what the first attempt of each algorithm left.',
   }),
   predictMemoryMib: setting({
     type: integerSetting({ min: 16, max: 16_777_216 }),

@@ -6,6 +6,7 @@ import {
   loadDeployment,
   ModelServer,
   type LocalExecutor,
+  type MemoryBound,
 } from '@celeriac/executors'
 import { stopNoticeMs, systemClock, type Logger, type MetricsRegistry } from '@celeriac/runtime'
 import type { TaskWorkerOptions } from '@celeriac/tasks'
@@ -55,7 +56,7 @@ export async function operatorExecutors(
   // A worker of plain tasks alone needs no Python.
   if (served.length === 0) return none
   const { topology, logger, clock, metrics } = parts
-  const { concurrency, taskMemoryMib, maxTasksPerChild, maxMemoryPerChildMib = 0 } = settings
+  const { concurrency, taskMemoryMib, maxTasksPerChild, maxMemoryPerChildMib = null } = settings
   const python = await pythonCommand(settings, (step) =>
     logger.info({ step }, 'making the Python environment'),
   )
@@ -72,7 +73,7 @@ export async function operatorExecutors(
       limits: {
         logs,
         maxTasksPerChild,
-        maxBytesPerChild: maxMemoryPerChildMib === 0 ? null : maxMemoryPerChildMib * 1_048_576,
+        memoryBound: memoryBoundOf(maxMemoryPerChildMib),
         stopNoticeMs,
         memoryBytes: taskMemoryMib === null ? null : taskMemoryMib * 1_048_576,
       },
@@ -114,4 +115,10 @@ export async function operatorExecutors(
     ? { queue: topology.executorQueue('predict'), runtime: server, prefetch: predictPrefetch }
     : null
   return { byQueue, predict, pool: served.includes('local') ? local : null }
+}
+
+/** By default only growth counts, or an algorithm that keeps a large model on purpose would load it for every attempt. */
+function memoryBoundOf(mib: number | null): MemoryBound | null {
+  if (mib === null) return { of: 'leaked', bytes: 1_024 * 1_048_576 }
+  return mib === 0 ? null : { of: 'held', bytes: mib * 1_048_576 }
 }

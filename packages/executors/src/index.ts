@@ -32,3 +32,4 @@ export {
   type PredictResponse,
   type RoutedVersions,
 } from './predict/serving/model-server.ts'
+export type { MemoryBound } from './local/kept-memory.ts'

@@ -4,6 +4,12 @@ export interface Keeper {
   readonly bytes: number
 }
 
+/** Bounds all that a process holds, or only what algorithms have added after their first attempt in it. */
+export interface MemoryBound {
+  readonly of: 'held' | 'leaked'
+  readonly bytes: number
+}
+
 /** The memory that a process holds between attempts, and which algorithms made it grow. */
 export class KeptMemory {
   heldBytes = 0
@@ -28,12 +34,17 @@ export class KeptMemory {
     return [...this.#growth].map(([algorithm, { later }]) => ({ algorithm, bytes: later }))
   }
 
-  /** The algorithm that added most, which need not be the one that crossed a bound. It is null before any attempt. */
-  get largest(): Keeper | null {
+  /**
+   * If the process is past the bound, names the algorithm that added most, which need not be the one that crossed it.
+   * A new process has none, so a bound below its size does not make the pool spin.
+   */
+  keeperPast({ of, bytes }: MemoryBound): Keeper | null {
+    if (this.heldBytes <= bytes) return null
     const keepers = [...this.#growth].map(([algorithm, { first, later }]) => ({
       algorithm,
-      bytes: first + later,
+      bytes: of === 'held' ? first + later : later,
     }))
+    if (of === 'leaked' && keepers.reduce((sum, keeper) => sum + keeper.bytes, 0) <= bytes) return null
     return keepers.toSorted((a, b) => b.bytes - a.bytes)[0] ?? null
   }
 }

@@ -10,6 +10,7 @@ import { systemClock, type Logger, type MetricsRegistry } from '@celeriac/runtim
 import { availableParallelism } from 'node:os'
 import { Attempts } from '../attempts.ts'
 import { executorMeter, type ExecutorCounts } from '../metrics.ts'
+import type { MemoryBound } from './kept-memory.ts'
 import { LocalAttempt } from './local-attempt.ts'
 import { defaultLogLimits, type LogLimits } from './log-budget.ts'
 import { PythonPool } from './python-pool.ts'
@@ -20,8 +21,8 @@ export interface LocalExecutorLimits {
   readonly memoryBytes: number | null
   /** A process is replaced after this many attempts. @default 200 */
   readonly maxTasksPerChild: number
-  /** A process that holds more memory after an attempt is replaced. @default no limit */
-  readonly maxBytesPerChild?: number | null
+  /** A process that is past it after an attempt is replaced. @default no limit */
+  readonly memoryBound?: MemoryBound | null
   /** A failure that a signal to all processes may have caused waits so long for the worker to get it too. @default 0 */
   readonly stopNoticeMs?: number
   /** The time between the request to end and SIGKILL. @default 5,000 */
@@ -76,7 +77,7 @@ export function createLocalExecutor(options: LocalExecutorOptions): LocalExecuto
     python: options.python,
     size: options.poolSize ?? availableParallelism() * 2,
     maxJobsPerChild: limits.maxTasksPerChild,
-    maxBytesPerChild: limits.maxBytesPerChild ?? null,
+    memoryBound: limits.memoryBound ?? null,
     startTimeoutMs: limits.startTimeoutMs,
     stopGraceMs: limits.cancelGraceMs,
     lineBytes: limits.logs.lineBytes,

@@ -1,6 +1,6 @@
 import { AppError } from '@celeriac/core'
 import { ProcessPool } from '@celeriac/runtime'
-import type { Keeper } from './kept-memory.ts'
+import type { Keeper, MemoryBound } from './kept-memory.ts'
 import { PoolChild, type ChildEnd } from './pool-child.ts'
 import { Runner, type ChildConnection, type RunnerOptions } from './runner.ts'
 import { limitStart, processorWaitMs } from './start-limit.ts'
@@ -8,8 +8,8 @@ import { limitStart, processorWaitMs } from './start-limit.ts'
 export interface PythonPoolOptions extends Omit<RunnerOptions, 'listener'> {
   readonly size: number
   readonly maxJobsPerChild: number
-  /** A process that holds more after an attempt is replaced. @default no limit */
-  readonly maxBytesPerChild?: number | null
+  /** A process that is past it after an attempt is replaced. @default no limit */
+  readonly memoryBound?: MemoryBound | null
   readonly onOutgrown?: (keeper: Keeper) => void
   readonly stopGraceMs: number
   readonly lineBytes: number
@@ -124,9 +124,8 @@ export class PythonPool extends ProcessPool<PoolChild> {
   protected override onIdle(child: PoolChild): void {
     this.#endOutage()
     if (endTimeout(this.#unproven, child)) this.#options.onReady?.(child)
-    const isTooLarge = child.memory.heldBytes > (this.#options.maxBytesPerChild ?? Infinity)
-    // A new process has no keeper, so a bound below its size does not make the pool spin.
-    const keeper = isTooLarge ? child.memory.largest : null
+    const { memoryBound = null } = this.#options
+    const keeper = memoryBound === null ? null : child.memory.keeperPast(memoryBound)
     if (keeper === null) super.onIdle(child)
     else this.#renew(child, keeper)
   }

@@ -36,7 +36,7 @@ const executor = createLocalExecutor({
   logger: silentLogger(),
   clock,
   metrics,
-  limits: { maxBytesPerChild: 400 * mib, stopNoticeMs: 500 },
+  limits: { memoryBound: { of: 'held', bytes: 400 * mib }, stopNoticeMs: 500 },
 })
 
 function lodge(params: JsonObject) {
