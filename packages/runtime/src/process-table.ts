@@ -1,22 +1,10 @@
 import { readdir, readFile } from 'node:fs/promises'
 
-/** A process as Linux describes it in /proc. */
-export interface ProcessEntry {
-  readonly pid: number
-  readonly parentPid: number
-  /** Clock ticks from the boot to its start. They tell it from a later process with the same id. */
-  readonly startTicks: number
-  /** It has ended, and waits for its parent to notice. */
-  readonly isZombie: boolean
-}
-
-/** Resolves with null when there is no such process, or the system does not tell. */
-export async function readProcess(pid: number): Promise<ProcessEntry | null> {
+/** Resolves with null when the process has ended. */
+async function parentOf(pid: string): Promise<number | null> {
   const stat = await readFile(`/proc/${pid}/stat`, 'latin1').catch(() => null)
-  if (stat === null) return null
   // The name of the program stands in brackets, and may hold anything.
-  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
-  return { pid, parentPid: Number(fields[1]), startTicks: Number(fields[19]), isZombie: fields[0] === 'Z' }
+  return stat === null ? null : Number(stat.slice(stat.lastIndexOf(')') + 2).split(' ')[1])
 }
 
 /** The ids of a process and of all its descendants, parents first. Rejects on a system without /proc. */
@@ -24,11 +12,11 @@ export async function processTree(rootPid: number): Promise<readonly number[]> {
   const childrenOf = new Map<number, number[]>()
   // One file is read at a time, so that the other users of Node's few I/O threads do not wait.
   for (const name of await readdir('/proc')) {
-    const entry = /^\d+$/.test(name) ? await readProcess(Number(name)) : null
-    if (entry === null) continue
-    const siblings = childrenOf.get(entry.parentPid) ?? []
-    siblings.push(entry.pid)
-    childrenOf.set(entry.parentPid, siblings)
+    const parentPid = /^\d+$/.test(name) ? await parentOf(name) : null
+    if (parentPid === null) continue
+    const siblings = childrenOf.get(parentPid) ?? []
+    siblings.push(Number(name))
+    childrenOf.set(parentPid, siblings)
   }
   const tree = new Set([rootPid])
   for (const pid of tree) for (const child of childrenOf.get(pid) ?? []) tree.add(child)
