@@ -1,5 +1,5 @@
 import { isAppError } from '@celeriac/core'
-import { type DestinationStream, type Logger as PinoLogger, pino, stdSerializers } from 'pino'
+import { type DestinationStream, type Logger as PinoLogger, pino, stdSerializers, symbols } from 'pino'
 import { hidePasswords } from './config/redaction.ts'
 import type { LogLevel } from './log-levels.ts'
 
@@ -29,7 +29,7 @@ function serializeError(error: unknown): unknown {
 
 /** A logger that never writes secrets: fields by name, passwords inside of URLs by pattern, wherever in a line. */
 export function createLogger(options: LoggerOptions): Logger {
-  return pino(
+  const logger = pino(
     {
       level: options.level,
       base: { service: options.service, pid: process.pid },
@@ -44,6 +44,23 @@ export function createLogger(options: LoggerOptions): Logger {
     },
     options.destination ?? pino.destination({ fd: 1, sync: true }),
   )
+  searchObjectsOnly(logger)
+  return logger
+}
+
+type Stringifier = (value: unknown) => string
+
+/**
+ * For wildcard paths pino searches every value for fields, texts and numbers too, which takes most of the time of a line.
+ * It has no option against that. A field that is itself secret has another stringifier, and children inherit both.
+ */
+function searchObjectsOnly(logger: Logger): void {
+  const stringifiers = Reflect.get(logger, symbols.stringifiersSym) as Record<symbol, Stringifier>
+  const search = stringifiers[symbols.wildcardFirstSym]!
+  stringifiers[symbols.wildcardFirstSym] = (value) =>
+    typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean' || value === null
+      ? JSON.stringify(value)
+      : search(value)
 }
 
 /** A logger that writes nothing, for tests and offline commands. */

@@ -30,6 +30,14 @@ test('secret fields are hidden, also in nested objects', () => {
   expect(JSON.stringify(records())).not.toContain('abc')
 })
 
+test('secret fields are hidden whatever they hold, in bound fields, lists and formatted messages too', () => {
+  const { logger, records } = setup()
+  const child = logger.child({ secret: 'abc', peer: { token: 'abc' } })
+  child.info({ password: 7, users: [{ cookie: ['abc'] }], size: 1n }, 'got %j', { a: { token: 'abc' } })
+  expect(JSON.stringify(records())).not.toContain('abc')
+  expect(records()).toMatchObject([{ password: '[hidden]', size: 1 }])
+})
+
 test('errors carry code, details and stack, and no password', () => {
   const { logger, records } = setup()
   const cause = new Error('connect amqp://guest:geheim@rabbit failed')
@@ -51,6 +59,8 @@ test.each([
   ['an error that is a text', { err: 'connect postgres://celeriac:geheim@db/celeriac failed' }],
   ['a nested list', { config: { urls: ['redis://:geheim@cache', 'file:///mnt'] } }],
   ['a password with an at sign', { url: 'amqp://guest:ge@geheim@rabbit' }],
+  ['a password with an apostrophe', { url: "amqp://guest:it's-geheim@rabbit" }],
+  ['a quoted URL, whose line stays JSON', { reason: 'no "postgres://db/x?password=a\\geheim" here' }],
   ['a password as a parameter', { url: 'postgres://db/celeriac?user=me&password=geheim&sslmode=require' }],
 ])('the password of a URL is hidden in %s', (_, fields) => {
   const { logger, records } = setup()

@@ -10,13 +10,8 @@ const messages: Partial<Record<OperatorTaskState, string>> = {
   failed: 'operator failed',
 }
 
-/** Searching the fields of a line for secrets costs several times as much as writing it, and these fields hold none. */
-const plainLoggers = new WeakMap<Logger, Logger>()
-
-export function logRuns(draft: BatchDraft, engineLogger: Logger): void {
-  if (!engineLogger.isLevelEnabled('info')) return
-  const logger = plainLoggers.get(engineLogger) ?? engineLogger.child({}, { redact: [] })
-  plainLoggers.set(engineLogger, logger)
+export function logRuns(draft: BatchDraft, logger: Logger): void {
+  if (!logger.isLevelEnabled('info')) return
   for (const head of draft.started) logRun(head, logger, 'run started')
   for (const move of draft.moves) logMove(move, draft, logger)
   for (const { head, acceptedAt } of draft.changedHeads())
