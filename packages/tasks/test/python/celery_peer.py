@@ -7,14 +7,16 @@ import sys
 from celeriac.signing import sign_tasks
 from celery import Celery, chain, group
 from celery.worker.request import Request
-from kombu import Exchange, Queue
+from kombu import Connection, Exchange, Queue
 from kombu.serialization import enable_insecure_serializers
 
 BROKER = os.environ["TEST_AMQP_URL"]
+reply_queues: list[str] = []
 
 
 def app_for(queue, backend="rpc://", **conf):
     app = Celery("peer", broker=BROKER, backend=backend, set_as_current=False)
+    reply_queues.append(app.thread_oid)
     app.conf.update(
         accept_content=["json", "yaml", "msgpack"],
         task_queues=[Queue(queue, Exchange(queue), routing_key=queue)],
@@ -105,3 +107,8 @@ for line in sys.stdin:
     except Exception as error:
         answer = {"error": repr(error)}
     print(json.dumps(answer), flush=True)
+
+# Celery declares a reply queue with each call. One that was never consumed would stay for a day.
+with Connection(BROKER) as connection:
+    for name in reply_queues:
+        connection.default_channel.queue_delete(name)

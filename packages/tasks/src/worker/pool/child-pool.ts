@@ -1,5 +1,5 @@
 import type { ResultTuple } from '@celeriac/celery'
-import { AppError, messageOf } from '@celeriac/core'
+import { AppError, messageOf, type Clock } from '@celeriac/core'
 import { ProcessPool, systemClock, type Logger, type PooledChild } from '@celeriac/runtime'
 import { decodeFrame, encodeFrame, type ChildRequest, type FromChild } from './child-protocol.ts'
 import type { Child, SpawnChild } from './spawn-child.ts'
@@ -15,6 +15,8 @@ export interface ChildPoolOptions {
   readonly maxMemoryBytes?: number | null
   /** A task whose process was killed from outside waits so long for the worker to be stopped too. @default 0 */
   readonly stopNoticeMs?: number
+  /** Measures `stopNoticeMs`. */
+  readonly clock?: Clock
   readonly logger: Logger
 }
 
@@ -179,10 +181,10 @@ export class ChildPool extends ProcessPool<Slot> implements TaskPool {
   #onExit(slot: Slot, detail: string): void {
     slot.state = 'dead'
     const lose = (): void => endJob(slot, { kind: 'lost', detail })
-    const { stopNoticeMs = 0 } = this.#options
+    const { stopNoticeMs = 0, clock = systemClock } = this.#options
     // A stop of the whole machine may reach the worker last. Once it is stopping, it hands lost tasks back.
     if (stopNoticeMs > 0 && slot.assignment?.killed === null && detail === 'signal SIGKILL')
-      systemClock.after(stopNoticeMs, lose)
+      clock.after(stopNoticeMs, lose)
     else lose()
     if (!slot.isReady && !this.isStopped)
       this.#onStartFailed('a child of the pool ended at its start', { detail })

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { silentLogger } from '@celeriac/runtime'
+import { FakeClock } from '@celeriac/testkit'
 import { expect, onTestFinished, test } from 'vitest'
 import type { TaskValue } from '@celeriac/tasks'
 import type { TaskRequest } from '../../../src/worker/plain/task-context.ts'
@@ -104,6 +105,18 @@ test('a child that dies loses its job and no other', async () => {
   polite.abort('soft_time_limit')
   expect(await polite.end).toMatchObject({ kind: 'returned' })
   expect(pool.children).toHaveLength(2)
+})
+
+test('the job of a child that was killed from outside waits for the stop to reach the worker too', async () => {
+  const clock = new FakeClock()
+  const { run } = await aPool({ stopNoticeMs: 1_000, clock })
+  const { end } = run('die')
+  // The next job runs in the replacement, so the death is known by then. A child that exits is not waited for.
+  expect(await run('exit').end).toEqual({ kind: 'lost', detail: 'exit code 3' })
+  clock.advance(999)
+  expect(await Promise.race([end, Promise.resolve('open')])).toBe('open')
+  clock.advance(1)
+  expect(await end).toEqual({ kind: 'lost', detail: 'signal SIGKILL' })
 })
 
 test('a child sits out the signals that stop its worker', async () => {
