@@ -129,7 +129,7 @@ describe('what does not fit together', () => {
     onTestFinished(() => platform.destroy())
     const { code, stderr } = await runCommand(['worker', '--executor', 'gpu=./none.js'], platform.env)
     expect(code).toBe(78)
-    expect(stderr).toMatch(/the module cannot be loaded: Cannot find module '.*none\.js'"\}\n/)
+    expect(stderr).toMatch(/the module cannot be loaded: Cannot find module '.*none\.js'\n/)
     expect(stderr).toContain('at --executor gpu=./none.js')
   })
 

@@ -24,7 +24,7 @@ test('a late run that fails is told and logged across a killed scheduler, in JSO
     hook: { ...target, on: ['failure', 'deadline'] },
     call: { kind: 'task', task: 'tell' },
   })
-  const first = await platform.startScheduler()
+  const first = await platform.startScheduler({}, ['--json'])
   const answer = await platform.api.request('POST', '/api/v1/runs', document, 'application/yaml')
   const { id } = (await answer.json()) as { id: string }
   // Without a worker the run is late, however fast the machine is.
@@ -35,8 +35,8 @@ test('a late run that fails is told and logged across a killed scheduler, in JSO
   const tasks = join(import.meta.dirname, 'talkative-tasks.js')
   const queues = `${platform.topology.celeryQueue},${platform.topology.executorQueue('local')}`
   const [second, worker] = await Promise.all([
-    platform.startScheduler(),
-    platform.startWorker(1, ['--import', tasks, '--pool', 'child', '-Q', queues]),
+    platform.startScheduler({}, ['--json']),
+    platform.startWorker(1, ['--json', '--import', tasks, '--pool', 'child', '-Q', queues]),
   ])
   await expect.poll(() => worker.stdout, patient).toContain(`run.failed ${id}`)
   await expect

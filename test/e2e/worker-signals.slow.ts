@@ -1,9 +1,12 @@
 import { processTree } from '@celeriac/runtime'
-import { mkdir, readdir, writeFile } from 'node:fs/promises'
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { lodgerDir, lodgers, signalAll } from '../support/lodger.ts'
 import { Platform } from '../support/platform.ts'
+import { cliPath } from '../support/processes.ts'
 
 let platform: Platform
 
@@ -36,6 +39,43 @@ const untilRunning = async (id: string, worker?: string): Promise<string> => {
     .toBe(true)
   return (await platform.api.run(id)).operators[0]!.worker!
 }
+
+test('scripts find the ready line of a scheduler as text on standard output', async () => {
+  const { process: scheduler, url } = platform.schedulers[0]!
+  await expect.poll(() => scheduler.stdout).toBe(`scheduler is ready at ${url}\n`)
+})
+
+/** Runs a command on a terminal, closes that at the end of its own input, and exits as the command does. */
+const terminalSource = `
+import os, pty, sys
+pid, terminal = pty.fork()
+if pid == 0:
+    os.execvp(sys.argv[1], sys.argv[1:])
+sys.stdin.read()
+os.close(terminal)
+sys.exit(os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]))
+`
+
+test.each([
+  ['stops a worker in good order', 'env', 'stopping; a second signal aborts'],
+  ['does not stop a worker under nohup', 'nohup', 'SIGHUP is ignored'],
+])('a terminal that closes %s', async (_, starter, message) => {
+  const file = join(platform.scratchDir, `${starter}.log`)
+  const command = ['sh', '-c', 'exec "$@" >"$0" 2>&1', file, starter, process.execPath, cliPath, 'worker', '-c', '1']
+  const terminal = spawn(process.env['CELERIAC_PYTHON'] ?? 'python3', ['-c', terminalSource, ...command], {
+    env: { ...process.env, ...platform.env, CELERIAC_HTTP_PORT: '0', CELERIAC_LOG_LEVEL: 'info' },
+  })
+  const exited = once(terminal, 'exit')
+  onTestFinished(async () => {
+    if (terminal.exitCode === null) signalAll(await processTree(terminal.pid!), 'SIGKILL')
+  })
+  const log = (): Promise<string> => readFile(file, 'utf8')
+  await expect.poll(log).toMatch(/^worker \S+ is ready/m)
+  terminal.stdin.end()
+  await expect.poll(log).toContain(message)
+  if (starter === 'nohup') signalAll(await processTree(terminal.pid!).then((pids) => pids.slice(1)), 'SIGTERM')
+  expect(await exited, await log()).toEqual([0, null])
+})
 
 test('the first SIGTERM lets the running attempt finish, and the worker ends by itself', async () => {
   const worker = await platform.startWorker(1, [], { CELERIAC_LOG_LEVEL: 'info' })
@@ -88,11 +128,13 @@ test('signals to all processes, the worker last, cost no retry and leave no fold
 })
 
 test('the second SIGTERM aborts, and another worker takes the same attempt over', async () => {
-  const first = await platform.startWorker(1, ['--name', 'first@test'])
+  const first = await platform.startWorker(1, ['--name', 'first@test'], { CELERIAC_LOG_LEVEL: 'info' })
   const { id } = await platform.api.submit(sleeping('abort', 600))
   const holder = await untilRunning(id)
   expect(holder).toBe('first@test')
   first.signal('SIGTERM')
+  // Two signals that are pending at once arrive as one.
+  await expect.poll(() => first.output).toContain('stopping; a second signal aborts')
   // Draining: it takes nothing new and says that it is not ready, while the attempt goes on.
   expect(first.isRunning).toBe(true)
   expect((await platform.api.run(id)).operators[0]!.state).toBe('running')

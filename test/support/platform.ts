@@ -140,8 +140,8 @@ export class Platform {
   }
 
   /** `env`: settings of this one alone, such as an address that leads through a proxy. */
-  startScheduler(env: Readonly<Record<string, string>> = {}): Promise<PlatformProcess> {
-    return this.#startServer(['scheduler'], env)
+  startScheduler(env: Readonly<Record<string, string>> = {}, args: readonly string[] = []): Promise<PlatformProcess> {
+    return this.#startServer(['scheduler', ...args], env)
   }
 
   async #startServer(

@@ -77,6 +77,8 @@ export interface SignalSource {
 export interface RunServicesOptions {
   readonly logger: Logger
   readonly signals?: SignalSource
+  /** SIGHUP stops nothing. @default false */
+  readonly ignoresHangUp?: boolean
   /** Called once, when all services work. */
   readonly onStarted?: () => void
 }
@@ -87,7 +89,7 @@ export interface RunServicesOptions {
  */
 export async function runServices(
   services: readonly Service[],
-  { logger, signals = process, onStarted }: RunServicesOptions,
+  { logger, signals = process, ignoresHangUp = false, onStarted }: RunServicesOptions,
 ): Promise<'stopped' | 'aborted'> {
   const first = new AbortController()
   const second = new AbortController()
@@ -102,7 +104,8 @@ export async function runServices(
   }
   let requests = 0
   const onSignal = (): void => (++requests === 1 ? onStop() : onQuit())
-  signals.on('SIGHUP', onStop)
+  const onHangUp = ignoresHangUp ? (): void => logger.info('SIGHUP is ignored') : onStop
+  signals.on('SIGHUP', onHangUp)
   signals.on('SIGTERM', onSignal)
   signals.on('SIGINT', onSignal)
   signals.on('SIGQUIT', onQuit)
@@ -120,7 +123,7 @@ export async function runServices(
     if (error !== first.signal.reason) logger.warn({ reason: messageOf(error) }, 'the start was cut short')
     return 'stopped'
   } finally {
-    signals.off('SIGHUP', onStop)
+    signals.off('SIGHUP', onHangUp)
     signals.off('SIGTERM', onSignal)
     signals.off('SIGINT', onSignal)
     signals.off('SIGQUIT', onQuit)

@@ -2,7 +2,6 @@ import {
   createMetrics,
   createSteadyClock,
   runServices,
-  writeJsonOnly,
   type Logger,
   type Service,
 } from '@celeriac/runtime'
@@ -21,8 +20,9 @@ import { backupCommands } from './backup.ts'
 import { consoleLink } from './console.ts'
 import { closeNewFiles, dataDirectoryService } from '../services/data-directory.ts'
 import { migrateConfigSchema } from '../services/migrate-config.ts'
+import { isUnderNohup, tolerateLostTerminal } from '../services/terminal.ts'
 import { preparePython } from '../services/prepare-python.ts'
-import { processLogger } from '../services/process-logger.ts'
+import { serviceLogger } from '../services/process-logger.ts'
 import { withSettings } from '../setting-options.ts'
 import { standaloneConfigSchema } from '../services/standalone-config.ts'
 import { cliVersion } from '../version.ts'
@@ -39,8 +39,7 @@ export const serviceCommands: AddCommands = (program, cli) => {
     .description('run everything in this process: API, engine, worker, and unless named, database and broker')
     .action(async (flags: Flags) => {
       const { config, warnings } = await readSettings(standaloneConfigSchema, flags)
-      if (flags['json'] === true) writeJsonOnly('standalone')
-      const logger = processLogger('standalone', config.logLevel)
+      const logger = serviceLogger('standalone', config.logLevel, flags['json'] === true)
       for (const warning of warnings) logger.warn({ warning }, 'configuration')
       await preparePython(config.python, io)
       const { buildPlatform } = await import('../services/platform.ts')
@@ -64,8 +63,7 @@ export const serviceCommands: AddCommands = (program, cli) => {
     .description('run an API and engine on RabbitMQ and PostgreSQL; as many as you like')
     .action(async (flags: Flags) => {
       const { config, warnings, printable } = await readSettings(schedulerConfigSchema, flags)
-      writeJsonOnly('scheduler')
-      const logger = processLogger('scheduler', config.logLevel)
+      const logger = serviceLogger('scheduler', config.logLevel, flags['json'] === true)
       for (const warning of warnings) logger.warn({ warning }, 'configuration')
       logger.info({ config: printable }, 'scheduler is starting')
       closeNewFiles(config)
@@ -105,7 +103,7 @@ export const serviceCommands: AddCommands = (program, cli) => {
           printJsonLine(io, readyReport('scheduler', { url, tokenFile: token.file }))
           return
         }
-        io.out(`scheduler is ready at ${url} (celeriac ${cliVersion})`)
+        io.out(`scheduler is ready at ${url}`)
         printToken(token, io)
       })
     })
@@ -116,8 +114,7 @@ export const serviceCommands: AddCommands = (program, cli) => {
     )
     .action(async (flags: Flags) => {
       const { config, warnings, printable } = await readSettings(workerConfigSchema, flags)
-      writeJsonOnly('worker')
-      const logger = processLogger('worker', config.logLevel)
+      const logger = serviceLogger('worker', config.logLevel, flags['json'] === true)
       for (const warning of warnings) logger.warn({ warning }, 'configuration')
       logger.info({ config: printable }, 'worker is starting')
       closeNewFiles(config)
@@ -207,7 +204,8 @@ async function run(
   cli: Cli,
   onStarted: () => void,
 ): Promise<void> {
-  const outcome = await runServices(services, { logger, onStarted })
+  tolerateLostTerminal()
+  const outcome = await runServices(services, { logger, onStarted, ignoresHangUp: isUnderNohup() })
   if (outcome === 'aborted') cli.end('interrupted')
 }
 

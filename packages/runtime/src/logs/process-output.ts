@@ -17,13 +17,18 @@ export function gatheredLines(stream: Writable): DestinationStream {
   let pending = ''
   const flush = (): void => {
     if (pending === '') return
+    process.off('exit', flush)
     const write = directWrites.get(stream) ?? stream.write.bind(stream)
     write(pending)
     pending = ''
   }
   return {
     write(line) {
-      if (pending === '') queueMicrotask(flush)
+      if (pending === '') {
+        queueMicrotask(flush)
+        // No microtask runs after a crash, and the last lines before it matter most.
+        process.on('exit', flush)
+      }
       pending += line
       if (!line.startsWith('{"level":"info"')) flush()
     },
