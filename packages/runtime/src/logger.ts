@@ -56,7 +56,8 @@ type Stringifier = (value: unknown) => string
  */
 function searchObjectsOnly(logger: Logger): void {
   const stringifiers = Reflect.get(logger, symbols.stringifiersSym) as Record<symbol, Stringifier>
-  const search = stringifiers[symbols.wildcardFirstSym]!
+  const search = stringifiers[symbols.wildcardFirstSym]
+  if (search === undefined) return
   stringifiers[symbols.wildcardFirstSym] = (value) =>
     typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean' || value === null
       ? JSON.stringify(value)
