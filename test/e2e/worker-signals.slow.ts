@@ -61,7 +61,18 @@ test.each([
   ['does not stop a worker under nohup', 'nohup', 'SIGHUP is ignored'],
 ])('a terminal that closes %s', async (_, starter, message) => {
   const file = join(platform.scratchDir, `${starter}.log`)
-  const command = ['sh', '-c', 'exec "$@" >"$0" 2>&1', file, starter, process.execPath, cliPath, 'worker', '-c', '1']
+  const command = [
+    'sh',
+    '-c',
+    'exec "$@" >"$0" 2>&1',
+    file,
+    starter,
+    process.execPath,
+    cliPath,
+    'worker',
+    '-c',
+    '1',
+  ]
   const terminal = spawn(process.env['CELERIAC_PYTHON'] ?? 'python3', ['-c', terminalSource, ...command], {
     env: { ...process.env, ...platform.env, CELERIAC_HTTP_PORT: '0', CELERIAC_LOG_LEVEL: 'info' },
   })
@@ -73,7 +84,8 @@ test.each([
   await expect.poll(log).toMatch(/^worker \S+ is ready/m)
   terminal.stdin.end()
   await expect.poll(log).toContain(message)
-  if (starter === 'nohup') signalAll(await processTree(terminal.pid!).then((pids) => pids.slice(1)), 'SIGTERM')
+  if (starter === 'nohup')
+    signalAll(await processTree(terminal.pid!).then((pids) => pids.slice(1)), 'SIGTERM')
   expect(await exited, await log()).toEqual([0, null])
 })
 

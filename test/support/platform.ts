@@ -140,7 +140,10 @@ export class Platform {
   }
 
   /** `env`: settings of this one alone, such as an address that leads through a proxy. */
-  startScheduler(env: Readonly<Record<string, string>> = {}, args: readonly string[] = []): Promise<PlatformProcess> {
+  startScheduler(
+    env: Readonly<Record<string, string>> = {},
+    args: readonly string[] = [],
+  ): Promise<PlatformProcess> {
     return this.#startServer(['scheduler', ...args], env)
   }
 

@@ -32,11 +32,14 @@ test.each([
   ['was killed', 0, 'SIGKILL', 0, null],
   ['may live on another machine', 1, 'SIGKILL', 23, 'other'],
   ['has been silent on another machine for a day', 0, 'SIGKILL', 25, 'other'],
-] as const)('of an owner that %s, the next start leaves %i folder', async (_, left, signal, hoursAgo, boot) => {
-  const { root } = await setup(signal, hoursAgo, boot)
-  await (await createScratchFolder(root)).remove()
-  expect(await readdir(root)).toHaveLength(left)
-})
+] as const)(
+  'of an owner that %s, the next start leaves %i folder',
+  async (_, left, signal, hoursAgo, boot) => {
+    const { root } = await setup(signal, hoursAgo, boot)
+    await (await createScratchFolder(root)).remove()
+    expect(await readdir(root)).toHaveLength(left)
+  },
+)
 
 test('folders in use, folders that name no owner, and links are left alone', async () => {
   const [{ root }, elsewhere] = [await setup('SIGKILL'), await setup('SIGKILL')]

@@ -38,6 +38,8 @@ export async function fillHistory(sql: RunSql, size: HistorySize = largeHistory)
   await sql(`set session_replication_role = replica; set synchronous_commit = off`)
   // The room that updates in place need would make the table six times larger than its rows; nothing updates them here.
   await sql(`alter table operator_tasks set (fillfactor = 100)`)
+  // Retention spares documents that are older than the schema.
+  await sql(`update schema_migrations set applied_at = '2019-01-01'`)
   await sql(
     `insert into dags (id, name, latest_version, latest_at)
      select md5('dag' || n)::uuid, 'dag-' || n, 3, timestamptz '2020-01-01' + n * interval '1 minute'

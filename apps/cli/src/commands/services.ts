@@ -1,10 +1,4 @@
-import {
-  createMetrics,
-  createSteadyClock,
-  runServices,
-  type Logger,
-  type Service,
-} from '@celeriac/runtime'
+import { createMetrics, createSteadyClock, runServices, type Logger, type Service } from '@celeriac/runtime'
 import type { AdminToken } from '@celeriac/scheduler'
 import { schedulerConfigSchema } from '@celeriac/scheduler/config'
 import type { MigrationStatus } from '@celeriac/store'

@@ -12,7 +12,9 @@ function after(...attempts: readonly (readonly [algorithm: string, heldBytes: nu
 }
 
 test('the algorithm that kept most is blamed, not the one that ran last', () => {
-  expect(after(['leaks', 300], ['leaks', 500], ['reads', 510]).keeperPast({ of: 'held', bytes: 505 })).toEqual({
+  expect(
+    after(['leaks', 300], ['leaks', 500], ['reads', 510]).keeperPast({ of: 'held', bytes: 505 }),
+  ).toEqual({
     algorithm: 'leaks',
     bytes: 400,
   })
@@ -28,7 +30,12 @@ test('nobody is blamed for the size of a new process', () => {
 
 test('a bound on leaks spares a large model that is loaded once, and blames what grows beside it', () => {
   const bound = { of: 'leaked', bytes: 1_000 } as const
-  const attempts = [['model', 5_000], ['model', 5_010], ['leaks', 5_600], ['leaks', 6_200]] as const
+  const attempts = [
+    ['model', 5_000],
+    ['model', 5_010],
+    ['leaks', 5_600],
+    ['leaks', 6_200],
+  ] as const
   expect(after(...attempts).keeperPast(bound)).toBeNull()
   expect(after(...attempts, ['leaks', 6_800]).keeperPast(bound)).toEqual({ algorithm: 'leaks', bytes: 1_200 })
 })

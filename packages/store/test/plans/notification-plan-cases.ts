@@ -61,11 +61,17 @@ export const unusedCases: Record<keyof UnusedStore, Cases> = {
     {
       what: 'a preview',
       run: (store) => store.countUnusedDagVersions(Date.now()),
-      scans: { dags: 'all are counted', dag_versions: 'all are counted', schema_migrations: 'it fits on one page' },
+      scans: {
+        dags: 'all are counted',
+        dag_versions: 'all are counted',
+        schema_migrations: 'it fits on one page',
+      },
       pages: 100_000,
     },
   ],
   noteLooseFile: [{ what: 'one', run: (store) => store.noteLooseFile(file) }],
-  claimLooseFiles: [{ what: 'one', run: (store) => store.claimLooseFiles({ kind: 'run', ageMs: 0, limit: 1 }) }],
+  claimLooseFiles: [
+    { what: 'one', run: (store) => store.claimLooseFiles({ kind: 'run', ageMs: 0, limit: 1 }) },
+  ],
   forgetLooseFile: [{ what: 'one', run: (store) => store.forgetLooseFile(file) }],
 }
