@@ -8,6 +8,7 @@ import os
 import shutil
 import sys
 import time
+import zipfile
 from pathlib import Path
 from typing import Any
 
@@ -219,3 +220,70 @@ def test_values_of_the_run_count_where_they_are_read(workspace: Workspace, value
         for name, day, n in [("a", 1, 1), ("b", 2, 1), ("c", 2, 2), ("d", 1, 1)]
     ]
     assert kinds(*(run("own", {}) for run in runs)) == expected
+
+
+@pytest.mark.parametrize("way", ["beside the algorithm", "on the path", "in a zip"])
+def test_a_module_counts_by_content_when_each_release_has_its_own_folder(workspace: Workspace, way: str) -> None:
+    extend = "__import__('sys').path.append(__file__.rpartition('/')[0]) or " * (way == "beside the algorithm")
+    own_algorithm(workspace, extend + "__import__('cached_firm.rates').rates.RATE")
+
+    def released(name: str, rate: int) -> Result:
+        folder = workspace.root / name
+        with zipfile.ZipFile(f"{folder}.zip", "w") as archive:
+            archive.writestr(zipfile.ZipInfo("cached_firm/__init__.py"), "")
+            archive.writestr(zipfile.ZipInfo("cached_firm/rates.py"), f"RATE = {rate}")
+            archive.extractall(folder)
+        with pytest.MonkeyPatch.context() as process:
+            process.setattr(sys, "path", [*sys.path])
+            if extend:
+                process.setenv("CELERIAC_ALGORITHMS_DIR", str(folder))
+                for file in workspace.root.glob("algo_*"):
+                    shutil.copy(file, folder)
+            else:
+                sys.path.append(f"{folder}.zip" if way == "in a zip" else str(folder))
+            result = Run(workspace, name)("own", {})
+        for module in ("cached_firm", "cached_firm.rates"):
+            sys.modules.pop(module, None)
+        return result
+
+    assert [released("a", 1).metrics, released("b", 2).metrics] == [{"value": 1}, {"value": 2}]
+    shutil.rmtree(workspace.root / "b")
+    assert kinds(released("c", 2)) == ["hit"]
+
+
+def test_a_library_that_is_installed_again_from_a_folder_misses(workspace: Workspace, monkeypatch: Any) -> None:
+    installed = workspace.root / "firm-0.1.dist-info"
+    installed.mkdir()
+    (installed / "direct_url.json").write_text("{}")
+    monkeypatch.setattr(code, "_SEARCHED", [workspace.root])
+    for name in "ab":
+        (installed / "RECORD").write_text(f"firm.py,sha256={name},1")
+        monkeypatch.setattr(code, "_LIBRARIES_AT_START", code._libraries())
+        read = Run(workspace, name).read()
+    assert differing(read) == ["libraries.firm"]
+
+
+def test_an_algorithm_that_gives_nothing_runs_for_its_effect(workspace: Workspace) -> None:
+    own_algorithm(workspace, "1")
+    (workspace.root / "algo_local_own.py").write_text("def run(ctx): print('exported')")
+    assert kinds(Run(workspace, "a")("own", {}), Run(workspace, "b")("own", {})) == ["bypassed"] * 2
+
+
+@pytest.mark.parametrize(
+    ("model", "step", "trainer", "expected"),
+    [
+        ("model_2c_l", "standardize", "own", "bypassed"),
+        ("standardize", "own", "model_2c_l", "bypassed"),
+        ("select_columns", "own", "model_2c_l", "hit"),
+    ],
+)
+def test_cross_validation_always_runs_if_it_repeats_an_own_algorithm(
+    workspace: Workspace, model: str, step: str, trainer: str, expected: str
+) -> None:
+    own_algorithm(workspace, "1", **registry.find(f"algo_local_{model}").manifest | {"algo_name": "algo_local_own"})
+    (workspace.root / "algo_local_own.py").write_text(f"from celeriac.algorithms.algo_local_{model} import run")
+    params = {"include": ["x", "z", "y"]} if model == "select_columns" else {"columns": ["x"]}
+    for run in (Run(workspace, "a"), Run(workspace, "b")):
+        table = run(step, params, run.read().out()).out()
+        validated = run("cross_validate", {"algorithm": f"algo_local_{trainer}", "folds": 2, **COLUMNS}, table)
+    assert kinds(validated) == [expected]

@@ -31,14 +31,16 @@ class Algorithm(NamedTuple):
     name: str
     manifest: dict[str, Any]
     run: Callable[[Any], None]
-    source_hash: str | None = None  # Of the text that `run` was compiled from; None for a built-in algorithm.
+    # Only an algorithm of the user's has these: its folder, and the hash of the text that `run` was compiled from.
+    folder: Path | None = None
+    source_hash: str | None = None
 
 
 def find(algo_name: str) -> Algorithm:
     """The algorithm of this name. Raises AlgorithmNotFound, with the nearest name, or naming the broken file."""
     if not isinstance(algo_name, str) or not NAME.fullmatch(algo_name):
         raise AlgorithmNotFound(f"{algo_name!r} is not the name of an algorithm (algo_…)")
-    if (BUILTIN_DIR / f"{algo_name}.json").is_file():
+    if is_builtin(algo_name):
         return _builtin(algo_name)
     for directory in user_directories():
         source, manifest = directory / f"{algo_name}.py", directory / f"{algo_name}.json"
@@ -48,6 +50,10 @@ def find(algo_name: str) -> Algorithm:
     raise AlgorithmNotFound(
         f'no algorithm "{algo_name}" is installed{did_you_mean(algo_name, names)}', algo_name=algo_name
     )
+
+
+def is_builtin(algo_name: str) -> bool:
+    return (BUILTIN_DIR / f"{algo_name}.json").is_file()
 
 
 def manifests(*, include_hidden: bool = False) -> list[dict[str, Any]]:
@@ -134,4 +140,4 @@ def _from_files(source: Path, manifest: Path, *_mtimes: int) -> Algorithm:
     run = getattr(module, "run", None)
     if not callable(run):
         raise AlgorithmNotFound(f"{source} has no function run(ctx)")
-    return Algorithm(source.stem, read_manifest(manifest), run, hashlib.sha256(text).hexdigest())
+    return Algorithm(source.stem, read_manifest(manifest), run, source.parent, hashlib.sha256(text).hexdigest())

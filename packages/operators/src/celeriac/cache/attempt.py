@@ -20,7 +20,6 @@ class CachedAttempt:
     def __init__(self, task: dict[str, Any], algorithm: Algorithm, ctx: key.WatchedContext) -> None:
         self._task, self._algorithm, self._ctx = task, algorithm, ctx
         self._root: str = task["artifact_root"]
-        self._is_own = algorithm.source_hash is not None
         self._inputs = Contents(self._root, with_steps=key.runs_others(ctx.params))
         self._fields: key.Fields = {}
         self._run_fields = key.run_fields(ctx)
@@ -58,9 +57,9 @@ class CachedAttempt:
             if why := key.obstacle(self._algorithm.manifest, self._ctx.params):
                 return why
             self._fields = key.fields_of(self._task, self._algorithm, self._ctx.params, self._inputs)
+            return key.inner_obstacle(self._ctx.params, self._inputs)
         except (code.ChangedCode, ArtifactNotFound, OSError, ValueError) as problem:
             return str(problem)
-        return None
 
     def _fields_like(self, entry: entries.Entry) -> key.Fields:
         """Our fields, with those values of the run that the algorithm read when it made the entry."""
@@ -70,9 +69,16 @@ class CachedAttempt:
         entry = entries.find(self._root, key.key_of(self._fields))
         if entry is not None and entry.fields != self._fields_like(entry):
             entry = entries.find(self._root, key.key_of(self._fields_like(entry)))
-        if entry is None or entry.fields != self._fields_like(entry) or code.changed_modules(entry.modules):
+        if entry is None or entry.fields != self._fields_like(entry) or self._changed_code(entry):
             return None
         return entry
+
+    def _changed_code(self, entry: entries.Entry) -> list[str]:
+        folder = self._algorithm.folder
+        try:
+            return [f"code.{name}" for name in code.changed_modules(entry.modules, folder)] if folder else []
+        except OSError:  # The worker that made the entry may read files that this one may not.
+            return ["code"]
 
     def _take(self, entry: entries.Entry) -> Result | None:
         try:
@@ -85,29 +91,28 @@ class CachedAttempt:
         last = next(filter(None, (entries.find(self._root, name) for name in self._last_names)), None)
         if last is None:
             return {"kind": "miss"}
-        modules = [{"field": f"code.{name}"} for name in code.changed_modules(last.modules)]
+        modules = [{"field": field} for field in self._changed_code(last)]
         changes = [*modules, *key.changes(last.fields, self._fields_like(last))]
         return {"kind": "miss", "run": last.run, "changes": changes[: key.MOST_CHANGES]}
 
     def _computed(self, compute: Callable[[], Result], told: Result) -> Result:
-        ctx = self._ctx
+        ctx, folder = self._ctx, self._algorithm.folder
         ctx.values_read = frozenset()
         result = compute()
         if "deployment" in result:
             return result | _bypassed("deploying a model is an effect")
+        if folder and not result["outputs"] and not result["metrics"]:
+            return result | _bypassed("it has neither outputs nor metrics, so it runs for an effect")
         try:
-            others = key.own_sources(ctx.params)
-            if not others.items() <= self._fields.items():
-                return result | _bypassed("an algorithm was edited while the operator ran")
-            modules = code.loose_modules() if self._is_own or others else {}
+            modules = code.loose_modules(folder) if folder else {}
         except (code.ChangedCode, OSError) as problem:
             return result | _bypassed(str(problem))
         # A built-in algorithm reads only the data sets that its parameters name, and those are in the key already.
-        read = {key.RUN_VALUES[name] for name in ctx.values_read if self._is_own or name != "datasets"}
+        read = {key.RUN_VALUES[name] for name in ctx.values_read if folder or name != "datasets"}
         self._stage(result, self._fields | {name: self._run_fields[name] for name in read}, modules, ctx.run_id)
         return result | told
 
-    def _stage(self, result: Result, fields: key.Fields, modules: dict[str, str], computed_by: str) -> None:
+    def _stage(self, result: Result, fields: key.Fields, modules: code.Modules, computed_by: str) -> None:
         outputs, reached = self._ctx.outputs, self._inputs.reached
         sizes = entries.staged_sizes(outputs)
         entry = entries.Entry(outputs.prefix, self._ctx.run_id, computed_by, fields, modules, reached, sizes, result)

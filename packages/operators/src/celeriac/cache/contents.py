@@ -38,6 +38,7 @@ class Contents:
     def __init__(self, artifact_root: str, *, with_steps: bool) -> None:
         """`with_steps` is for operators that repeat the steps which prepared their input."""
         self.reached: list[str] = []
+        self.step_algorithms: set[str] = set()
         self._numbers: dict[str, int] = {}
         self._runs = uris.join(artifact_root, "runs") + "/"
         self._with_steps = with_steps
@@ -65,6 +66,8 @@ class Contents:
         is_known = facts.get("type") == "Report" or (TABLE_FILE in facts.get("files", []) and "data_hash" in facts)
         files = [] if is_known else files_below(uris.to_path(uri))
         step = commit.stored_task(uri) if self._with_steps else None
+        if step:
+            self.step_algorithms.add(step["algo_name"])
         hashes = [file_digest(path) for path in files if path.name != SIDECAR_FILE]
         return digest([self._numbered(facts), self._numbered(step), uri.rpartition("/")[2] if step else None, hashes])
 

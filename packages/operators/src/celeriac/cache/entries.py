@@ -16,6 +16,7 @@ from typing import Any, NamedTuple
 from ..artifacts import storage, strict_json, uris
 from ..artifacts.commit import Outputs
 from ..artifacts.tables import SIDECAR_FILE
+from .code import Modules
 from .contents import digest, files_below
 
 ENTRY_FILE = "_cache.json"
@@ -26,7 +27,7 @@ class Entry(NamedTuple):
     run: str
     computed_by: str  # The run in which the algorithm really ran.
     fields: dict[str, str]
-    modules: dict[str, str]
+    modules: Modules
     reached: list[str]  # The artifacts that its inputs led to, as `Contents` numbered them.
     sizes: dict[str, int]
     result: dict[str, Any]

@@ -8,7 +8,7 @@ from typing import Any
 from .. import registry
 from ..context import Context
 from . import code
-from .contents import Contents, digest, file_digest
+from .contents import Contents, digest
 
 Fields = dict[str, str]
 
@@ -39,11 +39,7 @@ def obstacle(manifest: dict[str, Any], params: dict[str, Any]) -> str | None:
         return "deploying a model is an effect"
     if manifest.get("category") == "read" and not _dataset_ids(manifest, params):
         return "it reads something other than a data set, which may have changed"
-    trainers = [each for each in _own_manifests(params) if each["algo_name"] in params.values()]
-    for each in (manifest, *trainers):
-        if not each.get("deterministic"):
-            return f"{each['algo_name']} is not deterministic"
-    return None
+    return None if manifest.get("deterministic") else f"{manifest['algo_name']} is not deterministic"
 
 
 def runs_others(params: dict[str, Any]) -> bool:
@@ -51,16 +47,23 @@ def runs_others(params: dict[str, Any]) -> bool:
     return "refit_steps" in params
 
 
-def own_sources(params: dict[str, Any]) -> Fields:
-    """The digests of the user's algorithms that this operator may run."""
-    folders = registry.user_directories() if runs_others(params) else []
-    paths = [path for folder in reversed(folders) for path in folder.glob("algo_*") if path.suffix in (".py", ".json")]
-    return {f"code.{path.name}": file_digest(path) for path in paths}
+def inner_obstacle(params: dict[str, Any], inputs: Contents) -> str | None:
+    """An algorithm that runs inside another may do so in a fork, where nobody sees the modules that it imports."""
+    if not runs_others(params):
+        return None
+    trainer = str(params.get("algorithm"))
+    own = {name for name in (trainer, *inputs.step_algorithms) if not registry.is_builtin(name)}
+    for manifest in registry.manifests(include_hidden=True) if own else []:
+        name = manifest["algo_name"]
+        is_repeated = params["refit_steps"] and any(port["type"] == "Transform" for port in manifest["inputs"])
+        if name in own and (name == trainer or is_repeated):
+            return f"it runs your own algorithm {name} inside itself"
+    return None
 
 
 def fields_of(task: dict[str, Any], algorithm: registry.Algorithm, params: dict[str, Any], inputs: Contents) -> Fields:
     manifest, wired = algorithm.manifest, task.get("inputs") or {}
-    fields = {"algorithm": algorithm.name, "code": digest([algorithm.source_hash, manifest]), **own_sources(params)}
+    fields = {"algorithm": algorithm.name, "code": digest([algorithm.source_hash, manifest])}
     fields |= {f"params.{name}": _short(value) for name, value in params.items()}
     for data_id in _dataset_ids(manifest, params):
         # The URI of a data set holds the hash of its file, and the rest of the pin says how that is read.
@@ -94,10 +97,6 @@ def changes(was: Fields, now: Fields) -> list[dict[str, str]]:
 def _short(value: Any) -> str:
     text = json.dumps(value, ensure_ascii=False, default=str)
     return text if len(text) <= LONGEST_VALUE else digest(text)
-
-
-def _own_manifests(params: dict[str, Any]) -> list[dict[str, Any]]:
-    return registry.manifests(include_hidden=True) if own_sources(params) else []
 
 
 def _dataset_ids(manifest: dict[str, Any], params: dict[str, Any]) -> list[str]:
