@@ -1,10 +1,14 @@
 import { randomUUID } from 'node:crypto'
 import { mkdir, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { RunPlanView, RunView } from '@celeriac/contracts'
+import { runTimes, type RunPlanView, type RunView } from '@celeriac/contracts'
 import { pathOf } from '@celeriac/runtime'
+import { chainPlan } from '@celeriac/testkit'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { removeDeadCachePointers } from '../../src/housekeeping/cache-pointers.ts'
+import { removeLooseFile } from '../../src/housekeeping/loose-files.ts'
+import { changesBetween, definitionOf } from '../../src/runs/partial/operator-changes.ts'
+import { submitSelection } from '../../src/runs/partial/submit-selection.ts'
 import { startApi, type Answer, type Harness } from './api-harness.ts'
 
 let api: Harness
@@ -127,6 +131,40 @@ test('parameters are inherited, and one that changes an operator upstream is ref
   expect((await ask(`dags/${name}/run-plans`, { from: 'c' })).body.context.parameters).toEqual({ pause: 5 })
   const refused = await ask(`dags/${name}/runs`, { from: 'c', parameters: { pause: 6 } })
   expect(refused.body.detail).toContain('params.seconds (5 → 6)')
+})
+
+test.each([
+  [{}, 2],
+  [{ pause: 5 }, 5],
+])('after a run with the values %j, a default that is edited to 2 gives %i', async (parameters, pause) => {
+  const { name } = await halfway('1', { parameters })
+  const plan = await send('run-plans?from=c', document(name).replace('default: 1', 'default: 2'))
+  expect(plan.body.context.parameters).toEqual({ pause })
+})
+
+test.each([
+  ['algo_local_own', [{ field: 'parameters.region', was: '"north"', is: '"south"' }]],
+  ['algo_local_pass_through', []],
+])('a value that the document does not refer to changes %s in %j', (algoName, changes) => {
+  const plan = chainPlan(1)
+  const given = (region: string) => {
+    const head = { id: 'run', datasets: {}, context: { ...runTimes(0), parameters: { region } } }
+    return definitionOf({ ...plan.operators[0]!, algoName }, { plan, head }, api.deps.algorithms)
+  }
+  expect(changesBetween(given('north'), given('south'))).toEqual(changes)
+})
+
+test('retention removes the files that were taken for a run which was never stored', async () => {
+  const { name } = await halfway()
+  const { store } = api.deps
+  const [runId, dag] = [randomUUID(), (await store.findDagVersion({ idOrName: name }))!]
+  const dying = { ...api.deps, newId: () => runId, store: { ...store, createRun: () => Promise.reject(new Error('dead')) } }
+  const submission = { dag, idempotencyKey: null, isVersionExplicit: false, submittedBy: 'ada' }
+  await expect(submitSelection(submission, { from: ['c'] }, dying)).rejects.toThrow('dead')
+  expect(await runFolders()).toContain(runId)
+  for (const file of await store.claimLooseFiles({ ageMs: -60_000, limit: 100 }))
+    if (!file.isNamed) await removeLooseFile(file, api.deps)
+  expect(await runFolders()).not.toContain(runId)
 })
 
 test('an operator never runs without its condition', async () => {

@@ -1,3 +1,4 @@
+import { readdirSync } from 'node:fs'
 import { isDeepStrictEqual } from 'node:util'
 import { datasetUsesOf, type AlgorithmCatalog } from '@celeriac/contracts'
 import {
@@ -9,6 +10,7 @@ import {
   type PlanOperator,
   type RunHead,
 } from '@celeriac/core'
+import { builtinAlgorithmsDir } from '@celeriac/runtime'
 
 export interface RunSetting {
   readonly plan: DagPlan
@@ -18,6 +20,10 @@ export interface RunSetting {
 type Definition = ReadonlyMap<string, unknown>
 
 const longestValue = 60
+
+let builtinFiles: ReadonlySet<string> | undefined
+const isOwnAlgorithm = ({ task, algoName }: PlanOperator): boolean =>
+  task === undefined && !(builtinFiles ??= new Set(readdirSync(builtinAlgorithmsDir()))).has(`${algoName}.json`)
 
 /** What the scheduler knows of all that decides an operator's outcome in a run, by the names that users see. */
 export function definitionOf(
@@ -38,6 +44,10 @@ export function definitionOf(
     fields.set(`dataset.${datasetId}`, head.datasets[datasetId])
   for (const reference of operator.condition?.references ?? [])
     fields.set(referenceName(reference), referredValue(reference, head))
+  // The user's code may read any value from `ctx.parameters`, which the document does not show.
+  if (isOwnAlgorithm(operator))
+    for (const [name, value] of Object.entries(head.context?.parameters ?? {}))
+      fields.set(referenceName({ scope: 'parameters', name }), value)
   return fields
 }
 

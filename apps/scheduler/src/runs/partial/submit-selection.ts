@@ -1,5 +1,7 @@
 import { rm } from 'node:fs/promises'
-import { isAppError, type DagPlan, type JsonObject, type RunSelection } from '@celeriac/core'
+import { isDeepStrictEqual } from 'node:util'
+import { bindParameters } from '@celeriac/contracts'
+import { isAppError, type DagPlan, type JsonObject, type RunContext, type RunSelection } from '@celeriac/core'
 import { pathOf } from '@celeriac/runtime'
 import { inputsOf, submitRun, type Submission, type SubmissionDeps } from '../submit-run.ts'
 import { planRun, type PlanDeps, type RunPlan } from './plan-run.ts'
@@ -26,20 +28,26 @@ export const planSelection = (
       selection,
       givenAfter(source) {
         if (source?.head.context === undefined) return inputsOf(runId, { dag, parameters }, deps)
-        const { parameters: values, ...times } = source.head.context
-        const declared = new Set(dag.plan.parameters?.map(({ name }) => name))
-        const inherited = Object.entries(values).filter(
-          ([name, value]) => declared.has(name) && value !== null,
-        )
-        return inputsOf(
-          runId,
-          { dag, times, parameters: { ...Object.fromEntries(inherited), ...parameters } },
-          deps,
-        )
+        const { parameters: _values, ...times } = source.head.context
+        const inherited = inheritedValues(source.head.context, source.plan, dag.plan)
+        return inputsOf(runId, { dag, times, parameters: { ...inherited, ...parameters } }, deps)
       },
     },
     deps,
   )
+
+/** A value that was only the default is not inherited, or an edit of that default would have no effect. */
+function inheritedValues({ parameters, ...times }: RunContext, earlier: DagPlan, present: DagPlan): JsonObject {
+  const defaultsOf = (plan: DagPlan): JsonObject => bindParameters(plan.parameters ?? [], {}, times).context.parameters
+  const [were, are] = [defaultsOf(earlier), defaultsOf(present)]
+  const declared = new Set(present.parameters?.map(({ name }) => name))
+  return Object.fromEntries(
+    Object.entries(parameters).filter(([name, value]) => {
+      const takesDefault = Object.hasOwn(are, name) && isDeepStrictEqual(value, were[name])
+      return declared.has(name) && value !== null && !takesDefault
+    }),
+  )
+}
 
 /** As `submitRun`. The files are taken first, since the engine may start the run as soon as it exists. */
 export async function submitSelection(
@@ -52,6 +60,8 @@ export async function submitSelection(
   if (sourceId === null) return submitRun({ ...submission, runId, part: { selection, settled } }, deps)
   const discard = (): Promise<void> =>
     rm(pathOf(deps.artifacts.runPrefix(runId)), { recursive: true, force: true })
+  // If this process dies before the run is stored, retention finds the folder by this note.
+  await deps.store.noteLooseFile({ kind: 'run', key: runId })
   let mayExist = false
   try {
     const taken = await takeOutputs({ runId, sourceId, plan: submission.dag.plan, settled }, deps.artifacts)
