@@ -23,6 +23,10 @@ export interface NotifiedRun {
   readonly dagVersion: number
   readonly state: RunState
   readonly submittedBy: string | null
+  /** The due time in its context, if it has one. */
+  readonly dueAt: string | null
+  /** It was started with `from`, `to` or `only`, so its success is not that of the whole DAG. */
+  readonly isPartial: boolean
   readonly createdAt: Instant
   readonly finishedAt: Instant | null
   /** The first ten operators that had failed or were under way. */

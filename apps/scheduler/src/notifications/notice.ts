@@ -33,19 +33,23 @@ export function noticeOf(
     dag_version: run.dagVersion,
     state: run.state,
     submitted_by: run.submittedBy,
+    is_partial: run.isPartial,
+    due_at: run.dueAt,
     created_at: isoOf(run.createdAt),
     finished_at: isoOrNull(run.finishedAt),
     operators,
     url: publicUrl === null ? null : `${publicUrl.replace(/\/$/, '')}/runs/${runId}`,
   }
+  const what = run.isPartial ? `a part of ${run.dag}` : run.dag
+  const due = run.dueAt === null ? '' : `Due:      ${run.dueAt}\n`
   const paragraphs = [
-    `A run of ${run.dag} (version ${run.dagVersion}) ${verb}.`,
-    `Run:      ${runId}\nState:    ${run.state}\nAccepted: ${data.created_at}\nFinished: ${data.finished_at ?? 'not yet'}`,
+    `A run of ${what} (version ${run.dagVersion}) ${verb}.`,
+    `Run:      ${runId}\nState:    ${run.state}\n${due}Accepted: ${data.created_at}\nFinished: ${data.finished_at ?? 'not yet'}`,
     ...operators.map(operatorText),
     data.url ?? `For more: celeriac explain ${runId}`,
   ]
   const payload = { type, timestamp: isoOf(createdAt), data }
-  return { id, subject: `${run.dag} ${verb}`, text: paragraphs.join('\n\n'), payload }
+  return { id, subject: `${what} ${verb}`, text: paragraphs.join('\n\n'), payload }
 }
 
 const operatorText = ({ id, state, attempt, code, message }: NotifiedRun['operators'][number]): string =>

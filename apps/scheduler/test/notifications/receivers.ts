@@ -1,8 +1,9 @@
 import { once } from 'node:events'
-import { createServer, type IncomingHttpHeaders, type ServerResponse } from 'node:http'
+import { createServer, type IncomingHttpHeaders, type RequestListener, type ServerResponse } from 'node:http'
+import { createServer as createTlsServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
-import { SMTPServer } from 'smtp-server'
+import { SMTPServer, type SMTPServerOptions } from 'smtp-server'
 import { onTestFinished } from 'vitest'
 
 /** The secret of the example that the libraries of Standard Webhooks are tested with. */
@@ -11,22 +12,25 @@ export const secret = 'whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw'
 /** `answer` gets the number of the call, from 1. */
 export async function webhookReceiver(
   answer: (response: ServerResponse, call: number) => void = (response) => response.end(),
+  tls?: { readonly key: Buffer; readonly cert: Buffer },
 ) {
   const calls: { readonly headers: IncomingHttpHeaders; readonly body: string }[] = []
-  const server = createServer((request, response) => {
+  const receive: RequestListener = (request, response) => {
     void text(request).then((body) => answer(response, calls.push({ headers: request.headers, body })))
-  })
+  }
+  const server = tls ? createTlsServer(tls, receive) : createServer(receive)
   await once(server.listen(0, '127.0.0.1'), 'listening')
   onTestFinished(() => server.close().closeAllConnections())
-  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/hidden-path`
+  const url = `${tls ? 'https' : 'http'}://127.0.0.1:${(server.address() as AddressInfo).port}/hidden-path`
   return { calls, target: { kind: 'webhook', url, secret } }
 }
 
-/** Takes the password `p@ss` and every recipient but `gone@`. With TLS its certificate is one that nobody trusts. */
-export async function mailServer({ hasTls = false } = {}) {
+/** Takes the password `p@ss` and every recipient but `gone@`. Nobody trusts its default certificate. */
+export async function mailServer({ hasTls = false, ...options }: SMTPServerOptions & { readonly hasTls?: boolean } = {}) {
   const mails: string[] = []
   const logins: unknown[] = []
   const server = new SMTPServer({
+    ...options,
     disabledCommands: hasTls ? [] : ['STARTTLS'],
     disableReverseLookup: true,
     onAuth: ({ username, password }, _session, done) => {
@@ -50,7 +54,7 @@ export async function mailServer({ hasTls = false } = {}) {
   const listener = server.listen(0, '127.0.0.1')
   await once(listener, 'listening')
   onTestFinished(() => void listener.close())
-  const url = `smtp://sender:p%40ss@127.0.0.1:${(listener.address() as AddressInfo).port}`
+  const url = `${options.secure ? 'smtps' : 'smtp'}://sender:p%40ss@127.0.0.1:${(listener.address() as AddressInfo).port}`
   return {
     mails,
     logins,

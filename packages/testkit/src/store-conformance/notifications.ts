@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto'
-import type { NotificationRules, RunState, TaskWrite } from '@celeriac/core'
+import type { NewRun, NotificationRules, RunState, TaskWrite } from '@celeriac/core'
 import { afterEach, expect, test } from 'vitest'
 import {
   aBatch,
@@ -14,11 +14,11 @@ import {
 const nobody: NotificationRules = { failure: [], success: [], deadline: [], deadlineMs: null }
 const hourMs = 3_600_000
 
-async function aWatchedRun({ store, sql }: StoreUnderTest, rules?: Partial<NotificationRules>) {
+async function aWatchedRun({ store, sql }: StoreUnderTest, rules?: Partial<NotificationRules>, more?: Partial<NewRun>) {
   const id = randomUUID()
   const plan = { ...chainPlan(2), ...(rules && { notify: { ...nobody, ...rules } }) }
   const { dagId, version: dagVersion } = (await store.registerDag(aDag({ plan }))).version
-  const { head } = await store.createRun({ id, dagId, dagVersion, datasets: {}, idempotencyKey: null })
+  const { head } = await store.createRun({ id, dagId, dagVersion, datasets: {}, idempotencyKey: null, ...more })
   const { partition } = head
   const fences = [{ partition, ...(await store.claimPartition({ partition, owner: 'test' })) }]
   const list = async () => (await store.listNotifications({ runId: id, limit: 10 })).items
@@ -91,6 +91,24 @@ export function exerciseNotifications(use: () => StoreUnderTest): void {
     await run.beLate()
     await run.moveTo('succeeded')
     expect(await run.told()).toEqual(['deadline team'])
+  })
+
+  test('a run of a backfill has no deadline, and its failure names the due time', async () => {
+    const [at, day] = ['2026-01-02T00:00:00.000Z', '2026-01-02']
+    const context = { due_at: at, due_date: day, interval_start: at, interval_end: at, interval_date: day, parameters: {} }
+    const run = await aWatchedRun(use(), { failure: ['team'], deadlineMs: hourMs }, { context, backfillLimit: 1 })
+    expect(await run.beLate()).toEqual([])
+    await run.moveTo('failed')
+    expect(await run.list()).toMatchObject([{ run: { dueAt: at, isPartial: false } }])
+  })
+
+  test.each([
+    [{ to: ['op-0'] }, true],
+    [{ cache: false }, false],
+  ] as const)('the success of a run with %j is told as that of a part: %s', async (selection, isPartial) => {
+    const run = await aWatchedRun(use(), { success: ['team'] }, { selection })
+    await run.moveTo('succeeded')
+    expect(await run.list()).toMatchObject([{ run: { dueAt: null, isPartial } }])
   })
 
   test('a lease keeps others away, and the failure of an overtaken attempt changes nothing', async () => {
