@@ -47,18 +47,24 @@ test('HTTPS, STARTTLS and SMTPS deliver only to the host that the certificate na
 
 test('a stock Celery worker gets the task of a target, and a document cannot name an address or a task', async () => {
   const { calls, target } = await webhookReceiver()
-  await platform.startScheduler({ CELERIAC_NOTIFY_TARGETS: '{"call": {"kind": "task", "task": "tasks.echo"}}' })
+  await platform.startScheduler({
+    CELERIAC_NOTIFY_TARGETS: '{"call": {"kind": "task", "task": "tasks.echo"}}',
+  })
   const celery = await StockCelery.start(['--pool=solo', '--without-mingle', '--without-gossip'], {
     TEST_AMQP_URL: platform.amqpUrl,
     CELERIAC_TEST_PREFIX: platform.topology.prefix,
     CELERIAC_TEST_BACKEND: 'rpc://',
   })
   try {
-    const notify = { on_success: ['call', target.url, target, 'tasks.add', { kind: 'task', task: 'tasks.add' }] }
+    const notify = {
+      on_success: ['call', target.url, target, 'tasks.add', { kind: 'task', task: 'tasks.add' }],
+    }
     const dag = { operator_list: ['add'], operator_details: { add: { task: 'tasks.add', args: [1] } } }
     const { id } = await platform.api.submit(JSON.stringify({ name: 'sum', notify, dag }))
     await expect.poll(() => celery.output).toMatch(/tasks\.echo.* succeeded .*'type': 'run\.succeeded'/)
-    expect(await platform.api.json('GET', '/api/v1/notifications')).toMatchObject({ items: [{ run_id: id, target: 'call' }] })
+    expect(await platform.api.json('GET', '/api/v1/notifications')).toMatchObject({
+      items: [{ run_id: id, target: 'call' }],
+    })
     expect(calls).toEqual([])
   } finally {
     await celery.stop()

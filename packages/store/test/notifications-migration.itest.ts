@@ -7,7 +7,9 @@ test('the migration gives way to a reader of its tables, and keeps an index that
   const database = await createTestDatabase({ isMigrated: false })
   onTestFinished(() => database.drop())
   const { sql, url } = database
-  await sql('create table schema_migrations (name text primary key, applied_at timestamptz not null, kind text)')
+  await sql(
+    'create table schema_migrations (name text primary key, applied_at timestamptz not null, kind text)',
+  )
   for (const { name, kind, sql: text } of (await readMigrations()).filter((each) => each.name < '0018')) {
     await sql(text)
     await sql('insert into schema_migrations values ($1, now(), $2)', [name, kind])

@@ -158,7 +158,11 @@ test('retention removes the files that were taken for a run which was never stor
   const { name } = await halfway()
   const { store } = api.deps
   const [runId, dag] = [randomUUID(), (await store.findDagVersion({ idOrName: name }))!]
-  const dying = { ...api.deps, newId: () => runId, store: { ...store, createRun: () => Promise.reject(new Error('dead')) } }
+  const dying = {
+    ...api.deps,
+    newId: () => runId,
+    store: { ...store, createRun: () => Promise.reject(new Error('dead')) },
+  }
   const submission = { dag, idempotencyKey: null, isVersionExplicit: false, submittedBy: 'ada' }
   await expect(submitSelection(submission, { from: ['c'] }, dying)).rejects.toThrow('dead')
   expect(await runFolders()).toContain(runId)

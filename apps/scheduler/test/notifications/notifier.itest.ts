@@ -159,9 +159,7 @@ test.each(['no answer within 20 s', 'the scheduler stopped'])(
     await failRun('silent', 'well')
     const ended = notifier.runOnce()
     const pending = async () => (await stored()).filter(({ state }) => state === 'pending')
-    await expect
-      .poll(async () => [silent.calls.length, (await pending()).length])
-      .toEqual([1, 1])
+    await expect.poll(async () => [silent.calls.length, (await pending()).length]).toEqual([1, 1])
     if (end.includes('stopped')) await notifier.stop()
     else clock.advance(attemptLimitMs)
     await ended

@@ -26,7 +26,10 @@ export async function webhookReceiver(
 }
 
 /** Takes the password `p@ss` and every recipient but `gone@`. Nobody trusts its default certificate. */
-export async function mailServer({ hasTls = false, ...options }: SMTPServerOptions & { readonly hasTls?: boolean } = {}) {
+export async function mailServer({
+  hasTls = false,
+  ...options
+}: SMTPServerOptions & { readonly hasTls?: boolean } = {}) {
   const mails: string[] = []
   const logins: unknown[] = []
   const server = new SMTPServer({

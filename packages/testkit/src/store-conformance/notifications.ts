@@ -14,11 +14,22 @@ import {
 const nobody: NotificationRules = { failure: [], success: [], deadline: [], deadlineMs: null }
 const hourMs = 3_600_000
 
-async function aWatchedRun({ store, sql }: StoreUnderTest, rules?: Partial<NotificationRules>, more?: Partial<NewRun>) {
+async function aWatchedRun(
+  { store, sql }: StoreUnderTest,
+  rules?: Partial<NotificationRules>,
+  more?: Partial<NewRun>,
+) {
   const id = randomUUID()
   const plan = { ...chainPlan(2), ...(rules && { notify: { ...nobody, ...rules } }) }
   const { dagId, version: dagVersion } = (await store.registerDag(aDag({ plan }))).version
-  const { head } = await store.createRun({ id, dagId, dagVersion, datasets: {}, idempotencyKey: null, ...more })
+  const { head } = await store.createRun({
+    id,
+    dagId,
+    dagVersion,
+    datasets: {},
+    idempotencyKey: null,
+    ...more,
+  })
   const { partition } = head
   const fences = [{ partition, ...(await store.claimPartition({ partition, owner: 'test' })) }]
   const list = async () => (await store.listNotifications({ runId: id, limit: 10 })).items
@@ -95,8 +106,19 @@ export function exerciseNotifications(use: () => StoreUnderTest): void {
 
   test('a run of a backfill has no deadline, and its failure names the due time', async () => {
     const [at, day] = ['2026-01-02T00:00:00.000Z', '2026-01-02']
-    const context = { due_at: at, due_date: day, interval_start: at, interval_end: at, interval_date: day, parameters: {} }
-    const run = await aWatchedRun(use(), { failure: ['team'], deadlineMs: hourMs }, { context, backfillLimit: 1 })
+    const context = {
+      due_at: at,
+      due_date: day,
+      interval_start: at,
+      interval_end: at,
+      interval_date: day,
+      parameters: {},
+    }
+    const run = await aWatchedRun(
+      use(),
+      { failure: ['team'], deadlineMs: hourMs },
+      { context, backfillLimit: 1 },
+    )
     expect(await run.beLate()).toEqual([])
     await run.moveTo('failed')
     expect(await run.list()).toMatchObject([{ run: { dueAt: at, isPartial: false } }])

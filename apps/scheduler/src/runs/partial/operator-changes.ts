@@ -23,7 +23,8 @@ const longestValue = 60
 
 let builtinFiles: ReadonlySet<string> | undefined
 const isOwnAlgorithm = ({ task, algoName }: PlanOperator): boolean =>
-  task === undefined && !(builtinFiles ??= new Set(readdirSync(builtinAlgorithmsDir()))).has(`${algoName}.json`)
+  task === undefined &&
+  !(builtinFiles ??= new Set(readdirSync(builtinAlgorithmsDir()))).has(`${algoName}.json`)
 
 /** What the scheduler knows of all that decides an operator's outcome in a run, by the names that users see. */
 export function definitionOf(

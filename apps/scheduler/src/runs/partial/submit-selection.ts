@@ -37,8 +37,13 @@ export const planSelection = (
   )
 
 /** A value that was only the default is not inherited, or an edit of that default would have no effect. */
-function inheritedValues({ parameters, ...times }: RunContext, earlier: DagPlan, present: DagPlan): JsonObject {
-  const defaultsOf = (plan: DagPlan): JsonObject => bindParameters(plan.parameters ?? [], {}, times).context.parameters
+function inheritedValues(
+  { parameters, ...times }: RunContext,
+  earlier: DagPlan,
+  present: DagPlan,
+): JsonObject {
+  const defaultsOf = (plan: DagPlan): JsonObject =>
+    bindParameters(plan.parameters ?? [], {}, times).context.parameters
   const [were, are] = [defaultsOf(earlier), defaultsOf(present)]
   const declared = new Set(present.parameters?.map(({ name }) => name))
   return Object.fromEntries(
