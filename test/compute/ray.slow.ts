@@ -37,14 +37,14 @@ beforeAll(async () => {
 })
 afterAll(() => Promise.all([platform?.destroy(), ray?.stop()]))
 
-function submit(operators: Readonly<Record<string, object>>): Promise<RunView> {
+function submit(operators: Readonly<Record<string, object>>, top: object = {}): Promise<RunView> {
   const details = Object.entries(operators).map(([id, each]) => [id, { executor: 'dc', ...each }] as const)
   const dag = {
     operator_list: Object.keys(operators),
     operator_rels: {},
     operator_details: Object.fromEntries(details),
   }
-  return platform.api.submit(JSON.stringify({ dag }))
+  return platform.api.submit(JSON.stringify({ ...top, dag }))
 }
 
 const ended = ({ id }: RunView): Promise<RunView> => platform.api.waitFor(id, finalStates, 400_000)
@@ -96,6 +96,17 @@ test('the driver submits once, reads, stops and counts the room', async () => {
   await tellRayStory(url, 250)
   if (process.env['RECORD_RAY'] !== undefined)
     await writeFile(recordingPath, `${JSON.stringify(exchanges, null, 2)}\n`)
+})
+
+test('a job knows its run and may skip itself, and a false condition submits none', async () => {
+  const idle = { algo_name: 'algo_local_idle' }
+  const operators = { eu: { ...idle, when: "region = 'eu'" }, us: { ...idle, when: "region = 'us'" } }
+  const run = await ended(await submit(operators, { parameters: { region: 'eu' } }))
+  expect(run.operators.slice(0, 2)).toMatchObject([
+    { state: 'skipped', skipped: expect.stringMatching(/^nothing in eu on \d{4}-/) },
+    { state: 'skipped', attempt: 0 },
+  ])
+  expect(await jobsOf(run)).toHaveLength(1)
 })
 
 test('the canonical document gives on Ray what it gives locally, and the model deployed there is served', async () => {

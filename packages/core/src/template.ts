@@ -3,7 +3,7 @@ import type { Reference } from './run-context.ts'
 
 /** A reference within a text, with the kind of place that it stands in. The place decides how a value is written. */
 export interface Placeholder extends Reference {
-  readonly place: 'whole' | 'text' | 'path' | 'sql_value' | 'sql_string'
+  readonly place: 'whole' | 'text' | 'path' | 'host' | 'url_query' | 'sql_value' | 'sql_string'
   /** The SQL is of a dialect whose escapes are not known, so a text that would need one cannot be written. */
   readonly isForeign?: boolean
 }
@@ -25,8 +25,11 @@ const asText = (value: JsonValue): string => (typeof value === 'string' ? value 
 export function placementFault({ place, isForeign }: Placeholder, value: JsonValue): string | null {
   const items = itemsOf(value)
   const has = (pattern: RegExp): boolean => items.some((item) => pattern.test(asText(item)))
-  if (place === 'path' && has(/(^|\/)\.\.?(\/|$)|[%\\\p{Cc}]/u))
-    return 'is part of a path, so it cannot hold "." or ".." as a step, %, a backslash or a control character'
+  // Two colons chain URLs in fsspec, and Spark expands patterns in paths.
+  if (place === 'path' && has(/(^|\/)\.\.?(\/|$)|::|[%?#*[{\\\p{Cc}]/u))
+    return 'is part of a path, so it cannot hold "." or ".." as a step, a control character, or any of % ? # * [ { \\ ::'
+  if (place === 'host' && has(/[^\w.:-]|::/))
+    return "is part of a URL's host, so it can hold only letters, digits, dots, hyphens, underscores and a port"
   if (place === 'sql_value' && items.length === 0) return 'cannot be empty, because SQL has no empty list'
   // Spark replaces ${…} even inside of a quoted text.
   if (isForeign === true && has(/['\\${}\p{Cc}]/u))
@@ -44,6 +47,7 @@ function sqlValue(value: JsonValue): string {
 
 function written({ place }: Placeholder, value: JsonValue): string {
   if (place === 'sql_value') return ` ${itemsOf(value).map(sqlValue).join(', ')} `
+  if (place === 'url_query') return encodeURIComponent(asText(value))
   return place === 'sql_string' ? sqlString(value) : asText(value)
 }
 

@@ -1,4 +1,4 @@
-import type { DagListItem, DagPlan, DagVersionRecord, ListedDag } from '@celeriac/core'
+import type { DagListItem, DagPlan, DagVersionRecord, ListedDag, Parameter } from '@celeriac/core'
 import type { DagSummaryView, DagView, ListedDagView } from '@celeriac/contracts'
 import { isoOf } from '../http/instant.ts'
 
@@ -21,6 +21,13 @@ export const dagView = (dag: DagVersionRecord): DagView => ({
   source: dag.source,
   document: dag.document,
   operators: operatorViews(dag.plan),
+  ...(dag.plan.parameters && { parameters: dag.plan.parameters.map(parameterView) }),
+})
+
+const parameterView = ({ isRequired, defaultFrom, ...terms }: Parameter): NonNullable<DagView['parameters']>[number] => ({
+  ...terms,
+  required: isRequired,
+  default_from: defaultFrom,
 })
 
 const operatorViews = (plan: DagPlan): DagView['operators'] =>

@@ -2,12 +2,14 @@ import {
   bindParameters,
   bindPlan,
   datasetUsesOf,
+  runTimes,
   type AlgorithmCatalog,
   type BindingFault,
 } from '@celeriac/contracts'
 import {
   AppError,
   type DagPlan,
+  type DagVersionRecord,
   type JsonObject,
   type RunContext,
   type RunTimes,
@@ -45,6 +47,12 @@ export function inputsOfPlan(
 /** Throws VALIDATION_PARAMETERS_INVALID. */
 export const contextOf = (plan: DagPlan, given: JsonObject, times: RunTimes): RunContext =>
   faultless(bindParameters(plan.parameters ?? [], given, times)).context
+
+/** Checks values as a submission does, but for data sets, which may still come. Throws VALIDATION_PARAMETERS_INVALID. */
+export function checkValues(dag: DagVersionRecord, given: JsonObject, algorithms: AlgorithmCatalog): void {
+  const context = contextOf(dag.plan, given, runTimes(dag.createdAt))
+  faultless(bindPlan(dag.plan, { id: dag.dagId, context }, algorithms))
+}
 
 /** Whether two runs agree in each parameter that both have. One that a later version added makes no difference. */
 export const isSameValues = (one: JsonObject, other: JsonObject): boolean =>

@@ -68,7 +68,7 @@ test('a document is run with the values of its query', async () => {
   expect((await post('/runs?parameters=seconds', { source })).status).toBe(400)
 })
 
-test('a value that the algorithm refuses makes no run, and a wrong one no schedule', async () => {
+test('a value that the algorithm refuses makes neither a run nor a schedule', async () => {
   const dag = await register()
   const refused = { status: 422, body: { code: 'VALIDATION_PARAMETERS_INVALID' } }
   expect(await post(`/dags/${dag}/runs`, { parameters: { seconds: -1 } })).toMatchObject(refused)
@@ -76,7 +76,7 @@ test('a value that the algorithm refuses makes no run, and a wrong one no schedu
     await post('/schedules', {
       name: dag,
       when: { every: '1d' },
-      target: { dag, parameters: { second: 1 } },
+      target: { dag, parameters: { seconds: -1 } },
     }),
   ).toMatchObject(refused)
   expect((await firedThreeTimes(dag, { seconds: -1 }))[0]).toMatchObject({
@@ -163,6 +163,23 @@ describe('a backfill', () => {
     expect(await actions(dag, range)).toBe('run keep keep keep')
     expect(await actions(dag, { ...range, reprocess: 'failed' })).toBe('keep keep run keep')
     expect(await actions(dag, { ...range, reprocess: 'all' })).toBe('keep run keep keep')
+  })
+
+  test('does not take the run of an hour for that of the day which ends with it', async () => {
+    const dag = await register()
+    const midnight = { from: '2024-01-01T00:00:00Z', to: '2024-01-01T00:00:00Z' }
+    for (const expected of ['run', 'keep'])
+      for (const every of ['1h', '1d']) expect(await actions(dag, { ...midnight, when: { every } })).toBe(expected)
+  })
+
+  test('does not take a partial run for the repair of a failed one', async () => {
+    const dag = await register(nightly)
+    const [failed] = await fill(dag)
+    await end(failed?.run_id, 'failed')
+    const { body } = await post(`/dags/${dag}/runs`, { only: 'tell', reuse: failed?.run_id })
+    expect((await contextOf(body.id)).due_at).toBe(failed?.due_at)
+    await end(body.id, 'succeeded')
+    expect(await actions(dag, { reprocess: 'failed' })).toBe('run keep keep')
   })
 
   test('is admitted by due time, within its limit, and after the other runs of its DAG', async () => {

@@ -6,9 +6,10 @@ import type { ParamsValidator } from '../manifest/params-validator.ts'
 import { checkEdges } from './checks/check-edges.ts'
 import { checkGraph } from './checks/check-graph.ts'
 import { checkOperators } from './checks/check-operators.ts'
+import { checkTriggerRules } from './checks/check-trigger-rules.ts'
 import { checkWiring } from './checks/check-wiring.ts'
 import { compilePlan } from './compile-plan.ts'
-import { checkAlways, conditionEdges, readConditions, withGuards } from './context/guards.ts'
+import { conditionEdges, readConditions, withGuards } from './context/guards.ts'
 import { ParameterScope } from './context/parameter-scope.ts'
 import { type DagLimits, defaultDagLimits } from './limits.ts'
 import type { Problem } from './problem.ts'
@@ -60,7 +61,7 @@ export function readDagParts(source: string, options: CheckDagOptions) {
   if (shape === null) return { parts: null, problems }
   const executors = options.executors ?? ['local', 'dc']
   const { algorithms, validatorOf } = options
-  const scope = new ParameterScope(shape.parameters, problems)
+  const scope = new ParameterScope(shape.parameters, root.value, problems)
   const context = {
     scope: scope.hasTemplates || text.includes('${{') ? scope : null,
     algorithms,
@@ -70,7 +71,7 @@ export function readDagParts(source: string, options: CheckDagOptions) {
   }
   const operators = checkOperators(shape, context, problems)
   const edges = checkEdges(shape, operators, limits, problems)
-  return { parts: { root, shape, operators, edges, scope }, problems }
+  return { parts: { text, root, shape, operators, edges, scope }, problems }
 }
 
 /** As `parseDagDocument`, for places that check parameters by other means. */
@@ -81,10 +82,10 @@ export function checkDagDocument(source: string, options: CheckDagOptions): DagP
   const { root, shape, operators, edges, scope } = parts
   const cached = cachedOperators(shape, operators, problems)
   const inputs = checkWiring(operators, edges, problems)
-  const conditions = readConditions(shape, operators, scope, problems)
+  const conditions = readConditions(parts, problems)
   const allEdges = edges.edges.concat(conditionEdges(conditions))
   const parameters = scope.close(shape.schedule === null ? undefined : shape.writtenSchedule)
-  checkAlways(edges.edges, problems)
+  checkTriggerRules(operators, allEdges, problems)
   checkGraph(operators, { edges: allEdges, spokenFor: edges.spokenFor }, problems)
   const notify = readNotify(root, options.notifyTargets, problems)
   if (problems.hasErrors) return refused()

@@ -92,6 +92,8 @@ const spellings: Readonly<Record<string, string>> = {
   triggerRule: 'trigger_rule: all_done',
   schedule_interval: "schedule: '0 2 * * *'",
   cron: "schedule: '0 2 * * *'",
+  if: 'when: evaluate.auc > 0.75',
+  condition: 'when: evaluate.auc > 0.75',
   catchup: "schedule: { cron: '0 2 * * *', catch_up: none }",
 }
 

@@ -9,6 +9,7 @@ import {
   problemSchema,
   textSchema,
 } from './common.ts'
+import { declaredParametersField } from './run-context.ts'
 import { documentScheduleField } from './schedules.ts'
 import { named } from './schema-registry.ts'
 
@@ -137,6 +138,7 @@ export const dagSchema = named(
     source: z.string().describe('The document as it was sent.'),
     document: jsonObjectSchema.describe('The document as data; keys that Celeriac does not know are kept.'),
     operators: z.array(dagOperatorSchema),
+    parameters: declaredParametersField,
   }),
 )
 export type DagView = z.output<typeof dagSchema>

@@ -1,3 +1,4 @@
+import { parameterTypes } from '@celeriac/core'
 import { z } from 'zod'
 import { fromJson, givenParametersSchema } from '../parameters/parameter-value.ts'
 import { instantSchema, jsonObjectSchema } from './common.ts'
@@ -23,3 +24,20 @@ export const runContextField = z
   })
   .optional()
   .describe('Present when a schedule or a backfill started the run, or its document has parameters.')
+
+export const declaredParametersField = z
+  .array(
+    z.object({
+      name: z.string(),
+      type: z.enum(parameterTypes),
+      required: z.boolean(),
+      description: z.string().optional(),
+      default: z.unknown().optional(),
+      default_from: z.string().optional().describe('The time of the run that is its default, such as `due_date`.'),
+      enum: z.array(z.unknown()).readonly().optional(),
+      minimum: z.number().optional(),
+      maximum: z.number().optional(),
+    }),
+  )
+  .optional()
+  .describe('What a run can be given values for. Present when the document has `parameters`.')

@@ -100,3 +100,22 @@ test('an operator that always runs cannot be fed', () => {
   }
   expect(refusal(JSON.stringify({ dag }))).toContain('use all_done')
 })
+
+test('a rollback that follows no operator is warned of, because it would always run', () => {
+  const warnings = (more: object): string =>
+    JSON.stringify(parsed(documentWith({ a: pass, b: { ...pass, trigger_rule: 'one_failed', ...more } })).warnings)
+  expect(warnings({})).toContain('runs in every run')
+  expect(warnings({ depends_on: 'a' })).not.toContain('runs in every run')
+})
+
+test.each(['! parameters.dry', '!parameters.dry'])('YAML does not swallow the negation of %s', (when) => {
+  const source = `parameters: { dry: true }
+dag:
+  operator_list: [a]
+  operator_details:
+    a:
+      task: deploy
+      when: ${when}
+`
+  expect(refusal(source)).toContain('tag')
+})

@@ -87,8 +87,10 @@ test.each([
   [withX(task('${{ run.due_datee }}')), 'did you mean run.due_date?'],
   [withX(task('${{ parameters.x + 1 }}')), 'is no reference'],
   [withX(task('${{ parameters.x }')), 'is no reference'],
+  [withX(sql('SELECT ${{ parameters.x }')), 'is no reference'],
+  [withX(task(x, '${{ parameters.y }}'), 'eu'), 'there is no "parameters.y"'],
   [withX(task(x), { type: 'day' }), 'its type must be one of'],
-  [withX(task(x), { defualt: 1 }), 'no key "defualt"'],
+  [withX(task(x), { type: 'integer', defualt: 1 }), 'no key "defualt"'],
   [withX(task(x), { type: 'integer', default: 'many' }), 'its default must be a whole number'],
   [
     documentWith({ a: task(x) }, { parameters: { x: {} }, schedule: '@daily' }),
@@ -103,6 +105,15 @@ test('without the key parameters, braces are text', () => {
   expect(submit(source).args).toEqual([x, `$${x}`, '${{ run.id }}'])
   expect(parsed(source).warnings[0]?.code).toBe('plain_braces')
 })
+
+test.each(['${{ parameters.other }}', '${{ parameters.db }}', '${{ parameters.db.host }}', '${{ parameters.owner | upper }}', '$${{ run.number }}'])(
+  'beside notes under parameters, %s is text for the task to read',
+  (text) => {
+    const source = documentWith({ a: task(text) }, { parameters: { owner: 'li', db: { host: 'a' } } })
+    expect(submit(source)).toMatchObject({ faults: '', args: [text] })
+    expect(parsed(source).warnings.map(({ code }) => code)).toContain('plain_braces')
+  },
+)
 
 test.each([
   [['a']],
@@ -164,8 +175,32 @@ describe('a value stays a value', () => {
     expect(submit(python({ code: 'pass', params: { x } })).params['params']).toEqual({ x: 'a' })
   })
 
-  test('it does not leave its folder, nor multiply without bound', () => {
-    expect(submit(withX(task(`s3://data/${x}.csv`)), { x: '../pay' }).faults).toContain('part of a path')
+  test.each([
+    [`s3://data/${x}.csv`, '../pay'],
+    [`\${{ run.due_date }}/${x}.csv`, '../pay'],
+    [`region=${x}/part.csv`, 'eu/../..'],
+    [`数据/${x}`, '..'],
+    [`copy --to=/data/${x}`, '../pay'],
+    [`/data/sales of ${x}`, '/../pay'],
+    [`C:\\data\\${x}`, '..\\pay'],
+    [`s3://data/${x}.csv`, '*'],
+    [`https://a.example/${x}/report`, 'pay?'],
+    [`https://${x}.a.example/report`, 'b.example/'],
+  ])('%s is not led elsewhere by %s', (text, value) => {
+    expect(submit(withX(task(text)), { x: value }).faults).toContain('is part of a')
+    expect(submit(withX(task(text), { enum: [value] }), { x: value }).faults).toBe('')
+  })
+
+  test.each([
+    [`${x}/a.csv`, 's3://data/R&D', 's3://data/R&D/a.csv'],
+    [`file://${x}`, '/data/a b.csv', 'file:///data/a b.csv'],
+    [`https://a.example/find?q=${x}`, 'a&all=1', 'https://a.example/find?q=a%26all%3D1'],
+    [`up ${x} in Q1/Q2`, '5%', 'up 5% in Q1/Q2'],
+  ])('%s takes %s', (text, value, written) => {
+    expect(submit(withX(task(text)), { x: value }).args).toEqual([written])
+  })
+
+  test('it does not multiply without bound', () => {
     expect(submit(withX(task(x.repeat(5_000))), { x: 'a'.repeat(10_000) }).faults).toContain('too large')
   })
 })

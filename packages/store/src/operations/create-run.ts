@@ -45,6 +45,23 @@ export const insertRun: Statement = {
     select ${runHeadColumns}, r.admitted_at is not null as is_admitted from r`,
 }
 
+/** The values of `insertRun`, in its order. */
+export const insertRunParams = (run: NewRun, isAdmitted: boolean): unknown[] => [
+  run.id,
+  run.dagId,
+  run.dagVersion,
+  runHash(run.id),
+  storableJson(run.datasets),
+  run.idempotencyKey,
+  isAdmitted,
+  run.submittedBy == null ? null : storableText(run.submittedBy),
+  run.pool ?? null,
+  run.priority ?? null,
+  run.context === undefined ? null : storableJson(run.context),
+  run.backfillLimit ?? null,
+  run.requestId ?? null,
+]
+
 const findTaken: Statement = {
   name: 'find_taken_run',
   // The key goes first: it is what the caller asked to be idempotent about.
@@ -111,24 +128,9 @@ async function insertOrFind(
   run: NewRun,
   { isAdmitted }: SubmissionGate,
 ): Promise<CreatedRun | null> {
-  const { id, dagId, dagVersion, datasets, idempotencyKey, submittedBy = null } = run
-  const [inserted] = await call(insertRun, [
-    id,
-    dagId,
-    dagVersion,
-    runHash(id),
-    storableJson(datasets),
-    idempotencyKey,
-    isAdmitted,
-    submittedBy === null ? null : storableText(submittedBy),
-    run.pool ?? null,
-    run.priority ?? null,
-    run.context === undefined ? null : storableJson(run.context),
-    run.backfillLimit ?? null,
-    run.requestId ?? null,
-  ])
+  const [inserted] = await call(insertRun, insertRunParams(run, isAdmitted))
   if (inserted !== undefined) return toCreated(inserted, true)
-  const [taken] = await call(findTaken, [id, idempotencyKey])
+  const [taken] = await call(findTaken, [run.id, run.idempotencyKey])
   return taken === undefined ? null : toCreated(taken, false)
 }
 

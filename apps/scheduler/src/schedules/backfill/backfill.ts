@@ -59,8 +59,9 @@ async function plan(
   const given = { ...(schedule && valuesOf(schedule, dag.plan)), ...request.parameters }
   const range = await dueRange(timetable, request, latestDueTime(schedule, await store.readClock()))
   const wanted = range.map((times) => contextOf(dag.plan, given, times))
-  const due = range.map(({ due_at: dueAt }) => ({
+  const due = range.map(({ due_at: dueAt, interval_start: intervalStart }) => ({
     dueAt,
+    intervalStart,
     firingId: schedule && firingId(schedule.id, Date.parse(dueAt)),
   }))
   const steps = planBackfill(wanted, await store.listDueRuns({ dagId: dag.dagId, due }), request)

@@ -11,15 +11,15 @@ import {
   patchScheduleBodySchema,
   previewScheduleBodySchema,
   putScheduleBodySchema,
-  runTimes,
   schedulePageSchema,
   schedulePreviewSchema,
   scheduleSchema,
   storedScheduleSpecSchema,
+  type AlgorithmCatalog,
   type PatchScheduleBody,
   type ScheduleTargetView,
 } from '@celeriac/contracts'
-import { contextOf } from '../../runs/run-inputs.ts'
+import { checkValues } from '../../runs/run-inputs.ts'
 import { changedSettings, inputOf } from '../change-settings.ts'
 import { dueAfter, settingsAt } from '../schedule-times.ts'
 import { jsonBody } from '../../http/body-readers.ts'
@@ -60,8 +60,8 @@ export const scheduleRoutes: readonly Route[] = [
     body: jsonBody(createScheduleBodySchema),
     answers: { 201: created },
     errors: ['CONFLICT_SCHEDULE_EXISTS', 'VALIDATION_PARAMETERS_INVALID', 'VALIDATION_SCHEDULE_INVALID'],
-    async handle({ body: { name, when, target, ...input } }, { store }) {
-      await requireValues(target, store)
+    async handle({ body: { name, when, target, ...input } }, { store, algorithms }) {
+      await requireValues(target, store, algorithms)
       const settings = requireDue(settingsAt(await store.readClock(), when, input))
       const schedule = await store.createSchedule({ ...settings, name, target: targetOf(target) })
       return { status: 201, headers: placeOf(name), body: scheduleView(schedule) }
@@ -114,8 +114,8 @@ export const scheduleRoutes: readonly Route[] = [
       'VALIDATION_SCHEDULE_INVALID',
       'STORE_CONFLICT',
     ],
-    async handle({ params: { name }, body: { when, target, ...input } }, { store }) {
-      await requireValues(target, store)
+    async handle({ params: { name }, body: { when, target, ...input } }, { store, algorithms }) {
+      await requireValues(target, store, algorithms)
       const known = await store.findSchedule(name)
       if (known === null) {
         const settings = requireDue(settingsAt(await store.readClock(), when, input))
@@ -150,10 +150,10 @@ export const scheduleRoutes: readonly Route[] = [
       'VALIDATION_SCHEDULE_INVALID',
       'STORE_CONFLICT',
     ],
-    async handle({ params, body }, { store }) {
+    async handle({ params, body }, { store, algorithms }) {
       const known = await findSchedule(params.name, store)
       if (Object.keys(body).some((key) => key !== 'enabled')) requireOwn(known)
-      if (body.target !== undefined) await requireValues(body.target, store)
+      if (body.target !== undefined) await requireValues(body.target, store, algorithms)
       const schedule = await change(known, store, (before, now) => patched(before, now, body))
       return { status: 200, body: scheduleView(schedule) }
     },
@@ -238,11 +238,11 @@ function readSpec({ name, spec }: ScheduleRecord) {
 }
 
 /** A wrong value is better told at once than at night. The DAG itself may still be registered later. */
-async function requireValues(target: ScheduleTargetView, store: Store): Promise<void> {
+async function requireValues(target: ScheduleTargetView, store: Store, algorithms: AlgorithmCatalog): Promise<void> {
   if (!('dag' in target)) return
   const { dag: idOrName, version, parameters = {} } = target
   const dag = await store.findDagVersion({ idOrName, ...(version === null ? {} : { version }) })
-  if (dag !== null) contextOf(dag.plan, parameters, runTimes(dag.createdAt))
+  if (dag !== null) checkValues(dag, parameters, algorithms)
 }
 
 /** An entry that never fires is a mistake. Throws VALIDATION_SCHEDULE_INVALID. */

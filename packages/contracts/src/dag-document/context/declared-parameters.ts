@@ -35,6 +35,12 @@ const declarationSchema = z.strictObject({
   maximum: z.number().exactOptional(),
 })
 
+/** Whether an entry has the form of a declaration, sound or not. Any other could be a plain note of its author. */
+export function isSpelledOut(written: JsonValue): boolean {
+  if (typeof written !== 'object' || written === null || Array.isArray(written)) return false
+  return Object.keys(written).length === 0 || ['type', 'default', 'enum'].some((key) => key in written)
+}
+
 /** Reads one entry of `parameters`: a mapping, or a default alone, which then gives the type. */
 export function readDeclaration(name: string, written: JsonValue): Declaration | DeclarationFault {
   if (!/^[A-Za-z]\w{0,63}$/.test(name))

@@ -16,27 +16,28 @@ export type Conditions = ReadonlyMap<CheckedOperator, Condition>
 
 const guardId = (id: string): string => `${id}.when`
 
+interface DocumentParts {
+  readonly text: string
+  readonly shape: DagShape
+  readonly operators: ReadonlyMap<string, CheckedOperator>
+  readonly scope: ParameterScope
+}
+
 /** Reads the `when` of each operator that has one. */
-export function readConditions(
-  shape: DagShape,
-  operators: ReadonlyMap<string, CheckedOperator>,
-  scope: ParameterScope,
-  problems: ProblemList,
-): Conditions {
+export function readConditions({ text, shape, operators, scope }: DocumentParts, problems: ProblemList): Conditions {
   const conditions = new Map<CheckedOperator, Condition>()
   let ids: ReadonlySet<string> | undefined
   for (const operator of operators.values()) {
     const details = shape.details.get(operator.id)?.node
-    const when = details?.kind === 'mapping' ? (details.entries.get('when')?.node.value ?? null) : null
-    if (when === null) continue
+    const when = details?.kind === 'mapping' ? details.entries.get('when') : undefined
+    if (when === undefined || when.node.value === null) continue
+    const path = [...operator.path, 'when']
+    if (/\s!\s+$/.test(text.slice(when.keyAt, when.node.at))) {
+      const message = 'YAML takes ! for a tag and drops it; write NOT to negate a condition'
+      problems.add({ code: 'unsupported_tag', message, path })
+    }
     ids ??= new Set(operators.keys())
-    const condition = checkWhen(operator, when, {
-      operators,
-      ids,
-      scope,
-      problems,
-      path: [...operator.path, 'when'],
-    })
+    const condition = checkWhen(operator, when.node.value, { operators, ids, scope, problems, path })
     if (condition !== null) conditions.set(operator, condition)
   }
   return conditions
@@ -68,8 +69,7 @@ function checkWhen(
     return refuse(
       `the condition is evaluated as ${show(guardId(id))}, and that id ${idFault}; rename the operator`,
     )
-  // GitHub Actions puts braces around the whole expression.
-  const condition = readCondition(/^\$\{\{([^{}]+)\}\}$/.exec(text)?.[1]?.trim() || text, site)
+  const condition = readCondition(text, site)
   if (!earlyRules.includes(triggerRule)) return condition
   if (condition.sources.length === 0) return { ...condition, words: [] }
   return refuse(
@@ -90,15 +90,6 @@ export const conditionEdges = (conditions: Conditions): CheckedEdge[] =>
       path: [...to.path, 'when'],
     })),
   )
-
-/** An operator that starts with its run cannot be fed by another. */
-export function checkAlways(edges: readonly CheckedEdge[], problems: ProblemList): void {
-  for (const { from, to, isOrder, path } of edges) {
-    if (isOrder || to.triggerRule !== 'always') continue
-    const message = `with trigger_rule always, ${show(to.id)} starts before ${show(from.id)} has an output; use all_done to wait for it`
-    problems.add({ code: 'invalid_value', message, path })
-  }
-}
 
 /**
  * Puts a guard in front of each operator with a condition. The guard takes over its upstream operators and its trigger

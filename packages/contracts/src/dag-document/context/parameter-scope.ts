@@ -5,7 +5,7 @@ import { show } from '../../show-value.ts'
 import type { DagSetting } from '../dag-setting.ts'
 import type { DocumentPath } from '../document-path.ts'
 import type { ProblemList } from '../problem-list.ts'
-import { type Declaration, type DeclarationFault, isRunTime, readDeclaration } from './declared-parameters.ts'
+import { type Declaration, type DeclarationFault, isRunTime, isSpelledOut, readDeclaration } from './declared-parameters.ts'
 
 const maxParameters = 200
 const tooMuch: DeclarationFault = {
@@ -19,24 +19,31 @@ const runNames = ['id', ...Object.keys(runTimeTypes)]
  * that they make no use of, so a faulty declaration is an error only where something refers to it.
  */
 export class ParameterScope {
-  /** Only a document with the key `parameters` has templates. In any other, `${{ … }}` is plain text. */
+  /**
+   * Documents are in use that keep notes under `parameters`, and braces for their own tasks to read. So `${{ … }}` is plain
+   * text unless that mapping is empty or spells out a declaration, or one of the document's references leads somewhere.
+   */
   readonly hasTemplates: boolean
+  readonly #isMapping: boolean
   readonly #declared = new Map<string, Declaration | DeclarationFault>()
   readonly #used = new Set<string>()
   readonly #path: DocumentPath
   readonly #problems: ProblemList
 
-  constructor(setting: DagSetting | undefined, problems: ProblemList) {
+  constructor(setting: DagSetting | undefined, document: JsonValue, problems: ProblemList) {
     this.#problems = problems
     this.#path = setting?.path ?? []
     const entries = setting?.node.kind === 'mapping' ? setting.node.entries : null
-    this.hasTemplates = entries !== null
+    this.#isMapping = entries !== null
     let characters = 0
     for (const [name, { node }] of entries ?? []) {
       const read = this.#declared.size < maxParameters ? readDeclaration(name, node.value) : tooMuch
       if ('default' in read) characters += JSON.stringify({ [name]: read.default }).length
       this.#declared.set(name, characters > maxValueCharacters ? tooMuch : read)
     }
+    this.hasTemplates =
+      entries !== null &&
+      (entries.size === 0 || [...entries.values()].some(({ node }) => isSpelledOut(node.value)) || this.#isReferredToIn(document))
     if (setting === undefined || entries !== null) return
     const message = 'parameters is ignored: it must be a mapping such as { day: { type: date } }'
     problems.add({ code: 'ignored_key', message, path: setting.path, atKey: true })
@@ -90,7 +97,15 @@ export class ParameterScope {
       const message = `the schedule has no value for ${name}; give the parameter a default, or write parameters: { ${name}: … } below schedule`
       this.#problems.add({ code: 'missing_parameter', message, path: schedule.path, atKey: true })
     }
-    return this.hasTemplates || this.#used.size > 0 ? { parameters, scheduleValues } : {}
+    return this.#isMapping || this.#used.size > 0 ? { parameters, scheduleValues } : {}
+  }
+
+  #isReferredToIn(value: JsonValue): boolean {
+    if (typeof value === 'object' && value !== null) return Object.values(value).some((item) => this.#isReferredToIn(item))
+    if (typeof value !== 'string') return false
+    return [...value.matchAll(/\$\{\{\s*(parameters|run)\.(\w+)\s*\}\}/g)].some(
+      ([, area, name = '']) => this.find({ scope: area === 'run' ? 'run' : 'parameters', name }) !== null,
+    )
   }
 
   #firstNames(): string[] {

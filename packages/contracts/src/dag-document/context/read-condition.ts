@@ -1,8 +1,8 @@
 import { referenceName, type PlanCondition, type Reference, type Template } from '@celeriac/core'
 import { show } from '../../show-value.ts'
 import type { CheckedOperator } from '../checks/operator.ts'
+import { conditionTokens, operatorNamedBy, piecesOf } from './condition-names.ts'
 import { readTemplate, type TemplateSite } from './read-template.ts'
-import { sqlTokens } from './sql-tokens.ts'
 
 export interface Condition extends Omit<PlanCondition, 'sources'> {
   readonly expression: string
@@ -52,15 +52,12 @@ function referenceOf(name: string, { scope, ids }: ConditionSite): Reference | n
   return ids.has(area) && scope.find(reference) === null ? null : reference
 }
 
-/** Ids and metrics may both hold dots, so the longest id that fits is meant. */
 function sourceOf(
   name: string,
   { operators, ids, problems, path }: ConditionSite,
 ): CheckedOperator | undefined {
-  for (let dot = name.lastIndexOf('.', 200); dot > 0; dot = name.lastIndexOf('.', dot - 1)) {
-    const operator = operators.get(name.slice(0, dot))
-    if (operator !== undefined) return operator
-  }
+  const named = operatorNamedBy(name, ids)
+  if (named !== null) return operators.get(named)
   const id = name.slice(0, name.lastIndexOf('.'))
   const nearest = problems.nearest(id, ids)
   const hint =
@@ -73,23 +70,14 @@ function sourceOf(
 
 /** The expression language reads columns of one table, so `evaluate.auc` becomes the one name `"evaluate.auc"`. */
 function quoteNames(text: string): { expression: string; names: ReadonlySet<string>; isBalanced: boolean } {
-  const tokens = sqlTokens(text, false)
-  const textAt = (at: number): string => tokens[at]?.text ?? ''
-  const isName = (at: number): boolean => tokens[at]?.kind === 'name' || textAt(at).startsWith('"')
-  const names = new Set<string>()
-  let expression = ''
-  for (let at = 0; at < tokens.length; at += 1) {
-    let written = textAt(at)
-    for (; isName(at) && textAt(at + 1) === '.' && isName(at + 2); at += 2) written += `.${textAt(at + 2)}`
-    const name = written.replaceAll('"', '')
-    const isColumn = isName(at) && textAt(at + 1) !== '('
-    if (isColumn) names.add(name)
-    expression += isColumn && name.includes('.') ? `"${name}"` : written
-  }
+  const tokens = conditionTokens(text)
+  const pieces = piecesOf(tokens)
+  const names = new Set(pieces.flatMap(({ name }) => name ?? []))
+  const expression = pieces.map(({ written, name }) => (name?.includes('.') === true ? `"${name}"` : written)).join('')
   const depth = tokens.reduce(
     (sum, token) => sum + Number(token.text === '(') - Number(token.text === ')'),
     0,
   )
-  const isOpen = /^(?:'[^']*|"[^"]*)$/.test(textAt(tokens.length - 1))
+  const isOpen = /^(?:'[^']*|"[^"]*)$/.test(tokens.at(-1)?.text ?? '')
   return { expression, names, isBalanced: (depth === 0 && !isOpen) || tokens.at(-1)?.isDoubtful === true }
 }

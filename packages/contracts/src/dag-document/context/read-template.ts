@@ -6,6 +6,7 @@ import type { ProblemList } from '../problem-list.ts'
 import type { Declaration } from './declared-parameters.ts'
 import type { ParameterScope } from './parameter-scope.ts'
 import { type SqlToken, sqlTokens } from './sql-tokens.ts'
+import { placesInText } from './text-places.ts'
 
 /** What a text is to the algorithm that reads it. */
 export type Language = 'text' | 'duckdb' | 'sql' | 'code'
@@ -35,9 +36,12 @@ export function readTemplate(text: string, language: Language, site: TemplateSit
       fault: 'cannot be written into code; hand it to the code through its params',
     }))
   if (language === 'text') {
-    const isWhole = braces.exec(text)?.[0] === text
-    const isPath = /^(?:[a-z][\w+.-]*:\/\/|[\w.~-]*\/)/i.test(text)
-    return split(text, site, () => ({ place: isWhole ? 'whole' : isPath ? 'path' : 'text' }))
+    const places = placesInText(text.split(braces).filter((_, index) => index % 2 === 0))
+    return split(text, site, ({ enum: choices }, position) => {
+      const place = places[position] ?? 'text'
+      // The author has seen each value of an enum, so such a value may be a pattern or lead to another folder.
+      return { place: choices !== undefined && (place === 'path' || place === 'host') ? 'text' : place }
+    })
   }
   const isForeign = language === 'sql'
   const parts = sqlTokens(text, isForeign).flatMap((token) =>
@@ -73,7 +77,7 @@ function placeInSql(
 function split(
   text: string,
   site: TemplateSite,
-  placeOf: (declaration: Declaration) => Placement,
+  placeOf: (declaration: Declaration, position: number) => Placement,
 ): Template['parts'] {
   const { path, scope, problems } = site
   const refuse = (message: string): void => problems.add({ code: 'invalid_value', message, path })
@@ -94,7 +98,7 @@ function split(
     }
     const reference: Reference = { scope: area === 'run' ? 'run' : 'parameters', name }
     const declaration = scope.use(reference, path)
-    const placement = declaration === null ? { place: 'text' as const } : placeOf(declaration)
+    const placement = declaration === null ? { place: 'text' as const } : placeOf(declaration, (index - 1) / 2)
     const placeholder: Placeholder = {
       ...reference,
       ...('fault' in placement ? { place: 'text' } : placement),

@@ -7,7 +7,7 @@ export interface SqlToken {
 
 /** Each alternative also ends with the text, so nothing is read twice. A doubled quote gives two tokens in a row. */
 const token =
-  /(?<string>'[^']*'?)|(?<quoted>"[^"]*"?|`[^`]*`?)|(?<comment>--[^\n]*|\/\*.*?(?:\*\/|$))|(?<reference>\$?\$\{\{[^{}'"`\n]{0,200}\}\})|(?<name>[\p{L}_][\p{L}\p{N}_]*)|\d+(?:\.\d*)?(?:e\d+)?|./gisu
+  /(?<string>'[^']*'?)|(?<quoted>"[^"]*"?|`[^`]*`?)|(?<comment>--[^\n]*|\/\*.*?(?:\*\/|$))|(?<reference>\$?\$\{\{[^{}'"`\n]{0,200}\}\}|\$\{\{\s*(?:parameters|run)\.\w*)|(?<name>[\p{L}_][\p{L}\p{N}_]*)|\d+(?:\.\d*)?(?:e\d+)?|./gisu
 const kinds = ['string', 'quoted', 'comment', 'reference', 'name'] as const
 
 /**

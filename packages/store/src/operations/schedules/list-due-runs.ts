@@ -2,15 +2,19 @@ import type { DueRun, DueRunsQuery } from '@celeriac/core'
 import type { Database, Statement } from '../../database.ts'
 import { isUuid } from '../../uuid.ts'
 
-/** Each due time is looked up by itself, in `runs_due` and by primary keys, so the cost does not grow with the history. */
+/**
+ * Each due time is looked up by itself, in `runs_due` and by primary keys, so the cost does not grow with the history. A
+ * partial run, or one for another interval, may have the same due time, but has not done its work.
+ */
 const statement: Statement = {
   name: 'list_due_runs',
   text: `
     select found.id, d."dueAt", found.state, coalesce(found.parameters, '{}') as parameters, found."isBackfill"
-    from jsonb_to_recordset($2::jsonb) as d("dueAt" text, "firingId" uuid)
+    from jsonb_to_recordset($2::jsonb) as d("dueAt" text, "intervalStart" text, "firingId" uuid)
     cross join lateral (
       select id, state, created_at, context -> 'parameters' as parameters, backfill_limit is not null as "isBackfill"
       from runs where dag_id = $1 and context is not null and context ->> 'due_at' = d."dueAt"
+        and (context ->> 'interval_start' = d."intervalStart" or id = d."firingId") and selection is null
       union all
       select id, state, created_at, null, false from runs where id = d."firingId" and context is null
       union all

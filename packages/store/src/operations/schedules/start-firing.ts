@@ -1,9 +1,9 @@
 import { sql, type SQL } from 'drizzle-orm'
-import { AppError, runHash, type FiringRecord, type FiringStart, type ScheduleRecord } from '@celeriac/core'
+import { AppError, type FiringRecord, type FiringStart, type ScheduleRecord } from '@celeriac/core'
 import type { Queryable } from '../../database.ts'
 import { inlined, rowsOf } from '../../sql-rows.ts'
 import { storableJson, storableText } from '../../storable-json.ts'
-import { insertRun, openGate } from '../create-run.ts'
+import { insertRun, insertRunParams, openGate } from '../create-run.ts'
 import { reachedLimit, type ReachedLimit } from '../open-run-limits.ts'
 import { firingColumns, toFiring, type FiringRow } from './firing-row.ts'
 
@@ -89,23 +89,10 @@ export async function writeStart(
       )
       return
     case 'run': {
-      const { dagId, dagVersion, datasets, gate = openGate } = start
-      const submittedBy = storableText(`schedule:${schedule.name}`)
-      const params = [
-        firingId,
-        dagId,
-        dagVersion,
-        runHash(firingId),
-        storableJson(datasets),
-        null,
-        gate.isAdmitted,
-        submittedBy,
-        // A scheduled run has the pool and the priority of its document.
-        null,
-        null,
-        start.context === undefined ? null : storableJson(start.context),
-      ]
-      const [inserted] = await rowsOf(db, inlined(insertRun, params))
+      const { dagId, dagVersion, datasets, context, gate = openGate } = start
+      const submittedBy = `schedule:${schedule.name}`
+      const run = { id: firingId, dagId, dagVersion, datasets, context, idempotencyKey: null, submittedBy }
+      const [inserted] = await rowsOf(db, inlined(insertRun, insertRunParams(run, gate.isAdmitted)))
       if (inserted !== undefined) return
       // The id is the firing's own and the firing is new, so it is the DAG that is missing.
       throw new AppError('NOT_FOUND_DAG', 'no such DAG version', { details: { dagId, dagVersion } })

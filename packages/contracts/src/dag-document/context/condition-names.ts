@@ -1,0 +1,47 @@
+import { isRunTime } from './declared-parameters.ts'
+import { type SqlToken, sqlTokens } from './sql-tokens.ts'
+
+/** A piece of a condition's text. One that reads a value has the name of that value, without quotes. */
+interface Piece {
+  readonly written: string
+  readonly name: string | null
+}
+
+type Ids = Pick<ReadonlySet<string>, 'has'>
+
+/** Braces around the whole expression are dropped, because that is how GitHub Actions writes a condition. */
+export const conditionTokens = (text: string): SqlToken[] =>
+  sqlTokens(/^\$\{\{([^{}]+)\}\}$/.exec(text.trim())?.[1]?.trim() || text, false)
+
+/** Joins names with dots between them, such as `evaluate.auc`, into one piece. */
+export function piecesOf(tokens: readonly SqlToken[]): Piece[] {
+  const textAt = (at: number): string => tokens[at]?.text ?? ''
+  const isName = (at: number): boolean => tokens[at]?.kind === 'name' || textAt(at).startsWith('"')
+  const pieces: Piece[] = []
+  for (let at = 0; at < tokens.length; at += 1) {
+    let written = textAt(at)
+    for (; isName(at) && textAt(at + 1) === '.' && isName(at + 2); at += 2) written += `.${textAt(at + 2)}`
+    pieces.push({ written, name: isName(at) && textAt(at + 1) !== '(' ? written.replaceAll('"', '') : null })
+  }
+  return pieces
+}
+
+/** The operator whose metric a name is. Ids and metrics may both hold dots, so the longest id that fits is meant. */
+export function operatorNamedBy(name: string, ids: Ids): string | null {
+  if (name === 'run.id' || (name.startsWith('run.') && isRunTime(name.slice('run.'.length)))) return null
+  for (let dot = name.lastIndexOf('.', 200); dot > 0; dot = name.lastIndexOf('.', dot - 1))
+    if (ids.has(name.slice(0, dot))) return name.slice(0, dot)
+  return null
+}
+
+/** The condition with other ids for the operators that it names. */
+export function renameInCondition(text: string, ids: Ids, renamed: (id: string) => string): string {
+  const pieces = piecesOf(conditionTokens(text))
+  const texts = pieces.map(({ written, name }) => {
+    const id = name === null ? null : operatorNamedBy(name, ids)
+    if (name === null || id === null || renamed(id) === id) return written
+    const next = renamed(id) + name.slice(id.length)
+    return /^[a-z_]\w*\.[a-z_]\w*$/i.test(next) ? next : `"${next}"`
+  })
+  return texts.every((each, at) => each === pieces[at]?.written) ? text : texts.join('')
+}
