@@ -24,7 +24,11 @@ export const dagView = (dag: DagVersionRecord): DagView => ({
   ...(dag.plan.parameters && { parameters: dag.plan.parameters.map(parameterView) }),
 })
 
-const parameterView = ({ isRequired, defaultFrom, ...terms }: Parameter): NonNullable<DagView['parameters']>[number] => ({
+const parameterView = ({
+  isRequired,
+  defaultFrom,
+  ...terms
+}: Parameter): NonNullable<DagView['parameters']>[number] => ({
   ...terms,
   required: isRequired,
   default_from: defaultFrom,

@@ -169,7 +169,8 @@ describe('a backfill', () => {
     const dag = await register()
     const midnight = { from: '2024-01-01T00:00:00Z', to: '2024-01-01T00:00:00Z' }
     for (const expected of ['run', 'keep'])
-      for (const every of ['1h', '1d']) expect(await actions(dag, { ...midnight, when: { every } })).toBe(expected)
+      for (const every of ['1h', '1d'])
+        expect(await actions(dag, { ...midnight, when: { every } })).toBe(expected)
   })
 
   test('does not take a partial run for the repair of a failed one', async () => {

@@ -1,8 +1,9 @@
 import type { JsonObject, JsonValue } from '@celeriac/core'
 import { useTranslation } from 'react-i18next'
-import { setMaxActiveRuns, setName, setSchedule } from '../document/commands/index.ts'
+import { setKey, setMaxActiveRuns, setName, setSchedule } from '../document/commands/index.ts'
 import { FieldFrame } from '../forms/field-frame.tsx'
 import { showValue } from '../forms/param-kind.ts'
+import { SchedulingFields } from '../forms/scheduling-fields.tsx'
 import { TypedInput } from '../forms/typed-input.tsx'
 import { useEditor, useEditorState } from './editor-state.ts'
 import styles from './operator-panel.module.css'
@@ -81,6 +82,11 @@ export function DocumentPanel({ name }: DocumentPanelProps) {
             />
           )}
         </FieldFrame>
+        <SchedulingFields
+          given={given}
+          otherwise={t('settings.notSet')}
+          onChange={(key, value) => editor.change((now) => setKey(now, key, value), key)}
+        />
       </fieldset>
       <p className={styles['about']}>{t('dag.hint')}</p>
     </section>

@@ -4,14 +4,20 @@ import { useMemo, useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { useAlgorithmName, useAlgorithms } from '../api/algorithms.ts'
 import { useRead } from '../api/queries.ts'
-import { renameOperator, renamingFault, setParam, setSetting } from '../document/commands/index.ts'
+import {
+  renameOperator,
+  renamingFault,
+  setParam,
+  setSetting,
+  type OperatorSetting,
+} from '../document/commands/index.ts'
 import type { Operator } from '../document/document.ts'
 import { columnsAt } from '../forms/columns-at.ts'
 import type { FieldFault } from '../forms/field-frame.tsx'
 import { FaultLines, FieldFrame } from '../forms/field-frame.tsx'
 import { ParamForm } from '../forms/param-form.tsx'
 import { showValue } from '../forms/param-kind.ts'
-import { SettingsForm, type Setting } from '../forms/settings-form.tsx'
+import { SettingsForm } from '../forms/settings-form.tsx'
 import { TaskForm } from '../forms/task-form.tsx'
 import { TypedInput } from '../forms/typed-input.tsx'
 import { problemText } from '../text/server-text.ts'
@@ -26,10 +32,14 @@ import { useTitles } from './titles.ts'
 export const useDatasets = (): readonly DatasetView[] =>
   useRead<{ readonly items: readonly DatasetView[] }>('/api/v1/datasets', { limit: 200 }).data?.items ?? none
 const none: readonly DatasetView[] = []
-const settings: ReadonlySet<string> = new Set<Setting>([
+const settings: ReadonlySet<string> = new Set<OperatorSetting>([
   'retries',
   'timeout',
   'trigger_rule',
+  'when',
+  'cache',
+  'pool',
+  'priority',
   'executor',
   'platform',
   'task',
@@ -67,7 +77,7 @@ export function OperatorPanel({
     () => columnsFor({ document, algorithms, datasets }, operator),
     [document, algorithms, datasets, operator],
   )
-  const change = (setting: Setting, value: JsonValue | undefined): void =>
+  const change = (setting: OperatorSetting, value: JsonValue | undefined): void =>
     editor.change((now) => setSetting(now, { ids: [id], setting, value }), `${id} ${setting}`)
   return (
     <section className={styles['panel']} aria-label={t('panel.title', { name: titles.operator(id) })}>
@@ -147,7 +157,7 @@ function Names({
   onChange,
 }: {
   readonly operator: Operator
-  readonly onChange: (setting: Setting, value: JsonValue | undefined) => void
+  readonly onChange: (setting: OperatorSetting, value: JsonValue | undefined) => void
 }) {
   const { t } = useTranslation('editor')
   const editor = useEditor()

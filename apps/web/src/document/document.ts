@@ -120,7 +120,7 @@ function readEdges(relations: JsonObject, context: EdgeContext): readonly Edge[]
   return edges
 }
 
-const orderEdge = (source: string, target: string): Edge => ({
+export const orderEdge = (source: string, target: string): Edge => ({
   source,
   sourcePort: null,
   target,

@@ -1,6 +1,7 @@
 import { dumpDagDocument } from '@celeriac/contracts/dag-document'
 import type { JsonObject, JsonValue } from '@celeriac/core'
 import { withDependencies } from './commands/connect.ts'
+import { withConditionIds } from './commands/rename-operator.ts'
 import { type DagDocument, targetOf, withTarget } from './document.ts'
 import { isObject, listIn, objectIn } from './json.ts'
 
@@ -8,8 +9,8 @@ import { isObject, listIn, objectIn } from './json.ts'
 export type IdChange = (id: string) => string | null
 
 /** A part of a graph: chosen operators, the edges between them, and nothing that leads out of it. */
-export function partOf({ data }: DagDocument, change: IdChange): JsonObject {
-  const dag = objectIn(data['dag'])
+export function partOf(document: DagDocument, change: IdChange): JsonObject {
+  const dag = objectIn(document.data['dag'])
   const relation = (item: JsonValue): JsonValue[] => {
     const named = targetOf(item)
     const target = named === null ? null : change(named)
@@ -34,7 +35,11 @@ export function partOf({ data }: DagDocument, change: IdChange): JsonObject {
       }),
     ),
     operator_details: Object.fromEntries(
-      entries(dag['operator_details'], (own) => (isObject(own) ? withDependencies(own, change) : own)),
+      entries(dag['operator_details'], (own) =>
+        isObject(own)
+          ? withConditionIds(withDependencies(own, change), document, (id) => change(id) ?? id)
+          : own,
+      ),
     ),
   }
 }

@@ -6,7 +6,16 @@ import type { ColumnChoice } from './columns-at.ts'
 import { ColumnsField } from './columns-field.tsx'
 import { FieldFrame, type ControlNames, type FieldFault } from './field-frame.tsx'
 import styles from './forms.module.css'
-import { choicesOf, isRequired, kindOf, readScalar, sameValue, showValue, typesOf } from './param-kind.ts'
+import {
+  choicesOf,
+  isReference,
+  isRequired,
+  kindOf,
+  readScalar,
+  sameValue,
+  showValue,
+  typesOf,
+} from './param-kind.ts'
 import { TypedInput } from './typed-input.tsx'
 
 export interface ParamFieldProps {
@@ -52,7 +61,9 @@ interface ControlProps extends ParamFieldProps {
 
 function Control(props: ControlProps) {
   const { manifest, name, spec, value, columns, datasets, title, names, t, change } = props
-  const kind = kindOf(spec)
+  const usual = kindOf(spec)
+  const kind =
+    isReference(value) && ['switch', 'columns', 'choices', 'texts'].includes(usual) ? 'text' : usual
   const standard = spec['default']
   const types = typesOf(spec)
   const isNeeded = isRequired(manifest, name)
@@ -163,6 +174,7 @@ function Control(props: ControlProps) {
           inputMode="decimal"
           read={(given) => {
             if (emptyMeans(given)) return undefined
+            if (isReference(given)) return given
             const number = Number(given)
             return Number.isFinite(number) ? number : null
           }}
@@ -226,7 +238,9 @@ function Control(props: ControlProps) {
             try {
               return JSON.parse(given) as JsonValue
             } catch {
-              return types.includes('string') && !/^[[{"]/.test(given.trim()) ? given : null
+              return (types.includes('string') || isReference(given)) && !/^[[{"]/.test(given.trim())
+                ? given
+                : null
             }
           }}
         />

@@ -47,6 +47,10 @@ export function kindOf(spec: ParamSpec): ParamKind {
   return only === 'string' ? 'text' : 'scalar'
 }
 
+/** A reference to a value of the run may stand for a value of any type. */
+export const isReference = (value: JsonValue | undefined): boolean =>
+  typeof value === 'string' && value.includes('${{')
+
 export const choicesOf = (spec: ParamSpec): readonly JsonValue[] =>
   listIn(spec['enum']) ?? listIn(objectIn(spec['items'])['enum']) ?? []
 
@@ -66,7 +70,7 @@ export function readScalar(text: string, types: readonly string[]): JsonValue {
   return text
 }
 
-export const showValue = (value: JsonValue | undefined): string =>
+export const showValue = (value: unknown): string =>
   value === undefined ? '' : typeof value === 'string' ? value : JSON.stringify(value)
 
 export interface ParamGroups {

@@ -1,23 +1,12 @@
 import type { JsonObject, JsonValue } from '@celeriac/core'
 import { useTranslation } from 'react-i18next'
+import type { OperatorSetting } from '../document/commands/index.ts'
 import type { Operator } from '../document/document.ts'
 import { FieldFrame, type FieldFault } from './field-frame.tsx'
 import styles from './forms.module.css'
 import { readScalar, showValue } from './param-kind.ts'
+import { SchedulingFields, schedulingKeys } from './scheduling-fields.tsx'
 import { TypedInput } from './typed-input.tsx'
-
-/** What operators have beside their parameters, as far as a form edits it. */
-export type Setting =
-  | 'retries'
-  | 'timeout'
-  | 'trigger_rule'
-  | 'executor'
-  | 'platform'
-  | 'task'
-  | 'args'
-  | 'kwargs'
-  | 'queue'
-  | 'cn_name'
 
 export interface SettingsFormProps {
   readonly operator: Operator
@@ -25,7 +14,7 @@ export interface SettingsFormProps {
   readonly usualExecutor?: string | undefined
   readonly faults: ReadonlyMap<string, readonly FieldFault[]>
   /** Undefined takes it out of the document. */
-  readonly onChange: (setting: Setting, value: JsonValue | undefined) => void
+  readonly onChange: (setting: OperatorSetting, value: JsonValue | undefined) => void
 }
 
 const triggerRules = [
@@ -136,6 +125,19 @@ export function SettingsForm({
           </select>
         )}
       </FieldFrame>
+      <FieldFrame label={t('settings.when')} description={t('settings.whenMore')} faults={faults.get('when')}>
+        {(names) => (
+          <textarea
+            {...names}
+            className={styles['input']}
+            rows={2}
+            spellCheck={false}
+            placeholder={t('settings.noCondition')}
+            value={showValue(details['when'] ?? undefined)}
+            onChange={({ target }) => onChange('when', target.value.trim() === '' ? undefined : target.value)}
+          />
+        )}
+      </FieldFrame>
       {taskName === null && (
         <FieldFrame
           label={t('settings.executor')}
@@ -175,6 +177,14 @@ export function SettingsForm({
             />
           )}
         </FieldFrame>
+      )}
+      {(taskName === null || schedulingKeys.some((key) => key in details)) && (
+        <SchedulingFields
+          given={(key) => details[key] ?? undefined}
+          otherwise={t('settings.asDag')}
+          faults={faults}
+          onChange={onChange}
+        />
       )}
     </div>
   )

@@ -6,6 +6,31 @@ import { useNamedText } from '../text/named-text.ts'
 
 type Reason = RunExplanationView['reasons'][number]
 
+/** What an operator asks of a worker, or what a worker has. */
+interface Resources {
+  readonly milli_cpu: number
+  readonly memory_mib: number
+  readonly gpu: number
+  readonly labels: Readonly<Record<string, string>>
+}
+
+const resourcesText = ({ milli_cpu: cpu, memory_mib: memory, gpu, labels }: Resources): string =>
+  [
+    cpu > 0 && `${cpu / 1_000} CPU`,
+    memory > 0 && (memory % 512 === 0 ? `${memory / 1_024} GiB` : `${memory} MiB`),
+    gpu > 0 && `${gpu} GPU`,
+    ...Object.entries(labels).map((label) => label.join('=')),
+  ]
+    .filter(Boolean)
+    .join(', ')
+
+/** Some codes have a sentence for each of their cases. */
+function keyOf({ code, details }: Reason): string {
+  if (code === 'no_retry_left' && details['max'] === 0) return 'no_retry'
+  if (code === 'run_waits_for_dag_limit' && details['ahead_of_dag'] === 0) return 'run_is_next'
+  return code === 'fits_nowhere' && details['closest'] === null ? 'nobody_offers' : code
+}
+
 const instant = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d/
 
 /** Reasons in the language and the time zone of the page, by their code; the server's sentence for codes that are new. */
@@ -19,6 +44,8 @@ export function useReasonText() {
     if (Array.isArray(value))
       return new Intl.ListFormat(i18n.language, { type: 'conjunction' }).format(value.map(word))
     if (typeof value === 'object') {
+      if ('milli_cpu' in value) return resourcesText(value as Resources)
+      if ('has' in value && 'worker' in value) return `${word(value.worker)} (${word(value.has)})`
       const { id, state } = value as { readonly id: string; readonly state: AnyState }
       return `${id} (${t(`state.${state}`)})`
     }
@@ -36,15 +63,6 @@ export function useReasonText() {
             : word(value),
       ]),
     )
-  /** Some codes say different things for the same name. */
-  const keyOf = ({ code, details }: Reason): string =>
-    code === 'no_retry_left' && details['max'] === 0
-      ? 'no_retry'
-      : code === 'run_waits_for_dag_limit' && details['ahead_of_dag'] === 0
-        ? 'run_is_next'
-        : code === 'trigger_decided' || code === 'worker_lost_before'
-          ? 'said'
-          : code
 
   return (reason: Reason): string => named('reason', keyOf(reason), wordsOf(reason.details)) ?? reason.message
 }

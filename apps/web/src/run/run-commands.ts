@@ -1,4 +1,4 @@
-import type { RunView, SubmittedRunView } from '@celeriac/contracts/http'
+import type { RunView } from '@celeriac/contracts/http'
 import { at, post } from '../api/client.ts'
 import { queryClient, useChange } from '../api/queries.ts'
 import { runPath } from './live-run.ts'
@@ -23,13 +23,5 @@ export const useRerun = () =>
   useChange(
     async ({ id, from, only = false }: Rerun) =>
       show(await post<RunView>(at`/api/v1/runs/${id}/rerun`, { from, only })),
-    runs,
-  )
-
-/** A new run of the same version with the same values, from the beginning. */
-export const useRunAnew = () =>
-  useChange(
-    ({ dag_id: dag, dag_version: version, context }: Pick<RunView, 'context' | 'dag_id' | 'dag_version'>) =>
-      post<SubmittedRunView>(at`/api/v1/dags/${dag}/runs`, { version, parameters: context?.parameters }),
     runs,
   )

@@ -6,7 +6,13 @@ import { useMemo } from 'react'
 import { useAlgorithmName, useAlgorithms } from '../api/algorithms.ts'
 import { at } from '../api/client.ts'
 import { useRead } from '../api/queries.ts'
-import { emptyDocumentWith, readDocument, type DagDocument, type Operator } from '../document/document.ts'
+import {
+  emptyDocumentWith,
+  orderEdge,
+  readDocument,
+  type DagDocument,
+  type Operator,
+} from '../document/document.ts'
 import { graphOperator, operatorSize, type GraphData, type GraphOperator } from '../graph/graph-data.ts'
 import { LayoutClient, type Places } from '../workers/layout-client.ts'
 
@@ -25,13 +31,13 @@ export function useRunGraph({ dag_id: dag, dag_version: version }: Pick<RunView,
   const read = useRead<DagView>(at`/api/v1/dags/${dag}/versions/${version}`)
   const algorithms = useAlgorithms()
   const nameOf = useAlgorithmName()
-  const document = read.data?.document
+  const view = read.data
   const content = useMemo(
     () =>
-      document === undefined
+      view === undefined
         ? undefined
-        : readDocument(document as JsonObject, emptyDocumentWith(algorithms)),
-    [document, algorithms],
+        : withConditionEdges(readDocument(view.document as JsonObject, emptyDocumentWith(algorithms)), view),
+    [view, algorithms],
   )
   const places = usePlaces(`${dag} ${version}`, content)
   const graph = useMemo((): RunGraph | undefined => {
@@ -57,6 +63,20 @@ export function useRunGraph({ dag_id: dag, dag_version: version }: Pick<RunView,
     }
   }, [content, places, algorithms, nameOf])
   return { data: graph, error: read.error, refetch: read.refetch }
+}
+
+/** An operator also waits for those that its `when` names. The plan has them upstream of the operator `ID.when`. */
+function withConditionEdges(content: DagDocument, { operators }: DagView): DagDocument {
+  const guards = operators.filter(({ id }) => !content.operators.has(id))
+  if (guards.length === 0) return content
+  const drawn = new Set(content.edges.map(({ source, target }) => `${source}\n${target}`))
+  const added = guards.flatMap(({ id, upstream }) => {
+    const target = id.slice(0, -'.when'.length)
+    return upstream
+      .filter((source) => !drawn.has(`${source}\n${target}`))
+      .map((source) => orderEdge(source, target))
+  })
+  return { ...content, edges: [...content.edges, ...added] }
 }
 
 const noPlaces: Places = new Map()

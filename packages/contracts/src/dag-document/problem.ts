@@ -32,7 +32,9 @@ export const problemCodes = {
   wrong_type: error('A value has the wrong type.'),
   invalid_value: error('A value is outside of what is allowed.'),
   unknown_key: warning('A key that means nothing to Celeriac. It is kept in the document.'),
-  ignored_key: warning('A key that has no effect with this value or in this place. It is kept in the document.'),
+  ignored_key: warning(
+    'A key that has no effect with this value or in this place. It is kept in the document.',
+  ),
   unsupported_feature: error(
     'A feature that this version does not have; ignoring it would change what runs.',
   ),

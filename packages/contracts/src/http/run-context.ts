@@ -33,7 +33,10 @@ export const declaredParametersField = z
       required: z.boolean(),
       description: z.string().optional(),
       default: z.unknown().optional(),
-      default_from: z.string().optional().describe('The time of the run that is its default, such as `due_date`.'),
+      default_from: z
+        .string()
+        .optional()
+        .describe('The time of the run that is its default, such as `due_date`.'),
       enum: z.array(z.unknown()).readonly().optional(),
       minimum: z.number().optional(),
       maximum: z.number().optional(),

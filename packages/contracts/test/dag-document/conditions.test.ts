@@ -103,7 +103,9 @@ test('an operator that always runs cannot be fed', () => {
 
 test('a rollback that follows no operator is warned of, because it would always run', () => {
   const warnings = (more: object): string =>
-    JSON.stringify(parsed(documentWith({ a: pass, b: { ...pass, trigger_rule: 'one_failed', ...more } })).warnings)
+    JSON.stringify(
+      parsed(documentWith({ a: pass, b: { ...pass, trigger_rule: 'one_failed', ...more } })).warnings,
+    )
   expect(warnings({})).toContain('runs in every run')
   expect(warnings({ depends_on: 'a' })).not.toContain('runs in every run')
 })

@@ -106,14 +106,17 @@ test('without the key parameters, braces are text', () => {
   expect(parsed(source).warnings[0]?.code).toBe('plain_braces')
 })
 
-test.each(['${{ parameters.other }}', '${{ parameters.db }}', '${{ parameters.db.host }}', '${{ parameters.owner | upper }}', '$${{ run.number }}'])(
-  'beside notes under parameters, %s is text for the task to read',
-  (text) => {
-    const source = documentWith({ a: task(text) }, { parameters: { owner: 'li', db: { host: 'a' } } })
-    expect(submit(source)).toMatchObject({ faults: '', args: [text] })
-    expect(parsed(source).warnings.map(({ code }) => code)).toContain('plain_braces')
-  },
-)
+test.each([
+  '${{ parameters.other }}',
+  '${{ parameters.db }}',
+  '${{ parameters.db.host }}',
+  '${{ parameters.owner | upper }}',
+  '$${{ run.number }}',
+])('beside notes under parameters, %s is text for the task to read', (text) => {
+  const source = documentWith({ a: task(text) }, { parameters: { owner: 'li', db: { host: 'a' } } })
+  expect(submit(source)).toMatchObject({ faults: '', args: [text] })
+  expect(parsed(source).warnings.map(({ code }) => code)).toContain('plain_braces')
+})
 
 test.each([
   [['a']],

@@ -43,7 +43,11 @@ export interface DueRun {
 export interface DueRunsQuery {
   readonly dagId: string
   /** By the id of its firing a run is found that has no context, because an older scheduler fired it. */
-  readonly due: readonly { readonly dueAt: string; readonly intervalStart: string; readonly firingId: string | null }[]
+  readonly due: readonly {
+    readonly dueAt: string
+    readonly intervalStart: string
+    readonly firingId: string | null
+  }[]
 }
 
 export interface FireRequest {

@@ -156,7 +156,13 @@ export const scheduleCases: Record<keyof ScheduleStore, string | readonly Case[]
       run: (store) =>
         store.listDueRuns({
           dagId: md5Uuid('dag1'),
-          due: [{ dueAt: '2026-01-01T00:00:00.000Z', intervalStart: '2025-12-31T00:00:00.000Z', firingId: md5Uuid('firing10') }],
+          due: [
+            {
+              dueAt: '2026-01-01T00:00:00.000Z',
+              intervalStart: '2025-12-31T00:00:00.000Z',
+              firingId: md5Uuid('firing10'),
+            },
+          ],
         }),
       index: 'runs_due',
       sorts: 'the runs that were found',

@@ -33,4 +33,7 @@ export function planBackfill(
 
 /** Requests that see the same state give the next run the same id, so only one of them makes it. */
 export const nextRunId = (dagId: string, { context, latest }: BackfillStep): string =>
-  derivedId(JSON.stringify([context.due_at, context.interval_start, context.parameters, latest?.id ?? null]), dagId)
+  derivedId(
+    JSON.stringify([context.due_at, context.interval_start, context.parameters, latest?.id ?? null]),
+    dagId,
+  )

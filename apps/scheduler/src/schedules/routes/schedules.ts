@@ -238,7 +238,11 @@ function readSpec({ name, spec }: ScheduleRecord) {
 }
 
 /** A wrong value is better told at once than at night. The DAG itself may still be registered later. */
-async function requireValues(target: ScheduleTargetView, store: Store, algorithms: AlgorithmCatalog): Promise<void> {
+async function requireValues(
+  target: ScheduleTargetView,
+  store: Store,
+  algorithms: AlgorithmCatalog,
+): Promise<void> {
   if (!('dag' in target)) return
   const { dag: idOrName, version, parameters = {} } = target
   const dag = await store.findDagVersion({ idOrName, ...(version === null ? {} : { version }) })

@@ -4,7 +4,15 @@ export { addedOperators, newOperatorId } from './operator-ids.ts'
 export { type Move, moveOperators, placeOperators } from './place-operators.ts'
 export { removeOperators } from './remove-operators.ts'
 export { renameOperator, type Renaming, renamingFault } from './rename-operator.ts'
-export { keepView, setMaxActiveRuns, setName, setSchedule, type View, viewOf } from './set-document.ts'
+export {
+  keepView,
+  setKey,
+  setMaxActiveRuns,
+  setName,
+  setSchedule,
+  type View,
+  viewOf,
+} from './set-document.ts'
 export {
   type OperatorSetting,
   type ParamChange,

@@ -1,7 +1,7 @@
-import { operatorIdFault } from '@celeriac/contracts/dag-document'
+import { operatorIdFault, renameInCondition } from '@celeriac/contracts/dag-document'
 import type { JsonObject, JsonValue } from '@celeriac/core'
 import { type DagDocument, targetOf, withTarget } from '../document.ts'
-import { isObject, listIn } from '../json.ts'
+import { isObject, listIn, withKey } from '../json.ts'
 import { changeDag } from './change-dag.ts'
 import { withDependencies } from './connect.ts'
 
@@ -35,8 +35,25 @@ export function renameOperator(document: DagDocument, { from, to }: Renaming): D
     ),
     details: Object.fromEntries(
       Object.entries(details).map(([id, own]) =>
-        key([id, isObject(own) ? withDependencies(own as JsonObject, renamed) : own]),
+        key([
+          id,
+          isObject(own)
+            ? withConditionIds(withDependencies(own as JsonObject, renamed), document, renamed)
+            : own,
+        ]),
       ),
     ),
   }))
+}
+
+/** Rewrites the ids in the operator's `when`. */
+export function withConditionIds(
+  details: JsonObject,
+  { operators }: DagDocument,
+  renamed: (id: string) => string,
+): JsonObject {
+  const { when } = details
+  return typeof when === 'string'
+    ? withKey(details, 'when', renameInCondition(when, operators, renamed))
+    : details
 }

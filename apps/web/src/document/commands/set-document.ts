@@ -4,9 +4,9 @@ import { isObject, listIn, numberIn, objectIn, withKey } from '../json.ts'
 import { withData } from './change-dag.ts'
 
 /** These may stand at the top or below `dag`: they are changed where they are, and new ones come to the top. */
-type DocumentKey = 'name' | 'schedule' | 'max_active_runs'
+type DocumentKey = 'name' | 'schedule' | 'max_active_runs' | 'cache' | 'pool' | 'priority'
 
-function setKey(document: DagDocument, key: DocumentKey, value: JsonValue | undefined): DagDocument {
+export function setKey(document: DagDocument, key: DocumentKey, value: JsonValue | undefined): DagDocument {
   const { data } = document
   const dag = objectIn(data['dag'])
   const isBelow = (data[key] ?? null) === null && (dag[key] ?? null) !== null

@@ -3,7 +3,13 @@ import { X } from 'lucide-react'
 import { useMemo, useState, type ReactNode } from 'react'
 import { useTranslation } from 'react-i18next'
 import { useSearchState } from '../../app/search.ts'
-import { alignOperators, differingParameters, metricRows, type Step } from '../../run/compare/align.ts'
+import {
+  alignOperators,
+  differingParameters,
+  differingValues,
+  metricRows,
+  type Step,
+} from '../../run/compare/align.ts'
 import { curvesOver, type ComparedCurves } from '../../run/compare/curves.ts'
 import { useComparedRuns, type ComparedRun } from '../../run/compare/use-compared-runs.ts'
 import { curveOption } from '../../report/chart-option.ts'
@@ -53,6 +59,7 @@ function Comparison({ compared, leaveOut }: ComparisonProps) {
   const steps = alignOperators(compared.map(({ operators }) => operators))
   const heads = compared.map((each) => <Head key={each.run.id} {...each} leaveOut={leaveOut} />)
   const curves = curvesOver(compared)
+  const given = differingValues(compared.map(({ run }) => run.context?.parameters ?? {}))
   return (
     <>
       <Measures steps={steps} heads={heads} />
@@ -70,7 +77,7 @@ function Comparison({ compared, leaveOut }: ComparisonProps) {
           label={t('compare.parameters')}
           heads={heads}
           empty={t('compare.sameParameters')}
-          rows={differingParameters(steps).map(({ step, name, values }) => ({
+          rows={[...given, ...differingParameters(steps)].map(({ step, name, values }) => ({
             step,
             name,
             cells: values.map((value) => <code key="value">{valueText(value)}</code>),

@@ -1,9 +1,9 @@
 import type { ListedDagView } from '@celeriac/contracts/http'
 import { Link, useNavigate } from '@tanstack/react-router'
 import { FolderOpen, Play, Plus } from 'lucide-react'
-import { useRef, useState } from 'react'
+import { useRef } from 'react'
 import { useTranslation } from 'react-i18next'
-import { useChange, usePages } from '../../api/queries.ts'
+import { usePages } from '../../api/queries.ts'
 import { nameOfCaller } from '../../app/account-menu.tsx'
 import { useSession, useMay } from '../../api/session.ts'
 import { useSearchState } from '../../app/search.ts'
@@ -15,7 +15,7 @@ import { Page } from '../../ui/page.tsx'
 import { State } from '../../ui/state.tsx'
 import { Table } from '../../ui/table.tsx'
 import { openAsNew } from '../../canvas/open-as-new.ts'
-import { startRun } from '../../canvas/start-run.ts'
+import { useStartRun } from '../../run/start/use-start-run.tsx'
 import styles from './dags.module.css'
 
 /** All DAGs by their newest version. */
@@ -27,18 +27,12 @@ export function DagsPage() {
   const caller = useSession().data?.caller
   const [search, setSearch] = useSearchState<string>('search', '')
   const dags = usePages<ListedDagView>('/api/v1/dags', { search: search.trim() }, { everyMs: 5_000 })
-  const [started, setStarted] = useState<string | null>(null)
-  const run = useChange((dag: ListedDagView) => startRun(dag.id, dag.version), '/api/v1/runs', '/api/v1/dags')
+  const run = useStartRun()
   const file = useRef<HTMLInputElement>(null)
   const whyNot = mayEdit ? null : common('needsRole', { role: 'editor' })
   const openFile = async (given: File): Promise<void> => {
     await openAsNew(caller === null || caller === undefined ? '' : nameOfCaller(caller), await given.text())
     await navigate({ to: '/dags/$dag', params: { dag: 'new' } })
-  }
-  const start = async (dag: ListedDagView): Promise<void> => {
-    setStarted(dag.id)
-    const { id } = await run.mutateAsync(dag).finally(() => setStarted(null))
-    await navigate({ to: '/runs/$run', params: { run: id } })
   }
   return (
     <Page
@@ -111,9 +105,9 @@ export function DagsPage() {
                 <Button
                   icon={Play}
                   whyNot={whyNot}
-                  isDisabled={started !== null}
+                  isDisabled={run.isPending}
                   aria-label={t('runOne', { name: dag.name })}
-                  onPress={() => void start(dag)}
+                  onPress={() => run.start({ dag: dag.id, version: dag.version })}
                 >
                   {common('action.run')}
                 </Button>
@@ -123,6 +117,7 @@ export function DagsPage() {
         />
       )}
       {dags.hasNextPage && <Button onPress={() => void dags.fetchNextPage()}>{common('action.more')}</Button>}
+      {run.dialog}
     </Page>
   )
 }

@@ -5,7 +5,7 @@ import { Dialog } from '../../ui/dialog.tsx'
 import { TextField } from '../../ui/fields.tsx'
 import type { Saving } from './use-saving.ts'
 
-/** Questions that come up while saving: its name, and what to do with somebody else's version. */
+/** Questions that come up while saving: its name, what to do with somebody else's version, and the values of a run. */
 export function SaveDialogs({
   saving,
   onCompare,
@@ -21,6 +21,7 @@ export function SaveDialogs({
   }
   return (
     <>
+      {saving.valuesDialog}
       <Dialog
         title={t('save.title')}
         isOpen={saving.isNaming}

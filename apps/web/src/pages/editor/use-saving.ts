@@ -1,10 +1,10 @@
 import { useNavigate } from '@tanstack/react-router'
-import { useRef, useState } from 'react'
+import { useRef, useState, type ReactNode } from 'react'
 import { queryClient } from '../../api/queries.ts'
 import type { Editor } from '../../canvas/editor-state.ts'
 import { show } from '../../canvas/navigate.ts'
-import { startRun } from '../../canvas/start-run.ts'
 import { draftKey, dropDraft, type KeptDraft } from '../../canvas/drafts.ts'
+import { useStartRun } from '../../run/start/use-start-run.tsx'
 import { problemText } from '../../text/server-text.ts'
 import { isConflict, register, type Saved } from './saved.ts'
 import { validate } from './use-validation.ts'
@@ -18,6 +18,7 @@ export interface Saving {
   /** Somebody saved a newer version meanwhile. */
   readonly hasConflict: boolean
   readonly isNaming: boolean
+  readonly valuesDialog: ReactNode
   readonly save: (name?: string) => Promise<Saved | null>
   readonly saveOver: () => Promise<Saved | null>
   readonly run: () => Promise<void>
@@ -50,6 +51,7 @@ export function useSaving({ editor, opened, draft, user, onFirstSave }: SavingOp
   )
   const [state, setState] = useState<State>(calm)
   const wantsRun = useRef(false)
+  const starter = useStartRun()
 
   const send = async (name: string | undefined, isForced: boolean): Promise<Saved | null> => {
     const { document } = editor.store.getState()
@@ -59,6 +61,7 @@ export function useSaving({ editor, opened, draft, user, onFirstSave }: SavingOp
       setState({ ...calm, isNaming: true })
       return null
     }
+    starter.forgetError()
     setState({ ...calm, isBusy: true })
     try {
       const base = isForced ? null : target === saved.name ? saved.version : 0
@@ -84,25 +87,23 @@ export function useSaving({ editor, opened, draft, user, onFirstSave }: SavingOp
       await navigate({ to: '/dags/$dag', params: { dag: next.id }, replace: true })
     return next
   }
-  const start = async (next: Saved | null): Promise<void> => {
+  const start = (next: Saved | null): void => {
     if (next?.id == null) return
     wantsRun.current = false
-    setState({ ...calm, isBusy: true })
-    try {
-      const run = await startRun(next.id, next.version)
-      await navigate({ to: '/runs/$run', params: { run: run.id } })
-    } catch (error) {
-      setState({ ...calm, error })
-    }
+    setState(calm)
+    starter.start({ dag: next.id, version: next.version, onCancel: () => void moveTo(next) })
   }
   const after = async (next: Saved | null): Promise<Saved | null> => {
     if (!wantsRun.current) return moveTo(next)
-    await start(next)
+    start(next)
     return next
   }
   return {
     saved,
     ...state,
+    isBusy: state.isBusy || starter.isPending,
+    error: state.error ?? starter.error,
+    valuesDialog: starter.dialog,
     save: async (name) => after(await send(name, false)),
     saveOver: async () => after(await send(undefined, true)),
     async run() {
@@ -119,7 +120,7 @@ export function useSaving({ editor, opened, draft, user, onFirstSave }: SavingOp
         return
       }
       wantsRun.current = true
-      if (text === saved.text && saved.id !== null) await start(saved)
+      if (text === saved.text && saved.id !== null) start(saved)
       else await after(await send(undefined, false))
     },
     discard() {
@@ -127,6 +128,7 @@ export function useSaving({ editor, opened, draft, user, onFirstSave }: SavingOp
       setSaved(opened)
     },
     forget() {
+      starter.forgetError()
       wantsRun.current = false
       setState(calm)
     },

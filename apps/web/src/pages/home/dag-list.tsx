@@ -1,10 +1,9 @@
-import type { ListedDagView, SubmittedRunView } from '@celeriac/contracts/http'
-import { Link, useNavigate } from '@tanstack/react-router'
+import type { ListedDagView } from '@celeriac/contracts/http'
+import { Link } from '@tanstack/react-router'
 import { Play } from 'lucide-react'
 import { useTranslation } from 'react-i18next'
-import { at, post } from '../../api/client.ts'
-import { useChange } from '../../api/queries.ts'
 import { useMay } from '../../api/session.ts'
+import { useStartRun } from '../../run/start/use-start-run.tsx'
 import { IconButton } from '../../ui/button.tsx'
 import { Fault } from '../../ui/fault.tsx'
 import { When } from '../../ui/format.tsx'
@@ -13,16 +12,12 @@ import { Table } from '../../ui/table.tsx'
 
 export function DagList({ dags }: { readonly dags: readonly ListedDagView[] }) {
   const { t } = useTranslation(['runs', 'common'])
-  const navigate = useNavigate()
   const mayRun = useMay('editor')
-  const run = useChange(
-    (dag: string) => post<SubmittedRunView>(at`/api/v1/dags/${dag}/runs`),
-    '/api/v1/runs',
-    '/api/v1/dags',
-  )
+  const run = useStartRun()
   return (
     <>
       <Fault error={run.error} />
+      {run.dialog}
       <Table
         label={t('home.ownDags')}
         rows={dags}
@@ -56,12 +51,7 @@ export function DagList({ dags }: { readonly dags: readonly ListedDagView[] }) {
                 icon={Play}
                 label={t('home.run', { name })}
                 isDisabled={!mayRun || run.isPending}
-                onPress={() =>
-                  run.mutate(id, {
-                    onSuccess: ({ id: started }) =>
-                      void navigate({ to: '/runs/$run', params: { run: started } }),
-                  })
-                }
+                onPress={() => run.start({ dag: id, version: null })}
               />
             ),
           },

@@ -28,7 +28,7 @@ export function OperatorOverview({ run, operator, showLog }: OperatorOverviewPro
   return (
     <div className={styles['section']}>
       {error !== null && <Failure error={error} />}
-      {(!isFinalOperator(state) || isStuck) && (
+      {(!isFinalOperator(state) || isStuck || operator.reuse != null) && (
         <Note tone={state === 'retry_wait' ? 'warn' : 'idle'}>
           <WhyOperator run={run.id} operator={operator.id} />
         </Note>

@@ -7,6 +7,7 @@ import { useChange } from '../../api/queries.ts'
 import { Button } from '../../ui/button.tsx'
 import { Dialog } from '../../ui/dialog.tsx'
 import { Fault } from '../../ui/fault.tsx'
+import { Stack } from '../../ui/page.tsx'
 
 export const runParts = ['from', 'to', 'only'] as const
 export type RunPart = (typeof runParts)[number]
@@ -49,24 +50,26 @@ export function PartialRunDialog({ run, operatorId, part, onClose }: PartialRunD
         </Button>
       }
     >
-      <p>{t('part.about')}</p>
-      <Fault error={plan.error ?? start.error} />
-      {(['run', 'take', 'leave_out'] as const).map((action) => {
-        const names = (plan.data?.operators ?? [])
-          .filter((operator) => operator.action === action)
-          .map(({ id, changes }) =>
-            changes.length === 0
-              ? id
-              : t('part.changed', { id, fields: changes.map(({ field }) => field).join(', ') }),
+      <Stack>
+        <p>{t('part.about')}</p>
+        <Fault error={plan.error ?? start.error} />
+        {(['run', 'take', 'leave_out'] as const).map((action) => {
+          const names = (plan.data?.operators ?? [])
+            .filter((operator) => operator.action === action)
+            .map(({ id, changes }) =>
+              changes.length === 0
+                ? id
+                : t('part.changed', { id, fields: changes.map(({ field }) => field).join(', ') }),
+            )
+          return (
+            names.length > 0 && (
+              <p key={action}>
+                <strong>{t(`part.${action}`)}</strong> {names.join(', ')}
+              </p>
+            )
           )
-        return (
-          names.length > 0 && (
-            <p key={action}>
-              <strong>{t(`part.${action}`)}</strong> {names.join(', ')}
-            </p>
-          )
-        )
-      })}
+        })}
+      </Stack>
     </Dialog>
   )
 }

@@ -1,18 +1,17 @@
 import type { RunView } from '@celeriac/contracts/http'
-import { useNavigate } from '@tanstack/react-router'
 import { Ban, Play, RotateCw } from 'lucide-react'
 import { useTranslation } from 'react-i18next'
 import { useMay } from '../../api/session.ts'
 import { isFinalRun } from '../../run/run-changes.ts'
-import { useCancelRun, useRerun, useRunAnew } from '../../run/run-commands.ts'
+import { useCancelRun, useRerun } from '../../run/run-commands.ts'
+import { useStartRun } from '../../run/start/use-start-run.tsx'
 import { Button } from '../../ui/button.tsx'
 import { Fault } from '../../ui/fault.tsx'
 
 export function RunActions({ run }: { readonly run: RunView }) {
   const { t } = useTranslation(['runs', 'common'])
-  const navigate = useNavigate()
   const whyNot = useMay('editor') ? null : t('common:needsRole', { role: 'editor' })
-  const [cancel, rerun, anew] = [useCancelRun(), useRerun(), useRunAnew()]
+  const [cancel, rerun, anew] = [useCancelRun(), useRerun(), useStartRun()]
   if (!isFinalRun(run.state))
     return (
       <>
@@ -31,6 +30,7 @@ export function RunActions({ run }: { readonly run: RunView }) {
   return (
     <>
       <Fault error={rerun.error ?? anew.error} />
+      {anew.dialog}
       {hasFailed && (
         <Button
           icon={RotateCw}
@@ -47,9 +47,7 @@ export function RunActions({ run }: { readonly run: RunView }) {
         whyNot={whyNot}
         isDisabled={anew.isPending}
         onPress={() =>
-          anew.mutate(run, {
-            onSuccess: ({ id }) => void navigate({ to: '/runs/$run', params: { run: id } }),
-          })
+          anew.start({ dag: run.dag_id, version: run.dag_version, values: run.context?.parameters })
         }
       >
         {t('act.anew')}

@@ -1,12 +1,13 @@
 import type { RunView } from '@celeriac/contracts/http'
 import { CalendarClock, Hash, Timer, UserRound, XCircle } from 'lucide-react'
 import { useTranslation } from 'react-i18next'
+import { valueText } from '../../run/parameters.ts'
 import { countStates, isFinalRun } from '../../run/run-changes.ts'
 import { StartedBy } from '../../run/started-by.tsx'
 import { StateCounts } from '../../run/state-counts.tsx'
 import { WhyRun } from '../../run/why.tsx'
 import { CopyButton } from '../../ui/copy-button.tsx'
-import { Took, When } from '../../ui/format.tsx'
+import { Took, useFormats, When } from '../../ui/format.tsx'
 import styles from './run.module.css'
 
 export interface RunFactsProps {
@@ -39,9 +40,35 @@ export function RunFacts({ run, choose }: RunFactsProps) {
         <code>{run.id}</code>
         <CopyButton text={run.id} label={t('fact.copyId')} />
       </span>
+      {run.context !== undefined && <RunContext {...run.context} />}
       {!isFinalRun(run.state) && run.state !== 'running' && <WhyRun run={run.id} />}
       <FirstFailure run={run} choose={choose} />
     </div>
+  )
+}
+
+/** The interval that a scheduled run stands for, and the values of any run. */
+function RunContext({
+  parameters,
+  interval_start: start,
+  interval_end: end,
+}: NonNullable<RunView['context']>) {
+  const { t } = useTranslation('runs')
+  const { short } = useFormats()
+  const values = Object.entries(parameters).map(([name, value]) => `${name} = ${valueText(value)}`)
+  return (
+    <>
+      {start !== end && (
+        <span title={`${start} – ${end}`}>
+          {t('fact.interval', { start: short(start), end: short(end) })}
+        </span>
+      )}
+      {values.length > 0 && (
+        <code className={styles['values']} title={values.join('\n')}>
+          {values.join(' · ')}
+        </code>
+      )}
+    </>
   )
 }
 

@@ -1,11 +1,12 @@
-import type { ListedDagView, ScheduleView } from '@celeriac/contracts/http'
+import type { DagView, ListedDagView, ScheduleView } from '@celeriac/contracts/http'
 import { useDeferredValue, useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { at, call } from '../../api/client.ts'
-import { useChange, usePages } from '../../api/queries.ts'
+import { useChange, usePages, useRead } from '../../api/queries.ts'
+import { dagPath } from '../../run/start/run-values.ts'
+import { ValueFields } from '../../run/start/value-fields.tsx'
 import { Button } from '../../ui/button.tsx'
 import { Dialog } from '../../ui/dialog.tsx'
-import { Fault } from '../../ui/fault.tsx'
 import { Select, TextField } from '../../ui/fields.tsx'
 import { useFormats } from '../../ui/format.tsx'
 import { Stack } from '../../ui/page.tsx'
@@ -31,11 +32,13 @@ export function ScheduleDialog({ schedule, onClose }: ScheduleDialogProps) {
   const [form, setForm] = useState(() => (schedule === null ? newForm(zone) : formOf(schedule, zone)))
   const set = (change: Partial<typeof form>): void => setForm({ ...form, ...change })
   const when = useDeferredValue(whenOf(form))
+  const target = useRead<DagView>(dagPath(form.dag, form.version), {}, { isOff: form.dag === '' })
+  const declared = target.isSuccess && !target.isPlaceholderData ? (target.data.parameters ?? []) : undefined
   const save = useChange(
     () =>
       schedule === null
-        ? call('POST', path, { body: { name: form.name, ...bodyOf(form) } })
-        : call('PATCH', at`/api/v1/schedules/${schedule.name}`, { body: bodyOf(form, schedule.target) }),
+        ? call('POST', path, { body: { name: form.name, ...bodyOf(form, declared) } })
+        : call('PATCH', at`/api/v1/schedules/${schedule.name}`, { body: bodyOf(form, declared) }),
     path,
   )
   const zones = [...new Set([form.timezone, 'UTC', ...Intl.supportedValuesOf('timeZone')])]
@@ -69,7 +72,7 @@ export function ScheduleDialog({ schedule, onClose }: ScheduleDialogProps) {
             label={t('dag')}
             value={form.dag === '' ? null : form.dag}
             choices={dags.map(({ name }) => ({ value: name, label: name }))}
-            onChange={(dag) => set({ dag })}
+            onChange={(dag) => dag !== form.dag && set({ dag, version: null, values: {} })}
           />
         </div>
         <div className={styles['two']}>
@@ -123,7 +126,12 @@ export function ScheduleDialog({ schedule, onClose }: ScheduleDialogProps) {
             onChange={(catchUp) => set({ catchUp })}
           />
         </div>
-        <Fault error={save.error} />
+        <ValueFields
+          declared={declared ?? []}
+          values={form.values}
+          error={save.error}
+          onChange={(values) => set({ values })}
+        />
       </Stack>
     </Dialog>
   )

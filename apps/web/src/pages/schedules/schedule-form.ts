@@ -1,4 +1,5 @@
 import type { PutScheduleBody, ScheduleView } from '@celeriac/contracts/http'
+import { valuesToSend, type Declaration, type RunValues } from '../../run/start/run-values.ts'
 import { textOf } from './schedule-times.ts'
 
 /** What the form holds: texts, as people type them. */
@@ -9,6 +10,9 @@ export interface ScheduleForm {
   readonly timezone: string
   readonly every: string
   readonly dag: string
+  /** The form has no field for it, and keeps it for as long as the DAG stays. */
+  readonly version: number | null
+  readonly values: RunValues
   readonly overlap: ScheduleView['overlap']
   readonly catchUp: ScheduleView['catch_up']
 }
@@ -20,6 +24,8 @@ export const newForm = (timezone: string): ScheduleForm => ({
   timezone,
   every: '1h',
   dag: '',
+  version: null,
+  values: {},
   overlap: 'allow',
   catchUp: 'last',
 })
@@ -32,6 +38,8 @@ export function formOf(schedule: ScheduleView, timezone: string): ScheduleForm {
     overlap,
     catchUp,
     dag: textOf(target['dag']),
+    version: typeof target['version'] === 'number' ? target['version'] : null,
+    values: (target['parameters'] ?? {}) as RunValues,
     ...('every' in when
       ? { kind: 'every', every: textOf(when['every']) }
       : { cron: textOf(when['cron']), timezone: textOf(when['timezone'], 'UTC') }),
@@ -41,13 +49,21 @@ export function formOf(schedule: ScheduleView, timezone: string): ScheduleForm {
 export const whenOf = ({ kind, cron, timezone, every }: ScheduleForm): ScheduleView['when'] =>
   kind === 'cron' ? { cron, timezone } : { every }
 
-/** The form does not show the version and the values of a target. They stay for as long as the DAG does. */
-export const bodyOf = (
+/** Without the declarations, as for a DAG that is not registered yet, the values stay as they are. */
+export function bodyOf(
   form: ScheduleForm,
-  known: ScheduleView['target'] = {},
-): Pick<PutScheduleBody, 'when' | 'target' | 'overlap' | 'catch_up'> => ({
-  when: whenOf(form) as PutScheduleBody['when'],
-  target: (known['dag'] === form.dag ? known : { dag: form.dag }) as PutScheduleBody['target'],
-  overlap: form.overlap,
-  catch_up: form.catchUp,
-})
+  declared: readonly Declaration[] | undefined,
+): Pick<PutScheduleBody, 'when' | 'target' | 'overlap' | 'catch_up'> {
+  const { dag, version, values } = form
+  const parameters = declared === undefined ? values : valuesToSend(declared, values)
+  return {
+    when: whenOf(form) as PutScheduleBody['when'],
+    target: {
+      dag,
+      version,
+      ...(Object.keys(parameters).length > 0 && { parameters }),
+    } as PutScheduleBody['target'],
+    overlap: form.overlap,
+    catch_up: form.catchUp,
+  }
+}

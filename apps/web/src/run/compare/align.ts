@@ -78,6 +78,15 @@ function bestOf(name: string, values: readonly (number | undefined)[]): readonly
 /** What only some algorithms have comes last: it tells little. */
 const missing = ({ values }: Row<unknown>): number => values.filter((value) => value === undefined).length
 
+const differs = ({ values }: Row<unknown>): boolean =>
+  new Set(values.map((value) => JSON.stringify(value))).size > 1
+
+/** The values of the documents' `parameters` that are not the same in all runs. */
+export const differingValues = (runs: readonly ComparedOperator['params'][]): readonly Row<unknown>[] =>
+  [...new Set(runs.flatMap((values) => Object.keys(values)))]
+    .map((name) => ({ step: 'parameters', name, values: runs.map((values) => values[name]) }))
+    .filter(differs)
+
 /** Parameters that are not the same in all runs, the algorithm itself among them. */
 export function differingParameters(steps: readonly Step[]): readonly Row<unknown>[] {
   const rows = steps.flatMap(({ key, operators }) => {
@@ -90,7 +99,7 @@ export function differingParameters(steps: readonly Step[]): readonly Row<unknow
         values: operators.map((operator) => operator?.params[name]),
       })),
     ]
-    return all.filter(({ values }) => new Set(values.map((value) => JSON.stringify(value))).size > 1)
+    return all.filter(differs)
   })
   return rows.toSorted((a, b) => missing(a) - missing(b))
 }

@@ -8,7 +8,9 @@ export function checkTriggerRules(
   edges: readonly CheckedEdge[],
   problems: ProblemList,
 ): void {
-  const withoutUpstream = new Set([...operators.values()].filter(({ triggerRule }) => triggerRule === 'one_failed'))
+  const withoutUpstream = new Set(
+    [...operators.values()].filter(({ triggerRule }) => triggerRule === 'one_failed'),
+  )
   for (const { from, to, isOrder, path } of edges) {
     withoutUpstream.delete(to)
     if (isOrder || to.triggerRule !== 'always') continue

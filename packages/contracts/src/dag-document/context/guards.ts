@@ -24,7 +24,10 @@ interface DocumentParts {
 }
 
 /** Reads the `when` of each operator that has one. */
-export function readConditions({ text, shape, operators, scope }: DocumentParts, problems: ProblemList): Conditions {
+export function readConditions(
+  { text, shape, operators, scope }: DocumentParts,
+  problems: ProblemList,
+): Conditions {
   const conditions = new Map<CheckedOperator, Condition>()
   let ids: ReadonlySet<string> | undefined
   for (const operator of operators.values()) {

@@ -5,7 +5,13 @@ import { show } from '../../show-value.ts'
 import type { DagSetting } from '../dag-setting.ts'
 import type { DocumentPath } from '../document-path.ts'
 import type { ProblemList } from '../problem-list.ts'
-import { type Declaration, type DeclarationFault, isRunTime, isSpelledOut, readDeclaration } from './declared-parameters.ts'
+import {
+  type Declaration,
+  type DeclarationFault,
+  isRunTime,
+  isSpelledOut,
+  readDeclaration,
+} from './declared-parameters.ts'
 
 const maxParameters = 200
 const tooMuch: DeclarationFault = {
@@ -43,7 +49,9 @@ export class ParameterScope {
     }
     this.hasTemplates =
       entries !== null &&
-      (entries.size === 0 || [...entries.values()].some(({ node }) => isSpelledOut(node.value)) || this.#isReferredToIn(document))
+      (entries.size === 0 ||
+        [...entries.values()].some(({ node }) => isSpelledOut(node.value)) ||
+        this.#isReferredToIn(document))
     if (setting === undefined || entries !== null) return
     const message = 'parameters is ignored: it must be a mapping such as { day: { type: date } }'
     problems.add({ code: 'ignored_key', message, path: setting.path, atKey: true })
@@ -101,7 +109,8 @@ export class ParameterScope {
   }
 
   #isReferredToIn(value: JsonValue): boolean {
-    if (typeof value === 'object' && value !== null) return Object.values(value).some((item) => this.#isReferredToIn(item))
+    if (typeof value === 'object' && value !== null)
+      return Object.values(value).some((item) => this.#isReferredToIn(item))
     if (typeof value !== 'string') return false
     return [...value.matchAll(/\$\{\{\s*(parameters|run)\.(\w+)\s*\}\}/g)].some(
       ([, area, name = '']) => this.find({ scope: area === 'run' ? 'run' : 'parameters', name }) !== null,

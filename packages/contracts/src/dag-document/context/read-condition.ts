@@ -73,7 +73,9 @@ function quoteNames(text: string): { expression: string; names: ReadonlySet<stri
   const tokens = conditionTokens(text)
   const pieces = piecesOf(tokens)
   const names = new Set(pieces.flatMap(({ name }) => name ?? []))
-  const expression = pieces.map(({ written, name }) => (name?.includes('.') === true ? `"${name}"` : written)).join('')
+  const expression = pieces
+    .map(({ written, name }) => (name?.includes('.') === true ? `"${name}"` : written))
+    .join('')
   const depth = tokens.reduce(
     (sum, token) => sum + Number(token.text === '(') - Number(token.text === ')'),
     0,

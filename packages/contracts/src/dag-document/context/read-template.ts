@@ -98,7 +98,8 @@ function split(
     }
     const reference: Reference = { scope: area === 'run' ? 'run' : 'parameters', name }
     const declaration = scope.use(reference, path)
-    const placement = declaration === null ? { place: 'text' as const } : placeOf(declaration, (index - 1) / 2)
+    const placement =
+      declaration === null ? { place: 'text' as const } : placeOf(declaration, (index - 1) / 2)
     const placeholder: Placeholder = {
       ...reference,
       ...('fault' in placement ? { place: 'text' } : placement),

@@ -1,0 +1,74 @@
+import type { DagView, SubmittedRunView } from '@celeriac/contracts/http'
+import { useNavigate } from '@tanstack/react-router'
+import { useState, type ReactNode } from 'react'
+import { at, get, post, type ApiError } from '../../api/client.ts'
+import { useChange } from '../../api/queries.ts'
+import { dagPath, type RunValues } from './run-values.ts'
+import { ValuesDialog } from './values-dialog.tsx'
+
+export interface RunWish {
+  readonly dag: string
+  /** Null stands for the newest. */
+  readonly version: number | null
+  /** What the form begins with in place of the defaults. */
+  readonly values?: RunValues | undefined
+  readonly onCancel?: () => void
+}
+
+export interface RunStarter {
+  readonly start: (wish: RunWish) => void
+  readonly isPending: boolean
+  readonly error: ApiError | null
+  readonly forgetError: () => void
+  /** The form for values, which the caller renders. */
+  readonly dialog: ReactNode
+}
+
+/** Starts a run and goes to its page. A document with parameters gets a form first. */
+export function useStartRun(): RunStarter {
+  const navigate = useNavigate()
+  const [asked, setAsked] = useState<{ readonly dag: DagView; readonly wish: RunWish } | null>(null)
+  const submit = useChange(
+    ({ dag, parameters }: { readonly dag: DagView; readonly parameters: RunValues }) =>
+      post<SubmittedRunView>(at`/api/v1/dags/${dag.id}/runs`, { version: dag.version, parameters }),
+    '/api/v1/runs',
+    '/api/v1/dags',
+  )
+  const send = (dag: DagView, parameters: RunValues): void =>
+    submit.mutate(
+      { dag, parameters },
+      { onSuccess: ({ id }) => void navigate({ to: '/runs/$run', params: { run: id } }) },
+    )
+  const open = useChange(async (wish: RunWish) => {
+    submit.reset()
+    const dag = await get<DagView>(dagPath(wish.dag, wish.version))
+    if ((dag.parameters ?? []).length === 0) send(dag, {})
+    else setAsked({ dag, wish })
+  })
+  const forgetError = (): void => {
+    open.reset()
+    submit.reset()
+  }
+  // Until the page of the run has loaded, another click would start a second run.
+  const isSent = submit.isPending || submit.isSuccess
+  return {
+    start: open.mutate,
+    isPending: open.isPending || isSent,
+    error: asked === null ? (open.error ?? submit.error) : null,
+    forgetError,
+    dialog: asked !== null && (
+      <ValuesDialog
+        dag={asked.dag}
+        given={asked.wish.values ?? {}}
+        isSent={isSent}
+        error={submit.error}
+        onStart={(values) => send(asked.dag, values)}
+        onClose={() => {
+          setAsked(null)
+          forgetError()
+          asked.wish.onCancel?.()
+        }}
+      />
+    ),
+  }
+}
