@@ -166,7 +166,7 @@ test('retention removes the files that were taken for a run which was never stor
   const submission = { dag, idempotencyKey: null, isVersionExplicit: false, submittedBy: 'ada' }
   await expect(submitSelection(submission, { from: ['c'] }, dying)).rejects.toThrow('dead')
   expect(await runFolders()).toContain(runId)
-  for (const file of await store.claimLooseFiles({ ageMs: -60_000, limit: 100 }))
+  for (const file of await store.claimLooseFiles({ kind: 'run', ageMs: -60_000, limit: 100 }))
     if (!file.isNamed) await removeLooseFile(file, api.deps)
   expect(await runFolders()).not.toContain(runId)
 })
