@@ -112,7 +112,7 @@ export const mutations = [
   {
     name: 'rerun-repeats',
     what: 'a rerun that is delivered again after its end is carried out again',
-    seed: 1746,
+    seed: 51,
     points: { 'rerun-repeats': skip },
   },
   {

@@ -86,7 +86,10 @@ export class Users {
     return true
   }
 
-  async #rerun(runId: string, { from, only }: NonNullable<PlannedRun['rerun']>): Promise<void> {
+  async #rerun(
+    runId: string,
+    { from, only, repeatedAfterMs }: NonNullable<PlannedRun['rerun']>,
+  ): Promise<void> {
     let run: RunRecord | null = null
     while (run === null || !isFinalRunState(run.state)) {
       await this.#sleep(pollMs)
@@ -98,9 +101,13 @@ export class Users {
     const { version } = run
     // It may have arrived although nobody said so.
     this.#world.watch.rerunsAsked.set(runId, 1)
-    await this.#insist(() => this.#tell({ event: 'run.rerun', run_id: runId, from, only, version }))
+    const ask = (): Promise<boolean> => this.#tell({ event: 'run.rerun', run_id: runId, from, only, version })
+    await this.#insist(ask)
     this.rerunOf.set(runId, version)
     this.#world.tell(() => `users rerun ${runId} from ${from}`)
+    if (repeatedAfterMs === undefined) return
+    await this.#sleep(repeatedAfterMs)
+    await this.#insist(ask)
   }
 
   async #tell(message: RunEvent): Promise<boolean> {

@@ -20,6 +20,8 @@ export interface PlannedRun {
   readonly rerun: {
     /** 'failed', or an operator's id. */ readonly from: string
     readonly only: boolean
+    /** The same request arrives once more after this time. */
+    readonly repeatedAfterMs?: number
   } | null
 }
 
@@ -33,7 +35,7 @@ interface OperatorDraft {
 
 const anOperator: fc.Arbitrary<OperatorDraft> = fc.record({
   links: fc.array(fc.nat({ max: 100 }), { maxLength: 3 }),
-  // The seeds of the planted bugs depend on this list, so `withRarerRules` draws the other rules.
+  // The seeds of the planted bugs depend on this list, so `withRareCases` draws the other rules.
   rule: fc.constantFrom<TriggerRule>('all_success', 'all_done', 'one_success', 'none_failed'),
   retries: fc.constantFrom(0, 0, 1, 2),
   jitter: fc.boolean(),
@@ -63,11 +65,11 @@ const aWorkload: fc.Arbitrary<Workload> = fc.record({ runs: fc.array(aRun, { min
 export function drawWorkload(seed: number): Workload {
   const [workload] = fc.sample(aWorkload, { seed, numRuns: 1 })
   if (workload === undefined) throw new Error('fast-check drew nothing')
-  return withRarerRules(workload, seed)
+  return withRareCases(workload, seed)
 }
 
-/** In every eleventh seed some operators have the rules `one_failed` and `always`. */
-function withRarerRules(workload: Workload, seed: number): Workload {
+/** In every eleventh seed some operators have the rules `one_failed` and `always`, and requests for reruns come twice. */
+function withRareCases(workload: Workload, seed: number): Workload {
   if (seed % 11 !== 7) return workload
   const random = new Random(seed, 31)
   const runs = workload.runs.map((run) => {
@@ -75,7 +77,8 @@ function withRarerRules(workload: Workload, seed: number): Workload {
       ...operator,
       triggerRule: random.pick<TriggerRule>([operator.triggerRule, 'one_failed', 'always']),
     }))
-    return { ...run, plan: { ...run.plan, operators } }
+    const rerun = run.rerun && { ...run.rerun, repeatedAfterMs: 20_000 }
+    return { ...run, rerun, plan: { ...run.plan, operators } }
   })
   return { ...workload, runs }
 }
