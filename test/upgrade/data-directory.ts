@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { ApiClient } from '../support/api-client.ts'
 import { until } from '../support/until.ts'
+import { cacheOldData } from './scheduling.ts'
 import { Service, thisVersion, type Version } from './version.ts'
 
 const token = 'test-token'
@@ -78,6 +79,7 @@ export async function openOldDirectory(old: Version, log: (line: string) => void
     })
     const again = await api.json<{ id: string }>('POST', `/api/v1/dags/${name}/runs`, '{}')
     await api.waitFor(again.id, ['succeeded'])
+    await cacheOldData(api)
     await running.stop()
     deepStrictEqual(await openToOthers(directory), [])
     log('a data directory of the old version is whole, works and is closed to others')

@@ -15,6 +15,7 @@ import { ApiClient } from '../support/api-client.ts'
 import { until } from '../support/until.ts'
 import { openOldDirectory } from './data-directory.ts'
 import { endSchedules, makeSchedules, resubmitDocuments } from './schedules.ts'
+import { runWithScheduling } from './scheduling.ts'
 import { command, oldVersion, Service, thisVersion, type Version } from './version.ts'
 
 const { values } = parseArgs({
@@ -133,6 +134,10 @@ async function work(old: Version, env: Readonly<Record<string, string>>): Promis
   await oldScheduler.stop('SIGKILL')
   await untilOwned(secondScheduler, (owned) => owned === 8)
   await submit(secondScheduler, 1)
+  await newWorker.stop()
+  submitted.push(await runWithScheduling(apiOf(secondScheduler)))
+  log('the old worker alone has run a document with a pool, a parameter and the cache')
+  const secondWorker = await start(thisVersion, worker)
   log('the old worker is stopped')
   await oldWorker.stop()
   const fired = await endSchedules(apiOf(secondScheduler))
@@ -150,7 +155,7 @@ async function work(old: Version, env: Readonly<Record<string, string>>): Promis
     { timeoutMs: 300_000, intervalMs: 500 },
   )
   await restartOld(old, env, start)
-  await newWorker.stop()
+  await secondWorker.stop()
   await secondScheduler.stop()
   await judge(ended, submitted.length + fired)
 }

@@ -14,9 +14,9 @@ import {
 } from '../../src/index.ts'
 import type { GoldenMessage } from './golden-messages.ts'
 
-const runner = { worker: 'worker-1@host', startedAt: 1_700_000_000_000 }
+export const runner = { worker: 'worker-1@host', startedAt: 1_700_000_000_000 }
 const event = (message: EngineMessage): OutgoingMessage => encodeEngineMessage(message, 'q')
-const attempt: OperatorAttempt = {
+export const attempt: OperatorAttempt = {
   attemptId: 'a1',
   runId: 'r1',
   operatorId: 'o',
@@ -90,10 +90,12 @@ const messages: Readonly<Record<string, OutgoingMessage>> = {
   'runs watched': encodeRunsWatched('celeriac.live', ['r1']),
 }
 
-export const written: Readonly<Record<string, GoldenMessage>> = Object.fromEntries(
-  Object.entries(messages).map(([name, { body, ...properties }]) => {
+export const asGolden = (outgoing: typeof messages): Readonly<Record<string, GoldenMessage>> => Object.fromEntries(
+  Object.entries(outgoing).map(([name, { body, ...properties }]) => {
     const message = { ...properties, body: JSON.parse(new TextDecoder().decode(body)) as unknown }
     // As JSON: without what is undefined.
     return [name, JSON.parse(JSON.stringify(message)) as GoldenMessage]
   }),
 )
+
+export const written = asGolden(messages)
