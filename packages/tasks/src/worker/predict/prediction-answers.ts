@@ -43,13 +43,13 @@ export function predictionMessage(
       }),
     )
   return {
-    ...passing,
     exchange: '',
     routingKey: replyTo,
     contentType: 'application/json',
     contentEncoding: 'utf-8',
     correlationId: id,
     body,
+    ...passing,
   }
 }
 
