@@ -9,6 +9,7 @@ import { build, ensurePackages, root } from './install.mjs'
 import { ensurePython } from './python-env.mjs'
 
 const programs = [
+  'compare',
   'engine',
   'fairness',
   'tasks',
@@ -33,7 +34,8 @@ const isEmbedded = name === 'console' || name === 'training'
 const services = isEmbedded ? {} : await ensureServices()
 // Celery leaves exchanges and queues behind under names of its own: they go with the virtual host.
 const vhost = name === 'engine' || isEmbedded ? null : openVhost(services.TEST_AMQP_URL, 'bench')
-if (name === 'predict' || name === 'overload') prepareLoad()
+const otherVhost = name === 'compare' ? openVhost(services.TEST_AMQP_URL, 'bench-other') : null
+if (['predict', 'overload', 'compare'].includes(name)) prepareLoad()
 const peers = name === 'predict' ? preparePeers() : {}
 const { status } = spawnSync(process.execPath, [join(root, 'test', 'bench', 'dist', `${name}.js`), ...args], {
   cwd: root,
@@ -43,12 +45,14 @@ const { status } = spawnSync(process.execPath, [join(root, 'test', 'bench', 'dis
     ...python.env,
     ...services,
     ...(vhost === null ? {} : { TEST_AMQP_URL: vhost.url }),
+    ...(otherVhost === null ? {} : { BENCH_OTHER_AMQP_URL: otherVhost.url }),
     ...peers,
     ...(name === 'console' ? { BENCH_CHROMIUM: ensureChromium() } : {}),
     CELERIAC_PYTHON: python.python,
   },
 })
 vhost?.close()
+otherVhost?.close()
 process.exit(status ?? 1)
 
 function fail(problem) {
