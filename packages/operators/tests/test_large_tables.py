@@ -29,14 +29,14 @@ def test_batches_do_not_depend_on_the_files(workspace: Workspace) -> None:
 def test_unused_columns_are_not_read(workspace: Workspace, monkeypatch: pytest.MonkeyPatch) -> None:
     table = workspace.table(TABLE)
     model = workspace.run("algo_local_kmeans", {"x_cols": ["x"], "n_clusters": 2}, table).out()
-    read, seen = tables.read_parquet, set()
+    read, seen = pq.ParquetFile.read, set()
 
-    def noting(*arguments: Any) -> pa.Table:
-        found = read(*arguments)
+    def noting(*arguments: Any, **options: Any) -> pa.Table:
+        found = read(*arguments, **options)
         seen.update(found.column_names)
         return found
 
-    monkeypatch.setattr(tables, "read_parquet", noting)
+    monkeypatch.setattr(pq.ParquetFile, "read", noting)
     workspace.run("algo_local_model_predict", {"keep_cols": ["y"]}, table, model)
     assert seen == {"y"}
     workspace.run("algo_local_cluster_eval", {"label_col": "y"}, table, model)
