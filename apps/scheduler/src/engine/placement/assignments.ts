@@ -138,6 +138,8 @@ export class Assignments {
     this.#sent.delete(entry.attemptId)
     const task = run.tasks[entry.operator.ordinal]
     if (task?.state !== 'succeeded' || task.startedAt === null || task.finishedAt === null) return
+    // A hit of the cache says nothing about how long the work takes.
+    if (task.result?.reuse?.kind === 'hit') return
     const tookMs = task.finishedAt - task.startedAt
     this.#durations.set(durationKey(run, entry), (tookMs + (this.usualMs(run, entry) ?? tookMs)) / 2)
   }
