@@ -42,7 +42,12 @@ export class Engine {
     this.#state = {
       ...deps,
       inbox,
-      placement: new Placement({ inbox, cache, ...deps }),
+      placement: new Placement({
+        inbox,
+        cache,
+        isHeld: (runId, ordinal) => this.#state.pools.holds(runId, ordinal),
+        ...deps,
+      }),
       database: new DatabaseWatch({
         ...deps,
         ping: () => deps.store.ping(),

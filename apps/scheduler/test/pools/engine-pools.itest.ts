@@ -126,7 +126,11 @@ test('an operator that has had its turn and then fits nowhere gives its place in
   await gpu.worker.abort()
 
   await harness.waitFor(await harness.submit(wide(3, { pool: 'team' })), 'succeeded')
+  harness.pools.set('team', aPool('team', { maxRunning: 0 }))
   await startOnHost(harness, engine, 'new', ['0'])
+  await harness.waitFor(await harness.submit(onGpus(1, 'default')), 'succeeded')
+  expect(await harness.states(training)).toEqual({ o0: 'ready', o1: 'ready' })
+  harness.pools.delete('team')
   await harness.waitFor(training, 'succeeded')
 })
 

@@ -11,7 +11,12 @@ import type { RunCache } from '../runs/run-cache.ts'
 import type { Offer, Offers } from './offers.ts'
 import { taskOf, type Unplaced } from './unplaced.ts'
 
-export type PlacementDeps = EngineDeps & { readonly cache: RunCache; readonly inbox: Inbox }
+export type PlacementDeps = EngineDeps & {
+  readonly cache: RunCache
+  readonly inbox: Inbox
+  /** Whether its pool has taken the operator back. It comes again with its next turn. */
+  readonly isHeld: (runId: string, ordinal: number) => boolean
+}
 
 const repeatAfterMs = 1_000
 const rememberedDurations = 10_000

@@ -145,7 +145,7 @@ export class Placement {
   #place(entry: Unplaced): boolean {
     const { runId, attemptId, operator, lane, home, since, declines } = entry
     const run = this.#deps.cache.get(runId)?.run
-    if (run === undefined || !this.#isReady(entry)) return true
+    if (run === undefined || !this.#isReady(entry) || this.#deps.isHeld(runId, operator.ordinal)) return true
     const offers = this.offers.serving(operator.executor)
     // The previous owner of the run may have assigned it.
     const holder = offers.find(({ attempts }) => attempts.has(attemptId))
