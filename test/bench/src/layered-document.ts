@@ -25,4 +25,3 @@ export function layeredDocument(size: number): string {
     1,
   )
 }
-

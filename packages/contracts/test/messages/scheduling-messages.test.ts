@@ -1,6 +1,19 @@
 import { expect, test } from 'vitest'
 import {
-  assignmentTermsOf, decodeEngineMessage, decodePoolReport, decodeResultMessage, decodeTaskMessage, decodeWorkerEvent, encodeAssignment, encodeEngineMessage, encodeOutcome, encodePoolReport, encodeTaskMessage, encodeWorkerEvent, operatorAttemptOf, operatorTaskMessage,
+  assignmentTermsOf,
+  decodeEngineMessage,
+  decodePoolReport,
+  decodeResultMessage,
+  decodeTaskMessage,
+  decodeWorkerEvent,
+  encodeAssignment,
+  encodeEngineMessage,
+  encodeOutcome,
+  encodePoolReport,
+  encodeTaskMessage,
+  encodeWorkerEvent,
+  operatorAttemptOf,
+  operatorTaskMessage,
 } from '../../src/index.ts'
 import { deliveryOf, golden } from './golden-messages.ts'
 import { asGolden, attempt as plainAttempt, runner } from './written-messages.ts'
@@ -34,26 +47,48 @@ const heartbeat = {
   timestamp: 1_700_000_000,
   freq: 10,
   paused: 'the disk is full',
-  offer: { host: 'host', zone: 'a', capacity, room: capacity, slots: { local: { all: 2, free: 1 } }, attempts: ['a1'], declined: ['as0'] },
+  offer: {
+    host: 'host',
+    zone: 'a',
+    capacity,
+    room: capacity,
+    slots: { local: { all: 2, free: 1 } },
+    attempts: ['a1'],
+    declined: ['as0'],
+  },
 }
 const claims = [{ runId: 'r1', rank: 5, running: 2, waiting: 3 }]
 const report = {
   name: 's',
   partitions: [0, 11],
-  demands: [{ executor: 'local', pool: 'production', kind: null, running: 2, started: 1, waiting: 3, claims }],
+  demands: [
+    {
+      executor: 'local',
+      pool: 'production',
+      kind: null,
+      running: 2,
+      started: 1,
+      blocked: 1,
+      waiting: 3,
+      claims,
+    },
+  ],
   leads: [['production', 1] as const],
-  paces: [{ executor: 'local', ended: 4, short: ['a'], waiting: ['b'] }],
+  paces: [{ executor: 'local', ended: 4, short: ['a'], brief: ['a', 'b'], waiting: ['b'] }],
 }
 const read = (name: string) => deliveryOf(golden('scheduling')[name]!)
 
 test('what pools, placement, run context and cache add is written as in the golden messages', () => {
-  const task = encodeTaskMessage(operatorTaskMessage(attempt, { replyTo: 'q', origin: 's' }), 'celeriac.local')
+  const task = encodeTaskMessage(
+    operatorTaskMessage(attempt, { replyTo: 'q', origin: 's' }),
+    'celeriac.local',
+  )
   const written = asGolden({
     assignment: encodeAssignment(task, 'celeriac.worker.worker-1@host', terms),
     'run.created': encodeEngineMessage(created, 'q'),
     succeeded: encodeOutcome('a1', 'q', runner, { status: 'succeeded', result }),
     'worker heartbeat': encodeWorkerEvent('celeryev', heartbeat, 1_700_000_000_000),
-    'pool report': encodePoolReport('celeriac.schedulers', report),
+    'pool report': encodePoolReport('celeriac.live', report),
   })
   expect(written).toEqual(golden('scheduling'))
 })

@@ -90,12 +90,13 @@ const messages: Readonly<Record<string, OutgoingMessage>> = {
   'runs watched': encodeRunsWatched('celeriac.live', ['r1']),
 }
 
-export const asGolden = (outgoing: typeof messages): Readonly<Record<string, GoldenMessage>> => Object.fromEntries(
-  Object.entries(outgoing).map(([name, { body, ...properties }]) => {
-    const message = { ...properties, body: JSON.parse(new TextDecoder().decode(body)) as unknown }
-    // As JSON: without what is undefined.
-    return [name, JSON.parse(JSON.stringify(message)) as GoldenMessage]
-  }),
-)
+export const asGolden = (outgoing: typeof messages): Readonly<Record<string, GoldenMessage>> =>
+  Object.fromEntries(
+    Object.entries(outgoing).map(([name, { body, ...properties }]) => {
+      const message = { ...properties, body: JSON.parse(new TextDecoder().decode(body)) as unknown }
+      // As JSON: without what is undefined.
+      return [name, JSON.parse(JSON.stringify(message)) as GoldenMessage]
+    }),
+  )
 
 export const written = asGolden(messages)

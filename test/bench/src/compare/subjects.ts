@@ -35,7 +35,8 @@ interface Subject {
   readonly prepare: (setting: Setting) => Promise<Turn>
 }
 
-const programOf = ({ checkout }: Setting, name: string): string => join(checkout, 'test/bench/dist', `${name}.js`)
+const programOf = ({ checkout }: Setting, name: string): string =>
+  join(checkout, 'test/bench/dist', `${name}.js`)
 const packageOf = ({ checkout }: Setting, name: string): Promise<unknown> =>
   import(join(checkout, 'packages', name, 'dist/index.js'))
 
@@ -49,10 +50,17 @@ async function startEngine(
   worker?: string,
 ): Promise<Engine.EngineUnderTest & Pick<typeof Engine, 'planOf'>> {
   const { amqpUrl, databaseUrl, dataDir, defer } = setting
-  const { startEngineUnderTest, planOf } = (await import(programOf(setting, 'engine-under-test'))) as typeof Engine
-  const engine = await startEngineUnderTest({ amqpUrl, databaseUrl, artifactUrl: pathToFileURL(dataDir).href })
+  const { startEngineUnderTest, planOf } = (await import(
+    programOf(setting, 'engine-under-test')
+  )) as typeof Engine
+  const engine = await startEngineUnderTest({
+    amqpUrl,
+    databaseUrl,
+    artifactUrl: pathToFileURL(dataDir).href,
+  })
   defer(() => engine.close())
-  if (worker !== undefined) defer(await forkWorker(programOf(setting, worker), amqpUrl, engine.topology.prefix))
+  if (worker !== undefined)
+    defer(await forkWorker(programOf(setting, worker), amqpUrl, engine.topology.prefix))
   return { planOf, ...engine }
 }
 
@@ -60,7 +68,10 @@ async function wide(setting: Setting): Promise<Turn> {
   const engine = await startEngine(setting, 'noop-worker')
   const [runs, operators] = [100, 100]
   const plan = engine.planOf(operators, () => [])
-  return warmed(async () => ({ operator: (1_000 * (await engine.runAll(plan, runs))) / (runs * operators) }), 1)
+  return warmed(
+    async () => ({ operator: (1_000 * (await engine.runAll(plan, runs))) / (runs * operators) }),
+    1,
+  )
 }
 
 async function chain(setting: Setting): Promise<Turn> {
@@ -80,7 +91,13 @@ async function largeDag(setting: Setting): Promise<Turn> {
     const parsed = parseDagDocument(source, { algorithms })
     if (!parsed.ok) throw new Error('the document is not valid')
     const validatedAt = performance.now()
-    await store.registerDag({ name, source, document: parsed.document as never, plan: parsed.plan, contentHash: name })
+    await store.registerDag({
+      name,
+      source,
+      document: parsed.document as never,
+      plan: parsed.plan,
+      contentHash: name,
+    })
     return { validate: validatedAt - startedAt, register: performance.now() - validatedAt }
   }, 1)
 }
@@ -88,7 +105,11 @@ async function largeDag(setting: Setting): Promise<Turn> {
 async function tasks(setting: Setting): Promise<Turn> {
   const { measureThroughput } = (await import(programOf(setting, 'tasks/throughput'))) as typeof Throughput
   return async () => {
-    const { drain, flow } = await measureThroughput('celeriac', { amqpUrl: setting.amqpUrl, commands: setting, tasks: 15_000 })
+    const { drain, flow } = await measureThroughput('celeriac', {
+      amqpUrl: setting.amqpUrl,
+      commands: setting,
+      tasks: 15_000,
+    })
     return { drain: 1_000 / drain, flow: 1_000 / flow }
   }
 }
