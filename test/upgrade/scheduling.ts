@@ -12,7 +12,7 @@ dag:
     read: [{target: pass, source_index: 0, target_index: 0}]
   operator_details:
     read: {algo_name: algo_local_read_file, params: {data_id: '\${{ parameters.data }}'}, cache: true}
-    pass: {algo_name: algo_local_pass_through, trigger_rule: always}
+    pass: {algo_name: algo_local_pass_through}
 `
 
 /** Runs a document with a pool, a priority, a parameter and the cache on the data set 7, and gives the id of the run. */

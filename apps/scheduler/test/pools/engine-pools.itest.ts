@@ -141,7 +141,7 @@ test('operators that follow their data, or go to the shared queue after all, tak
   const { engine } = await harness.startEngine('one', harness.store, { registry })
   const { attempts } = await startOnHost(harness, engine, 'here', [], ({ operatorId: host }) => {
     const held = { worker: host, host, zone: null, bytes: 1e9 }
-    const outputs = { 0: { type: 'Table', uri: 'file:///t', held } }
+    const outputs = { 0: { type: 'Table' as const, uri: 'file:///t', held } }
     return { status: 'succeeded', result: { outputs, metrics: {}, compat: [] } }
   })
   await harness.waitFor(
