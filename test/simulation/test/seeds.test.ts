@@ -28,6 +28,10 @@ test('copies of a message that kills its worker are gone in the end, though they
   expect((await simulateSeed(580)).violation).toBeNull()
 })
 
+test('a message that kills one worker after the other is not taken for lost', async () => {
+  expect((await simulateSeed(5_049)).violation).toBeNull()
+})
+
 test('the same seed gives the same steps, told or not, and another one others', async () => {
   const first = await simulateSeed(11)
   const told: string[] = []

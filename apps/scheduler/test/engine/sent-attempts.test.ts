@@ -97,3 +97,9 @@ test('an attempt is watched in the run that was loaded last', () => {
   attempts.sweep([{ run: reloaded }], around, 1)
   expect(attempts.sweep([{ run: reloaded }], around, 2)[0]?.run).toBe(reloaded)
 })
+
+test('the misses are counted anew when a worker dies between them, since it may have got the message', () => {
+  const { calls } = setup()
+  calls(1, { a: idle, b: idle })
+  expect(calls(2, { a: idle })).toEqual([2])
+})

@@ -27,6 +27,8 @@ export interface SentAttempt {
   notBefore: Instant
   /** How many roll calls in a row have shown that nobody has it. */
   misses: number
+  /** The workers that answered the last of those roll calls. */
+  witnesses: ReadonlySet<string> | null
   resends: number
   /** When the stock worker that runs it was last known to be alive. */
   stockWorkerAt: Instant | null
@@ -67,6 +69,7 @@ export class SentAttempts {
           since: now,
           notBefore: now,
           misses: 0,
+          witnesses: null,
           resends: 0,
           stockWorkerAt: null,
         }
@@ -92,7 +95,8 @@ export class SentAttempts {
       // Its worker may have acknowledged it early, which asks for no repetition if that worker dies.
       if (sent.plainName !== null) sent.notBefore = Infinity
     } else if (evidence.unaccounted.has(sent.queue)) return
-    else sent.misses += 1
+    else sent.misses = hasLostWitness(sent, evidence) ? 1 : sent.misses + 1
+    sent.witnesses = evidence.answered
     // A worker that gives a message back puts it at the end of the queue, which therefore has to pass it once more.
     sent.since = now
   }
@@ -130,6 +134,11 @@ export class SentAttempts {
 const isUnchanged = ({ run, task }: SentAttempt): boolean => run.tasks[task.ordinal] === task
 
 export const isLost = (sent: SentAttempt): boolean => sent.misses >= missesForLoss && isUnchanged(sent)
+
+/** A worker that died since the last miss may have got the message first, and holds it until the broker notices. */
+function hasLostWitness({ misses, witnesses }: SentAttempt, { answered }: Evidence): boolean {
+  return misses > 0 && [...(witnesses ?? [])].some((worker) => !answered.has(worker))
+}
 
 /** A plain task has effects that we know nothing about, so it is repeated once at most, and not after a known start. */
 const mayBeRepeated = ({ plainName, task, resends }: SentAttempt): boolean =>
