@@ -8,7 +8,7 @@
  * - `prepare` (topology, private queues, publishing channel) belongs to connecting: a connection that cannot be prepared
  *   does not count. Consumers subscribe afterwards and on their own, so that one missing queue stops nobody else.
  * - Faults of the first connection are the caller's: `start` rejects, at once when trying again is pointless, else after
- *   the connect timeout. Later faults are logged and tried again for ever, with backoff and jitter.
+ *   the connect timeout, which is longer once the broker has answered. Later faults are logged and tried again for ever, with backoff and jitter.
  * - amqplib's own recovery is not used. It announces a connection before what is on it was declared again only if all of
  *   that is in its `setup`, leaves channels, consumers and confirms to its user anyway, and has no end to a connection
  *   attempt that hangs; this loop is small beside what would have to be built around it.
@@ -34,6 +34,9 @@ export interface ConnectionLoopOptions {
   readonly onBlocked: (isBlocked: boolean) => void
 }
 
+/** A broker that has let us in is there. When a whole fleet declares its queues at once, it may take so many connect timeouts. */
+const timeoutsOfBusyBroker = 12
+
 export class ConnectionLoop {
   readonly #options: ConnectionLoopOptions
   readonly #stopping = new AbortController()
@@ -41,6 +44,7 @@ export class ConnectionLoop {
   #running: Promise<void> | null = null
   #started: Promise<void> | null = null
   #deadline = Infinity
+  #wasLetIn = false
 
   constructor(options: ConnectionLoopOptions) {
     this.#options = options
@@ -106,8 +110,11 @@ export class ConnectionLoop {
     const startedAt = performance.now()
     const session = await Session.open({ address, name, timeoutMs, signal })
     const abort = (): void => session.abort()
+    if (!this.#wasLetIn) this.#deadline = startedAt + timeoutsOfBusyBroker * connectTimeoutMs
+    this.#wasLetIn = true
     // The peer may also fall silent while the connection is being prepared.
-    const timer = setTimeout(abort, Math.max(1, timeoutMs - (performance.now() - startedAt)))
+    const preparedBy = this.#deadline === Infinity ? startedAt + timeoutMs : this.#deadline
+    const timer = setTimeout(abort, Math.max(1, preparedBy - performance.now()))
     signal.addEventListener('abort', abort)
     session.onBlocked((isBlocked) => {
       onBlocked(isBlocked)
