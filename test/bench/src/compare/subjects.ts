@@ -66,11 +66,11 @@ async function startEngine(
 
 async function wide(setting: Setting): Promise<Turn> {
   const engine = await startEngine(setting, 'noop-worker')
-  const [runs, operators] = [100, 100]
+  const [runs, operators] = [20, 100]
   const plan = engine.planOf(operators, () => [])
   return warmed(
     async () => ({ operator: (1_000 * (await engine.runAll(plan, runs))) / (runs * operators) }),
-    1,
+    5,
   )
 }
 
@@ -142,8 +142,8 @@ async function predict(setting: Setting): Promise<Turn> {
 }
 
 export const subjects: Readonly<Record<string, Subject>> = {
-  wide: { turns: 4, prepare: wide },
-  chain: { turns: 12, prepare: chain },
+  wide: { turns: 30, prepare: wide },
+  chain: { turns: 30, prepare: chain },
   large_dag: { turns: 6, prepare: largeDag },
   tasks: { turns: 2, prepare: tasks },
   rpc: { turns: 20, prepare: (setting) => roundTrips(setting, 'rpc') },
