@@ -233,7 +233,10 @@ test('a connection that the broker blocks is blocked, and sends again when it is
   const states: BrokerState[] = []
   broker.onState((state) => states.push(state))
   // Frames of channel 0: connection.blocked with the reason 'low', and connection.unblocked.
-  proxy.sendToClients(Uint8Array.of(1, 0, 0, 0, 0, 0, 8, 0, 10, 0, 60, 3, 108, 111, 119, 0xce))
+  proxy.sendToClients(
+    '(publishing)',
+    Uint8Array.of(1, 0, 0, 0, 0, 0, 8, 0, 10, 0, 60, 3, 108, 111, 119, 0xce),
+  )
   await expect.poll(() => broker.state, patient).toBe('blocked')
   let isPublished = false
   const published = broker.publish([message(rabbit.topology.celeryQueue, 'a')]).then((outcomes) => {
@@ -242,7 +245,7 @@ test('a connection that the broker blocks is blocked, and sends again when it is
   })
   await broker.depths([rabbit.topology.celeryQueue])
   expect(isPublished).toBe(false)
-  proxy.sendToClients(Uint8Array.of(1, 0, 0, 0, 0, 0, 4, 0, 10, 0, 61, 0xce))
+  proxy.sendToClients('(publishing)', Uint8Array.of(1, 0, 0, 0, 0, 0, 4, 0, 10, 0, 61, 0xce))
   expect(await published).toEqual(['confirmed'])
   await expect.poll(() => states, patient).toEqual(['blocked', 'open'])
 })

@@ -3,7 +3,11 @@ import { createServer, connect, type AddressInfo, type Server, type Socket } fro
 interface Link {
   readonly client: Socket
   readonly upstream: Socket
+  /** What the client sent first, which holds the name that it gives itself. */
+  greeting: string
 }
+
+const greetingBytes = 1_024
 
 /** A TCP proxy on a port of its own that can misbehave: stands between a program under test and its server. */
 export class TcpProxy {
@@ -105,9 +109,9 @@ export class TcpProxy {
     this.#isRefusing = false
   }
 
-  /** Writes bytes to all clients as if the server had sent them. */
-  sendToClients(bytes: Uint8Array): void {
-    for (const { client } of this.#links) client.write(bytes)
+  /** Writes bytes to the clients that gave this name, as if the server had sent them. */
+  sendToClients(name: string, bytes: Uint8Array): void {
+    for (const { client, greeting } of this.#links) if (greeting.includes(name)) client.write(bytes)
   }
 
   /** Writes bytes to the server as if the clients had sent them. */
@@ -130,9 +134,12 @@ export class TcpProxy {
     this.#accepted++
     const upstream = connect({ ...this.#target, allowHalfOpen: true })
     upstream.on('error', () => client.destroy())
-    const link: Link = { client, upstream }
+    const link: Link = { client, upstream, greeting: '' }
     this.#links.add(link)
-    client.on('data', (chunk) => upstream.write(chunk))
+    client.on('data', (chunk: Buffer) => {
+      if (link.greeting.length < greetingBytes) link.greeting += chunk.toString('latin1', 0, greetingBytes)
+      upstream.write(chunk)
+    })
     upstream.on('data', (chunk) => client.write(chunk))
     client.on('end', () => upstream.end())
     upstream.on('end', () => client.end())
