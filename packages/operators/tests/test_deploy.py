@@ -165,11 +165,13 @@ def test_the_sample_of_a_wide_table_is_short(workspace: Workspace, monkeypatch: 
     assert len(deploy(workspace, pipeline(workspace)[0]).json("sample.json")["rows"]) == 2
 
 
-def test_unknown_columns_are_ignored_and_nulls_filled_but_an_absent_column_is_an_error(workspace: Workspace) -> None:
+def test_an_absent_nullable_column_is_null_unless_the_row_has_an_unknown_key(workspace: Workspace) -> None:
     uri = deploy(workspace, pipeline(workspace)[0]).out()["uri"]
     cache = LoadedDeployments()
     with_null = cache.predict(uri, [{"income": None, "grade": "odd", "old_name": 30, "extra": 1}], None)
     assert cache.predict(uri, [[None, "odd", 30]], None) == with_null
+    assert cache.predict(uri, [{"grade": "odd", "old_name": 30}], None) == with_null
+    assert cache.predict(uri, [["odd", 30]], ["grade", "old_name"]) == with_null
     with pytest.raises(InvalidParams) as absent:
         cache.predict(uri, [{"Income": 5, "grade": "odd", "old_name": 30}], None)
     assert absent.value.details == [{"path": "rows[0].income", "expected": "number", "got": "nothing"}]

@@ -41,6 +41,7 @@ class Deployment:
     def __init__(self, sidecar: dict[str, Any], model: ModelArtifact, chain: list[Transform]) -> None:
         self.name: str = sidecar["name"]
         self.signature: list[dict[str, Any]] = sidecar["signature"]["inputs"]
+        self._input_names = frozenset(spec["name"] for spec in self.signature)
         self._model = model
         self._chain = chain
 
@@ -153,11 +154,9 @@ class Deployment:
             return None
         value = record.get(name)
         if value is None or (isinstance(value, float) and math.isnan(value)):
-            # A column that is absent is misspelt more often than not: a missing value is sent as null.
-            if name not in record:
-                problems.append(_problem(path, wanted, "nothing"))
-            elif not spec["nullable"]:
-                problems.append(_problem(path, wanted, "null"))
+            # An absent column counts as null, unless the row has an unknown key that may be its misspelt name.
+            if not spec["nullable"] or (name not in record and not self._input_names.issuperset(record)):
+                problems.append(_problem(path, wanted, "null" if name in record else "nothing"))
             return None
         if wanted == "datetime":
             return self._moment(value, path, problems)
@@ -165,6 +164,9 @@ class Deployment:
         fits = {"string": isinstance(value, str), "boolean": isinstance(value, bool), "number": is_number}[wanted]
         if not fits:
             problems.append(_problem(path, wanted, _shown(value)))
+            return None
+        if spec.get("integer") and not (float(value).is_integer() and abs(value) < 2**53):
+            problems.append(_problem(path, "integer", _shown(value)))
             return None
         return float(value) if is_number else value
 
