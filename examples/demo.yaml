@@ -6,7 +6,6 @@ dag:
     - read
     - split
     - standardize_train
-    - standardize_test
     - logistic_regression
     - gbdt
     - predict_logistic_regression
@@ -20,15 +19,12 @@ dag:
       - { target: split, source_index: 0, target_index: 0 }
     split:
       - { target: standardize_train, source_index: 0, target_index: 0 }
-      - { target: standardize_test, source_index: 1, target_index: 0 }
+      # The held-out rows go in raw: predict scales them with the model's own fitted transform.
+      - { target: predict_logistic_regression, source_index: 1, target_index: 0 }
+      - { target: predict_gbdt, source_index: 1, target_index: 0 }
     standardize_train:
       - { target: logistic_regression, source_index: 0, target_index: 0 }
       - { target: gbdt, source_index: 0, target_index: 0 }
-      # The test rows are scaled by what was learned from the training rows.
-      - { target: standardize_test, source_index: 1, target_index: 1 }
-    standardize_test:
-      - { target: predict_logistic_regression, source_index: 0, target_index: 0 }
-      - { target: predict_gbdt, source_index: 0, target_index: 0 }
     logistic_regression:
       - { target: predict_logistic_regression, source_index: 0, target_index: 1 }
       - { target: deploy_logistic_regression, source_index: 0, target_index: 0 }
@@ -58,11 +54,6 @@ dag:
       algo_name: algo_local_standardize
       cn_name: 标准化（训练集）
       coordinate: { x: 160, y: 220 }
-      params: {}
-    standardize_test:
-      algo_name: algo_local_standardize
-      cn_name: 标准化（测试集）
-      coordinate: { x: 480, y: 310 }
       params: {}
     logistic_regression:
       algo_name: algo_local_model_2c_l

@@ -95,7 +95,7 @@ test('the end of a run shows its metrics below the operators, all on one screen'
   const text = lines.join('\n')
   expect(text).toMatch(/[0-9a-f-]{36} {2}breast-cancer-demo v\d+ {2}✓ succeeded {2}[\d.]+ s/)
   expect(text).toMatch(/✓ gbdt +succeeded +[\d.]+ s/)
-  expect(text).toContain('12/12 finished')
+  expect(text).toContain('11/11 finished')
   expect(text).toMatch(/^metric +evaluate_logistic_regression +evaluate_gbdt$/m)
   expect(text).toMatch(/^auc +0\.99\d\d +0\.99\d\d$/m)
 })

@@ -96,6 +96,7 @@ class Chain:
             frame = frame.assign(peers=frame.groupby("age").age.transform("size"))
         self._training = self._add("filter", {"expression": "id % 8 > 0"}, table)
         self._held_out = self._add("filter", {"expression": "id % 8 = 0"}, table)
+        self.raw_held_out = self._held_out
         self._trained, self._asked = frame[frame.id % 8 > 0], frame[frame.id % 8 == 0]
         self.rows = json.loads(self._asked.to_json(orient="records", date_format="iso"))
 

@@ -28,6 +28,9 @@ def test_a_chain_answers_as_the_library_does(workspace: Workspace, seed: int) ->
     trained = predicted.columns()["predict_probability"]
     assert len(set(trained)) > 1
     assert trained == pytest.approx(chain.expected, abs=1e-9)
+    model = next(result for operator, result in results.items() if result.out()["type"] == "Model")
+    raw = workspace.run("algo_local_model_predict", {}, results[chain.raw_held_out[0]].out(), model.out())
+    assert raw.columns()["predict_probability"] == trained
     served = Deployment.load(deployed.out()["uri"])
     answers = served.predict(chain.rows[:1]) + served.predict(chain.rows[1:])
     assert [answer["predict_probability"] for answer in answers] == pytest.approx(trained, abs=1e-12)

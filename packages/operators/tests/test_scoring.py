@@ -91,7 +91,8 @@ class TestPredict:
         model = workspace.run("algo_local_model_2c_l", {"x_cols": ["x"], "y_col": "y"}, scaled.out())
         predict(workspace, model, scaled.out())
         assert "warning" not in capsys.readouterr().out
-        predict(workspace, model)
+        refitted = workspace.run("algo_local_standardize", {"columns": ["x"], "ddof": 1}, workspace.table(TABLE))
+        predict(workspace, model, refitted.out())
         assert "did not go through" in capsys.readouterr().out
 
     @pytest.mark.parametrize(

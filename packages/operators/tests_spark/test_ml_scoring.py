@@ -43,3 +43,20 @@ def test_one_hot_fits_the_local_transform_and_gives_the_same_table(workspace: Sp
     dc, local = workspace.twins("one_hot", {"columns": ["a.`b", "n"], "drop_first": True, "keep_original": True}, table)
     assert dc.json("transform.json", 1) == local.json("transform.json", 1)
     assert list(dc.columns().items()) == list(local.columns().items())
+
+
+def test_raw_rows_go_through_the_preparation_of_the_model(workspace: SparkWorkspace) -> None:
+    raw = table = workspace.table({"a.b": [1.0, None, 3, 4, 9, 7], "c": list("xyxyxy"), "y": list("nnynyy")})
+    for name, params in [
+        ("fill_missing", {"strategy": "drop"}),
+        ("select_columns", {"rename": {"c": "d"}}),
+        ("standardize", {}),
+        ("one_hot", {"columns": ["d"]}),
+        ("label_encode", {"columns": ["y"]}),
+    ]:
+        table = workspace.run(f"algo_local_{name}", params, table).out()
+    model = workspace.run("algo_local_model_2c_l", {"y_col": "y"}, table).out()
+    dc, local = workspace.twins("model_predict", {}, raw, model)
+    assert dc.table().column_names == local.table().column_names
+    assert dc.columns() == close_to(local.columns())
+    assert dc.metrics == local.metrics == {"rows": 5, "rows_dropped": 1}

@@ -34,6 +34,7 @@ test.each([
   ['kmeans', {}, 0, 'a b c', true],
   ['kmeans', {}, 1, 'a b c cluster', true],
   ['model_predict', { keep_cols: ['a'], result_col: 'y' }, 0, 'a y predict_probability', false],
+  ['model_predict', { keep_cols: ['pc1', 'a'] }, 0, 'pc1 a predict_result predict_probability', false],
   ['derive', { expressions: [{ name: 'x' }, { name: 'a' }, 7] }, 0, 'a b c x', true],
   ['date_parts', { columns: ['a'], parts: ['year', 'hour'] }, 0, 'b c a_year a_hour', true],
   ['pca', { columns: ['a', 'b'], n_components: 2 }, 0, 'c pc1 pc2', true],

@@ -43,6 +43,9 @@ def execute(
     for port in manifest["inputs"]:
         if port["required"] and not ctx.has_input(port["index"]):
             raise InvalidInput(f"{algorithm.name}: input {port['index']} ({port['name']}) is not wired")
+        if port["type"] in ("Table", "Transform"):
+            wired = (task.get("inputs") or {}).get(str(port["index"])) or []
+            ctx.outputs.inputs += [reference for reference in wired if reference.get("uri")]
     try:
         cached = CachedAttempt(task, algorithm, ctx) if isinstance(ctx, WatchedContext) else None
         result = cached.result(lambda: _computed(algorithm, ctx)) if cached else _computed(algorithm, ctx)

@@ -34,9 +34,10 @@ const select: ColumnRule = (before, { include, exclude, regex, rename, order }) 
   return { columns: joined(picked(kept, namesIn(order)), kept), isExact }
 }
 
-/** Which probabilities there are depends on the model. */
+/** The probability columns depend on the model, and `keep_cols` may name a column that its preparation makes. */
 const predict: ColumnRule = (before, { keep_cols: kept, result_col: result, score_col: score }) => ({
   columns: joined(
+    namesIn(kept)?.map(made) ?? [],
     picked(before, namesIn(kept)),
     [result, score].filter((name) => typeof name === 'string').map(made),
   ),

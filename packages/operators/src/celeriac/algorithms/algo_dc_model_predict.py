@@ -9,28 +9,34 @@ from ..artifacts.models import ModelArtifact
 from ..context import Context
 from ..errors import InvalidInput
 from ..learning import estimators
-from ..spark.columns import column, shape, spark_type, unused_name
+from ..model_preparation import Plan, Preparation
+from ..spark import transforms
+from ..spark.columns import column, select, shape, spark_type, unused_name
 from ..spark.lazy import F
-from ..spark.ml.checked_columns import number, number_ranges
+from ..spark.ml.checked_columns import number_ranges
 from ..spark.ml.scoring import answers
 from ..spark.tables import read_table, write_table
 from ..training import FLOAT32_MAX, label_text
-from .algo_local_model_predict import CLUSTER_COLUMN, scored_shape
+from .algo_local_model_predict import CLUSTER_COLUMN, plan_output, prepared_fact, report_dropped, score, with_answers
 
 if TYPE_CHECKING:
-    from pyspark.sql import Column
+    from pyspark.sql import Column, DataFrame
 
 
 def run(ctx: Context) -> None:
     model = ctx.model(1).portable()
     require_portable(model)
-    frame = read_table(ctx)
+    preparation = Preparation(ctx.table(0), model, enabled=ctx.params["prepare"])
+    kept, extras = plan_output(ctx, model, preparation)
+    frame, features, passed = prepare(read_table(ctx), preparation.features, extras)
     # On a table without rows the local operator checks the parameters, and gives the columns and their types.
-    empty, facts = scored_shape(ctx, model, shape(frame))
-    number_ranges(frame, model.features, limit=FLOAT32_MAX if model.takes_float32 else math.inf)
+    beside = shape(frame.select(*(passed[name].alias(name) for name in kept)))
+    empty, facts = with_answers(ctx, model, beside, *score(ctx, model, []))
+    named = frame.select(*(values.alias(name) for name, values in features.items()))
+    number_ranges(named, model.features, limit=FLOAT32_MAX if model.takes_float32 else math.inf)
     answered = answers(
         model.estimator,
-        [number(name) for name in model.features],
+        [features[name].cast("double") for name in model.features],
         len(model.classes),
         threshold=ctx.params["threshold"],
         positive=model.positive_index,
@@ -39,10 +45,45 @@ def run(ctx: Context) -> None:
     working = unused_name([*frame.columns, *empty.column_names], "answers")
     made = answer_columns(ctx, model, F.col(working))
     out = [
-        made[field.name].cast(spark_type(field.type)).alias(field.name) if field.name in made else column(field.name)
+        made[field.name].cast(spark_type(field.type)).alias(field.name)
+        if field.name in made
+        else passed[field.name].alias(field.name)
         for field in empty.schema
     ]
-    ctx.metric("rows", write_table(ctx, 0, frame.withColumn(working, answered).select(*out), facts=facts).rows)
+    scored = frame.withColumn(working, answered).select(*out)
+    rows = write_table(ctx, 0, scored, facts=facts | prepared_fact(extras)).rows
+    ctx.metric("rows", rows)
+    if rows < ctx.table(0).rows:
+        report_dropped(ctx, ctx.table(0).rows - rows)
+
+
+def prepare(
+    frame: DataFrame, features: Plan, extras: list[Plan]
+) -> tuple[DataFrame, dict[str, Column], dict[str, Column]]:
+    """A frame with the results of all plans, and in it the model's features and the columns that can be passed on.
+
+    The input row and each finished plan are kept in struct columns, out of reach of the transforms.
+    """
+    if not features.steps and not extras:
+        return frame, {name: column(name) for name in features.outputs}, {name: column(name) for name in frame.columns}
+    plans, names = [*extras, features], frame.columns
+    taken = [*names, *(name for plan in plans for step in plan.steps for name in step.inputs), *features.outputs]
+    structs = [unused_name(taken, "_input")]
+    frame = frame.select(F.struct(*map(column, names)).alias(structs[0]))
+    for index, plan in enumerate(plans):
+        frame = frame.select(*structs, *(F.col(structs[0])[name].alias(name) for name in plan.inputs))
+        for step in plan.steps:
+            if not transforms.is_supported(step.transform):
+                raise InvalidInput(
+                    f"Spark cannot apply the model's {step.transform.kind} transform; use algo_local_model_predict"
+                )
+            frame = transforms.apply(step.transform, select(frame, [*structs, *step.inputs]))
+        struct = unused_name(taken, f"_prepared{index}")
+        frame = frame.select(*structs, F.struct(*map(column, plan.outputs)).alias(struct))
+        structs.append(struct)
+    groups = [names, *(plan.outputs for plan in plans)]
+    *passed, made = ({n: F.col(struct)[n] for n in group} for struct, group in zip(structs, groups, strict=True))
+    return frame, made, {name: values for group in passed for name, values in group.items()}
 
 
 def require_portable(model: ModelArtifact) -> None:
@@ -53,14 +94,16 @@ def require_portable(model: ModelArtifact) -> None:
 
 
 def answer_columns(ctx: Context, model: ModelArtifact, answered: Column) -> dict[str, Column]:
-    result, score, answer = ctx.params["result_col"], ctx.params["score_col"], answered["answer"]
+    result, score_col, answer = ctx.params["result_col"], ctx.params["score_col"], answered["answer"]
     if not model.classes:
         return dict.fromkeys([result, CLUSTER_COLUMN] if model.is_clustering else [result], answer)
     chances = [answered[f"p{index}"] for index in range(len(model.classes))]
     made = {
         result: F.lit(model.classes)[answer.cast("int")],
-        score: F.greatest(*chances) if model.positive_index is None else chances[model.positive_index],
+        score_col: F.greatest(*chances) if model.positive_index is None else chances[model.positive_index],
     }
     if ctx.params["class_probabilities"]:
-        made |= {f"{score}_{label_text(label)}": chance for label, chance in zip(model.classes, chances, strict=True)}
+        made |= {
+            f"{score_col}_{label_text(label)}": chance for label, chance in zip(model.classes, chances, strict=True)
+        }
     return made

@@ -1,17 +1,18 @@
-"""Scores a table with a model."""
+"""Scores a table with a model, after applying whichever of its transforms the rows have not been through."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from typing import Any
 
 import numpy as np
 import pyarrow as pa
 
-from ..artifacts.columns import require, with_column
+from ..artifacts.columns import require, with_column, with_columns
 from ..artifacts.models import ModelArtifact, label_array
 from ..context import Context
 from ..errors import InvalidInput, did_you_mean
+from ..model_preparation import PREPARED_COLUMNS, Plan, Preparation
 from ..partial_reads import row_batches
 from ..training import label_text
 
@@ -29,30 +30,69 @@ def run(ctx: Context) -> None:
 def scored_table(ctx: Context) -> tuple[pa.Table, dict[str, Any]]:
     """The features are read in batches. The output is held whole, because its statistics need whole columns."""
     source, model = ctx.table(0), ctx.model(1)
-    kept = kept_columns(ctx, model, source.schema.empty_table())
+    preparation = Preparation(source, model, enabled=ctx.params["prepare"])
+    features = preparation.features
+    kept, extras = plan_output(ctx, model, preparation)
+    masks: list[np.ndarray] = []
+
+    def prepared_batches() -> Iterator[pa.Table]:
+        for batch in row_batches(source, features.inputs, ctx.params["batch_rows"]):
+            prepared, rows = features.apply(batch)
+            masks.append(np.full(batch.num_rows, rows is None))
+            if rows is not None:
+                masks[-1][rows] = True
+            if prepared.num_rows:
+                yield prepared
+
     try:
-        labels, probabilities = score(ctx, model, row_batches(source, model.features, ctx.params["batch_rows"]))
+        labels, probabilities = score(ctx, model, prepared_batches())
     except InvalidInput:
         # The error counts rows within its batch. The whole table raises it with the numbers that users can look up.
-        model.matrix(source.read(model.features))
+        model.matrix(features.apply(source.read(features.inputs))[0])
         raise
     pa.default_memory_pool().release_unused()
-    return with_answers(ctx, model, source.read(kept), labels, probabilities)
+    made = {name for plan in extras for name in plan.outputs}
+    table = source.read(
+        list(dict.fromkeys([*(n for n in kept if n not in made), *(n for p in extras for n in p.inputs)]))
+    )
+    if len(labels) < source.rows:
+        table = table.filter(np.concatenate(masks))
+        report_dropped(ctx, source.rows - len(labels))
+    prepared = [plan.apply(table)[0] for plan in extras]
+    table = with_columns(table, {name: part.column(name) for part in prepared for name in part.column_names})
+    out, facts = with_answers(ctx, model, table.select(kept), labels, probabilities)
+    return out, facts | prepared_fact(extras)
 
 
-def scored_shape(ctx: Context, model: ModelArtifact, shape: pa.Table) -> tuple[pa.Table, dict[str, Any]]:
-    """What `scored_table` makes of a table without rows."""
-    return with_answers(ctx, model, shape.select(kept_columns(ctx, model, shape)), *score(ctx, model, []))
+def plan_output(ctx: Context, model: ModelArtifact, preparation: Preparation) -> tuple[list[str], list[Plan]]:
+    """The columns to pass on, and plans for those that are passed on in prepared form.
+
+    Columns stay as they came in, except the label, which must be comparable with the predictions, and the features of
+    a cluster model, in which its distances are measured. `keep_cols` may also name a column that a transform makes.
+    """
+    check_features(ctx, model, preparation.features)
+    shape, wanted = ctx.table(0).schema.empty_table(), ctx.params["keep_cols"]
+    present, target = set(shape.column_names), model.sidecar.get("target")
+    names = [name for name in wanted or [] if name not in present and name != target]
+    if model.is_clustering:
+        names += [name for name in model.features if wanted is None or name in wanted]
+    plans = [preparation.plan(list(dict.fromkeys(names)))]
+    if target is not None and (wanted is None or target in wanted):
+        plans.append(preparation.plan([target], is_label=True))
+    plans = [plan for plan in plans if plan.steps and preparation.can_run(plan)]
+    made = [name for plan in plans for name in plan.outputs]
+    kept = list(dict.fromkeys([*shape.column_names, *made])) if wanted is None else wanted
+    require(shape, [name for name in kept if name not in made])
+    return kept, plans
 
 
-def kept_columns(ctx: Context, model: ModelArtifact, shape: pa.Table) -> list[str]:
-    """The columns that are passed on. Raises unless the model and the parameters fit a table of this shape."""
-    check_features(ctx, model)
-    warn_of_skew(ctx.table(0).transforms, model.sidecar.get("transforms") or [])
-    require(shape, model.features, "feature")
-    kept = shape.column_names if ctx.params["keep_cols"] is None else ctx.params["keep_cols"]
-    require(shape, kept)
-    return kept
+def prepared_fact(plans: list[Plan]) -> dict[str, Any]:
+    return {PREPARED_COLUMNS: [name for plan in plans for name in plan.outputs]} if plans else {}
+
+
+def report_dropped(ctx: Context, rows: int) -> None:
+    print(f"warning: {rows} rows were not scored, because the model's preparation drops rows with missing values")
+    ctx.metric("rows_dropped", rows)
 
 
 def with_answers(
@@ -72,17 +112,12 @@ def with_answers(
     return out, facts
 
 
-def warn_of_skew(table_chain: list[str], model_chain: list[str]) -> None:
-    """Scoring rows that were prepared otherwise than the training rows is legal, and nearly always a mistake."""
-    missing = [uri for uri in model_chain if uri not in table_chain]
-    if missing:
-        print(f"warning: the model was trained after transforms that this table did not go through: {missing}")
-
-
-def check_features(ctx: Context, model: ModelArtifact) -> None:
+def check_features(ctx: Context, model: ModelArtifact, features: Plan) -> None:
+    """`x_cols` may list the model's features or the raw columns that they are made from."""
     given = ctx.params["x_cols"]
-    missing = [name for name in model.features if name not in given] if given is not None else []
-    if missing:
+    if given is None or set(given).issuperset(features.inputs):
+        return
+    if missing := [name for name in model.features if name not in given]:
         listed = ", ".join(f'"{name}"{did_you_mean(name, given)}' for name in missing)
         raise ctx.invalid("x_cols", f"lacks features of the model: {listed}")
 

@@ -10,21 +10,21 @@ import numpy as np
 import pyarrow as pa
 
 from ..artifacts import reports
+from ..artifacts.columns import with_columns
 from ..artifacts.models import ModelArtifact
 from ..context import Context
 from ..importances import BARS
+from ..model_preparation import Preparation
 from ..partial_reads import column_groups
 from ..validation.measures import Truth, chosen_metric, measured, merit, read_truth
-from .algo_local_model_predict import warn_of_skew
 
 
 def run(ctx: Context) -> None:
     source, model = ctx.table(0), ctx.model(1)
-    warn_of_skew(source.transforms, model.sidecar.get("transforms") or [])
     if source.uri == model.sidecar.get("fitted_on"):
         print("warning: these are the training rows, on which a feature that the model has memorised looks important")
     target, weight = ctx.params["y_col"] or model.sidecar.get("target"), ctx.params["weight_col"]
-    table = drawn_rows(ctx, list(dict.fromkeys([*model.features, *filter(None, [target, weight])])))
+    table = prepared_rows(ctx, model, target, weight)
     truth, x = read_truth(model, table, target, weight), model.matrix(table)
     baseline = measured(model, x, truth)
     metric = chosen_metric(ctx, model.sidecar["task"], baseline)
@@ -37,6 +37,19 @@ def run(ctx: Context) -> None:
         reports.table("features", "All features", ["feature", "importance", "std"], rows),
     ]
     ctx.write_report(0, {metric: baseline[metric]}, charts, rows=len(x), model=model.uri, evaluated=source.uri)
+
+
+def prepared_rows(ctx: Context, model: ModelArtifact, target: str | None, weight: str | None) -> pa.Table:
+    """A sample of the features, the label and the weights, as the model saw them in training."""
+    preparation = Preparation(ctx.table(0), model)
+    features, truth = (
+        preparation.features,
+        preparation.plan([*dict.fromkeys(filter(None, [target, weight]))], is_label=True),
+    )
+    drawn = drawn_rows(ctx, list(dict.fromkeys([*features.inputs, *truth.inputs])))
+    table, kept = features.apply(drawn)
+    known, _ = truth.apply(drawn if kept is None else drawn.take(kept))
+    return with_columns(table, {name: known.column(name) for name in truth.outputs})
 
 
 def drawn_rows(ctx: Context, names: list[str]) -> pa.Table:

@@ -48,6 +48,15 @@ def stored_task(uri: str) -> dict[str, Any] | None:
     return json.loads(storage.read_bytes(uris.join(uris.parent(uri), MARKER))).get("task")
 
 
+def stored_inputs(uri: str) -> list[dict[str, Any]]:
+    """The tables and transforms that were wired to the operator that made the committed artifact `uri`."""
+    marker = json.loads(storage.read_bytes(uris.join(uris.parent(uri), MARKER)))
+    if "inputs" in marker:
+        return marker["inputs"]
+    wired = (marker.get("task") or {}).get("inputs", {})
+    return [reference for port in sorted(wired) for reference in wired[port] if reference.get("uri")]
+
+
 def require_committed(uri: str) -> None:
     """Raises ArtifactNotFound unless the artifact directory `uri` belongs to a committed attempt."""
     prefix = uris.parent(uri)
@@ -77,6 +86,7 @@ class Outputs:
         self._folder = f"{self.prefix}.staging-{self._token}" if self._is_local else uris.join(self.prefix, self._token)
         self._is_empty = True
         self.task: dict[str, Any] | None = None  # kept for `stored_task`
+        self.inputs: list[dict[str, Any]] = []  # kept for `stored_inputs`
 
     @property
     def is_empty(self) -> bool:
@@ -96,6 +106,8 @@ class Outputs:
         if self._is_empty:
             return result
         marker = {"format": 1, "committed_at": utc_now(), "result": result}
+        if self.inputs:
+            marker["inputs"] = self.inputs
         if self.task is not None:
             marker["task"] = self.task
         return self._rename(marker) if self._is_local else self._name(marker | {"folder": self._token})

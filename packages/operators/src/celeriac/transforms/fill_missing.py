@@ -10,7 +10,7 @@ import numpy as np
 import pyarrow as pa
 import pyarrow.compute as pc
 
-from ..artifacts.columns import is_numeric, is_text, logical_type, numbers, refuse, require, with_column
+from ..artifacts.columns import is_numeric, is_text, logical_type, numbers, refuse, require, with_columns
 from ..errors import InvalidInput, InvalidParams
 from .base import Need, Transform
 
@@ -67,7 +67,7 @@ class FillMissing(Transform):
         return not self.state["indicator"] and all(spec["strategy"] != "drop" for spec in self.state["columns"])
 
     def apply(self, table: pa.Table, *, serving: bool = False) -> pa.Table:
-        keep = None
+        keep, made = None, {}
         for spec in self._present(table, serving):
             name = spec["name"]
             column = _as_null(table.column(name), self.state["match"], self.state["tokens"])
@@ -77,9 +77,10 @@ class FillMissing(Transform):
                 keep = present if keep is None else pc.and_(keep, present)
             else:
                 column = _fill(name, column, spec, serving)
-            table = with_column(table, name, column)
+            made[name] = column
             if self.state["indicator"]:
-                table = with_column(table, name + INDICATOR_SUFFIX, pc.cast(is_missing, pa.int64()))
+                made[name + INDICATOR_SUFFIX] = pc.cast(is_missing, pa.int64())
+        table = with_columns(table, made)
         return table if serving or keep is None or pc.all(keep).as_py() else table.filter(keep)
 
     def requires(self, needed: dict[str, Need]) -> dict[str, Need]:

@@ -14,9 +14,13 @@ if TYPE_CHECKING:
     from pyspark.sql import DataFrame
 
 
+def is_supported(transform: Transform) -> bool:
+    return importlib.util.find_spec(f"{__name__}.{transform.kind}") is not None
+
+
 def apply(transform: Transform, frame: DataFrame) -> DataFrame:
     """What `transform.apply` gives for a table, with the rows in the same order."""
-    if importlib.util.find_spec(f"{__name__}.{transform.kind}") is None:
+    if not is_supported(transform):
         raise InvalidInput(
             f"Spark cannot apply a {transform.kind} transform; wire it to the local operator of its kind"
         )

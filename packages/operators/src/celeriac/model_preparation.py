@@ -1,0 +1,231 @@
+"""Applies a model's fitted transforms to a table that has not been through them yet.
+
+A table may be raw, fully prepared or anything in between. Its ancestors show which transforms it has seen, even
+across SQL, so no transform is applied twice. A transform of the same kind that the table went through on its own,
+such as a second cast or a separately fitted scaler, stands in for the model's transform on the columns it covers.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Collection, Iterable
+from typing import NamedTuple
+
+import numpy as np
+import pyarrow as pa
+import pyarrow.compute as pc
+
+from .artifacts.ancestry import Ancestor, trace_ancestors
+from .artifacts.columns import require
+from .artifacts.models import ModelArtifact
+from .artifacts.tables import TableArtifact, read_sidecar
+from .artifacts.transforms import read_transform
+from .errors import ArtifactNotFound
+from .transforms import FillMissing, Rename, Transform
+from .transforms.base import Need
+from .transforms.by_column import ColumnTransform
+from .transforms.pca import Pca
+
+# Sidecar key: the columns that `predict` wrote in prepared form, beside columns that are still raw.
+PREPARED_COLUMNS = "prepared_columns"
+ROW_NUMBER = "\0row"
+_ANY: Need = {"dtype": "float64", "nullable": True}
+
+
+class Step(NamedTuple):
+    transform: Transform
+    inputs: list[str]  # The columns that this step and later ones read.
+    required: list[str]  # Rows are dropped where one of these is still missing afterwards.
+
+
+class Plan(NamedTuple):
+    """The steps that compute `outputs` from the columns `inputs` of a table."""
+
+    inputs: list[str]
+    steps: list[Step]
+    outputs: list[str]
+
+    def apply(self, table: pa.Table) -> tuple[pa.Table, np.ndarray | None]:
+        """The outputs, and the indexes of the rows that were kept (None if all were)."""
+        if not self.steps:
+            return table.select(self.outputs), None
+        rows = table.num_rows
+        table = table.append_column(ROW_NUMBER, pa.array(np.arange(rows)))
+        for step in self.steps:
+            table = step.transform.apply(table.select([*step.inputs, ROW_NUMBER]), serving=True)
+            for name in step.required:
+                if table.column(name).null_count:
+                    table = table.filter(pc.is_valid(table.column(name)))
+        kept = None if table.num_rows == rows else table.column(ROW_NUMBER).to_numpy()
+        return table.select(self.outputs), kept
+
+
+class Preparation:
+    """The part of a model's preparation that a table still needs. Prints a warning for anything doubtful."""
+
+    def __init__(self, table: TableArtifact, model: ModelArtifact, *, enabled: bool = True) -> None:
+        self._model, self._present = model, set(table.schema.names)
+        self._pending: list[Transform] = []
+        self._finished: set[str] = set()
+        if enabled and table.uri != model.sidecar.get("fitted_on"):
+            self._pending, self._finished = _find_pending(table, model)
+        self.features = self.plan(model.features, drops_rows=True)
+        if not self.can_run(self.features) and self._present.issuperset(model.features):
+            print("warning: the table has the model's features but not its raw columns, so it is scored as it is")
+            self._pending, self.features = [], Plan(model.features, [], model.features)
+        require(table.schema.empty_table(), self.features.inputs, "column" if self.features.steps else "feature")
+        if self.features.steps:
+            print(f"applying the model's preparation: {', '.join(s.transform.kind for s in self.features.steps)}")
+
+    def can_run(self, plan: Plan) -> bool:
+        return self._present.issuperset(plan.inputs)
+
+    def plan(self, outputs: list[str], *, drops_rows: bool = False, is_label: bool = False) -> Plan:
+        """The steps for these prepared columns. A missing label is only ever filled with a constant."""
+        takes_missing = {feature["name"] for feature in self._model.sidecar["features"] if feature.get("nullable")}
+        finished = [name for name in outputs if name in self._finished]
+        needed, steps = {name: _ANY for name in outputs if name not in self._finished}, []
+        for whole in reversed(self._pending):
+            keys = _keys_for(whole, needed)
+            if isinstance(whole, FillMissing) and is_label:
+                keys &= {spec["name"] for spec in whole.state["columns"] if spec["strategy"] == "constant"}
+            if not keys:
+                continue
+            transform = _restrict(whole, keys)
+            needed = transform.requires(needed)
+            dropping = _dropping_columns(transform) if drops_rows else []
+            required = [name for name in dropping if name not in takes_missing]
+            steps.append(Step(transform, list(dict.fromkeys([*needed, *finished])), required))
+        return Plan(list(dict.fromkeys([*needed, *finished])), steps[::-1], outputs)
+
+
+def _find_pending(table: TableArtifact, model: ModelArtifact) -> tuple[list[Transform], set[str]]:
+    """The transforms still to apply, cut down to the columns that need them, and the columns that are finished."""
+    uris = model.sidecar.get("transforms") or []
+    if uris and table.transforms == uris:
+        return [], set()
+    chain = [read_transform(uri) for uri in uris]
+    columns = {*model.features, *(name for transform in chain for name in transform.columns)}
+    ours, theirs = trace_ancestors(table, columns), _training_ancestors(model, columns)
+    seen, trained = _count_transforms(ours), _count_transforms(theirs) | Counter(uris)
+    stand_ins = [read_transform(uri) for uri in (seen - trained).elements()]
+    if lost := trained - Counter(uris) - seen:
+        kinds = {transform.kind for transform in stand_ins}
+        if names := [_operator_of(uri) for uri in lost if read_sidecar(uri)["kind"] not in kinds]:
+            print(
+                f"warning: the training rows went through {', '.join(names)} and these rows did not. The model cannot "
+                "repeat a transform that comes before SQL, a join or a custom step; move it after that step"
+            )
+    shared = {ancestor.table.uri for ancestor in theirs}
+    finished = {n for a in ours if a.table.uri not in shared for n in a.table.sidecar.get(PREPARED_COLUMNS, [])}
+    return _subtract(uris, chain, seen, stand_ins), finished.intersection(table.schema.names)
+
+
+def _subtract(
+    uris: list[str], chain: list[Transform], seen: Counter[str], stand_ins: list[Transform]
+) -> list[Transform]:
+    spare = Counter((transform.kind, key) for transform in stand_ins for key in _keys(transform))
+    states = [(transform.kind, transform.state) for transform in stand_ins]
+    covered: list[set[str]] = []
+    for uri, transform in zip(uris, chain, strict=True):
+        if seen[uri] > 0:
+            seen[uri] -= 1
+            covered.append(_keys(transform))
+            continue
+        covered.append({key for key in _keys(transform) if spare[transform.kind, key] > 0})
+        spare.subtract((transform.kind, key) for key in covered[-1])
+        if covered[-1] and (transform.kind, transform.state) not in states:
+            print(
+                f"warning: {_list(covered[-1])} did not go through the model's {_operator_of(uri)} but through "
+                f"another {transform.kind}; remove that step to let the model prepare the rows"
+            )
+    # A step cannot be made up for on a column that a later step has already changed.
+    pending: list[Transform] = []
+    changed: set[str] = set()
+    for uri, transform, done in reversed(list(zip(uris, chain, covered, strict=True))):
+        left = _keys(transform) - done
+        blocked = {key for key in left if changed and changed & _involved(_restrict(transform, {key}))}
+        if blocked:
+            print(
+                f"warning: {_list(blocked)} did not go through {_operator_of(uri)} but through a later step of the "
+                "model's preparation; wire the raw rows to let the model apply every step in order"
+            )
+        if left - blocked:
+            pending.append(_restrict(transform, left - blocked))
+        if done and not (isinstance(transform, FillMissing) and uri not in seen):
+            changed |= _involved(_restrict(transform, done))
+    return pending[::-1]
+
+
+def _training_ancestors(model: ModelArtifact, columns: Collection[str]) -> list[Ancestor]:
+    try:
+        return trace_ancestors(TableArtifact(model.sidecar["fitted_on"]), columns)
+    except (ArtifactNotFound, KeyError):
+        return []
+
+
+def _count_transforms(ancestors: list[Ancestor]) -> Counter[str]:
+    counts: Counter[str] = Counter()
+    for ancestor in ancestors:
+        counts |= Counter(ancestor.table.transforms) | Counter(ancestor.wired_transforms)
+    return counts
+
+
+def _keys(transform: Transform) -> set[str]:
+    """The parts of a transform that can be applied separately, each named by a column."""
+    if isinstance(transform, Rename):
+        return set(transform.columns)
+    if isinstance(transform, Pca):
+        return {transform.outputs[0]}
+    # Feature selection only drops columns, and the model ignores those anyway.
+    return set() if transform.kind == "select_features" else {spec["name"] for spec in transform.state["columns"]}
+
+
+def _keys_for(transform: Transform, needed: dict[str, Need]) -> set[str]:
+    """The parts of a transform that contribute to the needed columns."""
+    if isinstance(transform, Rename):
+        return {old for old, new in transform.state["rename"].items() if new in needed}
+    if isinstance(transform, Pca):
+        return _keys(transform) if needed.keys() & transform.outputs else set()
+    if isinstance(transform, ColumnTransform):
+        return {spec["name"] for spec in transform.state["columns"] if needed.keys() & transform.outputs(spec)}
+    if transform.kind == "derive":  # An expression may read the result of an earlier one.
+        wanted = set(needed)
+        for spec in reversed(transform.state["columns"]):
+            wanted.update(spec["inputs"] if spec["name"] in wanted else [])
+        return _keys(transform) & wanted
+    return _keys(transform) & transform.requires(needed).keys()
+
+
+def _restrict(transform: Transform, keys: set[str]) -> Transform:
+    """The transform for some of its parts. Forward fill becomes its fitted constant, as it does in serving."""
+    if isinstance(transform, Rename):
+        return Rename({"rename": {old: new for old, new in transform.state["rename"].items() if old in keys}})
+    if isinstance(transform, Pca):
+        return transform
+    specs = [spec for spec in transform.state["columns"] if spec["name"] in keys]
+    specs = [spec | {"strategy": "constant"} if spec.get("strategy") == "ffill" else spec for spec in specs]
+    return type(transform)(transform.state | {"columns": specs})
+
+
+def _involved(transform: Transform) -> set[str]:
+    """The columns that a transform reads or writes."""
+    if isinstance(transform, Rename):
+        return {*transform.columns, *transform.state["rename"].values()}
+    if isinstance(transform, Pca):
+        return {*transform.columns, *transform.outputs}
+    return {*transform.columns, *_keys(transform)}
+
+
+def _dropping_columns(transform: Transform) -> list[str]:
+    specs = transform.state["columns"] if isinstance(transform, FillMissing) else []
+    return [spec["name"] for spec in specs if spec["strategy"] == "drop"]
+
+
+def _operator_of(transform_uri: str) -> str:
+    return f'"{read_sidecar(transform_uri)["created_by"]["operator_id"]}"'
+
+
+def _list(names: Iterable[str]) -> str:
+    first, *others = sorted(names)
+    return f'column "{first}"' + (f" and {len(others)} more" if others else "")
