@@ -8,6 +8,7 @@ import type { IncomingMessage } from 'node:http'
 import type { z } from 'zod'
 import { inTime } from './arriving-body.ts'
 import { checkInput } from './check-input.ts'
+import { checkJsonDepth } from './json-depth.ts'
 import type { BodyReader } from './route.ts'
 
 /** JSON bodies other than documents are small. 1 MiB. */
@@ -37,7 +38,8 @@ export const jsonBody = <S extends z.ZodType>(
     const bytes = readArrived(request, maxBytes) ?? (await inTime(readBytes(request, maxBytes), bodyMs))
     if (bytes.length === 0 && options.optional === true) return checkInput(schema, {}, 'body')
     requireType(request, jsonTypes)
-    const value = parseJson(bytes, options.isSecret)
+    const text = decodeUtf8(bytes)
+    const value = checkJsonDepth(parseJson(text, options.isSecret), text)
     if (options.fits?.(value) === true) return value as z.output<S>
     return checkInput(schema, value, 'body')
   },
@@ -127,8 +129,7 @@ function decodeUtf8(bytes: Buffer): string {
   }
 }
 
-function parseJson(bytes: Buffer, isSecret = false): JsonValue {
-  const text = decodeUtf8(bytes)
+function parseJson(text: string, isSecret = false): JsonValue {
   try {
     return JSON.parse(text) as JsonValue
   } catch (cause) {

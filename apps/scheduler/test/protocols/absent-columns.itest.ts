@@ -24,9 +24,9 @@ const tensors = (row: Readonly<Record<string, number | null>>): Form => [
 /** A path, and what is sent to it. */
 type Form = readonly [path: string, body: unknown]
 
-/** The same row in every form; `age` goes by the given name. */
-const forms = (age: string, value: number | null, others: Record<string, number> = {}): Form[] => {
-  const row = { [age]: value, limit: 5, ...others }
+/** The same row in every form; `age` goes by the given name, or is left out. */
+const forms = (age: string | null, value: number | null, others: Record<string, number> = {}): Form[] => {
+  const row = { ...(age !== null && { [age]: value }), limit: 5, ...others }
   const [columns, cells] = [Object.keys(row), Object.values(row)]
   return [
     [ours, { rows: [row] }],
@@ -34,6 +34,7 @@ const forms = (age: string, value: number | null, others: Record<string, number>
     [mlflow, { dataframe_split: { columns, data: [cells] } }],
     [mlflow, { dataframe_records: [row] }],
     [mlflow, { instances: [row] }],
+    [mlflow, { inputs: row }],
     [mlflow, { inputs: Object.fromEntries(columns.map((name, at) => [name, [cells[at]]])) }],
     [mlflow, `${columns.join(',')}\n${cells.join(',')}\n`],
     // Tensors that the model does not have are refused.
@@ -64,11 +65,35 @@ test.each(forms('age', 30, { id: 7 }))(
   },
 )
 
-test.each([
-  [ours, { rows: [{}] }],
-  [ours, { rows: [{ age: 1, limit: 2 }, {}] }],
-  [mlflow, { dataframe_records: [{}] }],
+test.each(forms(null, null))('%s takes a row without a nullable column: %j', async (path, body) => {
+  expect((await send(path, body)).status).toBe(200)
+})
+
+test.each<Form>([
+  ...forms(null, null, { id: 7 }),
+  [ours, { rows: [{ limit: 2 }, { id: 1 }] }],
   [v2, { inputs: [tensor('id', 1)] }],
-])('%s does not answer for nothing: %j', async (path, body) => {
+])('%s refuses an absent column next to an unknown key: %j', async (path, body) => {
   expect((await send(path, body)).status).toBe(422)
+})
+
+test.each([
+  [ours, '{"rows":[{"age":DEEP}]}'],
+  [mlflow, '{"inputs":DEEP}'],
+  [mlflow, '{"instances":[[NaN,1]],"params":{"a":DEEP}}'],
+  [v2, '{"inputs":[{"name":"age","shape":[1],"datatype":"FP64","data":DEEP}]}'],
+  ['/v2/repository/index', '{"ready":DEEP}'],
+  ['/api/v1/models/model/batch-predict', '{"dataset":DEEP}'],
+])('%s refuses deeply nested JSON: %s', async (path, template) => {
+  for (const deep of [
+    '['.repeat(6_000) + ']'.repeat(6_000),
+    `${'{"a":'.repeat(6_000)}1${'}'.repeat(6_000)}`,
+  ]) {
+    const answer = await api.call('POST', path, {
+      type: 'application/json',
+      body: template.replace('DEEP', deep),
+    })
+    expect(answer.status).toBe(400)
+    expect(JSON.stringify(answer.body)).toContain('nested more than 500 levels deep')
+  }
 })

@@ -36,6 +36,16 @@ test.each([
   ['dataframe_records', [{ a: 1 }, { a: 2 }], null, [{ a: 1 }, { a: 2 }]],
   ['instances', [{ a: 1 }, [2, 3], 4], null, [{ a: 1 }, [2, 3], [4]]],
   ['inputs', [[1, 2]], null, [[1, 2]]],
+  ['inputs', { a: 1, b: 'x', c: null }, ['a', 'b', 'c'], [[1, 'x', null]]],
+  [
+    'inputs',
+    { a: 1, b: [2, 3] },
+    ['a', 'b'],
+    [
+      [1, 2],
+      [1, 3],
+    ],
+  ],
   [
     'inputs',
     { a: [1, 2], b: [[3], [4]] },

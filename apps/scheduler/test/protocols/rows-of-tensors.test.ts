@@ -78,13 +78,13 @@ test('all that is wrong with columns is told at once', () => {
   )
 })
 
-test('a column of missing values may be sent, and not left out', () => {
+test('a column of missing values may be sent, or left out unless a tensor is unknown', () => {
   const [age, job] = [
     ['age', [1], [30]],
     ['job', [1], ['clerk']],
   ] as [string, number[], (number | string)[]][]
   expect(rows([age!, job!, ['balance', [1], [null]]])).toMatchObject({ rows: [[30, 'clerk', null]] })
-  expect(rows([age!, job!])).toBe('inputs: the model\'s input "balance" (number) is missing')
+  expect(rows([age!, job!])).toEqual({ rows: [[30, 'clerk']], columns: ['age', 'job'] })
   expect(rows([age!, job!, ['Balance', [1], [5]]])).toContain('did you mean "balance"?')
 })
 

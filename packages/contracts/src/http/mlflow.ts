@@ -31,9 +31,9 @@ export const mlflowBodySchema = named(
         .optional()
         .describe("One entry per row: an object, or a list in the order of the model's inputs."),
       inputs: z
-        .union([z.record(z.string(), z.array(z.unknown())), z.array(z.unknown())])
+        .union([z.record(z.string(), z.unknown()), z.array(z.unknown())])
         .optional()
-        .describe('Columns by name, or rows as in `instances`.'),
+        .describe('Columns by name (a single value stands for every row), or rows as in `instances`.'),
       params: z
         .looseObject({ method: z.enum(mlflowMethods).optional() })
         .nullish()

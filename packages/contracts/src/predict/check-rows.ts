@@ -26,8 +26,8 @@ const mostCompared = 200
 
 /**
  * Rows against a model's signature; the same rules as `Deployment._to_table` in Python. Values that no input names are
- * left out. Every input must be there, as null where a value is missing: a column that is absent is misspelt more often
- * than not, and what a model makes of nothing looks like an answer. Each absent column is told once. Pure; costs about one
+ * left out. An absent nullable input counts as null, unless the row has an unknown key, which may be its misspelt name.
+ * Each absent column is reported once. Pure; costs about one
  * property access per cell, since it stands in front of every prediction.
  */
 export function checkRows(
@@ -46,6 +46,11 @@ export function checkRows(
     if (problems.length < mostProblems) problems.push({ path, expected, got })
   }
   const absent = new Set<string>()
+  let known: ReadonlySet<string> | undefined
+  const hasUnknownKey = (keys: readonly string[]): boolean => {
+    const inputNames = (known ??= new Set(inputs.map(({ name }) => name)))
+    return keys.some((key) => !inputNames.has(key))
+  }
   const reportAbsent = (
     index: number,
     { name, type }: SignatureColumn,
@@ -63,15 +68,18 @@ export function checkRows(
       report(`rows[${index}]`, `an object, or a list of ${names.length} values`, `a list of ${row.length}`)
       return []
     }
+    let mayBeMisspelt: boolean | undefined
     return named.map(({ column, place }) => {
       const value: unknown = isList
         ? (row as readonly unknown[])[place]
         : (row as Readonly<Record<string, unknown>>)[column.name]
       if (isFitting(value, column)) return value
       // Names that every object has are not in the row.
-      if (value === undefined || (!isList && !Object.hasOwn(row, column.name)))
-        reportAbsent(index, column, () => (isList ? names : Object.keys(row)))
-      else report(`rows[${index}].${column.name}`, column.type, show(value))
+      if (value === undefined || (!isList && !Object.hasOwn(row, column.name))) {
+        mayBeMisspelt ??= hasUnknownKey(isList ? names : Object.keys(row))
+        if (mayBeMisspelt || !column.nullable)
+          reportAbsent(index, column, () => (isList ? names : Object.keys(row)))
+      } else report(`rows[${index}].${column.name}`, column.integer ? 'integer' : column.type, show(value))
       return null
     })
   })
@@ -99,11 +107,11 @@ function renaming(
   return near === undefined ? undefined : `rename "${near}" to "${name}"`
 }
 
-function isFitting(value: unknown, { type, nullable }: SignatureColumn): value is Cell {
+function isFitting(value: unknown, { type, nullable, integer }: SignatureColumn): value is Cell {
   if (value === null) return nullable
   switch (type) {
     case 'number':
-      return typeof value === 'number' && Number.isFinite(value)
+      return integer === true ? Number.isSafeInteger(value) : Number.isFinite(value)
     case 'datetime':
       return typeof value === 'string' && isMoment(value)
     case 'string':

@@ -7,6 +7,8 @@ export const signatureColumnSchema = z.looseObject({
   type: z.enum(['number', 'string', 'boolean', 'datetime']),
   /** Whether the transforms in front of the model deal with missing values. */
   nullable: z.boolean(),
+  /** Narrows `number` to whole numbers. It is a flag so that clients that know only the four types keep working. */
+  integer: z.boolean().optional(),
 })
 export type SignatureColumn = z.output<typeof signatureColumnSchema>
 

@@ -55,7 +55,7 @@ test('names that every object has are not in a row', () => {
     type: 'string',
     nullable: place === 0,
   }))
-  expect(checkRows({ inputs }, [{}], null)).toEqual({
+  expect(checkRows({ inputs }, [{ id: 1 }], null)).toEqual({
     rows: [[null, null]],
     problems: [
       { path: 'rows[0].constructor', expected: 'string', got: 'nothing' },
@@ -87,7 +87,7 @@ test('a missing value is null; a column that is absent is told, with the name th
 })
 
 test('an absent column is told once, so that there is room for all of them', () => {
-  const rows = Array.from({ length: 100 }, () => ({}))
+  const rows = Array.from({ length: 100 }, () => ({ id: 1 }))
   const paths = checkRows({ inputs: optional }, rows, null).problems.map(({ path }) => path)
   expect(paths).toEqual(['rows[0].age', 'rows[0].limit'])
 })
@@ -107,4 +107,23 @@ test('lists are read by the names of the columns, and what no input names is lef
 test('all problems are told, but not thousands', () => {
   const rows = Array.from({ length: 1_000 }, () => ({ x: 'no' }))
   expect(checkRows(column('number'), rows, null).problems).toHaveLength(20)
+})
+
+test('an absent column is null only if it is nullable', () => {
+  expect(checkRows({ inputs: optional }, [{ limit: 1 }, {}], null)).toEqual({
+    rows: [
+      [null, 1],
+      [null, null],
+    ],
+    problems: [],
+  })
+  expect(checkRows(column('number'), [{}], null).problems).toMatchObject([{ got: 'nothing' }])
+})
+
+test('an integer input refuses fractions and numbers that JSON has rounded', () => {
+  const inputs: SignatureColumn[] = [{ name: 'x', type: 'number', nullable: true, integer: true }]
+  expect(checkRows({ inputs }, [[3], [null], [1.5], [2 ** 53]], null).problems).toEqual([
+    { path: 'rows[2].x', expected: 'integer', got: '1.5' },
+    { path: 'rows[3].x', expected: 'integer', got: '9007199254740992' },
+  ])
 })

@@ -37,24 +37,23 @@ function rowsOf(
 const listedRows = (entries: readonly unknown[]): readonly GivenRow[] =>
   entries.map((entry) => (typeof entry === 'object' && entry !== null ? (entry as GivenRow) : [entry]))
 
-function columnRows(
-  byName: Readonly<Record<string, readonly unknown[]>>,
-  problems: Problems,
-): InvocationRows {
+function columnRows(byName: Readonly<Record<string, unknown>>, problems: Problems): InvocationRows {
   const columns = Object.keys(byName)
   if (areTooMany(columns, 'body.inputs', problems)) return { rows: [], columns }
   const lists = Object.values(byName)
-  const count = lists[0]?.length ?? 0
+  // As in pandas, a single value is repeated for every row. Single values alone make one row.
+  const first = lists.findIndex((list) => Array.isArray(list))
+  const count = first === -1 ? Math.min(lists.length, 1) : (lists[first] as readonly unknown[]).length
   for (const [index, list] of lists.entries())
-    if (list.length !== count)
+    if (Array.isArray(list) && list.length !== count)
       problems.add(
         `body.inputs.${columns[index]}`,
-        `${count} values are expected, as in "${columns[0]}", got ${list.length}`,
+        `${count} values are expected, as in "${columns[first]}", got ${list.length}`,
       )
   // Rows of columns of different lengths would be larger than the body by far.
   if (problems.count > 0) return { rows: [], columns }
   const rows = Array.from({ length: Math.min(count, maxPredictRows + 1) }, (_, row) =>
-    lists.map((list) => single(list[row])),
+    lists.map((list) => (Array.isArray(list) ? single(list[row]) : list)),
   )
   return { rows, columns }
 }

@@ -1,4 +1,5 @@
 import { AppError } from '@celeriac/core'
+import { checkJsonDepth } from '../../http/json-depth.ts'
 import { decodeUtf8 } from '../../http/utf8.ts'
 
 /**
@@ -8,6 +9,10 @@ import { decodeUtf8 } from '../../http/utf8.ts'
  */
 export function parseLenientJson(bytes: Uint8Array): unknown {
   const text = decodeUtf8(bytes)
+  return checkJsonDepth(parseText(text), text)
+}
+
+function parseText(text: string): unknown {
   try {
     return JSON.parse(text)
   } catch (cause) {

@@ -70,9 +70,10 @@ function fromColumns(
     if (!isColumn || shape[0] !== count)
       problems.add(`${path}.shape`, `[${count}] or [${count}, 1] is expected, got [${shape.join(', ')}]`)
   }
-  // A column of missing values is sent as such: one that is absent is misspelt more often than not.
+  // A nullable input may be left out, unless an unknown tensor may be its misspelt name.
+  const hasUnknown = columns.some((name) => !names.has(name))
   const all = new Set(columns)
-  const missing = inputs.filter(({ name }) => !all.has(name))
+  const missing = inputs.filter(({ name, nullable }) => !all.has(name) && (hasUnknown || !nullable))
   if (tensors.length > 1 || columns.some((name) => names.has(name)))
     for (const { name, type } of missing.slice(0, 20))
       problems.addMisfit('inputs', `the model's input "${name}" (${type}) is missing`)
