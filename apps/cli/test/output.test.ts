@@ -166,11 +166,12 @@ test('a name that turns the text around it is shown by its number, in tables and
   const table = renderTable([{ title: 'name', value: (text: string) => text }], [name], recordedIo())
   expect(table).toBe('name\n\\ufeffsales\\u202efdp\\n2')
   const io = recordedIo()
-  const legible = legibleIo(io)
+  const legible = legibleIo({ ...io, paint: (_style, text) => `\u001B[31m${text}\u001B[39m` })
   legible.out(`added ${name}`)
-  legible.err(`\u001B[31mno\u001B[39m \u001B]0;title\u0007`)
+  legible.err(`${legible.paint('red', 'no $& \u001B[8m')} \u001B[31m \u001B]0;title\u0007`)
+  expect(widthOf(legible.paint('red', 'no'))).toBe(2)
   expect(io.outLines).toEqual(['added \\ufeffsales\\u202efdp\n2'])
-  expect(io.errLines).toEqual(['\u001B[31mno\u001B[39m \\u001b]0;title\\u0007'])
+  expect(io.errLines).toEqual(['\u001B[31mno $& \\u001b[8m\u001B[39m \\u001b[31m \\u001b]0;title\\u0007'])
 })
 
 test('JSON on such an output is the same to its reader', () => {

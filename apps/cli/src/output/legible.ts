@@ -2,13 +2,15 @@
  * Names and messages come from anybody. Some characters act on the terminal instead of being shown, and some turn the text
  * around them, so that a row reads backwards: here they are written as `\u202e`, which JSON readers take back.
  */
+import { randomInt } from 'node:crypto'
 import type { Io } from '../io.ts'
 
 /** Besides control characters: marks of direction, invisible blanks and signs, and the byte order mark. */
 const unseen = String.raw`\p{Cc}\u061c\u200b\u200e\u200f\u2028-\u202e\u2060-\u206f\ufeff\ufff9-\ufffb`
 const inName = new RegExp(`[${unseen}]`, 'gu')
-/** Colours are the command's own; they change no more than the look. */
-const inLines = new RegExp(`\\u001b\\[[\\d;]*m|[${unseen}]`, 'gu')
+/** Tags the colour codes of `paint`, so that codes in users' text (such as "hidden") cannot pass for them. */
+const paintTag = `${randomInt(1_000, 10_000)};${randomInt(1_000, 10_000)};`
+const inLines = new RegExp(`\\u001b\\[${paintTag}|[${unseen}]`, 'gu')
 
 const short: Readonly<Partial<Record<string, string>>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t' }
 
@@ -21,11 +23,12 @@ export const legible = (text: string): string => text.replaceAll(inName, escaped
 /** Turns control characters into blanks, because messages quote what operators said. */
 export const oneLine = (text: string): string => text.replaceAll(/\p{Cc}+/gu, ' ')
 
-/** Lines of output: their ends, tabs and colours stay. */
-const legibleLines = (text: string): string =>
-  text.replaceAll(inLines, (found) =>
-    found.length > 1 || found === '\n' || found === '\t' ? found : escaped(found),
-  )
+/** Escapes lines of output. Line ends, tabs and the colours of `legibleIo`'s `paint` are kept. */
+export const legibleLines = (text: string): string =>
+  text.replaceAll(inLines, (found) => {
+    if (found.length > 1) return '\u001b['
+    return found === '\n' || found === '\t' ? found : escaped(found)
+  })
 
 /** The same output, on which no text can do more than be read. JSON stays what it is: the escapes are JSON's too. */
 export const legibleIo = (io: Io): Io => ({
@@ -33,7 +36,11 @@ export const legibleIo = (io: Io): Io => ({
   err: (line) => io.err(legibleLines(line)),
   drained: () => io.drained(),
   ...(io.readSecrets === undefined ? {} : { readSecrets: io.readSecrets.bind(io) }),
-  paint: io.paint,
+  paint: (style, text) =>
+    io
+      .paint(style, '\0')
+      .replaceAll('\u001b[', `\u001b[${paintTag}`)
+      .replace('\0', () => text),
   isTty: io.isTty,
   // A terminal changes its size while a command runs.
   get columns() {

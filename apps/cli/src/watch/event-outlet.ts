@@ -4,6 +4,7 @@ import { ClusterState } from '@celeriac/tasks'
 import { createLogUpdate } from 'log-update'
 import { printJsonLine } from '../cli.ts'
 import type { Io } from '../io.ts'
+import { legibleLines } from '../output/legible.ts'
 import { plainJson } from '../tasks/plain-json.ts'
 import { eventLine, eventScreen } from './event-screen.ts'
 
@@ -21,7 +22,7 @@ const redrawMs = 500
 export function eventScreenOutlet(io: Io): EventOutlet {
   const log = createLogUpdate(process.stdout)
   const cluster = new ClusterState()
-  const draw = (): void => log(eventScreen(cluster, Date.now(), io).join('\n'))
+  const draw = (): void => log(legibleLines(eventScreen(cluster, Date.now(), io).join('\n')))
   draw()
   const timer = setInterval(draw, redrawMs)
   return {

@@ -9,6 +9,7 @@ import type { ApiClient } from '../client/api-client.ts'
 import type { Cli } from '../cli.ts'
 import { CliFault } from '../cli-fault.ts'
 import type { Io } from '../io.ts'
+import { legibleLines } from '../output/legible.ts'
 import { attemptText } from '../output/duration.ts'
 import { noteOf } from '../output/run-table.ts'
 import { stateSign, stateStyle } from '../output/state-style.ts'
@@ -93,7 +94,7 @@ function screenViewer(io: Io): Viewer {
   const log = createLogUpdate(process.stdout)
   let shown: RunView | null = null
   const draw = (): void => {
-    if (shown !== null) log(runScreen(shown, Date.now(), io).join('\n'))
+    if (shown !== null) log(legibleLines(runScreen(shown, Date.now(), io).join('\n')))
   }
   const timer = setInterval(draw, redrawMs)
   return {
