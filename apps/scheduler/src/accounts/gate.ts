@@ -13,9 +13,9 @@ import type { Access } from '../http/route.ts'
 export type Gate = (request: IncomingMessage, access: Access | 'anyone') => Promise<Caller | null>
 
 export const createGate =
-  (authenticator: Pick<Authenticator, 'callerOf'>): Gate =>
+  (authenticator: Pick<Authenticator, 'callerOf'>, isBehindProxy = false): Gate =>
   async (request, access) => {
-    if (access === 'public' || (access === 'loopback' && isLoopback(request))) return null
+    if (access === 'public' || (access === 'loopback' && !isBehindProxy && isLoopback(request))) return null
     const caller = await authenticator.callerOf(authorizationOf(request))
     const least = isRole(access) ? access : 'viewer'
     if (access !== 'anyone' && !mayUse(caller, least))
@@ -35,8 +35,11 @@ export const createGlance =
     return caller !== null && isRole(access) && mayUse(caller, access) ? caller : null
   }
 
-/** By the socket's own address: headers of proxies can be forged. Behind a proxy on this machine, use a token there. */
+const proxyHeaders = ['forwarded', 'x-forwarded-for', 'x-real-ip']
+
+/** Only the socket's address can grant the exemption. A proxy's header revokes it: the client is somewhere else. */
 function isLoopback(request: IncomingMessage): boolean {
+  if (proxyHeaders.some((name) => name in request.headers)) return false
   const address = request.socket.remoteAddress ?? ''
   return address === '::1' || /^(::ffff:)?127\./.test(address)
 }

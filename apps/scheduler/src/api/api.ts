@@ -36,7 +36,7 @@ export function createApi(deps: ApiDeps): RequestListener {
   const app = express()
   app.disable('x-powered-by')
   app.disable('etag')
-  const pass = createGate(deps.accounts.authenticator)
+  const pass = createGate(deps.accounts.authenticator, deps.isBehindProxy)
   const glance = createGlance(deps.accounts.authenticator)
   const routesOf = routesByPath(routes)
   const serve = async (

@@ -46,6 +46,21 @@ test('health, readiness and metrics answer without a token', async () => {
   expect(metrics.headers.get('content-type')).toMatch(/^text\/plain; version=0\.0\.4/)
 })
 
+test.each(['/metrics', '/metrics/', '/Metrics'])(
+  '%s needs a token when it is reached through a proxy',
+  async (path) => {
+    const headers = { 'x-forwarded-for': '192.0.2.1' }
+    expect((await api.call('GET', path, { token: null, headers })).status).toBe(401)
+    const proxied = await startApi({ store: api.store, isBehindProxy: true })
+    const statuses = [
+      (await proxied.call('GET', path, { token: null })).status,
+      (await proxied.call('GET', path)).status,
+    ]
+    await proxied.close()
+    expect(statuses).toEqual([401, 200])
+  },
+)
+
 test('a scheme that is not Bearer is no token', async () => {
   const answer = await api.call('GET', '/api/v1/runs', {
     token: null,
