@@ -5,6 +5,8 @@ import {
   listSetting,
   optionalSetting,
   pairsSetting,
+  secretFileVariables,
+  secretVariables,
   serviceSettings,
   setting,
   textSetting,
@@ -122,20 +124,19 @@ export const workerConfigSchema = {
 
 export type WorkerConfig = ConfigOf<typeof workerConfigSchema>
 
-/** What operators have no business to know. */
-const secretVariables = [
-  'CELERIAC_AMQP_URL',
-  'CELERIAC_API_TOKEN',
-  'CELERIAC_DATABASE_URL',
-  'CELERIAC_NOTIFY_TARGETS',
-  'CELERIAC_PLATFORMS',
-  'CELERIAC_REDIS_URL',
+/** The platform's secrets, and the credentials that its PostgreSQL driver takes from the environment. */
+const withheldVariables = [
+  ...secretVariables,
+  ...secretFileVariables,
+  'PGPASSWORD',
+  'PGPASSFILE',
+  'PGSSLPASSWORD',
 ]
 
 /** The environment that Python processes inherit: this process's, without the platform's secrets. */
 export const inheritedEnvironment = (): Readonly<Record<string, string>> =>
   Object.fromEntries(
     Object.entries(process.env).filter(
-      (entry): entry is [string, string] => entry[1] !== undefined && !secretVariables.includes(entry[0]),
+      (entry): entry is [string, string] => entry[1] !== undefined && !withheldVariables.includes(entry[0]),
     ),
   )

@@ -1,6 +1,6 @@
 import { isAppError } from '@celeriac/core'
 import { loadConfig } from '@celeriac/runtime'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { inheritedEnvironment, workerConfigSchema } from '../src/config.ts'
 
 test('a worker needs the broker only; the rest has defaults', () => {
@@ -57,16 +57,16 @@ test('all faults are reported at once', () => {
   }
 })
 
-test('operators do not inherit the secrets of the platform', () => {
-  process.env['CELERIAC_API_TOKEN'] = 'secret'
-  try {
+test.each(['CELERIAC_API_TOKEN', 'CELERIAC_RESULT_BACKEND', 'CELERIAC_DATABASE_URL_FILE', 'PGPASSWORD'])(
+  'operators do not inherit %s',
+  (name) => {
+    vi.stubEnv(name, 'secret')
     const environment = inheritedEnvironment()
-    expect(environment).not.toHaveProperty('CELERIAC_API_TOKEN')
+    vi.unstubAllEnvs()
+    expect(environment).not.toHaveProperty(name)
     expect(environment).toHaveProperty('PATH')
-  } finally {
-    delete process.env['CELERIAC_API_TOKEN']
-  }
-})
+  },
+)
 
 test('a hand-over that would come after the limit of RabbitMQ is refused with the reason', () => {
   const env = { CELERIAC_AMQP_URL: 'amqp://127.0.0.1', CELERIAC_HAND_OVER_AFTER: '1800' }

@@ -1,4 +1,11 @@
-import { createMetrics, createSteadyClock, runServices, type Logger, type Service } from '@celeriac/runtime'
+import {
+  createMetrics,
+  hidePasswords,
+  createSteadyClock,
+  runServices,
+  type Logger,
+  type Service,
+} from '@celeriac/runtime'
 import type { AdminToken } from '@celeriac/scheduler'
 import { schedulerConfigSchema } from '@celeriac/scheduler/config'
 import type { MigrationStatus } from '@celeriac/store'
@@ -145,12 +152,15 @@ export const serviceCommands: AddCommands = (program, cli) => {
     .option('--status', 'only say what would be done, and whether this version can use the database as it is')
     .option('--dry-run', 'the same as --status')
     .action(async (flags: Flags) => {
-      const { config } = await readSettings(migrateConfigSchema, flags)
+      const { config, warnings } = await readSettings(migrateConfigSchema, flags)
+      for (const warning of warnings) io.err(`warning: ${warning}`)
       const { migrate, migrationStatus } = await import('@celeriac/store')
       const target =
         config.databaseUrl === null
           ? { dataDir: join(config.dataDir, 'pglite') }
           : { url: config.databaseUrl }
+      if (flags['json'] !== true)
+        io.err(`database: ${'url' in target ? hidePasswords(target.url) : `embedded, in ${target.dataDir}`}`)
       if (flags['status'] === true || flags['dryRun'] === true) {
         const status = await migrationStatus(target)
         if (flags['json'] === true) printJson(io, status)
@@ -205,6 +215,8 @@ async function run(
 
 /** The platform is up whatever becomes of this line. */
 function printConsole(client: ApiClient, io: Io): void {
+  // The link signs in as admin, so it must not end up in a log file.
+  if (!io.isTty) return io.out(`console: ${client.server} (for a sign-in link, run: celeriac console)`)
   consoleLink(client).then(
     ({ url }) => io.out(`console, signed in once (later: celeriac console): ${url}`),
     () => io.out(`console: ${client.server}`),

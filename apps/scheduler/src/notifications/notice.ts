@@ -1,6 +1,6 @@
 /** What a notification says. It holds no parameters, tracebacks or logs, because it leaves the installation. */
 import type { Instant, JsonObject, NotificationEvent, NotificationRecord, NotifiedRun } from '@celeriac/core'
-import { hidePasswords } from '@celeriac/runtime'
+import { hideSecrets } from '@celeriac/runtime'
 import { isoOf, isoOrNull } from '../http/instant.ts'
 
 export interface Notice {
@@ -25,7 +25,7 @@ export function noticeOf(
   const { type, verb } = wording[event]
   const operators = run.operators.map((each) => ({
     ...each,
-    message: each.message && hidePasswords(each.message),
+    message: each.message && hideSecrets(each.message),
   }))
   const data = {
     run_id: runId,

@@ -70,7 +70,7 @@ async function failRun(...failure: string[]): Promise<string> {
   })
   await database.sql(`
     update operator_tasks set state = 'failed', attempt = 1, attempt_id = 'a', finished_at = now(),
-      error = '{"code": "TASK_FAILED", "message": "no db://u:hidden@h"}' where run_id = '${id}'`)
+      error = '{"code": "TASK_FAILED", "message": "no db://u:hidden@h password=hidden"}' where run_id = '${id}'`)
   await database.sql(`update runs set state = 'failed', finished_at = now() where id = '${id}'`)
   return id
 }
@@ -109,7 +109,7 @@ test('a webhook is signed, waits as long as it is asked to, and comes again with
     data: {
       dag: 'nightly',
       url: `https://example.org/runs/${runId}`,
-      operators: [{ message: 'no db://u:***@h' }],
+      operators: [{ message: 'no db://u:***@h password=***' }],
     },
   })
   expect(log.join('')).toContain(runId)
@@ -187,7 +187,7 @@ test('an e-mail names the run and the cause, and is not repeated for a mailbox t
     'Subject: [celeriac] nightly failed',
     runId,
     'Operator op-0: failed',
-    'no db://u:***@h',
+    'no db://u:***@h password=***',
   ])
     expect(mails).toEqual([expect.stringContaining(part)])
   expect(await stored()).toMatchObject([{ state: 'failed', error: expect.stringContaining('refused 1 of') }])

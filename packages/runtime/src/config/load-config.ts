@@ -3,6 +3,7 @@ import { AppError, type JsonObject, type JsonValue } from '@celeriac/core'
 import { type ConfigOf, type ConfigSchema, fileKeyOf, flagOf, type Setting } from './config-schema.ts'
 import { hidePasswords } from './redaction.ts'
 import { environmentNames } from './environment-names.ts'
+import { readVariable, secretFileVariables } from './secret-variables.ts'
 
 export type ConfigOrigin = 'flag' | 'environment' | 'file' | 'default'
 
@@ -42,8 +43,11 @@ const isGiven = (value: unknown): boolean => value !== undefined && value !== ''
 function find(name: string, definition: Setting<unknown>, sources: ConfigSources): Found | null {
   const flag = sources.flags?.[name]
   if (flag !== undefined) return { origin: 'flag', place: flagOf(name), value: flag }
-  const variable = sources.env?.[definition.env]
-  if (isGiven(variable)) return { origin: 'environment', place: definition.env, value: variable }
+  const variable = readVariable(sources.env ?? {}, definition.env)
+  if (isGiven(variable)) {
+    const place = isGiven(sources.env?.[definition.env]) ? definition.env : `${definition.env}_FILE`
+    return { origin: 'environment', place, value: variable }
+  }
   const key = fileKeyOf(definition)
   if (sources.file !== undefined && Object.hasOwn(sources.file, key)) {
     return { origin: 'file', place: `${key} (file)`, value: sources.file[key] }
@@ -120,6 +124,7 @@ function unknownVariables(
   const known = new Set<string>([
     ...Object.values(schema).map((definition) => definition.env),
     ...environmentNames,
+    ...secretFileVariables,
   ])
   return Object.keys(env)
     .filter((name) => name.startsWith('CELERIAC_') && !known.has(name))

@@ -1,3 +1,4 @@
+import { readVariable } from '@celeriac/runtime/config'
 import type { OpenResultStore } from '../result/backend-from-url.ts'
 
 /**
@@ -5,7 +6,7 @@ import type { OpenResultStore } from '../result/backend-from-url.ts'
  * come back to the caller.
  */
 export const defaultBackendUrl = (environment: NodeJS.ProcessEnv = process.env): string => {
-  const { CELERIAC_DATABASE_URL: url } = environment
+  const url = readVariable(environment, 'CELERIAC_DATABASE_URL')
   return url === undefined || url === '' ? 'rpc://' : url
 }
 
