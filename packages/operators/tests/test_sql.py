@@ -7,6 +7,7 @@ import signal
 from pathlib import Path
 from typing import Any
 
+import pandas as pd
 import pyarrow as pa
 import pytest
 
@@ -141,3 +142,14 @@ def test_a_cancel_ends_a_running_query() -> None:
     finally:
         signal.signal(signal.SIGALRM, before)
     assert value_of("n") == 7
+
+
+@pytest.mark.parametrize(
+    "before", ["/* it's */ ''", "/* a \" /* nested ' */ -- */ ''", "/* $$ */ ''", "left(e'it\\'s', 0)", "left('/*', 0)"]
+)
+def test_unicode_spaces_in_quoted_text_stay(workspace: Workspace, before: str) -> None:
+    text = "a\u00a0b\u3000c"
+    expression = f"{before} ||\u00a0'{text}'"
+    assert value_of(expression) == text
+    result = workspace.run("algo_local_sql", {"query": f"SELECT {expression} AS v"})
+    assert_table(result, pd.DataFrame({"v": [text]}))

@@ -8,6 +8,7 @@ import pyarrow.parquet as pq
 from ..context import Context
 from ..preparation import write_rows
 from ..sql.engine import connect, explained, narrowed, nodes, require_distinct_names, syntax_tree
+from ..sql.quoted_text import protect_quoted_text
 
 # The settings forbid files already. Other table functions change the database or take addresses in memory.
 TABLE_FUNCTIONS = ("range", "generate_series", "unnest", "json_each", "json_tree")
@@ -21,7 +22,7 @@ def run(ctx: Context) -> None:
             table = ctx.table(port).read()
             require_distinct_names(table.column_names)
             database.register(f"t{port + 1}", table)
-        found = database.sql(ctx.params["query"]).to_arrow_table()
+        found = database.sql(protect_quoted_text(ctx.params["query"])).to_arrow_table()
     for field in found.schema:
         require_storable(ctx, field)
     write_rows(ctx, pa.table([narrowed(c) for c in found.columns], names=found.column_names), keeps_transforms=False)
@@ -29,7 +30,7 @@ def run(ctx: Context) -> None:
 
 
 def check_query(ctx: Context) -> None:
-    for node in nodes(syntax_tree(ctx.params["query"], "query")):
+    for node in nodes(syntax_tree(protect_quoted_text(ctx.params["query"]), "query")):
         name = node["function"]["function_name"].lower() if node.get("type") == "TABLE_FUNCTION" else None
         if name is not None and name not in TABLE_FUNCTIONS:
             raise ctx.invalid("query", f"{name} is not allowed; a query reads t1 to t4, {', '.join(TABLE_FUNCTIONS)}")

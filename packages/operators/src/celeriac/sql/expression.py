@@ -7,6 +7,7 @@ from typing import NamedTuple
 
 from ..errors import InvalidParams, did_you_mean
 from .engine import Node, nodes, require_distinct_names, syntax_tree
+from .quoted_text import protect_quoted_text
 
 # Each gives the same value for the same row on any day, which is why a served model can repeat it.
 FUNCTIONS = {
@@ -55,6 +56,7 @@ class Expression(NamedTuple):
 def parse(text: str) -> Expression:
     """Raises InvalidParams for text that is not of the language."""
     title = f"expression `{textwrap.shorten(text, 100, placeholder='…')}`"
+    text = protect_quoted_text(text)
     select = syntax_tree(f"SELECT {text}", title)
     items = select.get("select_list", [])
     if (
