@@ -55,6 +55,7 @@ export interface Topology {
 
 /** These executors are built in. */
 export const executorNames = ['local', 'dc', 'predict'] as const
+export type ExecutorName = (typeof executorNames)[number]
 
 /** The name of an own executor is restricted because it becomes part of the name of a queue. */
 const ownExecutorPattern = /^[a-z][a-z0-9_-]{0,31}$/

@@ -1,4 +1,4 @@
-import { isDeathHeader, type SignatureOptions, type TaskObject, type TaskValue } from '../protocol/index.ts'
+import { withoutDeaths, type SignatureOptions, type TaskObject, type TaskValue } from '../protocol/index.ts'
 import { currentTask, stored, type EndedTask, type TaskFailure } from './after-task.ts'
 import { emptyCall } from '../canvas/call.ts'
 import type { CanvasStep } from './canvas-step.ts'
@@ -52,7 +52,3 @@ export function afterRetry(
   const state = { state: 'RETRY', result, traceback: failure?.traceback ?? null } as const
   return [...draft.steps, ...stored(ended, state, draft.children)]
 }
-
-/** RabbitMQ takes a message that carries the marks of its own dead-lettering for one that goes in circles. */
-const withoutDeaths = (headers: TaskObject): TaskObject =>
-  Object.fromEntries(Object.entries(headers).filter(([name]) => !isDeathHeader(name)))

@@ -11,3 +11,7 @@ export const isDeathHeader = (name: string): boolean =>
 
 /** Tells whether a header was meant for the broker or came from it. Such a header must not be published again. */
 export const isBrokerHeader = (name: string): boolean => routingHeaders.has(name) || isDeathHeader(name)
+
+/** Drops the dead-letter headers. RabbitMQ would take a copy that carries them for a cycle and discard it. */
+export const withoutDeaths = <T>(headers: Readonly<Record<string, T>>): Record<string, T> =>
+  Object.fromEntries(Object.entries(headers).filter(([name]) => !isDeathHeader(name)))
