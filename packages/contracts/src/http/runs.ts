@@ -33,7 +33,6 @@ const runFields = {
 const submitterField = z
   .string()
   .nullable()
-  .default(null)
   .describe(
     'Name of the user, or of the token, that submitted it; `schedule:<name>`. Null: accepted by a version that did not note it.',
   )
@@ -42,7 +41,7 @@ export const runSummarySchema = named(
   'RunSummary',
   z.object({
     ...runFields,
-    submitted_by: submitterField,
+    submitted_by: submitterField.default(null),
     operator_counts: z
       .partialRecord(z.enum(operatorTaskStates), z.number().int())
       .optional()
