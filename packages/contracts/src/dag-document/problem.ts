@@ -42,6 +42,7 @@ export const problemCodes = {
     'A text holds `${{ … }}` that is no reference to a value of the run. It stays as it is.',
   ),
   unusable_notification: warning('A part of notify cannot be read, or names a target that does not exist.'),
+  fixed_time_zone: warning('The time zone of the schedule, such as EST, has no daylight saving time.'),
   malformed_canvas: warning('Canvas data is not as the console writes it; the run is not affected.'),
   // Operators
   no_operators: error('The document lists no operators.'),

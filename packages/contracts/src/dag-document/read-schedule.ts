@@ -1,5 +1,7 @@
 import { readDocumentSchedule, type DocumentSchedule } from '../schedule/document-schedule.ts'
+import { timeZoneWarning } from '../schedule/time-zone-name.ts'
 import type { DagSetting } from './dag-setting.ts'
+import type { DocumentPath } from './document-path.ts'
 import type { ProblemList } from './problem-list.ts'
 import { usualSchedule, zoneKeys } from './usual-schedule.ts'
 import type { YamlMapping } from './yaml/yaml-tree.ts'
@@ -18,18 +20,21 @@ export function readSchedule(
   const usual = usualSchedule(setting.node.value, timezone)
   if (usual === null) return null
   const read = readDocumentSchedule(usual)
-  if (!('problems' in read)) return read
   const keys = setting.node.kind === 'mapping' ? setting.node.entries : null
-  for (const [path, message] of read.problems) {
+  const locate = (path: readonly string[]): DocumentPath => {
     const ownZone = zoneKeys.find((key) => keys?.has(key) === true)
     const isOfDocument = path[0] === 'timezone' && ownZone === undefined && zoneKey !== undefined
     // A text stands for a mapping with `cron`, which has no place of its own.
     const place = keys === null ? [] : path[0] === 'timezone' ? [ownZone ?? 'cron'] : path
-    problems.add({
-      code: 'invalid_value',
-      message: `schedule: ${message}`,
-      path: isOfDocument ? [zoneKey] : [...setting.path, ...place],
-    })
+    return isOfDocument ? [zoneKey] : [...setting.path, ...place]
   }
-  return null
+  if ('problems' in read) {
+    for (const [path, message] of read.problems)
+      problems.add({ code: 'invalid_value', message: `schedule: ${message}`, path: locate(path) })
+    return null
+  }
+  const warning = 'timezone' in read.spec ? timeZoneWarning(read.spec.timezone) : null
+  if (warning !== null)
+    problems.add({ code: 'fixed_time_zone', message: `schedule: ${warning}`, path: locate(['timezone']) })
+  return read
 }

@@ -52,6 +52,7 @@ const coveredElsewhere: readonly ProblemCode[] = [
   'unusable_notification',
   'too_many_problems',
   'ignored_key',
+  'fixed_time_zone',
   'malformed_canvas',
   'plain_braces',
 ]

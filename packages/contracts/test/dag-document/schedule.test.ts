@@ -65,3 +65,14 @@ test('two schedules are one too many', () => {
     'duplicate_key 6:3 dag.schedule',
   ])
 })
+
+test.each([
+  ['schedule: {cron: "@daily", timezone: EST}', 'schedule.timezone', 'America/New_York'],
+  ['schedule: "@daily"\ntimezone: MST', 'timezone', 'America/Denver'],
+])('%j is accepted, with a warning about daylight saving time', (head, path, suggested) => {
+  const { schedule, warnings } = parsed(`${head}\n${dag}`)
+  expect(schedule?.spec).toMatchObject({ timezone: head.match(/[EM]ST/)?.[0] })
+  expect(warnings).toMatchObject([
+    { code: 'fixed_time_zone', path, message: expect.stringContaining(suggested) },
+  ])
+})

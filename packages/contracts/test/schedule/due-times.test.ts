@@ -201,8 +201,8 @@ describe('what is no schedule', () => {
     [{ cron: '0 0 * * *', timezone: 'CST' }, /several.*America\/Chicago, Asia\/Shanghai/],
     [{ cron: '0 0 * * *', timezone: 'ist' }, /Asia\/Kolkata, Europe\/Dublin, Asia\/Jerusalem/],
     [{ cron: '0 0 * * *', timezone: 'BST' }, /Europe\/London/],
-    [{ cron: '0 0 * * *', timezone: 'EST' }, /America\/New_York/],
-    [{ cron: '0 0 * * *', timezone: 'JST' }, /write Asia\/Tokyo/],
+    [{ cron: '0 0 * * *', timezone: 'EDT' }, /America\/New_York/],
+    [{ cron: '0 0 * * *', timezone: 'KST' }, /write Asia\/Seoul/],
     [{ cron: '0 0 * * *', timezone: 'CEST' }, /Europe\/Berlin/],
     [{ every: 'often' }, /duration/],
     [{ every: '10ms' }, /one second/],
@@ -218,10 +218,14 @@ describe('what is no schedule', () => {
 
 describe('the time zone of a schedule', () => {
   const parse = (timezone: string) => scheduleSpecSchema.safeParse({ cron: '0 0 * * *', timezone })
-  it('is none of the abbreviations that the system takes for one zone in silence', () => {
-    const silent =
-      'ACT AET AGT ART AST BET BST CAT CNT CST CTT EAT ECT EST IET IST JST MIT MST NET NST PLT PNT PRT PST SST VST'
+  it('is none of the ambiguous abbreviations that the system takes for one zone in silence', () => {
+    const silent = 'ACT AET ART AST BST CAT CNT CST EAT ECT IST MIT NST PST SST VST'
     expect(silent.split(' ').filter((name) => parse(name).success)).toEqual([])
+  })
+
+  it('may be an abbreviation that the system reads in its only meaning', () => {
+    const names = 'AGT BET CTT IET JST NET PLT PNT PRT EST est MST'
+    expect(names.split(' ').filter((name) => !parse(name).success)).toEqual([])
   })
 
   it('may be a short name of the IANA database that has one meaning', () => {
