@@ -7,6 +7,8 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node'
 const conditions = ['@celeriac/source']
 const shared = {
   clearMocks: true,
+  // Each step of the suite would otherwise compile the same sources again.
+  experimental: { fsModuleCache: true },
   // Files that run in one process share what they import, which is half of the processor time otherwise. No module of ours
   // has a state that one test could leave to another (style: no work at top level), and none is mocked.
   isolate: false,
@@ -55,7 +57,7 @@ export default defineConfig({
         'unit',
         [
           '{packages,apps}/*/test/**/*.test.ts',
-          'test/{chaos,compute,docs,deploy,interop,model-check,simulation,soak}/**/*.test.ts',
+          'test/{chaos,compute,docs,deploy,interop,model-check,simulation,soak,surface}/**/*.test.ts',
         ],
         0,
         { maxWorkers: 2 },

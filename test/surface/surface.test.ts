@@ -1,0 +1,31 @@
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { describeSurface, findBreaks } from './surface.ts'
+
+const current = await describeSurface(join(import.meta.dirname, '..', '..'))
+const folder = join(import.meta.dirname, 'released')
+
+test.each(readdirSync(folder))('the public surface in %s still exists', (file) => {
+  const released = readFileSync(join(folder, file), 'utf8').trimEnd().split('\n')
+  expect(findBreaks(released, current)).toEqual([])
+})
+
+test.each([
+  'export celeriac Celeriac#task',
+  'export @celeriac/broker ExecutorName',
+  'route GET /api/v1/runs',
+  'returns GET /api/v1/runs/{id} 200.submitted_by',
+  'flag worker --queues',
+  'setting scheduler CELERIAC_DATABASE_URL',
+  'error AUTH_FORBIDDEN 403',
+])('removing "%s" is a break', (line) => {
+  const without = current.filter((each) => each !== line)
+  expect(findBreaks(current, without)).toEqual([`removed: ${line}`])
+})
+
+test('a new required field is a break, unless it is inside a new object', () => {
+  const required = 'requires POST /api/v1/train application/json.owner'
+  const inside = 'requires POST /api/v1/train application/json.budget.hours'
+  expect(findBreaks(current, [...current, required, inside])).toEqual([`added: ${required}`])
+})

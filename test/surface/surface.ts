@@ -1,0 +1,172 @@
+/**
+ * The public surface of a checkout, as one sorted line per fact. A later release keeps its promise if it still has
+ * every line, and requires no request field that the earlier one did not.
+ *
+ *   npm run surface -- CHECKOUT > test/surface/released/VERSION.txt
+ */
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
+import { pathToFileURL } from 'node:url'
+
+const readJson = (file) => JSON.parse(readFileSync(file, 'utf8'))
+const load = (...path) => import(pathToFileURL(join(...path)).href)
+
+export async function describeSurface(root: string): Promise<string[]> {
+  const [cli, scheduler, worker] = await Promise.all(
+    ['cli', 'scheduler', 'worker'].map((app) => load(root, 'apps', app, 'src/index.ts')),
+  )
+  const { errorCodes } = await load(root, 'packages/core/src/index.ts')
+  const runtime = await load(root, 'packages/runtime/src/index.ts')
+  const schemas = {
+    scheduler: scheduler.schedulerConfigSchema,
+    worker: worker.workerConfigSchema,
+    client: cli.clientConfigSchema,
+    call: cli.callConfigSchema,
+  }
+  const lines = [
+    ...(await listExports(root)),
+    ...listRoutes(scheduler.openApiDocument(scheduler.routes, cli.cliVersion)),
+    ...(await listCommands(cli)),
+    ...Object.entries(schemas).flatMap(([program, schema]) =>
+      Object.values(schema).map(({ env }) => `setting ${program} ${env}`),
+    ),
+    ...Object.entries(errorCodes).map(([code, { status }]) => `error ${code} ${status}`),
+    ...Object.entries(cli.exitCodes).map(([reason, { code }]) => `exit ${reason} ${code}`),
+    ...listAlgorithms(await runtime.loadAlgorithms([runtime.builtinAlgorithmsDir()])),
+  ]
+  return [...new Set<string>(lines)].toSorted()
+}
+
+async function listExports(root) {
+  const folders = ['apps', 'packages'].flatMap((parent) =>
+    readdirSync(join(root, parent)).map((name) => join(root, parent, name)),
+  )
+  const lines = []
+  for (const folder of [root, ...folders].filter((each) => existsSync(join(each, 'package.json')))) {
+    const { name, exports = {} } = readJson(join(folder, 'package.json'))
+    // The test kit is never shipped.
+    if (name === '@celeriac/testkit') continue
+    for (const [subpath, { '@celeriac/source': source }] of Object.entries(exports)) {
+      if (source === undefined) continue
+      const names = [...readExportedNames(join(folder, source)), ...listMembers(await load(folder, source))]
+      lines.push(...names.map((each) => `export ${name}${subpath.slice(1)} ${each}`))
+    }
+  }
+  return lines
+}
+
+/** Reads the source text, because types do not exist at run time. */
+function readExportedNames(file) {
+  const text = readFileSync(file, 'utf8')
+  const declared =
+    /^export (?:declare |abstract |async )*(?:function\*?|class|const|interface|type) ([\w$]+)/gm
+  return [
+    ...[...text.matchAll(declared)].map(([, name]) => name),
+    ...[...text.matchAll(/^export (?:type )?\{([^}]*)\}/gm)].flatMap(([, list]) =>
+      list.split(',').flatMap((item) => /[\w$]+$/.exec(item.trim()) ?? []),
+    ),
+    ...[...text.matchAll(/^export (?:type )?\* from '(\.[^']+)'/gm)].flatMap(([, path]) =>
+      readExportedNames(resolve(dirname(file), path)),
+    ),
+  ]
+}
+
+const isOwnClass = (value) => typeof value === 'function' && String(value).startsWith('class')
+
+/** Every exported value, and the methods and getters of exported classes, inherited ones included. */
+function* listMembers(module) {
+  for (const [name, value] of Object.entries(module)) {
+    yield name
+    let prototype = typeof value === 'function' ? value.prototype : undefined
+    while (isOwnClass(prototype?.constructor)) {
+      for (const member of Object.getOwnPropertyNames(prototype))
+        if (member !== 'constructor') yield `${name}#${member}`
+      prototype = Object.getPrototypeOf(prototype)
+    }
+  }
+}
+
+function* listRoutes(document) {
+  for (const [path, methods] of Object.entries(document.paths))
+    for (const [method, { parameters = [], requestBody, responses }] of Object.entries(methods)) {
+      const route = `${method.toUpperCase()} ${path}`
+      yield `route ${route}`
+      for (const parameter of parameters) {
+        yield `accepts ${route} ${parameter.in}.${parameter.name}`
+        if (parameter.required) yield `requires ${route} ${parameter.in}.${parameter.name}`
+      }
+      for (const [type, { schema }] of Object.entries(requestBody?.content ?? {})) {
+        yield `accepts ${route} ${type}`
+        for (const { field, isRequired } of listFields(document, schema, type)) {
+          yield `accepts ${route} ${field}`
+          if (isRequired) yield `requires ${route} ${field}`
+        }
+      }
+      for (const [status, { content = {} }] of Object.entries(responses).filter(([code]) => code < '400'))
+        for (const { schema } of Object.values(content))
+          for (const { field, isRequired } of listFields(document, schema, status))
+            yield `${isRequired ? 'returns' : 'may-return'} ${route} ${field}`
+    }
+}
+
+function* listFields(document, schema, path, references = []) {
+  if (typeof schema !== 'object' || schema === null || references.includes(schema.$ref)) return
+  if (schema.$ref !== undefined) {
+    const steps = schema.$ref.split('/').slice(1)
+    const target = steps.reduce((node, step) => node?.[step], document)
+    yield* listFields(document, target, path, [...references, schema.$ref])
+  }
+  for (const form of [schema.anyOf, schema.oneOf, schema.allOf].flatMap((forms) => forms ?? []))
+    yield* listFields(document, form, path, references)
+  yield* listFields(document, schema.items, `${path}[]`, references)
+  yield* listFields(document, schema.additionalProperties, `${path}.*`, references)
+  for (const [name, property] of Object.entries(schema.properties ?? {})) {
+    yield { field: `${path}.${name}`, isRequired: schema.required?.includes(name) === true }
+    yield* listFields(document, property, `${path}.${name}`, references)
+  }
+}
+
+async function listCommands({ buildProgram, commandsOf }) {
+  const io = { out() {}, err() {}, paint: (_style, text) => text, isTty: false, columns: 100, rows: 40 }
+  const program = await buildProgram({ io, signal: () => new AbortController().signal, end() {} })
+  return [...commandsOf(program)].flatMap(([name, command]) => [
+    `command ${name}`,
+    ...command.aliases().map((alias) => `command ${name} as ${alias}`),
+    ...command.options.flatMap(({ short, long }) =>
+      [short, long].filter(Boolean).map((flag) => `flag ${name} ${flag}`),
+    ),
+  ])
+}
+
+function listAlgorithms(algorithms) {
+  return algorithms
+    .all()
+    .flatMap(({ algo_name: name, params }) => [
+      `algorithm ${name}`,
+      ...Object.keys(params.properties ?? {}).map((param) => `accepts ${name} params.${param}`),
+      ...(params.required ?? []).map((param) => `requires ${name} params.${param}`),
+    ])
+}
+
+/** The released lines that `current` breaks, and its new demands on requests that were complete. */
+export function findBreaks(released: readonly string[], current: readonly string[]): string[] {
+  const [before, now] = [new Set(released), new Set(current)]
+  const isKept = (line) =>
+    now.has(line) || line.startsWith('requires ') || now.has(line.replace(/^may-return /, 'returns '))
+  const isNewDemand = (line) => {
+    const [, owner, parent] = /^requires (.+) (\S+)\.[^.\s]+$/.exec(line) ?? []
+    if (owner === undefined || before.has(line)) return false
+    // A required field inside a new, optional object affects no existing request.
+    return parent.includes('.')
+      ? before.has(`accepts ${owner} ${parent.replace(/(\[\]|\.\*)+$/, '')}`)
+      : before.has(`accepts ${owner} ${parent}`) ||
+          (!parent.includes('/') && (before.has(`route ${owner}`) || before.has(`algorithm ${owner}`)))
+  }
+  return [
+    ...released.filter((line) => !isKept(line)).map((line) => `removed: ${line}`),
+    ...current.filter(isNewDemand).map((line) => `added: ${line}`),
+  ]
+}
+
+if (process.argv[1] === import.meta.filename)
+  process.stdout.write(`${(await describeSurface(resolve(process.argv[2] ?? '.'))).join('\n')}\n`)
