@@ -46,7 +46,7 @@ test('passwords are typed without an echo, corrected with the backspace, and the
       'current password:',
       'new password:',
       'new password again:',
-      'the password is changed; other logins that were ended: 1',
+      'password changed; other logins ended: 1',
       'exit code 0',
     ].join('\n'),
   )
@@ -60,7 +60,7 @@ test('a new password that was mistyped, and Ctrl-C, send nothing', async () => {
   await mistyped.answer('new password:', 'newly-chosen-secret', 'Enter')
   await mistyped.answer('new password again:', 'newly-chosen-secrte', 'Enter')
   await expect.poll(mistyped.screen).toContain('exit code 2')
-  expect(await mistyped.screen()).toContain('the new password was typed in two ways')
+  expect(await mistyped.screen()).toContain('the new passwords do not match')
   const interrupted = await openPrompt(url)
   await interrupted.answer('current password:', 'current-sec', 'C-c')
   await expect.poll(interrupted.screen).toContain('exit code')

@@ -269,5 +269,5 @@ test('a missing worker and a full disk are told apart, by alert, `workers` and `
   for (const command of [['workers'], ['explain', id]])
     await expect
       .poll(async () => (await platform.cli(...command)).stdout.replaceAll(/\s+/g, ' '))
-      .toMatch(/full@test takes no operators.* the disk is full/)
+      .toMatch(/full@test is not accepting operators.* the disk is full/)
 })

@@ -252,7 +252,7 @@ describe.each<Mode>(['embedded', 'distributed'])('%s', (mode) => {
       expect(await inProcessCli(platform, ...upload!)).toMatchObject({ code: 0 })
       expect(operatorOf(await runFile(run![1]!), 'evaluate').metrics[metric]).toBeGreaterThan(least)
       expect((await inProcessCli(platform, 'init', name, platform.dataDir)).stderr).toContain(
-        'is there already',
+        'already exists',
       )
     },
   )

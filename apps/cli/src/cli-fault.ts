@@ -62,7 +62,7 @@ export function toFault(thrown: unknown): CliFault {
 /** What to do about faults that have one remedy. */
 const hints: Readonly<Partial<Record<ErrorCode, string>>> = {
   STORE_SCHEMA_OLDER: 'run `celeriac migrate` with the same CELERIAC_DATABASE_URL',
-  STORE_SCHEMA_NEWER: 'update this installation: the database belongs to a newer one',
+  STORE_SCHEMA_NEWER: 'upgrade this installation: the database was migrated by a newer version',
 }
 
 function faultOfAppError(error: AppError): CliFault {

@@ -20,14 +20,14 @@ export const clientConfigSchema = {
   context: optionalSetting({
     type: textSetting(),
     env: 'CELERIAC_CONTEXT',
-    description: 'Name of a server, given by `celeriac context add`; default: the one in use.',
+    description: 'Name of a server, from `celeriac context add`; default: the current context.',
   }),
   token: optionalSetting({
     type: textSetting(),
     env: 'CELERIAC_API_TOKEN',
     secret: true,
     description:
-      'API token; default: the login, else for a server on this machine the file `token` in the data directory.',
+      'API token; default: your login or, for a server on this machine, the `token` file in the data directory.',
   }),
   dataDir: setting({
     type: textSetting(),
@@ -51,7 +51,7 @@ export const callConfigSchema = {
     env: 'CELERIAC_RESULT_BACKEND',
     secret: true,
     description:
-      'Where the worker puts results: rpc://, redis:// or postgres://; default: rpc:// with --wait, else none.',
+      'Result backend of the worker: rpc://, redis:// or postgres://; default: rpc:// with --wait, otherwise none.',
   }),
 } as const
 

@@ -3,19 +3,19 @@ import type { ErrorCode } from '@celeriac/core'
 /** Exit codes of every command: the numbers are a contract for scripts. From 64 on they are those of sysexits.h. */
 export const exitCodes = {
   ok: { code: 0, meaning: 'done; a watched run succeeded' },
-  runFailed: { code: 1, meaning: 'the run, or the work asked for, did not succeed' },
+  runFailed: { code: 1, meaning: 'the run or the requested operation failed' },
   usage: { code: 2, meaning: 'the command line is not valid' },
   notFound: {
     code: 3,
     meaning: 'no such run, operator, DAG, schedule, data set, model, user, token or file',
   },
-  invalid: { code: 4, meaning: 'the DAG document, data set or row has problems; all are listed' },
-  conflict: { code: 5, meaning: 'the state of things does not allow it (finished run, taken id)' },
-  unavailable: { code: 69, meaning: 'server, broker or database cannot be reached, or is too busy' },
-  internal: { code: 70, meaning: 'a defect in Celeriac' },
-  denied: { code: 77, meaning: 'the token or password is missing or wrong, or does not allow it' },
-  config: { code: 78, meaning: 'the configuration has faults; all are listed' },
-  interrupted: { code: 130, meaning: 'stopped by Ctrl-C; a watched run goes on' },
+  invalid: { code: 4, meaning: 'the DAG document, data set or row is invalid; all problems are listed' },
+  conflict: { code: 5, meaning: 'conflict with the current state (run already finished, id already in use)' },
+  unavailable: { code: 69, meaning: 'the server, broker or database is unreachable or overloaded' },
+  internal: { code: 70, meaning: 'a bug in Celeriac' },
+  denied: { code: 77, meaning: 'the token or password is missing or wrong, or lacks permission' },
+  config: { code: 78, meaning: 'the configuration is invalid; all problems are listed' },
+  interrupted: { code: 130, meaning: 'stopped by Ctrl-C; a watched run continues' },
 } as const
 
 export type ExitReason = keyof typeof exitCodes

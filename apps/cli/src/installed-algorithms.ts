@@ -15,13 +15,10 @@ export async function installedAlgorithms(
   const { processLogger } = await import('./services/process-logger.ts')
   const directories = (own ?? '').split(delimiter).filter((directory) => directory !== '')
   const log = (fault: ManifestFault): void =>
-    processLogger('algorithms', 'warn').warn(
-      { ...fault },
-      'an algorithm is left out: its manifest has a fault',
-    )
+    processLogger('algorithms', 'warn').warn({ ...fault }, 'skipping an algorithm: its manifest is invalid')
   return loadAlgorithms([builtinAlgorithmsDir(), ...directories], { onFault: onFault ?? log })
 }
 
 /** A line for people: the file, the place in it, and what is wrong. */
 export const manifestFaultLine = ({ file, path, message }: ManifestFault): string =>
-  `warning: ${file}: ${path === '' ? '' : `${path}: `}${message}; this algorithm is left out`
+  `warning: ${file}: ${path === '' ? '' : `${path}: `}${message}; this algorithm is skipped`

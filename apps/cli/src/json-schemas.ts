@@ -45,18 +45,18 @@ export const contextSchema = z.object({
   name: z.string(),
   server: z.string(),
   data_dir: z.string().nullable().describe('Data directory with the admin token of the server, if any.'),
-  is_current: z.boolean().describe('Commands go there unless they name another server.'),
+  is_current: z.boolean().describe('Whether this is the default context.'),
 })
 export const contextListSchema = z.object({ items: z.array(contextSchema) })
 
 export const partitionsSchema = z.object({
   count: z.int().describe('New runs are spread over this many partitions.'),
-  schedulers: z.int().describe('How many live schedulers were heard.'),
+  schedulers: z.int().describe('Number of live schedulers detected.'),
   items: z.array(z.object({ partition: z.int(), owner: z.string().nullable(), open_runs: z.int() })),
 })
 
 export const migratedSchema = z.object({
-  applied: z.array(z.string()).describe('Names of the migrations that were applied now.'),
+  applied: z.array(z.string()).describe('Names of the migrations that this command applied.'),
 })
 
 export const migrationStatusSchema = z.object({
@@ -66,7 +66,7 @@ export const migrationStatusSchema = z.object({
   unknown: z.array(z.string()).describe('In the database, but not known to this version.'),
   breaking: z
     .array(z.string())
-    .describe('Those of `unknown` because of which this version refuses the database.'),
+    .describe('The `unknown` migrations that prevent this version from using the database.'),
 })
 
 /** The first and only line of a service on standard output; its log goes to standard error. */
@@ -76,8 +76,8 @@ export const readySchema = z.object({
   url: z
     .string()
     .nullable()
-    .describe('Address of the API; of a worker: of its /metrics, null when they are not served.'),
-  name: z.string().nullable().describe('Node name of a worker, else null.'),
+    .describe('Address of the API. For a worker, the address of its /metrics, or null if it serves none.'),
+  name: z.string().nullable().describe('Node name of a worker, otherwise null.'),
   token_file: z.string().nullable().describe('File with the admin token, when the service keeps it in one.'),
 })
 
@@ -96,7 +96,7 @@ export const demoSchema = z.object({
 })
 
 export const consoleLinkSchema = z.object({
-  url: z.string().describe('Opens the console once, signed in.'),
+  url: z.string().describe('One-time sign-in link to the console.'),
   expires_at: z.iso.datetime(),
 })
 
@@ -104,7 +104,7 @@ const findingSchema = z.object({
   step: z.string().describe('What was tried, such as `reach`, `packages` or `store`.'),
   verdict: z.enum(['ok', 'warning', 'failed']),
   message: z.string(),
-  advice: z.string().nullable().describe('What to do about it.'),
+  advice: z.string().nullable().describe('Suggested fix.'),
 })
 
 export const computeCheckSchema = z.object({
@@ -117,20 +117,22 @@ export const setupSchema = z.object({
   python: z.string().describe('The interpreter.'),
   source: z
     .enum(['venv', 'system'])
-    .describe('`system`: an interpreter that had the packages already, because none could be fetched.'),
-  versions: z.record(z.string(), z.string()).describe('Of Python and of its packages.'),
+    .describe(
+      '`system`: an existing interpreter that already had the packages, used because they could not be downloaded.',
+    ),
+  versions: z.record(z.string(), z.string()).describe('Versions of Python and its packages.'),
 })
 
-const anyJson = z.unknown().describe('As the worker gives it.')
+const anyJson = z.unknown().describe('As reported by the worker.')
 
 export const inspectionSchema = z.object({
-  replies: z.record(z.string(), anyJson).describe('Answers by worker, as Celery gives them.'),
+  replies: z.record(z.string(), anyJson).describe("Replies by worker, in Celery's format."),
 })
 
 export const controlSchema = z.object({
   replies: z
     .record(z.string(), z.object({ ok: anyJson, error: z.string().nullable() }))
-    .describe('By worker: what it did, or why it did not. Empty for commands that workers do not answer.'),
+    .describe('Result or error by worker. Empty for commands that workers do not reply to.'),
 })
 
 /** Of `celeryev`, with whatever else its sender put into it. */
@@ -138,7 +140,7 @@ export const eventLineSchema = z.looseObject({
   type: z.string().describe('task-received, worker-heartbeat …'),
   hostname: z.string().nullish().describe('Node name of the worker.'),
   timestamp: z.number().describe('Unix time in seconds.'),
-  clock: z.number().describe('Logical time: an event that knows of another has a higher one.'),
+  clock: z.number().describe('Lamport clock: an event has a higher value than the events that caused it.'),
 })
 
 export const calledSchema = z.object({ task_id: z.string() })
@@ -157,20 +159,20 @@ export const purgedSchema = z.object({
 export const parkedListSchema = z.object({
   messages: z.array(
     z.object({
-      id: z.string().describe('For `parked replay --id`; equal copies have the same.'),
+      id: z.string().describe('For `parked replay --id`; identical messages share an id.'),
       reason: z
         .string()
         .describe('Error code (errors.md), or `unknown_version`: newer code may understand it.'),
       problem: z.string(),
-      queue: z.string().describe('Where it came from.'),
+      queue: z.string().describe('Original queue.'),
       type: z.string().nullable().describe('Event, AMQP type, name of the task, or state of the attempt.'),
-      parked_at: z.iso.datetime().nullable().describe('null: an older version parked it.'),
+      parked_at: z.iso.datetime().nullable().describe('null if an older version parked the message.'),
       run_id: z.string().nullable(),
       attempt_id: z.string().nullable(),
       body_bytes: z.int(),
       replayable: z
         .boolean()
-        .describe('false: it was cut down to be parked, or does not say where it came from.'),
+        .describe('false if the message was truncated when parked, or its original queue is unknown.'),
     }),
   ),
 })
@@ -198,7 +200,7 @@ export const loggedInSchema = z.object({
 export const faultSchema = z.object({
   error: z.object({
     reason: z.enum(Object.keys(exitCodes) as [ExitReason, ...ExitReason[]]),
-    code: z.string().nullable().describe('Error code of the platform (errors.md), where there is one.'),
+    code: z.string().nullable().describe('Error code of the platform (errors.md), if any.'),
     message: z.string(),
     hint: z.string().nullable(),
     problems: z.array(problemSchema),

@@ -136,7 +136,7 @@ function assemble(cli: Cli, commands: readonly AddCommands[]): Command {
     // Else `predict --version 3` would print the version of the program.
     .enablePositionalOptions()
     .helpCommand(true)
-    .addHelpText('after', `\n${exitCodeHelp()}\n\nceleriac <command> --help has the options, with an example`)
+    .addHelpText('after', `\n${exitCodeHelp()}\n\nceleriac <command> --help shows options and examples`)
   for (const add of commands) add(program, cli)
   addCommandHelp(program)
   prepare(program, cli.io)
@@ -145,7 +145,7 @@ function assemble(cli: Cli, commands: readonly AddCommands[]): Command {
 
 /** Commander gives these on to subcommands that exist at the time only, so they are set at the end, on all. */
 function prepare(command: Command, io: Io, path = command.name()): void {
-  const what = command.commands.length > 0 ? 'lists the commands' : 'has the options, with an example'
+  const what = command.commands.length > 0 ? 'lists the commands' : 'shows options and examples'
   command.showHelpAfterError(`(${path} --help ${what})`)
   command.exitOverride().configureOutput({
     writeOut: (text) => io.out(text.trimEnd()),

@@ -98,7 +98,7 @@ test('the token of one server is not sent to another', async () => {
 
 test('a password is changed with the current one; neither is on the command line nor printed', async () => {
   const { code, out, asked } = await run(() => ({ body: { revoked: 2 } }), 'password', '--token', 't')
-  expect([code, out]).toEqual([0, 'the password is changed; other logins that were ended: 2'])
+  expect([code, out]).toEqual([0, 'password changed; other logins ended: 2'])
   expect(asked).toEqual(['current password: ', 'new password: '])
   const { url, body } = server!.asked[0]!
   expect([url, JSON.parse(body)]).toEqual([
@@ -136,7 +136,7 @@ test('to a server elsewhere goes no token, and the answer says what to do', asyn
   const runs = (url: string) => runCli('runs', '--server', url, '--data-dir', directory)
   // It leads to this machine, but no rule says so.
   const { code, err } = await runs(server.url.replace('127.0.0.1', '0.0.0.0'))
-  expect([code, err]).toEqual([77, expect.stringContaining('to a server on this machine')])
+  expect([code, err]).toEqual([77, expect.stringContaining('for a server on this machine')])
   await runs(server.url)
   expect(server.asked.map(({ headers }) => headers.authorization)).toEqual([
     undefined,

@@ -346,7 +346,7 @@ test('datasets provide takes the real file, else a synthetic one that says so, a
   expect(synthetic.err).toContain('30000 synthetic rows')
   present = true
   const kept = await server.run('datasets', 'provide', 'credit-default', '--file', real)
-  expect(kept.err).toContain('data set 40 is there already: mine')
+  expect(kept.err).toContain('data set 40 already exists: mine')
   expect(uploads()).toHaveLength(2)
 })
 

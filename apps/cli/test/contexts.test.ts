@@ -102,7 +102,7 @@ test('the nearest word on the server counts', async () => {
   expect((await runCli('runs', '--context', 'two')).code).toBe(0)
   expect((await runCli('runs')).code).toBe(69)
   const both = await runCli('runs', '--context', 'two', '--server', server.url)
-  expect([both.code, both.err]).toEqual([2, expect.stringContaining('both name a server')])
+  expect([both.code, both.err]).toEqual([2, expect.stringContaining('--server or --context, not both')])
 })
 
 test('an unknown context is told with those that there are; the one in use may be removed', async () => {

@@ -31,7 +31,7 @@ const ofRun: RunExplanationView = {
   run_id: runId,
   as_of: '2026-11-21T00:00:00.000Z',
   state: 'running',
-  summary: 'the run is under way: 1 of 2 operators have not ended',
+  summary: 'the run is in progress: 1 of 2 operators have not finished',
   reasons: [],
   next: null,
   operators: [{ ...operator, reasons: [...operator.reasons] }],
@@ -47,7 +47,7 @@ test('explain of an operator gives every reason, and what would move it', async 
     '· split is pending',
     '  it waits for read (running)',
     '  the engine is 4 s behind',
-    '  what would move it: read ends',
+    '  next: read ends',
   ])
 })
 
@@ -56,7 +56,7 @@ test('explain of a run is a table of what has not ended', async () => {
   const { code, out } = await server.run('explain', runId, '-n', '1')
   expect(code).toBe(0)
   expect(server.asked[0]?.url).toBe(`/api/v1/runs/${runId}/explain?limit=1`)
-  expect(out).toContain('the run is under way: 1 of 2 operators have not ended')
+  expect(out).toContain('the run is in progress: 1 of 2 operators have not finished')
   expect(out).toMatch(/operator +state +why\n *split +pending +it waits for read \(running\)/)
   expect(out).toContain('and 7 more (--limit)')
   expect(out).toContain(`celeriac explain ${runId} split`)

@@ -46,7 +46,7 @@ test('a doubt comes with flags that are safe to paste into a shell', () => {
     '  ".", missing: empty NA',
     'doubt: column "age", line 3: is odd',
     "  try --null-tokens '$(x)'",
-    'to read the file in another way, add such flags to',
+    'to read the file differently, add these flags to',
     '  celeriac datasets add FILE --id 7 --replace --encoding gbk',
   ])
 })

@@ -66,12 +66,12 @@ test('a dry run says what would go, and starts nothing', async () => {
   const { code, out } = await run(() => ({ body: preview }), '--dry-run')
   expect(code).toBe(0)
   expect(out.trimEnd().split('\n')).toEqual([
-    'runs        kept 90 days: 3 to delete, with 12 operator tasks; 1 stay for their models',
+    'runs        kept 90 days: 3 to delete, with 12 operator tasks; 1 kept for their models',
     'logs        kept 1.5 days: of 2 other runs',
-    'artifacts   kept for ever: of 0 other runs',
+    'artifacts   kept forever: of 0 other runs',
     'results     7 of plain tasks have expired',
     'audit log   kept 400 days: 9 entries to delete',
-    'models      kept for ever: 0 archived versions to delete',
+    'models      kept forever: 0 archived versions to delete',
     'files       1.5 MiB in the files of 5 runs; of 4 runs from earlier passes',
   ])
   expect(server?.asked.map(({ method }) => method)).toEqual(['GET'])
@@ -81,7 +81,7 @@ test('a pass is waited for, and what it deleted is told', async () => {
   const { code, out } = await run(aPass())
   expect(code).toBe(0)
   expect(out.trimEnd()).toBe(
-    'deleted: 3 runs, logs of 2 and artifacts of 0 others, 7 results, 9 entries of the audit log, 2 archived versions of models; files of 5 runs',
+    'deleted: 3 runs, logs of 2 and artifacts of 0 others, 7 results, 9 audit log entries, 2 archived model versions; files of 5 runs',
   )
   expect(server?.asked.map(({ method }) => method)).toEqual(['POST', 'GET', 'GET'])
 })
@@ -89,6 +89,6 @@ test('a pass is waited for, and what it deleted is told', async () => {
 test('a pass that left something behind ends with 1 and says so', async () => {
   const { code, out, err } = await run(aPass({ filesFailed: 2 }))
   expect(code).toBe(1)
-  expect(out).toContain('and not those of 2')
-  expect(err).toContain('not everything that is old was deleted')
+  expect(out).toContain('but not those of 2')
+  expect(err).toContain('some expired data could not be deleted')
 })

@@ -170,7 +170,7 @@ test('call ends with code 1 when the task fails, and when it does not end in tim
   })
   await stop()
   const late = await run(['call', 'tasks.fail', '--wait', '0.05'])
-  expect(late).toMatchObject({ code: 1, err: expect.stringContaining('has not ended within 0.05 s') })
+  expect(late).toMatchObject({ code: 1, err: expect.stringContaining('did not finish within 0.05 s') })
 })
 
 test('call --wait hears of the end also where the worker stores its results elsewhere', async () => {
@@ -204,7 +204,7 @@ test('call --wait says what it waits for when nobody takes the task', async () =
   const queue = `${rabbit.topology.prefix}nobody`
   const { code, err } = await run(['call', 'tasks.sum', '[2, 3]', '-Q', queue, '--wait', '6'])
   expect(code).toBe(1)
-  expect(err).toContain(`no worker takes tasks from the queue ${queue}`)
+  expect(err).toContain(`no worker consumes the queue ${queue}`)
   await broker.deleteQueue(queue)
 })
 
@@ -256,7 +256,7 @@ test('parked messages are listed without their bodies, and sent back to their qu
   await expect.poll(async () => (await broker.depths([queue]))[0]?.messages).toBe(1)
   expect(await run(['parked', 'replay', '--all'])).toMatchObject({
     code: 1,
-    out: expect.stringContaining('stays: it was cut down, or does not say where it came from'),
+    out: expect.stringContaining('stays: it was truncated, or its original queue is unknown'),
   })
   expect(await broker.purge(deadLetter)).toBe(1)
   expect((await run(['parked', 'list'])).out).toBe('nothing is parked')

@@ -112,7 +112,7 @@ test('the screen shows workers and tasks', () => {
       aTask({ state: 'FAILURE', outcome: "ValueError('x')", at: now / 1_000 - 1 }),
     ],
   )
-  expect(lines[0]).toBe('celeriac events  1 worker, 1 without a sign of life, 12 events')
+  expect(lines[0]).toBe('celeriac events  1 worker, 1 without a heartbeat, 12 events')
   const text = lines.join('\n')
   expect(text).toMatch(/celery@one +alive +1 +20 +0.5 +py-celery 5.6.3/)
   expect(text).toMatch(/celery@lost +lost/)
@@ -125,7 +125,7 @@ test('the screen shows workers and tasks', () => {
 
 test('before anything is heard the screen says what to expect', () => {
   const lines = screen([], [])
-  expect(lines).toContain('no worker has been heard of yet')
+  expect(lines).toContain('no workers seen yet')
   expect(lines.join('\n')).toContain('when task events are enabled')
 })
 

@@ -6,7 +6,7 @@ const mebibyte = 1_048_576
 test.each([
   [0, 'credit.csv  [          ]  0 %  0.0 of 4.0 MiB'],
   [2, 'credit.csv  [=====     ]  50 %  2.0 of 4.0 MiB'],
-  [4, 'credit.csv  [==========]  100 %  sent; the server checks it'],
+  [4, 'credit.csv  [==========]  100 %  uploaded; the server is validating it'],
 ])('after %d of 4 MiB an upload is told as %s', (sent, line) => {
   expect(progressLine('credit.csv', sent * mebibyte, 4 * mebibyte)).toBe(line)
 })
@@ -41,6 +41,6 @@ async function shownOn(isTty: boolean): Promise<string> {
 test('a terminal shows how much of an upload is sent, anything else nothing', async () => {
   const shown = await shownOn(true)
   expect(shown).toContain('2.0 of 4.0 MiB')
-  expect(shown).toContain('sent; the server checks it')
+  expect(shown).toContain('uploaded; the server is validating it')
   expect(await shownOn(false)).toBe('')
 })

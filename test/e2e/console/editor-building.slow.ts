@@ -113,7 +113,7 @@ test('a DAG is built with the mouse, saved and run, and its model is promoted an
   await page.getByRole('dialog').getByRole('button', { name: 'Promote' }).click()
   await page.getByRole('dialog').waitFor({ state: 'detached' })
   await page.getByRole('region', { name: 'Versions' }).getByText('champion').waitFor()
-  await page.getByRole('link', { name: 'Ask the model' }).click()
+  await page.getByRole('link', { name: 'Try the model' }).click()
   const row = page.getByRole('form', { name: 'One row' })
   await expect.poll(() => row.getByLabel('LIMIT_BAL').inputValue()).not.toBe('')
   await row.getByRole('button', { name: 'Predict' }).click()

@@ -34,7 +34,7 @@ test('a model is trained by the form, promoted, and answers for a row', async ()
   await question.getByRole('button', { name: 'Promote' }).click()
   await question.waitFor({ state: 'detached' })
   await page.getByRole('region', { name: 'Versions' }).getByText('champion').waitFor()
-  await page.getByRole('link', { name: 'Ask the model' }).click()
+  await page.getByRole('link', { name: 'Try the model' }).click()
   const row = page.getByRole('form', { name: 'One row' })
   // A sample row that arrives while a field is being filled would be typed into.
   await expect.poll(() => row.getByLabel('sepal_len').inputValue()).not.toBe('')
@@ -55,7 +55,7 @@ test('the iris pages show the flowers, cluster them, and name the cluster of ano
   const console = await Console.open(browser, { server: platform.schedulers[0]!.url, token: 'test-token' })
   const page = await console.goto('/iris?tab=explore')
   await page
-    .getByRole('img', { name: /^How often each/ })
+    .getByRole('img', { name: /^Distribution of/ })
     .nth(3)
     .locator('svg')
     .waitFor()

@@ -38,10 +38,10 @@ export async function makeBackup(
 ): Promise<Backup> {
   const { manifest, dump, artifacts } = partsOf(folder)
   const source = pathOf(artifactUrl)
-  if (isBelow(artifactUrl, fileUrlOf(artifacts))) throw usageFault(`${folder} lies in the artifact store`)
+  if (isBelow(artifactUrl, fileUrlOf(artifacts))) throw usageFault(`${folder} is inside the artifact store`)
   if (!(await isEmpty(folder)))
-    throw new CliFault('conflict', `${folder} is not empty`, { hint: 'next: name a new folder' })
-  const hint = 'next: give this command the settings of the scheduler'
+    throw new CliFault('conflict', `${folder} is not empty`, { hint: 'next: choose a new folder' })
+  const hint = "next: run this command with the scheduler's settings"
   if (!(await database.holdsData()))
     throw new CliFault('notFound', `the ${database.kind} database holds no installation`, { hint })
   if (!existsSync(source)) throw new CliFault('notFound', `there is no artifact store at ${source}`, { hint })
@@ -53,7 +53,7 @@ export async function makeBackup(
     onStep('dumping the database')
     const createdAt = new Date().toISOString()
     await database.dump(dump)
-    onStep('copying files that are new')
+    onStep('copying new files')
     await copyArtifacts(source, artifacts, onFile)
     await flush(folder)
     const backup: Backup = {
@@ -86,12 +86,12 @@ export async function restoreBackup(
       hint: `next: ${backup.database === 'embedded' ? 'unset' : 'set'} CELERIAC_DATABASE_URL`,
     })
   if (backup.artifact_url !== artifactUrl)
-    throw new CliFault('config', 'the database names its files by their whole path, so they cannot move', {
+    throw new CliFault('config', 'the database stores absolute file paths, so the files cannot move', {
       hint: `next: set CELERIAC_ARTIFACT_URL=${backup.artifact_url}; that path may be a link`,
     })
   if (await database.holdsData())
     throw new CliFault('conflict', 'the database holds an installation, which a restore never overwrites', {
-      hint: 'next: name an empty database that was not migrated, or move the data directory away',
+      hint: 'next: use an empty, unmigrated database, or move the data directory away',
     })
   onStep('copying files')
   await copyTree(artifacts, pathOf(artifactUrl), { onFile })
@@ -104,12 +104,15 @@ export async function restoreBackup(
 async function readBackup(folder: string): Promise<Backup> {
   const { manifest, dump, artifacts } = partsOf(folder)
   const text = await unlessGone(readFile(manifest, 'utf8'))
-  if (text === null) throw new CliFault('notFound', `${folder} is no finished backup: it has no backup.json`)
+  if (text === null)
+    throw new CliFault('notFound', `${folder} is not a complete backup: it has no backup.json`)
   let backup: Backup
   try {
     backup = backupSchema.parse(JSON.parse(text))
   } catch (cause) {
-    throw new CliFault('invalid', `${manifest} is damaged, or of a newer version of Celeriac`, { cause })
+    throw new CliFault('invalid', `${manifest} is damaged, or comes from a newer version of Celeriac`, {
+      cause,
+    })
   }
   const { files, bytes } = await sizeOfTrees([dump, artifacts])
   if (files < backup.files || bytes < backup.bytes)

@@ -4,10 +4,10 @@ import { z } from 'zod'
 export const backupSchema = z.object({
   format: z.literal(1),
   version: z.string().describe('Version of Celeriac that made the backup.'),
-  created_at: z.string().describe('When the dump of the database began.'),
+  created_at: z.string().describe('When the database dump began.'),
   database: z.enum(['postgresql', 'embedded']),
-  artifact_url: z.string().describe('Root of the artifacts; they can be restored only there.'),
-  files: z.number().int().describe('Number of files, with those of the database.'),
+  artifact_url: z.string().describe('Artifact root. Artifacts can only be restored to this location.'),
+  files: z.number().int().describe('Number of files, including the database files.'),
   bytes: z.number().int(),
 })
 

@@ -98,7 +98,7 @@ export class ApiClient {
       if (response.status >= 400) throw faultOfAnswer(response.status, await bodyOf(response))
       const type = response.headers.get('content-type') ?? ''
       if (response.body === null || !type.startsWith('text/event-stream'))
-        throw new CliFault('internal', 'the server answered without a stream of events')
+        throw new CliFault('internal', 'the server did not return an event stream')
       yield* receivedEvents(response.body, schema, () => watchdog.refresh())
     } catch (cause) {
       if (cause instanceof CliFault) throw cause
@@ -125,9 +125,13 @@ export class ApiClient {
     if (status >= 400) throw faultOfAnswer(status, body)
     const parsed = schema.safeParse(body)
     if (parsed.success) return parsed.data
-    throw new CliFault('internal', `the server's answer is not as expected; are both of the same version?`, {
-      details: { path, issues: parsed.error.issues.slice(0, 3).map((issue) => issue.message) },
-    })
+    throw new CliFault(
+      'internal',
+      'unexpected response from the server; are the CLI and the server the same version?',
+      {
+        details: { path, issues: parsed.error.issues.slice(0, 3).map((issue) => issue.message) },
+      },
+    )
   }
 
   async #send(
@@ -175,9 +179,9 @@ async function bodyOf(response: Response): Promise<unknown> {
 
 function unreachable(server: string, cause: unknown): CliFault {
   const { name, cause: inner } = cause as { name?: string; cause?: { code?: string } }
-  const why = name === 'TimeoutError' ? 'no answer in time' : (inner?.code ?? String(cause))
+  const why = name === 'TimeoutError' ? 'timed out' : (inner?.code ?? String(cause))
   return new CliFault('unavailable', `cannot reach the server at ${server} (${why})`, {
-    hint: 'start one with `celeriac standalone`, or name it with --server or CELERIAC_SERVER',
+    hint: 'start one with `celeriac standalone`, or point to one with --server or CELERIAC_SERVER',
     cause,
   })
 }
@@ -185,7 +189,7 @@ function unreachable(server: string, cause: unknown): CliFault {
 function faultOfAnswer(status: number, body: unknown): CliFault {
   const parsed = problemDetailsSchema.safeParse(body)
   if (!parsed.success)
-    return new CliFault(reasonOfStatus(status), `the server answered ${status} without saying why`)
+    return new CliFault(reasonOfStatus(status), `the server returned ${status} with no error message`)
   const { code, detail, problems = [], details = {} } = parsed.data
   const reason = isErrorCode(code) ? exitReasonOf(code) : reasonOfStatus(status)
   return new CliFault(reason, detail, {
@@ -194,7 +198,7 @@ function faultOfAnswer(status: number, body: unknown): CliFault {
     details,
     ...(status === 401 && code !== 'AUTH_CREDENTIALS'
       ? {
-          hint: 'pass the token with --token, CELERIAC_API_TOKEN, or (to a server on this machine) the data directory with CELERIAC_DATA_DIR; or log in with `celeriac login`',
+          hint: 'pass a token with --token or CELERIAC_API_TOKEN, set CELERIAC_DATA_DIR (for a server on this machine), or log in with `celeriac login`',
         }
       : {}),
   })

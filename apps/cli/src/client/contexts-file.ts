@@ -33,8 +33,8 @@ export async function readContexts(): Promise<Contexts> {
   }
   const contexts = contextsSchema.safeParse(jsonOf(text))
   if (contexts.success) return contexts.data
-  throw new CliFault('config', `${file} does not hold contexts`, {
-    hint: 'mend it, or delete it and add the contexts again: celeriac context add NAME --server URL',
+  throw new CliFault('config', `${file} is not a valid contexts file`, {
+    hint: 'fix it, or delete it and add the contexts again: celeriac context add NAME --server URL',
   })
 }
 

@@ -21,7 +21,7 @@ export async function openModelFile(path: string): Promise<ModelFile> {
   if (!(await readdir(path)).includes('MLmodel'))
     throw new CliFault(
       'invalid',
-      `${path} has no file MLmodel; name the directory of an MLflow model, or a file`,
+      `${path} has no MLmodel file; pass an MLflow model directory or a model file`,
     )
   const sizes = new Map<string, number>()
   for (const name of (await readdir(path, { recursive: true })).toSorted()) {

@@ -26,7 +26,7 @@ const rank: Readonly<Record<ConfigOrigin, number>> = { flag: 3, environment: 2, 
 export async function placeOf(flags: RemoteFlags): Promise<Place> {
   const { config, origins } = await readSettings(clientConfigSchema, { ...flags })
   if (origins.server === 'flag' && origins.context === 'flag')
-    throw usageFault('--server and --context both name a server: give one of them')
+    throw usageFault('use either --server or --context, not both')
   const isContextNamed = config.context !== null && rank[origins.context] > rank[origins.server]
   const contexts = isContextNamed || origins.server === 'default' ? await readContexts() : null
   const name = isContextNamed ? config.context : (contexts?.current ?? null)
@@ -48,7 +48,7 @@ export function findContext({ contexts }: Contexts, name: string): Context {
   if (context !== undefined) return context
   const names = Object.keys(contexts).join(', ')
   throw new CliFault('notFound', `there is no context ${name}`, {
-    hint: names === '' ? 'celeriac context add NAME --server URL makes one' : `there are: ${names}`,
+    hint: names === '' ? 'add one with celeriac context add NAME --server URL' : `there are: ${names}`,
   })
 }
 

@@ -6,8 +6,8 @@ const wholeId = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i
 const beginning = /^[0-9a-f][0-9a-f-]{0,34}$/i
 
 /** What the help says of an argument that names a run. */
-export const runArgument = ['<run>', 'id of the run, its first digits, or latest'] as const
-export const taskArgument = ['<task>', 'id of the task; of a run also its first digits, or latest'] as const
+export const runArgument = ['<run>', 'run id, id prefix, or latest'] as const
+export const taskArgument = ['<task>', 'task id; for a run, also an id prefix or latest'] as const
 
 /**
  * The id of the run that the user means: `latest`, an id, or the beginning of one as long as no other run has it too.
@@ -22,7 +22,7 @@ export async function runIdOf(client: ApiClient, text: string): Promise<string> 
   if (run === undefined)
     throw new CliFault(
       'notFound',
-      isLatest ? 'there is no run yet' : `no run has an id that begins with ${text}`,
+      isLatest ? 'there are no runs yet' : `no run has an id that begins with ${text}`,
       {
         code: 'NOT_FOUND_RUN',
         hint: 'celeriac runs lists them',

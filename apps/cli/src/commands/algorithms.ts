@@ -20,7 +20,7 @@ export const algorithmCommands: AddCommands = (program, { io }) => {
   withSettings(withJson(program.command('algorithms')), algorithmsConfigSchema)
     .description('list the algorithms, or describe one (offline)')
     .argument('[name]', 'algo_name')
-    .option('--all', 'also those that are meant for tests')
+    .option('--all', 'include algorithms meant for tests')
     .action(async (name: string | undefined, flags: ListFlags) => {
       const { config } = await readSettings(algorithmsConfigSchema, { ...flags })
       const catalog = await installedAlgorithms(config.algorithmsDir, (fault) =>

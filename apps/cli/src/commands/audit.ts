@@ -6,7 +6,7 @@ import { withPage, type PageFlags } from './page-options.ts'
 
 export const auditCommand: AddCommands = (program, { io }) => {
   withPage(withServer(program.command('audit')))
-    .description('list who did what, newest first; for admins')
+    .description('show the audit log, newest first (admin only)')
     .action(async (flags: PageFlags) => {
       const { limit, cursor } = flags
       const page = await (

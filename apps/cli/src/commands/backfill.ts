@@ -26,29 +26,29 @@ const timeoutMs = 600_000
 
 export const backfillCommands: AddCommands = (program, { io }) => {
   withServer(program.command('backfill'))
-    .description('run a DAG for past due times that have no run; safe to repeat')
+    .description('run a DAG for past scheduled times that have no run; safe to repeat')
     .argument('<dag>', 'name or id of a registered DAG')
     .requiredOption(
       '--from <time>',
       "first day, in the schedule's time zone, or a time such as 2026-01-31T02:00:00Z",
     )
-    .requiredOption('--to <time>', 'last day or time; it is included')
-    .option('--plan', 'only show what would run, and how far earlier runs are')
-    .option('--max-active <count>', 'most runs that are active at a time (default: 4)', wholeNumber)
-    .option('-n, --limit <count>', 'most runs to make, oldest first (default: 1000)', wholeNumber)
-    .addOption(
-      new Option('--reprocess <which>', 'due times with an ended run that get another').choices(
-        reprocessKinds,
-      ),
+    .requiredOption('--to <time>', 'last day or time, inclusive')
+    .option('--plan', 'dry run: show what would run, and the state of existing runs')
+    .option('--max-active <count>', 'maximum number of active runs (default: 4)', wholeNumber)
+    .option(
+      '-n, --limit <count>',
+      'maximum number of runs to create, oldest first (default: 1000)',
+      wholeNumber,
     )
+    .addOption(new Option('--reprocess <which>', 'which finished runs to repeat').choices(reprocessKinds))
     .addOption(paramOption())
-    .option('--schedule <name>', 'whose due times and values to take, if the DAG has several')
-    .option('--cron <expression>', 'due times in place of those of a schedule')
+    .option('--schedule <name>', 'schedule to take times and parameters from, if the DAG has several')
+    .option('--cron <expression>', 'cron expression to use instead of a schedule')
     .option('--timezone <name>', 'time zone of --cron (default: UTC)')
-    .option('--every <duration>', 'an interval in place of a schedule, such as 1d')
+    .option('--every <duration>', 'interval to use instead of a schedule, such as 1d')
     .option('--dag-version <number>', "version to run (default: the schedule's, or the newest)", wholeNumber)
     .addOption(
-      new Option('--cancel', 'cancel the open backfill runs of the range').conflicts([
+      new Option('--cancel', 'cancel the unfinished backfill runs in the range').conflicts([
         'plan',
         'reprocess',
         'limit',
@@ -64,7 +64,7 @@ export const backfillCommands: AddCommands = (program, { io }) => {
       printResult(io, flags, view, () =>
         cancelled === null
           ? [backfillTable(view, io), ...backfillSummary(view)].join('\n').trimStart()
-          : `runs cancelled: ${cancelled}; --reprocess failed takes them up again`,
+          : `runs cancelled: ${cancelled}; --reprocess failed runs them again`,
       )
     })
 }

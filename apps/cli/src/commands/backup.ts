@@ -21,7 +21,7 @@ const progressEveryMs = 5_000
 
 export const backupCommands: AddCommands = (program, { io }) => {
   withSettings(withJson(program.command('backup')), settings)
-    .description('copy database and files into a folder; on PostgreSQL while runs go on')
+    .description('back up the database and files to a folder; with PostgreSQL, runs can continue meanwhile')
     .argument('<folder>', 'a new or empty folder')
     .action(async (folder: string, flags: Flags) => {
       const backup = await carryOut('makeBackup', folder, flags, io)
@@ -29,8 +29,8 @@ export const backupCommands: AddCommands = (program, { io }) => {
     })
 
   withSettings(withJson(program.command('restore')), settings)
-    .description('load a backup into an empty database, and put its files back')
-    .argument('<folder>', 'a folder that `celeriac backup` made')
+    .description('restore a backup into an empty database, along with its files')
+    .argument('<folder>', 'a folder created by `celeriac backup`')
     .action(async (folder: string, flags: Flags) => {
       const backup = await carryOut('restoreBackup', folder, flags, io)
       if (flags['json'] === true) printJson(io, backup)

@@ -30,15 +30,15 @@ export const batchPredictCommand: AddCommands = (program, cli) => {
       wholeNumber,
     )
     .option('--alias <alias>', 'alias of the version, such as champion')
-    .option('--keep <column>', 'column beside the predictions; repeat for more (default: all)', collect)
+    .option('--keep <column>', 'column to keep next to the predictions; repeatable (default: all)', collect)
     .addOption(
-      new Option('--format <format>', 'of the result; spreadsheet: CSV in which text stays text in Excel')
+      new Option('--format <format>', 'result format; spreadsheet is CSV in which text stays text in Excel')
         .choices([...downloadFormats])
         .default('parquet'),
     )
-    .option('-o, --out <file>', 'wait for the end, then download the result to this file')
-    .option('--idempotency-key <key>', 'makes a repeated submission safe')
-    .option('-w, --watch', 'follow the run to its end; exit code 1 when it does not succeed')
+    .option('-o, --out <file>', 'wait for the run to finish, then download the result to this file')
+    .option('--idempotency-key <key>', 'submitting again with the same key starts nothing new')
+    .option('-w, --watch', 'follow the run until it finishes; exit code 1 unless it succeeds')
     .action(async (model: string, flags: BatchFlags) => {
       const client = await connect(flags)
       const { dataset, version, alias, keep, format, out } = flags

@@ -25,7 +25,7 @@ const explanationMs = 1_000
 const priorityOption = (text: string): number => {
   const value = Number(text)
   if (Number.isInteger(value) && value >= 0 && value <= 255) return value
-  throw new InvalidArgumentError('a whole number from 0 to 255 is expected')
+  throw new InvalidArgumentError('expected a whole number from 0 to 255')
 }
 
 /** Loaded when it is needed: most calls need no database. */
@@ -34,21 +34,21 @@ const openResultStore: OpenResultStore = async (options) =>
 
 export const callCommand: AddCommands = (program, cli) => {
   withSettings(withJson(program.command('call')), callConfigSchema)
-    .description('call a task by its name; with --wait print what it returns, exit code 1 when it fails')
+    .description('call a task by name; --wait prints its result, with exit code 1 if it fails')
     .argument('<task>', 'name of the task')
-    .argument('[args]', 'arguments by position, a JSON array; or as --args')
-    .option('--args <json>', 'arguments by position, a JSON array')
-    .option('--kwargs <json>', 'arguments by name, a JSON object')
-    .option('-Q, --queue <queue>', 'queue of the call (default: celery, with the prefix)')
-    .option('--exchange <exchange>', 'with --routing-key, instead of a queue')
+    .argument('[args]', 'positional arguments as a JSON array; same as --args')
+    .option('--args <json>', 'positional arguments as a JSON array')
+    .option('--kwargs <json>', 'keyword arguments as a JSON object')
+    .option('-Q, --queue <queue>', 'queue to send to (default: celery, with the prefix)')
+    .option('--exchange <exchange>', 'exchange to publish to, with --routing-key, instead of a queue')
     .option('--routing-key <key>', 'with --exchange')
     .option('--priority <number>', '0 to 255, higher first', priorityOption)
-    .option('--countdown <seconds>', 'run it then, not now', secondsOption)
-    .option('--eta <moment>', 'run it then, as 2026-11-21T08:00:00Z')
-    .option('--expires <seconds or moment>', 'do not run it later')
-    .option('--task-id <id>', 'id of the call (default: a new one)')
+    .option('--countdown <seconds>', 'run the task after this delay', secondsOption)
+    .option('--eta <moment>', 'run the task at this time, such as 2026-11-21T08:00:00Z')
+    .option('--expires <seconds or moment>', 'discard the task if it has not started by then')
+    .option('--task-id <id>', 'task id (default: a new one)')
     .option('--serializer <name>', 'json, msgpack or yaml')
-    .option('-w, --wait [seconds]', 'wait for the end, at most so long', secondsOption)
+    .option('-w, --wait [seconds]', 'wait for the result, for at most this long', secondsOption)
     .action(async (task: string, listed: string | undefined, flags: Flags) => {
       const { args, kwargs } = argsOf(flags, listed)
       const options = callOptionsOf(flags)
@@ -142,5 +142,8 @@ function failedEnd(
 ): Pick<TaskEnd, 'value' | 'error'> {
   if (thrown instanceof TaskError) return { value: null, error: thrown }
   if (!(thrown instanceof Error) || thrown.name !== 'ResultTimeoutError') throw thrown
-  throw new CliFault('runFailed', `the task ${result.id} has not ended within ${String(wait)} s; it goes on`)
+  throw new CliFault(
+    'runFailed',
+    `task ${result.id} did not finish within ${String(wait)} s; it has not been cancelled`,
+  )
 }

@@ -8,7 +8,7 @@ type Shell = (typeof shells)[number]
 export const completionCommand: AddCommands = (program, { io }) => {
   withJson(program.command('completion'))
     .description(
-      'print the completion for a shell; in ~/.bashrc or ~/.zshrc: eval "$(celeriac completion bash)"',
+      'print a shell completion script; in ~/.bashrc or ~/.zshrc: eval "$(celeriac completion bash)"',
     )
     .addArgument(new Argument('<shell>', 'the shell').choices([...shells]))
     .action((shell: Shell, { json }: { readonly json?: boolean }) => {

@@ -22,11 +22,9 @@ export const computeCommands: AddCommands = (program, cli) => {
   const { platforms, artifactUrl, dataDir, python } = workerConfigSchema
   const compute = program.command('compute').description('compute platforms: Spark, Livy, Ray')
   withSettings(withJson(compute.command('check')), { platforms, artifactUrl, dataDir, python })
-    .description(
-      "try platforms with a small job and say what is wrong; run it with a worker's settings, on its machine",
-    )
+    .description("test compute platforms with a small job; run this on a worker's machine, with its settings")
     .argument('[platform]', 'name of a configured platform; default: all')
-    .option('--no-session', 'do not start a Spark session, which takes most of the time')
+    .option('--no-session', 'skip starting a Spark session, the slowest step')
     .option('--timeout <seconds>', 'how long to wait for the job to report, and to stop', secondsOption, 180)
     .action(async (name: string | undefined, flags: CheckFlags) => {
       // The configuration file is a worker's or that of `standalone`, so all their keys have to be known.

@@ -5,9 +5,7 @@ import { connect } from '../client/connect.ts'
 
 export const consoleCommand: AddCommands = (program, { io }) => {
   withServer(program.command('console'))
-    .description(
-      'print an address that opens the console, signed in as you; it works once, within ten minutes',
-    )
+    .description('print a sign-in link to the console; it works once and expires in ten minutes')
     .action(async (flags: RemoteFlags) => {
       const link = await consoleLink(await connect(flags))
       printResult(io, flags, link, () => link.url)

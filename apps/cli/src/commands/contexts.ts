@@ -15,27 +15,29 @@ interface ContextRow {
 }
 
 export const contextCommands: AddCommands = (program, { io }) => {
-  const context = program
-    .command('context')
-    .description('servers by name, and the one that commands go to from every folder')
+  const context = program.command('context').description('manage named servers, and choose the default one')
 
   withJson(context.command('list'))
-    .description('list the servers that have a name')
+    .description('list the named servers')
     .action(async ({ json }: RemoteFlags) => {
       const rows = rowsOf(await readContexts())
       if (json === true) printJson(io, { items: rows })
-      else io.out(contextTable(rows, io) || 'no contexts; celeriac context add NAME --server URL makes one')
+      else
+        io.out(contextTable(rows, io) || 'no contexts; add one with celeriac context add NAME --server URL')
     })
 
   withServer(context.command('add'))
     .description(
-      'give a server a name, and use it from now on; with --data-dir (or a server on this machine) its admin token too',
+      'add a named server and make it the default; with --data-dir (or a server on this machine), use its admin token too',
     )
-    .argument('<name>', 'the name; one that exists is changed')
+    .argument('<name>', 'context name; an existing context is updated')
     .action(async (name: string, flags: RemoteFlags) => {
       if (!/^[a-z0-9][\w.@-]{0,99}$/i.test(name))
-        throw usageFault(`a name has letters, digits and . _ @ -, and begins with a letter or digit: ${name}`)
-      if (flags.context !== undefined) throw usageFault('--context: the name of a new one is the argument')
+        throw usageFault(
+          `a name must start with a letter or digit, and contain only letters, digits and . _ @ -: ${name}`,
+        )
+      if (flags.context !== undefined)
+        throw usageFault('pass the name of the new context as the argument, not as --context')
       const { config, origins } = await readSettings(clientConfigSchema, { ...flags })
       const hasDataDir = origins.dataDir !== 'default' || origins.server === 'default'
       const added = { server: config.server, data_dir: hasDataDir ? resolve(config.dataDir) : null }
@@ -44,7 +46,7 @@ export const contextCommands: AddCommands = (program, { io }) => {
     })
 
   withJson(context.command('use'))
-    .description('make commands go to this server unless they name another')
+    .description('make this context the default')
     .argument('<name>', 'name of the context')
     .action(async (name: string, flags: RemoteFlags) => {
       const contexts = await readContexts()
@@ -53,7 +55,7 @@ export const contextCommands: AddCommands = (program, { io }) => {
     })
 
   withJson(context.command('remove'))
-    .description('forget the name of a server; a login there stays')
+    .description('remove a context; your login to its server is kept')
     .argument('<name>', 'name of the context')
     .action(async (name: string, { json }: RemoteFlags) => {
       const before = await readContexts()

@@ -20,12 +20,12 @@ export const controlCommand: AddCommands = (program, cli) => {
   const { io } = cli
   withTarget(program.command('control'))
     .description(
-      'command workers, those of Python Celery too; exit code 1 when one refuses, 69 when none answers',
+      'send a control command to workers, including Python Celery workers; exit code 1 if one refuses, 69 if none replies',
     )
-    .addArgument(new Argument('<command>', 'what to do').choices(controlNames))
+    .addArgument(new Argument('<command>', 'control command to send').choices(controlNames))
     .argument('[args...]', 'as below')
-    .option('--terminate', 'with revoke: also end tasks that run')
-    .option('--signal <name>', 'with --terminate: the signal', 'SIGTERM')
+    .option('--terminate', 'with revoke: also terminate running tasks')
+    .option('--signal <name>', 'with --terminate: the signal to send', 'SIGTERM')
     .addHelpText('after', `\nCommands:\n${controlUsage()}`)
     .action(async (name: ControlName, args: readonly string[], flags: TargetFlags & TerminateFlags) => {
       const call = controlCallOf(name, args, flags)

@@ -44,7 +44,7 @@ export const dagCommands: AddCommands = (program, cli) => {
 
   withPage(withServer(dags.command('list')))
     .description('list DAGs with their newest version, newest first')
-    .option('--search <text>', 'only DAGs whose name has this in it')
+    .option('--search <text>', 'only DAGs whose name contains this text')
     .action(async ({ limit, cursor, search, ...flags }: PageFlags & { readonly search?: string }) => {
       const client = await connect(flags)
       const page = await client.get('/api/v1/dags', dagPageSchema, { query: { limit, cursor, search } })
@@ -52,12 +52,12 @@ export const dagCommands: AddCommands = (program, cli) => {
         io,
         flags,
         page,
-        () => dagTable(page.items, io) || 'no DAGs; celeriac dags register FILE makes one',
+        () => dagTable(page.items, io) || 'no DAGs; add one with celeriac dags register FILE',
       )
     })
 
   withPage(withServer(dags.command('versions')))
-    .description('list the versions of a DAG, the highest number first')
+    .description('list the versions of a DAG, newest first')
     .argument(...dagArgument)
     .action(async (name: string, { limit, cursor, ...flags }: PageFlags) => {
       const client = await connect(flags)
@@ -68,10 +68,10 @@ export const dagCommands: AddCommands = (program, cli) => {
     })
 
   withServer(dags.command('show'))
-    .description('show a DAG: its operators and what they wait for')
+    .description("show a DAG's operators and their dependencies")
     .argument(...dagArgument)
     .option('--version <number>', 'an earlier version', wholeNumber)
-    .option('--source', 'print the document as it was sent, and nothing else')
+    .option('--source', 'print only the document, as it was submitted')
     .action(async (name: string, flags: VersionFlags & { readonly source?: boolean }) => {
       const client = await connect(flags)
       const version = flags.version === undefined ? '' : `/versions/${flags.version}`
@@ -82,12 +82,12 @@ export const dagCommands: AddCommands = (program, cli) => {
     })
 
   withServer(dags.command('register'))
-    .description('register a DAG document without running it; the same content again is the same version')
-    .argument('<file>', 'YAML or JSON document; - is standard input')
-    .option('--name <name>', "name of the DAG (default: the document's own)")
+    .description('register a DAG document without running it; unchanged content creates no new version')
+    .argument('<file>', 'YAML or JSON document; - reads standard input')
+    .option('--name <name>', 'name of the DAG (default: from the document)')
     .option(
       '--base-version <number>',
-      'refuse unless this is still the newest version; 0: unless the DAG is new',
+      'fail unless this is still the newest version; 0 requires a new DAG',
       wholeNumber,
     )
     .action(
@@ -110,7 +110,7 @@ export const dagCommands: AddCommands = (program, cli) => {
         const schedule = documentScheduleLine(registered.schedule)
         if (schedule !== null) io.err(schedule)
         const { name, version, is_new: isNew } = registered
-        io.out(`${name} v${version}${isNew ? '' : ' (it had this content already)'}`)
+        io.out(`${name} v${version}${isNew ? '' : ' (unchanged)'}`)
         io.out(`run it with: celeriac dags run ${name}`)
       },
     )
@@ -119,11 +119,11 @@ export const dagCommands: AddCommands = (program, cli) => {
     .description('run a registered DAG')
     .argument(...dagArgument)
     .option('--version <number>', 'an earlier version (default: the newest)', wholeNumber)
-    .option('-w, --watch', 'follow the run to its end; exit code 1 when it does not succeed')
+    .option('-w, --watch', 'follow the run until it finishes; exit code 1 unless it succeeds')
     .addOption(paramOption())
     .addOption(poolOption())
     .addOption(priorityOption())
-    .option('--idempotency-key <key>', 'makes a repeated submission safe')
+    .option('--idempotency-key <key>', 'submitting again with the same key starts nothing new')
     .action(async (name: string, flags: RunFlags) => {
       const client = await connect(flags)
       const body = { version: flags.version, parameters: flags.param, ...(await selectionOf(client, flags)) }

@@ -30,17 +30,15 @@ export const datasetCommands: AddCommands = (program, { io }) => {
   const datasets = program.command('datasets').description('upload, list and generate data sets')
 
   const add = withServer(datasets.command('add').alias('upload'))
-    .description('upload CSV, TSV, xlsx, JSON lines or Parquet, also in gzip or zip')
+    .description('upload CSV, TSV, xlsx, JSON lines or Parquet, optionally compressed with gzip or zip')
     .argument('<file>')
-    .option(
-      '--id <number>',
-      'the id that documents name as data_id (default: the next free one)',
-      wholeNumber,
+    .option('--id <number>', 'id that documents use as data_id (default: the next free one)', wholeNumber)
+    .option('--name <name>', 'default: the file name')
+    .option('--rename <old:new>', 'rename a column for all operators; repeatable', collect)
+    .addOption(
+      new Option('--format <format>', 'default: detected from the first bytes').choices(datasetSourceFormats),
     )
-    .option('--name <name>', 'default: the name of the file')
-    .option('--rename <old:new>', 'rename a column for all operators; repeat for more', collect)
-    .addOption(new Option('--format <format>', 'default: by the first bytes').choices(datasetSourceFormats))
-    .option('--replace', 'take the place of the data set with this id; earlier runs keep theirs')
+    .option('--replace', 'replace the data set with this id; earlier runs keep the old data')
     .action(async (file: string, flags: UploadFlags & RemoteFlags) => {
       const dataset = await aboutFile(file, uploadDataset(await connect(flags), file, flags, io))
       if (flags.json === true) printJson(io, dataset)
@@ -62,7 +60,7 @@ export const datasetCommands: AddCommands = (program, { io }) => {
         io,
         flags,
         page,
-        () => datasetTable(page.items, io) || 'no data sets; celeriac datasets add FILE uploads one',
+        () => datasetTable(page.items, io) || 'no data sets; upload one with celeriac datasets add FILE',
       )
     })
 
@@ -84,7 +82,7 @@ export const datasetCommands: AddCommands = (program, { io }) => {
     })
 
   withServer(datasets.command('remove'))
-    .description('remove a data set; its file stays only as long as another data set or a run has it')
+    .description('remove a data set; its file is kept while another data set or a run uses it')
     .argument('<id>', 'id of the data set', wholeNumber)
     .action(async (id: number, flags: RemoteFlags) => {
       const dataset = await (await connect(flags)).delete(`/api/v1/datasets/${id}`, datasetSchema)
@@ -93,11 +91,11 @@ export const datasetCommands: AddCommands = (program, { io }) => {
 
   withServer(datasets.command('provide'))
     .description(
-      'upload the credit default data for the example DAG: the real file, else a synthetic stand-in',
+      'upload the credit default data for the example DAG: the real file if present, otherwise a synthetic stand-in',
     )
     .argument('<kind>', 'credit-default')
-    .option('--file <file>', 'the real data, when it is there', 'UCI_Credit_Card.csv')
-    .option('--id <number>', 'the id that documents name as data_id', wholeNumber, 40)
+    .option('--file <file>', 'file with the real data, used if it exists', 'UCI_Credit_Card.csv')
+    .option('--id <number>', 'id that documents use as data_id', wholeNumber, 40)
     .action(async (kind: string, flags: RemoteFlags & { readonly file: string; readonly id: number }) => {
       requireKind(kind)
       const dataset = await provideCreditDefault(await connect(flags), flags, io)
@@ -113,13 +111,13 @@ export const datasetCommands: AddCommands = (program, { io }) => {
     .action(async (kind: string, flags: GenerateFlags) => {
       requireKind(kind)
       if (flags.json === true && flags.out === undefined)
-        throw usageFault('--json needs --out: without it, standard output is the table')
+        throw usageFault('--json needs --out, because the table is written to standard output otherwise')
       await generate(flags, io)
     })
 }
 
 function requireKind(kind: string): void {
-  if (kind !== 'credit-default') throw usageFault(`unknown kind ${kind}; credit-default is the one there is`)
+  if (kind !== 'credit-default') throw usageFault(`unknown kind ${kind}; the only kind is credit-default`)
 }
 
 async function generate({ rows, seed, out, json }: GenerateFlags, io: Io): Promise<void> {

@@ -5,7 +5,7 @@ import { demoConfigSchema } from '../services/standalone-config.ts'
 
 export const demoCommand: AddCommands = (program, cli) => {
   withSettings(withJson(program.command('demo')), demoConfigSchema)
-    .description('train, compare, deploy and ask two models on real data, all in this process')
+    .description('train, compare, deploy and query two models on real data, all in one process')
     .action(async (flags: Readonly<Record<string, unknown>>) => {
       const { config } = await readSettings(demoConfigSchema, flags)
       const { runDemo } = await import('../demo/run-demo.ts')

@@ -14,11 +14,9 @@ interface EventFlags {
 export const eventsCommand: AddCommands = (program, cli) => {
   const { io } = cli
   withSettings(withJson(program.command('events')), taskClientConfigSchema)
-    .description(
-      'show what workers and tasks do, as it happens: on a terminal a screen, else a line per event',
-    )
-    .option('--enable', 'have the workers send task events first; they go on with it')
-    .option('--limit <count>', 'end after so many events', countOption)
+    .description('show worker and task events live: a dashboard on a terminal, otherwise one line per event')
+    .option('--enable', 'enable task events on the workers first; they stay enabled')
+    .option('--limit <count>', 'exit after this many events', countOption)
     .action(async (flags: EventFlags) => {
       const { enable = false, limit = Number.POSITIVE_INFINITY, json = false } = flags
       const signal = cli.signal()

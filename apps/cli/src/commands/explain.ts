@@ -19,10 +19,10 @@ interface ExplainFlags extends RemoteFlags {
 
 export const explainCommand: AddCommands = (program, { io }) => {
   withServer(program.command('explain'))
-    .description('say in words why a run or an operator is where it is, and what would move it on')
+    .description('explain why a run or an operator is in its current state, and what it is waiting for')
     .argument(...runArgument)
-    .argument('[operator]', 'id of the operator (default: the run, and all operators that have not ended)')
-    .option('-n, --limit <count>', 'how many operators of a run', wholeNumber, 100)
+    .argument('[operator]', 'operator id (default: the run and all its unfinished operators)')
+    .option('-n, --limit <count>', 'maximum number of operators to explain', wholeNumber, 100)
     .action(async (given: string, operatorId: string | undefined, flags: ExplainFlags) => {
       const client = await connect(flags)
       const run = `/api/v1/runs/${encodeURIComponent(await runIdOf(client, given))}`
@@ -64,10 +64,10 @@ function* runLines(explained: RunExplanationView, io: Io): Generator<string> {
   if (table !== '') yield `\n${table}`
   if (leftOut > 0) yield `and ${leftOut} more (--limit)`
   if (operators.length > 0)
-    yield `the whole of it: celeriac explain ${id} ${oneLine(operators[0]?.operator_id ?? '')}`
+    yield `details: celeriac explain ${id} ${oneLine(operators[0]?.operator_id ?? '')}`
 }
 
 function* reasonLines({ reasons, next }: Explained, io: Io): Generator<string> {
   for (const { message } of reasons) yield `  ${oneLine(message)}`
-  if (next !== null) yield io.paint('dim', `  what would move it: ${next}`)
+  if (next !== null) yield io.paint('dim', `  next: ${next}`)
 }

@@ -7,7 +7,7 @@ import { offerLines } from '../output/offer-table.ts'
 import { renderTable } from '../output/table.ts'
 
 const pauseNotice = ({ name, paused }: WorkerView): readonly string[] =>
-  paused === undefined ? [] : ['', `${legible(name)} takes no operators:`, `  ${legible(paused)}`]
+  paused === undefined ? [] : ['', `${legible(name)} is not accepting operators:`, `  ${legible(paused)}`]
 
 export const fleetCommands: AddCommands = (program, { io }) => {
   withServer(program.command('workers'))

@@ -17,13 +17,13 @@ const templates = {
 
 export const initCommand: AddCommands = (program, { io }) => {
   withJson(program.command('init'))
-    .description('write a DAG document to start from, with sample data')
+    .description('create a starter DAG document with sample data')
     .addArgument(
-      new Argument('<template>', 'two classes, several, a number, or no labels').choices(
+      new Argument('<template>', 'credit is binary classification, iris is multiclass').choices(
         Object.keys(templates),
       ),
     )
-    .argument('[directory]', 'where the two files go', '.')
+    .argument('[directory]', 'directory for the two files', '.')
     .action(async (name: keyof typeof templates, directory: string, flags: { readonly json?: boolean }) => {
       const { sample, id } = templates[name]
       const [document, data] = [join(directory, `${name}.yaml`), join(directory, `${name}.csv`)]
@@ -42,7 +42,7 @@ export const initCommand: AddCommands = (program, { io }) => {
         `  celeriac datasets add ${shellWord(data)} --id ${id}`,
         `  celeriac run ${shellWord(document)} --watch`,
         '',
-        'For your own data, change data_id and the names of columns in the document.',
+        'For your own data, change data_id and the column names in the document.',
       ])
         io.out(line)
     })

@@ -8,8 +8,8 @@ import { withTaskApp } from '../tasks/task-app.ts'
 
 export const inspectCommand: AddCommands = (program, { io, signal }) => {
   withTarget(program.command('inspect'))
-    .description('ask workers, those of Python Celery too; exit code 69 when none answers')
-    .addArgument(new Argument('<what>', 'what to ask').choices(inspections))
+    .description('query workers, including Python Celery workers; exit code 69 if none replies')
+    .addArgument(new Argument('<what>', 'what to inspect').choices(inspections))
     .argument('[items...]', 'ids for query_task; attributes for registered')
     .action(async (what: Inspection, items: readonly string[], flags: TargetFlags) => {
       const given = argumentsOf(what, items)
@@ -28,7 +28,7 @@ function argumentsOf(
   items: readonly string[],
 ): Readonly<Record<string, readonly string[]>> {
   if (what === 'query_task') {
-    if (items.length === 0) throw usageFault('query_task needs the ids of tasks')
+    if (items.length === 0) throw usageFault('query_task needs task ids')
     return { ids: items }
   }
   if (what === 'registered') return { taskinfoitems: items }

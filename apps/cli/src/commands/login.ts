@@ -18,8 +18,8 @@ const secretsOf = ({ io }: Cli, prompts: readonly string[]): Promise<readonly st
 export const loginCommands: AddCommands = (program, cli) => {
   const { io } = cli
   withServer(program.command('login'))
-    .description('log in with a name and a password, which is asked for or read from standard input')
-    .option('--username <name>', 'default: your name on this machine')
+    .description('log in; the password is prompted for or read from standard input')
+    .option('--username <name>', 'default: your user name on this machine')
     .action(async (flags: RemoteFlags & { readonly username?: string }) => {
       const place = await placeOf(flags)
       const username = flags.username ?? userInfo().username
@@ -42,16 +42,17 @@ export const loginCommands: AddCommands = (program, cli) => {
         { username: user.username, role: user.role, expires_at, file },
         () => `logged in as ${user.username} (${user.role}) until ${expires_at}`,
       )
-      if (place.token !== null) io.err('CELERIAC_API_TOKEN or --token is set, and goes before the login')
+      if (place.token !== null)
+        io.err('CELERIAC_API_TOKEN or --token is set, and takes precedence over the login')
     })
 
   withServer(program.command('logout'))
-    .description('end the login at this server')
-    .option('--all', 'all logins of the user, on all machines')
+    .description('log out of this server')
+    .option('--all', 'log out on all machines')
     .action(async (flags: RemoteFlags & { readonly all?: boolean }) => {
       const place = await placeOf(flags)
       const found = await findLogin(place)
-      if (found === null) throw usageFault('nobody is logged in at this server')
+      if (found === null) throw usageFault('you are not logged in to this server')
       const { login, folder } = found
       const client = new ApiClient({ server: place.server, token: login.token })
       const path = flags.all === true ? '/api/v1/auth/logout-all' : '/api/v1/auth/logout'
@@ -66,25 +67,20 @@ export const loginCommands: AddCommands = (program, cli) => {
 
   withServer(program.command('password'))
     .description(
-      'change your password; ends all your other logins. Both are asked for, or two lines of input',
+      'change your password and end your other logins; prompts for the old and new password, or reads two lines of input',
     )
     .action(async (flags: RemoteFlags) => {
       const client = await connect(flags)
       const prompts = ['current password: ', 'new password: ', ...(isTyped() ? ['new password again: '] : [])]
       const [current = '', next = '', again = next] = await secretsOf(cli, prompts)
-      if (again !== next) throw usageFault('the new password was typed in two ways')
+      if (again !== next) throw usageFault('the new passwords do not match')
       const body = { current, new: next }
       const ended = await client.post('/api/v1/auth/password', loggedOutSchema, { body })
-      printResult(
-        io,
-        flags,
-        ended,
-        () => `the password is changed; other logins that were ended: ${ended.revoked}`,
-      )
+      printResult(io, flags, ended, () => `password changed; other logins ended: ${ended.revoked}`)
     })
 
   withServer(program.command('whoami'))
-    .description('whose token is in use, and what it allows')
+    .description('show the current user and permissions')
     .action(async (flags: RemoteFlags) => {
       const caller = await (await connect(flags)).get('/api/v1/auth/me', callerSchema)
       printResult(io, flags, caller, () => callerLine(caller))

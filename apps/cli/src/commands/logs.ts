@@ -24,8 +24,8 @@ export const logsCommand: AddCommands = (program, cli) => {
     .description("print an operator's log; with --json one object per line")
     .argument(...runArgument)
     .argument('<operator>', 'id of the operator')
-    .option('-f, --follow', 'wait for more until the operator is finished')
-    .option('--tail <lines>', `begin with the last lines, ${pageLines} at most`, wholeNumber)
+    .option('-f, --follow', 'keep printing until the operator finishes')
+    .option('--tail <lines>', `start with this many of the last lines, up to ${pageLines}`, wholeNumber)
     .option('--attempt <number>', 'which attempt (default: the last one)', wholeNumber)
     .action(async (given: string, operatorId: string, flags: LogFlags) => {
       const client = await connect(flags)

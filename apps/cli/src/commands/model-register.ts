@@ -27,23 +27,26 @@ interface RegisterFlags extends RemoteFlags {
 
 export function addRegisterCommand(models: Command, cli: Cli): void {
   withServer(models.command('register'))
-    .description('upload a model that was trained elsewhere, and wait until it is a version')
+    .description('upload a model trained elsewhere, and wait until it is registered')
     .argument('<name>', 'name of the model')
     .argument('<file>', 'skops, joblib, ONNX, XGBoost or LightGBM file, or an MLflow model directory')
-    .option('--sample <table>', 'rows to try the model on: a file, or the id of a data set')
-    .option('--expect <column>', 'column of the sample with the answers that the model must give')
-    .option('--tolerance <number>', 'largest difference from an expected number (default: 0.00001)')
+    .option('--sample <table>', 'sample rows to test the model on: a file or a data set id')
+    .option('--expect <column>', 'sample column that holds the expected predictions')
+    .option('--tolerance <number>', 'maximum difference from an expected value (default: 0.00001)')
     .option(
       '--input <name[:type]>',
-      'an input: number, string, boolean or datetime; repeat for more',
+      'input column and its type (number, string, boolean or datetime); repeatable',
       collect,
     )
-    .option('--class <name>', 'name of a class; repeat in the order of the probabilities', collect)
-    .option('--positive <class>', 'class of predict_probability (default: the second of two)')
-    .option('--allow-other-version', 'take a model that another version of its library has saved')
+    .option('--class <name>', 'class name; repeat in the order of the probabilities', collect)
+    .option('--positive <class>', 'class that predict_probability refers to (default: the second of two)')
+    .option('--allow-other-version', 'accept a model saved by a different version of its library')
     .option('--alias <alias>', 'alias to move to the new version (default: candidate)')
     .option('--description <text>', 'stored with the version')
-    .option('--idempotency-key <key>', 'makes a repeated submission safe; give the sample by id')
+    .option(
+      '--idempotency-key <key>',
+      'submitting again with the same key starts nothing new; pass the sample by id',
+    )
     .action(async (name: string, path: string, flags: RegisterFlags) => {
       const file = await openModelFile(path)
       const client = await connect(flags)

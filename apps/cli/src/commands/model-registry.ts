@@ -57,7 +57,7 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
   }
 
   withVersion(withServer(models.command('show')), 'the newest')
-    .description('show a version: where it comes from, its metrics, how it is served')
+    .description('show a model version: its origin, metrics and how it is served')
     .argument(...nameArgument)
     .action(async (name: string, { version, alias, ...flags }: VersionFlags) => {
       const model = await (await connect(flags)).get(pathOf(name), modelSchema, { query: { version, alias } })
@@ -65,7 +65,7 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
     })
 
   withVersion(withServer(models.command('promote')), 'the candidate')
-    .description('make a version the champion: from now on it serves')
+    .description('make a version the champion, which serves requests by default')
     .argument(...nameArgument)
     .action(async (name: string, { version, alias, ...flags }: VersionFlags) => {
       const client = await connect(flags)
@@ -74,17 +74,17 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
     })
 
   withServer(models.command('rollback'))
-    .description('make the champion before champion again; done again, the one before that')
+    .description('restore the previous champion; repeat to go further back')
     .argument(...nameArgument)
     .action(async (name: string, flags: RemoteFlags) => {
       printState(await (await connect(flags)).post(pathOf(name, '/rollback'), modelStateAnswerSchema), flags)
     })
 
-  const aliases = models.command('alias').description('names of versions')
+  const aliases = models.command('alias').description('manage the aliases of model versions')
   withServer(aliases.command('set'))
     .description('point an alias at a version')
     .argument(...nameArgument)
-    .argument('<alias>', 'the alias; not a number')
+    .argument('<alias>', 'alias name; cannot be a number')
     .argument(...versionArgument)
     .action(async (name: string, alias: string, version: number, flags: RemoteFlags) => {
       const path = pathOf(name, `/aliases/${encodeURIComponent(alias)}`)
@@ -92,7 +92,7 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
       printState(await client.put(path, modelStateAnswerSchema, { body: { version } }), flags)
     })
   withServer(aliases.command('remove'))
-    .description('remove an alias; its version stays')
+    .description('remove an alias; the version is kept')
     .argument(...nameArgument)
     .argument('<alias>', 'the alias')
     .action(async (name: string, alias: string, flags: RemoteFlags) => {
@@ -101,11 +101,19 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
     })
 
   withServer(models.command('traffic'))
-    .description('show who answers requests that name no version; with options, set it')
+    .description('show or set how requests without a version are routed')
     .argument(...nameArgument)
-    .option('--canary <version:percent>', 'answers this share; what is not given ends', share)
-    .option('--shadow <version:percent>', 'is asked as well, and compared; what is not given ends', share)
-    .addOption(new Option('--none', 'end canary and shadow').conflicts(['canary', 'shadow']))
+    .option(
+      '--canary <version:percent>',
+      'serve this percentage of requests from a canary version; omitting it ends the canary',
+      share,
+    )
+    .option(
+      '--shadow <version:percent>',
+      'mirror this percentage of requests to a shadow version for comparison; omitting it ends the shadow',
+      share,
+    )
+    .addOption(new Option('--none', 'stop canary and shadow traffic').conflicts(['canary', 'shadow']))
     .action(async (name: string, { canary, shadow, none, ...flags }: TrafficFlags) => {
       const client = await connect(flags)
       if (canary !== undefined || shadow !== undefined || none === true)
@@ -116,7 +124,7 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
     })
 
   for (const [verb, description] of [
-    ['archive', 'archive a version: it is kept, but neither served nor given an alias'],
+    ['archive', 'archive a version: it is kept, but cannot be served or given an alias'],
     ['restore', 'restore an archived version'],
   ] as const)
     withServer(models.command(verb))
@@ -129,7 +137,7 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
       })
 
   withServer(models.command('delete'))
-    .description('delete an archived version for good')
+    .description('permanently delete an archived version')
     .argument(...nameArgument)
     .argument(...versionArgument)
     .action(async (name: string, version: number, flags: RemoteFlags) => {
@@ -157,7 +165,7 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
     )
 
   withPage(withServer(models.command('changes')))
-    .description('list what happened to a model, newest first')
+    .description("show a model's history, newest first")
     .argument(...nameArgument)
     .action(async (name: string, flags: PageFlags) => {
       const { limit, cursor } = flags
@@ -168,8 +176,8 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
       printResult(io, flags, page, () => changeTable(page.items, io) || 'no changes')
     })
 
-  withVersion(withServer(models.command('drift')), 'the one that serves')
-    .description('compare the scores of the last 24 hours with those of the training')
+  withVersion(withServer(models.command('drift')), 'the serving version')
+    .description('compare the scores of the last 24 hours with the training scores')
     .argument(...nameArgument)
     .action(async (name: string, { version, alias, ...flags }: VersionFlags) => {
       const client = await connect(flags)
@@ -190,9 +198,7 @@ async function numberOf(client: ApiClient, name: string, alias: string | undefin
 function share(text: string): Share {
   const [, name = '', percent = ''] = /^(.+):(\d+(?:\.\d+)?)$/.exec(text) ?? []
   if (name === '' || Number(percent) > 100)
-    throw usageFault(
-      `a version or an alias and a percentage are expected, such as 2:10; not ${text.slice(0, 100)}`,
-    )
+    throw usageFault(`expected a version or alias and a percentage, such as 2:10; got ${text.slice(0, 100)}`)
   return {
     ...(/^\d+$/.test(name) ? { version: Number(name) } : { alias: name }),
     percent: Number(percent),

@@ -33,11 +33,12 @@ export const modelCommands: AddCommands = (program, cli) => {
           io,
           flags,
           page,
-          () => modelTable(page.items, io) || 'no models; an algo_local_model_deploy operator makes one',
+          () =>
+            modelTable(page.items, io) || 'no models; deploy one with an algo_local_model_deploy operator',
         )
       })
   const models = listing(program.command('models')).description(
-    'list model versions, newest first; the commands below do more',
+    'list model versions, newest first; see also the subcommands below',
   )
   listing(models.command('list')).description('list model versions, newest first')
   addRegisterCommand(models, cli)
@@ -46,11 +47,7 @@ export const modelCommands: AddCommands = (program, cli) => {
   withServer(program.command('predict'))
     .description('score rows with a deployed model')
     .argument('<name>', 'name of the model')
-    .requiredOption(
-      '--row <json>',
-      'a row as a JSON object; repeat for more; - reads a list from stdin',
-      collect,
-    )
+    .requiredOption('--row <json>', 'a row as a JSON object; repeatable; - reads a list from stdin', collect)
     .option('--version <number>', 'version of the model (default: the newest)', wholeNumber)
     .option('--alias <alias>', 'alias of the version, such as champion')
     .option('--timeout <seconds>', 'give up after this time')

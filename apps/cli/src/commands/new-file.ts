@@ -6,7 +6,7 @@ import { usageFault } from '../cli-fault.ts'
 
 /** Files that are written to be edited are never overwritten. Commands ask before they do anything else. */
 export function refuseExisting(file: string): void {
-  if (existsSync(file)) throw usageFault(`${file} is there already; move it away, or name another place`)
+  if (existsSync(file)) throw usageFault(`${file} already exists; move it, or choose another path`)
 }
 
 export async function writeNewFile(file: string, content: string | Uint8Array): Promise<void> {

@@ -24,12 +24,12 @@ export const notificationCommands: AddCommands = (program, cli) => {
   const { io } = cli
   const notifications = program
     .command('notifications')
-    .description('webhooks, e-mails and tasks that tell of runs')
+    .description('webhook, e-mail and task notifications about runs')
 
   withPage(withServer(notifications.command('list')))
-    .description('list notifications and what became of them, newest first')
-    .addOption(new Option('--state <state>', 'only those in this state').choices(notificationStates))
-    .option('--run <run>', 'only those of this run: its id, its first digits, or latest')
+    .description('list notifications and their delivery status, newest first')
+    .addOption(new Option('--state <state>', 'only notifications in this state').choices(notificationStates))
+    .option('--run <run>', 'only notifications of this run: its id, an id prefix, or latest')
     .action(async (flags: ListFlags) => {
       const client = await connect(flags)
       const { limit, cursor, state, run } = flags
@@ -39,7 +39,7 @@ export const notificationCommands: AddCommands = (program, cli) => {
     })
 
   withServer(notifications.command('targets'))
-    .description('list the targets that documents may name')
+    .description('list the targets that documents can use')
     .action(async (flags: RemoteFlags) => {
       const list = await (await connect(flags)).get(targetsPath, notificationTargetListSchema)
       const none = 'no targets; an administrator sets them up in CELERIAC_NOTIFY_TARGETS'
@@ -47,7 +47,7 @@ export const notificationCommands: AddCommands = (program, cli) => {
     })
 
   withServer(notifications.command('test'))
-    .description('send a test message to a target; for admins')
+    .description('send a test message to a target (admin only)')
     .argument('<target>', 'name of the target')
     .action(async (name: string, flags: RemoteFlags) => {
       const client = await connect(flags)
@@ -62,11 +62,11 @@ export const notificationCommands: AddCommands = (program, cli) => {
     })
 
   withServer(notifications.command('resend'))
-    .description('try a notification again at once; for admins')
+    .description('retry a notification now (admin only)')
     .argument('<id>', 'id of the notification')
     .action(async (id: string, flags: RemoteFlags) => {
       const client = await connect(flags)
       const due = await client.post(`${path}/${encodeURIComponent(id)}/resend`, notificationSchema)
-      printResult(io, flags, due, () => `it is on its way to ${due.target}; see celeriac notifications list`)
+      printResult(io, flags, due, () => `queued for ${due.target}; see celeriac notifications list`)
     })
 }

@@ -42,7 +42,7 @@ export const outputCommands: AddCommands = (program, { io }) => {
   const outputs = program.command('outputs').description('tables, models and reports that operators wrote')
 
   withServer(outputs.command('list'))
-    .description('list what the operators of a run have written')
+    .description("list the outputs of a run's operators")
     .argument(...runArgument)
     .action(async (given: string, flags: RemoteFlags) => {
       const client = await connect(flags)
@@ -68,7 +68,7 @@ export const outputCommands: AddCommands = (program, { io }) => {
     })
 
   withPort(withServer(outputs.command('rows')))
-    .description('show rows from anywhere in a table')
+    .description('show a range of rows from a table')
     .option('--offset <count>', 'how many rows to skip', wholeNumber, 0)
     .option('-n, --limit <count>', 'how many', wholeNumber, 50)
     .action(async (given: string, operatorId: string, { port, offset, limit, ...flags }: RowFlags) => {
@@ -76,7 +76,7 @@ export const outputCommands: AddCommands = (program, { io }) => {
       const path = pathOf(await runIdOf(client, given), operatorId, port)
       const page = await client.get(`${path}/rows`, tableRowsSchema, { query: { offset, limit } })
       if (flags.json === true) printJson(io, page)
-      else if (page.rows.length === 0) io.out(`no rows there: the table has ${page.total}`)
+      else if (page.rows.length === 0) io.out(`no rows at this offset: the table has ${page.total}`)
       else
         io.out(`rows ${offset + 1} to ${offset + page.rows.length} of ${page.total}\n\n${rowTable(page, io)}`)
     })
@@ -86,7 +86,7 @@ export const outputCommands: AddCommands = (program, { io }) => {
     .addOption(
       new Option(
         '--format <format>',
-        'of the file; both others where the operator wrote CSV too; spreadsheet: text stays text in Excel',
+        'file format; csv and spreadsheet require an operator that also wrote CSV; spreadsheet keeps text as text in Excel',
       )
         .choices([...downloadFormats])
         .default('parquet'),

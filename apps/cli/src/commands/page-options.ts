@@ -11,4 +11,4 @@ export interface PageFlags extends RemoteFlags {
 export const withPage = (command: Command): Command =>
   command
     .option('-n, --limit <count>', 'how many', wholeNumber, 50)
-    .option('--cursor <cursor>', 'go on after a page (next_cursor of --json)')
+    .option('--cursor <cursor>', 'continue from this cursor (next_cursor in --json output)')

@@ -15,7 +15,4 @@ function collect(pair: string, earlier: Values | undefined): Values {
 }
 
 export const paramOption = (): Option =>
-  new Option(
-    '-p, --param <name=value>',
-    'a value for a parameter of the document; may be repeated',
-  ).argParser(collect)
+  new Option('-p, --param <name=value>', 'set a parameter of the document; repeatable').argParser(collect)

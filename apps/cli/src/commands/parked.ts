@@ -33,9 +33,9 @@ const mostHeld = 10_000
 export const parkedCommands: AddCommands = (program, cli) => {
   const parked = program
     .command('parked')
-    .description('messages that could not be read: look at them, send them back after an upgrade')
+    .description('list unreadable (parked) messages, and replay them after an upgrade')
   withCommon(parked.command('list'), 100)
-    .description('list parked messages, the oldest first; they stay where they are')
+    .description('list parked messages, oldest first, without removing them')
     .action(async (flags: ListFlags) => {
       const messages = await withHeld(flags, async (held) => held.map(({ message }) => message))
       printResult(
@@ -46,20 +46,21 @@ export const parkedCommands: AddCommands = (program, cli) => {
       )
     })
   withCommon(parked.command('replay'), 1_000)
-    .description('send parked messages back to the queues that they came from')
-    .option('--id <id...>', 'these, by the ids that list shows')
-    .option('--all', 'all of them')
+    .description('send parked messages back to their original queues')
+    .option('--id <id...>', 'only these messages, by the ids that list shows')
+    .option('--all', 'all parked messages')
     .action((flags: ReplayFlags) => replay(flags, cli))
 }
 
 const withCommon = (command: Command, limit: number): Command =>
   withSettings(withJson(command), taskClientConfigSchema)
-    .option('--reason <reason>', 'those parked for this reason only, as unknown_version')
-    .option('-n, --limit <count>', `how many are looked at, up to ${mostHeld}`, countOption, limit)
+    .option('--reason <reason>', 'only messages parked for this reason, such as unknown_version')
+    .option('-n, --limit <count>', `how many messages to scan, up to ${mostHeld}`, countOption, limit)
 
 async function replay(flags: ReplayFlags, { io, end }: Cli): Promise<void> {
   const { id: ids = [], all = false } = flags
-  if (all === ids.length > 0) throw usageFault('say which: --id with the ids that list shows, or --all')
+  if (all === ids.length > 0)
+    throw usageFault('choose messages with --id (see celeriac parked list) or --all')
   const replayed = await withHeld(flags, async (held) => {
     const outcomes: { id: string; queue: string; outcome: ReplayOutcome | 'not_found' }[] = []
     for (const one of held) {
@@ -89,15 +90,15 @@ async function replay(flags: ReplayFlags, { io, end }: Cli): Promise<void> {
 
 const outcomeTexts: Readonly<Record<ReplayOutcome | 'not_found', string>> = {
   replayed: 'sent back',
-  not_whole: 'stays: it was cut down, or does not say where it came from',
-  no_queue: 'stays: there is no such queue any more',
-  failed: 'stays: the broker did not take it',
+  not_whole: 'stays: it was truncated, or its original queue is unknown',
+  no_queue: 'stays: the queue no longer exists',
+  failed: 'stays: the broker rejected it',
   not_found: 'not found',
 }
 
 async function withHeld<T>(flags: ListFlags, work: (held: readonly HeldMessage[]) => Promise<T>): Promise<T> {
   const { reason, limit } = flags
-  if (limit > mostHeld) throw usageFault(`--limit is ${mostHeld} at most`)
+  if (limit > mostHeld) throw usageFault(`--limit must be at most ${mostHeld}`)
   const { config } = await readSettings(taskClientConfigSchema, { ...flags })
   const topology = buildTopology({ prefix: config.queuePrefix })
   const broker = createAmqpBroker({

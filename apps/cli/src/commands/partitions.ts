@@ -21,7 +21,7 @@ const settings = {
 
 export const partitionsCommand: AddCommands = (program, { io }) => {
   withSettings(withJson(program.command('partitions')), settings)
-    .description('show the partitions of the engine, or change their number while runs go on')
+    .description("show the engine's partitions, or change their number without stopping runs")
     .option(
       '--set <count>',
       `spread new runs over 1 to ${maxPartitionCount} partitions; releases without this command cannot use the database afterwards`,

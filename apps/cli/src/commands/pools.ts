@@ -21,7 +21,7 @@ interface SetFlags extends RemoteFlags {
 /** `Number` alone would read an empty shell variable as 0, which pauses a pool. */
 function amount(text: string): number {
   if (/^\d{1,9}(\.\d+)?$/.test(text)) return Number(text)
-  throw new InvalidArgumentError('a number that is not negative is expected')
+  throw new InvalidArgumentError('expected a number that is 0 or greater')
 }
 
 const total = (title: 'running' | 'waiting' | 'share'): Column<PoolView> => ({
@@ -42,24 +42,28 @@ const columns: readonly Column<PoolView>[] = [
 ]
 
 export const poolCommands: AddCommands = (program, { io }) => {
-  const pools = program.command('pools').description("how runs share the workers' slots")
+  const pools = program.command('pools').description('manage the pools through which runs share worker slots')
   const table = (items: readonly PoolView[]): string => renderTable(columns, items, io)
 
   withServer(pools.command('list'))
-    .description('list the pools, with what runs and waits in each')
+    .description('list pools with their running and waiting operators')
     .action(async (flags: RemoteFlags) => {
       const list = await (await connect(flags)).get(path, poolListSchema)
       printResult(io, flags, list, () => `${table(list.items)}${list.in_use ? '' : `\n${notInUse}`}`)
     })
 
   withServer(pools.command('set'))
-    .description('define a pool, or change the settings that are given; for admins')
+    .description('create a pool or change its settings (admin only)')
     .argument('<pool>', 'name of the pool')
-    .option('--weight <number>', 'busy pools share the slots in proportion to this', amount)
-    .option('--min-share <slots>', 'slots that it gets before weights count', amount)
-    .addOption(new Option('--mode <mode>', 'the oldest run first, or equal shares').choices(poolModes))
-    .option('--max-running <count>', 'most operators at a time; 0 pauses, none lifts the limit', (text) =>
-      text === 'none' ? text : amount(text),
+    .option('--weight <number>', 'busy pools share slots in proportion to their weights', amount)
+    .option('--min-share <slots>', 'slots that the pool gets before weights apply', amount)
+    .addOption(
+      new Option('--mode <mode>', 'oldest run first, or equal shares for all runs').choices(poolModes),
+    )
+    .option(
+      '--max-running <count>',
+      'maximum number of running operators; 0 pauses the pool, none removes the limit',
+      (text) => (text === 'none' ? text : amount(text)),
     )
     .action(async (name: string, flags: SetFlags) => {
       const { weight, minShare, mode, maxRunning } = flags
@@ -74,7 +78,7 @@ export const poolCommands: AddCommands = (program, { io }) => {
     })
 
   withServer(pools.command('remove'))
-    .description('remove a pool; its runs go on with default settings; for admins')
+    .description('remove a pool; its runs continue with default settings (admin only)')
     .argument('<pool>', 'name of the pool')
     .action(async (name: string, flags: RemoteFlags) => {
       const pool = await (await connect(flags)).delete(pathOf(name), poolSchema)
@@ -82,8 +86,8 @@ export const poolCommands: AddCommands = (program, { io }) => {
     })
 
   withServer(pools.command('import'))
-    .description("define the pools of Spark's fairscheduler.xml; for admins")
-    .argument('<file>', 'the XML file; - is standard input')
+    .description("import pools from Spark's fairscheduler.xml (admin only)")
+    .argument('<file>', 'the XML file; - reads standard input')
     .action(async (file: string, flags: RemoteFlags) => {
       const client = await connect(flags)
       const body = { xml: await readInput(file) }

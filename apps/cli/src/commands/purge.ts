@@ -12,12 +12,16 @@ interface PurgeFlags {
 
 export const purgeCommand: AddCommands = (program, { io }) => {
   withSettings(withJson(program.command('purge')), taskClientConfigSchema)
-    .description('drop the messages that wait in queues; what workers have taken already is not touched')
-    .argument('<queues...>', 'names, with the prefix')
-    .option('-f, --force', 'yes, drop them: there is no way back')
+    .description(
+      'delete the messages waiting in queues; messages already delivered to workers are not affected',
+    )
+    .argument('<queues...>', 'queue names, including the prefix')
+    .option('-f, --force', 'confirm the deletion, which cannot be undone')
     .action(async (queues: readonly string[], flags: PurgeFlags) => {
       if (flags.force !== true)
-        throw usageFault(`the messages in ${queues.join(', ')} would be gone for good; say --force`)
+        throw usageFault(
+          `this permanently deletes the messages in ${queues.join(', ')}; pass --force to confirm`,
+        )
       const purged = await withTaskApp({ ...flags }, (app) =>
         Promise.all(
           [...new Set(queues)].map(async (queue) => ({ queue, messages: await app.purge([queue]) })),

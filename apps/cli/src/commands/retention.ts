@@ -23,9 +23,9 @@ const previewTimeoutMs = 120_000
 export const retentionCommand: AddCommands = (program, { io, signal }) => {
   withServer(program.command('retention'))
     .description(
-      'delete now what the policy says is old: finished runs, logs, artifacts, results of plain tasks, the audit log, archived model versions',
+      'apply the retention policy now to finished runs, logs, artifacts, results of plain tasks, the audit log, archived model versions',
     )
-    .option('--dry-run', 'only say what would be deleted')
+    .option('--dry-run', 'only show what would be deleted')
     .action(async (flags: RetentionFlags) => {
       const client = await connect(flags)
       if (flags.dryRun === true) {
@@ -39,8 +39,8 @@ export const retentionCommand: AddCommands = (program, { io, signal }) => {
       const ended = await untilEnded(client, signal())
       printResult(io, flags, ended, () => removedLine(ended))
       if ((ended.started_at ?? '') > ended.succeeded_at)
-        throw new CliFault('runFailed', 'not everything that is old was deleted', {
-          hint: "the scheduler's log says why; it tries again within ten minutes",
+        throw new CliFault('runFailed', 'some expired data could not be deleted', {
+          hint: "see the scheduler's log for the cause; it retries within ten minutes",
         })
     })
 }
@@ -55,7 +55,7 @@ async function untilEnded(client: ApiClient, signal: AbortSignal): Promise<Reten
 
 function* previewLines(preview: RetentionPreviewView): Generator<string> {
   const { policy } = preview
-  yield `runs        ${keptText(policy.runs_s)}: ${preview.runs} to delete, with ${preview.operator_tasks} operator tasks; ${preview.runs_kept_for_models} stay for their models`
+  yield `runs        ${keptText(policy.runs_s)}: ${preview.runs} to delete, with ${preview.operator_tasks} operator tasks; ${preview.runs_kept_for_models} kept for their models`
   yield `logs        ${keptText(policy.logs_s)}: of ${preview.logs} other runs`
   yield `artifacts   ${keptText(policy.artifacts_s)}: of ${preview.artifacts} other runs`
   yield `results     ${preview.task_results} of plain tasks have expired`
@@ -68,7 +68,7 @@ function* previewLines(preview: RetentionPreviewView): Generator<string> {
 }
 
 const keptText = (seconds: number | null): string =>
-  seconds === null ? 'kept for ever' : `kept ${Number((seconds / 86_400).toFixed(2))} days`
+  seconds === null ? 'kept forever' : `kept ${Number((seconds / 86_400).toFixed(2))} days`
 
 function sizeText(bytes: number): string {
   const units = ['bytes', 'KiB', 'MiB', 'GiB', 'TiB']
@@ -80,8 +80,8 @@ const removedLine = ({ removed }: RetentionView): string =>
   removed === null
     ? 'nothing was deleted'
     : `deleted: ${removed.runs} runs, logs of ${removed.logs} and artifacts of ${removed.artifacts} others, ` +
-      `${removed.task_results} results, ${removed.audit_entries} entries of the audit log, ` +
-      (removed.dag_versions ? `${removed.dag_versions} versions of documents, ` : '') +
+      `${removed.task_results} results, ${removed.audit_entries} audit log entries, ` +
+      (removed.dag_versions ? `${removed.dag_versions} document versions, ` : '') +
       (removed.uploads ? `${removed.uploads} unused uploads, ` : '') +
-      `${removed.model_versions} archived versions of models; files of ${removed.files} runs` +
-      (removed.files_failed > 0 ? `, and not those of ${removed.files_failed}` : '')
+      `${removed.model_versions} archived model versions; files of ${removed.files} runs` +
+      (removed.files_failed > 0 ? `, but not those of ${removed.files_failed}` : '')

@@ -14,7 +14,7 @@ interface RerunFlags extends RemoteFlags {
 export const runChangeCommands: AddCommands = (program, cli) => {
   const { io } = cli
   withServer(program.command('cancel'))
-    .description('cancel a run: stop what is running, start nothing more')
+    .description('cancel a run: stop its running operators and start no new ones')
     .argument(...runArgument)
     .action(async (given: string, flags: RemoteFlags) => {
       const client = await connect(flags)
@@ -24,15 +24,11 @@ export const runChangeCommands: AddCommands = (program, cli) => {
     })
 
   withServer(program.command('rerun'))
-    .description('run a finished run again; operators outside of the choice keep their outputs')
+    .description('rerun a finished run; operators that are not selected keep their outputs')
     .argument(...runArgument)
-    .option(
-      '--from <operator>',
-      'failed: all that did not succeed; else the operator to start from',
-      'failed',
-    )
-    .option('--only', 'that operator alone, not what is downstream of it')
-    .option('-w, --watch', 'follow the run to its end; exit code 1 when it does not succeed')
+    .option('--from <operator>', 'operator to start from, or failed for all that did not succeed', 'failed')
+    .option('--only', 'rerun only that operator, not its downstream operators')
+    .option('-w, --watch', 'follow the run until it finishes; exit code 1 unless it succeeds')
     .action(async (given: string, flags: RerunFlags) => {
       const client = await connect(flags)
       const runId = await runIdOf(client, given)

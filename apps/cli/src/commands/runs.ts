@@ -45,20 +45,20 @@ interface ListFlags extends RemoteFlags {
 export const wholeNumber = (text: string): number => {
   const value = Number(text)
   if (Number.isInteger(value) && value >= 0) return value
-  throw new InvalidArgumentError('a whole number is expected')
+  throw new InvalidArgumentError('expected a whole number')
 }
 
 export const runCommands: AddCommands = (program, cli) => {
   const { io } = cli
   withSelection(withServer(program.command('run')))
     .description('submit a DAG document and run it')
-    .argument('<file>', 'YAML or JSON document; - is standard input')
-    .option('-w, --watch', 'follow the run to its end; exit code 1 when it does not succeed')
+    .argument('<file>', 'YAML or JSON document; - reads standard input')
+    .option('-w, --watch', 'follow the run until it finishes; exit code 1 unless it succeeds')
     .addOption(paramOption())
-    .option('--name <name>', "name of the DAG (default: the document's own)")
+    .option('--name <name>', 'name of the DAG (default: from the document)')
     .addOption(poolOption())
     .addOption(priorityOption())
-    .option('--idempotency-key <key>', 'makes a repeated submission safe')
+    .option('--idempotency-key <key>', 'submitting again with the same key starts nothing new')
     .action(async (file: string, flags: RunFlags) => {
       const client = await connect(flags)
       const content = { type: 'application/yaml', data: await readInput(file) }
@@ -93,10 +93,10 @@ export const runCommands: AddCommands = (program, cli) => {
     .addOption(new Option('--state <state>', 'only runs in this state').choices([...runStates]))
     .option('--dag <dag>', 'only runs of this DAG, by name or id')
     .option('--submitted-by <who>', 'only runs that this user, token or schedule submitted')
-    .option('--from <time>', 'only runs accepted then or later, as in 2026-01-31T00:00:00Z')
-    .option('--until <time>', 'only runs accepted before then')
+    .option('--from <time>', 'only runs accepted at or after this time, such as 2026-01-31T00:00:00Z')
+    .option('--until <time>', 'only runs accepted before this time')
     .option('-n, --limit <count>', 'how many', wholeNumber, 20)
-    .option('--cursor <cursor>', 'go on after a page (next_cursor of --json)')
+    .option('--cursor <cursor>', 'continue from this cursor (next_cursor in --json output)')
     .action(async (flags: ListFlags) => {
       const client = await connect(flags)
       const { limit, state, cursor, dag, from, until } = flags
@@ -108,7 +108,7 @@ export const runCommands: AddCommands = (program, cli) => {
   withServer(program.command('status'))
     .description('show a run and its operators')
     .argument(...runArgument)
-    .option('-w, --watch', 'follow the run to its end; exit code 1 when it does not succeed')
+    .option('-w, --watch', 'follow the run until it finishes; exit code 1 unless it succeeds')
     .action(async (given: string, flags: RunFlags) => {
       const client = await connect(flags)
       const runId = await runIdOf(client, given)

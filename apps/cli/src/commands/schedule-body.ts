@@ -47,7 +47,7 @@ export function whenOf({ cron, timezone, every, solar, at }: AddFlags): object {
     solar === undefined ? [] : [{ solar: { event: solar, ...placeOf(at) } }],
   ].flat()
   if (when === undefined || others.length > 0)
-    throw usageFault('say when it is due with one of --cron, --every and --solar')
+    throw usageFault('set the timing with exactly one of --cron, --every and --solar')
   if (timezone !== undefined && cron === undefined) throw usageFault('--timezone belongs to --cron')
   if (at !== undefined && solar === undefined) throw usageFault('--at belongs to --solar')
   return when
@@ -57,14 +57,14 @@ function placeOf(at: string | undefined): { latitude: number; longitude: number 
   const [latitude = Number.NaN, longitude = Number.NaN, ...more] = (at ?? '').split(',').map(Number)
   if (at !== undefined && more.length === 0 && Number.isFinite(latitude) && Number.isFinite(longitude))
     return { latitude, longitude }
-  throw usageFault('--solar needs --at with degrees north and east, such as --at 52.5,13.4')
+  throw usageFault('--solar needs --at with latitude and longitude, such as --at 52.5,13.4')
 }
 
 function targetOf({ dag, dagVersion, task, args, kwargs, queue, expires, param }: AddFlags): object {
   if ((dag === undefined) === (task === undefined))
-    throw usageFault('name what to start with --dag or --task')
+    throw usageFault('choose what to run with --dag or --task')
   if (dag === undefined && param !== undefined)
-    throw usageFault('--param belongs to --dag; a task takes --kwargs')
+    throw usageFault('--param only applies to --dag; for a task, use --kwargs')
   if (dag === undefined)
     return {
       task,

@@ -32,7 +32,7 @@ export const scheduleCommands: AddCommands = (program, cli) => {
         io,
         flags,
         page,
-        () => scheduleTable(page.items, io) || 'no schedules; celeriac schedules add makes one',
+        () => scheduleTable(page.items, io) || 'no schedules; create one with celeriac schedules add',
       )
     })
 
@@ -46,7 +46,7 @@ export const scheduleCommands: AddCommands = (program, cli) => {
   addCommand(withServer(schedules.command('add')), cli)
 
   withServer(schedules.command('remove'))
-    .description('remove a schedule and the record of its firings; what it started goes on')
+    .description('remove a schedule and its history; work that it started continues')
     .argument('<name>', 'name of the schedule')
     .action(async (name: string, flags: RemoteFlags) => {
       const schedule = await (await connect(flags)).delete(pathOf(name), scheduleSchema)
@@ -54,8 +54,8 @@ export const scheduleCommands: AddCommands = (program, cli) => {
     })
 
   for (const [verb, enabled, description] of [
-    ['enable', true, 'enable a schedule; what came due meanwhile is not caught up on'],
-    ['disable', false, 'disable a schedule; what it started goes on'],
+    ['enable', true, 'enable a schedule; times missed while it was disabled are skipped'],
+    ['disable', false, 'disable a schedule; work that it started continues'],
   ] as const)
     withServer(schedules.command(verb))
       .description(description)
@@ -66,7 +66,7 @@ export const scheduleCommands: AddCommands = (program, cli) => {
       })
 
   withServer(schedules.command('trigger'))
-    .description('fire a schedule now, beside its due times')
+    .description('trigger a schedule now, in addition to its scheduled times')
     .argument('<name>', 'name of the schedule')
     .action(async (name: string, flags: RemoteFlags) => {
       const firing = await (await connect(flags)).post(`${pathOf(name)}/trigger`, firingSchema)
@@ -76,7 +76,7 @@ export const scheduleCommands: AddCommands = (program, cli) => {
     })
 
   withPage(withServer(schedules.command('firings')))
-    .description('list what became of the due times of a schedule, the latest first')
+    .description("show a schedule's history, newest first")
     .argument('<name>', 'name of the schedule')
     .action(async (name: string, flags: PageFlags) => {
       const client = await connect(flags)
@@ -93,33 +93,46 @@ export const scheduleCommands: AddCommands = (program, cli) => {
 
 function addCommand(command: Command, cli: Cli): void {
   command
-    .description('make a schedule')
+    .description('create a schedule')
     .argument('<name>', 'name of the schedule')
-    .option('--cron <expression>', 'minute hour day month weekday; or @daily and the like')
-    .option('--timezone <zone>', 'of --cron, such as Europe/Berlin (default: UTC)')
+    .option('--cron <expression>', 'minute hour day month weekday; or a shortcut such as @daily')
+    .option('--timezone <zone>', 'time zone for --cron, such as Europe/Berlin (default: UTC)')
     .option('--every <duration>', 'an interval: 30s, 15m, 1h30m')
     .option('--solar <event>', 'sunrise, sunset, dawn_civil, solar_noon …')
-    .option('--at <north,east>', 'of --solar: degrees, such as 52.5,13.4')
+    .option('--at <north,east>', 'latitude and longitude for --solar, such as 52.5,13.4')
     .option('--dag <dag>', 'run this DAG, by id or name')
-    .option('--dag-version <number>', 'of --dag (default: the newest at the time)', wholeNumber)
+    .option(
+      '--dag-version <number>',
+      'DAG version (default: the newest when the schedule fires)',
+      wholeNumber,
+    )
     .addOption(paramOption())
     .option('--task <name>', 'send this Celery task')
-    .option('--args <json>', 'of --task: a list')
-    .option('--kwargs <json>', 'of --task: an object')
-    .option('--queue <queue>', 'of --task (default: celery)')
-    .option('--expires <seconds>', 'of --task: not run later than this after it was due', wholeNumber)
-    .addOption(
-      new Option('--catch-up <policy>', 'due times that passed meanwhile (default: last)').choices(
-        catchUpKinds,
-      ),
+    .option('--args <json>', 'positional arguments for --task, as a JSON array')
+    .option('--kwargs <json>', 'keyword arguments for --task, as a JSON object')
+    .option('--queue <queue>', 'queue for --task (default: celery)')
+    .option(
+      '--expires <seconds>',
+      'discard the task if it has not started this long after it was due',
+      wholeNumber,
     )
-    .option('--catch-up-limit <count>', 'of --catch-up all (default: 100)', wholeNumber)
     .addOption(
-      new Option('--overlap <policy>', 'while an earlier one runs (default: allow)').choices(overlapPolicies),
+      new Option('--catch-up <policy>', 'which missed times to run (default: last)').choices(catchUpKinds),
     )
-    .option('--end-at <time>', 'no due time after this one, such as 2027-01-01T00:00:00Z')
-    .option('--disabled', 'fire nothing until it is enabled')
-    .option('--replace', 'take the place of the schedule of this name')
+    .option(
+      '--catch-up-limit <count>',
+      'maximum number of missed times for --catch-up all (default: 100)',
+      wholeNumber,
+    )
+    .addOption(
+      new Option(
+        '--overlap <policy>',
+        'what to do if the previous run is still active (default: allow)',
+      ).choices(overlapPolicies),
+    )
+    .option('--end-at <time>', 'stop firing after this time, such as 2027-01-01T00:00:00Z')
+    .option('--disabled', 'create the schedule disabled')
+    .option('--replace', 'replace the schedule with this name')
     .action(async (name: string, flags: RemoteFlags & AddFlags & { readonly replace?: boolean }) => {
       const body = scheduleBody(flags)
       const client = await connect(flags)

@@ -11,17 +11,17 @@ const collect = (id: string, earlier: readonly string[] = []): string[] => [...e
 
 export const withSelection = (command: Command): Command =>
   command
-    .option('--from <operator>', 'run it and all that follows it; may be repeated', collect)
-    .option('--to <operator>', 'run it and all that leads to it; may be repeated', collect)
+    .option('--from <operator>', 'run this operator and everything downstream; repeatable', collect)
+    .option('--to <operator>', 'run this operator and everything upstream; repeatable', collect)
     .addOption(
-      new Option('--only <operator>', 'run it alone; may be repeated')
+      new Option('--only <operator>', 'run only this operator; repeatable')
         .argParser(collect)
         .conflicts(['from', 'to']),
     )
-    .option('--reuse <run>', 'the run that gives the outputs upstream (default: the newest that fits)')
-    .option('--no-cache', 'compute everything anew, and replace what the cache holds')
+    .option('--reuse <run>', 'run to take upstream outputs from (default: the newest compatible run)')
+    .option('--no-cache', 'recompute everything and overwrite the cached outputs')
     .addOption(
-      new Option('--plan', 'show what would run and what would be taken; start nothing').conflicts('watch'),
+      new Option('--plan', 'dry run: show what would run and what would be reused').conflicts('watch'),
     )
 
 /** What was not asked for is left out, so that the request also suits a server without these fields. */

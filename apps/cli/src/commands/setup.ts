@@ -5,12 +5,9 @@ import { processEnv } from '../config.ts'
 export const setupCommand: AddCommands = (program, { io }) => {
   withJson(program.command('setup'))
     .description(
-      'make the Python environment that operators run in; demo, standalone and worker do it where it is missing',
+      'create the Python environment for operators; demo, standalone and worker do this automatically if it is missing',
     )
-    .option(
-      '--base-python <path>',
-      'Python 3.11 or newer that it is made with; default: the best that is found',
-    )
+    .option('--base-python <path>', 'Python interpreter to use, 3.11 or newer (default: the best one found)')
     .option(
       '--extra <name...>',
       'optional packages to add: boosting (LightGBM, XGBoost), onnx, spark-connect',
@@ -33,7 +30,9 @@ export const setupCommand: AddCommands = (program, { io }) => {
         })
         const named = env['CELERIAC_PYTHON'] ?? ''
         if (named !== '' && named !== python)
-          io.err(`CELERIAC_PYTHON names ${named}: operators run with that, not with this environment`)
+          io.err(
+            `CELERIAC_PYTHON is set to ${named}, so operators use that interpreter instead of this environment`,
+          )
         const packages = Object.fromEntries(
           Object.entries(versions).filter(([name, version]) => name !== 'executable' && version !== null),
         )

@@ -22,7 +22,7 @@ export const taskCommand: AddCommands = (program, cli) => {
   const { io } = cli
   const task = program
     .command('task')
-    .description('show, follow and cancel training tasks, batch predictions, and every run as a task')
+    .description('show, follow and cancel training tasks, batch predictions and other runs')
 
   withServer(task.command('show'))
     .description('show a task: state, progress, stages, result')
@@ -33,7 +33,7 @@ export const taskCommand: AddCommands = (program, cli) => {
     })
 
   withServer(task.command('watch'))
-    .description('follow a task to its end; exit code 1 when it does not succeed')
+    .description('follow a task until it finishes; exit code 1 unless it succeeds')
     .argument(...taskArgument)
     .action(async (given: string, flags: RemoteFlags) => {
       const client = await connect(flags)
@@ -52,7 +52,7 @@ export const taskCommand: AddCommands = (program, cli) => {
     })
 
   withServer(task.command('cancel'))
-    .description('cancel a task: stop what is running, start nothing more')
+    .description('cancel a task: stop its running stages and start no new ones')
     .argument(...taskArgument)
     .action(async (given: string, flags: RemoteFlags) => {
       const client = await connect(flags)
@@ -63,9 +63,9 @@ export const taskCommand: AddCommands = (program, cli) => {
   withServer(task.command('logs'))
     .description('print the log of one stage of a task')
     .argument(...taskArgument)
-    .option('--stage <operator>', 'id of the operator (default: the one that trains, else the last one)')
+    .option('--stage <operator>', 'operator id (default: the training operator, otherwise the last one)')
     .option('--attempt <number>', 'an earlier attempt', wholeNumber)
-    .option('-f, --follow', 'wait for more until the stage has ended, its retries included')
+    .option('-f, --follow', 'keep printing until the stage finishes, including its retries')
     .action(async (given: string, { stage, ...flags }: LogFlags) => {
       const client = await connect(flags)
       const id = await taskIdOf(client, given)

@@ -21,7 +21,7 @@ export const tokenCommands: AddCommands = (program, { io }) => {
 
   withPage(withServer(tokens.command('list')))
     .description('list your API tokens, newest first')
-    .option('--all', 'of everybody; for admins')
+    .option('--all', 'list the tokens of all users (admin only)')
     .action(async (flags: PageFlags & { readonly all?: boolean }) => {
       const { limit, cursor, all } = flags
       const query = { limit, cursor, all }
@@ -30,19 +30,21 @@ export const tokenCommands: AddCommands = (program, { io }) => {
         io,
         flags,
         page,
-        () => tokenTable(page.items, io) || 'no tokens; celeriac tokens create makes one',
+        () => tokenTable(page.items, io) || 'no tokens; create one with celeriac tokens create',
       )
     })
 
   withServer(tokens.command('create'))
-    .description('make an API token; it is shown this once')
-    .argument('<name>', 'what it is for')
+    .description('create an API token; it is shown only once')
+    .argument('<name>', "name that describes the token's purpose")
     .addOption(
-      new Option('--scope <scopes...>', 'what it may be used for (default: read run)').choices(tokenScopes),
+      new Option('--scope <scopes...>', 'scopes of the token (default: read run)').choices(tokenScopes),
     )
-    .addOption(new Option('--role <role>', 'it may do no more than this (default: your role)').choices(roles))
-    .option('--days <count>', 'it expires after so many days', wholeNumber, 90)
-    .option('--never-expires', 'it stays until it is revoked')
+    .addOption(
+      new Option('--role <role>', 'limit the token to this role (default: your role)').choices(roles),
+    )
+    .option('--days <count>', 'expire the token after this many days', wholeNumber, 90)
+    .option('--never-expires', 'keep the token valid until it is revoked')
     .action(async (name: string, flags: CreateFlags) => {
       const body = {
         name,
@@ -55,7 +57,7 @@ export const tokenCommands: AddCommands = (program, { io }) => {
     })
 
   withServer(tokens.command('revoke'))
-    .description('end a token')
+    .description('revoke a token')
     .argument('<id>', 'id of the token')
     .action(async (id: string, flags: RemoteFlags) => {
       const token = await (await connect(flags)).delete(`${path}/${encodeURIComponent(id)}`, tokenSchema)

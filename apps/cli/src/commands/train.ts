@@ -36,29 +36,29 @@ interface TrainFlags extends RemoteFlags {
 
 export const trainCommand: AddCommands = (program, cli) => {
   withServer(program.command('train'))
-    .description('train an algorithm on a data set: hold rows out, prepare, fit, measure, deploy')
-    .requiredOption('--algorithm <name>', 'a trainer; celeriac algorithms lists them')
+    .description('train an algorithm on a data set: split, preprocess, fit, evaluate, deploy')
+    .requiredOption('--algorithm <name>', 'training algorithm; celeriac algorithms lists them')
     .requiredOption('--dataset <id>', 'id of the data set', wholeNumber)
-    .option('--target <column>', 'column that is to be predicted')
-    .option('--feature <column>', 'column to learn from; repeat for more (default: all others)', collect)
-    .option('-p, --param <name=value>', 'parameter of the algorithm, its value as JSON or text', collect)
+    .option('--target <column>', 'target column to predict')
+    .option('--feature <column>', 'feature column; repeatable (default: all other columns)', collect)
+    .option('-p, --param <name=value>', 'algorithm parameter, with a JSON or text value', collect)
     .addOption(
       new Option(
         '--transform <step>',
-        'step before training; repeat for more. Without any they are chosen by column type where needed, with auto always',
+        'preprocessing step; repeatable. By default, steps are chosen by column type if the algorithm needs them; auto always chooses them',
       )
         .choices(['auto', 'none', ...trainTransforms])
         .argParser(collect),
     )
-    .option('--split <share>', 'rows to hold out: a share (0.2), or column%modulus (ID%5)')
-    .option('--evaluate', 'measure the model also without rows that are held out')
-    .option('--no-evaluate', 'do not measure')
+    .option('--split <share>', 'rows to hold out: a fraction (0.2), or column%modulus (ID%5)')
+    .option('--evaluate', 'evaluate the model even if no rows are held out')
+    .option('--no-evaluate', 'skip evaluation')
     .option('--deploy <model>', 'register the model under this name')
     .option('--alias <alias>', 'alias of the new version (default: candidate)')
     .option('--name <name>', 'the DAG is called train-<name>')
     .option('--save <file>', 'write the DAG to this new file instead of printing it')
-    .option('--idempotency-key <key>', 'makes a repeated submission safe')
-    .option('-w, --watch', 'follow the training to its end; exit code 1 when it does not succeed')
+    .option('--idempotency-key <key>', 'submitting again with the same key starts nothing new')
+    .option('-w, --watch', 'follow the training until it finishes; exit code 1 unless it succeeds')
     .action(async (flags: TrainFlags) => {
       const body = trainBody(flags)
       if (flags.save !== undefined) refuseExisting(flags.save)
@@ -79,23 +79,26 @@ async function handOverDag(task: SubmittedTaskView, { save, json }: TrainFlags, 
   }
   if (save !== undefined) await writeNewFile(save, source)
   if (json === true) return
-  if (save !== undefined) io.out(`wrote its DAG; after a change: celeriac run ${shellWord(save)} --watch`)
+  if (save !== undefined) io.out(`saved the DAG; edit it, then run: celeriac run ${shellWord(save)} --watch`)
   else
-    for (const line of ['', '# Its DAG; --save FILE keeps it for celeriac run.', ...source.split('\n')])
+    for (const line of [
+      '',
+      '# The generated DAG; use --save FILE to keep it for celeriac run.',
+      ...source.split('\n'),
+    ])
       io.out(line)
 }
 
 function transformsOf(steps: readonly string[]): 'auto' | readonly string[] {
   const whole = steps.find((step) => step === 'auto' || step === 'none')
   if (whole === undefined) return steps
-  if (steps.length > 1) throw usageFault(`--transform ${whole} stands alone: leave it or the other steps out`)
+  if (steps.length > 1) throw usageFault(`--transform ${whole} cannot be combined with other steps`)
   return whole === 'auto' ? whole : []
 }
 
 function trainBody(flags: TrainFlags): object {
   const { algorithm, dataset, target, feature: features, transform, evaluate, name } = flags
-  if (flags.alias !== undefined && flags.deploy === undefined)
-    throw usageFault('--alias is that of the model which --deploy names')
+  if (flags.alias !== undefined && flags.deploy === undefined) throw usageFault('--alias requires --deploy')
   const alias = flags.alias === undefined ? {} : { alias: flags.alias }
   return {
     algorithm,
@@ -128,7 +131,7 @@ function splitOf(text: string): number | { column: string; modulus: number } {
   if (text.trim() !== '' && Number.isFinite(share)) return share
   const [, column, modulus] = /^(.+)%(\d+)$/.exec(text) ?? []
   if (column !== undefined) return { column, modulus: Number(modulus) }
-  throw usageFault(`--split is neither a share nor column%modulus: ${text.slice(0, 100)}`)
+  throw usageFault(`--split must be a fraction or column%modulus: ${text.slice(0, 100)}`)
 }
 
 /** What became of a submission; with `watch` what became of the task, whole. */

@@ -12,7 +12,7 @@ const pathOf = (name: string): string => `${path}/${encodeURIComponent(name)}`
 
 export const userCommands: AddCommands = (program, cli) => {
   const { io } = cli
-  const users = program.command('users').description('who may use the platform; for admins')
+  const users = program.command('users').description('manage users (admin only)')
   const print = (user: UserView, flags: RemoteFlags): void => {
     printResult(io, flags, user, () => `${user.username}: ${user.role}${user.disabled ? ', disabled' : ''}`)
   }
@@ -28,15 +28,15 @@ export const userCommands: AddCommands = (program, cli) => {
         io,
         flags,
         page,
-        () => userTable(page.items, io) || 'no users; celeriac users add makes one',
+        () => userTable(page.items, io) || 'no users; create one with celeriac users add',
       )
     })
 
   withServer(users.command('add'))
-    .description('make a user; the password is asked for or read from standard input')
+    .description('create a user; the password is prompted for or read from standard input')
     .argument('<username>', 'letters, digits and . _ @ + -')
-    .addOption(new Option('--role <role>', 'what the user may do').choices(roles).default('viewer'))
-    .option('--email <address>', 'e-mail of the user')
+    .addOption(new Option('--role <role>', 'role of the user').choices(roles).default('viewer'))
+    .option('--email <address>', 'e-mail address of the user')
     .action(async (username: string, flags: RemoteFlags & { role: string; email?: string }) => {
       const password = await passwordOf(cli, `password for ${username}: `)
       const body = { username, password, role: flags.role, email: flags.email ?? null }
@@ -44,23 +44,25 @@ export const userCommands: AddCommands = (program, cli) => {
     })
 
   withServer(users.command('set-role'))
-    .description('change what a user may do')
+    .description("change a user's role")
     .argument('<username>', 'name or id of the user')
     .addArgument(new Argument('<role>', 'the new role').choices(roles))
     .action((username: string, role: string, flags: RemoteFlags) => change(username, { role }, flags))
 
   withServer(users.command('disable'))
-    .description('lock a user out; ends all logins and API tokens of the user')
+    .description('disable a user and revoke all their logins and API tokens')
     .argument('<username>', 'name or id of the user')
     .action((username: string, flags: RemoteFlags) => change(username, { disabled: true }, flags))
 
   withServer(users.command('enable'))
-    .description('let a user in again, with new logins and tokens')
+    .description('enable a user; their old logins and tokens stay revoked')
     .argument('<username>', 'name or id of the user')
     .action((username: string, flags: RemoteFlags) => change(username, { disabled: false }, flags))
 
   withServer(users.command('reset-password'))
-    .description('set a new password, asked for or read from standard input; ends all logins and API tokens')
+    .description(
+      'set a new password, prompted for or read from standard input; revokes all logins and API tokens',
+    )
     .argument('<username>', 'name or id of the user')
     .action(async (username: string, flags: RemoteFlags) => {
       await change(username, { password: await passwordOf(cli, `new password for ${username}: `) }, flags)

@@ -17,7 +17,7 @@ const validateConfigSchema = {
 export const validateCommand: AddCommands = (program, { io, end }) => {
   withSettings(withJson(program.command('validate')), validateConfigSchema)
     .description('check a DAG document and list every problem (offline)')
-    .argument('<file>', 'YAML or JSON document; - is standard input')
+    .argument('<file>', 'YAML or JSON document; - reads standard input')
     .action(async (file: string, flags: Readonly<Record<string, unknown>>) => {
       const { config } = await readSettings(validateConfigSchema, flags)
       const bytes = await readInputBytes(file)

@@ -27,7 +27,7 @@ export async function provideCreditDefault(
   const { file, id } = source
   const present = await findDataset(client, id)
   if (present !== null) {
-    io.err(`data set ${id} is there already: ${present.name}`)
+    io.err(`data set ${id} already exists: ${present.name}`)
     return present
   }
   if (existsSync(file)) {
@@ -35,7 +35,7 @@ export async function provideCreditDefault(
     return uploadDataset(client, file, { id, name: 'credit-default', rename }, io)
   }
   io.err(
-    `${file} is not there: uploading ${synthetic.rows} synthetic rows; no number measured on them is real`,
+    `${file} not found: uploading ${synthetic.rows} synthetic rows; metrics computed on them are not real results`,
   )
   const directory = await mkdtemp(join(tmpdir(), 'celeriac-'))
   try {

@@ -18,7 +18,7 @@ export function readingLines({ id, reading }: Pick<DatasetView, 'id' | 'reading'
   ]
   if (reading.doubts.every(({ choices }) => choices.length === 0)) return lines
   const again = `  celeriac datasets add FILE --id ${id} --replace ${flagsOf(reading.options)}`
-  return [...lines, 'to read the file in another way, add such flags to', again.trimEnd()]
+  return [...lines, 'to read the file differently, add these flags to', again.trimEnd()]
 }
 
 function summary(reading: DatasetReadingView): string {

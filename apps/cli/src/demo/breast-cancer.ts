@@ -29,8 +29,8 @@ export async function exportBreastCancer(file: string, python: PythonCommand): P
       timeout: 120_000,
     })
   } catch (cause) {
-    throw new CliFault('unavailable', `Python (${python.command}) could not give the sample data`, {
-      hint: 'it needs scikit-learn; `celeriac setup` prepares an environment, which is used where CELERIAC_PYTHON names none',
+    throw new CliFault('unavailable', `Python (${python.command}) could not load the sample data`, {
+      hint: 'it needs scikit-learn; `celeriac setup` prepares an environment that is used unless CELERIAC_PYTHON is set',
       cause,
     })
   }

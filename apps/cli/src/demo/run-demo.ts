@@ -63,7 +63,7 @@ export async function runDemo(
       if (options.json) printJson(output, { run, predictions: [] })
       return
     }
-    io.out(`\n${io.paint('bold', 'Evaluation on the held-out fifth')}\n${metricsTable(run, io)}`)
+    io.out(`\n${io.paint('bold', 'Evaluation on the held-out 20%')}\n${metricsTable(run, io)}`)
     const predictions = await predictHeldOutRow(client, run)
     if (options.json) printJson(output, { run, predictions: predictions.answers })
     io.out(predictionText(predictions, io))
@@ -71,14 +71,14 @@ export async function runDemo(
     // Whoever watches may want to look around; a script wants its end.
     if (io.isTty && !options.json) {
       const { url } = await consoleLink(client)
-      io.out(`the console, with all of this: ${url}`)
+      io.out(`see the results in the console: ${url}`)
       io.out('the platform stays up until Ctrl-C')
       await untilAborted(cli.signal())
     }
   } finally {
     await platform.stop()
   }
-  io.out(`next, the console with all of this:\n  ${celeriacHere()} standalone --data-dir ${config.dataDir}`)
+  io.out(`to see the results in the console:\n  ${celeriacHere()} standalone --data-dir ${config.dataDir}`)
 }
 
 const untilAborted = (signal: AbortSignal): Promise<void> =>

@@ -19,15 +19,15 @@ export const backfillTable = ({ items }: BackfillView, io: Io): string =>
 /** What was done or would be, and what is left to do. */
 export function backfillSummary(view: BackfillView): string[] {
   const { items, dry_run: isPlan } = view
-  if (items.length === 0) return ['no past due time lies in this range']
+  if (items.length === 0) return ['no past scheduled times in this range']
   const having = (action: Item['action']): Item[] => items.filter((item) => item.action === action)
   const [made, kept, left] = [having('run').length, having('keep'), having('leave').length]
   const failed = kept.filter(({ state }) => state === 'failed' || state === 'cancelled').length
   const how = made === 0 ? '' : ` (${view.max_active} at a time, in the pool ${view.pool})`
   return [
     `${view.dag_name} v${view.dag_version}: ${made} ${isPlan ? 'to run' : 'submitted'}${how}, ${kept.length} kept`,
-    ...(left > 0 ? [`${left} left by a limit; repeat the command to go on`] : []),
+    ...(left > 0 ? [`${left} not started because of a limit; repeat the command to continue`] : []),
     ...(failed > 0 ? [`${failed} did not succeed; --reprocess failed runs them again`] : []),
-    ...(isPlan && made > 0 ? ['nothing was submitted; leave out --plan to start'] : []),
+    ...(isPlan && made > 0 ? ['nothing was submitted; run without --plan to start'] : []),
   ]
 }

@@ -8,7 +8,7 @@ const barWidth = 40
 const reasons = {
   no_reference: 'the version was deployed without a histogram of its scores; deploy it again',
   too_few_scores: 'too few scores',
-  not_watched: 'more than 100 versions are served; this one is not watched',
+  not_watched: 'more than 100 versions are served; this one is not monitored',
 } as const
 
 /** The verdict in words, and the two histograms as a picture. */

@@ -25,5 +25,5 @@ export function planTable({ operators, reuse, context }: RunPlanView, io: Io): s
 function noteOf({ cache, skipped, changes }: Planned): string {
   if (changes.length > 0) return `changed since: ${changesInWords(changes)}`
   if (skipped) return 'it was skipped'
-  return cache ? 'unless the cache has it' : ''
+  return cache ? 'unless cached' : ''
 }

@@ -13,7 +13,7 @@ export function progressLine(name: string, sent: number, total: number): string 
   const filled = Math.round(share * 10)
   const bar = `[${'='.repeat(filled)}${' '.repeat(10 - filled)}]`
   const sizes = `${(sent / mebibyte).toFixed(1)} of ${(total / mebibyte).toFixed(1)} MiB`
-  return `${name}  ${bar}  ${Math.floor(share * 100)} %  ${sent < total ? sizes : 'sent; the server checks it'}`
+  return `${name}  ${bar}  ${Math.floor(share * 100)} %  ${sent < total ? sizes : 'uploaded; the server is validating it'}`
 }
 
 export interface UploadProgress {

@@ -51,12 +51,12 @@ export function dataDirectoryService(config: DataDirectoryConfig, logger: Logger
       if (strangers.length > 0)
         logger.warn(
           { data_dir: dataDir, folders: strangers.slice(0, 10) },
-          'the data directory holds other folders too, so others may enter it: give Celeriac a directory of its own',
+          'the data directory contains other folders, so it stays accessible to other users: give Celeriac a directory of its own',
         )
       if (refused.length > 0)
         logger.warn(
           { paths: refused },
-          'files of the data directory are open to other users, and only their owner can close them',
+          'files in the data directory are accessible to other users, and only their owner can change that',
         )
       closing = closeToOthers(join(dataDir, folders.artifacts), {
         skipsClosed: true,

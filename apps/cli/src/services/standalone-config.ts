@@ -20,7 +20,7 @@ export const standaloneConfigSchema = {
   amqpUrl: optionalSetting({
     type: urlSetting(['amqp', 'amqps']),
     env: 'CELERIAC_AMQP_URL',
-    description: 'RabbitMQ; default: a broker in memory.',
+    description: 'RabbitMQ; default: an in-memory broker.',
   }),
   databaseUrl: optionalSetting({
     type: urlSetting(['postgres', 'postgresql']),
@@ -31,7 +31,7 @@ export const standaloneConfigSchema = {
     type: choiceSetting(logLevels),
     env: 'CELERIAC_LOG_LEVEL',
     default: 'warn',
-    description: 'Least severe level that is logged (to standard error).',
+    description: 'Minimum log level. Logs go to standard error.',
   }),
 } as const
 
@@ -48,7 +48,7 @@ export const demoConfigSchema = {
     type: integerSetting({ min: 0, max: 65_535 }),
     env: 'CELERIAC_HTTP_PORT',
     default: 0,
-    description: 'Port that the API listens on; 0 = any free one.',
+    description: 'Port that the API listens on; 0 picks a free port.',
   }),
 } as const
 

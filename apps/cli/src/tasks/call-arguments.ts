@@ -25,7 +25,7 @@ export function argsOf(
   listed?: string,
 ): { readonly args: readonly TaskValue[]; readonly kwargs: TaskObject } {
   if (args !== undefined && listed !== undefined)
-    throw usageFault('arguments are given after the task or as --args, not both')
+    throw usageFault('pass arguments either after the task name or with --args, not both')
   return {
     args: parsed(args ?? listed ?? '[]', listSchema, '--args', 'a JSON array'),
     kwargs: parsed(kwargs, objectSchema, '--kwargs', 'a JSON object'),
@@ -42,7 +42,7 @@ function parsed<Schema extends z.ZodType>(
   try {
     value = JSON.parse(text)
   } catch {
-    throw usageFault(`${flag} takes ${what}: ${text} is no JSON`)
+    throw usageFault(`${flag} takes ${what}: ${text} is not valid JSON`)
   }
   const read = schema.safeParse(value)
   if (!read.success) throw usageFault(`${flag} takes ${what}`)
@@ -53,7 +53,7 @@ function parsed<Schema extends z.ZodType>(
 export function callOptionsOf(flags: CallFlags): CallOptions {
   const { queue, exchange, routingKey, priority, countdown, eta, expires, taskId, serializer } = flags
   if (countdown !== undefined && eta !== undefined)
-    throw usageFault('a call waits for --countdown or until --eta, not both')
+    throw usageFault('use either --countdown or --eta, not both')
   return {
     ...given({ queue, exchange, routingKey, priority, countdown, taskId, serializer }),
     ...(eta === undefined ? {} : { eta: momentOf(eta, '--eta') }),
@@ -71,7 +71,7 @@ function momentOf(text: string, flag: string): Date {
   const moment = new Date(text)
   // Without a time zone it would be another moment on another machine.
   if (!Number.isNaN(moment.getTime()) && /(?:Z|[+-]\d\d:?\d\d)$/i.test(text)) return moment
-  throw usageFault(`${flag} takes a moment with its time zone, as 2026-11-21T08:00:00Z`)
+  throw usageFault(`${flag} takes a time with a time zone, such as 2026-11-21T08:00:00Z`)
 }
 
 function secondsOrMoment(text: string): number | Date {

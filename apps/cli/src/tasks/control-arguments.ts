@@ -31,14 +31,14 @@ const ending = ({ terminate = false, signal = 'SIGTERM' }: TerminateFlags) => ({
 const count = (text = '1'): number => {
   const value = Number(text)
   if (Number.isInteger(value) && value > 0) return value
-  throw usageFault(`a whole number above 0 is expected, not ${text}`)
+  throw usageFault(`expected a whole number above 0, got ${text}`)
 }
 
 const secondsOrNone = (text: string | undefined): number | null => {
   if (text === undefined || text === 'none') return null
   const value = Number(text)
   if (Number.isFinite(value) && value > 0) return value
-  throw usageFault(`a number of seconds or none is expected, not ${text}`)
+  throw usageFault(`expected a number of seconds or none, got ${text}`)
 }
 
 /** Commands and the order of their arguments are those of `celery control`. */
@@ -61,7 +61,7 @@ const forms = {
     most: many,
     read: (stamps, flags) => {
       const wrong = stamps.find((stamp) => !/^[^=]+=/.test(stamp))
-      if (wrong !== undefined) throw usageFault(`HEADER=STAMP is expected, not ${wrong}`)
+      if (wrong !== undefined) throw usageFault(`expected HEADER=STAMP, got ${wrong}`)
       return { headers: stamps, ...ending(flags) }
     },
   },
@@ -124,6 +124,6 @@ export function controlCallOf(
 ): ControlCall {
   const { usage, least, most, read, isSilent = false }: CommandForm = forms[name]
   if (args.length < least || args.length > most)
-    throw usageFault(`the command line is: celeriac control ${`${name} ${usage}`.trimEnd()}`)
+    throw usageFault(`usage: celeriac control ${`${name} ${usage}`.trimEnd()}`)
   return { method: name, arguments: read(args, flags), isAnswered: !isSilent }
 }

@@ -18,13 +18,13 @@ export interface TargetFlags {
 export function secondsOption(text: string): number {
   const value = Number(text)
   if (text.trim() !== '' && Number.isFinite(value) && value > 0) return value
-  throw new InvalidArgumentError('a number of seconds is expected')
+  throw new InvalidArgumentError('expected a number of seconds')
 }
 
 export function countOption(text: string): number {
   const value = Number(text)
   if (Number.isInteger(value) && value > 0) return value
-  throw new InvalidArgumentError('a whole number above 0 is expected')
+  throw new InvalidArgumentError('expected a whole number above 0')
 }
 
 const nodeList = (text: string, before: readonly string[] = []): readonly string[] => [
@@ -38,19 +38,17 @@ const nodeList = (text: string, before: readonly string[] = []): readonly string
 /** Options that say which workers are asked, and how long they have to answer. */
 export const withTarget = (command: Command): Command =>
   withSettings(withJson(command), taskClientConfigSchema)
-    .option('-d, --destination <workers>', 'only these, by node name, separated by commas', nodeList)
-    .option('--pattern <pattern>', 'only workers whose node names fit')
-    .addOption(
-      new Option('--matcher <kind>', 'what the pattern is').choices(['glob', 'pcre']).default('glob'),
-    )
-    .option('-t, --timeout <seconds>', 'how long to wait for answers', secondsOption, 1)
-    .option('--limit <count>', 'answers that are enough', countOption)
+    .option('-d, --destination <workers>', 'only these workers: node names, separated by commas', nodeList)
+    .option('--pattern <pattern>', 'only workers whose node names match')
+    .addOption(new Option('--matcher <kind>', 'pattern syntax').choices(['glob', 'pcre']).default('glob'))
+    .option('-t, --timeout <seconds>', 'how long to wait for replies', secondsOption, 1)
+    .option('--limit <count>', 'stop after this many replies', countOption)
 
 /** @throws CliFault for options that exclude each other */
 export function requestOptions(flags: TargetFlags, signal: AbortSignal): RequestOptions {
   const { destination, pattern, matcher = 'glob', timeout, limit } = flags
   if (destination !== undefined && pattern !== undefined)
-    throw usageFault('workers are named by --destination or by --pattern, not by both')
+    throw usageFault('use either --destination or --pattern, not both')
   return {
     timeout,
     signal,
@@ -62,5 +60,5 @@ export function requestOptions(flags: TargetFlags, signal: AbortSignal): Request
 
 export const nobodyAnswered = (timeout: number): CliFault =>
   new CliFault('unavailable', `no worker answered within ${timeout} s`, {
-    hint: 'is the broker that of the workers? busy workers may need a longer --timeout',
+    hint: 'check that the workers use this broker; busy workers may need a longer --timeout',
   })

@@ -81,7 +81,7 @@ const textOf = (value: unknown): string | null => (typeof value === 'string' ? v
 
 /** Python's workers pass nothing but an id to callbacks that they do not know. */
 const failedSomehow = (): TaskError =>
-  new TaskError(["why is in its worker's log and result backend; --result-backend reads it there"], {
+  new TaskError(["the cause is in the worker's log and result backend; pass --result-backend to read it"], {
     excType: 'TaskFailed',
   })
 
@@ -95,10 +95,11 @@ export async function whyItWaits(
   const [depth] = await broker.depths([queue])
   const still = `still waiting for ${taskId}`
   if (depth === undefined || depth.consumers === 0)
-    return `${still}: no worker takes tasks from the queue ${queue}. Is one started, with -Q ${queue}, and with this broker and prefix?`
+    return `${still}: no worker consumes the queue ${queue}. Is one running with -Q ${queue} and the same broker and prefix?`
   const scheme = backend.split(':', 1)[0] ?? ''
   return (
-    `${still}: ${depth.messages} tasks wait in ${queue}, which has workers. Its end is told over the broker, or by ${scheme}://; ` +
-    "of a task that was revoked only the worker's own result backend knows, which --result-backend names"
+    `${still}: ${depth.messages} tasks are waiting in ${queue}, which has workers. The result is expected ` +
+    `over the broker or through ${scheme}://. A revoked task is only recorded in the worker's result ` +
+    'backend; pass --result-backend to read it'
   )
 }

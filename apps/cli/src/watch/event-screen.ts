@@ -52,7 +52,7 @@ function headline({ workers, eventCount }: SeenCluster, now: number): string {
   const lost = workers.filter((worker) => !worker.isGone).length - alive
   const parts = [
     `${alive} ${alive === 1 ? 'worker' : 'workers'}`,
-    ...(lost === 0 ? [] : [`${lost} without a sign of life`]),
+    ...(lost === 0 ? [] : [`${lost} without a heartbeat`]),
     `${eventCount} ${eventCount === 1 ? 'event' : 'events'}`,
   ]
   return `celeriac events  ${parts.join(', ')}`
@@ -92,9 +92,7 @@ function workerLines(workers: readonly SeenWorker[], now: number, io: Screen): r
     workers,
     io,
   )
-  return table === ''
-    ? [io.paint('dim', fit('no worker has been heard of yet', io.columns))]
-    : table.split('\n')
+  return table === '' ? [io.paint('dim', fit('no workers seen yet', io.columns))] : table.split('\n')
 }
 
 function taskLines(tasks: readonly SeenTask[], now: number, io: Screen): readonly string[] {
@@ -120,7 +118,7 @@ function taskLines(tasks: readonly SeenTask[], now: number, io: Screen): readonl
     ? [
         io.paint(
           'dim',
-          fit('no task has been heard of: workers tell of tasks when task events are enabled', io.columns),
+          fit('no tasks seen yet: workers report tasks only when task events are enabled', io.columns),
         ),
       ]
     : table.split('\n')

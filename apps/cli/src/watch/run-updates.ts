@@ -67,7 +67,7 @@ async function* streamed(
     if (events.some(({ event }) => event === 'end')) return
   }
   // Without its end: the server stops, or the connection broke.
-  throw new CliFault('unavailable', 'the stream of events broke off')
+  throw new CliFault('unavailable', 'the event stream was interrupted')
 }
 
 const isUnavailable = (error: unknown): boolean => error instanceof CliFault && error.reason === 'unavailable'

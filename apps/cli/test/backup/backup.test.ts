@@ -105,7 +105,7 @@ test('a restore that was interrupted in a file completes it, and keeps other fil
 
 test('a backup is refused where it would be wrong, and can be tried again', async () => {
   const { at, installation, backUp } = await setup()
-  await expect(makeBackup(at('files/copy'), installation, quiet)).rejects.toThrow('in the artifact store')
+  await expect(makeBackup(at('files/copy'), installation, quiet)).rejects.toThrow('inside the artifact store')
   await expect(backUp({ artifactUrl: fileUrlOf(at('typo')) })).rejects.toThrow('no artifact store')
   await expect(backUp({ database: embeddedCopy(at('typo')) })).rejects.toThrow('holds no installation')
   const lock = await lockDataDir(at('db'))
@@ -117,7 +117,7 @@ test('a backup is refused where it would be wrong, and can be tried again', asyn
 
 test('a restore is refused over an installation, at another place, and from a damaged copy', async () => {
   const { at, write, installation, backUp, restore } = await setup()
-  await expect(restore()).rejects.toThrow('no finished backup')
+  await expect(restore()).rejects.toThrow('not a complete backup')
   await backUp()
   await expect(restore()).rejects.toThrow('never overwrites')
   await expect(restore({ artifactUrl: fileUrlOf(at('other')) })).rejects.toThrow('cannot move')

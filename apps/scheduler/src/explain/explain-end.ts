@@ -10,7 +10,7 @@ import { reason, type Reason } from './explanation.ts'
 import type { Subject, Told } from './facts.ts'
 import { counted, isoOf, lasting, listed, ruleInWords } from './wording.ts'
 
-const rerunHint = 'nothing by itself; a rerun (`celeriac rerun`) starts it again'
+const rerunHint = 'rerun it with `celeriac rerun`; it does not restart automatically'
 
 /** How a final operator task came to its end. */
 export function explainEnd(subject: Subject, state: FinalOperatorTaskState): Told {
@@ -41,7 +41,7 @@ function succeeded({ task }: Subject): Reason {
 
 function failed({ operator, task }: Subject): Reason[] {
   const { error, attempt, worker, retries, losses } = task
-  const why = error === null ? 'without saying why' : `${error.code}, ${error.message}`
+  const why = error === null ? 'with no error message' : `${error.code}, ${error.message}`
   const where = worker === null ? '' : ` on ${worker}`
   const reasons = [
     reason('failed', `attempt ${attempt} failed${where}: ${why}`, {
@@ -56,13 +56,13 @@ function failed({ operator, task }: Subject): Reason[] {
     reasons.push(
       reason(
         'worker_lost_before',
-        'too many workers were lost with it: it is not tried again, since it may be what they die of',
+        'too many workers were lost while running it: it is not retried, because it may be crashing them',
         { losses },
       ),
     )
   else if (error !== null && isNeverRetried(error.code))
     reasons.push(
-      reason('not_retryable', `a failure of this kind (${error.code}) is not tried again`, {
+      reason('not_retryable', `a failure of this kind (${error.code}) is not retried`, {
         error_code: error.code,
       }),
     )
@@ -71,12 +71,12 @@ function failed({ operator, task }: Subject): Reason[] {
       reason(
         'no_retry_left',
         operator.retry.max === 0
-          ? 'the document grants it no retries'
-          : `all of its ${counted(operator.retry.max, 'retry', 'retries')} are used`,
+          ? 'the document allows no retries'
+          : `all of its ${counted(operator.retry.max, 'retry', 'retries')} are used up`,
         { retry: retries, max: operator.retry.max },
       ),
     )
-  else reasons.push(reason('not_retryable', 'the operator said that trying again is of no use', {}))
+  else reasons.push(reason('not_retryable', 'the operator reported that retrying would not help', {}))
   return reasons
 }
 
@@ -113,7 +113,7 @@ function upstreamFailed(subject: Subject): Reason {
   const { operator } = subject
   const names = upstreamIn(subject, ['failed', 'upstream_failed', 'cancelled'])
   const roots = rootsOf(subject)
-  const from = roots.every((root) => names.includes(root)) ? '' : `; it began with ${listed(roots)}`
+  const from = roots.every((root) => names.includes(root)) ? '' : `; the failure started at ${listed(roots)}`
   return reason(
     'upstream_failed',
     `it cannot run, because ${nameOrNone(names)} did not succeed${from}; it runs ${ruleInWords[operator.triggerRule]}`,
@@ -127,7 +127,7 @@ function cancelled({ task, facts }: Subject): Reason {
   const what =
     task.attempt === 0 || task.startedAt === null
       ? 'before it had started'
-      : `while attempt ${task.attempt} ran`
+      : `while attempt ${task.attempt} was running`
   return reason('cancelled_with_run', `the run was cancelled${when}, ${what}`, {
     at: at === null ? null : isoOf(at),
     run_state: facts.run.head.state,

@@ -11,12 +11,12 @@ export function explainJob(
     case 'waiting_for_platform':
       return {
         reason: reason('platform_away', `it is ${message}`, job),
-        next: `${platform} answers again; \`celeriac compute check\` says what is wrong`,
+        next: `${platform} becomes reachable; \`celeriac compute check\` shows what is wrong`,
       }
     case 'waiting_for_capacity':
       return {
         reason: reason('platform_full', `it is ${message}`, job),
-        next: `jobs on ${platform} end, or machines join it`,
+        next: `jobs on ${platform} finish, or you add machines`,
       }
     case 'pending':
       return {
@@ -28,10 +28,10 @@ export function explainJob(
       return {
         reason: reason(
           'job_running',
-          `its job runs on ${platform}${where === null ? '' : `: ${where}`}`,
+          `its job is running on ${platform}${where === null ? '' : `: ${where}`}`,
           job,
         ),
-        next: 'it ends',
+        next: 'it finishes',
       }
     }
   }

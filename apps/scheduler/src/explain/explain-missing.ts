@@ -12,13 +12,13 @@ export function explainMissing(subject: Subject): Told | null {
   if (facts.isMissing?.(attemptId) === true)
     return {
       reasons: [reason('message_missing', `its message is not in ${queue}, and no worker has it`, details)],
-      next: 'it is sent again by itself, unless a second look finds it; that costs no retry',
+      next: 'it is resent automatically unless a second check finds it; this does not use a retry',
     }
   const doubt = state === 'running' ? doubtAboutWorker(subject) : doubtAboutQueue(subject, queue)
   if (doubt === null) return null
   return {
     reasons: [reason('not_reported', doubt, details)],
-    next: 'a worker reports it; if none has it, it is sent again by itself, which costs no retry',
+    next: 'a worker reports it; otherwise it is resent automatically, without using a retry',
   }
 }
 

@@ -13,13 +13,13 @@ export function withPausedWorkers(told: Told, { operator, task, facts }: Subject
   const workers = paused.map(({ name }) => name)
   const message =
     workers.length === 1
-      ? `${first.name} takes no operators because ${first.cause}`
-      : `${listed(workers)} take no operators; on ${first.name} ${first.cause}`
+      ? `${first.name} is not accepting operators because ${first.cause}`
+      : `${listed(workers)} are not accepting operators; on ${first.name} ${first.cause}`
   const why = reason('workers_paused', message, { queue, workers, cause: first.cause })
   const others = facts.depthOf(queue)?.consumers ?? facts.consumersOf(queue).length - paused.length
   if (others > 0) return { reasons: [...told.reasons, why], next: told.next }
   return {
     reasons: [why, ...told.reasons],
-    next: 'the cause is removed; the workers then go on by themselves',
+    next: 'fix the cause; the workers then resume automatically',
   }
 }

@@ -72,7 +72,7 @@ function fitsNowhere(demand: Resources, { operator, facts }: Subject, offers: re
   )
   const missing =
     closest === undefined
-      ? 'no worker that declares resources takes operators at present'
+      ? 'no worker that declares resources is accepting operators'
       : `the closest is ${closest.worker}, which has ${listed(closest.has)}`
   const undeclared = facts
     .consumersOf(facts.queueOf(operator))
@@ -87,7 +87,7 @@ function fitsNowhere(demand: Resources, { operator, facts }: Subject, offers: re
   }
   return {
     reasons: [reason('fits_nowhere', message, details)],
-    next: 'a worker that has it is started (--cpus, --memory, --gpus, --labels); or cancel the run and ask for less',
+    next: 'start a worker with these resources (--cpus, --memory, --gpus, --labels), or cancel the run and request less',
   }
 }
 
@@ -102,11 +102,11 @@ function waitsForRoom(demand: Resources, executor: string, able: readonly Offer[
     ]
     return `${offer.worker} (${amounts.join(', ')} free)`
   })
-  const message = `it needs ${demandInWords(demand)}; every worker that has that is busy: ${listed(left)}`
+  const message = `it needs ${demandInWords(demand)}; every matching worker is busy: ${listed(left)}`
   const details = { executor, needs: resourcesJson(demand), workers: able.map(({ worker }) => worker) }
   return {
     reasons: [reason('waits_for_resources', message, details)],
-    next: 'operators on one of these workers end',
+    next: 'operators on one of these workers finish',
   }
 }
 
@@ -117,11 +117,12 @@ function waitsForData({ operator, facts }: Subject, holder: Offer): Told | null 
   const { host, bytes } = home
   const longestMs = localityWaitMs(bytes, null)
   const message =
-    `it waits for ${holder.worker}, since the host ${host} holds ${sized(Math.round(bytes / 2 ** 20))} of its inputs; ` +
-    `it waits at most ${lasting(longestMs)} at this level of locality (${level})`
+    `it is waiting for ${holder.worker}, because the host ${host} holds ` +
+    `${sized(Math.round(bytes / 2 ** 20))} of its inputs; it waits at most ${lasting(longestMs)} at this ` +
+    `locality level (${level})`
   const details = { worker: holder.worker, host, bytes, level, longest_wait_ms: longestMs }
   return {
     reasons: [reason('waits_for_locality', message, details)],
-    next: 'the worker has room; or the wait ends, and it runs farther from its data',
+    next: 'the worker has capacity, or the wait times out and it runs farther from its data',
   }
 }

@@ -24,20 +24,20 @@ export function explainPool(subject: Subject): Told | null {
         : `is at its limit: ${counted(running, 'operator')} in flight, and max_running is ${limit}`
     return {
       reasons: [reason('pool_limit', `its pool ${pool} ${state}`, { pool, running, limit }), order],
-      next: `${limit === 0 ? '' : 'an operator of the pool ends, or '}an admin raises the limit: celeriac pools set ${pool} --max-running N`,
+      next: `${limit === 0 ? '' : 'an operator in the pool finishes, or '}an admin raises the limit: celeriac pools set ${pool} --max-running N`,
     }
   }
   const { executor, slots } = onExecutor
   if (slots > 0)
     return {
       reasons: [shareOfPool(onExecutor, own), order],
-      next: 'operators end and its turn comes; more workers or a higher weight bring it sooner',
+      next: 'other operators finish; more workers or a higher weight would shorten the wait',
     }
   const sent = sumOf(onExecutor.pools, (standing) => standing.running)
-  const message = `no worker tells of slots for the executor ${executor}; it is held in the pool ${pool}, behind ${counted(sent, 'operator')} in the queue`
+  const message = `no worker reports slots for the executor ${executor}; it is held in the pool ${pool}, behind ${counted(sent, 'operator')} in the queue`
   return {
     reasons: [reason('pool_without_slots', message, { pool, executor, sent }), order],
-    next: `a worker of the executor ${executor} is started`,
+    next: `start a worker for the executor ${executor}`,
   }
 }
 
@@ -49,7 +49,7 @@ function shareOfPool({ executor, slots, pools }: ExecutorStanding, own: PoolStan
     .map(({ pool, running }) => `${pool.name} has ${running} at weight ${pool.weight}`)
   return reason(
     'pool_share',
-    `it waits for a slot: its pool ${name} (weight ${weight}, min share ${minShare}) is due ${share} of ${counted(slots, 'slot')} of the executor ${executor} and has ${counted(own.running, 'operator')} in flight${others.length === 0 ? '' : `; ${listed(others)}`}`,
+    `it is waiting for a slot: its pool ${name} (weight ${weight}, min share ${minShare}) is entitled to ${share} of ${counted(slots, 'slot')} of the executor ${executor} and has ${counted(own.running, 'operator')} in flight${others.length === 0 ? '' : `; ${listed(others)}`}`,
     { pool: name, executor, weight, min_share: minShare, share, slots, running: own.running },
   )
 }
@@ -59,7 +59,7 @@ function orderInPool({ operator, facts }: Subject, { pool, waiting }: PoolStandi
   const first = pool.mode === 'fifo' ? 'the oldest run' : 'the run with the fewest operators in flight'
   return reason(
     'pool_order',
-    `the pool holds back ${counted(waiting, 'operator')} and serves ${first} first; this one has a head start of ${priority} s`,
+    `the pool is holding ${counted(waiting, 'operator')} and serves ${first} first; this one has a head start of ${priority} s`,
     { pool: pool.name, mode: pool.mode, waiting, priority },
   )
 }

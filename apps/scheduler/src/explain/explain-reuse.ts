@@ -12,8 +12,8 @@ export function withReuse(end: Reason, reuse: Reuse | undefined): Reason[] {
       return [reason('cache_hit', `its outputs came from the cache; run ${run} computed them`, { run }), end]
     case 'miss':
       return changes.length === 0
-        ? [end, reason('cache_empty', 'it ran, because the cache had no outputs of it')]
-        : [reason('cache_miss', `it ran, because it differs from run ${run} in ${fields}`, details), end]
+        ? [end, reason('cache_empty', 'it ran because it had no cached outputs')]
+        : [reason('cache_miss', `it ran because it differs from run ${run} in ${fields}`, details), end]
     case 'bypassed':
       return [end, reason('cache_bypassed', `the cache was not used: ${why}`, { why })]
     case 'taken': {
@@ -22,6 +22,6 @@ export function withReuse(end: Reason, reuse: Reuse | undefined): Reason[] {
       return [taken, reason('taken_outdated', `since then it has changed in ${fields}`, details)]
     }
     case 'left_out':
-      return [reason('left_out', 'it lies outside the part of the DAG that this run was asked for')]
+      return [reason('left_out', 'it is outside the part of the DAG selected for this run')]
   }
 }

@@ -22,7 +22,7 @@ export function explainRun(facts: Facts): RunExplanation {
     }
   }
   const open = tasks.filter(({ finishedAt }) => finishedAt === null).length
-  const summary = `the run is under way: ${open} of ${counted(tasks.length, 'operator')} have not ended`
+  const summary = `the run is in progress: ${open} of ${counted(tasks.length, 'operator')} have not finished`
   return { state: head.state, summary, reasons, next: null }
 }
 
@@ -41,29 +41,31 @@ function admissionReason({ run, admission, maxActiveRuns }: Facts): Reason | nul
   if (run.isAdmitted || admission === null || admission.isAdmitted) return null
   const { maxActiveRunsOfDag: dagLimit, activeOfDag, active, aheadOfDag, backfill } = admission
   const ahead =
-    aheadOfDag === 0 ? 'it is the next of its DAG' : `${counted(aheadOfDag, 'run')} of the DAG wait before it`
+    aheadOfDag === 0
+      ? 'it is next in line for its DAG'
+      : `${counted(aheadOfDag, 'run')} of the DAG ahead of it`
   const details = { dag: run.dagName, active_of_dag: activeOfDag, active, ahead_of_dag: aheadOfDag }
   if (dagLimit !== null && activeOfDag >= dagLimit)
     return reason(
       'run_waits_for_dag_limit',
-      `the run waits: ${activeOfDag} of ${dagLimit} runs of the DAG ${run.dagName} are active; ${ahead}`,
+      `the run is waiting: ${activeOfDag} of ${dagLimit} runs of the DAG ${run.dagName} are active; ${ahead}`,
       { ...details, limit: dagLimit },
     )
   if (backfill !== undefined && backfill.active >= backfill.limit)
     return reason(
       'run_waits_for_backfill_limit',
-      `the run waits: ${backfill.active} of ${backfill.limit} backfill runs of the DAG ${run.dagName} are active; ${ahead}`,
+      `the run is waiting: ${backfill.active} of ${backfill.limit} backfill runs of the DAG ${run.dagName} are active; ${ahead}`,
       { ...details, active_backfills: backfill.active, limit: backfill.limit },
     )
   if (maxActiveRuns !== null && active >= maxActiveRuns)
     return reason(
       'run_waits_for_overall_limit',
-      `the run waits: ${active} of ${counted(maxActiveRuns, 'run')} that may be active in all are; ${ahead}`,
+      `the run is waiting: ${active} active, and the global limit is ${counted(maxActiveRuns, 'run')}; ${ahead}`,
       { ...details, limit: maxActiveRuns },
     )
   return reason(
     'run_waits_for_admission',
-    `there is room for the run, and it is let through at the next look of a scheduler; ${ahead}`,
+    `the run is within the limits and will be admitted at a scheduler's next check; ${ahead}`,
     details,
   )
 }
@@ -76,7 +78,7 @@ function ownerReasons({ run, partition, broker, now }: Facts): readonly Reason[]
     reasons.push(
       reason(
         'run_set_aside',
-        'the engine has set the run aside, because it cannot be loaded or stored; its log says why',
+        "the engine has set the run aside, because it cannot be loaded or stored; see the scheduler's log",
         { owner },
       ),
     )
@@ -105,7 +107,7 @@ function ownerReasons({ run, partition, broker, now }: Facts): readonly Reason[]
     reasons.push(
       reason(
         'engine_behind',
-        `the engine is ${lasting(lagMs)} behind, with ${counted(load.backlog, 'event')} before it`,
+        `the engine is ${lasting(lagMs)} behind, with ${counted(load.backlog, 'event')} queued`,
         { owner, lag_ms: lagMs, backlog: load.backlog },
       ),
     )
@@ -117,7 +119,7 @@ function notTakenUp({ run, partition, now }: Facts): Reason {
   const who = partition.owner === null ? `the owner of partition ${number}` : partition.owner
   return reason(
     'run_not_taken_up',
-    `the run was accepted ${lasting(now - createdAt)} ago; ${who} has not taken it up yet`,
+    `the run was accepted ${lasting(now - createdAt)} ago; ${who} has not started it yet`,
     { owner: partition.owner, partition: number, accepted_at: isoOf(createdAt) },
   )
 }
@@ -125,10 +127,11 @@ function notTakenUp({ run, partition, now }: Facts): Reason {
 function cancelling({ run, now }: Facts): Reason {
   const { cancelDeadlineAt } = run.head
   const running = run.tasks.filter(({ state }) => state === 'running').length
-  const until = cancelDeadlineAt === null ? '' : `; they are given up in ${lasting(cancelDeadlineAt - now)}`
+  const until =
+    cancelDeadlineAt === null ? '' : `; they will be abandoned in ${lasting(cancelDeadlineAt - now)}`
   return reason(
     'run_cancelling',
-    `the run is being cancelled: ${counted(running, 'attempt')} still to end${until}`,
+    `the run is being cancelled: ${counted(running, 'attempt')} still stopping${until}`,
     { running, deadline_at: cancelDeadlineAt === null ? null : isoOf(cancelDeadlineAt) },
   )
 }
@@ -136,17 +139,17 @@ function cancelling({ run, now }: Facts): Reason {
 /** What would make an end of it. */
 export const nextOf = ({ code }: Reason): string | null => next[code] ?? null
 
-const soon = 'nothing has to be done: it takes a second or two'
+const soon = 'no action needed: this takes a second or two'
 const next: Partial<Readonly<Record<ReasonCode, string>>> = {
   run_waits_for_dag_limit:
-    'a run of the DAG that ends, or a higher max_active_runs in a new version of its document',
-  run_waits_for_overall_limit: 'runs that end, or a higher CELERIAC_MAX_ACTIVE_RUNS',
-  run_waits_for_backfill_limit: 'a backfill run of the DAG that ends',
+    'a run of the DAG finishes, or you raise max_active_runs in a new version of its document',
+  run_waits_for_overall_limit: 'other runs finish, or you raise CELERIAC_MAX_ACTIVE_RUNS',
+  run_waits_for_backfill_limit: 'a backfill run of the DAG finishes',
   run_waits_for_admission: soon,
   run_not_taken_up: soon,
-  engine_behind: 'the engine catches up; more schedulers share the partitions',
+  engine_behind: 'the engine catches up; more schedulers would share the load',
   partition_without_owner: 'a scheduler takes the partition over within seconds; if none does, start one',
-  database_away: 'the database answers again',
-  run_set_aside: 'whatever the log of the scheduler names is put right; the engine tries again by itself',
-  run_cancelling: 'the attempts end, or their time is up',
+  database_away: 'the database becomes reachable',
+  run_set_aside: "fix the problem shown in the scheduler's log; the engine retries automatically",
+  run_cancelling: 'the attempts stop or time out',
 }

@@ -8,10 +8,10 @@ import { isoOf, lasting } from './wording.ts'
 export function explainRunning(subject: Subject): Told {
   const { task, facts } = subject
   const { now } = facts
-  const worker = task.worker ?? 'a worker that does not say its name'
+  const worker = task.worker ?? 'an unnamed worker'
   const since = task.startedAt === null ? '' : ` for ${lasting(now - task.startedAt)}`
   const reasons: Reason[] = [
-    reason('running', `it runs on ${worker}${since}, attempt ${task.attempt}`, {
+    reason('running', `it has been running on ${worker}${since}, attempt ${task.attempt}`, {
       worker: task.worker,
       attempt: task.attempt,
       started_at: task.startedAt === null ? null : isoOf(task.startedAt),
@@ -32,16 +32,16 @@ export function explainRunning(subject: Subject): Told {
   if (deadline !== null) {
     const at = deadline.at - deadlineGraceMs
     reasons.push(
-      reason('time_limit', `it is stopped at its time limit, ${timeFrom(now, at)}`, { at: isoOf(at) }),
+      reason('time_limit', `it will be stopped at its time limit, ${timeFrom(now, at)}`, { at: isoOf(at) }),
     )
   }
   const next =
-    guard.code === 'worker_silent' ? 'another worker gets it, within seconds' : (job?.next ?? 'it ends')
+    guard.code === 'worker_silent' ? 'another worker gets it within seconds' : (job?.next ?? 'it finishes')
   return { reasons, next }
 }
 
 const timeFrom = (now: number, at: number): string =>
-  at <= now ? `which has passed ${lasting(now - at)} ago` : `in ${lasting(at - now)}`
+  at <= now ? `which passed ${lasting(now - at)} ago` : `in ${lasting(at - now)}`
 
 /** What brings the attempt to another worker when this one is lost. */
 function guardOf({ task, facts }: Subject): Reason {
@@ -59,27 +59,27 @@ function guardOf({ task, facts }: Subject): Reason {
     if (left > 0)
       return reason(
         'lease',
-        `${lease.worker} renewed its lease of the attempt ${lasting(now - lease.renewedAt)} ago; it expires in ${lasting(left)} unless it is renewed`,
+        `${lease.worker} renewed its lease on the attempt ${lasting(now - lease.renewedAt)} ago; it expires in ${lasting(left)} unless it is renewed`,
         details,
       )
     return reason(
       'worker_silent',
-      `the lease of ${lease.worker} ran out ${lasting(-left)} ago: the attempt is being handed on`,
+      `the lease of ${lease.worker} expired ${lasting(-left)} ago: the attempt is being reassigned`,
       details,
     )
   }
   if (!task.isLeased)
     return reason(
       'delivery',
-      'its message is not acknowledged: should the worker go, the broker hands it to another one',
+      'its message is unacknowledged: if the worker dies, the broker redelivers it to another worker',
       { worker: task.worker, worker_seen_at: seenAt === null ? null : isoOf(seenAt) },
     )
-  const silence = seenAt === null ? 'has not been heard of' : `was last heard of ${lasting(now - seenAt)} ago`
+  const silence = seenAt === null ? 'has not been seen' : `was last seen ${lasting(now - seenAt)} ago`
   return reason(
     'worker_silent',
     facts.canHear
-      ? `${task.worker ?? 'its worker'} ${silence} and renews no lease: the attempt is being handed on`
-      : 'heartbeats do not reach this scheduler at the moment, so it cannot say whether the worker is alive',
+      ? `${task.worker ?? 'its worker'} ${silence} and is not renewing its lease: the attempt is being reassigned`
+      : 'heartbeats are not reaching this scheduler, so it cannot tell whether the worker is alive',
     { worker: task.worker, worker_seen_at: seenAt === null ? null : isoOf(seenAt) },
   )
 }

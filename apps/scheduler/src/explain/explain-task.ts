@@ -61,16 +61,16 @@ function explainPending({ operator, facts }: Subject): Told {
         reason(
           'trigger_decided',
           operator.upstream.length === 0 || rule === 'always'
-            ? 'it waits for no other operator, only for its run to be taken up'
-            : 'all upstream operators have ended; the engine decides about it in a moment',
+            ? 'it has no upstream operators and is waiting for its run to start'
+            : 'all upstream operators have finished; the engine will evaluate its trigger rule shortly',
           { trigger_rule: rule },
         ),
       ],
-      next: 'nothing has to be done',
+      next: 'no action needed',
     }
   return {
     reasons: [
-      reason('waits_for_upstream', `it waits for ${listed(names)}; it runs ${ruleInWords[rule]}`, {
+      reason('waits_for_upstream', `it is waiting for ${listed(names)}; it runs ${ruleInWords[rule]}`, {
         trigger_rule: rule,
         operators: waitsFor,
       }),
@@ -93,11 +93,11 @@ function explainReady({ operator, task, facts }: Subject): Told {
   if (broker === 'open') return { reasons: [waits], next: 'the broker confirms the message' }
   const fault =
     broker === 'blocked'
-      ? reason('broker_blocked', 'the broker takes no messages: it is short of memory or disk', { broker })
+      ? reason('broker_blocked', 'the broker is blocking messages: it is low on memory or disk', { broker })
       : reason('broker_unreachable', 'there is no connection to the broker', { broker })
   return {
     reasons: [fault, waits],
-    next: 'the broker takes messages again; then the message is sent by itself',
+    next: 'the broker accepts messages again; the message is then sent automatically',
   }
 }
 
@@ -114,7 +114,7 @@ function explainQueued({ operator, task, facts }: Subject): Told {
       reasons: [
         reason(
           'queue_unknown',
-          `it waits in ${queue}${waited}; the broker cannot say more about the queue now`,
+          `it is waiting in ${queue}${waited}; queue details are currently unavailable`,
           {
             ...details,
             broker: facts.broker,
@@ -130,11 +130,11 @@ function explainQueued({ operator, task, facts }: Subject): Told {
       reasons: [
         reason(
           'no_consumer',
-          `no worker consumes ${queue}, the queue of the executor ${executor}; ${counted(messages, 'message')} lie there, and it has waited${waited.replace(',', '')}`,
+          `no worker consumes ${queue}, the queue of the executor ${executor}; ${counted(messages, 'message')} queued, and it has waited${waited.replace(',', '')}`,
           numbers,
         ),
       ],
-      next: `a worker of the executor ${executor} is started${executor === 'dc' ? ': one with a compute platform in CELERIAC_PLATFORMS' : ''}`,
+      next: `start a worker for the executor ${executor}${executor === 'dc' ? ': one with a compute platform in CELERIAC_PLATFORMS' : ''}`,
     }
   const by = `${counted(consumers, 'consumer')}${live.length === 0 ? '' : ` (${listed(live)})`}`
   if (messages === 0)
@@ -146,17 +146,17 @@ function explainQueued({ operator, task, facts }: Subject): Told {
           numbers,
         ),
       ],
-      next: 'a process of the worker is free; or the worker goes, and the broker hands the message on; or the engine finds it lost',
+      next: 'a worker process becomes free; if the worker dies or the message is lost, it is delivered again',
     }
   return {
     reasons: [
       reason(
         'in_queue',
-        `it waits in ${queue}${waited}: ${counted(messages, 'message')} lie there, how many of them before it the broker does not say; ${by}`,
+        `it is waiting in ${queue}${waited}: ${counted(messages, 'message')} queued, position unknown; ${by}`,
         numbers,
       ),
     ],
-    next: 'the workers get to it; more workers get there sooner',
+    next: 'a worker picks it up; more workers would shorten the wait',
   }
 }
 
@@ -175,7 +175,7 @@ function explainRetryWait({ operator, task, facts }: Subject): Told {
         error_code: error?.code ?? null,
       }),
     ],
-    next: 'its time comes',
+    next: 'it starts when it is due',
   }
 }
 
@@ -186,7 +186,7 @@ function history({ operator, task, facts }: Subject): readonly Reason[] {
     reasons.push(
       reason(
         'worker_lost_before',
-        `${counted(task.losses, 'attempt')} before this one ${task.losses === 1 ? 'was' : 'were'} lost with the worker; that costs no retry`,
+        `${counted(task.losses, 'attempt')} before this one ${task.losses === 1 ? 'was' : 'were'} lost with the worker; this does not use a retry`,
         { losses: task.losses },
       ),
     )

@@ -32,9 +32,9 @@ export const isoOf = (instant: Instant): string => new Date(instant).toISOString
 /** How a trigger rule reads after "it runs". */
 export const ruleInWords: Readonly<Record<TriggerRule, string>> = {
   all_success: 'when all upstream operators have succeeded',
-  all_done: 'when all upstream operators have ended, however they did',
+  all_done: 'when all upstream operators have finished, whatever their outcome',
   one_success: 'as soon as one upstream operator has succeeded',
-  none_failed: 'when all upstream operators have ended and none has failed',
+  none_failed: 'when all upstream operators have finished and none has failed',
   one_failed: 'as soon as one upstream operator has failed',
   always: 'as soon as its run starts',
 }

@@ -68,7 +68,7 @@ test('each GPU is given to one attempt at a time, and other operators pass those
   const runId = await harness.submit(planOf({ a: [], b: [], c: [] }, asks({ gpu: 1 })))
   await expect
     .poll(() => why(runId, 2), patience)
-    .toMatch(/^it needs 1 GPU; every worker that has that is busy: gpu \(0 GPUs, \d slots? free\)$/)
+    .toMatch(/^it needs 1 GPU; every matching worker is busy: gpu \(0 GPUs, \d slots? free\)$/)
   await harness.waitFor(await harness.submit(planOf({ small: [] }, asks({ milliCpu: 500 }))), 'succeeded')
   expect(given()).toEqual(['0', '3'])
   ends[1]!()

@@ -24,7 +24,9 @@ test.each<[string, OperatorTask['state'], Partial<Facts>]>([
 
 test('a stock worker lists no attempts and a deaf scheduler hears none, so neither casts doubt', () => {
   expect(summaryOf('running', { isWorkerAlive: () => true, consumersOf: () => [] })).toContain(
-    'it runs on w1',
+    'it has been running on w1',
   )
-  expect(summaryOf('running', { isWorkerAlive: () => false, canHear: false })).toContain('it runs on w1')
+  expect(summaryOf('running', { isWorkerAlive: () => false, canHear: false })).toContain(
+    'it has been running on w1',
+  )
 })

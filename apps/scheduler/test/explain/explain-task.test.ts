@@ -29,7 +29,9 @@ describe('a run that is queued', () => {
   test('waits for the limit of its backfill', () => {
     expect(
       explain(queued, 'read', waiting({ backfill: { active: 4, limit: 4 }, aheadOfDag: 9 })).summary,
-    ).toBe('the run waits: 4 of 4 backfill runs of the DAG demo are active; 9 runs of the DAG wait before it')
+    ).toBe(
+      'the run is waiting: 4 of 4 backfill runs of the DAG demo are active; 9 runs of the DAG ahead of it',
+    )
   })
 
   test('waits for the limit of its DAG', () => {
@@ -37,9 +39,9 @@ describe('a run that is queued', () => {
     const explanation = explain(queued, 'split', over)
     expect(codes(explanation)).toEqual(['run_waits_for_dag_limit', 'waits_for_upstream'])
     expect(explanation.summary).toBe(
-      'the run waits: 2 of 2 runs of the DAG demo are active; 3 runs of the DAG wait before it',
+      'the run is waiting: 2 of 2 runs of the DAG demo are active; 3 runs of the DAG ahead of it',
     )
-    expect(explanation.next).toContain('a run of the DAG that ends')
+    expect(explanation.next).toContain('a run of the DAG finishes')
   })
 
   test('waits for the limit of all DAGs', () => {
@@ -56,7 +58,7 @@ describe('a run that is queued', () => {
   test('waits for its engine', () => {
     const admitted = { admission: admissionFacts({ isAdmitted: true }) }
     expect(explain(queued, 'read', admitted).summary).toBe(
-      'the run was accepted 1 s ago; scheduler-1 has not taken it up yet',
+      'the run was accepted 1 s ago; scheduler-1 has not started it yet',
     )
     const behind = {
       owner: 'scheduler-1',
@@ -64,7 +66,7 @@ describe('a run that is queued', () => {
       isSetAside: false,
     }
     expect(explain(queued, 'read', { ...admitted, partition: behind }).summary).toBe(
-      'the engine is 12 s behind, with 700 events before it',
+      'the engine is 12 s behind, with 700 events queued',
     )
     const nobody = { owner: null, load: null, isSetAside: false }
     expect(codes(explain(queued, 'read', { ...admitted, partition: nobody }))[0]).toBe(
@@ -76,15 +78,15 @@ describe('a run that is queued', () => {
 describe('an operator that is pending', () => {
   const rules: readonly [TriggerRule, string][] = [
     ['all_success', 'when all upstream operators have succeeded'],
-    ['all_done', 'when all upstream operators have ended, however they did'],
+    ['all_done', 'when all upstream operators have finished, whatever their outcome'],
     ['one_success', 'as soon as one upstream operator has succeeded'],
-    ['none_failed', 'when all upstream operators have ended and none has failed'],
+    ['none_failed', 'when all upstream operators have finished and none has failed'],
   ]
   test.each(rules)('with the rule %s says whom it waits for, and the rule in words', (rule, words) => {
     const harness = underWay([{ id: 'a' }, { id: 'b' }, { id: 'c', after: ['a', 'b'], rule }])
     harness.begin('b')
     const { summary, reasons, next } = explain(harness, 'c')
-    expect(summary).toBe(`it waits for a (ready) and b (running); it runs ${words}`)
+    expect(summary).toBe(`it is waiting for a (ready) and b (running); it runs ${words}`)
     expect(reasons[0]?.details).toMatchObject({ operators: [{ id: 'a' }, { id: 'b' }], trigger_rule: rule })
     expect(next).toBe('a and b end')
   })
@@ -115,7 +117,7 @@ describe('an operator that is queued', () => {
 
   test('waits among others', () => {
     expect(explain(harness, 'fit', depth(41, 2)).summary).toBe(
-      'it waits in celeriac.local, for 0 s: 41 messages lie there, how many of them before it the broker does not say; 2 consumers (w1)',
+      'it is waiting in celeriac.local, for 0 s: 41 messages queued, position unknown; 2 consumers (w1)',
     )
   })
 
@@ -130,16 +132,16 @@ describe('an operator that is queued', () => {
   test('waits for a worker that does not exist', () => {
     const { summary, next } = explain(harness, 'fit', depth(7, 0))
     expect(summary).toBe(
-      'no worker consumes celeriac.local, the queue of the executor local; 7 messages lie there, and it has waited for 0 s',
+      'no worker consumes celeriac.local, the queue of the executor local; 7 messages queued, and it has waited for 0 s',
     )
-    expect(next).toBe('a worker of the executor local is started')
+    expect(next).toBe('start a worker for the executor local')
     explain(harness, 'fit', depth(7, 0))
   })
 
   test('names the full disk of its workers, first of all when no other worker is left', () => {
     const pausedOn = () => [{ name: 'w1', cause: 'the disk is full' }]
     const { summary } = explain(harness, 'fit', { ...depth(7, 0), pausedOn })
-    expect(summary).toBe('w1 takes no operators because the disk is full')
+    expect(summary).toBe('w1 is not accepting operators because the disk is full')
     expect(codes(explain(harness, 'fit', { ...depth(7, 1), pausedOn }))).toEqual([
       'in_queue',
       'workers_paused',
@@ -162,9 +164,9 @@ describe('an operator that runs', () => {
     harness.now += 5_000
     const explanation = explain(harness, 'fit')
     expect(codes(explanation)).toEqual(['running', 'delivery', 'progress', 'time_limit'])
-    expect(explanation.summary).toBe('it runs on w1 for 5 s, attempt 1')
+    expect(explanation.summary).toBe('it has been running on w1 for 5 s, attempt 1')
     expect(explanation.reasons[2]?.message).toBe('it is at 3 of 10: trees')
-    expect(explanation.reasons[3]?.message).toBe('it is stopped at its time limit, in 55 s')
+    expect(explanation.reasons[3]?.message).toBe('it will be stopped at its time limit, in 55 s')
   })
 
   test.each([
@@ -181,7 +183,7 @@ describe('an operator that runs', () => {
       'it is waiting for capacity on ray',
     ],
     ['pending', 'starting on ray', 'job_pending', 'its job is starting on ray'],
-    ['running', '', 'job_running', 'its job runs on ray: http://head/j1'],
+    ['running', '', 'job_running', 'its job is running on ray: http://head/j1'],
   ] as const)('says first that its job is %s', (state, message, code, summary) => {
     const harness = underWay(one())
     lease(harness, 'fit', false)
@@ -203,7 +205,7 @@ describe('an operator that runs', () => {
     const leaseOf = () => ({ worker: 'w1', renewedAt: harness.now - 500, expiresAt: harness.now + 3_500 })
     const explanation = explain(harness, 'fit', { leaseOf })
     expect(explanation.reasons[1]?.message).toBe(
-      'w1 renewed its lease of the attempt 0.5 s ago; it expires in 3.5 s unless it is renewed',
+      'w1 renewed its lease on the attempt 0.5 s ago; it expires in 3.5 s unless it is renewed',
     )
     expect(codes(explain(harness, 'fit', { leaseOf: () => ({ ...leaseOf(), expiresAt: 1 }) }))[0]).toBe(
       'worker_silent',
@@ -214,9 +216,11 @@ describe('an operator that runs', () => {
     const harness = underWay(one())
     lease(harness, 'fit', true)
     const { summary, next } = explain(harness, 'fit', { workerSeenAt: () => harness.now - 6_000 })
-    expect(summary).toBe('w1 was last heard of 6 s ago and renews no lease: the attempt is being handed on')
-    expect(next).toBe('another worker gets it, within seconds')
-    expect(explain(harness, 'fit', { canHear: false }).summary).toContain('heartbeats do not reach')
+    expect(summary).toBe(
+      'w1 was last seen 6 s ago and is not renewing its lease: the attempt is being reassigned',
+    )
+    expect(next).toBe('another worker gets it within seconds')
+    expect(explain(harness, 'fit', { canHear: false }).summary).toContain('heartbeats are not reaching')
   })
 
   test('in a run that is being cancelled says until when', () => {
@@ -225,7 +229,7 @@ describe('an operator that runs', () => {
     harness.send({ type: 'cancel_requested' })
     const explanation = explain(harness, 'fit')
     expect(codes(explanation)).toContain('run_cancelling')
-    expect(explanation.reasons.at(-1)?.message).toContain('they are given up in 10 s')
+    expect(explanation.reasons.at(-1)?.message).toContain('they will be abandoned in 10 s')
   })
 
   test('says what became of earlier attempts', () => {
@@ -325,7 +329,7 @@ describe('an operator that has ended', () => {
     harness.fail('a')
     const { summary, reasons } = explain(harness, 'c')
     expect(summary).toBe(
-      'it cannot run, because b did not succeed; it began with a; it runs when all upstream operators have succeeded',
+      'it cannot run, because b did not succeed; the failure started at a; it runs when all upstream operators have succeeded',
     )
     expect(reasons[0]?.details).toMatchObject({ operators: ['b'], roots: ['a'] })
     expect(explain(harness, 'b').summary).not.toContain('began')

@@ -43,14 +43,14 @@ export function heldBackCases(): void {
     [
       8,
       null,
-      'it waits for a slot: its pool default (weight 1, min share 0) is due 1.6 of 8 slots of the executor local and has 3 operators in flight; night has 7 at weight 4',
+      'it is waiting for a slot: its pool default (weight 1, min share 0) is entitled to 1.6 of 8 slots of the executor local and has 3 operators in flight; night has 7 at weight 4',
     ],
     [8, 3, 'its pool default is at its limit: 3 operators in flight, and max_running is 3'],
     [8, 0, 'its pool default is paused: its max_running is 0'],
     [
       0,
       null,
-      'no worker tells of slots for the executor local; it is held in the pool default, behind 10 operators in the queue',
+      'no worker reports slots for the executor local; it is held in the pool default, behind 10 operators in the queue',
     ],
   ])(
     'an operator that its pool holds back, with %s slots and a limit of %s',
@@ -66,7 +66,7 @@ export function heldBackCases(): void {
       )
       expect(explain(underWay(one()), 'fit', { pools }).reasons.map(({ message }) => message)).toEqual([
         summary,
-        'the pool holds back 20 operators and serves the oldest run first; this one has a head start of 0 s',
+        'the pool is holding 20 operators and serves the oldest run first; this one has a head start of 0 s',
       ])
     },
   )
@@ -94,7 +94,7 @@ export function heldBackCases(): void {
       return explain(harness, 'split', { run: { ...recordOf(harness), plan: { operators } }, offers })
     }
     expect(asking(0).summary).toBe(
-      'it waits for w1, since the host a holds 191 MiB of its inputs; it waits at most 2 s at this level of locality (process)',
+      'it is waiting for w1, because the host a holds 191 MiB of its inputs; it waits at most 2 s at this locality level (process)',
     )
     expect([0, 1, 2].map(asking).flatMap(codes)).toEqual([
       'waits_for_locality',

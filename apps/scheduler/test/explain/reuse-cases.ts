@@ -14,7 +14,7 @@ function ended(reuse: Reuse): RunHarness {
 export const reuseCases: readonly (readonly [string, RunHarness])[] = [
   ['came from the cache; run r1 computed them', ended({ kind: 'hit', run: 'r1' })],
   ['differs from run r1 in params.C (1 → 2), code', ended({ kind: 'miss', run: 'r1', changes })],
-  ['the cache had no outputs of it', ended({ kind: 'miss' })],
+  ['it had no cached outputs', ended({ kind: 'miss' })],
   ['the cache was not used: it deploys', ended({ kind: 'bypassed', why: 'it deploys' })],
   ['has changed in params.C', ended({ kind: 'taken', run: 'r1', changes })],
   ['outside the part of the DAG', ended({ kind: 'left_out' })],

@@ -125,7 +125,7 @@ test('a document may limit the active runs of its DAG: the second one waits, and
   const explain = (path: string) => api.call('GET', `/api/v1/runs/${second.body.id}${path}`)
   expect((await explain('/explain')).body).toMatchObject({
     state: 'queued',
-    summary: 'the run waits: 1 of 1 runs of the DAG narrow are active; it is the next of its DAG',
+    summary: 'the run is waiting: 1 of 1 runs of the DAG narrow are active; it is next in line for its DAG',
     reasons: [{ code: 'run_waits_for_dag_limit', details: { limit: 1, active_of_dag: 1 } }],
     operators: [{ operator_id: 'a' }, { operator_id: 'b' }],
     left_out: 0,

@@ -46,7 +46,7 @@ test.each([
   ['BOOL', 1, 'a boolean is expected'],
   ['UINT8', 256, 'is not within 0 … 255'],
   ['UINT8', -1, 'is not within 0 … 255'],
-  ['INT8', 1.5, 'a whole number is expected'],
+  ['INT8', 1.5, 'expected a whole number'],
   ['INT32', 2_147_483_648, 'is not within -2147483648 … 2147483647'],
   ['INT64', 2 ** 53, 'JSON carries whole numbers exactly only up to 9007199254740991'],
   ['UINT64', 2 ** 60, 'JSON carries whole numbers exactly only up to 9007199254740991'],
