@@ -27,6 +27,10 @@ export interface NotifiedRun {
   readonly dueAt: string | null
   /** It was started with `from`, `to` or `only`, so its success is not that of the whole DAG. */
   readonly isPartial: boolean
+  /** Present for a run of a backfill. Only the first failure of a backfill is notified. */
+  readonly isBackfill?: true
+  /** Present when a schedule could not start the run. The id is then that of the firing, and no run exists. */
+  readonly firing?: { readonly schedule: string; readonly code: string; readonly message: string }
   readonly createdAt: Instant
   readonly finishedAt: Instant | null
   /** The first ten operators that had failed or were under way. */

@@ -106,6 +106,8 @@ export interface ScheduleStore {
   findSchedule(name: string): Promise<ScheduleRecord | null>
   /** By name. */
   listSchedules(page: { readonly limit: number; readonly cursor?: string }): Promise<Page<ScheduleRecord>>
+  /** The schedules that start the DAG, by name. */
+  listDagSchedules(dag: { readonly dagId: string; readonly name: string }): Promise<readonly ScheduleRecord[]>
   /** Null, and nothing is written, unless the entry has this version. Disabling it gives up what waits. */
   updateSchedule(change: {
     readonly id: string
@@ -142,6 +144,8 @@ export interface ScheduleStore {
     readonly limit: number
     readonly cursor?: string
   }): Promise<Page<FiringRecord>>
+  /** For each of these schedules whose latest firing failed, that firing, by schedule id. */
+  findFailedFirings(scheduleIds: readonly string[]): Promise<ReadonlyMap<string, FiringRecord>>
   /** Deletes firings that were recorded longer ago and do not wait, `limit` at most; gives how many. */
   deleteOldFirings(batch: { readonly olderThanMs: number; readonly limit: number }): Promise<number>
 

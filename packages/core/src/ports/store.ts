@@ -17,6 +17,9 @@ import type { Page } from './page.ts'
 import type { PartitionStore } from './partition-store.ts'
 import type { RetentionStore } from './retention-store.ts'
 import type { ScheduleStore } from './schedule-store.ts'
+import type { RunOrigin } from '../run-origin.ts'
+import type { PlacementStore } from './placement-store.ts'
+import type { RunHistoryStore } from './run-history-store.ts'
 import type { TaskResultStore } from './task-result-store.ts'
 import type { UnusedStore } from './unused-store.ts'
 
@@ -50,6 +53,8 @@ export interface NewDag {
    * CONFLICT_DAG_SETTINGS.
    */
   readonly isMade?: boolean
+  /** Stores the version only: the newest version, the schedule and the limit of the DAG stay as they are. */
+  readonly isDraft?: boolean
   /**
    * The version that its author began with. When another one is the newest by then, nothing is registered:
    * CONFLICT_DAG_CHANGED.
@@ -69,11 +74,13 @@ export interface RegisteredDag {
   readonly version: DagVersionRecord
   /** False: the version had this content already. */
   readonly isNew: boolean
+  /** Present when this registration made the version the newest in place of another. */
+  readonly replacedVersion?: number
   /** Null: there was none and is none. Left out: nobody looked. */
   readonly schedule?: DocumentScheduleChange | null
 }
 
-export interface NewRun extends PoolChoice, Pick<RunHead, 'selection'> {
+export interface NewRun extends PoolChoice, Pick<RunHead, 'selection'>, Omit<RunOrigin, 'trigger'> {
   /** The operator tasks that the selection does not run. */
   readonly settled?: readonly SettledTask[]
   readonly id: string
@@ -83,6 +90,8 @@ export interface NewRun extends PoolChoice, Pick<RunHead, 'selection'> {
   readonly context?: RunContext | undefined
   /** Present for a run of a backfill: it waits while so many backfill runs of its DAG are active. */
   readonly backfillLimit?: number | undefined
+  /** Shared by the runs of one backfill request, whose failures are notified once. */
+  readonly backfillId?: string | undefined
   readonly datasets: Readonly<Record<string, JsonValue>>
   readonly idempotencyKey: string | null
   /** Who asks for it: the name of a user or a token, `schedule:<name>`. Left out: nobody knows. */
@@ -233,6 +242,8 @@ export interface Store
     AccountStore,
     IrisStore,
     PoolStore,
+    PlacementStore,
+    RunHistoryStore,
     ModelRegistry,
     Pick<TaskResultStore, 'findTaskResults'> {
   /** Opens connections and checks the schema version. STORE_SCHEMA_OLDER / STORE_SCHEMA_NEWER. */

@@ -64,6 +64,7 @@ export { countRunsByPartition, readPartitionLayout, setPartitionCount } from './
 export { ping } from './ping.ts'
 export { deletePool, listPools, savePools } from './pools.ts'
 export { registerDag } from './register-dag.ts'
+export { listResourceDeclarations, saveResourceDeclaration } from './resource-declarations.ts'
 export { claimRetention, endRetention, readRetention } from './retention/claim-retention.ts'
 export { countExpired, listExpiredRuns } from './retention/count-expired.ts'
 export { forgetFileRemovals, listFileRemovals } from './retention/file-removals.ts'
@@ -71,10 +72,22 @@ export { claimLooseFiles, forgetLooseFile, noteLooseFile } from './retention/loo
 export { countUnusedDagVersions, retireDagVersions } from './retention/retire-dag-versions.ts'
 export { retireFiles } from './retention/retire-files.ts'
 export { retireRuns } from './retention/retire-runs.ts'
-export { findSchedule, listDueSchedules, listSchedules, readClock } from './schedules/find-schedules.ts'
+export {
+  findDeletedDueSpan,
+  listHeldVersions,
+  listLatestDueRunIds,
+  listOpenBackfillRuns,
+} from './run-history.ts'
+export {
+  findSchedule,
+  listDagSchedules,
+  listDueSchedules,
+  listSchedules,
+  readClock,
+} from './schedules/find-schedules.ts'
 export { fireSchedule } from './schedules/fire-schedule.ts'
 export { listDueRuns } from './schedules/list-due-runs.ts'
-export { deleteOldFirings, listFirings } from './schedules/list-firings.ts'
+export { deleteOldFirings, findFailedFirings, listFirings } from './schedules/list-firings.ts'
 export { claimScheduledTasks, removeScheduledTasks } from './schedules/scheduled-tasks.ts'
 export { listWaitingFirings, startWaitingFiring } from './schedules/waiting-firings.ts'
 export { createSchedule, deleteSchedule, updateSchedule } from './schedules/write-schedule.ts'

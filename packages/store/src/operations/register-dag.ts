@@ -17,11 +17,13 @@ import { findDocumentSchedule, setDocumentSchedule } from './schedules/document-
 
 /**
  * Registers a DAG version, unless its content is known under this name; in either case it is the newest from then on, and
- * its schedule counts.
+ * its schedule counts. A draft is only stored; a DAG that has nothing but drafts has the newest version 0.
  */
 export async function registerDag(database: Database, dag: NewDag): Promise<RegisteredDag> {
   // Most registrations repeat the newest document: those take no lock.
-  const repeated = await database.query((db) => findNewest(db, dag))
+  const repeated = await database.query((db) =>
+    dag.isDraft === true ? findDraft(db, dag) : findNewest(db, dag),
+  )
   if (repeated !== null) return repeated
   return database.transaction(async (db) => {
     await db
@@ -30,7 +32,16 @@ export async function registerDag(database: Database, dag: NewDag): Promise<Regi
       .onConflictDoNothing({ target: dags.name })
     // The lock on the DAG makes its registrations follow one another: version numbers have no gaps, and of two
     // registrations of the same content the second finds the first.
-    await db.select({ id: dags.id }).from(dags).where(eq(dags.name, dag.name)).for('update')
+    const [locked] = await db
+      .select({ dagId: dags.id, newest: dags.latestVersion })
+      .from(dags)
+      .where(eq(dags.name, dag.name))
+      .for('update')
+    if (locked === undefined) throw new Error('a locked DAG is gone')
+    if (dag.isDraft === true)
+      return (
+        (await findDraft(db, dag)) ?? { version: await insertVersion(db, locked.dagId, dag), isNew: true }
+      )
     const newest = await findNewest(db, dag)
     if (newest !== null) return newest
     await refuseOldBase(db, dag)
@@ -38,11 +49,17 @@ export async function registerDag(database: Database, dag: NewDag): Promise<Regi
     if (known !== null && (dag.isMade === true || (await isRepetition(db, dag))))
       return { version: known.version, isNew: false }
     if (dag.isMade === true) await refuseSettings(db, dag.name)
-    if (known !== null) await pointTo(db, known.version, dag)
-    const version = known?.version ?? (await insertVersion(db, dag))
+    const version = known?.version ?? (await insertVersion(db, locked.dagId, dag))
+    await pointTo(db, version, dag)
     const schedule =
       dag.schedule === undefined ? undefined : await setDocumentSchedule(db, version, dag.schedule)
-    return { version, isNew: known === null, ...(schedule === undefined ? {} : { schedule }) }
+    const isReplacing = locked.newest !== 0 && locked.newest !== version.version
+    return {
+      version,
+      isNew: known === null,
+      ...(isReplacing && { replacedVersion: locked.newest }),
+      ...(schedule === undefined ? {} : { schedule }),
+    }
   })
 }
 
@@ -60,6 +77,11 @@ async function findContent(db: Queryable, dag: NewDag): Promise<KnownContent | n
   if (found === undefined) return null
   const { isNewest, ...version } = found
   return { version, isNewest }
+}
+
+async function findDraft(db: Queryable, dag: NewDag): Promise<RegisteredDag | null> {
+  const known = await findContent(db, dag)
+  return known && { version: known.version, isNew: false }
 }
 
 /** The answer when nothing is to be done: the content is the newest, and its schedule is there, unless somebody removed it. */
@@ -119,18 +141,7 @@ async function refuseSettings(db: Queryable, name: string): Promise<void> {
     )
 }
 
-async function insertVersion(db: Queryable, dag: NewDag): Promise<DagVersionRecord> {
-  const [raised] = await db
-    .update(dags)
-    .set({
-      latestVersion: sql`1 + coalesce(
-        (select max(v.version) from ${dagVersions} v where v.dag_id = ${dags.id}), 0)`,
-      latestAt: sql`now()`,
-      maxActiveRuns: dag.maxActiveRuns ?? null,
-    })
-    .where(eq(dags.name, dag.name))
-    .returning({ dagId: dags.id, version: dags.latestVersion })
-  if (raised === undefined) throw new Error('a locked DAG is gone')
+async function insertVersion(db: Queryable, dagId: string, dag: NewDag): Promise<DagVersionRecord> {
   // What was sent is what is stored: reading a DAG of 5,000 operators back takes another 0.1 s.
   const content = {
     source: dag.source,
@@ -141,13 +152,14 @@ async function insertVersion(db: Queryable, dag: NewDag): Promise<DagVersionReco
   const [inserted] = await db
     .insert(dagVersions)
     .values({
-      ...raised,
+      dagId,
+      version: sql`1 + coalesce((select max(v.version) from ${dagVersions} v where v.dag_id = ${dagId}), 0)`,
       ...content,
       operatorCount: dag.plan.operators.length,
       notify: dag.plan.notify ?? null,
       createdAt: sql`now()`,
     })
-    .returning({ createdAt: epochMs(dagVersions.createdAt) })
+    .returning({ version: dagVersions.version, createdAt: epochMs(dagVersions.createdAt) })
   if (inserted === undefined) throw new Error('an insert returned nothing')
-  return { ...raised, name: dag.name, ...content, ...inserted }
+  return { dagId, name: dag.name, ...content, ...inserted }
 }

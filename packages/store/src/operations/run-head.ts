@@ -1,4 +1,12 @@
-import type { Instant, JsonValue, RunContext, RunHead, RunSelection, RunState } from '@celeriac/core'
+import type {
+  Instant,
+  JsonValue,
+  RunContext,
+  RunHead,
+  RunSelection,
+  RunState,
+  RunTrigger,
+} from '@celeriac/core'
 
 /** Columns of a run's head in a hand-written statement; the table must be called `r`. */
 export const runHeadColumns = `
@@ -7,12 +15,16 @@ export const runHeadColumns = `
   round(date_part('epoch', r.started_at) * 1000) as started_at,
   r.selection,
   round(date_part('epoch', r.finished_at) * 1000) as finished_at,
-  round(date_part('epoch', r.cancel_deadline_at) * 1000) as cancel_deadline_at, r.request_id`
+  round(date_part('epoch', r.cancel_deadline_at) * 1000) as cancel_deadline_at, r.request_id,
+  run_trigger(r.backfill_limit, r.submitted_by) as trigger, r.is_draft, r.moves_aliases`
 
 export interface RunHeadRow {
   readonly id: string
   readonly dag_id: string
   readonly request_id: string | null
+  readonly trigger: RunTrigger
+  readonly is_draft: boolean
+  readonly moves_aliases: boolean | null
   readonly dag_version: number
   readonly partition: number
   readonly state: RunState
@@ -44,5 +56,8 @@ export const toRunHead = (row: RunHeadRow): RunHead => ({
   ...(row.pool !== null && { pool: row.pool }),
   ...(row.priority !== null && { priority: row.priority }),
   ...(row.selection && { selection: row.selection }),
+  ...(row.trigger !== 'hand' && { trigger: row.trigger }),
+  ...(row.is_draft && { isDraft: true }),
+  ...(row.moves_aliases !== null && { movesAliases: row.moves_aliases }),
   ...(row.request_id !== null && { requestId: row.request_id }),
 })

@@ -2,6 +2,7 @@ import { sql } from 'drizzle-orm'
 import { check, index, jsonb, pgTable, primaryKey, smallint, text, uuid } from 'drizzle-orm/pg-core'
 import type { FileRemovalKind, RetentionCounts } from '@celeriac/core'
 import { instant, literals } from './columns.ts'
+import { dags } from './dags.ts'
 
 const removalKinds = ['run', 'logs', 'artifacts'] as const satisfies readonly FileRemovalKind[]
 const markKinds = ['logs', 'artifacts'] as const satisfies readonly FileRemovalKind[]
@@ -45,3 +46,12 @@ export const fileRemovals = pgTable(
     check('file_removals_kind', sql`${table.kind} in ${literals(removalKinds)}`),
   ],
 )
+
+/** The span of due times whose scheduled and backfill runs were deleted. A trigger on `runs` keeps it. */
+export const deletedDueSpans = pgTable('deleted_due_spans', {
+  dagId: uuid('dag_id')
+    .primaryKey()
+    .references(() => dags.id, { onDelete: 'cascade' }),
+  firstDueAt: text('first_due_at').notNull(),
+  lastDueAt: text('last_due_at').notNull(),
+})

@@ -1,5 +1,6 @@
 import { sql } from 'drizzle-orm'
 import {
+  boolean,
   check,
   foreignKey,
   index,
@@ -37,6 +38,11 @@ export const runs = pgTable(
     context: jsonb('context').$type<RunContext>(),
     /** Set for a run of a backfill, which waits while so many backfill runs of its DAG are active. */
     backfillLimit: integer('backfill_limit'),
+    /** Shared by the runs of one backfill request. */
+    backfillId: uuid('backfill_id'),
+    isDraft: boolean('is_draft').notNull().default(false),
+    /** Null leaves the decision to the trigger `hold_model_version`. */
+    movesAliases: boolean('moves_aliases'),
     idempotencyKey: text('idempotency_key'),
     /** Who asked for it; null: accepted by a version that did not write it down. */
     submittedBy: text('submitted_by'),

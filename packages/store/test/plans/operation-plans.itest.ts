@@ -23,6 +23,7 @@ import { fillNotifications, notificationCases, unusedCases } from './notificatio
 import { irisCases } from './iris-plan-cases.ts'
 import { partitionCases } from './partition-plan-cases.ts'
 import { fillRetention, retentionCases } from './retention-plan-cases.ts'
+import { runHistoryCases } from './run-history-plan-cases.ts'
 import { fillSchedules, scheduleCases } from './schedule-plan-cases.ts'
 import { commitSomething } from './commit-something.ts'
 
@@ -73,6 +74,7 @@ const operations: Record<keyof Store, string | readonly Case[]> = {
   start: 'reads schema_migrations',
   stop: 'no statement',
   ping: 'no table',
+  ...runHistoryCases(dag, finishedRun),
   registerDag: [
     { what: 'a new version', run: (store) => store.registerDag(newDag) },
     { what: 'one made here', run: (store) => store.registerDag({ ...newDag, isMade: true }) },

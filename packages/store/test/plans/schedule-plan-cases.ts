@@ -168,6 +168,21 @@ export const scheduleCases: Record<keyof ScheduleStore, string | readonly Case[]
       sorts: 'the runs that were found',
     },
   ],
+  listDagSchedules: [
+    {
+      what: 'by id and name',
+      run: (store) => store.listDagSchedules({ dagId: md5Uuid('dag7'), name: 'dag-7777' }),
+      index: 'schedules_of_dag',
+      sorts: 'the schedules of one DAG',
+    },
+  ],
+  findFailedFirings: [
+    {
+      what: 'with a long history',
+      run: (store) => store.findFailedFirings([md5Uuid('schedule1'), md5Uuid('schedule2')]),
+      index: 'schedule_firings_list',
+    },
+  ],
   listFirings: [
     {
       what: 'the first page of a long history',

@@ -31,7 +31,7 @@ export function exerciseDags(use: () => StoreUnderTest): void {
     const dag = aDag()
     const { version: first } = await store.registerDag(dag)
     await store.registerDag({ ...dag, contentHash: randomUUID() })
-    expect(await store.registerDag(dag)).toEqual({ version: first, isNew: false })
+    expect(await store.registerDag(dag)).toEqual({ version: first, isNew: false, replacedVersion: 2 })
   })
 
   test('the same content under another name is another DAG', async () => {

@@ -4,11 +4,16 @@ import type { Database } from '../../database.ts'
 import { models, modelVersions } from '../../schema/index.ts'
 import { modelVersionColumns } from './model-version-columns.ts'
 
-/** In one statement: a route never shows the champion of one moment beside the canary of another. */
+/**
+ * In one statement: a route never shows the champion of one moment beside the canary of another. Without a champion, a
+ * version held back by `hold_model_version` serves only if the model has no other.
+ */
 export async function findModelRoute(database: Database, name: string): Promise<ModelRoute | null> {
   const chosen = sql`lateral (
     select 'primary' as role, null::float8 as percent, coalesce(
       (select a.version from model_aliases a where a.name = ${models.name} and a.alias = ${championAlias}),
+      (select v.version from model_versions v where v.name = ${models.name} and v.archived_at is null
+        and v.deployment -> 'held' is null order by v.version desc limit 1),
       (select v.version from model_versions v where v.name = ${models.name} and v.archived_at is null
         order by v.version desc limit 1)
     ) as version

@@ -66,7 +66,8 @@ async function retire(db: Queryable, key: DagVersionKey, replacedBefore: Instant
       with gone as (
         delete from dag_versions v using dags d where ${isThisOne} and ${isUnused(replacedBefore)} returning v.version
       ), nameless as (
-        delete from dags where id = ${key.dagId}::uuid and latest_version = (select version from gone)
+        delete from dags where id = ${key.dagId}::uuid and exists (select 1 from gone)
+          and (select count(*) from dag_versions where dag_id = ${key.dagId}::uuid) = 1
       )
       select 1 from gone`,
   )

@@ -20,6 +20,15 @@ const page: Statement = {
   text: `select ${scheduleColumns} from schedules s where s.name > $1 order by s.name limit $2`,
 }
 
+// Index: `schedules_of_dag`. A target names its DAG by id, in any case, or by its exact name.
+const ofDag: Statement = {
+  name: 'list_dag_schedules',
+  text: `
+    select ${scheduleColumns} from schedules s
+    where lower(s.target ->> 'dag') = $1 or (lower(s.target ->> 'dag') = lower($2) and s.target ->> 'dag' = $2)
+    order by s.name`,
+}
+
 // Both read no further than what they give. `now()`, not `clock_timestamp()`: only a stable function serves an index.
 const nextDue: Statement = {
   name: 'find_next_due',
@@ -60,6 +69,13 @@ export async function listSchedules(
   const [after] = query.cursor === undefined ? [''] : decodeCursor('schedules', query.cursor, ['text'])
   const rows = await database.call<ScheduleRow>(page, [after, limit + 1])
   return toPage(rows, limit, toSchedule, ({ name }) => encodeCursor('schedules', [name]))
+}
+
+export async function listDagSchedules(
+  database: Database,
+  { dagId, name }: { readonly dagId: string; readonly name: string },
+): Promise<readonly ScheduleRecord[]> {
+  return (await database.call<ScheduleRow>(ofDag, [dagId, name])).map(toSchedule)
 }
 
 /** Entries that are due, the earliest first, and when the first of the others is. Index: `schedules_due`. */

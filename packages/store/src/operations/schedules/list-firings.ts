@@ -20,6 +20,17 @@ const laterPage: Statement = {
     order by f.due_at desc, f.id desc limit $2`,
 }
 
+// Index: `schedule_firings_list`.
+const latestFailed: Statement = {
+  name: 'find_failed_firings',
+  text: `
+    select ${firingColumns}, s.id as owner_id from unnest($1::uuid[]) as s (id)
+    cross join lateral (
+      select * from schedule_firings where schedule_id = s.id order by due_at desc, id desc limit 1
+    ) f
+    where f.state = 'failed'`,
+}
+
 // By `schedule_firings_created`, and with `any(array(…))` then by the key: with `in` the whole table would be read. `skip locked`: two who clean up do not wait for each other, nor for who fires.
 const deleteOld: Statement = {
   name: 'delete_old_firings',
@@ -48,6 +59,14 @@ export async function listFirings(
     ...(after ?? []),
   ])
   return toPage(rows, limit, toFiring, ({ due_at: dueAt, id }) => encodeCursor('firings', [dueAt, id]))
+}
+
+export async function findFailedFirings(
+  database: Database,
+  scheduleIds: readonly string[],
+): Promise<ReadonlyMap<string, FiringRecord>> {
+  const rows = await database.call<FiringRow & { readonly owner_id: string }>(latestFailed, [scheduleIds])
+  return new Map(rows.map((row) => [row.owner_id, toFiring(row)]))
 }
 
 /** One batch. A due time whose firing is gone is not fired again: entries only go forward. */

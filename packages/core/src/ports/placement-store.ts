@@ -1,0 +1,17 @@
+import type { Instant } from '../json.ts'
+
+/** Records that workers of an executor have declared resources. */
+export interface ResourceDeclaration {
+  readonly executor: string
+  /** When such a worker was last heard. */
+  readonly declaredAt: Instant
+  /** Whether any of them has ever declared GPUs or labels. */
+  readonly hasGpusOrLabels: boolean
+}
+
+/** Lets a scheduler that has just started know about workers that are down. */
+export interface PlacementStore {
+  listResourceDeclarations(): Promise<readonly ResourceDeclaration[]>
+  /** Merges it with the stored one: the time never goes back, and the flag is never cleared. */
+  saveResourceDeclaration(declaration: ResourceDeclaration): Promise<void>
+}

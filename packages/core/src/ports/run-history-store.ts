@@ -1,0 +1,31 @@
+import type { RunContext } from '../run-context.ts'
+import type { HoldReason } from '../run-origin.ts'
+
+export interface HeldVersion {
+  readonly operatorId: string
+  readonly model: string
+  readonly version: number
+  /** The alias that the operator asked for. */
+  readonly alias: string | null
+  readonly reason: HoldReason
+}
+
+/** The earliest and the latest due time among some runs, written as in a run's context. */
+export interface DueSpan {
+  readonly firstDueAt: string
+  readonly lastDueAt: string
+}
+
+/** Queries about earlier runs, for partial runs and backfills. */
+export interface RunHistoryStore {
+  /** Runs of the DAG, the latest due time first. A run without a due time is ordered by when it was accepted. */
+  listLatestDueRunIds(query: { readonly dagId: string; readonly limit: number }): Promise<readonly string[]>
+  /** The queued and running backfill runs of the DAG, the latest due time first. */
+  listOpenBackfillRuns(
+    dagId: string,
+  ): Promise<readonly { readonly id: string; readonly context: RunContext }[]>
+  /** The span of the DAG's scheduled and backfill runs that retention has deleted, or null if there are none. */
+  findDeletedDueSpan(dagId: string): Promise<DueSpan | null>
+  /** The model versions that the run registered without changing what is served. */
+  listHeldVersions(runId: string): Promise<readonly HeldVersion[]>
+}

@@ -1,0 +1,19 @@
+/** What started a run. A firing that somebody asked for counts as `schedule`, and a rerun keeps its run's trigger. */
+export const runTriggers = ['hand', 'schedule', 'backfill'] as const
+export type RunTrigger = (typeof runTriggers)[number]
+
+export interface RunOrigin {
+  /** Absent for a run that was started by hand. */
+  readonly trigger?: Exclude<RunTrigger, 'hand'>
+  /** A trial run: it notifies nobody and does not move aliases unless asked to. */
+  readonly isDraft?: true
+  /**
+   * Whether its deployments move aliases. If absent, the database decides when it registers each version
+   * (`hold_model_version`), because only there can two runs of one model be compared without a race.
+   */
+  readonly movesAliases?: boolean
+}
+
+/** Why a model version was registered without its alias, and is not served by default. */
+export const holdReasons = ['backfill', 'draft', 'older_due_time'] as const
+export type HoldReason = (typeof holdReasons)[number]

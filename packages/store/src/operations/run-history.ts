@@ -1,0 +1,74 @@
+import type { DueSpan, HeldVersion, RunHistoryStore } from '@celeriac/core'
+import type { Database, Statement } from '../database.ts'
+
+// Indexes: `runs_due` and `runs_list_by_dag`. The second part finds runs without a due time. It looks at a bounded
+// number of rows, which is more than one backfill request creates.
+const latestDue: Statement = {
+  name: 'list_latest_due_runs',
+  text: `
+    select id from (
+      (
+        select id, (context ->> 'due_at')::timestamptz as due_at, created_at from runs
+        where dag_id = $1 and context is not null order by context ->> 'due_at' desc limit $2
+      )
+      union all
+      (
+        select id, created_at, created_at from (
+          select id, created_at, context is null as is_undated from runs
+          where dag_id between $1 and $1 order by dag_id desc, created_at desc, id desc limit 2000
+        ) recent where is_undated limit $2
+      )
+    ) found
+    order by due_at desc, created_at desc, id desc limit $2`,
+}
+
+// Indexes: `runs_waiting_backfill` and `runs_active`.
+const openBackfill: Statement = {
+  name: 'list_open_backfill_runs',
+  text: `
+    select id, context from (
+      select id, context from runs
+      where dag_id = $1 and state = 'queued' and admitted_at is null and backfill_limit is not null
+      union all
+      select id, context from runs
+      where dag_id = $1 and backfill_limit is not null and (state = 'running' or (state = 'queued' and admitted_at is not null))
+    ) found
+    order by context ->> 'due_at' desc`,
+}
+
+const deletedSpan: Statement = {
+  name: 'find_deleted_due_span',
+  text: `select first_due_at as "firstDueAt", last_due_at as "lastDueAt" from deleted_due_spans where dag_id = $1`,
+}
+
+// Index: `model_versions_attempt_key`.
+const heldVersions: Statement = {
+  name: 'list_held_versions',
+  text: `
+    select operator_id as "operatorId", name as model, version,
+      deployment #>> '{held,alias}' as alias, deployment #>> '{held,reason}' as reason
+    from model_versions where run_id = $1 and deployment -> 'held' is not null order by operator_ordinal, attempt`,
+}
+
+export async function listLatestDueRunIds(
+  database: Database,
+  { dagId, limit }: Parameters<RunHistoryStore['listLatestDueRunIds']>[0],
+): Promise<readonly string[]> {
+  return (await database.call<{ readonly id: string }>(latestDue, [dagId, limit])).map(({ id }) => id)
+}
+
+export function listOpenBackfillRuns(
+  database: Database,
+  dagId: string,
+): ReturnType<RunHistoryStore['listOpenBackfillRuns']> {
+  return database.call(openBackfill, [dagId])
+}
+
+export async function findDeletedDueSpan(database: Database, dagId: string): Promise<DueSpan | null> {
+  const [span] = await database.call<DueSpan>(deletedSpan, [dagId])
+  return span ?? null
+}
+
+export function listHeldVersions(database: Database, runId: string): Promise<readonly HeldVersion[]> {
+  return database.call<HeldVersion>(heldVersions, [runId])
+}

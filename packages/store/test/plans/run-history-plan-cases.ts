@@ -1,0 +1,46 @@
+import type { Store } from '@celeriac/core'
+
+const declaration = { executor: 'local', declaredAt: 0, hasGpusOrLabels: true }
+
+/** Every operation on the history of runs and on resource declarations. */
+export const runHistoryCases = (dagId: string, runId: string) => ({
+  listLatestDueRunIds: [
+    {
+      what: 'of one DAG',
+      run: (store: Store) => store.listLatestDueRunIds({ dagId, limit: 20 }),
+      index: 'runs_list_by_dag',
+      sorts: 'twice the limit',
+    },
+  ],
+  listOpenBackfillRuns: [
+    {
+      what: 'of one DAG',
+      run: (store: Store) => store.listOpenBackfillRuns(dagId),
+      sorts: 'open runs of one DAG',
+    },
+  ],
+  findDeletedDueSpan: [
+    {
+      what: 'of one DAG',
+      run: (store: Store) => store.findDeletedDueSpan(dagId),
+      scans: { deleted_due_spans: 'it is empty here, and has a primary key' },
+    },
+  ],
+  listHeldVersions: [
+    {
+      what: 'of one run',
+      run: (store: Store) => store.listHeldVersions(runId),
+      index: 'model_versions_attempt_key',
+    },
+  ],
+  listResourceDeclarations: [
+    {
+      what: 'all of them',
+      run: (store: Store) => store.listResourceDeclarations(),
+      scans: { resource_declarations: 'one row per executor' },
+    },
+  ],
+  saveResourceDeclaration: [
+    { what: 'one', run: (store: Store) => store.saveResourceDeclaration(declaration) },
+  ],
+})
