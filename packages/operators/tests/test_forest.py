@@ -143,7 +143,7 @@ def test_the_report_shows_the_importances(workspace: Workspace) -> None:
     ("columns", "params", "error", "message"),
     [
         ({"y": [1] * 150}, {}, InvalidInput, "has one value only"),
-        ({"y": ["u", None] * 75}, {}, InvalidInput, "has 75 missing values"),
+        ({"y": ["u", None] * 75}, {}, InvalidInput, "has one value only"),
         ({"y": ["u", "v"] * 75}, {"task": "regression"}, InvalidInput, "a regression learns numbers"),
         ({"y": [2**60, 2**60 + 1] * 75}, {}, InvalidInput, "which JSON does not carry exactly"),
         ({}, {"class_weight": {"7": 1}}, InvalidParams, "class_weight: 7 is not one of the labels"),

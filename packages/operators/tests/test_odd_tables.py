@@ -75,10 +75,10 @@ CASES: dict[str, tuple[Columns, str, str, str, dict[str, str]]] = {
     "constant feature": ({"a": [2.0] * 6, "y": TWO}, FINE, FINE, FEW_CLUSTERS, {}),
     "a label on one row": ({**ROWS, "y": [0, 0, 0, 0, 0, 1]}, FINE, FINE, FINE, {"gbdt_early": ALONE}),
     "a missing label": (
-        {**ROWS, "y": [0, 1, None, 1, 0, 1]}, "1 missing values; leave those rows out", "the first in row 2", FINE, {},
+        {**ROWS, "y": [0, 1, None, 1, 0, 1]}, FINE, FINE, FINE, {"gbdt_early": "parts the 5 rows"},
     ),
     "a label that is NaN": (
-        {**ROWS, "y": [0.0, 1.0, float("nan"), 1.0, 0.0, 1.0]}, "1 missing values", "the first in row 2", FINE, {},
+        {**ROWS, "y": [0.0, 1.0, float("nan"), 1.0, 0.0, 1.0]}, FINE, FINE, FINE, {"gbdt_early": "parts the 5 rows"},
     ),
     "an infinite label": (
         {**ROWS, "y": [0.0, 1.0, float("inf"), 1.0, 0.0, 1.0]}, "not class labels", r"row 2 \(infinite", FINE, {},

@@ -79,3 +79,43 @@ def test_columns_that_do_not_fit_are_refused(workspace: Workspace, params: dict,
     with pytest.raises(error) as caught:
         split(workspace, {"a": [1, 2], "f": [1.5, 2.5], "s": ["x", "y"]}, **params)
     assert message in caught.value.message
+
+
+@pytest.mark.parametrize("params", [{}, {"seed": 5}, {"shuffle": False}, {"stratify": "y"}])
+def test_a_split_by_group_keeps_each_group_in_one_part(workspace: Workspace, params: dict[str, Any]) -> None:
+    patients = [None if row % 20 == 3 else f"p{row % 20}" for row in range(100)]
+    labels = [int(row % 20 < 4) for row in range(100)]
+    first, second = split(workspace, {"patient": patients, "y": labels}, ext1=0.75, group_col="patient", **params)
+    assert (len(first["y"]), len(second["y"])) == (75, 25)
+    assert set(first["patient"]).isdisjoint(second["patient"])
+    if "stratify" in params:
+        assert sum(second["y"]) == 5
+
+
+def test_a_split_by_group_leaves_no_part_empty(workspace: Workspace) -> None:
+    first, second = split(workspace, {"shop": [1] * 9 + [2]}, ext1=0.99, group_col="shop", shuffle=False)
+    assert (first["shop"], second["shop"]) == ([1] * 9, [2])
+
+
+def test_a_split_by_time_holds_out_the_latest_rows_and_never_cuts_a_day(workspace: Workspace) -> None:
+    days = [datetime.date(2024, 1, day) for day in (5, 1, 4, 2, 4, 3, 4, 1, 2, 3)]
+    first, second = split(workspace, {"day": days}, ext1=0.7, time_col="day")
+    assert [[day.day for day in part["day"]] for part in (first, second)] == [[1, 2, 3, 1, 2, 3], [5, 4, 4, 4]]
+
+
+@pytest.mark.parametrize(
+    ("values", "params", "error", "message"),
+    [
+        (["1/2/2024", "2/1/2024"], {"time_col": "c"}, InvalidInput, 'time column "c" is string; convert it'),
+        ([1, None, 3], {"time_col": "c"}, InvalidInput, 'time column "c" has 1 missing values'),
+        ([1, 1], {"group_col": "c"}, InvalidInput, "needs at least 2 distinct values"),
+        ([1, 2], {"group_col": "d"}, InvalidInput, "group column"),
+        ([1, 2], {"group_col": "c", "time_col": "c"}, InvalidParams, "cannot be combined with group_col"),
+        ([1, 2], {"group_col": "c", "split_type": 3, "ext1": "c", "ext2": 2}, InvalidParams, "needs split_type 1"),
+    ],
+)
+def test_groups_and_times_that_cannot_be_split_are_refused(
+    workspace: Workspace, values: list[Any], params: dict[str, Any], error: type[Exception], message: str
+) -> None:
+    with pytest.raises(error, match=message):
+        split(workspace, {"c": values}, **params)

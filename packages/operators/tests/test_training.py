@@ -108,7 +108,7 @@ class TestLogisticRegression:
         ("columns", "params", "error", "message"),
         [
             ({"y": [0, 1, 2] + [0] * 197}, {}, InvalidInput, "must have exactly 2 distinct values, has 3: 0, 1, 2"),
-            ({"y": [None] + [1] * 199}, {}, InvalidInput, 'label column "y" has 1 missing values'),
+            ({"y": [None] * 200}, {}, InvalidInput, 'label column "y" has 200 missing values'),
             ({"a": [None] * 2 + [1.0] * 198}, {}, InvalidInput, 'feature "a" has 2 missing or infinite values'),
             ({"a": [float("inf")] + [1.0] * 199}, {}, InvalidInput, "the first in row 0 (infinite)"),
             ({"a": ["x"] * 200}, {}, InvalidInput, 'feature "a" is string, not a number; encode it first'),

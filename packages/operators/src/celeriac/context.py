@@ -19,7 +19,8 @@ from typing import Any, NoReturn, TypeVar
 
 import pyarrow as pa
 
-from .artifacts import models, reports, tables, transforms
+from . import leakage
+from .artifacts import lineage, models, reports, tables, transforms
 from .artifacts.columns import normalised
 from .artifacts.commit import Outputs
 from .artifacts.models import ModelArtifact
@@ -30,6 +31,8 @@ from .transforms import Transform
 
 PROGRESS_INTERVAL_S = 0.1
 SKIP_REASON_LIMIT = 1_000
+WARNING_LIMIT = 1_000
+MOST_WARNINGS = 10
 
 Reporter = Callable[[float, float, str], None]
 Held = TypeVar("Held")
@@ -68,6 +71,7 @@ class Context:
         self._report = report
         self._reported_at = 0.0
         self._left_out: set[int] = set()
+        self._fitted: list[lineage.Step] = []
         self._result: dict[str, Any] = {"outputs": {}, "metrics": {}, "compat": []}
 
     # The run
@@ -125,6 +129,10 @@ class Context:
     def table(self, port: int = 0) -> TableArtifact:
         """The table at a port. A model wired there stands for the table it was fitted on."""
         return self._open(port, "Table", TableArtifact)
+
+    def replace_table(self, port: int, view: TableArtifact) -> None:
+        """Makes `table(port)` return a view of that table from now on."""
+        self._opened[port, "Table"] = view
 
     def frame(self, port: int = 0) -> Any:
         """The table at a port as a pandas DataFrame; integer columns with missing values become Int64."""
@@ -200,6 +208,7 @@ class Context:
         """As `write_table`, for the columns `names` that `write(place, facts)` stores; it returns their sidecar."""
         merged = {**self._inherited(names), **(facts or {})}
         merged["transforms"] = [*merged.get("transforms", []), *transforms_added]
+        merged["lineage"] = self._table_lineage(names) | merged.get("lineage", {})
         sidecar = write(self._place(port, "Table"), merged | self._created_by())
         return self._written(port, "Table", rows=sidecar["rows"])
 
@@ -208,12 +217,13 @@ class Context:
         return TableWriter(self._place(port, "Table"), schema, with_csv=with_csv)
 
     def end_table(self, port: int, writer: TableWriter, facts: dict[str, Any]) -> str:
-        """Ends a table that was written in parts and returns its URI. Unlike `write_table`, nothing is inherited."""
-        writer.close({"transforms": [], **facts, **self._created_by()})
+        """Ends a table that was written in parts and returns its URI. It inherits nothing but its lineage."""
+        writer.close({"transforms": [], "lineage": self._table_lineage(writer.names), **facts, **self._created_by()})
         return self._written(port, "Table", rows=writer.rows)
 
     def write_model(self, port: int, estimator: Any, facts: dict[str, Any]) -> str:
         """Writes a fitted estimator and returns its URI. `facts`: see `artifacts.models.write_model`."""
+        facts = facts | self._record_fit(is_model=True)
         sidecar = models.write_model(self._place(port, "Model"), estimator, facts | self._created_by())
         self._result["metrics"].update(sidecar.get("metrics") or {})
         return self._written(port, "Model")
@@ -222,11 +232,15 @@ class Context:
         """Writes a fitted transform and returns its URI. A port that is a name is not an output of the operator."""
         name = str(port)
         place = self._place(port, "Transform") if isinstance(port, int) else self.outputs.place(name)
-        transforms.write_transform(place, transform, (facts or {}) | self._created_by())
+        fit = self._record_fit(is_model=False) if isinstance(port, int) else {}
+        transforms.write_transform(place, transform, (facts or {}) | fit | self._created_by())
         return self._written(port, "Transform") if isinstance(port, int) else self.outputs.uri(name)
 
     def write_report(self, port: int, metrics: dict[str, Any], charts: list[dict[str, Any]], **facts: Any) -> str:
         """Writes a report and returns its URI; its metrics also become metrics of the operator task."""
+        self._warn_of_leakage()
+        if "warnings" in self._result:
+            facts["warnings"] = self._result["warnings"]
         reports.write_report(self._place(port, "Report"), metrics, charts, facts | self._created_by())
         self._result["metrics"].update(metrics)
         return self._written(port, "Report")
@@ -247,6 +261,15 @@ class Context:
     def metric(self, name: str, value: float | None) -> None:
         """Records a flat metric of this operator task."""
         self._result["metrics"][name] = value
+
+    def warn(self, code: str, message: str) -> None:
+        """Logs a warning and attaches it to the result, where the API, the CLI and the console show it."""
+        warning = {"code": code, "message": message[:WARNING_LIMIT]}
+        warnings = self._result.setdefault("warnings", [])
+        if warning not in warnings:
+            print(f"warning: {message}")
+            if len(warnings) < MOST_WARNINGS:
+                warnings.append(warning)
 
     def compat(self, records: Iterable[dict[str, Any]]) -> None:
         """Records how parameters of 2018 were mapped."""
@@ -312,6 +335,39 @@ class Context:
         if "reading" in sidecar:
             facts["reading"] = sidecar["reading"]
         return facts | {"transforms": self.table(0).transforms}
+
+    def _input_sidecars(self, *kinds: str) -> list[dict[str, Any]]:
+        return [
+            self.table(port).sidecar if kind == "Table" else tables.read_sidecar(self.reference(port)["uri"])
+            for port, kind in ((spec["index"], spec["type"]) for spec in self._manifest["inputs"])
+            if kind in kinds and self.has_input(port)
+        ]
+
+    def _steps(self, *kinds: str) -> list[lineage.Step]:
+        return [step for sidecar in self._input_sidecars(*kinds) for step in lineage.steps_of(sidecar)]
+
+    def _record_fit(self, *, is_model: bool) -> dict[str, Any]:
+        """Notes that this operator learns from its first table. Returns the lineage of what it has fitted."""
+        for table in self._input_sidecars("Table")[:1]:
+            rows = lineage.rows_of(table)
+            self._fitted = [leakage.fitted_step(self.operator_id, self.algo_name, self.params, rows, is_model=is_model)]
+        return {"lineage": {"steps": lineage.merge_steps([*self._steps("Table", "Transform", "Model"), *self._fitted])}}
+
+    def _table_lineage(self, names: list[str]) -> dict[str, Any]:
+        # A custom feature step may learn from the labels without writing a transform.
+        is_supervised = self._manifest.get("category") == "feature" and self.params.get("y_col") is not None
+        if is_supervised and not self._fitted and len(self.wired_ports()) == 1:
+            self._record_fit(is_model=False)
+        steps = lineage.merge_steps([*self._steps("Table", "Transform", "Model"), *self._fitted])
+        return lineage.table_lineage(self.operator_id, self._input_sidecars("Table"), names, steps)
+
+    def _warn_of_leakage(self) -> None:
+        """Checks every operator that measures against labels. Cross-validation checks its folds itself."""
+        if self._manifest.get("category") != "evaluate" or "y_col" not in self.params or "refit_steps" in self.params:
+            return
+        for table in self._input_sidecars("Table")[:1]:
+            for code, message in leakage.find_in_evaluation(lineage.rows_of(table), self._steps("Table", "Model")):
+                self.warn(code, message)
 
     def _created_by(self) -> dict[str, Any]:
         names = ("run_id", "operator_id", "attempt", "algo_name")

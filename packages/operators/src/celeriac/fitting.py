@@ -10,6 +10,7 @@ import pyarrow as pa
 from .artifacts.columns import require
 from .context import Context
 from .errors import InvalidInput
+from .labelled_rows import with_label
 from .transforms import Transform
 
 Fitted = TypeVar("Fitted", bound=Transform)
@@ -33,7 +34,7 @@ def fit_or_apply(
     ctx.progress(0, 3, "reading")
     # Columns that are read by name are not kept by the artifact, so each is freed when it is replaced.
     table = ctx.table(0).read(ctx.table(0).schema.names)
-    found, uri = fitted_or_wired(ctx, lambda: fit(ctx, table))
+    found, uri = fitted_or_wired(ctx, lambda: fit(ctx, with_label(table, ctx.params.get("y_col"))))
     transform = cast(Fitted, found)
     ctx.progress(1, 3, "transforming", at_once=True)
     if on_training_rows is None or ctx.has_input(1):

@@ -11,6 +11,7 @@ from .artifacts.columns import require
 from .artifacts.features import Describe, Feature, feature_matrix
 from .artifacts.tables import TableArtifact
 from .context import Context
+from .labelled_rows import leave_out_unlabelled
 
 # Every read parses the file's footer, so a wide table is not read one column at a time.
 GROUP_CELLS = 4_000_000
@@ -52,7 +53,7 @@ def read_features(source: TableArtifact, names: Sequence[str], describe: Describ
 
 def evaluated_columns(ctx: Context) -> pa.Table:
     """The labels, predictions, scores, weights and groups of the scored table at input 0."""
-    source, params = ctx.table(0), ctx.params
+    source, params = leave_out_unlabelled(ctx), ctx.params
     score = params.get("score_col") or source.sidecar.get("score_column")
     predicted = params["pre_col"] or source.sidecar.get("prediction_column") or "predict_result"
     wanted = {params["y_col"], params["weight_col"], params["group_by"], predicted, score} - {None}

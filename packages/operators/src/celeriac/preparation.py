@@ -45,7 +45,9 @@ def with_progress(ctx: Context, names: Sequence[str]) -> Iterator[str]:
         yield name
 
 
-def write_rows(ctx: Context, table: pa.Table, *, keeps_transforms: bool = True) -> None:
+def write_rows(
+    ctx: Context, table: pa.Table, *, keeps_transforms: bool = True, lineage: dict[str, bool] | None = None
+) -> None:
     """Writes output 0. Where serving cannot repeat the operator, a model's raw columns are those that leave it."""
     if not keeps_transforms and any(ctx.table(port).transforms for port in ctx.wired_ports()):
         print(
@@ -53,7 +55,7 @@ def write_rows(ctx: Context, table: pa.Table, *, keeps_transforms: bool = True) 
             "transforms upstream; move them behind this operator if requests are to bring raw values"
         )
     ctx.progress(1, 2, "writing", at_once=True)
-    ctx.write_table(0, table, facts={} if keeps_transforms else {"transforms": []})
+    ctx.write_table(0, table, facts={"lineage": lineage or {}} | ({} if keeps_transforms else {"transforms": []}))
     ctx.metric("rows", table.num_rows)
     ctx.progress(2, 2, "written")
 

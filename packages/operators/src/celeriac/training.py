@@ -17,6 +17,8 @@ from .artifacts.columns import is_numeric, labels, logical_type, matrix, numbers
 from .artifacts.features import Describe, Feature, plain_feature
 from .context import Context
 from .errors import InvalidInput
+from .index_columns import without_index
+from .labelled_rows import leave_out_unlabelled
 from .partial_reads import read_features
 
 AUTO_CLASSES = 20
@@ -59,7 +61,7 @@ def training_set(
 
     `task`: classification, regression or auto. `candidates`: the features where x_cols is null, if not all columns.
     """
-    source = ctx.table(0)
+    source = leave_out_unlabelled(ctx)
     target, weight = ctx.params["y_col"], ctx.params.get("weight_col")
     shape = source.schema.empty_table()
     names = feature_names(ctx, shape, source.rows, candidates)
@@ -76,7 +78,7 @@ def training_set(
 def unlabelled_set(ctx: Context) -> TrainingSet:
     """Reads the columns x_cols of input 0, or else its numeric ones. Raises InvalidInput."""
     source = ctx.table(0)
-    names = ctx.params["x_cols"] or numeric_names(source.schema.empty_table())
+    names = ctx.params["x_cols"] or without_index(ctx, numeric_names(source.schema.empty_table()))
     if not names:
         raise InvalidInput("the table has no numeric columns to learn from")
     if source.rows == 0:
@@ -90,7 +92,8 @@ def feature_names(ctx: Context, table: pa.Table, rows: int, candidates: Sequence
     if rows == 0:
         raise InvalidInput("the table has no rows to train on")
     require(table, [target], "label column")
-    names = ctx.params["x_cols"] or [n for n in candidates or table.column_names if n not in (target, weight)]
+    others = [name for name in candidates or table.column_names if name not in (target, weight)]
+    names = ctx.params["x_cols"] or without_index(ctx, others)
     if target in names:
         raise ctx.invalid("x_cols", f'contains the label column "{target}"')
     if not names:

@@ -31,8 +31,9 @@ def run(ctx: Context) -> None:
         frame = read_table(ctx)
         is_first = (by_threshold if ctx.params["split_type"] == local.THRESHOLD else by_modulo)(ctx, shape(frame))
     is_first = is_first.eqNullSafe(True)
-    ctx.metric("first_rows", write_table(ctx, 0, select(frame.where(is_first), names)).rows)
-    ctx.metric("second_rows", write_table(ctx, 1, select(frame.where(~is_first), names)).rows)
+    facts = local.split_facts(ctx)
+    ctx.metric("first_rows", write_table(ctx, 0, select(frame.where(is_first), names), facts=facts).rows)
+    ctx.metric("second_rows", write_table(ctx, 1, select(frame.where(~is_first), names), facts=facts).rows)
 
 
 def by_ratio(ctx: Context, frame: DataFrame, row: str) -> tuple[DataFrame, Column]:

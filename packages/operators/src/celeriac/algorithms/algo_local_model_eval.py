@@ -10,6 +10,7 @@ import pyarrow as pa
 from ..artifacts.columns import labels, require
 from ..context import Context
 from ..errors import InvalidInput
+from ..labelled_rows import leave_out_unlabelled
 from ..training import guessed_task
 from . import algo_local_model_2c_eval, algo_local_model_mc_eval, algo_local_regression_eval
 
@@ -21,7 +22,7 @@ EVALUATIONS = {
 
 
 def run(ctx: Context) -> None:
-    task = task_of(ctx, ctx.table(0).read)
+    task = task_of(ctx, leave_out_unlabelled(ctx).read)
     print(f"evaluating a {task.replace('_', ' ')}")
     EVALUATIONS[task](ctx)
 

@@ -22,7 +22,9 @@ def run(ctx: Context) -> None:
             drawn += [rows, random.choice(rows, count - len(rows))]
         else:
             drawn.append(random.choice(rows, count, replace=ctx.params["replace"]))
-    write_rows(ctx, table.take(np.sort(np.concatenate(drawn))))
+    rows = np.sort(np.concatenate(drawn))
+    is_resampled = ctx.params["method"] != "oversample" and bool((np.diff(rows) == 0).any())
+    write_rows(ctx, table.take(rows), lineage={"resampled": True} if is_resampled else {})
 
 
 def groups_of(table: pa.Table, name: str | None) -> list[np.ndarray]:

@@ -1,4 +1,7 @@
-"""Splits a table into two by share, threshold or remainder. Both parts keep the order of the input."""
+"""Splits a table into two by share (at random, by group or by time), threshold or remainder.
+
+Both parts keep the order of the input.
+"""
 
 from __future__ import annotations
 
@@ -10,12 +13,15 @@ import pyarrow as pa
 import pyarrow.compute as pc
 
 from ..artifacts.columns import is_numeric, logical_type, numbers, require
+from ..artifacts.lineage import rows_of
 from ..artifacts.tables import TableArtifact
 from ..context import Context
 from ..errors import InvalidInput
+from ..held_out import earliest_rows, whole_groups
 from ..partial_reads import column_groups
 
 RATIO, THRESHOLD, MODULO = 1, 2, 3
+SHARE_COLUMNS = {"stratify": "stratify column", "group_col": "group column", "time_col": "time column"}
 
 
 def run(ctx: Context) -> None:
@@ -28,18 +34,28 @@ def run(ctx: Context) -> None:
         for columns, mask in zip(parts, masks, strict=True):
             columns.extend(group.filter(mask).columns)
     for port, columns in enumerate(parts):
-        ctx.write_table(port, pa.Table.from_arrays(columns, schema=source.schema))
+        ctx.write_table(port, pa.Table.from_arrays(columns, schema=source.schema), facts=split_facts(ctx))
     rows = int(first.sum())
     ctx.metric("first_rows", rows)
     ctx.metric("second_rows", source.rows - rows)
 
 
+def split_facts(ctx: Context) -> dict[str, Any]:
+    """Records a random draw in the lineage, because the parts of two different draws overlap."""
+    params = ctx.params
+    if params["split_type"] != RATIO or not params["shuffle"] or params.get("time_col") is not None:
+        return {}
+    draw = {"seed": params["seed"], "by": params["stratify"], "group": params.get("group_col")}
+    return {"lineage": {"draw": {"of": rows_of(ctx.table(0).sidecar)["within"][0], **draw}}}
+
+
 def deciding_column(ctx: Context, source: TableArtifact) -> pa.Table:
-    """The column that the split goes by. A plain share needs only the number of rows, which any column tells."""
-    param, what = ("stratify", "stratify column") if ctx.params["split_type"] == RATIO else ("ext1", "column (ext1)")
-    names = source.schema.names[:1] if ctx.params[param] is None else [ctx.params[param]]
-    require(source.schema.empty_table(), names, what)
-    return source.read(names)
+    """The columns that the split goes by. A plain share needs only the number of rows, which any column tells."""
+    roles = SHARE_COLUMNS if ctx.params["split_type"] == RATIO else {"ext1": "column (ext1)"}
+    named = {ctx.params[param]: what for param, what in roles.items() if ctx.params[param] is not None}
+    for name, what in named.items():
+        require(source.schema.empty_table(), [name], what)
+    return source.read(list(named) or source.schema.names[:1])
 
 
 def share_of(ctx: Context) -> float:
@@ -49,11 +65,15 @@ def share_of(ctx: Context) -> float:
 def by_ratio(ctx: Context, table: pa.Table) -> np.ndarray:
     """True for round(share * rows) rows, drawn without replacement; per stratum when stratified."""
     share, rows = share_of(ctx), table.num_rows
+    if ctx.params.get("time_col") is not None:
+        return earliest_rows(table, ctx.params["time_col"], share)
+    random = np.random.default_rng(ctx.params["seed"])
+    if (group := ctx.params.get("group_col")) is not None:
+        return whole_groups(table, group, share, random if ctx.params["shuffle"] else None, ctx.params["stratify"])
     first = np.zeros(rows, dtype=bool)
     if not ctx.params["shuffle"]:
         first[: round(share * rows)] = True
         return first
-    random = np.random.default_rng(ctx.params["seed"])
     if ctx.params["stratify"] is None:
         first[random.permutation(rows)[: round(share * rows)]] = True
         return first

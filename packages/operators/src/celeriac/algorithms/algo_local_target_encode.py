@@ -8,6 +8,7 @@ import pyarrow as pa
 from ..artifacts.columns import is_text, with_column
 from ..context import Context
 from ..fitting import fit_or_apply
+from ..labelled_rows import with_label
 from ..preparation import chosen_columns, label_column, suffix_of, with_progress
 from ..training import class_values, guessed_task, label_text, match_label, target_values
 from ..transforms.by_column import column_spec
@@ -34,17 +35,19 @@ def fit(ctx: Context, table: pa.Table) -> TargetEncode:
 
 
 def cross_fitted(ctx: Context, transform: TargetEncode, table: pa.Table) -> pa.Table:
-    """The rows of each fold are encoded by the means of the other folds."""
+    """The rows of each fold are encoded by the means of the other folds. Rows without a label get the full means."""
     from sklearn.model_selection import KFold
 
     folds = KFold(ctx.params["folds"], shuffle=True, random_state=ctx.params["seed"])
-    targets, out = targets_of(ctx, table), transform.apply(table)
+    labelled = with_label(table, ctx.params["y_col"])
+    positions = np.flatnonzero(table.column(ctx.params["y_col"]).is_valid().to_numpy())
+    targets, out = targets_of(ctx, labelled), transform.apply(table)
     for spec in transform.state["columns"]:
-        places = places_of(table.column(spec["name"]), spec["values"])
+        places = places_of(labelled.column(spec["name"]), spec["values"])
         for (name, means), y in zip(spec["means"].items(), targets.values(), strict=True):
-            encoded = np.empty(table.num_rows)
+            encoded = out.column(name).to_numpy().copy()
             for others, own in folds.split(places):
-                encoded[own] = means_of(ctx, places[others], y[others], len(means))[places[own]]
+                encoded[positions[own]] = means_of(ctx, places[others], y[others], len(means))[places[own]]
             out = with_column(out, name, encoded)
     return out
 

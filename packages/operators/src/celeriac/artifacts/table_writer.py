@@ -30,6 +30,7 @@ class TableWriter:
         self._csv = pacsv.CSVWriter(self._csv_file, schema) if self._csv_file else None
         self._statistics = [_Statistics(field) for field in schema]
         self._head = schema.empty_table()
+        self.names: list[str] = schema.names
         self.rows = 0
 
     def write(self, part: pa.Table) -> None:

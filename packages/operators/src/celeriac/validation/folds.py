@@ -6,15 +6,19 @@ import numpy as np
 import pyarrow.compute as pc
 from sklearn.model_selection import GroupKFold, KFold, StratifiedGroupKFold, StratifiedKFold, TimeSeriesSplit
 
+from ..artifacts.columns import require
 from ..artifacts.tables import TableArtifact
 from ..context import Context
 from ..errors import InvalidInput
+from ..held_out import time_ranks
 from ..training import MAX_CLASSES
 
 
 def fold_masks(ctx: Context, table: TableArtifact, *, has_classes: bool) -> list[tuple[np.ndarray, np.ndarray]]:
     """For each fold, the masks of its training rows and of its held-out rows."""
     count, splitting, group = (ctx.params[name] for name in ("folds", "splitting", "group_col"))
+    if ctx.params["time_col"] is not None:
+        return _folds_by_time(ctx, table, ctx.params["time_col"])
     if splitting == "time" and group is not None:
         raise ctx.invalid("group_col", "cannot be combined with splitting time")
     if table.rows < count + (splitting == "time"):
@@ -31,6 +35,20 @@ def fold_masks(ctx: Context, table: TableArtifact, *, has_classes: bool) -> list
     print(f"{count} folds of {table.rows} rows by {type(splitter).__name__}")
     parts = splitter.split(np.empty((table.rows, 0)), strata, groups)
     return [(_mask(training, table.rows), _mask(held, table.rows)) for training, held in parts]
+
+
+def _folds_by_time(ctx: Context, table: TableArtifact, name: str) -> list[tuple[np.ndarray, np.ndarray]]:
+    """Cuts between distinct times, so that no fold is trained on a moment that it holds out."""
+    if ctx.params["group_col"] is not None:
+        raise ctx.invalid("group_col", "cannot be combined with time_col")
+    require(table.schema.empty_table(), [name], "time column")
+    ranks, count = time_ranks(table.read([name]), name), ctx.params["folds"]
+    times = int(ranks.max(initial=-1)) + 1
+    if times <= count:
+        raise ctx.invalid("folds", f'must be fewer than the {times} distinct times of column "{name}"')
+    print(f'{count} folds of {table.rows} rows in the order of "{name}"')
+    parts = TimeSeriesSplit(count).split(np.empty((times, 0)))
+    return [(ranks < held[0], (ranks >= held[0]) & (ranks <= held[-1])) for _, held in parts]
 
 
 def _groups(ctx: Context, table: TableArtifact, name: str) -> np.ndarray:

@@ -5,11 +5,12 @@ from __future__ import annotations
 from typing import Any
 
 from .. import params, registry
-from ..artifacts.columns import numeric_names, require
+from ..artifacts.columns import is_numeric, numeric_names, require
 from ..artifacts.models import ModelArtifact
 from ..artifacts.tables import TableArtifact
 from ..context import Context, Reporter
 from ..errors import did_you_mean
+from ..index_columns import without_index
 from ..training import guessed_task
 from .scratch import Reference, Scratch
 
@@ -33,6 +34,11 @@ class Trainer:
         columns = {name: ctx.params[name] for name in COLUMN_PARAMS if ctx.params[name] is not None}
         if "y_col" not in self._known:
             columns.pop("y_col", None)
+        group, features = ctx.params["group_col"], ctx.params["x_cols"]
+        if features == [group]:
+            raise ctx.invalid("x_cols", f'has only the group column "{group}", which is never a feature')
+        present = ctx.table(0).schema.names
+        self._indexes = set() if features else set(present) - set(without_index(ctx, present))
         self._fixed = columns | ctx.params["params"]
         self.has_classes = self._settle_task() == "classification"
 
@@ -69,11 +75,17 @@ class Trainer:
         own, present = self._ctx.params, table.schema.names
         if own["x_cols"] is not None:
             # One-hot encoding makes no column for a value that the training part of a fold lacks.
-            return [name for name in own["x_cols"] if name in present]
-        others = (own["y_col"], own["weight_col"], own["group_col"])
+            return [name for name in own["x_cols"] if name in present and name != own["group_col"]]
+        # A time that is a number may be a feature like any other, but no trainer takes dates.
+        time = own["time_col"]
+        left_out = [
+            own["group_col"],
+            time if time in present and not is_numeric(table.schema.field(time).type) else None,
+        ]
+        others = (own["y_col"], own["weight_col"], *left_out, *self._indexes)
         if "y_col" not in self._known:
             return numeric_names(table.schema.empty_table(), without=others)
-        return [name for name in present if name not in others] if own["group_col"] in present else None
+        return [name for name in present if name not in others] if set(left_out) & set(present) else None
 
 
 def _trains(manifest: dict[str, Any]) -> bool:

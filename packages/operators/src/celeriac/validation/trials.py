@@ -9,16 +9,19 @@ from typing import Any, NamedTuple
 import numpy as np
 
 from ..artifacts import reports
+from ..artifacts.lineage import rows_of
 from ..artifacts.tables import TableArtifact
 from ..context import Context
 from ..errors import InvalidInput, InvalidParams, OperatorError
+from ..labelled_rows import count_unlabelled, with_label
+from ..leakage import find_in_folds
 from ..learning.processors import usable_jobs
 from .folds import fold_masks
 from .measures import METRICS, measured, read_truth
 from .parallel import parallel_map
 from .scratch import Reference, scratch_of
 from .trainer import Trainer
-from .upstream import not_refitted, prepared, preparing_steps
+from .upstream import not_refitted, prepared, preparing_steps, shared_lineage
 
 
 class Fold(NamedTuple):
@@ -89,13 +92,20 @@ def run_trials(
 
 
 def _prepare_folds(ctx: Context, trainer: Trainer, on_fold: Callable[[Fold], None]) -> list[Fold]:
-    steps = preparing_steps(ctx.table(0)) if ctx.params["refit_steps"] else []
+    steps = (
+        preparing_steps(ctx.table(0), ctx.params["time_col"] or ctx.params["group_col"])
+        if ctx.params["refit_steps"]
+        else []
+    )
     base = steps[0].source if steps else ctx.table(0)
     if steps:
         print(f"run again for each fold: {', '.join(step.algo_name for step in steps)}")
     if shared := not_refitted(base, steps):
         print(f"warning: not fitted again for each fold, so the metrics may be too good: {', '.join(shared)}")
         ctx.metric("steps_not_refitted", len(shared))
+    for code, message in find_in_folds(rows_of(base.sidecar), shared_lineage(base, steps)):
+        ctx.warn(code, message)
+    count_unlabelled(ctx, ctx.table(0))
     masks, scratch = fold_masks(ctx, base, has_classes=trainer.has_classes), ctx.hold(scratch_of)
     facts = {key: base.sidecar[key] for key in ("transforms", "reading") if key in base.sidecar}
 
@@ -113,7 +123,7 @@ def _try(ctx: Context, trainer: Trainer, candidate: dict[str, Any], fold: Fold) 
     try:
         with ctx.hold(scratch_of).briefly() as scratch:
             model = trainer.fit(scratch, fold.training, candidate)
-            held = TableArtifact(fold.held["uri"]).read()
+            held = with_label(TableArtifact(fold.held["uri"]).read(), ctx.params["y_col"])
             truth = read_truth(model, held, ctx.params["y_col"], ctx.params["weight_col"])
             return Outcome(measured(model, model.matrix(held), truth), model.sidecar["task"], held.num_rows)
     except (InvalidInput, InvalidParams) as error:

@@ -9,7 +9,7 @@ from __future__ import annotations
 from typing import Any, Literal, NamedTuple
 
 from .. import registry
-from ..artifacts import commit
+from ..artifacts import commit, lineage
 from ..artifacts.tables import TableArtifact, read_sidecar
 from ..errors import AlgorithmNotFound, ArtifactNotFound
 from .scratch import Reference, Scratch
@@ -28,14 +28,21 @@ class Step(NamedTuple):
     transform: Reference | None  # what was wired to its input 1
 
 
-def preparing_steps(table: TableArtifact) -> list[Step]:
-    """The steps from the first one that can leak up to the table. The search ends at a split, a join or the like."""
+def preparing_steps(table: TableArtifact, fold_column: str | None = None) -> list[Step]:
+    """The steps from the first one that can leak up to the table. The search ends at a split, a join or the like.
+
+    The folds are cut from the input of the first step, so a step that drops `fold_column` is repeated too.
+    """
     steps: list[Step] = []
-    while step := _step_that_made(table):
+    made = [table]
+    while step := _step_that_made(made[-1]):
         steps.append(step)
-        table = step.source
+        made.append(step.source)
     while steps and steps[-1].role == "row_wise":
+        if fold_column in made[-1].schema.names and fold_column not in made[-2].schema.names:
+            break
         steps.pop()
+        made.pop()
     return steps[::-1]
 
 
@@ -70,6 +77,12 @@ def not_refitted(base: TableArtifact, steps: list[Step]) -> list[str]:
     shared = [*base.transforms, *(step.transform["uri"] for step in steps if step.transform)]
     makers = [read_sidecar(uri)["created_by"] for uri in shared]
     return [each["operator_id"] for each in makers if each["algo_name"].replace("_dc_", "_local_") not in ROW_WISE]
+
+
+def shared_lineage(base: TableArtifact, steps: list[Step]) -> list[lineage.Step]:
+    """The lineage that all folds have in common."""
+    sidecars = [base.sidecar, *(read_sidecar(step.transform["uri"]) for step in steps if step.transform)]
+    return [step for sidecar in sidecars for step in lineage.steps_of(sidecar)]
 
 
 def prepared(scratch: Scratch, steps: list[Step], training: Reference, held: Reference) -> tuple[Reference, Reference]:

@@ -1,0 +1,52 @@
+"""Leaves out rows without a label, which can be neither learnt from nor measured."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+import pyarrow as pa
+
+from .artifacts.tables import TableArtifact
+from .context import Context
+
+
+class LabelledRows(TableArtifact):
+    """A view of a table whose `rows` and `read` skip the rows without a label."""
+
+    def __init__(self, uri: str, has_label: pa.ChunkedArray, count: int) -> None:
+        super().__init__(uri)
+        self._has_label, self._count = has_label, count
+
+    @property
+    def rows(self) -> int:
+        return self._count
+
+    def read(self, columns: Sequence[str] | None = None) -> pa.Table:
+        return super().read(columns).filter(self._has_label)
+
+
+def leave_out_unlabelled(ctx: Context) -> TableArtifact:
+    """Narrows input 0 to the rows that have a value in y_col, counts the others, and returns that input."""
+    source = ctx.table(0)
+    if missing := count_unlabelled(ctx, source):
+        has_label = source.read([ctx.params["y_col"]]).column(0).is_valid()
+        ctx.replace_table(0, LabelledRows(source.uri, has_label, source.rows - missing))
+    return ctx.table(0)
+
+
+def count_unlabelled(ctx: Context, source: TableArtifact) -> int:
+    """Reports the rows that are left out. A column without any label is left for the operator to refuse."""
+    target = ctx.params.get("y_col")
+    missing = next((column["nulls"] for column in source.sidecar["columns"] if column["name"] == target), 0)
+    if isinstance(source, LabelledRows) or missing in (0, source.rows):
+        return 0
+    ctx.metric("rows_without_label", missing)
+    ctx.warn("rows_without_label", f'Left out {missing} of {source.rows} rows because "{target}" has no value there.')
+    return missing
+
+
+def with_label(table: pa.Table, target: str | None) -> pa.Table:
+    """The rows of a table in memory that have a label, or all of them if none has."""
+    if target not in table.column_names or table.column(target).null_count in (0, table.num_rows):
+        return table
+    return table.filter(table.column(target).is_valid())
