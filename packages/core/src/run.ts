@@ -43,6 +43,8 @@ export interface TaskResult {
   readonly metrics: Readonly<Record<string, number>>
   /** Parameters that were dropped, renamed or rewritten for the installed libraries. */
   readonly compat: readonly JsonObject[]
+  /** Reasons to doubt the result, such as leakage into an evaluation. */
+  readonly warnings?: readonly { readonly code: string; readonly message: string }[]
   /** Present when the operator deployed a model: registered in the same transaction as the success. */
   readonly deployment?: JsonObject
   /** Present when the operator chose to be skipped. */

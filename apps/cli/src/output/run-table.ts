@@ -1,6 +1,7 @@
 import type { OperatorTaskView, RunSummaryView, RunView } from '@celeriac/contracts'
 import type { Io } from '../io.ts'
 import { attemptText, elapsedText, localTime } from './duration.ts'
+import { oneLine } from './legible.ts'
 import { signColumn, stateColumn, stateSign, stateStyle } from './state-style.ts'
 import { renderTable } from './table.ts'
 
@@ -85,10 +86,17 @@ function textOf({ value, is_cut_off }: NonNullable<OperatorTaskView['returned']>
   return is_cut_off || text.length > longestReturned ? `${text.slice(0, longestReturned)}…` : text
 }
 
-/** Errors of a run in full: code, message, and the operator's own traceback. */
+export const warningLine = (
+  operator: string,
+  { code, message }: { readonly code: string; readonly message: string },
+  io: Pick<Io, 'paint'>,
+): string => `${io.paint('yellow', 'warning')} ${oneLine(`${operator}: ${code}: ${message}`)}`
+
+/** The warnings of a run, and its errors in full: code, message, and the operator's own traceback. */
 export function failureLines(run: RunView, io: Pick<Io, 'paint'>): string[] {
   return run.operators.flatMap((operator) => {
-    if (operator.state !== 'failed' || operator.error === null) return []
+    if (operator.state !== 'failed' || operator.error === null)
+      return (operator.warnings ?? []).map((warning) => warningLine(operator.id, warning, io))
     const { code, message, traceback } = operator.error
     return [
       `${io.paint('red', '✗')} ${operator.id}: ${code}: ${message}`,

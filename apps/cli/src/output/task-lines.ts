@@ -2,6 +2,7 @@ import { isEndTaskState, type TaskStageView, type TaskView } from '@celeriac/con
 import type { Io } from '../io.ts'
 import { cellText } from './cell-text.ts'
 import { oneLine } from './legible.ts'
+import { warningLine } from './run-table.ts'
 import { signColumn, stateColumn } from './state-style.ts'
 import { renderTable } from './table.ts'
 
@@ -36,6 +37,7 @@ export function* endLines({ result, error }: TaskView, io: Io): Generator<string
   if (result === null) return
   if (result.model !== null) yield `model ${result.model.name} v${result.model.version}`
   for (const [name, value] of Object.entries(result.metrics)) yield `${name} = ${cellText(value)}`
+  for (const warning of result.warnings ?? []) yield warningLine(warning.operator_id, warning, io)
   if (result.value !== null) yield `value ${oneLine(cellText(result.value))}`
 }
 

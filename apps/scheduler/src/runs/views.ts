@@ -78,6 +78,7 @@ function taskView(
         ? null
         : { value: result.returned.value, is_cut_off: result.returned.isCutOff },
     skipped: result?.skipped ?? null,
+    ...(result?.warnings && { warnings: [...result.warnings] }),
     ...(result?.reuse && { reuse: result.reuse }),
     upstream: operator.upstream.map(idOf),
     attempts: attempts.map((attempt) => ({

@@ -26,5 +26,7 @@ function translated(
 
 export const errorText = (error: Said): string => translated('error', error)
 
+export const warningText = (warning: Said): string => translated('warning', warning)
+
 export const problemText = (problem: Said & Pick<ProblemView, 'parameter' | 'port'>): string =>
   translated('problem', problem, { parameter: problem.parameter, port: problem.port?.index })

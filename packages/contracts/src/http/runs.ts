@@ -1,5 +1,6 @@
 import { operatorTaskStates, runStates } from '@celeriac/core'
 import { z } from 'zod'
+import { operatorWarningSchema } from '../operator-warning.ts'
 import { remoteJobSchema } from '../remote-job.ts'
 import { reuseSchema } from '../reuse.ts'
 import {
@@ -146,6 +147,10 @@ export const operatorTaskSchema = named(
       .nullable()
       .describe('What a plain task returned; of a large value, cut off, the beginning of its JSON text.'),
     skipped: z.string().nullable().describe('Why the operator chose not to run.'),
+    warnings: z
+      .array(operatorWarningSchema)
+      .exactOptional()
+      .describe('Reasons to doubt the result, such as leakage into an evaluation. Absent if there are none.'),
     reuse: reuseSchema
       .exactOptional()
       .describe('Present when the operator uses the cache, or a partial run did not run it.'),

@@ -1,5 +1,6 @@
 import { operatorTaskStates } from '@celeriac/core'
 import { z } from 'zod'
+import { operatorWarningSchema } from '../operator-warning.ts'
 import { instantSchema, jsonObjectSchema } from './common.ts'
 import { artifactSchema, logPageSchema, logsQuerySchema } from './runs.ts'
 import { named } from './schema-registry.ts'
@@ -75,6 +76,10 @@ export const taskResultViewSchema = named(
       .record(z.string(), z.number())
       .describe('Of training and evaluation; where both have one of a name, that of the evaluation.'),
     outputs: z.array(artifactAtSchema).describe('Outputs of the last stages, and models.'),
+    warnings: z
+      .array(operatorWarningSchema.extend({ operator_id: z.string() }))
+      .exactOptional()
+      .describe('Reasons to doubt the result, from all stages. Absent if there are none.'),
     value: z.unknown().describe('What a plain task returned; null for runs.'),
   }),
 )

@@ -12,6 +12,7 @@ import {
 import { z } from 'zod'
 import { decodePythonJson, encodeJson, jsonObject, parseWith } from './json-body.ts'
 import { celeryStates, returnedState } from './names.ts'
+import { operatorWarningSchema } from '../operator-warning.ts'
 import { reuseSchema } from '../reuse.ts'
 import { heldCopySchema } from './placement.ts'
 import { plainTaskEvent } from './plain-task-result.ts'
@@ -40,8 +41,9 @@ export const taskResultSchema = z.object({
   outputs: z.record(z.string().regex(/^\d+$/), artifactSchema).default({}),
   metrics: z.record(z.string(), z.number()).default({}),
   compat: z.array(jsonObject).default([]),
-  // An executor of the user's may return a field of this name that means something else.
+  // An executor of the user's may return fields of these two names that mean something else.
   reuse: reuseSchema.optional().catch(undefined),
+  warnings: z.array(operatorWarningSchema).optional().catch(undefined),
   deployment: jsonObject.optional(),
   skipped: z.string().optional(),
 })

@@ -74,7 +74,20 @@ async function resultOf(run: RunRecord, deps: TaskViewDeps): Promise<TaskResultV
       url: `/api/v1/runs/${run.id}/operators/${encodeURIComponent(operator.id)}/outputs/${port}`,
     }))
   })
-  return { model: await modelOf(run, deps), metrics, outputs, value: null }
+  const warnings = run.plan.operators.flatMap(({ id, ordinal }) =>
+    (run.tasks[ordinal]?.result?.warnings ?? []).map(({ code, message }) => ({
+      operator_id: id,
+      code,
+      message,
+    })),
+  )
+  return {
+    model: await modelOf(run, deps),
+    metrics,
+    outputs,
+    ...(warnings.length > 0 && { warnings }),
+    value: null,
+  }
 }
 
 /** The version that the run registered last: of a stage that ran again, that of its last attempt. */

@@ -5,6 +5,7 @@ import { Failure } from '../../run/failure.tsx'
 import { Measures } from '../../report/measure-list.tsx'
 import { JobLink } from '../../run/job-link.tsx'
 import { endOf, isFinalOperator } from '../../run/run-changes.ts'
+import { Warnings } from '../../run/warnings.tsx'
 import { WhyOperator } from '../../run/why.tsx'
 import { Took, useFormats, When } from '../../ui/format.tsx'
 import { Note } from '../../ui/fault.tsx'
@@ -33,6 +34,7 @@ export function OperatorOverview({ run, operator, showLog }: OperatorOverviewPro
           <WhyOperator run={run.id} operator={operator.id} />
         </Note>
       )}
+      <Warnings warnings={operator.warnings} />
       {skipped !== null && <p>{skipped}</p>}
       {state === 'running' && progress?.total === 0 && <p>{progress.message}</p>}
       {state === 'running' && progress !== null && progress.total > 0 && (

@@ -1,11 +1,12 @@
 import type { RunView } from '@celeriac/contracts/http'
-import { CalendarClock, Hash, Timer, UserRound, XCircle } from 'lucide-react'
+import { CalendarClock, Hash, Timer, TriangleAlert, UserRound, XCircle } from 'lucide-react'
 import { useTranslation } from 'react-i18next'
 import { valueText } from '../../run/parameters.ts'
 import { countStates, isFinalRun } from '../../run/run-changes.ts'
 import { StartedBy } from '../../run/started-by.tsx'
 import { StateCounts } from '../../run/state-counts.tsx'
 import { WhyRun } from '../../run/why.tsx'
+import { warningText } from '../../text/server-text.ts'
 import { CopyButton } from '../../ui/copy-button.tsx'
 import { Took, useFormats, When } from '../../ui/format.tsx'
 import styles from './run.module.css'
@@ -43,6 +44,7 @@ export function RunFacts({ run, choose }: RunFactsProps) {
       {run.context !== undefined && <RunContext {...run.context} />}
       {!isFinalRun(run.state) && run.state !== 'running' && <WhyRun run={run.id} />}
       <FirstFailure run={run} choose={choose} />
+      <LastWarning run={run} choose={choose} />
     </div>
   )
 }
@@ -69,6 +71,26 @@ function RunContext({
         </code>
       )}
     </>
+  )
+}
+
+/** Links to the last operator that has a warning, which is usually the evaluation. */
+function LastWarning({ run, choose }: RunFactsProps) {
+  const operator = run.operators.findLast(({ warnings = [] }) => warnings.length > 0)
+  const warning = operator?.warnings?.[0]
+  if (operator === undefined || warning === undefined) return null
+  const text = warningText(warning)
+  return (
+    <button
+      type="button"
+      className={styles['failure']}
+      data-tone="warn"
+      title={text}
+      onClick={() => choose(operator.id)}
+    >
+      <TriangleAlert size={14} aria-hidden />
+      {operator.id}: {text}
+    </button>
   )
 }
 

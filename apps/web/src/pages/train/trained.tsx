@@ -5,6 +5,7 @@ import { LinkButton } from '../../learn/link-button.tsx'
 import { Measures } from '../../report/measure-list.tsx'
 import { ReportCharts } from '../../report/report-chart.tsx'
 import { useReports } from '../../learn/use-reports.ts'
+import { Warnings } from '../../run/warnings.tsx'
 import { Card, Row } from '../../ui/page.tsx'
 
 /** How good it became, and the way to ask it. */
@@ -15,6 +16,7 @@ export function Trained({ task: { run_id: run, result } }: { readonly task: Task
   return (
     <>
       <Card title={t('measures')}>
+        <Warnings warnings={result?.warnings} />
         <Measures metrics={result?.metrics ?? {}} />
         {model !== null && (
           <Row>
