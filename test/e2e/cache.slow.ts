@@ -52,7 +52,7 @@ test('a model is tuned with the cache, and deployed by a partial run that outliv
   expect(await celeriac('status', tuned.id)).toContain('from the cache')
   const plan = await celeriac('dags', 'run', 'cached', '--version', '1', '--only', 'deploy', '--plan')
   expect(plan).toMatch(/train +take/)
-  expect(plan).toContain(`taken from run ${first.id}`)
+  expect(plan).toContain(`reused from run ${first.id}`)
 
   await removeFiles(first)
   const partial = await finished('run', file, '--from', 'train')

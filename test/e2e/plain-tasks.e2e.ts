@@ -109,6 +109,6 @@ test('modules that cannot be loaded and faulty settings end the command with wha
   })
   expect(await run('--import', tasks, '--autoscale', '1,4')).toMatchObject({
     code: 78,
-    stderr: expect.stringContaining('the first number is the larger one'),
+    stderr: expect.stringContaining('the maximum comes first'),
   })
 })

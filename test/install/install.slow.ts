@@ -35,7 +35,9 @@ test('two that need the Python environment at once make one, and the demo runs i
   const setUp = () => projects.run(project, celeriac(project), ['setup', '--json'])
   const [first, second] = await Promise.all([setUp(), setUp()])
   expect(JSON.parse(first.stdout)).toEqual(JSON.parse(second.stdout))
-  const told = [first.stderr, second.stderr].filter((text) => text.includes('making the Python environment'))
+  const told = [first.stderr, second.stderr].filter((text) =>
+    text.includes('creating the Python environment'),
+  )
   expect(told).toHaveLength(1)
   const environments = await readdir(join(projects.cache, 'celeriac'))
   expect(environments.filter((name) => !name.endsWith('.lock'))).toHaveLength(1)

@@ -70,13 +70,13 @@ test('a login asks for the password, keeps the token for its owner alone, and is
 
 test('a wrong password is told without a hint at tokens, and keeps nothing', async () => {
   const { code, err } = await run(
-    () => problem(401, 'AUTH_CREDENTIALS', 'the name and the password do not fit each other'),
+    () => problem(401, 'AUTH_CREDENTIALS', 'the name or password is incorrect'),
     'login',
     '--username',
     'ann',
   )
   expect(code).toBe(77)
-  expect(err).toBe('error: the name and the password do not fit each other (AUTH_CREDENTIALS)')
+  expect(err).toBe('error: the name or password is incorrect (AUTH_CREDENTIALS)')
   expect(await readLogin(directory, server?.url ?? '')).toBeNull()
 })
 
@@ -132,7 +132,7 @@ test('the admin token of the data directory is sent to this machine, and to wher
 
 test('to a server elsewhere goes no token, and the answer says what to do', async () => {
   await writeFile(join(directory, 'token'), 'the-admin-token')
-  server = await stubServer(() => problem(401, 'AUTH_TOKEN_MISSING', 'a bearer token is needed'))
+  server = await stubServer(() => problem(401, 'AUTH_TOKEN_MISSING', 'a bearer token is required'))
   const runs = (url: string) => runCli('runs', '--server', url, '--data-dir', directory)
   // It leads to this machine, but no rule says so.
   const { code, err } = await runs(server.url.replace('127.0.0.1', '0.0.0.0'))

@@ -219,7 +219,7 @@ test('predict names the columns that a row lacks', async () => {
     { path: 'rows[0].city', expected: 'string', got: 'nothing' },
   ]
   respond = () =>
-    problem(422, 'VALIDATION_ROW_INVALID', "the rows do not fit the model's signature", {
+    problem(422, 'VALIDATION_ROW_INVALID', "the rows do not match the model's signature", {
       details: { fields },
     })
   expect(await server.run('predict', 'm', '--row', '{"Age":1}')).toEqual({
@@ -228,7 +228,7 @@ test('predict names the columns that a row lacks', async () => {
     err: [
       'rows[0].age: expected number, got nothing; rename "Age" to "age"',
       'rows[0].city: expected string, got nothing',
-      "error: the rows do not fit the model's signature (VALIDATION_ROW_INVALID)",
+      "error: the rows do not match the model's signature (VALIDATION_ROW_INVALID)",
     ].join('\n'),
   })
 })

@@ -175,5 +175,5 @@ test('events wait for a slow reader, up to a number, and it is told how many it 
   await lines.end()
   expect(io.outLines).toHaveLength(10_001)
   expect(JSON.parse(io.outLines[1]!)).toEqual({ type: 'deploy-done', hostname: 'a', timestamp: 1, clock: 1 })
-  expect(io.errLines).toEqual(['4 events were left out: their reader is slower than they come'])
+  expect(io.errLines).toEqual(['4 events were dropped because the reader is too slow'])
 })

@@ -24,7 +24,8 @@ export const schedulerConfigSchema = {
   databaseUrl: setting({
     type: urlSetting(['postgres', 'postgresql']),
     env: 'CELERIAC_DATABASE_URL',
-    description: 'PostgreSQL. Without it only `celeriac standalone` runs, with PGlite in the data directory.',
+    description:
+      'PostgreSQL URL. Without it, only `celeriac standalone` runs, with PGlite in the data directory.',
   }),
   httpPort: httpPortSetting(8780),
   ...retentionSettings,
@@ -34,60 +35,60 @@ export const schedulerConfigSchema = {
     env: 'CELERIAC_MAX_OPEN_RUNS',
     default: 100_000,
     description:
-      'Runs that are not finished, at most: further ones are refused with 429 until some have finished; 0 = no limit.',
+      'Maximum number of unfinished runs. Further runs are refused with 429 until some finish; 0 = no limit.',
   }),
   maxOpenRunsPerDag: setting({
     type: limitSetting,
     env: 'CELERIAC_MAX_OPEN_RUNS_PER_DAG',
     default: 0,
-    description: 'The same of one DAG; 0 = no limit.',
+    description: 'Maximum number of unfinished runs per DAG; 0 = no limit.',
   }),
   maxActiveRuns: setting({
     type: limitSetting,
     env: 'CELERIAC_MAX_ACTIVE_RUNS',
     default: 10_000,
     description:
-      'Runs that the engine works on at a time, at most: further ones wait in the database, `queued`, oldest first; 0 = no limit. `max_active_runs` of a document limits one DAG. The same for all schedulers.',
+      "Maximum number of active runs. Further runs wait in the database as `queued` and start oldest first; 0 = no limit. A document's `max_active_runs` limits one DAG. Use the same value for all schedulers.",
   }),
   registration: setting({
     type: choiceSetting(['open', 'closed']),
     env: 'CELERIAC_REGISTRATION',
     default: 'closed',
     description:
-      '`open`: whoever reaches the API may make an account, of the role that `CELERIAC_REGISTRATION_ROLE` says.',
+      '`open`: anyone who can reach the API can create an account, with the role set by `CELERIAC_REGISTRATION_ROLE`.',
   }),
   registrationRole: setting({
     type: choiceSetting(['viewer', 'editor']),
     env: 'CELERIAC_REGISTRATION_ROLE',
     default: 'viewer',
-    description: 'Role of those who register themselves. An editor may also change data, train and run DAGs.',
+    description: 'Role of self-registered users. An editor may also change data, train and run DAGs.',
   }),
   compatDoubleJson: setting({
     type: booleanSetting(),
     env: 'CELERIAC_COMPAT_DOUBLE_JSON',
     default: false,
     description:
-      "`/api/train` and `/api/predict` answer exactly as the articles' system did: JSON text inside of a JSON text, and 201 for predictions.",
+      'Compatibility mode for older clients: `/api/train` and `/api/predict` return double-encoded JSON, and predictions return 201.',
   }),
   invocationsModel: optionalSetting({
     type: modelSetting(),
     env: 'CELERIAC_INVOCATIONS_MODEL',
     description:
-      'The model that `POST /invocations` means, MLflow’s scoring protocol: `name`, `name/version` or `name@alias`; default: none, requests must name one (`?model=`).',
+      'The default model for `POST /invocations` (MLflow’s scoring protocol): `name`, `name/version` or `name@alias`; default: none, requests must name one (`?model=`).',
   }),
   corsOrigins: setting({
     type: originsSetting(),
     env: 'CELERIAC_CORS_ORIGINS',
     default: [],
     description:
-      'Origins whose pages may use the API from a browser, separated by commas, such as `https://app.example,http://localhost:3000`; `*` = all. They need a token all the same. Default: none.',
+      'Origins allowed to call the API from a browser (CORS), separated by commas, such as `https://app.example,http://localhost:3000`; `*` = all. A token is still required. Default: none.',
   }),
   trustProxy: setting({
     type: booleanSetting(),
     env: 'CELERIAC_TRUST_PROXY',
     default: false,
     description:
-      'A reverse proxy stands in front of the API: the last address of `X-Forwarded-For`, which the proxy wrote, is that of the client, for login throttling and the audit log.',
+      'Set this behind a reverse proxy: login throttling and the audit log then use the last address in `X-Forwarded-For` as the client address.',
   }),
   apiToken: optionalSetting({
     type: textSetting(),

@@ -18,7 +18,7 @@ export const platformMetricTable = {
   waitingRuns: {
     type: 'gauge',
     name: 'dag_runs_waiting',
-    help: 'Queued runs that wait for a limit of active runs, from the database. The same on every scheduler: use max.',
+    help: 'Queued runs that are held back by an active-run limit, from the database. The same on every scheduler: use max.',
   },
   operatorTasks: {
     type: 'gauge',
@@ -34,7 +34,7 @@ export const platformMetricTable = {
   queueMessages: {
     type: 'gauge',
     name: 'queue_messages',
-    help: 'Messages that wait in the queue, those with a consumer not counted. The same on every scheduler: use max.',
+    help: 'Messages waiting in the queue, excluding those delivered to a consumer. The same on every scheduler: use max.',
     labels: { queue: 'open' },
   },
   queueConsumers: {
@@ -46,13 +46,13 @@ export const platformMetricTable = {
   workers: {
     type: 'gauge',
     name: 'workers',
-    help: 'Workers by their heartbeats; lost: fell silent without a farewell in the last ten minutes. The same on every scheduler: use max.',
+    help: 'Workers by their heartbeats; lost: stopped sending heartbeats without shutting down in the last ten minutes. The same on every scheduler: use max.',
     labels: { state: ['alive', 'lost'] },
   },
   fleetSlots: {
     type: 'gauge',
     name: 'fleet_slots',
-    help: 'Attempts that the live workers can run at a time, by use; stock Celery workers do not say. The same on every scheduler: use max.',
+    help: 'Attempts that the live workers can run at a time, by use; stock Celery workers do not report this. The same on every scheduler: use max.',
     labels: { executor: 'open', state: ['busy', 'free'] },
   },
 } as const satisfies MetricTable

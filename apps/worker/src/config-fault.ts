@@ -4,6 +4,6 @@ import { AppError } from '@celeriac/core'
 export const configFault = (
   problems: readonly { readonly setting: string; readonly source: string; readonly message: string }[],
 ): AppError =>
-  new AppError('CONFIG_INVALID', 'the configuration has faults', {
+  new AppError('CONFIG_INVALID', 'the configuration is invalid', {
     details: { problems: problems.map((problem) => ({ ...problem })) },
   })

@@ -34,7 +34,7 @@ export const workerConfigSchema = {
     type: pairsSetting(),
     env: 'CELERIAC_EXECUTOR_MODULES',
     default: {},
-    description: 'An own executor as name=module, such as gpu=./gpu-executor.js; repeat it for more.',
+    description: 'A custom executor as name=module, such as gpu=./gpu-executor.js; repeatable.',
   }),
   platforms: optionalSetting({
     type: platformsSetting(),
@@ -47,7 +47,7 @@ export const workerConfigSchema = {
     type: integerSetting({ min: 1, max: 1_024 }),
     env: 'CELERIAC_CONCURRENCY',
     default: availableParallelism() * 2,
-    description: 'Attempts at a time, and Python processes (-c); default: CPUs × 2.',
+    description: 'Number of concurrent attempts and Python processes (-c); default: CPUs × 2.',
   }),
   ...placementSettings,
   name: optionalSetting({
@@ -58,26 +58,26 @@ export const workerConfigSchema = {
   python: optionalSetting({
     type: textSetting(),
     env: 'CELERIAC_PYTHON',
-    description:
-      'Python interpreter with the scientific stack; default: the one of the project’s environment.',
+    description: 'Python interpreter with the scientific stack; default: the project’s environment.',
   }),
   taskMemoryMib: optionalSetting({
     type: integerSetting({ min: 64, max: 16_777_216 }),
     env: 'CELERIAC_TASK_MEMORY_MIB',
-    description: 'Memory in MiB that an attempt may take beyond what its process had; default: no limit.',
+    description: "Memory in MiB that an attempt may use on top of its process's baseline; default: no limit.",
   }),
   taskLogMib: setting({
     type: integerSetting({ min: 1, max: 1_048_576 }),
     env: 'CELERIAC_TASK_LOG_MIB',
     default: 64,
-    description: 'Log of an attempt at most, in MiB of its output; a line says that the rest was left out.',
+    description:
+      'Maximum log size per attempt, in MiB of output. A final line notes that the log was truncated.',
   }),
   taskLogLinesPerS: setting({
     type: integerSetting({ min: 1, max: 10_000_000 }),
     env: 'CELERIAC_TASK_LOG_LINES_PER_S',
     default: 5_000,
     description:
-      'Lines per second that an attempt may log for long (four times as many at once); a line says how many were left out.',
+      'Sustained log lines per second for an attempt, with bursts of four times as many. A line reports how many were dropped.',
   }),
   maxTasksPerChild: setting({
     type: integerSetting({ min: 1, max: 1_000_000 }),
@@ -103,22 +103,22 @@ export const workerConfigSchema = {
     env: 'CELERIAC_PREDICT_PROCESSES',
     default: 1,
     description:
-      'Python processes that do nothing but predict; they start with the first model that is not scored in the worker’s own process.',
+      'Number of Python processes dedicated to predictions; they start with the first model that is not scored in the worker’s own process.',
   }),
   drainTimeoutS: setting({
     type: integerSetting({ min: 0, max: 86_400 }),
     env: 'CELERIAC_DRAIN_TIMEOUT_S',
     default: 30,
-    description: 'Seconds that a stop lets attempts finish; what then still runs goes back to the queue.',
+    description: 'Seconds that attempts get to finish on shutdown; unfinished attempts go back to the queue.',
   }),
   handOverAfterS: setting({
     type: integerSetting({ min: 1, max: 86_400 }).refine((seconds) => seconds < brokerTimeoutS, {
-      error: `must be below ${brokerTimeoutS}: RabbitMQ takes back what is not acknowledged after that time`,
+      error: `must be below ${brokerTimeoutS}: RabbitMQ requeues unacknowledged messages after that time`,
     }),
     env: 'CELERIAC_HAND_OVER_AFTER',
     default: 600,
     description:
-      'Seconds after which an operator that still runs is acknowledged and guarded by the heartbeats of its worker instead; well below the consumer_timeout of RabbitMQ (1,800).',
+      "Seconds after which a running operator is acknowledged and protected by its worker's heartbeats instead; keep it well below the consumer_timeout of RabbitMQ (1,800).",
   }),
 } as const
 

@@ -6,7 +6,7 @@ export const memoryMetricTable = {
   used: {
     type: 'gauge',
     name: 'worker_memory_bytes',
-    help: 'Memory of the worker with all its processes and what they started; pages that they share count once. Linux only.',
+    help: 'Memory of the worker and all its descendant processes; shared pages are counted once. Linux only.',
   },
   limit: {
     type: 'gauge',

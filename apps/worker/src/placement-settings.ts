@@ -79,7 +79,7 @@ export const placementSettings = {
     type: amount(memoryMibOf, memoryForm),
     env: 'CELERIAC_LOCAL_DIR_SIZE',
     default: '10GiB',
-    description: 'How much the copies in --local-dir may take; those unused longest make way.',
+    description: 'Maximum size of the copies in --local-dir; the least recently used are evicted.',
   }),
   localHost: optionalSetting({
     type: name,
@@ -91,7 +91,7 @@ export const placementSettings = {
     type: name,
     env: 'CELERIAC_ZONE',
     description:
-      'The rack or zone of this host; an operator that cannot have the host of its inputs prefers its zone.',
+      'The rack or zone of this host; an operator that cannot run on the host with its inputs prefers the same zone.',
   }),
 } as const
 

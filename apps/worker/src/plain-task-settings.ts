@@ -33,7 +33,8 @@ export const plainTaskSettings = {
   autoscale: optionalSetting({
     type: scaleSetting(),
     env: 'CELERIAC_AUTOSCALE',
-    description: 'Most and fewest plain tasks at a time, as max,min; default: --concurrency, fixed.',
+    description:
+      'Maximum and minimum number of concurrent plain tasks, as max,min; default: --concurrency, fixed.',
   }),
   taskEvents: setting({
     type: booleanSetting(),
@@ -45,7 +46,7 @@ export const plainTaskSettings = {
     type: integerSetting({ min: 1, max: 1_000 }),
     env: 'CELERIAC_PREFETCH_MULTIPLIER',
     default: 4,
-    description: 'Plain tasks held per queue, for each that can run at a time.',
+    description: 'Plain tasks prefetched per queue for each concurrency slot.',
   }),
   timeLimit: optionalSetting({
     type: integerSetting(seconds),
@@ -56,7 +57,7 @@ export const plainTaskSettings = {
     type: integerSetting(seconds),
     env: 'CELERIAC_SOFT_TIME_LIMIT',
     description:
-      'Seconds after which a plain task without a limit of its own is told to end; default: no limit.',
+      'Seconds after which a plain task without a limit of its own is asked to stop; default: no limit.',
   }),
   maxTasksPerTaskChild: optionalSetting({
     type: integerSetting({ min: 1, max: 1_000_000 }),
@@ -83,6 +84,6 @@ function scaleSetting(): z.ZodType<ScaleRange> {
     },
     z
       .strictObject({ max: count, min: count }, { error: 'must be given as max,min' })
-      .refine(({ max, min }) => min <= max, { error: 'the first number is the larger one: max,min' }),
+      .refine(({ max, min }) => min <= max, { error: 'the maximum comes first: max,min' }),
   ) as z.ZodType<ScaleRange>
 }

@@ -68,7 +68,7 @@ async function copiesDirectory(localDir: string): Promise<string> {
     if ((await stat(directory)).uid !== process.getuid?.()) throw new Error('it belongs to another user')
     return directory
   } catch (error) {
-    const message = `copies cannot be kept in ${directory} (${messageOf(error)}); name a directory of this user`
+    const message = `copies cannot be kept in ${directory} (${messageOf(error)}); use a directory that this user owns`
     throw configFault([{ setting: 'localDir', source: 'CELERIAC_LOCAL_DIR', message }])
   }
 }

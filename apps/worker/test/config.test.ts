@@ -40,8 +40,8 @@ test('settings of plain tasks are read as users of Celery write them', () => {
     timeLimit: 60,
   })
   expect(read({ autoscale: '10' }).autoscale).toEqual({ max: 10, min: 1 })
-  for (const autoscale of ['3,10', '0', 'many', '1,1,1']) expect(() => read({ autoscale })).toThrow('fault')
-  expect(() => read({ pool: 'prefork' })).toThrow('fault')
+  for (const autoscale of ['3,10', '0', 'many', '1,1,1']) expect(() => read({ autoscale })).toThrow('the configuration is invalid')
+  expect(() => read({ pool: 'prefork' })).toThrow('the configuration is invalid')
 })
 
 test('all faults are reported at once', () => {
@@ -75,7 +75,7 @@ test('a hand-over that would come after the limit of RabbitMQ is refused with th
       details: {
         problems: [
           expect.objectContaining({
-            message: expect.stringContaining('must be below 1800: RabbitMQ takes back') as unknown,
+            message: expect.stringContaining('must be below 1800: RabbitMQ requeues') as unknown,
           }),
         ],
       },

@@ -174,7 +174,7 @@ function refuseUnusableNames(ownExecutors: readonly string[], { prefix, queues, 
     return uses > 1 ? [`${executor} is a name that Celeriac uses itself`] : []
   })
   if (problems.length === 0) return
-  throw new AppError('CONFIG_INVALID', 'the configuration has faults', {
+  throw new AppError('CONFIG_INVALID', 'the configuration is invalid', {
     details: {
       problems: problems.map((message) => ({ setting: 'executors', source: 'CELERIAC_EXECUTORS', message })),
     },

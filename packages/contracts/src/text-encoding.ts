@@ -38,7 +38,7 @@ export function decodeText(bytes: Uint8Array, charset: string | null = null): De
 const isAnyUtf16 = (charset: string | null): boolean => charset !== null && /^utf-?16$/i.test(charset)
 
 const brokenText = (encoding: string): DecodedText => ({
-  problem: `the text is not ${encoding.toUpperCase()}, as it says of itself; save it as UTF-8`,
+  problem: `the text is not ${encoding.toUpperCase()}, although it declares that encoding; save it as UTF-8`,
   encoding: null,
 })
 

@@ -307,7 +307,7 @@ function onDeadlinePassed(draft: RunDraft, task: OperatorTask, ctx: AdvanceConte
   if (task.attemptId !== null) draft.effects.push({ type: 'revoke', attemptIds: [task.attemptId] })
   const failure = {
     code: 'TASK_TIMED_OUT',
-    message: 'no result within the time limit and its grace',
+    message: 'no result within the time limit and its grace period',
   } as const
   return onFailed(draft, task, { failure, retryable: true, worker: null, startedAt: null }, ctx)
 }

@@ -43,7 +43,7 @@ export function chooseOperators(plan: DagPlan, { from, to, only }: RunSelection)
   )
   const stray = [...(from ?? []), ...(to ?? [])].find((id) => !running.has(ordinalOf(id)))
   if (stray !== undefined)
-    throw invalid(`${stray} lies on no way from ${from?.join(', ')} to ${to?.join(', ')}`)
+    throw invalid(`${stray} is not on any path from ${from?.join(', ')} to ${to?.join(', ')}`)
   const needed = new Set(
     plan.operators
       .flatMap((operator) => (running.has(operator.ordinal) ? sourcesOf(operator) : []))
@@ -53,7 +53,7 @@ export function chooseOperators(plan: DagPlan, { from, to, only }: RunSelection)
     const sources = sourcesOf(operator)
     // Its old outputs would be mixed with new ones of what they were made from.
     if (sources.some((ordinal) => running.has(ordinal)))
-      throw invalid(`${operator.id} lies between operators that are to run; choose it too`)
+      throw invalid(`${operator.id} is between selected operators; select it too`)
     return sources
   })
   return { running, before, needed }

@@ -27,13 +27,13 @@ export function placementFault({ place, isForeign }: Placeholder, value: JsonVal
   const has = (pattern: RegExp): boolean => items.some((item) => pattern.test(asText(item)))
   // Two colons chain URLs in fsspec, and Spark expands patterns in paths.
   if (place === 'path' && has(/(^|\/)\.\.?(\/|$)|::|[%?#*[{\\\p{Cc}]/u))
-    return 'is part of a path, so it cannot hold "." or ".." as a step, a control character, or any of % ? # * [ { \\ ::'
+    return 'is part of a path, so it cannot contain "." or ".." as a segment, a control character, or any of % ? # * [ { \\ ::'
   if (place === 'host' && has(/[^\w.:-]|::/))
-    return "is part of a URL's host, so it can hold only letters, digits, dots, hyphens, underscores and a port"
+    return "is part of a URL's host, so it can contain only letters, digits, dots, hyphens, underscores and a port"
   if (place === 'sql_value' && items.length === 0) return 'cannot be empty, because SQL has no empty list'
   // Spark replaces ${…} even inside of a quoted text.
   if (isForeign === true && has(/['\\${}\p{Cc}]/u))
-    return "is part of another system's SQL, so it cannot hold ', $, braces, a backslash or a control character"
+    return "is part of another system's SQL, so it cannot contain ', $, braces, a backslash or a control character"
   return null
 }
 

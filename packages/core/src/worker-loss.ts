@@ -14,7 +14,7 @@ export function onLeaseExpired(draft: RunDraft, task: OperatorTask, worker: stri
   if (task.state !== 'running' || task.worker !== worker) return 'duplicate'
   const error = {
     code: 'TASK_WORKER_LOST',
-    message: `the worker ${worker} did not renew its lease of the attempt`,
+    message: `the worker ${worker} did not renew its lease on the attempt`,
   } as const
   // What was to be stopped has ended with its worker, or is told so when that comes back.
   if (draft.head.state === 'cancelling') draft.finish(task, 'cancelled', { error })

@@ -9,7 +9,7 @@ export const clockMetricTable = {
   offset: {
     type: 'gauge',
     name: 'clock_offset_seconds',
-    help: "By how much the machine's clock is ahead of the steady clock by which time limits and retries are measured. Other than about 0 after somebody set the clock.",
+    help: 'How far the system clock is ahead of the monotonic clock used for time limits and retries. Close to 0 unless the system clock was changed.',
   },
 } as const satisfies MetricTable
 

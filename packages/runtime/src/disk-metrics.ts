@@ -6,17 +6,17 @@ export const diskMetricTable = {
   free: {
     type: 'gauge',
     name: 'disk_free_bytes',
-    help: 'Free space on the disk of the artifacts, as this process sees it. Absent while it cannot be read.',
+    help: 'Free space on the artifact disk, as this process sees it. Absent while it cannot be read.',
   },
   minFree: {
     type: 'gauge',
     name: 'disk_min_free_bytes',
-    help: 'With less free space the disk counts as full (CELERIAC_MIN_FREE_DISK).',
+    help: 'Free space below which the disk is considered full (CELERIAC_MIN_FREE_DISK).',
   },
   full: {
     type: 'gauge',
     name: 'disk_full',
-    help: '1 while this process takes no work because the disk is full, else 0.',
+    help: '1 while this process refuses work because the disk is full, otherwise 0.',
   },
 } as const satisfies MetricTable
 

@@ -46,7 +46,7 @@ export async function startHttpServer(
   await new Promise<void>((resolve, reject) => {
     server.once('error', (cause: NodeJS.ErrnoException) => {
       reject(
-        new AppError('CONFIG_INVALID', 'the HTTP address cannot be listened on', {
+        new AppError('CONFIG_INVALID', 'cannot listen on the HTTP address', {
           cause,
           details: { host, port, reason: cause.code ?? cause.message },
         }),

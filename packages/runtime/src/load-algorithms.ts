@@ -40,7 +40,7 @@ export async function loadAlgorithms(
     }
   }
   if (refusing.length > 0) {
-    throw new AppError('CONFIG_INVALID', 'algorithm manifests have faults', {
+    throw new AppError('CONFIG_INVALID', 'algorithm manifests are invalid', {
       details: { problems: refusing },
     })
   }

@@ -123,7 +123,7 @@ export const serviceMetricTable = {
   build: {
     type: 'gauge',
     name: 'build_info',
-    help: 'Always 1; the labels say what runs. `standalone` has one per service.',
+    help: 'Always 1; the labels identify the service. `standalone` has one per service.',
     labels: { version: 'open', service: 'open' },
   },
 } as const satisfies MetricTable

@@ -37,7 +37,9 @@ type Flags = Readonly<Record<string, unknown>>
 export const serviceCommands: AddCommands = (program, cli) => {
   const { io } = cli
   withSettings(withJson(program.command('standalone')), standaloneConfigSchema)
-    .description('run everything in this process: API, engine, worker, and unless named, database and broker')
+    .description(
+      'run the API, engine and a worker in one process, with an embedded database and broker by default',
+    )
     .action(async (flags: Flags) => {
       const { config, warnings } = await readSettings(standaloneConfigSchema, flags)
       const logger = serviceLogger('standalone', config.logLevel, flags['json'] === true)
@@ -61,7 +63,7 @@ export const serviceCommands: AddCommands = (program, cli) => {
     })
 
   withSettings(withJson(program.command('scheduler')), schedulerConfigSchema)
-    .description('run an API and engine on RabbitMQ and PostgreSQL; as many as you like')
+    .description('run a scheduler (API and engine) on RabbitMQ and PostgreSQL; you can run several')
     .action(async (flags: Flags) => {
       const { config, warnings, printable } = await readSettings(schedulerConfigSchema, flags)
       const logger = serviceLogger('scheduler', config.logLevel, flags['json'] === true)
@@ -111,7 +113,7 @@ export const serviceCommands: AddCommands = (program, cli) => {
 
   withSettings(withJson(program.command('worker')), workerConfigSchema)
     .description(
-      'run a worker for operators and plain tasks on RabbitMQ; as many as you like, on any machine',
+      'run a worker for operators and plain tasks on RabbitMQ; you can run several, on any machine',
     )
     .action(async (flags: Flags) => {
       const { config, warnings, printable } = await readSettings(workerConfigSchema, flags)
@@ -148,8 +150,11 @@ export const serviceCommands: AddCommands = (program, cli) => {
     })
 
   withSettings(withJson(program.command('migrate')), migrateConfigSchema)
-    .description('bring the database to this version; safe to run several times, and at once')
-    .option('--status', 'only say what would be done, and whether this version can use the database as it is')
+    .description('migrate the database to this version; safe to run repeatedly or concurrently')
+    .option(
+      '--status',
+      'only show pending migrations, and whether this version can use the database as it is',
+    )
     .option('--dry-run', 'the same as --status')
     .action(async (flags: Flags) => {
       const { config, warnings } = await readSettings(migrateConfigSchema, flags)

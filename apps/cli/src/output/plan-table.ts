@@ -16,7 +16,7 @@ export function planTable({ operators, reuse, context }: RunPlanView, io: Io): s
     io,
   )
   const lines = [table]
-  if (reuse !== null) lines.push(`outputs are taken from run ${reuse}`)
+  if (reuse !== null) lines.push(`outputs are reused from run ${reuse}`)
   for (const name of context === null ? [] : ['due_at', 'parameters'])
     lines.push(`${name}: ${JSON.stringify(context?.[name])}`)
   return lines.join('\n')

@@ -62,8 +62,7 @@ export class EventLines implements EventOutlet {
 
   async end(): Promise<void> {
     await this.#printing
-    if (this.#missed > 0)
-      this.#io.err(`${this.#missed} events were left out: their reader is slower than they come`)
+    if (this.#missed > 0) this.#io.err(`${this.#missed} events were dropped because the reader is too slow`)
   }
 
   async #print(): Promise<void> {

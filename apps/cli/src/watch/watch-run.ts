@@ -49,7 +49,7 @@ export async function watchRun(
     misfits.stop()
     show.end()
   }
-  throw new Error('a run was not followed to its end')
+  throw new Error('stopped following a run before it finished')
 }
 
 /**
@@ -70,7 +70,7 @@ export async function followRun(
     return run
   } catch (cause) {
     if (!signal.aborted) throw cause
-    throw new CliFault('interrupted', `stopped watching; run ${runId} goes on`, {
+    throw new CliFault('interrupted', `stopped watching; run ${runId} continues`, {
       hint: `celeriac status ${runId} --watch follows it again; celeriac cancel ${runId} stops it`,
       cause,
     })

@@ -139,14 +139,17 @@ export class Accounts {
   ): Promise<number> {
     const { kind, user, token } = caller
     if (kind !== 'session' || user === null || token === null)
-      throw new AppError('AUTH_FORBIDDEN', 'only a login changes a password; log in with the current one')
+      throw new AppError(
+        'AUTH_FORBIDDEN',
+        'changing a password requires a login; log in with the current password',
+      )
     const { username } = user
     const found = await this.#check({ username, password: given.current }, origin)
     const fact = { caller, ...origin, action: 'auth.password', target: username } as const
     if (!found.isRight) {
       this.#deps.metrics?.logins.inc({ outcome: 'failed' })
       await this.#record({ ...fact, outcome: 'failed' })
-      throw new AppError('AUTH_CREDENTIALS', 'the current password is another one')
+      throw new AppError('AUTH_CREDENTIALS', 'the current password is incorrect')
     }
     this.#succeeded(username, origin)
     const ended = await this.#deps.store.changePassword({
@@ -157,7 +160,7 @@ export class Accounts {
     })
     this.#cache.clear()
     // Disabled, or another password, while this request was under way.
-    if (ended === null) throw new AppError('AUTH_TOKEN_INVALID', 'the bearer token is not valid any more')
+    if (ended === null) throw new AppError('AUTH_TOKEN_INVALID', 'the bearer token is no longer valid')
     await this.#record({ ...fact, details: { ended } })
     return ended
   }
@@ -177,10 +180,10 @@ export class Accounts {
   async loginAgain(caller: Caller, origin: Origin): Promise<Login> {
     const { kind, user, credentialVersion } = caller
     if (kind !== 'session' || user === null || credentialVersion === null)
-      throw new AppError('AUTH_FORBIDDEN', 'only a login gives another one; log in with a password')
+      throw new AppError('AUTH_FORBIDDEN', 'only a login can be renewed; log in with a password')
     const login = await this.#newSession(user, credentialVersion)
     // Disabled, or another password, while this request was under way.
-    if (login === null) throw new AppError('AUTH_TOKEN_INVALID', 'the bearer token is not valid any more')
+    if (login === null) throw new AppError('AUTH_TOKEN_INVALID', 'the bearer token is no longer valid')
     await this.#record({ caller, ...origin, action: 'auth.login', target: user.username })
     return login
   }
@@ -318,7 +321,7 @@ export class Accounts {
     const target = known?.username ?? null
     this.#deps.metrics?.logins.inc({ outcome: 'failed' })
     await this.#record({ caller: null, ...origin, action: 'auth.login', outcome: 'failed', target })
-    throw new AppError('AUTH_CREDENTIALS', 'the name and the password do not fit each other')
+    throw new AppError('AUTH_CREDENTIALS', 'the name or password is incorrect')
   }
 
   /** The login goes on whatever becomes of it. */

@@ -61,7 +61,7 @@ export class Authenticator {
   #refusal(reason: 'missing' | 'invalid'): AppError {
     this.#deps.metrics?.refusedTokens.inc({ reason })
     return reason === 'missing'
-      ? new AppError('AUTH_TOKEN_MISSING', 'a bearer token is needed')
+      ? new AppError('AUTH_TOKEN_MISSING', 'a bearer token is required')
       : new AppError('AUTH_TOKEN_INVALID', 'the bearer token is not known')
   }
 

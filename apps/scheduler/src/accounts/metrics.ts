@@ -5,7 +5,7 @@ export const accountMetricTable = {
   logins: {
     type: 'counter',
     name: 'logins_total',
-    help: 'Tries to log in, or to change a password, with a name and a password. throttled: refused before anything was looked at.',
+    help: 'Attempts to log in or change a password. throttled: rejected before the credentials were checked.',
     labels: { outcome: ['succeeded', 'failed', 'throttled'] },
   },
   refusedTokens: {

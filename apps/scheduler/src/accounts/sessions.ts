@@ -36,7 +36,7 @@ export class Sessions {
   /** An address that opens a session of the caller once. Throws AUTH_FORBIDDEN for API tokens, which make no tokens. */
   link(caller: Caller): { readonly link: string; readonly expiresAt: number } {
     if (caller.kind === 'api')
-      throw new AppError('AUTH_FORBIDDEN', 'an API token opens no sessions; log in with a password')
+      throw new AppError('AUTH_FORBIDDEN', 'an API token cannot open a session; log in with a password')
     const { user, credentialVersion } = caller
     const owner = user === null || credentialVersion === null ? null : { userId: user.id, credentialVersion }
     const expiresAt = Date.now() + linkMs
@@ -46,7 +46,8 @@ export class Sessions {
   /** Throws AUTH_TOKEN_INVALID for one that was used, is too old, or is none. */
   async openByLink(link: string, origin: Origin): Promise<string> {
     const grant = this.#links.read(link, Date.now())
-    if (grant === null) throw new AppError('AUTH_TOKEN_INVALID', 'the link is too old, or was not made here')
+    if (grant === null)
+      throw new AppError('AUTH_TOKEN_INVALID', 'the link has expired, or was not issued by this server')
     return this.#open(grant, origin)
   }
 
@@ -63,7 +64,7 @@ export class Sessions {
       scopes: tokenScopes,
       lifetimeMs: this.#deps.lifetimeMs,
     })
-    if (token === null) throw new AppError('AUTH_TOKEN_INVALID', 'the link was used already')
+    if (token === null) throw new AppError('AUTH_TOKEN_INVALID', 'the link has already been used')
     await this.#deps.audit.record({ caller: null, ...origin, action: 'auth.login', target: 'console' })
     return text
   }

@@ -48,11 +48,11 @@ export class Tokens {
     origin: Origin,
   ): Promise<{ readonly secret: string; readonly token: TokenRecord }> {
     if (caller.kind === 'api')
-      throw new AppError('AUTH_FORBIDDEN', 'an API token cannot make tokens; log in with a password')
+      throw new AppError('AUTH_FORBIDDEN', 'an API token cannot create tokens; log in with a password')
     const role = wish.role ?? caller.role
     const scopes = [...new Set(wish.scopes ?? defaultScopes.filter((scope) => caller.scopes.includes(scope)))]
     if (!isWithin({ role, scopes }, caller))
-      throw new AppError('AUTH_FORBIDDEN', 'a token may do no more than whoever makes it')
+      throw new AppError('AUTH_FORBIDDEN', 'a token cannot have more permissions than its creator')
     const { text, digest, prefix } = newToken('api')
     const token = await this.#deps.store.createToken({
       id: this.#deps.newId(),
@@ -69,7 +69,7 @@ export class Tokens {
       lifetimeMs: wish.lifetimeMs,
     })
     // Disabled, or another password, while this request was under way.
-    if (token === null) throw new AppError('AUTH_TOKEN_INVALID', 'the bearer token is not valid any more')
+    if (token === null) throw new AppError('AUTH_TOKEN_INVALID', 'the bearer token is no longer valid')
     const details = { name: token.name, role, scopes }
     await this.#deps.audit.record({ caller, ...origin, action: 'token.create', target: token.id, details })
     return { secret: text, token }
@@ -83,7 +83,7 @@ export class Tokens {
     const { all, ...page } = query
     requirePerson(caller)
     if (all && !mayAdminister(caller))
-      throw new AppError('AUTH_FORBIDDEN', 'only admins see the tokens of everybody')
+      throw new AppError('AUTH_FORBIDDEN', 'only admins can list the tokens of all users')
     return this.#deps.store.listTokens({ ...page, ownedBy: all ? 'anyone' : ownerOf(caller) })
   }
 
@@ -103,7 +103,7 @@ export class Tokens {
 /** API tokens of one owner do not manage each other, unless they may administer. */
 function requirePerson(caller: Caller): void {
   if (caller.kind === 'api' && !mayAdminister(caller))
-    throw new AppError('AUTH_FORBIDDEN', 'an API token manages no tokens; log in with a password')
+    throw new AppError('AUTH_FORBIDDEN', 'an API token cannot manage tokens; log in with a password')
 }
 
 const mayAdminister = (caller: Caller): boolean => mayUse(caller, 'admin')

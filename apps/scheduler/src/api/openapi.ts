@@ -22,11 +22,11 @@ const codesOfIntake: readonly ErrorCode[] = ['BROKER_UNAVAILABLE', 'STORE_FULL']
 const description = [
   'Distributed task queue and DAG engine for machine-learning pipelines.',
   '',
-  'Errors are RFC 9457 problem details (`application/problem+json`) with a stable `code`, but for',
-  'protocols with errors of their own. Every answer bears',
-  '`X-Request-Id`, the one of the request or a new one. Lists are newest first, with a cursor. A path that exists is',
-  '405 with `Allow` for other methods; whatever needs a token is 401 without one, also what does not exist, and 403 with',
-  'one that does not allow it.',
+  'Errors are RFC 9457 problem details (`application/problem+json`) with a stable `code`, except in',
+  'protocols that define their own errors. Every response carries',
+  '`X-Request-Id`, copied from the request or generated. Lists are newest first, with a cursor. An existing path returns',
+  '405 with `Allow` for other methods. Protected paths, including unknown ones, return 401 without a token and 403 with',
+  'a token that lacks permission.',
 ].join('\n')
 
 /** The OpenAPI 3.1 document of the route table. Schemas are the ones that check requests and (in tests) answers. */
@@ -51,7 +51,7 @@ export function openApiDocument(routes: readonly Route[], version: string): Json
           type: 'http',
           scheme: 'bearer',
           description:
-            'The token of `CELERIAC_API_TOKEN`, one of a login (`POST /api/v1/auth/login`) or an API token (`POST /api/v1/tokens`).',
+            'The admin token (`CELERIAC_API_TOKEN`), a login token (`POST /api/v1/auth/login`) or an API token (`POST /api/v1/tokens`).',
         },
       },
       schemas: componentSchemas(),
@@ -62,11 +62,11 @@ export function openApiDocument(routes: readonly Route[], version: string): Json
 
 const headers = {
   RequestId: {
-    description: 'Names the request: also in the log of the server, and in `instance` of an error.',
+    description: "Identifies the request. Also appears in the server log and in an error's `instance`.",
     schema: { type: 'string' },
     required: true,
   },
-  RetryAfter: { description: 'Seconds to wait before another try.', schema: { type: 'integer' } },
+  RetryAfter: { description: 'Seconds to wait before retrying.', schema: { type: 'integer' } },
   Challenge: { description: 'The scheme that is expected: `Bearer`.', schema: { type: 'string' } },
 }
 const requestIdHeader = { 'X-Request-Id': { $ref: '#/components/headers/RequestId' } }

@@ -42,7 +42,7 @@ export function authorizationOf(request: IncomingMessage): string | undefined {
   if (token === undefined) return undefined
   const isChange = request.method !== 'GET' && request.method !== 'HEAD'
   if (isChange && !isOwnPage(request))
-    throw new AppError('AUTH_FORBIDDEN', 'the cookie of the console counts for its own pages only', {
+    throw new AppError('AUTH_FORBIDDEN', "the console's cookie is only valid for its own pages", {
       details: { missing: 'x-celeriac-console, from the same origin' },
     })
   return `Bearer ${token}`

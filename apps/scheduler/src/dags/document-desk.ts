@@ -53,15 +53,19 @@ export class DocumentDesk implements DocumentChecks {
     const { waiting } = this.#thread
     const bytes = waiting.reduce((sum, job) => sum + job.sent.bytes.length, size)
     if (waiting.length >= mostWaiting || bytes > mostWaitingBytes)
-      throw new AppError('LIMIT_DOCUMENTS', 'too many large documents wait to be checked; try again later', {
-        details: { waiting: waiting.length, retry_after_s: 5 },
-      })
+      throw new AppError(
+        'LIMIT_DOCUMENTS',
+        'too many large documents are waiting to be checked; try again later',
+        {
+          details: { waiting: waiting.length, retry_after_s: 5 },
+        },
+      )
     return (await this.#thread.run({ work, sent, givenName })) as WorkResult<W>
   }
 
   /** What still waits is refused. */
   stop(): Promise<void> {
-    return this.#thread.stop(new AppError('LIMIT_DOCUMENTS', 'the scheduler stops; try again at another one'))
+    return this.#thread.stop(new AppError('LIMIT_DOCUMENTS', 'the scheduler is stopping; try another one'))
   }
 }
 

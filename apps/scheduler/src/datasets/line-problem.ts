@@ -11,7 +11,7 @@ export interface LineProblem {
 }
 
 export const datasetMalformed = (problems: readonly LineProblem[]): AppError =>
-  new AppError('VALIDATION_DATASET_MALFORMED', 'the data set file cannot be read as what it claims to be', {
+  new AppError('VALIDATION_DATASET_MALFORMED', 'the data set file cannot be read in its declared format', {
     details: {
       problems: problems.map(({ line, message, column = '', fix = null }) => ({
         code: 'dataset_malformed',

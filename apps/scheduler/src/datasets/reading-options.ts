@@ -13,7 +13,7 @@ export const givenOptions = (options: ReadingOptions): UploadOption[] =>
   optionNames.flatMap((name) => [options[name] ?? []].flat().map((value) => ({ name, value: String(value) })))
 
 export const optionFault = (option: string, message: string) =>
-  invalidInput('the query does not fit its schema', [fieldProblem(`query.${option}`, message)])
+  invalidInput('the query does not match its schema', [fieldProblem(`query.${option}`, message)])
 
 /** Refuses what is wrong whatever the file holds, before any of it is read. */
 export function checkOptions(options: ReadingOptions): void {

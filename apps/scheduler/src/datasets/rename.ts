@@ -42,7 +42,7 @@ function objectOf(text: string): Record<string, string> {
 }
 
 const notARename = (text: string) =>
-  invalidInput('the query does not fit its schema', [
+  invalidInput('the query does not match its schema', [
     fieldProblem('query.rename', `"${text.slice(0, 200)}" is not of the form old:new (or {"old":"new"})`),
   ])
 

@@ -59,7 +59,7 @@ export const engineMetricTable = {
   events: {
     type: 'counter',
     name: 'engine_events_total',
-    help: 'Engine events by type and what became of them.',
+    help: 'Engine events by type and outcome.',
     labels: { event: eventNames, disposition: dispositions },
   },
   ticks: {
@@ -76,7 +76,7 @@ export const engineMetricTable = {
   lag: {
     type: 'gauge',
     name: 'scheduler_lag_seconds',
-    help: 'How far the scheduler is behind: age of the oldest event that is not committed yet, or since when it leaves admitted runs queued, or since when the database does not answer; 0 when none of these.',
+    help: 'Engine lag: the age of the oldest uncommitted event, or how long admitted runs have stayed queued, or how long the database has been unreachable; 0 if none applies.',
   },
   isLeader: {
     type: 'gauge',
@@ -92,7 +92,7 @@ export const engineMetricTable = {
   backlog: {
     type: 'gauge',
     name: 'scheduler_backlog_events',
-    help: 'Events received that wait for a batch.',
+    help: 'Events received and waiting for a batch.',
   },
   outbox: {
     type: 'gauge',
@@ -107,22 +107,22 @@ export const engineMetricTable = {
   leasesExpired: {
     type: 'counter',
     name: 'scheduler_leases_expired_total',
-    help: 'Leases that their worker did not renew in time: it was dead, stopped or cut off.',
+    help: 'Leases that their worker did not renew in time: it was dead, stopped or disconnected.',
   },
   messagesLost: {
     type: 'counter',
     name: 'scheduler_messages_lost_total',
-    help: 'Attempts that were sent again because neither their queue nor a worker had them, and no result had come.',
+    help: 'Attempts that were resent because neither their queue nor a worker had them, and no result had arrived.',
   },
   setAside: {
     type: 'gauge',
     name: 'scheduler_runs_set_aside',
-    help: 'Runs that this scheduler can neither load nor store, for reasons of their own; the log names them.',
+    help: 'Runs that this scheduler can neither load nor store, because of a problem with the run itself; the log names them.',
   },
   stepDowns: {
     type: 'counter',
     name: 'scheduler_step_downs_total',
-    help: 'Times that this scheduler gave its partitions up because the database did not answer.',
+    help: 'Times this scheduler released its partitions because the database was unreachable.',
   },
   published: {
     type: 'counter',
@@ -139,7 +139,7 @@ export const engineMetricTable = {
   retries: {
     type: 'counter',
     name: 'task_retries_total',
-    help: 'Attempts that failed and will be tried again, by error code.',
+    help: 'Attempts that failed and will be retried, by error code.',
     labels: { reason: [...retryReasons, other] },
   },
   queueWait: {

@@ -17,7 +17,7 @@ export function withReuse(end: Reason, reuse: Reuse | undefined): Reason[] {
     case 'bypassed':
       return [end, reason('cache_bypassed', `the cache was not used: ${why}`, { why })]
     case 'taken': {
-      const taken = reason('taken', `it did not run; its outcome was taken from run ${run}`, { run })
+      const taken = reason('taken', `it did not run; its outcome was reused from run ${run}`, { run })
       if (changes.length === 0) return [taken]
       return [taken, reason('taken_outdated', `since then it has changed in ${fields}`, details)]
     }

@@ -11,7 +11,7 @@ export const fleetRoutes: readonly Route[] = [
     tag: 'fleet',
     summary: 'Workers, as their heartbeats show them.',
     access: 'viewer',
-    answers: { 200: { description: 'All workers heard of lately', schema: workerListSchema } },
+    answers: { 200: { description: 'All recently seen workers', schema: workerListSchema } },
     errors: [],
     handle: (_input, { workers }) => ({ status: 200, body: { items: workers().map(workerView) } }),
   }),

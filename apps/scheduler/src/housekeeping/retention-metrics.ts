@@ -5,7 +5,7 @@ export const retentionMetricTable = {
   removed: {
     type: 'counter',
     name: 'retention_removed_total',
-    help: 'What this scheduler deleted because it was old. logs, artifacts: runs that lost them; files: removals of a run`s files.',
+    help: "Items that this scheduler deleted under the retention policy. logs, artifacts: runs that had them deleted; files: deletions of a run's files.",
     labels: {
       kind: [
         'runs',
@@ -25,19 +25,19 @@ export const retentionMetricTable = {
   passes: {
     type: 'counter',
     name: 'retention_passes_total',
-    help: 'Passes of this scheduler through what is old. failed: something was left, and is tried again in ten minutes.',
+    help: 'Retention passes of this scheduler. failed: something could not be deleted and is retried in ten minutes.',
     labels: { outcome: ['succeeded', 'failed'] },
   },
   duration: {
     type: 'histogram',
     name: 'retention_pass_duration_seconds',
-    help: 'Time of one pass through what is old, its pauses included.',
+    help: 'Duration of a retention pass, including its pauses.',
     buckets: [0.1, 0.5, 1, 5, 15, 60, 300, 900, 3_600],
   },
   lastSuccess: {
     type: 'gauge',
     name: 'retention_last_success_timestamp_seconds',
-    help: 'When a pass of any scheduler last removed all that was due; 0: not read yet. The same on every scheduler: use max.',
+    help: 'When a pass of any scheduler last removed everything that had expired; 0: not read yet. The same on every scheduler: use max.',
   },
 } as const satisfies MetricTable
 

@@ -33,7 +33,7 @@ const retentionType = z.preprocess(
       error: 'must be a duration such as 90d or 12h, or never',
     })
     .refine((text) => keptFor(text) === null || Number(keptFor(text)) >= leastMs, {
-      error: 'must be an hour at least, or never',
+      error: 'must be at least an hour, or never',
     }),
 ) as z.ZodType<string>
 
@@ -43,21 +43,20 @@ export const retentionSettings = {
     env: 'CELERIAC_RETENTION_RUNS',
     default: '90d',
     description:
-      'How long finished runs are kept, with their attempts, idempotency keys, logs and artifacts; `never` (or 0) = they are never deleted. Runs that a model version came from stay. Notifications, and replaced versions of documents without runs and schedules, are kept as long.',
+      'How long finished runs are kept, with their attempts, idempotency keys, logs and artifacts; `never` (or 0) = they are never deleted. Runs that produced a model version are kept. Notifications, and replaced versions of documents without runs and schedules, are kept for the same time.',
   }),
   retentionLogs: setting({
     type: retentionType,
     env: 'CELERIAC_RETENTION_LOGS',
     default: '30d',
-    description:
-      'How long the logs of finished runs are kept, if not as long as their run; `never` = as long.',
+    description: 'How long the logs of finished runs are kept; `never` = as long as the run itself.',
   }),
   retentionArtifacts: setting({
     type: retentionType,
     env: 'CELERIAC_RETENTION_ARTIFACTS',
     default: '90d',
     description:
-      'How long the artifacts of finished runs are kept, if not as long as their run; `never` = as long. Those of runs that a model version came from stay.',
+      'How long the artifacts of finished runs are kept; `never` = as long as the run itself. Artifacts of runs that produced a model version are kept.',
   }),
   retentionAudit: setting({
     type: retentionType,
@@ -70,14 +69,14 @@ export const retentionSettings = {
     env: 'CELERIAC_RETENTION_MODEL_VERSIONS',
     default: 'never',
     description:
-      'How long archived versions of models are kept after they were archived; `never` (or 0) = until somebody deletes them. Versions that are not archived stay.',
+      'How long archived versions of models are kept after they were archived; `never` (or 0) = until somebody deletes them. Versions that are not archived are never deleted.',
   }),
   retentionDatasetFiles: setting({
     type: retentionType,
     env: 'CELERIAC_RETENTION_DATASET_FILES',
     default: 'never',
     description:
-      'How long a file is kept that no data set or run names any more, as after a replacement; `never` (or 0) = it stays. Set it only if no other installation uses the artifact storage.',
+      'How long to keep a file that no data set or run refers to, for example after a replacement; `never` (or 0) = forever. Set it only if no other installation uses the artifact storage.',
   }),
 } as const
 

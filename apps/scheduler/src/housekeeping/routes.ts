@@ -39,7 +39,8 @@ export const retentionRoutes: readonly Route[] = [
     path: `${path}/preview`,
     operationId: 'previewRetention',
     tag: 'service',
-    summary: 'What a pass would remove now. Counts all that is old, so it takes a while on a large database.',
+    summary:
+      'Previews what a retention pass would delete. It counts every expired item, so it can be slow on a large database.',
     access: 'admin',
     answers: { 200: { description: 'What is old', schema: retentionPreviewSchema } },
     errors: ['STORE_UNAVAILABLE'],
@@ -68,10 +69,10 @@ export const retentionRoutes: readonly Route[] = [
     path,
     operationId: 'startRetention',
     tag: 'service',
-    summary: 'Removes now what is old, instead of within the hour. `GET` tells when it is done.',
+    summary: 'Starts a retention pass now instead of within the hour. `GET` reports when it is done.',
     access: 'admin',
     audit: { action: 'retention.start', target: () => null },
-    answers: { 202: { description: 'A pass is under way', schema: retentionStartedSchema } },
+    answers: { 202: { description: 'A pass is in progress', schema: retentionStartedSchema } },
     errors: ['STORE_UNAVAILABLE'],
     async handle(_input, { retention }) {
       return { status: 202, body: { status: await retention.startNow() } }

@@ -11,7 +11,7 @@ export function checkInput<S extends z.ZodType>(schema: S, value: unknown, part:
   const problems = parsed.error.issues
     .slice(0, maxProblems)
     .map((issue) => fieldProblem([part, ...issue.path.map(String)].join('.'), issue.message))
-  throw invalidInput(`the ${part} does not fit its schema`, problems)
+  throw invalidInput(`the ${part} does not match its schema`, problems)
 }
 
 export const fieldProblem = (path: string, message: string): ProblemView => ({

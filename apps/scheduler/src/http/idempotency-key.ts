@@ -8,7 +8,7 @@ const idempotencyKeySchema = z.string().regex(/^[\x21-\x7e]{1,200}$/)
 export const idempotencyHeader: HeaderSpec = {
   'Idempotency-Key': {
     description:
-      'Makes a retry safe: the same key with the same request answers with the run that it made first.',
+      'Makes retries safe: repeating a request with the same key returns the run that was created the first time.',
     schema: idempotencyKeySchema,
   },
 }
@@ -20,6 +20,6 @@ export function idempotencyKeyOf(headers: IncomingHttpHeaders): string | null {
   const key = idempotencyKeySchema.safeParse(given)
   if (key.success) return key.data
   throw invalidInput('the header Idempotency-Key is not valid', [
-    fieldProblem('headers.Idempotency-Key', '1 to 200 visible ASCII characters are expected'),
+    fieldProblem('headers.Idempotency-Key', 'expected 1 to 200 visible ASCII characters'),
   ])
 }

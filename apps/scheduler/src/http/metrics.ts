@@ -17,7 +17,7 @@ export const httpMetricTable = {
   requests: {
     type: 'histogram',
     name: 'http_request_duration_seconds',
-    help: 'Time from the end of the request headers to the end of the answer.',
+    help: 'Time from the end of the request headers to the end of the response.',
     labels: { method: [...measuredMethods, 'other'], route: 'open', status: 'open' },
     buckets: [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10],
   },

@@ -80,15 +80,16 @@ export const routeTags = {
   dags: 'DAG documents: check, register, read. A registered version never changes.',
   runs: 'Executions of a DAG version: submit, watch, cancel, run again; logs and outputs of their operators.',
   tasks: 'Training and batch predictions, and every run as a task: state, progress, result.',
-  schedules: 'DAGs and plain tasks that are started at set times, and what became of each due time.',
+  schedules: 'DAGs and plain tasks that are started at set times, and their history.',
   datasets: 'Files that DAGs read, by number (`data_id`).',
-  algorithms: 'What an operator may do: manifests with ports and parameters.',
+  algorithms: 'Available algorithms: manifests with ports and parameters.',
   models: 'Deployed model versions, and synchronous predictions.',
-  inference: 'The same predictions by the Open Inference Protocol V2 and as MLflow’s scoring server.',
+  inference: 'The same predictions through the Open Inference Protocol V2 and MLflow’s scoring protocol.',
   fleet: 'Workers and queues as they are now.',
-  accounts: 'Users, logins, API tokens, and the log of who did what.',
-  notifications: 'Webhooks, e-mails and tasks that tell of runs, and their targets.',
-  articles: 'The iris system of the articles, in its own shapes: accounts, the table, train, predict.',
+  accounts: 'Users, logins, API tokens, and the audit log.',
+  notifications: 'Webhook, e-mail and task notifications about runs, and their targets.',
+  articles:
+    'The Iris example API, with its own response formats: accounts, the table, training and prediction.',
   service: 'Health, metrics, retention and this document.',
 } as const
 export type RouteTag = keyof typeof routeTags

@@ -58,6 +58,6 @@ const operatorText = ({ id, state, attempt, code, message }: NotifiedRun['operat
 export const testNotice = (id: string, target: string, now: Instant): Notice => ({
   id,
   subject: `test of the target ${target}`,
-  text: `An administrator has tried the target ${target}. Notifications arrive here.`,
+  text: `An administrator is testing the target ${target}. Notifications arrive here.`,
   payload: { type: 'target.test', timestamp: isoOf(now), data: { target } },
 })

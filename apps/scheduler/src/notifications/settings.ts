@@ -10,19 +10,18 @@ export const notificationSettings = {
     env: 'CELERIAC_NOTIFY_TARGETS',
     secret: true,
     description:
-      'Where notifications may go, as JSON of the form {"name": {"kind", …}}. Kinds: webhook, email, task. Give all schedulers the same. Default: nowhere.',
+      'Notification targets, as JSON of the form {"name": {"kind", …}}. Kinds: webhook, email, task. Use the same value for all schedulers. Default: none.',
   }),
   notifyDeadline: optionalSetting({
     type: z.coerce.string().refine((text) => parseDeadlineMs(text) !== null, { error: deadlineRule }),
     env: 'CELERIAC_NOTIFY_DEADLINE',
     description:
-      'How long a run may take before it is reported as late, unless its document says; default: any time.',
+      'How long a run may take before it is reported as late, unless its document sets a deadline; default: no limit.',
   }),
   publicUrl: optionalSetting({
     type: urlSetting(['https', 'http']),
     env: 'CELERIAC_PUBLIC_URL',
-    description:
-      'The address at which people open the console, for links in notifications; default: no links.',
+    description: "The console's public URL, for links in notifications; default: no links.",
   }),
 } as const
 

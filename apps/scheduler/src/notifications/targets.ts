@@ -7,7 +7,7 @@ import { z } from 'zod'
 const oneOrMore = (item: z.ZodType<string>) =>
   z.preprocess(
     (value) => (typeof value === 'string' ? [value] : value),
-    z.array(item, { error: 'must be a text or a list of texts' }).min(1),
+    z.array(item, { error: 'must be a string or a list of strings' }).min(1),
   )
 
 const on = z.array(z.enum(notificationEvents)).default([])

@@ -32,7 +32,7 @@ export function readFairSchedulerFile(xml: string): { changes: PoolChange[]; war
     new AppError('VALIDATION_BODY_INVALID', placed(what), { details: { line: parser.line + 1 } })
 
   const openPool = (name: string | undefined): PoolBody => {
-    if (current !== null) throw fault('a pool cannot stand inside a pool')
+    if (current !== null) throw fault('a pool cannot be nested inside a pool')
     if (name === undefined) throw fault('a pool needs a name, as in <pool name="production">')
     const [issue] = poolNameSchema.safeParse(name).error?.issues ?? []
     if (issue !== undefined) throw fault(`${issue.message}; got ${quoted(name)}`)
@@ -45,7 +45,7 @@ export function readFairSchedulerFile(xml: string): { changes: PoolChange[]; war
   const readSetting = (pool: PoolBody, name: string, value: string): void => {
     const element = elements.get(name)
     if (element === undefined)
-      warnings.push(placed(`${quoted(name)} is no setting of Spark's pools and is left out`))
+      warnings.push(placed(`${quoted(name)} is not a Spark pool setting and is ignored`))
     else if (value !== '') {
       const { data } = poolBodySchema.safeParse(element.read(value))
       if (data === undefined) throw fault(`${name} must be ${element.rule}, got ${quoted(value)}`)

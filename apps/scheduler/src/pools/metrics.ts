@@ -12,7 +12,7 @@ export const poolMetricTable = {
   share: {
     type: 'gauge',
     name: 'pool_share_slots',
-    help: 'Slots that are due to a scheduling pool at present. The same on every scheduler: use max.',
+    help: 'Slots that a scheduling pool is currently entitled to. The same on every scheduler: use max.',
     labels: { pool: 'open', executor: 'open' },
   },
 } as const satisfies MetricTable

@@ -93,7 +93,7 @@ async function tellEngine(
   const runId = message.run_id
   const [outcome] = await broker.publish([runMessage(message, partition, topology)])
   if (outcome !== 'confirmed')
-    throw new AppError('BROKER_UNAVAILABLE', 'the broker did not take the request; try again', {
+    throw new AppError('BROKER_UNAVAILABLE', 'the broker did not accept the request; try again', {
       details: { run_id: runId, outcome: outcome ?? 'unknown' },
     })
   logger.info({ run_id: runId, request_id: requestId, event: message.event }, 'change of run accepted')

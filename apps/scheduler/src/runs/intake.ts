@@ -49,7 +49,7 @@ export class Intake {
       throw new AppError(
         'BROKER_UNAVAILABLE',
         state === 'blocked'
-          ? 'the broker takes no messages at the moment; nothing was accepted'
+          ? 'the broker is blocking messages; nothing was accepted'
           : 'there is no connection to the broker; nothing was accepted',
         { details: { broker: state } },
       )

@@ -63,7 +63,7 @@ export const isSameValues = (one: JsonObject, other: JsonObject): boolean =>
 function faultless<T extends { readonly faults: readonly BindingFault[] }>(bound: T): T {
   if (bound.faults.length === 0) return bound
   const problems = bound.faults.map(({ code, path, message }) => ({ ...fieldProblem(path, message), code }))
-  throw new AppError('VALIDATION_PARAMETERS_INVALID', 'the values do not fit the parameters of the DAG', {
+  throw new AppError('VALIDATION_PARAMETERS_INVALID', "the values are not valid for the DAG's parameters", {
     details: { problems },
   })
 }

@@ -85,6 +85,6 @@ const inDoubt = (report: string): AppError =>
   )
 
 const unavailable = (report: string): AppError =>
-  new AppError('STORE_UNAVAILABLE', 'the database does not answer or takes no writes; nothing was accepted', {
+  new AppError('STORE_UNAVAILABLE', 'the database is unreachable or refuses writes; nothing was accepted', {
     details: { database: report },
   })

@@ -15,7 +15,7 @@ export const beatMetricTable = {
   firings: {
     type: 'counter',
     name: 'schedule_firings_total',
-    help: 'Due times of schedules by what became of them: started, waiting for an earlier firing, failed, or why it was skipped. One that waited counts again when it starts.',
+    help: 'Due times of schedules by outcome: started, waiting for an earlier firing, failed, or why it was skipped. One that waited counts again when it starts.',
     labels: { outcome: outcomes },
   },
   lag: {
@@ -27,12 +27,12 @@ export const beatMetricTable = {
   overdue: {
     type: 'gauge',
     name: 'schedule_overdue_seconds',
-    help: 'At the last look: age of the oldest due time that nobody had fired yet; 0 when there was none.',
+    help: 'Age of the oldest unfired due time at the last check; 0 when there was none.',
   },
   published: {
     type: 'counter',
     name: 'scheduled_tasks_published_total',
-    help: 'Messages of scheduled plain tasks by what the broker said; all but confirmed ones are sent again.',
+    help: 'Messages of scheduled plain tasks by broker response; unconfirmed ones are resent.',
     labels: { outcome: publishOutcomes },
   },
 } as const satisfies MetricTable

@@ -332,7 +332,7 @@ describe('an operator that has ended', () => {
       'it cannot run, because b did not succeed; the failure started at a; it runs when all upstream operators have succeeded',
     )
     expect(reasons[0]?.details).toMatchObject({ operators: ['b'], roots: ['a'] })
-    expect(explain(harness, 'b').summary).not.toContain('began')
+    expect(explain(harness, 'b').summary).not.toContain('the failure started')
   })
 
   test('was skipped, by itself or with others', () => {

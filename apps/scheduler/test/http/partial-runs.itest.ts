@@ -180,8 +180,8 @@ test('an operator never runs without its condition', async () => {
 test.each([
   [{ from: 'x' }, 404, 'no operator x'],
   [{ from: 'd' }, 409, 'no outputs of c'],
-  [{ from: 'c', to: 'a' }, 400, 'no way'],
-  [{ only: ['a', 'c'] }, 400, 'b lies between'],
+  [{ from: 'c', to: 'a' }, 400, 'not on any path'],
+  [{ only: ['a', 'c'] }, 400, 'b is between'],
   [{ only: 'a', to: 'b' }, 400, 'cannot be combined'],
   [{ from: 'b', reuse: 'nonsense' }, 404, 'no such run'],
 ])('%j is refused', async (request, status, words) => {

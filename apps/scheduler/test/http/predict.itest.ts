@@ -16,7 +16,7 @@ const service = fakePredictions((row) => {
   if ('late' in row)
     throw new AppError('PREDICT_DEADLINE', 'the prediction was not ready before its deadline')
   if ('bad' in row)
-    throw new AppError('VALIDATION_ROW_INVALID', "the rows do not fit the model's signature", {
+    throw new AppError('VALIDATION_ROW_INVALID', "the rows do not match the model's signature", {
       details: { fields: [{ path: 'rows[0].age', expected: 'number', got: 'string' }] },
     })
   return { predict_result: 1, predict_probability: 0.75 }

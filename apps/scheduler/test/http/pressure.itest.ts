@@ -40,8 +40,8 @@ const submit = (name: string, headers: Record<string, string> = {}): Promise<Ans
   api.call('POST', '/api/v1/runs', { ...yaml(name), headers })
 
 const refusals = [
-  new AppError('BROKER_UNAVAILABLE', 'the broker takes no messages at the moment; nothing was accepted'),
-  new AppError('STORE_UNAVAILABLE', 'the database does not answer or takes no writes; nothing was accepted'),
+  new AppError('BROKER_UNAVAILABLE', 'the broker is blocking messages; nothing was accepted'),
+  new AppError('STORE_UNAVAILABLE', 'the database is unreachable or refuses writes; nothing was accepted'),
   new AppError('STORE_FULL', 'the artifact store has too little space; nothing was accepted'),
 ]
 

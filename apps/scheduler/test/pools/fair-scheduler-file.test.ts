@@ -15,7 +15,7 @@ test("pools are read with Spark's defaults, and what is left out is named", () =
       { name: 'production', mode: 'fair', weight: 3, minShare: 2 },
       { name: 'test', mode: 'fifo', weight: 1, minShare: 0 },
     ],
-    warnings: [`line 7: "minshare" is no setting of Spark's pools and is left out`],
+    warnings: [`line 7: "minshare" is not a Spark pool setting and is ignored`],
   })
 })
 
@@ -23,7 +23,7 @@ test.each([
   ['<pool/>', 'a pool needs a name'],
   ['<pool name="a b"/>', 'the name of a pool has'],
   ['<pool name="a"/><pool name="a"/>', 'the pool a is defined twice'],
-  ['<pool name="a"><pool name="b"/></pool>', 'a pool cannot stand inside a pool'],
+  ['<pool name="a"><pool name="b"/></pool>', 'a pool cannot be nested inside a pool'],
   ['<pool name="a"><weight>0</weight></pool>', 'weight must be a number'],
   ['<pool name="a"><minShare>0x10</minShare></pool>', 'minShare must be a whole number'],
   ['<pool name="a"><schedulingMode>NONE</schedulingMode></pool>', 'schedulingMode must be FIFO or FAIR'],

@@ -180,7 +180,7 @@ test('errors are one text, which names all problems', async () => {
   ])
   const columns = await infer({ inputs: [column('a', [1, 1]), column('c', [1, 2, 3])] })
   expect(columns.body.error).toContain('inputs[1].name: the model has no input "c"')
-  expect(columns.body.error).toContain('inputs[1].shape: [2] or [2, 1] is expected, got [3]')
+  expect(columns.body.error).toContain('inputs[1].shape: expected [2] or [2, 1], got [3]')
   service.fault = new AppError('VALIDATION_ROW_INVALID', 'the rows do not fit the model', {
     details: { fields: [{ path: 'rows[0].a', expected: 'number', got: 'null' }] },
   })

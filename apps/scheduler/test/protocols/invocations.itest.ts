@@ -93,7 +93,7 @@ test('the model of an invocation is named by the request, or by the installation
   })
   expect([answer.status, answer.body]).toEqual([
     400,
-    { error_code: 'BAD_REQUEST', message: expect.stringContaining('CELERIAC_INVOCATIONS_MODEL gives none') },
+    { error_code: 'BAD_REQUEST', message: expect.stringContaining('CELERIAC_INVOCATIONS_MODEL is not set') },
   ])
   await none.close()
 })

@@ -68,16 +68,16 @@ test.each([
 })
 
 test.each([
-  ['no rows', { dataframe_records: [] }, 'body.dataframe_records: 1 to 1000 rows are expected, got 0'],
+  ['no rows', { dataframe_records: [] }, 'body.dataframe_records: expected 1 to 1000 rows, got 0'],
   [
     'too many rows',
     { inputs: { a: Array(1_001).fill(1) } },
-    'body.inputs: 1 to 1000 rows are expected, got 1001',
+    'body.inputs: expected 1 to 1000 rows, got 1001',
   ],
   [
     'columns of different lengths',
     { inputs: { a: [1, 2], b: [1] } },
-    'body.inputs.b: 2 values are expected, as in "a", got 1',
+    'body.inputs.b: expected 2 values, as in "a", got 1',
   ],
   [
     'a column that is given twice',
@@ -110,9 +110,9 @@ test('cells of CSV get the types of the model; what does not fit stays text', ()
 })
 
 test.each([
-  ['a header alone', 'age\n', 'a header and 1 to 1000 rows are expected'],
-  ['nothing', '', 'a header and 1 to 1000 rows are expected'],
-  ['too many rows', `age\n${'1\n'.repeat(1_001)}`, 'a header and 1 to 1000 rows are expected'],
+  ['a header alone', 'age\n', 'expected a header and 1 to 1000 rows'],
+  ['nothing', '', 'expected a header and 1 to 1000 rows'],
+  ['too many rows', `age\n${'1\n'.repeat(1_001)}`, 'expected a header and 1 to 1000 rows'],
   ['a row that is too short', 'age,job\n1\n', 'Invalid Record Length'],
   ['a column that is given twice', 'age,age\n1,2\n', '"age" is given twice'],
   ['a quote that is not closed', 'age\n"1\n', 'Quote Not Closed'],

@@ -26,7 +26,7 @@ const signature = modelSignatureSchema.parse({ inputs, outputs: [] })
 
 test('a data frame of too many columns is refused, not compared', () => {
   const split = () => invocationRows({ dataframe_split: { columns: names, data: [[1]] } })
-  expect(reasonOf(split)).toContain('at most 5000 columns are expected, got 150000')
+  expect(reasonOf(split)).toContain('expected at most 5000 columns, got 150000')
   const csv = [names, names].map((line) => line.slice(0, 5_001).join(',')).join('\n')
   expect(reasonOf(() => csvRows(csv, signature))).toContain('at most 5000 columns')
 })
@@ -37,9 +37,7 @@ test('columns of different lengths are not made into rows', () => {
   const given = Object.fromEntries(lists)
   expect(reasonOf(() => invocationRows({ inputs: given }))).toContain('at most 5000 columns')
   const few = Object.fromEntries(lists.slice(0, 5_000))
-  expect(reasonOf(() => invocationRows({ inputs: few }))).toContain(
-    '1000 values are expected, as in "a", got 0',
-  )
+  expect(reasonOf(() => invocationRows({ inputs: few }))).toContain('expected 1000 values, as in "a", got 0')
 })
 
 test('of thousands of unknown tensors few are looked for among the names of the model', () => {

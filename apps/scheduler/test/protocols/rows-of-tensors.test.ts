@@ -69,9 +69,9 @@ test('all that is wrong with columns is told at once', () => {
   ).toBe(
     [
       'inputs[0].name: the model has no input "aeg"; did you mean "age"?',
-      'inputs[1].shape: [2] or [2, 1] is expected, got [3]',
+      'inputs[1].shape: expected [2] or [2, 1], got [3]',
       'inputs[2].name: "balance" is given twice',
-      'inputs[2].shape: [2] or [2, 1] is expected, got [2, 2]',
+      'inputs[2].shape: expected [2] or [2, 1], got [2, 2]',
       'inputs: the model\'s input "age" (number) is missing',
       'inputs: the model\'s input "job" (string) is missing',
     ].join('\n'),
@@ -98,6 +98,6 @@ test('the only input of a model needs no name', () => {
 test('a request has 1 to 1000 rows', () => {
   for (const count of [0, 1_001])
     expect(rows([['age', [count], Array.from({ length: count }, () => 1)]])).toBe(
-      `inputs[0].shape: 1 to 1000 rows are expected, got ${count}`,
+      `inputs[0].shape: expected 1 to 1000 rows, got ${count}`,
     )
 })

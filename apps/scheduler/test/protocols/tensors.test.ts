@@ -46,7 +46,7 @@ test.each([
   ['BOOL', 1, 'a boolean is expected'],
   ['UINT8', 256, 'is not within 0 … 255'],
   ['UINT8', -1, 'is not within 0 … 255'],
-  ['INT8', 1.5, 'expected a whole number'],
+  ['INT8', 1.5, 'a whole number is expected'],
   ['INT32', 2_147_483_648, 'is not within -2147483648 … 2147483647'],
   ['INT64', 2 ** 53, 'JSON carries whole numbers exactly only up to 9007199254740991'],
   ['UINT64', 2 ** 60, 'JSON carries whole numbers exactly only up to 9007199254740991'],
@@ -60,18 +60,18 @@ test.each([
 })
 
 test.each([
-  ['FP16', 'FP16 has no portable form in JSON and is not taken; send FP32'],
-  ['BF16', 'BF16 is not taken; send FP32'],
+  ['FP16', 'FP16 has no portable form in JSON and is not supported; send FP32'],
+  ['BF16', 'BF16 is not supported; send FP32'],
   ['FP65', 'there is no datatype FP65; did you mean FP64?'],
-  ['float64', 'there is no datatype float64; one of BOOL'],
+  ['float64', 'there is no datatype float64; expected one of BOOL'],
 ])('the datatype %s is refused', (datatype, message) => {
   expect(read({ datatype, data: [1] })).toContain(`inputs[0].datatype: ${message}`)
 })
 
 test.each([
   ['too few values', [2, 2], [1, 2, 3], '3 values, but its shape [2, 2] says 4'],
-  ['another nesting', [2, 2], [[1, 2, 3, 4]], 'is nested in another way'],
-  ['rows of different lengths', [2, 2], [[1], [2, 3, 4]], 'is nested in another way'],
+  ['another nesting', [2, 2], [[1, 2, 3, 4]], 'is nested differently'],
+  ['rows of different lengths', [2, 2], [[1], [2, 3, 4]], 'is nested differently'],
   ['a nesting that is too deep', [2], [[1], [2]], 'is nested deeper'],
   ['values beside lists', [2], [1, [2]], 'is nested deeper'],
 ])('%s are told', (_what, shape, data, message) => {
@@ -82,8 +82,8 @@ test('data must be there, once', () => {
   expect(read({})).toContain('inputs[0].data: is missing')
   expect(read({ data: 'x' })).toContain('inputs[0].data: a list is expected')
   expect(read({ data: [1], parameters: { binary_data_size: 0 } })).toContain('give data or binary_data_size')
-  expect(read({ parameters: { shared_memory_region: 'r' } })).toContain('shared memory is not offered')
-  expect(read({ parameters: { binary_data_size: -1 } })).toContain('a number of bytes is expected')
+  expect(read({ parameters: { shared_memory_region: 'r' } })).toContain('shared memory is not supported')
+  expect(read({ parameters: { binary_data_size: -1 } })).toContain('expected a number of bytes')
 })
 
 test('binary tensors are read as numpy writes them', () => {
@@ -114,7 +114,7 @@ test('FP16 is read in binary: whole, small, the largest and the least, and NaN a
 test('whole numbers beyond 2^53 are exact in binary, or refused', () => {
   const of = (value: bigint) => binary('INT64', [1], new Uint8Array(new BigInt64Array([value]).buffer))
   expect(of(2n ** 62n)).toEqual([2 ** 62])
-  expect(of(2n ** 53n + 1n)).toContain('inputs[0][0]: no double is equal to this INT64')
+  expect(of(2n ** 53n + 1n)).toContain('inputs[0][0]: this INT64 cannot be represented exactly as a double')
 })
 
 test('BYTES in binary stand behind their lengths', () => {
@@ -158,7 +158,7 @@ test('every finite double survives binary, and no bytes make it throw', () => {
 
 test('what has too many rows is refused before it is read', () => {
   const shape = [1_000_000]
-  const message = 'inputs[0].shape: 1 to 1000 rows are expected, got 1000000'
+  const message = 'inputs[0].shape: expected 1 to 1000 rows, got 1000000'
   expect(read({ shape, datatype: 'BYTES', data: ['not', 'looked', 'at'] })).toContain(message)
   expect(binary('BYTES', shape, new Uint8Array(8))).toContain(message)
   expect(binary('BYTES', shape, new Uint8Array(8))).not.toContain('its bytes')

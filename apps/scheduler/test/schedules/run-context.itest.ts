@@ -218,7 +218,7 @@ describe('a backfill', () => {
     expect(await fill(dag, { when, from: '9000-01-01', to: '9000-01-02' })).toEqual([])
     expect(await answer({})).toContain('has no schedule')
     expect(await answer({ when })).toContain('more than 10000 due times')
-    expect(await answer({ when, to: '2024-01-01' })).toContain('lies after')
+    expect(await answer({ when, to: '2024-01-01' })).toContain('is after')
     expect(await answer({ when, to: 'yesterday' })).toContain('a date such as')
   })
 })

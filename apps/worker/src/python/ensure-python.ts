@@ -73,11 +73,11 @@ export async function ensurePython(options: EnsureOptions): Promise<PythonEnviro
   const interpreters = await suitableInterpreters(asked)
   const directory = await firstWritable(directories)
   if (directory === null)
-    throw new AppError('EXECUTOR_UNAVAILABLE', 'there is no place for the Python environment', {
-      details: { tried: [...directories], next: 'name a directory that you can write to: XDG_CACHE_HOME' },
+    throw new AppError('EXECUTOR_UNAVAILABLE', 'there is no writable directory for the Python environment', {
+      details: { tried: [...directories], next: 'set XDG_CACHE_HOME to a writable directory' },
     })
   const python = interpreters[0].executable
-  const onWait = (): void => log('waiting for another process that makes the Python environment')
+  const onWait = (): void => log('waiting for another process that is creating the Python environment')
   return withFileLock(`${directory}.lock`, { python, onWait }, async (lock) => {
     const made = await findFinished([directory], installation, wish)
     return made ?? build(directory, installation, { wish, interpreters, lock, log })
@@ -175,7 +175,7 @@ async function makeEnvironment(
   // One that was cut short, was moved, or is of another Python. What somebody else made there is not ours to delete.
   if (!isReusable && (await exists(markerIn(directory))))
     await rm(directory, { recursive: true, force: true })
-  log(`making the Python environment ${shownPath(directory)} with Python ${base.python}; this happens once`)
+  log(`creating the Python environment ${shownPath(directory)} with Python ${base.python}; this happens once`)
   if (!(await exists(python))) {
     await mkdir(directory, { recursive: true })
     await writeFile(markerIn(directory), 'made by Celeriac; safe to delete\n')
@@ -211,7 +211,7 @@ function notMade(
   { executable }: Interpreter,
 ): AppError {
   const isWithoutVenv = failures.some((failure) => /ensurepip|No module named venv/.test(failure))
-  return new AppError('EXECUTOR_UNAVAILABLE', 'the Python environment could not be made', {
+  return new AppError('EXECUTOR_UNAVAILABLE', 'the Python environment could not be created', {
     details: {
       reason: failures.join('; '),
       next: isWithoutVenv

@@ -8,5 +8,5 @@ export function dagNameFault(name: string): string | null {
   if (name.trim() === '' || name.length > longestName || controlCharacter.test(name))
     return `must have 1 to ${longestName} characters, none of them a control character`
   const unseen = invisibleCharacterIn(name)
-  return unseen === null ? null : `must not hold ${unseen}, which cannot be seen; type the name anew`
+  return unseen === null ? null : `must not contain the invisible character ${unseen}; retype the name`
 }

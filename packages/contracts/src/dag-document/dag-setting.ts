@@ -21,7 +21,7 @@ export function findSetting(
       : [{ node, path: mapping === dag ? ['dag', key] : [key] }]
   })
   if (second !== undefined && (key === 'schedule' || second.node.value !== first?.node.value)) {
-    const message = `the document has two ${key.replace(/s?$/, 's')}, at the top and below dag; keep one`
+    const message = `the document has two ${key.replace(/s?$/, 's')}, at the top and under dag; keep one`
     // Registered documents may have `cache` in both places, and must stay valid.
     problems.add({
       code: key === 'cache' ? 'ignored_key' : 'duplicate_key',

@@ -116,7 +116,7 @@ export function checkKeys(
       : suggestion === undefined
         ? 'it is kept and ignored'
         : `did you mean ${suggestion}?`
-    const message = `${JSON.stringify(key.slice(0, 80))} is not a key that Celeriac knows; ${hint}`
+    const message = `${JSON.stringify(key.slice(0, 80))} is not a known key; ${hint}`
     problems.add({ code: 'unknown_key', message, path: keyPath, atKey: true, suggestion })
   }
 }

@@ -108,7 +108,7 @@ export class ProblemList {
       {
         code: 'too_many_problems',
         severity: 'error',
-        message: `${hidden} more problems are not listed; put these right first`,
+        message: `${hidden} more problems are not listed; fix these first`,
         line: last?.line ?? 1,
         column: last?.column ?? 1,
         path: '',

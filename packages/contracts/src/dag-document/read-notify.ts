@@ -61,7 +61,7 @@ function readTargets(
   problems: ProblemList,
 ): string[] {
   const given: readonly unknown[] = Array.isArray(value) ? value : [value]
-  if (given.length > mostTargets) warn(problems, path, `only the first ${mostTargets} targets are told`)
+  if (given.length > mostTargets) warn(problems, path, `only the first ${mostTargets} targets are notified`)
   return given.slice(0, mostTargets).flatMap((name, index) => {
     const place = Array.isArray(value) ? [...path, index] : path
     if (typeof name !== 'string' || !targetNamePattern.test(name)) {
@@ -73,7 +73,7 @@ function readTargets(
       return []
     }
     if (known !== undefined && !known.includes(name)) {
-      const message = `there is no target ${name}; nobody is told until an administrator sets it up`
+      const message = `there is no target ${name}; nobody is notified until an administrator sets it up`
       warn(problems, place, message, problems.nearest(name, known))
     }
     return [name]

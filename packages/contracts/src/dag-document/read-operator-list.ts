@@ -26,20 +26,20 @@ export function readOperatorList(
     problems.add({ code: 'no_operators', message: 'operator_list names no operator', path: listPath })
   }
   if (node.items.length > limits.operators) {
-    const message = `${node.items.length} operators are more than ${limits.operators}; split the DAG`
+    const message = `${node.items.length} operators exceed the limit of ${limits.operators}; split the DAG`
     problems.add({ code: 'too_many_operators', message, path: listPath })
   }
   for (const [position, { value }] of node.items.slice(0, limits.operators).entries()) {
     const path = [...listPath, position]
     if (typeof value === 'object') {
-      const message = `an operator id must be a text, got ${typeNameOf(value)} ${show(value)}`
+      const message = `an operator id must be a string, got ${typeNameOf(value)} ${show(value)}`
       problems.add({ code: 'wrong_type', message, path })
       continue
     }
     // The id goes on as a text, so that what refers to it is not reported as well.
     const id = String(value)
     if (typeof value !== 'string') {
-      const message = `an operator id must be a text; put ${show(value)} in quotes`
+      const message = `an operator id must be a string; put ${show(value)} in quotes`
       problems.add({ code: 'wrong_type', message, path, suggestion: converted(value, 'string') })
     }
     if (listed.has(id)) {

@@ -56,13 +56,13 @@ export function readPools(
   }
   const top = read(document, [], () => null)
   const below = read(dag, ['dag'], (key, value) =>
-    (top[key] ?? value) === value ? null : 'the one at the top of the document counts',
+    (top[key] ?? value) === value ? null : 'the one at the top of the document takes precedence',
   )
   const byOperator = new Map<string, PoolChoice>()
   for (const [id, { node }] of details) {
     if (node.kind !== 'mapping' || !(node.entries.has('pool') || node.entries.has('priority'))) continue
     const objection =
-      node.entries.get('task')?.node.value == null ? null : 'a plain task is outside the pools'
+      node.entries.get('task')?.node.value == null ? null : 'pools do not apply to plain tasks'
     byOperator.set(
       id,
       read(node, ['dag', 'operator_details', id], () => objection),

@@ -44,7 +44,7 @@ export function readShape(root: YamlNode, limits: DagLimits, problems: ProblemLi
   if (!isFlat) checkKeys(document, [], documentKeys, problems)
   if (dagNode === undefined) {
     const message = isFlat
-      ? 'dag is required: operator_list, operator_rels and operator_details belong below it'
+      ? 'dag is required: operator_list, operator_rels and operator_details belong under it'
       : 'dag is required: it holds operator_list, operator_rels and operator_details'
     problems.add({ code: 'missing_key', message, path: ['dag'] })
     return null
@@ -116,7 +116,7 @@ function readName(setting: DagSetting | undefined, problems: ProblemList): strin
   if (setting === undefined) return null
   const { value } = setting.node
   if (typeof value !== 'string') {
-    const message = `name must be a text, got ${typeNameOf(value)} ${show(value)}`
+    const message = `name must be a string, got ${typeNameOf(value)} ${show(value)}`
     const suggestion = typeof value === 'object' ? undefined : JSON.stringify(String(value))
     problems.add({ code: 'wrong_type', message, path: setting.path, suggestion })
     return null

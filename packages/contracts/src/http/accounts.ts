@@ -22,7 +22,7 @@ const scopesSchema = z.array(z.enum(tokenScopes))
 export const usernameSchema = z
   .string()
   .regex(/^[A-Za-z0-9][A-Za-z0-9._@+-]{0,63}$/, {
-    message: '1 to 64 letters, digits and . _ @ + - are expected, the first a letter or digit',
+    message: 'expected 1 to 64 letters, digits and . _ @ + -, starting with a letter or digit',
   })
   .refine((name) => !z.guid().safeParse(name).success, { message: 'a name must not look like an id' })
 
@@ -30,7 +30,7 @@ const newPasswordSchema = z.string().min(minPasswordLength).max(maxPasswordLengt
 /** Whether it is somebody's address only a letter to it would tell: no more than its parts is checked (RFC 5321 4.5.3.1). */
 const emailSchema = textSchema(254).regex(
   /^[^\s@]{1,64}@[^\s@.]+(\.[^\s@.]+)*$/,
-  'an e-mail address is expected: name@host',
+  'expected an e-mail address: name@host',
 )
 
 const userFields = {
@@ -56,7 +56,7 @@ export const changePasswordBodySchema = named(
     })
     .refine((change) => change.new !== change.current, {
       path: ['new'],
-      message: 'the new password is the current one',
+      message: 'the new password is the same as the current one',
     }),
 )
 
@@ -71,11 +71,11 @@ export const patchUserBodySchema = named(
     .strictObject({
       email: emailSchema.nullable().optional(),
       role: roleSchema.optional(),
-      disabled: z.boolean().optional().describe('True ends all logins and tokens of the user.'),
-      password: newPasswordSchema.optional().describe('Ends all logins and tokens of the user.'),
+      disabled: z.boolean().optional().describe('True revokes all logins and tokens of the user.'),
+      password: newPasswordSchema.optional().describe('Revokes all logins and tokens of the user.'),
     })
     .refine((change) => Object.values(change).some((value) => value !== undefined), {
-      message: 'nothing is to be changed',
+      message: 'the request changes nothing',
     }),
 )
 
@@ -96,7 +96,7 @@ export const userPageSchema = pageSchema('UserPage', userSchema)
 export const loginSchema = named(
   'Login',
   z.object({
-    token: z.string().describe('To be sent as `Authorization: Bearer …`. Shown this once.'),
+    token: z.string().describe('Send it as `Authorization: Bearer …`. Shown only once.'),
     token_type: z.literal('bearer'),
     expires_at: instantSchema,
     user: userSchema,
@@ -108,15 +108,17 @@ export const tokenSchema = named(
   'Token',
   z.object({
     id: z.string(),
-    user_id: z.string().nullable().describe('Null: made with the configured admin token.'),
-    kind: z.enum(tokenKinds).describe('session: a login; api: made to be kept.'),
+    user_id: z.string().nullable().describe('Null if it was created with the configured admin token.'),
+    kind: z.enum(tokenKinds).describe('session: a login; api: a long-lived API token.'),
     name: z.string(),
-    prefix: z.string().describe('The beginning of the token, to tell it by.'),
-    role: roleSchema.describe("It may do no more than this role, and no more than its owner's."),
-    scopes: scopesSchema.describe('read: what viewers may; run: what editors may besides; admin: the rest.'),
+    prefix: z.string().describe('The first characters of the token, to identify it.'),
+    role: roleSchema.describe("The token is limited to this role, and to its owner's role."),
+    scopes: scopesSchema.describe(
+      'read: what viewers can do; run: what editors can also do; admin: everything else.',
+    ),
     created_at: instantSchema,
     expires_at: instantSchema.nullable(),
-    last_used_at: instantSchema.nullable().describe('To the minute, about.'),
+    last_used_at: instantSchema.nullable().describe('Accurate to about a minute.'),
     revoked_at: instantSchema.nullable(),
   }),
 )
@@ -125,7 +127,7 @@ export const tokenPageSchema = pageSchema('TokenPage', tokenSchema)
 
 export const createdTokenSchema = named(
   'CreatedToken',
-  z.object({ secret: z.string().describe('The token itself. Shown this once.'), token: tokenSchema }),
+  z.object({ secret: z.string().describe('The token itself. Shown only once.'), token: tokenSchema }),
 )
 
 export const createTokenBodySchema = named(
@@ -150,7 +152,7 @@ export const createTokenBodySchema = named(
 )
 
 export const tokensQuerySchema = pageQuerySchema.extend({
-  all: flagSchema.default(false).describe('True: of everybody, for admins.'),
+  all: flagSchema.default(false).describe('True: list the tokens of all users (admin only).'),
 })
 
 export const callerSchema = named(
@@ -177,21 +179,25 @@ export const createSessionBodySchema = named(
         .max(500)
         .optional()
         .describe('Any token of the platform, in place of name and password.'),
-      link: z.string().max(500).optional().describe('Of an address that the server printed; it works once.'),
+      link: z
+        .string()
+        .max(500)
+        .optional()
+        .describe('The code from a sign-in link that the server printed; it works once.'),
     })
     .refine(
       ({ username, password, token, link }) =>
         username !== undefined && password !== undefined
           ? token === undefined && link === undefined
           : (token === undefined) !== (link === undefined),
-      { message: 'a name with its password, a token or a link is expected' },
+      { message: 'expected a name and password, a token or a link' },
     ),
 )
 
 export const sessionSchema = named(
   'Session',
   z.object({
-    caller: callerSchema.nullable().describe('Who is signed in; null: nobody.'),
+    caller: callerSchema.nullable().describe('The signed-in user, or null.'),
     is_registration_open: z.boolean(),
     version: z.string().describe('Of the platform.'),
   }),
@@ -201,14 +207,14 @@ export type SessionView = z.output<typeof sessionSchema>
 export const sessionLinkSchema = named(
   'SessionLink',
   z.object({
-    link: z.string().describe('To be opened as `/#link=…` on the same server; it signs in once.'),
+    link: z.string().describe('Open it as `/#link=…` on the same server; it signs in once.'),
     expires_at: instantSchema,
   }),
 )
 
 export const loggedOutSchema = named(
   'LoggedOut',
-  z.object({ revoked: z.number().int().describe('Tokens that were ended.') }),
+  z.object({ revoked: z.number().int().describe('Number of tokens revoked.') }),
 )
 
 export const auditEntrySchema = named(
@@ -224,7 +230,7 @@ export const auditEntrySchema = named(
     }),
     action: z.string().describe('`run.submit`, `user.update`, `auth.login` …'),
     outcome: z.enum(['ok', 'failed']),
-    target: z.string().nullable().describe('Id or name of what it was done to.'),
+    target: z.string().nullable().describe("Id or name of the action's target."),
     address: z.string().nullable().describe('Where the request came from.'),
     details: jsonObjectSchema,
   }),

@@ -9,7 +9,9 @@ const inputSchema = z.looseObject({
   index: z.number().int().describe('The `target_index` of an edge that ends here.'),
   name: z.string(),
   cn_name: z.string(),
-  type: z.array(portType).describe('What the port takes, besides what `port_coercions` allows.'),
+  type: z
+    .array(portType)
+    .describe('The type that the port accepts, in addition to those that `port_coercions` allows.'),
   required: z.boolean(),
   multiple: z.boolean().describe('True: any number of edges may end here.'),
 })
@@ -42,7 +44,7 @@ export const algorithmSchema = named(
 const coercionSchema = z.object({
   name: z.string(),
   from: portType.describe('The type of the output.'),
-  to: portType.describe('The type of the input that it fits too.'),
+  to: portType.describe('The input type that also accepts it.'),
   source_takes: portType.describe('The rule holds when the source has an input of this type.'),
   description: z.string(),
 })
@@ -58,5 +60,5 @@ export const algorithmListSchema = named(
   }),
 )
 export const algorithmsQuerySchema = z.strictObject({
-  all: flagSchema.default(false).describe('True: also those that are meant for tests.'),
+  all: flagSchema.default(false).describe('True: include algorithms meant for tests.'),
 })

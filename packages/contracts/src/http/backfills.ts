@@ -8,10 +8,10 @@ import { named } from './schema-registry.ts'
 
 const boundSchema = z
   .union([z.iso.date(), z.iso.datetime({ offset: true })], {
-    error: 'a date such as 2026-01-31 is expected, or a time such as 2026-01-31T02:00:00Z',
+    error: 'expected a date such as 2026-01-31 or a time such as 2026-01-31T02:00:00Z',
   })
   .refine((at) => !/^\d{4}-/.test(at) || (at >= '1971' && at < '9999'), {
-    message: 'a year from 1971 to 9998 is expected',
+    message: 'expected a year from 1971 to 9998',
   })
 
 export const reprocessKinds = ['none', 'failed', 'all'] as const
@@ -20,31 +20,31 @@ export const backfillBodySchema = named(
   'BackfillBody',
   z.strictObject({
     from: boundSchema.describe(
-      "The first due time that counts. A date is a whole day in the schedule's time zone.",
+      "Start of the range, inclusive. A date is a whole day in the schedule's time zone.",
     ),
-    to: boundSchema.describe('The last due time, or day, that counts.'),
+    to: boundSchema.describe('End of the range, inclusive: a time or a day.'),
     schedule: scheduleNameSchema
       .optional()
-      .describe("Whose due times and values are taken. Default: the DAG's schedule."),
+      .describe("The schedule to take times and parameters from. Default: the DAG's schedule."),
     when: scheduleSpecSchema.optional(),
     version: z.int32().positive().optional().describe("DAG version. Default: the schedule's, or the newest."),
     parameters: givenParametersSchema.optional(),
     reprocess: z
       .enum(reprocessKinds)
       .default('none')
-      .describe('Which due times with an ended run get another one. `failed` includes cancelled runs.'),
+      .describe('Which finished runs to repeat. `failed` includes cancelled runs.'),
     limit: z
       .int()
       .min(1)
       .max(1_000)
       .default(1_000)
-      .describe('Most runs that this request makes, oldest first.'),
+      .describe('Maximum number of runs that this request creates, oldest first.'),
     max_active: z
       .int()
       .min(1)
       .max(1_000)
       .default(4)
-      .describe('Most backfill runs of the DAG that are active at a time.'),
+      .describe('Maximum number of active backfill runs of the DAG.'),
     dry_run: z.boolean().default(false).describe('True: only the plan is returned.'),
   }),
 )
@@ -65,11 +65,11 @@ export const backfillSchema = named(
         action: z
           .enum(['run', 'keep', 'leave'])
           .describe(
-            '`run`: it gets a run. `keep`: it has one. `leave`: a limit leaves it for a repeated request.',
+            '`run`: a run is created. `keep`: a run already exists. `leave`: a limit was reached; repeat the request.',
           ),
         run_id: z.string().nullable().describe('Its latest run, if there is one.'),
         state: z.enum(runStates).nullable(),
-        is_backfill: z.boolean().describe('Whether a backfill made that run.'),
+        is_backfill: z.boolean().describe('Whether a backfill created that run.'),
       }),
     ),
   }),

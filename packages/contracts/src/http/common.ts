@@ -27,7 +27,7 @@ export const proseSchema = (maxLength: number) =>
     .max(maxLength)
     // oxlint-disable-next-line no-control-regex
     .regex(/^[^\u0000-\u0008\u000b\u000c\u000e-\u001f\u007f-\u009f]+$/, {
-      message: 'control characters other than tabs and line ends are not allowed',
+      message: 'control characters other than tabs and line breaks are not allowed',
     })
 
 /** In UTF-16 units. Headers that hold the whole question of a survey are shorter. */
@@ -58,10 +58,10 @@ export const defaultPageSize = 50
 
 /** Query of every list: newest first, `cursor` is the `next_cursor` of the page before. */
 export const pageQuerySchema = z.strictObject({
-  limit: countSchema(1, maxPageSize).default(defaultPageSize).describe('Items of a page.'),
+  limit: countSchema(1, maxPageSize).default(defaultPageSize).describe('Number of items per page.'),
   cursor: textSchema(500)
     .optional()
-    .describe('`next_cursor` of the page before; left out for the first page.'),
+    .describe('`next_cursor` of the previous page; omit it for the first page.'),
 })
 
 /** A page of a list. `next_cursor` is null on the last page. */
@@ -104,10 +104,12 @@ export const problemDetailsSchema = named(
     title: z.string(),
     status: z.number().int(),
     detail: z.string(),
-    code: z.string().describe("An error code of the platform's table; stable, meant for programs."),
+    code: z.string().describe('A stable error code, meant for programs.'),
     instance: z
       .string()
-      .describe("Urn of the request: also in the server's log and in the header `x-request-id`."),
+      .describe(
+        "URN of the request, which also appears in the server's log and in the header `x-request-id`.",
+      ),
     problems: z.array(problemSchema).optional(),
     details: jsonObjectSchema.optional(),
   }),

@@ -46,7 +46,7 @@ export const dagDocumentSchema = named(
           ),
         )
         .nullish()
-        .describe('Who feeds whom: source → edges.'),
+        .describe('Edges by source operator.'),
       operator_details: z
         .record(
           operatorIdSchema,
@@ -91,20 +91,20 @@ export const listedDagSchema = named(
       .object({ id: z.string(), state: z.enum(runStates), created_at: instantSchema })
       .nullable()
       .default(null)
-      .describe('Of whatever version; null: it has not run yet.'),
+      .describe('The latest run of any version; null if the DAG has not run yet.'),
   }),
 )
 export type ListedDagView = z.output<typeof listedDagSchema>
 export const dagPageSchema = pageSchema('DagPage', listedDagSchema)
 export const dagVersionPageSchema = pageSchema('DagVersionPage', dagSummarySchema)
 export const dagsQuerySchema = pageQuerySchema.extend({
-  search: textSchema(200).optional().describe('Only DAGs whose name has this in it, in any case.'),
+  search: textSchema(200).optional().describe('Only DAGs whose name contains this text, ignoring case.'),
 })
 /** Of registrations. */
 export const baseVersionField = countSchema(0)
   .optional()
   .describe(
-    'The version that the document began with, 0 for none: where another one is the newest by now, the answer is 409 and nothing is registered.',
+    'The version that this edit is based on, or 0 for a new DAG. If it is not the newest version, the response is 409 and nothing is registered.',
   )
 
 /** An operator of a DAG version as the engine will run it: defaults filled in, executor chosen. */

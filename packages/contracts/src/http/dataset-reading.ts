@@ -8,9 +8,11 @@ const doubtSchema = z.object({
   code: z.enum(readingDoubtCodes),
   column: z.string().nullable(),
   line: z.number().int().nullable(),
-  value: z.string().describe('The cell, name or count that raised the doubt.'),
+  value: z.string().describe('The cell, name or count that is ambiguous.'),
   message: z.string(),
-  choices: z.array(optionsSchema).describe('Each choice is a set of upload options that settles the doubt.'),
+  choices: z
+    .array(optionsSchema)
+    .describe('Each choice is a set of upload options that resolves the ambiguity.'),
 })
 export type ReadingDoubtView = z.output<typeof doubtSchema>
 
@@ -34,7 +36,7 @@ export const datasetReadingSchema = z.object({
     .boolean()
     .describe('True: `uri`, `bytes` and `sha256` are those of a plain CSV copy of the table.'),
   options: optionsSchema.describe('The options that the upload was given.'),
-  doubts: z.array(doubtSchema).describe('Where the file may mean something else than what was read.'),
+  doubts: z.array(doubtSchema).describe('Ambiguities: places where the file may have been misread.'),
 })
 export type DatasetReadingView = z.output<typeof datasetReadingSchema>
 
@@ -50,22 +52,22 @@ export const readingOptionsSchema = z
     delimiter: z
       .string()
       .regex(/^(?:tab|[\t ,;|:^~])$/, { message: 'expected tab, a space, or one of , ; | : ^ ~' })
-      .describe('One character, or tab. Default: found from the first rows.'),
-    quote: z.enum(['"', "'", 'none']).describe('What encloses cells, or none. Default: the double quote.'),
+      .describe('One character, or tab. Default: detected from the first rows.'),
+    quote: z.enum(['"', "'", 'none']).describe('The quote character, or none. Default: the double quote.'),
     header: flagSchema.describe('False: the first row is data, and columns are named c0, c1, …'),
-    skip_rows: countSchema(0, 10_000).describe('Lines above the header. Default: titles are found.'),
-    skip_footer: countSchema(0, 20).describe('Rows to leave out at the end, such as totals.'),
+    skip_rows: countSchema(0, 10_000).describe('Lines above the header. Default: title lines are detected.'),
+    skip_footer: countSchema(0, 20).describe('Rows to skip at the end, such as totals.'),
     empty_rows: z.enum(['skip', 'keep']).describe('Whether to skip (default) or keep rows of empty cells.'),
-    trim: flagSchema.describe('True: blanks around text that is not quoted are removed.'),
-    decimal: z.enum(['.', ',']).describe('The decimal sign. Default: found from the first rows.'),
-    thousands: z.enum([',', '.', ' ', "'"]).describe('The sign between groups of digits.'),
-    date_format: textSchema(60).describe('How dates are written besides ISO 8601, such as %d/%m/%Y.'),
+    trim: flagSchema.describe('True: trim whitespace around unquoted text.'),
+    decimal: z.enum(['.', ',']).describe('The decimal separator. Default: detected from the first rows.'),
+    thousands: z.enum([',', '.', ' ', "'"]).describe('The thousands separator.'),
+    date_format: textSchema(60).describe('Date format to accept in addition to ISO 8601, such as %d/%m/%Y.'),
     // oxlint-disable-next-line no-control-regex -- the database cannot store a NUL
     null_tokens: repeated(z.string().regex(/^[^\u0000-\u001f]{0,100}$/), 50).describe(
-      'A cell that means "missing", in place of NA, null and the like; repeat for more.',
+      'A cell value that means "missing", replacing defaults such as NA and null; repeatable.',
     ),
     types: repeated(z.string(), 1_000).describe(
-      'column:type, with int, float, bool, datetime or string; repeat for more.',
+      'column:type, with int, float, bool, datetime or string; repeatable.',
     ),
     sheet: textSchema(200).describe('Name or number (from 1) of a sheet. Default: the first visible one.'),
     member: textSchema(1_000).describe('The file to read in a zip archive that holds several.'),

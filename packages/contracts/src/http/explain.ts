@@ -8,16 +8,14 @@ export const reasonSchema = named(
   z.object({
     code: z.string().describe('Stable, meant for programs; the guide lists them.'),
     message: z.string(),
-    details: jsonObjectSchema.describe(
-      'The names and numbers of the message; what they are depends on the code.',
-    ),
+    details: jsonObjectSchema.describe('The values mentioned in the message; the keys depend on the code.'),
   }),
 )
 
 const explanationFields = {
   summary: z.string().describe('The most important reason, as one sentence.'),
   reasons: z.array(reasonSchema).describe('Most important first.'),
-  next: z.string().nullable().describe('What would move it on; null: nothing has to.'),
+  next: z.string().nullable().describe('What has to happen next; null if nothing does.'),
 }
 
 const operatorFields = {
@@ -43,7 +41,7 @@ export const runExplanationSchema = named(
     operators: z
       .array(named('RunOperatorExplanation', z.object(operatorFields)))
       .describe(
-        'Those that have not ended; of a finished run those that did not succeed. In the order of the document.',
+        'The unfinished operators or, for a finished run, those that did not succeed. In document order.',
       ),
     left_out: z.number().int().describe('Further ones, beyond `limit`.'),
   }),
@@ -51,5 +49,5 @@ export const runExplanationSchema = named(
 export type RunExplanationView = z.output<typeof runExplanationSchema>
 
 export const explainRunQuerySchema = z.strictObject({
-  limit: countSchema(1, 1_000).default(100).describe('Operators that are explained, at most.'),
+  limit: countSchema(1, 1_000).default(100).describe('Maximum number of operators to explain.'),
 })

@@ -12,10 +12,12 @@ const offerSchema = z.object({
   host: z.string(),
   zone: z.string().nullable(),
   labels: z.record(z.string(), z.string()),
-  capacity: amountsSchema.nullable().describe('What it declares; null if it declares no resources.'),
+  capacity: amountsSchema
+    .nullable()
+    .describe('The resources that the worker declares; null if it declares no resources.'),
   free: amountsSchema
     .nullable()
-    .describe('What is neither in use nor kept for an operator that waits there.'),
+    .describe('Resources that are neither in use nor reserved for a waiting operator.'),
 })
 
 export const workerSchema = named(
@@ -32,7 +34,9 @@ export const workerSchema = named(
     paused: z
       .string()
       .optional()
-      .describe('Why it takes no operators, such as a full disk; absent while it does.'),
+      .describe(
+        'Why the worker is not accepting operators, such as a full disk; absent if it is accepting them.',
+      ),
     offer: offerSchema
       .optional()
       .describe('Absent unless it declares resources, a zone or a local directory.'),

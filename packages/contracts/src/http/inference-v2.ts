@@ -41,7 +41,7 @@ export const v2InputSchema = named(
     shape: z.array(z.number().int().min(0).max(2_147_483_647)).min(1).max(maxRank),
     datatype: textSchema(20).describe(`One of ${v2Datatypes.join(', ')}.`),
     parameters: optional(parametersSchema).describe(
-      '`binary_data_size`: bytes of the tensor, behind the JSON in the body.',
+      '`binary_data_size`: bytes of the tensor, after the JSON in the body.',
     ),
     data: z
       .unknown()
@@ -53,15 +53,17 @@ export type V2Input = z.output<typeof v2InputSchema>
 
 export const v2OutputRequestSchema = z.object({
   name: textSchema(300),
-  parameters: optional(parametersSchema).describe('`binary_data`: whether this one is answered in binary.'),
+  parameters: optional(parametersSchema).describe(
+    '`binary_data`: whether this output is returned in binary.',
+  ),
 })
 
 export const v2InferBodySchema = named(
   'InferenceRequest',
   z.object({
-    id: optional(z.string().max(1_000)).describe('Is in the answer again.'),
+    id: optional(z.string().max(1_000)).describe('Echoed in the response.'),
     parameters: optional(parametersSchema).describe(
-      '`timeout`: microseconds after which the answer is 504. `binary_data_output`: all outputs in binary.',
+      '`timeout`: microseconds after which the response is 504. `binary_data_output`: all outputs in binary.',
     ),
     inputs: z
       .array(v2InputSchema)
@@ -83,7 +85,7 @@ const tensorTypeSchema = z.object({
 
 const answeredTensorSchema = tensorTypeSchema.extend({
   parameters: parametersSchema.optional(),
-  data: z.array(z.unknown()).optional().describe('Flat, row-major; left out where it is sent in binary.'),
+  data: z.array(z.unknown()).optional().describe('Flat, row-major; omitted if the data is sent in binary.'),
 })
 export type V2Output = z.output<typeof answeredTensorSchema>
 
@@ -123,7 +125,7 @@ export type V2Model = z.output<typeof v2ModelSchema>
 
 export const v2IndexBodySchema = named(
   'InferenceIndexBody',
-  z.object({ ready: optional(z.boolean()).describe('True: only versions that can be asked.') }),
+  z.object({ ready: optional(z.boolean()).describe('True: only versions that are ready to serve.') }),
 )
 export const v2IndexSchema = named(
   'InferenceIndex',

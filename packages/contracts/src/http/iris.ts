@@ -115,7 +115,7 @@ export const irisTrainingSchema = named(
     status: z.enum(irisTrainStates),
     result: z
       .array(z.object({ ...measuresView, cluster: z.number().int() }))
-      .describe('A row for each that was trained on, in their order; empty until the status is SUCCESS.'),
+      .describe('One entry per training row, in order; empty until the status is SUCCESS.'),
     error: z
       .object({
         code: z.string(),
@@ -162,7 +162,7 @@ export const articlesLoginBodySchema = named(
 export const articlesUserSchema = named(
   'ArticlesUser',
   z.object({
-    id: z.string().describe('A UUID, where the system of the articles counts.'),
+    id: z.string().describe('A UUID, not a sequential number.'),
     username: z.string(),
     email: z.string().describe('Empty when it is not known.'),
   }),
@@ -173,7 +173,7 @@ export const articlesLoginSchema = named(
   'ArticlesLogin',
   z.object({
     user: articlesUserSchema,
-    token: z.string().describe('To be sent as `Authorization: Token …`. Shown this once.'),
+    token: z.string().describe('Send it as `Authorization: Token …`. Shown only once.'),
   }),
 )
 

@@ -42,7 +42,7 @@ export const mlflowBodySchema = named(
         ),
     })
     .refine((body) => mlflowFormats.filter((format) => body[format] !== undefined).length === 1, {
-      message: `exactly one of ${mlflowFormats.join(', ')} is expected`,
+      message: `expected exactly one of ${mlflowFormats.join(', ')}`,
     }),
 )
 export type MlflowBody = z.output<typeof mlflowBodySchema>

@@ -11,32 +11,32 @@ export const modelDriftSchema = named(
     version: z.number().int(),
     verdict: z
       .enum(['stable', 'moderate', 'shifted', 'unknown'])
-      .describe('By the PSI: `stable` below 0.1, `moderate` below 0.25, `shifted` from there on.'),
+      .describe('By the PSI: `stable` below 0.1, `moderate` below 0.25, `shifted` from 0.25 up.'),
     reason: z
       .enum(['no_reference', 'too_few_scores', 'not_watched'])
       .nullable()
       .describe(
-        'Why the verdict is `unknown`: the version was deployed without a score histogram; fewer scores than `least_scores`; or more than 100 versions are served. Else null.',
+        'Why the verdict is `unknown`: the version was deployed without a score histogram; fewer scores than `least_scores`; or more than 100 versions are served. Otherwise null.',
       ),
     psi: z.number().nullable().describe('Population stability index, 0 when both histograms are equal.'),
     score: z
       .string()
       .nullable()
       .describe(
-        'Key of the predictions that is looked at: `predict_probability`, `predict_result`, `cluster`.',
+        'The prediction field that is monitored: `predict_probability`, `predict_result`, `cluster`.',
       ),
-    scores: z.number().int().describe('Predictions of the window, one for each row.'),
-    least_scores: z.number().int().describe('With fewer there is no PSI: 50 for each bin.'),
+    scores: z.number().int().describe('Number of predictions in the window, one per row.'),
+    least_scores: z.number().int().describe('Minimum number of scores for a PSI: 50 per bin.'),
     window_seconds: z.number().int(),
-    expected_rows: z.number().int().nullable().describe('Training rows that `expected` was counted on.'),
+    expected_rows: z.number().int().nullable().describe('Training rows that `expected` was computed from.'),
     bins: z
       .array(
         z.object({
-          from: z.number().describe('Included. The first bin also holds what is below.'),
-          to: z.number().describe('Not included. The last bin also holds what is from here on.'),
+          from: z.number().describe('Inclusive. The first bin also contains all lower values.'),
+          to: z.number().describe('Exclusive. The last bin also contains all higher values.'),
           expected: shareOfScores.describe('Share of the training rows.'),
           served: shareOfScores.nullable().describe('Share of the scores; null while there are none.'),
-          count: z.number().int().describe('Scores of the window.'),
+          count: z.number().int().describe('Number of scores in the window.'),
         }),
       )
       .describe('In ascending order; empty without a reference.'),

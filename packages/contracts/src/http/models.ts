@@ -20,7 +20,7 @@ export const modelSchema = named(
     alias: z
       .string()
       .nullable()
-      .describe('One of the aliases: `champion`, else `candidate`, else the first of the alphabet.'),
+      .describe('One of the aliases: `champion`, else `candidate`, else the first in alphabetical order.'),
     aliases: z.array(z.string()).describe('All aliases, in alphabetical order.'),
     run_id: z.string(),
     operator_id: z.string(),
@@ -31,17 +31,21 @@ export const modelSchema = named(
     serving: jsonObjectSchema
       .nullable()
       .describe(
-        'How it is served, as found out at deployment: `runtime`, the `reason` if it is Python, and `max_difference` between the two on `rows` rows. Null: that was not found out.',
+        'How it is served, as determined at deployment: `runtime`, the `reason` if it is Python, and `max_difference` between the two on `rows` rows. Null if it was not determined.',
       ),
     deployment: jsonObjectSchema.describe(
-      'What the deploying operator said: all of the above, parameters, data hash, library versions.',
+      'What the deploying operator reported: all of the above, parameters, data hash, library versions.',
     ),
     created_at: instantSchema,
     created_by: z
       .string()
       .nullable()
       .describe('Who submitted the run that registered it, as `submitted_by` of the run. Null: not known.'),
-    archived_at: instantSchema.nullable().describe('Not null: it is neither served nor given an alias.'),
+    archived_at: instantSchema
+      .nullable()
+      .describe(
+        'When the version was archived, or null. An archived version cannot be served or given an alias.',
+      ),
   }),
 )
 export type ModelView = z.output<typeof modelSchema>
@@ -60,15 +64,15 @@ export const modelQuerySchema = z
 const percentSchema = z.number().min(0).max(100)
 const shareSchema = z.object({ version: z.number().int(), percent: percentSchema })
 const trafficSchema = z.object({
-  canary: shareSchema.nullable().describe('Answers this share of the requests that name no version.'),
+  canary: shareSchema.nullable().describe('Serves this share of the requests that do not specify a version.'),
   shadow: shareSchema
     .nullable()
-    .describe('Is asked as well for this share; its answers are compared and dropped.'),
+    .describe('Receives a copy of this share of the requests; its predictions are compared, then discarded.'),
 })
 
 const modelStateSchema = z.object({
   name: z.string(),
-  revision: z.number().int().describe('Grows with every change of aliases, traffic and versions.'),
+  revision: z.number().int().describe('Increases with every change of aliases, traffic and versions.'),
   latest_version: z.number().int(),
   aliases: z.record(z.string(), z.number().int()).describe('Alias → version.'),
   ...trafficSchema.shape,
@@ -84,7 +88,7 @@ export const modelRouteSchema = named(
     primary: shareSchema
       .nullable()
       .describe(
-        'Who answers the rest: the champion, else the newest version that is not archived. Null: nobody, all are archived.',
+        'The version that serves the remaining requests: the champion, otherwise the newest version that is not archived. Null if all are archived.',
       ),
   }),
 )
@@ -93,12 +97,18 @@ export type ModelRouteView = z.output<typeof modelRouteSchema>
 export const modelChangeSchema = named(
   'ModelChange',
   z.object({
-    revision: z.number().int().describe('Of the model, after this change.'),
+    revision: z.number().int().describe("The model's revision after this change."),
     kind: z.enum(modelChangeKinds),
     version: z.number().int().nullable(),
     alias: z.string().nullable(),
-    previous_version: z.number().int().nullable().describe('What the alias, or the canary, named before.'),
-    traffic: trafficSchema.nullable().describe('As the change left it; null where it left it alone.'),
+    previous_version: z
+      .number()
+      .int()
+      .nullable()
+      .describe('The version that the alias or the canary pointed to before.'),
+    traffic: trafficSchema
+      .nullable()
+      .describe('The value after the change; null if the change did not affect it.'),
     actor: z
       .string()
       .nullable()
@@ -110,7 +120,7 @@ export type ModelChangeView = z.output<typeof modelChangeSchema>
 export const modelChangePageSchema = pageSchema('ModelChangePage', modelChangeSchema)
 
 /** A number would be taken for a version wherever either may stand. */
-export const newAliasSchema = textSchema(100).regex(/\D/, { message: 'an alias is not a number' })
+export const newAliasSchema = textSchema(100).regex(/\D/, { message: 'an alias cannot be a number' })
 
 const alias = textSchema(100).describe('Alias of the version.')
 // Bodies are JSON: a version is a number there.
@@ -150,7 +160,7 @@ export const newModelParamsSchema = z.object({
     .regex(/^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$/, {
       message: 'a name has up to 100 letters, digits, dots, dashes and underscores',
     })
-    .describe('Name of the model; a new name makes a new model.'),
+    .describe('Name of the model; a new name creates a new model.'),
 })
 
 const repeatedNames = z
@@ -162,7 +172,7 @@ export const importModelQuerySchema = z
   .strictObject({
     alias: z
       .string()
-      .regex(/^[a-z][a-z0-9_-]{0,62}$/, { message: 'an alias begins with a letter and is in lower case' })
+      .regex(/^[a-z][a-z0-9_-]{0,62}$/, { message: 'an alias must be lowercase and start with a letter' })
       .optional()
       .describe('Alias to move to the new version. Default: `candidate`.'),
     description: proseSchema(2_000).optional().describe('Free text stored with the version.'),
@@ -175,7 +185,7 @@ export const importModelQuerySchema = z
       .positive()
       .max(0.1)
       .optional()
-      .describe('Largest difference from an expected number. Default: 0.00001.'),
+      .describe('Maximum difference from an expected value. Default: 0.00001.'),
     input: repeatedNames
       .optional()
       .describe('`name` or `name:type` (number, string, boolean, datetime), repeated for each input.'),
@@ -183,7 +193,7 @@ export const importModelQuerySchema = z
     positive: columnNameSchema.optional().describe('The class whose probability is `predict_probability`.'),
     allow_other_version: flagSchema
       .optional()
-      .describe('True: takes a model that another version of its library has saved.'),
+      .describe('True: accept a model saved by a different version of its library.'),
   })
   .refine((query) => query.expect === undefined || query.sample !== undefined, {
     path: ['expect'],

@@ -11,7 +11,9 @@ export const notificationSchema = named(
     dag: z.string(),
     event: z.enum(notificationEvents),
     target: z.string(),
-    state: z.enum(notificationStates).describe('A pending one will be tried; a failed one was given up.'),
+    state: z
+      .enum(notificationStates)
+      .describe('A pending notification will be attempted; a failed one will not be retried.'),
     attempts: z.number().int(),
     error: z.string().nullable().describe('Why the last attempt failed.'),
     created_at: instantSchema,
@@ -37,7 +39,7 @@ export const notificationTargetParamsSchema = z.object({
 const targetSchema = z.object({
   name: z.string(),
   kind: z.enum(['webhook', 'email', 'task']),
-  on: z.array(z.enum(notificationEvents)).describe('The events that it hears of for every DAG.'),
+  on: z.array(z.enum(notificationEvents)).describe('The events that this target receives for every DAG.'),
 })
 export type NotificationTargetView = z.output<typeof targetSchema>
 

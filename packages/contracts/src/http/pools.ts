@@ -36,11 +36,11 @@ const settings = {
     .min(0.001)
     .max(most)
     .describe('Busy pools share the slots in proportion to their weights.'),
-  min_share: count.describe('Slots of each executor that the pool gets before weights count.'),
+  min_share: count.describe('Slots of each executor that the pool gets before weights apply.'),
   mode: z.enum(poolModes).describe('`fifo`: the oldest run first. `fair`: equal shares for its runs.'),
   max_running: count
     .nullable()
-    .describe('Most operators in flight at a time. 0 pauses the pool; null is no limit.'),
+    .describe('Maximum number of operators in flight at a time. 0 pauses the pool; null is no limit.'),
 }
 
 export const poolBodySchema = named('PoolBody', z.strictObject(settings).partial())
@@ -58,9 +58,9 @@ export const poolSchema = named(
       .array(
         z.object({
           executor: z.string(),
-          running: z.number().int().describe('Operators that were sent and have not ended.'),
+          running: z.number().int().describe('Operators that were sent and have not finished.'),
           waiting: z.number().int().describe('Ready operators that are held back.'),
-          share: z.number().describe('Slots that are due to the pool at present.'),
+          share: z.number().describe('Slots that the pool is currently entitled to.'),
           slots: z.number().int().describe('Slots of the executor.'),
         }),
       )
@@ -84,5 +84,8 @@ export const poolImportBodySchema = named(
 
 export const importedPoolsSchema = named(
   'ImportedPools',
-  z.object({ items: z.array(poolSchema), warnings: z.array(z.string()).describe('What was left out.') }),
+  z.object({
+    items: z.array(poolSchema),
+    warnings: z.array(z.string()).describe('The settings that were ignored.'),
+  }),
 )

@@ -17,7 +17,9 @@ export const predictQuerySchema = z
     alias: textSchema(100).optional().describe('Alias of a version.'),
     timeout: predictTimeoutSchema
       .optional()
-      .describe('Seconds after which the answer is 504; of several given ones the shortest counts.'),
+      .describe(
+        'Timeout in seconds, after which the response is 504. If several are given, the shortest applies.',
+      ),
   })
   .refine((query) => query.version === undefined || query.alias === undefined, {
     message: 'give a version or an alias, not both',
@@ -81,7 +83,9 @@ export const predictionSchema = named(
     model: z.object({ name: z.string(), version: z.number().int(), alias: z.string().nullable() }),
     route: z
       .enum(['primary', 'canary', 'pinned'])
-      .describe('Why this version: the one that serves, a share of the traffic, or named by the caller.'),
+      .describe(
+        'Why this version: it is the serving version, it gets a share of the traffic, or it was requested by the caller.',
+      ),
     predictions: z
       .array(jsonObjectSchema)
       .describe(

@@ -10,24 +10,24 @@ const policySchema = z
     audit_s: z.number().nullable().describe('Entries of the audit log.'),
     model_versions_s: z.number().nullable().describe('Versions of models, after they were archived.'),
   })
-  .describe('How long each is kept after its run has finished, in seconds; null: for ever.')
+  .describe('How long each is kept after its run has finished, in seconds; null: forever.')
 
 const countsSchema = z.object({
   runs: z.number().int(),
   operator_tasks: z.number().int(),
-  logs: z.number().int().describe('Runs that lost their logs and stay.'),
-  artifacts: z.number().int().describe('Runs that lost their artifacts and stay.'),
+  logs: z.number().int().describe('Runs that were kept but had their logs deleted.'),
+  artifacts: z.number().int().describe('Runs that were kept but had their artifacts deleted.'),
   task_results: z.number().int(),
   audit_entries: z.number().int().describe('Entries of the audit log.'),
   model_versions: z.number().int().describe('Archived versions of models.'),
   dag_versions: z.number().int().optional().describe('Versions of documents without runs and schedules.'),
   notifications: z.number().int().optional(),
-  uploads: z.number().int().optional().describe('Uploaded files that no run or data set names.'),
+  uploads: z.number().int().optional().describe('Uploaded files that no run or data set refers to.'),
   files: z.number().int().describe('Runs whose files were removed.'),
   files_failed: z
     .number()
     .int()
-    .describe('Runs whose files could not be removed; tried again by the next pass.'),
+    .describe('Runs whose files could not be removed; the next pass retries them.'),
 })
 
 /** What is kept for how long, and when that was last seen to. */
@@ -36,9 +36,9 @@ export const retentionSchema = named(
   z.object({
     policy: policySchema,
     is_running: z.boolean(),
-    started_at: instantSchema.nullable().describe('Of the pass that runs, or of the last one.'),
-    succeeded_at: instantSchema.describe('When a pass last removed all that was due.'),
-    removed: countsSchema.nullable().describe('By the last pass that ended.'),
+    started_at: instantSchema.nullable().describe('For the current pass, or the last one.'),
+    succeeded_at: instantSchema.describe('When a pass last removed everything that had expired.'),
+    removed: countsSchema.nullable().describe('What the last completed pass removed.'),
   }),
 )
 export type RetentionView = z.output<typeof retentionSchema>
@@ -49,16 +49,19 @@ export const retentionPreviewSchema = named(
     policy: policySchema,
     runs: z.number().int().describe('Runs that would be deleted.'),
     operator_tasks: z.number().int(),
-    runs_kept_for_models: z.number().int().describe('Old enough, but a version of a model came from them.'),
-    logs: z.number().int().describe('Runs that would lose their logs and stay.'),
-    artifacts: z.number().int().describe('Runs that would lose their artifacts and stay.'),
+    runs_kept_for_models: z
+      .number()
+      .int()
+      .describe('Expired runs that are kept because they produced a model version.'),
+    logs: z.number().int().describe('Runs that would be kept but have their logs deleted.'),
+    artifacts: z.number().int().describe('Runs that would be kept but have their artifacts deleted.'),
     task_results: z.number().int(),
     audit_entries: z.number().int().describe('Entries of the audit log that would be deleted.'),
     model_versions: z
       .number()
       .int()
       .describe(
-        'Versions of models that were archived so long ago; one that a rollback would go back to stays.',
+        'Archived model versions that have expired. A version that a rollback would restore is kept.',
       ),
     dag_versions: z
       .number()
@@ -68,9 +71,12 @@ export const retentionPreviewSchema = named(
     files_waiting: z
       .number()
       .int()
-      .describe('Runs whose files an earlier pass has given up and not removed yet.'),
-    bytes: z.number().int().describe('Of the files of the runs that were measured.'),
-    measured_runs: z.number().int().describe('The oldest, at most 200: more may be freed than `bytes`.'),
+      .describe('Runs whose files an earlier pass marked for deletion but has not removed yet.'),
+    bytes: z.number().int().describe('Size of the files of the measured runs.'),
+    measured_runs: z
+      .number()
+      .int()
+      .describe('Only the oldest 200 runs are measured, so more than `bytes` may be freed.'),
   }),
 )
 export type RetentionPreviewView = z.output<typeof retentionPreviewSchema>
@@ -78,6 +84,6 @@ export type RetentionPreviewView = z.output<typeof retentionPreviewSchema>
 export const retentionStartedSchema = named(
   'RetentionStarted',
   z.object({
-    status: z.enum(['started', 'running']).describe('running: a pass was under way, and goes on.'),
+    status: z.enum(['started', 'running']).describe('running: a pass was already in progress.'),
   }),
 )

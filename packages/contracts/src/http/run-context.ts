@@ -36,11 +36,11 @@ export const declaredParametersField = z
       default_from: z
         .string()
         .optional()
-        .describe('The time of the run that is its default, such as `due_date`.'),
+        .describe('The run time value used as its default, such as `due_date`.'),
       enum: z.array(z.unknown()).readonly().optional(),
       minimum: z.number().optional(),
       maximum: z.number().optional(),
     }),
   )
   .optional()
-  .describe('What a run can be given values for. Present when the document has `parameters`.')
+  .describe('The parameters that a run accepts. Present when the document has `parameters`.')

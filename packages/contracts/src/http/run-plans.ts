@@ -8,16 +8,16 @@ const operatorIds = z
   .transform((given) => [given].flat())
   .optional()
 
-const aboutCache = 'False: operators run whatever the cache holds, and replace its entries.'
+const aboutCache = 'False: operators ignore the cache and overwrite its entries.'
 
 /** The fields by which a request chooses a part of a DAG. */
 export const selectionFields = {
-  from: operatorIds.describe('Run these operators and all that follows them.'),
-  to: operatorIds.describe('Run these operators and all that leads to them.'),
-  only: operatorIds.describe('Run these operators alone.'),
+  from: operatorIds.describe('Run these operators and everything downstream.'),
+  to: operatorIds.describe('Run these operators and everything upstream.'),
+  only: operatorIds.describe('Run only these operators.'),
   reuse: textSchema(36)
     .optional()
-    .describe('Id of the run that gives the outputs upstream. Default: the newest run of the DAG that fits.'),
+    .describe('Id of the run to take upstream outputs from. Default: the newest compatible run of the DAG.'),
   cache: z.boolean().optional().describe(aboutCache),
 }
 export const selectionQueryFields = { ...selectionFields, cache: flagSchema.optional().describe(aboutCache) }
@@ -32,11 +32,11 @@ export const runPlanSchema = named(
       z.object({
         id: z.string(),
         action: z.enum(['run', 'take', 'leave_out']),
-        cache: z.boolean().describe('Its worker looks into the cache before it runs.'),
+        cache: z.boolean().describe('Its worker checks the cache before running it.'),
         skipped: z.boolean().describe('It is taken from a run in which it was skipped.'),
         changes: z
           .array(fieldChangeSchema)
-          .describe('How the operator has changed since the outputs that are taken.'),
+          .describe('How the operator has changed since the outputs that are reused.'),
       }),
     ),
   }),

@@ -49,14 +49,14 @@ const taskTargetSchema = z
     expires_s: seconds
       .nullable()
       .default(null)
-      .describe('A worker that gets the task later than this after the firing does not run it.'),
+      .describe('The task is discarded if a worker receives it more than this long after the firing.'),
     time_limit_s: seconds.nullable().default(null),
     soft_time_limit_s: seconds.nullable().default(null),
     ignore_result: z.boolean().default(false),
   })
   .superRefine(({ args, kwargs }, context) => {
     const refuse = (message: string) => context.addIssue({ code: 'custom', message, path: ['kwargs'] })
-    if (!isShallow([args, kwargs], maxArgumentDepth + 2)) refuse('args and kwargs are nested too deep')
+    if (!isShallow([args, kwargs], maxArgumentDepth + 2)) refuse('args and kwargs are nested too deeply')
     else if (new TextEncoder().encode(JSON.stringify([args, kwargs])).length > maxScheduledArgumentBytes)
       refuse('args and kwargs take more than 64 KiB')
   })
@@ -127,11 +127,13 @@ export const scheduleSchema = named(
     enabled: z.boolean(),
     origin: z
       .enum(['api', 'document'])
-      .describe('`document`: the DAG document has it; only `enabled` can be changed here.'),
-    version: count.describe('Grows with each edit.'),
+      .describe(
+        '`document`: the schedule is defined in the DAG document; only `enabled` can be changed here.',
+      ),
+    version: count.describe('Increases with each edit.'),
     next_due_at: instantSchema
       .nullable()
-      .describe('Null: it has ended. Of a disabled schedule without meaning.'),
+      .describe('Null if the schedule has ended. Has no meaning for a disabled schedule.'),
     last_due_at: instantSchema.nullable(),
     created_at: instantSchema,
     updated_at: instantSchema,
@@ -146,7 +148,7 @@ export const previewScheduleBodySchema = named(
 )
 export const schedulePreviewSchema = named(
   'SchedulePreview',
-  z.object({ due_at: z.array(instantSchema).describe('Fewer than asked for where it never comes again.') }),
+  z.object({ due_at: z.array(instantSchema).describe('Fewer than requested if the schedule ends first.') }),
 )
 export type SchedulePreviewView = z.output<typeof schedulePreviewSchema>
 
@@ -165,9 +167,9 @@ export const firingSchema = named(
       .string()
       .nullable()
       .describe(
-        '`missed`, `overlap`, `queue_full`, `superseded`, `disabled`, `open_runs`; of a failed one the error code.',
+        '`missed`, `overlap`, `queue_full`, `superseded`, `disabled`, `open_runs`; for a failed firing, the error code.',
       ),
-    message: z.string().nullable().describe('Of a failed one: what was wrong.'),
+    message: z.string().nullable().describe('The error message of a failed firing.'),
     run_id: z.string().nullable().describe('The run that it started.'),
     task_id: z.string().nullable().describe('The task that it started.'),
     created_at: instantSchema,
@@ -184,9 +186,9 @@ export const documentScheduleSchema = named(
     name: z.string(),
     change: z
       .enum(['created', 'changed', 'removed', 'unchanged'])
-      .describe('`removed`: the document submitted before had a schedule, this one has none.'),
+      .describe('`removed`: the previous document had a schedule, this one has none.'),
     when: jsonObjectSchema.describe(
-      '`{cron, timezone}`, `{every}` or `{solar}`; of a removed one, as it was.',
+      '`{cron, timezone}`, `{every}` or `{solar}`; for a removed schedule, its last value.',
     ),
     enabled: z
       .boolean()

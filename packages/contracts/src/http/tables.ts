@@ -6,7 +6,7 @@ export const tableRowsQuerySchema = z.strictObject({
   offset: countSchema(0, Number.MAX_SAFE_INTEGER).default(0).describe('How many rows to skip.'),
   limit: countSchema(1, 1_000)
     .default(50)
-    .describe('Most rows of the page. Very wide or long rows come in smaller pages.'),
+    .describe('Maximum number of rows per page. Very wide or long rows come in smaller pages.'),
 })
 
 export const tableRowsSchema = named(
@@ -15,7 +15,9 @@ export const tableRowsSchema = named(
     columns: z.array(z.string()),
     rows: z
       .array(z.array(z.unknown()))
-      .describe('Missing values are null. Times (ISO 8601), infinities and integers beyond 2^53 are texts.'),
+      .describe(
+        'Missing values are null. Times (ISO 8601), infinities and integers beyond 2^53 are strings.',
+      ),
     offset: z.number().int(),
     total: z.number().int().describe('Rows of the whole table.'),
     next_offset: z.number().int().nullable().describe('Null on the last page.'),
@@ -24,7 +26,7 @@ export const tableRowsSchema = named(
 export type TableRowsView = z.output<typeof tableRowsSchema>
 
 export const operatorColumnsQuerySchema = z.strictObject({
-  operator: textSchema(200).describe('The id of the operator whose ports are meant.'),
+  operator: textSchema(200).describe('The id of the operator whose ports to describe.'),
 })
 
 const portColumnsSchema = z.object({
@@ -41,7 +43,7 @@ const portColumnsSchema = z.object({
       }),
     )
     .nullable()
-    .describe('Null: the port cannot be followed back to a data set that exists.'),
+    .describe('Null: the port cannot be traced back to an existing data set.'),
   is_exact: z
     .boolean()
     .describe('False: a run may give other columns, such as one for each class of a model.'),

@@ -33,15 +33,15 @@ const seedSchema = z.int().min(0).max(4_294_967_295)
 
 const shareSchema = z.number().gt(0).lt(1)
 const byShareSchema = z.strictObject({
-  test: shareSchema.default(0.2).describe('Share of the rows that is held out.'),
+  test: shareSchema.default(0.2).describe('Fraction of the rows to hold out.'),
   seed: seedSchema.default(0),
   stratify: columnNameSchema
     .optional()
-    .describe('Keeps the shares of the values of this column in both parts.'),
+    .describe('Stratify by this column: both parts keep its class proportions.'),
 })
 const byRemainderSchema = z.strictObject({
   column: columnNameSchema.describe(
-    'A column of whole numbers; it is no feature unless `features` names it.',
+    'A column of whole numbers; it is not used as a feature unless `features` names it.',
   ),
   modulus: z.int().min(2).max(1_000_000),
   remainder: z.int().min(0).default(0).describe('Rows with this remainder are held out.'),
@@ -58,29 +58,31 @@ export const trainBodySchema = named(
     algorithm: textSchema(200).describe('Name of a trainer, see `GET /algorithms`.'),
     dataset: datasetIdSchema,
     params: jsonObjectSchema.default({}).describe('Parameters of the trainer.'),
-    target: columnNameSchema.optional().describe('What is to be predicted; for supervised trainers.'),
+    target: columnNameSchema.optional().describe('The column to predict, for supervised trainers.'),
     features: z
       .array(columnNameSchema)
       .min(1)
       .max(10_000)
       .optional()
-      .describe('Columns to learn from. Default: all but the target (of cluster models: all numeric ones).'),
+      .describe('Columns to learn from. Default: all but the target (for clustering, all numeric columns).'),
     transforms: z
       .union([z.literal('auto'), z.array(transformSchema).max(10)], {
         error: `must be "auto" or a list of steps: ${trainTransforms.join(', ')}`,
       })
       .optional()
       .describe(
-        'Steps before training, in order, fitted on the training rows; they travel with the model. `auto`: chosen by the types of the columns; `[]`: none. Default: `auto`, but linear models, k-means, GBDT and forests take numbers without gaps as they are.',
+        'Steps before training, in order, fitted on the training rows; they are stored with the model. `auto`: chosen by the types of the columns; `[]`: none. Default: `auto`, but linear models, k-means, GBDT and forests use numeric columns without missing values unchanged.',
       ),
     split: z
       .union([shareSchema, byShareSchema, byRemainderSchema])
       .optional()
-      .describe('Holds rows out for the evaluation: a share, or the remainder of a column. Default: none.'),
+      .describe(
+        'Holds rows out for the evaluation: a fraction, or the remainder of a column. Default: none.',
+      ),
     evaluate: z
       .union([z.boolean(), z.strictObject({ params: jsonObjectSchema })])
       .optional()
-      .describe('Scores the rows held out and measures. Default: where rows are held out.'),
+      .describe('Evaluates the model on the held-out rows. Default: true if rows are held out.'),
     deploy: z
       .strictObject({
         name: nameSchema.describe('Name of the model.'),
@@ -109,7 +111,7 @@ export const batchPredictBodySchema = named(
         .array(columnNameSchema)
         .max(10_000)
         .optional()
-        .describe('Columns of the data set that stand beside the predictions. Default: all.'),
+        .describe('Columns of the data set to keep next to the predictions. Default: all.'),
       format: z
         .enum(outputFormats)
         .default('parquet')
@@ -132,13 +134,13 @@ export const submittedTaskSchema = named(
     dag_source: z
       .string()
       .optional()
-      .describe('Of a training: its DAG as short YAML, to be kept, changed and run.'),
+      .describe('For a training task: its DAG as short YAML, which you can save, edit and run.'),
     state: z.enum(taskStates),
     model: z
       .object({ name: z.string(), version: z.int() })
       .nullable()
-      .describe('The version that a batch is scored with; it does not change any more.'),
-    is_new: z.boolean().describe('False when the idempotency key had made it already.'),
+      .describe('The version that scores the batch; it is fixed at submission.'),
+    is_new: z.boolean().describe('False if the idempotency key matched an existing task.'),
     created_at: instantSchema,
     warnings: z.array(problemSchema),
   }),

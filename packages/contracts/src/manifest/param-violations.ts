@@ -91,7 +91,7 @@ function compositeViolation(
   params: JsonObject,
   isGiven: (pointer: string) => boolean,
 ): ParamViolation {
-  const message = messageIn(error) ?? `${show(error.data)} fits none of the allowed forms`
+  const message = messageIn(error) ?? `${show(error.data)} matches none of the allowed forms`
   // A condition points at the first given parameter that breaks it; alternatives have no single culprit.
   const culprit =
     error.keyword === 'if'

@@ -84,7 +84,7 @@ const callbackSchema = z.tuple([
 const failedSomehow: ReadFailure = {
   failure: {
     code: 'TASK_FAILED',
-    message: "the task failed; why is in its worker's log and result backend",
+    message: "the task failed; the cause is in its worker's log and result backend",
   },
   retryable: true,
 }

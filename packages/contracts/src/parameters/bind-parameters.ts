@@ -49,7 +49,7 @@ export function bindParameters(
       if ('value' in read) parameters[name] = read.value
       else faults.push({ code: 'invalid_value', path, message: `${name} ${read.fault}` })
     } else if (parameter.isRequired) {
-      const message = `${name} (${type}) has no default; give it a value, as with --param ${name}=VALUE`
+      const message = `${name} (${type}) has no default; give it a value, for example with --param ${name}=VALUE`
       faults.push({ code: 'missing_parameter', path, message })
     }
   }

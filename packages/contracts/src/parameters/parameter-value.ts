@@ -32,10 +32,10 @@ const types: Readonly<Record<ParameterType, readonly [z.ZodType<JsonValue>, stri
   number: [z.preprocess(fromJson, z.number()), 'a number'],
   boolean: [z.boolean().or(z.stringbool()), 'true or false'],
   date: [date, 'a date such as 2026-01-31'],
-  datetime: [instant, 'a time with its zone, such as 2026-01-31T02:00:00Z'],
+  datetime: [instant, 'a time with a time zone, such as 2026-01-31T02:00:00Z'],
   list: [
     z.preprocess(fromJson, z.array(z.union([text, z.number(), z.boolean()]))),
-    'a list of texts, numbers or booleans, such as ["a", "b"]',
+    'a list of strings, numbers or booleans, such as ["a", "b"]',
   ],
 }
 
@@ -64,7 +64,7 @@ export const givenParametersSchema = z
   .record(
     z.string().max(100),
     z.union([text, z.number(), z.boolean(), z.array(z.union([text, z.number(), z.boolean()]))], {
-      error: 'a text without NUL, a number, a boolean or a list of those is expected',
+      error: 'expected a string without NUL, a number, a boolean or a list of those',
     }),
   )
   .describe("Values for the document's `parameters`, by name.")

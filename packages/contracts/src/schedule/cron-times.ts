@@ -8,9 +8,9 @@ const fieldNames = ['minute', 'hour', 'day of month', 'month', 'day of week']
 export function cronProblem(expression: string): string | null {
   const text = expression.trim()
   if (!text.startsWith('@') && text.split(/\s+/).length !== fieldNames.length)
-    return `a cron expression has five fields, for ${fieldNames.join(', ')}: '0 2 * * *' is two o'clock every night`
+    return `a cron expression has five fields, for ${fieldNames.join(', ')}: '0 2 * * *' means 02:00 every day`
   try {
-    return cronCalendar(text).next(Date.now()) === null ? 'this expression never comes due' : null
+    return cronCalendar(text).next(Date.now()) === null ? 'this expression never matches' : null
   } catch (error) {
     if (!(error instanceof Error)) return String(error)
     return error.message

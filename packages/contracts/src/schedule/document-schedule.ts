@@ -24,7 +24,7 @@ export function readDocumentSchedule(
 ): DocumentSchedule | { readonly problems: readonly (readonly [readonly string[], string])[] } {
   const given = typeof value === 'string' ? { cron: value } : value
   if (typeof given !== 'object' || given === null || Array.isArray(given))
-    return { problems: [[[], 'a cron expression or a mapping with cron, every or solar is expected']] }
+    return { problems: [[[], 'expected a cron expression, or a mapping with cron, every or solar']] }
   // Its `parameters` are read together with those of the document.
   const entries = Object.entries(given).filter(([key]) => key !== 'parameters')
   const pick = (isSetting: boolean): object =>

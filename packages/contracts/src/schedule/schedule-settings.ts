@@ -10,7 +10,7 @@ export const maxCatchUp = 1_000
 const endSchema = z.iso
   .datetime({ offset: true })
   .refine((at) => Date.parse(at) >= Date.UTC(1970) && Date.parse(at) < Date.UTC(9999), {
-    message: 'a time from 1970 to 9998 is expected',
+    message: 'expected a time from 1970 to 9998',
   })
 
 /** What a schedule says besides its times; without defaults, so that a change may name some of it only. */
@@ -18,29 +18,29 @@ export const scheduleSettingFields = {
   catch_up: z
     .enum(catchUpKinds)
     .describe(
-      'Due times that passed while no scheduler ran. `none`: dropped when late by more than a minute; `last`: the latest is fired, however late; `all`: the latest `catch_up_limit` are fired, oldest first.',
+      'What to do with times missed while no scheduler was running. `none`: dropped when late by more than a minute; `last`: the latest is fired, however late; `all`: the latest `catch_up_limit` are fired, oldest first.',
     ),
   catch_up_limit: z
     .number()
     .int()
     .min(1)
     .max(maxCatchUp)
-    .describe('Of `catch_up: all`: due times that are caught up on at most.'),
+    .describe('With `catch_up: all`: the maximum number of missed times to run.'),
   overlap: z
     .enum(overlapPolicies)
     .describe(
-      'While an earlier firing still runs. `allow`: start beside it; `skip`: do not start; `queue`: start when it has ended (100 wait at most); `cancel_previous`: cancel it, then start.',
+      'What to do while an earlier firing is still running. `allow`: run both; `skip`: do not start; `queue`: start when it finishes (at most 100 can wait); `cancel_previous`: cancel it, then start.',
     ),
   overlap_limit_s: z
     .number()
     .int()
     .min(1)
     .max(30 * 86_400)
-    .describe(
-      'A plain task whose result has not come to the database after this time counts as ended. Seconds.',
-    ),
-  end_at: endSchema.nullable().describe('No due time after this moment counts.'),
-  enabled: z.boolean().describe('False: nothing is fired; what comes due meanwhile is not caught up on.'),
+    .describe('Seconds after which a plain task with no result in the database is treated as finished.'),
+  end_at: endSchema.nullable().describe('The schedule does not fire after this time.'),
+  enabled: z
+    .boolean()
+    .describe('False: the schedule does not fire, and times missed while it is disabled are skipped.'),
 } as const
 
 /** What holds where nothing is said. */

@@ -30,9 +30,9 @@ const everySchema = z.union([z.string().max(40), z.number()]).superRefine((value
   if (durationMs === null)
     context.addIssue({ code: 'custom', message: 'not a duration; write 30, "30s", "15m" or "1h30m"' })
   else if (durationMs < minIntervalMs)
-    context.addIssue({ code: 'custom', message: 'an interval is one second at least' })
+    context.addIssue({ code: 'custom', message: 'an interval must be at least one second' })
   else if (durationMs > maxIntervalMs)
-    context.addIssue({ code: 'custom', message: 'an interval is ten years at most' })
+    context.addIssue({ code: 'custom', message: 'an interval must be at most ten years' })
 })
 
 const solarSchema = z.strictObject({
@@ -70,7 +70,7 @@ function specProblem(input: unknown): string {
   const meant =
     'cron' in given ? cronSpec : 'every' in given ? intervalSpec : 'solar' in given ? solarSpec : null
   const issue = meant?.safeParse(input).error?.issues[0]
-  if (issue === undefined) return 'one of cron, every and solar is expected'
+  if (issue === undefined) return 'expected one of cron, every and solar'
   const place = issue.path.map(String).join('.')
   return place === '' ? issue.message : `${place}: ${issue.message}`
 }

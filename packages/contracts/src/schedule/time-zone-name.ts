@@ -87,7 +87,7 @@ export function timeZoneProblem(name: string): string | null {
   if (fixedZones.has(name.toUpperCase()) || (meant?.length === 1 && isKnownTimeZone(name))) return null
   if (meant?.length === 1) return `${name} is an abbreviation; write ${meant.join()}`
   if (meant !== undefined)
-    return `${name} is an abbreviation that may mean several time zones; write the one that is meant, such as ${meant.join(', ')}`
+    return `${name} is an abbreviation that may mean several time zones; write the one you mean, such as ${meant.join(', ')}`
   return isKnownTimeZone(name) ? null : 'not a time zone; use an IANA name such as Europe/Berlin, or UTC'
 }
 

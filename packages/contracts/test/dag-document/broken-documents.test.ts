@@ -69,13 +69,13 @@ test('messages name the cure', () => {
     return result.ok ? [] : result.problems.map((problem) => problem.message)
   }
   expect(messagesOf('cycle-of-three')).toEqual([
-    'operators wait for one another: a → b → c → a; remove one of these edges',
+    'operators form a cycle: a → b → c → a; remove one of these edges',
   ])
   expect(messagesOf('unknown-algorithm')).toEqual([
     'there is no algorithm "algo_local_splitdata"; did you mean algo_local_split_data?',
   ])
   expect(messagesOf('port-type-mismatch')).toEqual([
-    'output 0 (table: Table) of "read" does not fit input 1 (model: Model) of "predict"; target_index 0 (table: Table) would fit',
+    'output 0 (table: Table) of "read" is not compatible with input 1 (model: Model) of "predict"; target_index 0 (table: Table) would fit',
   ])
   expect(messagesOf('rejected-values')[0]).toContain('withdrawn in scikit-learn')
 })

@@ -83,10 +83,10 @@ test.each([
 test.each([
   [deploying({ when: 'evalute.auc > 0' }), 'did you mean evaluate?'],
   [deploying({ when: 'parameters.baz' }), 'did you mean parameters.bar?'],
-  [deploying({ when: 'tell.rows > 0' }), 'wait for one another'],
-  [deploying({ when: '(bar > 0' }), 'without its partner'],
+  [deploying({ when: 'tell.rows > 0' }), 'form a cycle'],
+  [deploying({ when: '(bar > 0' }), 'unmatched quote or parenthesis'],
   [deploying({ when: "'eu' IN regions" }), 'is a list'],
-  [deploying({ trigger_rule: 'one_success' }), 'may not be there yet'],
+  [deploying({ trigger_rule: 'one_success' }), 'may not exist yet'],
   [deploying({}, { 'deploy.when': pass }), 'that id is taken'],
 ])('a condition that cannot work is refused with its document: %#', (source, message) => {
   expect(refusal(source)).toContain(message)

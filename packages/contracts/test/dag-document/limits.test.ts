@@ -85,7 +85,7 @@ test('only so many problems are listed, errors before warnings, and one line sum
     problems: [
       { code: 'unknown_algorithm' },
       { code: 'unknown_algorithm' },
-      { code: 'too_many_problems', message: '2 more problems are not listed; put these right first' },
+      { code: 'too_many_problems', message: '2 more problems are not listed; fix these first' },
     ],
   })
 })

@@ -164,9 +164,9 @@ test('a cron expression with seconds and no more to tell them by is answered wit
 })
 
 test.each([
-  ['name:\u00a0x', 1, 6, 'type it anew'],
-  ['name：x', 1, 5, 'wide one'],
-  ['```yaml', 1, 1, 'leave out the lines'],
+  ['name:\u00a0x', 1, 6, 'retype it'],
+  ['name：x', 1, 5, 'full-width colon'],
+  ['```yaml', 1, 1, 'remove the lines'],
 ])('%j is answered with the character that only looks right', (line, row, column, advice) => {
   expect(parse(`${line}${withKeys('')}`)).toMatchObject({
     ok: false,

@@ -44,7 +44,7 @@ test.each<[object, JsonObject, string]>([
   [{ type: 'number' }, { x: '' }, 'must be a number'],
   [{ type: 'number' }, { x: '1e999' }, 'must be a number'],
   [{ type: 'date' }, { x: '2026-02-29' }, 'must be a date'],
-  [{ type: 'datetime' }, { x: '2026-01-31T02:00:00' }, 'with its zone'],
+  [{ type: 'datetime' }, { x: '2026-01-31T02:00:00' }, 'with a time zone'],
   [{ enum: ['eu', 'us'] }, { x: 'uk' }, 'one of "eu", "us"'],
   [{ default: 1, maximum: 5 }, { x: 6 }, 'at most 5'],
   [{}, {}, 'x (string) has no default'],
@@ -85,9 +85,9 @@ test('a parameter may choose the data set', () => {
 test.each([
   [withX(task('${{ parameters.y }}')), 'there is no "parameters.y"'],
   [withX(task('${{ run.due_datee }}')), 'did you mean run.due_date?'],
-  [withX(task('${{ parameters.x + 1 }}')), 'is no reference'],
-  [withX(task('${{ parameters.x }')), 'is no reference'],
-  [withX(sql('SELECT ${{ parameters.x }')), 'is no reference'],
+  [withX(task('${{ parameters.x + 1 }}')), 'is not a reference'],
+  [withX(task('${{ parameters.x }')), 'is not a reference'],
+  [withX(sql('SELECT ${{ parameters.x }')), 'is not a reference'],
   [withX(task(x, '${{ parameters.y }}'), 'eu'), 'there is no "parameters.y"'],
   [withX(task(x), { type: 'day' }), 'its type must be one of'],
   [withX(task(x), { type: 'integer', defualt: 1 }), 'no key "defualt"'],
@@ -174,7 +174,7 @@ describe('a value stays a value', () => {
 
   test('code gets it as an argument only', () => {
     const python = (params: object): string => withX({ algo_name: 'algo_dc_python', params }, 'a')
-    expect(refusal(python({ code: `print("${x}")` }))).toContain('cannot be written into code')
+    expect(refusal(python({ code: `print("${x}")` }))).toContain('cannot be substituted into code')
     expect(submit(python({ code: 'pass', params: { x } })).params['params']).toEqual({ x: 'a' })
   })
 

@@ -31,7 +31,7 @@ test('a second pool below dag and the pool of a plain task are ignored, with a w
   const { plan, warnings } = parsed(document('pool: a,', 'pool: b,', 'task: tasks.add, pool: c'))
   expect([plan.pool, plan.operators[0]?.pool]).toEqual(['a', undefined])
   expect(warnings.map(({ message }) => message)).toEqual([
-    'pool is ignored: the one at the top of the document counts',
-    'pool is ignored: a plain task is outside the pools',
+    'pool is ignored: the one at the top of the document takes precedence',
+    'pool is ignored: pools do not apply to plain tasks',
   ])
 })

@@ -196,7 +196,7 @@ describe('what is no schedule', () => {
   it.each([
     [{ cron: '61 * * * *' }, /minute/],
     [{ cron: '* * * * * *' }, /five fields/],
-    [{ cron: '0 0 30 2 *' }, /never comes due/],
+    [{ cron: '0 0 30 2 *' }, /never matches/],
     [{ cron: '0 0 * * *', timezone: 'Mars/Olympus' }, /time zone/],
     [{ cron: '0 0 * * *', timezone: 'CST' }, /several.*America\/Chicago, Asia\/Shanghai/],
     [{ cron: '0 0 * * *', timezone: 'ist' }, /Asia\/Kolkata, Europe\/Dublin, Asia\/Jerusalem/],

@@ -64,7 +64,7 @@ const isExecutor = (value: unknown): value is Executor => hasMethods(value, exec
 const isBehaviour = (value: unknown): value is ExecutorBehaviour => hasMethods(value, ['execute'])
 
 const faultOf = (name: string, module: string, message: string, cause?: unknown): AppError =>
-  new AppError('CONFIG_INVALID', 'the configuration has faults', {
+  new AppError('CONFIG_INVALID', 'the configuration is invalid', {
     details: { problems: [{ setting: 'executor', source: `--executor ${name}=${module}`, message }] },
     cause,
   })

@@ -95,7 +95,7 @@ export function buildScorer(file: ScorerFile): Scorer {
       } else report(index, problem)
     }
     if (problems.length === 0) return answers
-    throw new AppError('VALIDATION_ROW_INVALID', "the rows do not fit the model's signature", {
+    throw new AppError('VALIDATION_ROW_INVALID', "the rows do not match the model's signature", {
       details: { fields: problems.map((problem) => ({ ...problem })) },
     })
   }

@@ -201,7 +201,7 @@ def _additional(spec: Any, value: Any, path: str, schema: dict) -> Iterator[Prob
 
 def _any_of(schemas: list[Any], value: Any, path: str, schema: dict) -> Iterator[Problem]:
     if not any(is_valid(option, value) for option in schemas):
-        yield Problem(path, schema.get("x-message") or f"{_show(value)} fits none of the allowed forms")
+        yield Problem(path, schema.get("x-message") or f"{_show(value)} matches none of the allowed forms")
 
 
 def _one_of(schemas: list[Any], value: Any, path: str, schema: dict) -> Iterator[Problem]:

@@ -86,7 +86,7 @@ export function loadConfig<const S extends ConfigSchema>(schema: S, sources: Con
     origins[name] = found.origin
   }
   if (faults.length > 0) {
-    throw new AppError('CONFIG_INVALID', 'the configuration has faults', { details: { problems: faults } })
+    throw new AppError('CONFIG_INVALID', 'the configuration is invalid', { details: { problems: faults } })
   }
   return {
     config: values as ConfigOf<S>,

@@ -19,7 +19,7 @@ export async function readConfigFile(path: string): Promise<JsonObject> {
     throw problem(messageOf(cause).replace(/, (\.{3})?".* is not valid JSON$/s, ' in JSON'), cause)
   }
   if (typeof content !== 'object' || content === null || Array.isArray(content)) {
-    throw problem('must hold one JSON object')
+    throw problem('must contain one JSON object')
   }
   return content as JsonObject
 }

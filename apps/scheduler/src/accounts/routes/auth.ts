@@ -22,7 +22,7 @@ export const authRoutes: readonly Route[] = [
     path: `${path}/register`,
     operationId: 'register',
     tag: 'accounts',
-    summary: 'Makes an account of the role viewer, where `CELERIAC_REGISTRATION` is `open`.',
+    summary: 'Creates an account with the role viewer, if `CELERIAC_REGISTRATION` is `open`.',
     access: 'public',
     body: jsonBody(registerBodySchema, { maxBytes, isSecret: true }),
     answers: { 201: { description: 'The user', schema: userSchema } },
@@ -36,12 +36,12 @@ export const authRoutes: readonly Route[] = [
     path: `${path}/login`,
     operationId: 'login',
     tag: 'accounts',
-    summary: 'Gives a token for a name and a password; it ends after 12 hours.',
+    summary: 'Exchanges a name and password for a token that expires after 12 hours.',
     description:
-      'One answer for all that may be wrong with them. After some failures each further try, of a name or from an address, has to wait longer: 429 with `Retry-After`.',
+      'All invalid credentials get the same response. After several failures, each further attempt for that name or from that address must wait longer: 429 with `Retry-After`.',
     access: 'public',
     body: jsonBody(loginBodySchema, { maxBytes, isSecret: true }),
-    answers: { 200: { description: 'The token, and whose it is', schema: loginSchema } },
+    answers: { 200: { description: 'The token and its owner', schema: loginSchema } },
     errors: ['AUTH_CREDENTIALS', 'AUTH_THROTTLED'],
     async handle({ body, address }, { accounts }) {
       return { status: 200, body: loginView(await accounts.login(body, { address })) }
@@ -52,10 +52,10 @@ export const authRoutes: readonly Route[] = [
     path: `${path}/logout`,
     operationId: 'logout',
     tag: 'accounts',
-    summary: 'Ends the token that the request is sent with.',
-    description: 'The configured admin token stays: 0 tokens are ended.',
+    summary: 'Revokes the token that the request is sent with.',
+    description: 'The configured admin token cannot be revoked: the count is then 0.',
     access: 'viewer',
-    answers: { 200: { description: 'How many tokens were ended', schema: loggedOutSchema } },
+    answers: { 200: { description: 'The number of tokens revoked', schema: loggedOutSchema } },
     errors: [],
     async handle({ caller, address }, { accounts }) {
       return { status: 200, body: { revoked: await accounts.logout(known(caller), { address }) } }
@@ -66,9 +66,9 @@ export const authRoutes: readonly Route[] = [
     path: `${path}/logout-all`,
     operationId: 'logoutAll',
     tag: 'accounts',
-    summary: 'Ends all logins of the user, this one too; API tokens stay.',
+    summary: "Ends all of the user's logins, including this one. API tokens stay valid.",
     access: 'viewer',
-    answers: { 200: { description: 'How many tokens were ended', schema: loggedOutSchema } },
+    answers: { 200: { description: 'The number of tokens revoked', schema: loggedOutSchema } },
     errors: [],
     async handle({ caller, address }, { accounts }) {
       return { status: 200, body: { revoked: await accounts.logoutAll(known(caller), { address }) } }
@@ -81,7 +81,7 @@ export const authRoutes: readonly Route[] = [
     tag: 'accounts',
     summary: 'Changes the password of the user who has logged in.',
     description:
-      'Ends all other logins of the user; the one that the request is sent with stays, and API tokens do. Wrong current passwords count, and slow down, as failed logins do.',
+      "Ends the user's other logins. The current login and API tokens stay valid. Wrong current passwords are throttled like failed logins.",
     access: 'viewer',
     body: jsonBody(changePasswordBodySchema, { maxBytes, isSecret: true }),
     answers: { 200: { description: 'How many other logins were ended', schema: loggedOutSchema } },
@@ -99,7 +99,7 @@ export const authRoutes: readonly Route[] = [
     path: `${path}/me`,
     operationId: 'me',
     tag: 'accounts',
-    summary: 'Whose token the request is sent with, and what it allows.',
+    summary: "Returns the owner and permissions of the request's token.",
     access: 'viewer',
     answers: { 200: { description: 'The caller', schema: callerSchema } },
     errors: [],

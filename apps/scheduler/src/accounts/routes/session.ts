@@ -20,7 +20,7 @@ export const sessionRoutes: readonly Route[] = [
     path,
     operationId: 'getSession',
     tag: 'accounts',
-    summary: 'Who is signed in, and whether one can register.',
+    summary: 'Returns the signed-in user, and whether registration is open.',
     access: 'public',
     answers: { 200: { description: 'The session', schema: sessionSchema } },
     errors: [],
@@ -36,7 +36,7 @@ export const sessionRoutes: readonly Route[] = [
     tag: 'accounts',
     summary: 'Signs a browser in: by name and password, by a token, or by a link that works once.',
     description:
-      'The answer sets a cookie that ends after 12 hours. It counts for requests without `Authorization`; those that change something also need the header `X-Celeriac-Console` and a page of the same origin.',
+      'The response sets a cookie that expires after 12 hours. It authenticates requests without `Authorization`. Requests that change something also need the `X-Celeriac-Console` header and must come from the same origin.',
     access: 'public',
     body: jsonBody(createSessionBodySchema, { maxBytes: 262_144, isSecret: true }),
     answers: { 200: { description: 'The session', schema: sessionSchema } },
@@ -46,7 +46,7 @@ export const sessionRoutes: readonly Route[] = [
       if (!isOwnPage(request))
         throw new AppError(
           'AUTH_FORBIDDEN',
-          'only a page of this server opens sessions; use /api/v1/auth/login',
+          "only this server's own pages can open a session; use /api/v1/auth/login",
         )
       const { accounts, isBehindProxy = false } = deps
       const token = await openSession(body, { address }, accounts)

@@ -50,11 +50,11 @@ export const userRoutes: readonly Route[] = [
     operationId: 'patchUser',
     tag: 'accounts',
     summary: 'Changes a user, by id or name: role, e-mail, password; disables or enables one.',
-    description: 'A new password, and being disabled, end all logins and API tokens of the user.',
+    description: 'Setting a new password or disabling the user revokes all their logins and API tokens.',
     access: 'admin',
     params: userParams,
     body: jsonBody(patchUserBodySchema, { maxBytes, isSecret: true }),
-    answers: { 200: { description: 'The user as it is now', schema: userSchema } },
+    answers: { 200: { description: 'The updated user', schema: userSchema } },
     errors: ['NOT_FOUND_USER', 'AUTH_THROTTLED'],
     async handle({ params, body, caller, address }, { accounts }) {
       const user = await accounts.updateUser(params.id, body, known(caller), { address })

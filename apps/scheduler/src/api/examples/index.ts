@@ -219,7 +219,7 @@ const retentionPolicy = {
 /** By name of the schema. */
 const reason = {
   code: 'waits_for_upstream',
-  message: 'it waits for read (running); it runs when all upstream operators have succeeded',
+  message: 'it is waiting for read (running); it runs when all upstream operators have succeeded',
   details: { trigger_rule: 'all_success', operators: [{ id: 'read', state: 'running' }] },
 }
 const explainedOperator = {
@@ -307,7 +307,7 @@ export const schemaExamples: Readonly<Record<string, unknown>> = {
     run_id: runId,
     as_of: startedAt,
     state: 'running',
-    summary: 'the run is under way: 2 of 2 operators have not ended',
+    summary: 'the run is in progress: 2 of 2 operators have not finished',
     reasons: [],
     next: null,
     operators: [explainedOperator],

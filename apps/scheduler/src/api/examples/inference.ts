@@ -65,12 +65,12 @@ export const inferenceExamples: Readonly<Record<string, unknown>> = {
   },
   InferenceError: {
     error:
-      'the tensors cannot be read: inputs[0].datatype: FP16 has no portable form in JSON and is not taken; send FP32',
+      'the tensors cannot be read: inputs[0].datatype: FP16 has no portable form in JSON and is not supported; send FP32',
   },
   InvocationBody: { dataframe_split: { columns: ['mean_radius', 'mean_texture'], data: [[11.42, 20.38]] } },
   InvocationAnswer: { predictions: ['malignant'] },
   InvocationError: {
     error_code: 'INVALID_PARAMETER_VALUE',
-    message: 'the rows do not fit the model: rows[0].mean_radius: number expected, got "x"',
+    message: 'the rows do not match the model: rows[0].mean_radius: number expected, got "x"',
   },
 }

@@ -31,7 +31,7 @@ export const irisRoutes: readonly Route[] = [
     method: 'get',
     operationId: 'listIris',
     summary: 'All rows of the iris table, oldest first.',
-    description: `There are no pages: the table takes ${maxIrisRows} rows at most.`,
+    description: `Not paginated: the table holds at most ${maxIrisRows} rows.`,
     access: 'viewer',
     answers: { 200: { description: 'The rows', schema: irisListSchema } },
     errors: [],
@@ -53,10 +53,7 @@ export const irisRoutes: readonly Route[] = [
       const row = await store.createIris(newIris(body), { maxRows: maxIrisRows })
       if (row !== null) return { status: 201, body: irisView(row) }
       throw invalidInput('the table is full', [
-        fieldProblem(
-          'body',
-          `The table holds ${maxIrisRows} rows, which is the most it may; delete some first.`,
-        ),
+        fieldProblem('body', `The table has reached its limit of ${maxIrisRows} rows; delete some first.`),
       ])
     },
   }),
@@ -78,7 +75,7 @@ export const irisRoutes: readonly Route[] = [
     ...one,
     method: 'put',
     operationId: 'putIris',
-    summary: 'Changes a row of the iris table; a category that is not given stays.',
+    summary: 'Changes a row of the iris table; an omitted category is unchanged.',
     access: 'editor',
     audit: { action: 'iris.update', target: targetOf },
     body: jsonBody(irisBodySchema),
@@ -90,7 +87,7 @@ export const irisRoutes: readonly Route[] = [
     ...one,
     method: 'patch',
     operationId: 'patchIris',
-    summary: 'Changes a row of the iris table; what is not given stays.',
+    summary: 'Changes a row of the iris table; omitted fields are unchanged.',
     access: 'editor',
     audit: { action: 'iris.update', target: targetOf },
     body: jsonBody(irisPatchSchema),

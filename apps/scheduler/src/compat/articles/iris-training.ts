@@ -60,7 +60,7 @@ export async function startIrisTraining(
   const rows = await deps.store.listIris()
   const most = distinctRows(rows)
   if (clusters > most)
-    throw invalidInput('there are not so many different rows', [
+    throw invalidInput('there are not enough distinct rows', [
       fieldProblem('body.cluster_number', `Ensure this value is less than or equal to ${most}.`),
     ])
   const datasetId = await irisDataset(rows, deps)

@@ -51,8 +51,7 @@ export const mlflowRoutes: readonly Route[] = [
     ...invocationRoute,
     path: '/invocations',
     operationId: 'invocations',
-    summary:
-      'Scores rows with the model of the installation, or the one that is named, as MLflow’s scoring server.',
+    summary: 'Scores rows with the default model or the one specified, like MLflow’s scoring server.',
     query: mlflowQuerySchema,
     overload: ({ query }, deps) => {
       const name = query['model'] ?? deps.invocationsModel?.name
@@ -65,11 +64,8 @@ export const mlflowRoutes: readonly Route[] = [
     handle({ query: { model: name, version, alias, timeout }, body, headers, request }, deps) {
       const address = name === undefined ? deps.invocationsModel : { name, ...named({ version, alias }) }
       if (address === undefined)
-        throw invalidInput('the request does not say which model it means', [
-          fieldProblem(
-            'query.model',
-            'the name of a model is expected; the setting CELERIAC_INVOCATIONS_MODEL gives none',
-          ),
+        throw invalidInput('the request does not specify a model', [
+          fieldProblem('query.model', 'expected a model name, because CELERIAC_INVOCATIONS_MODEL is not set'),
         ])
       return invoke(address, { body, headers, request, timeoutS: timeout }, deps)
     },
@@ -78,7 +74,7 @@ export const mlflowRoutes: readonly Route[] = [
     ...invocationRoute,
     path: '/api/v1/models/{name}/invocations',
     operationId: 'invokeModel',
-    summary: 'Scores rows with a model, as MLflow’s scoring server.',
+    summary: 'Scores rows with a model, like MLflow’s scoring server.',
     params: modelParams,
     query: predictQuerySchema,
     ...refusalsByModel,
@@ -95,7 +91,7 @@ export const mlflowRoutes: readonly Route[] = [
       ...statusRoute,
       path,
       operationId: path === '/ping' ? 'mlflowPing' : 'mlflowHealth',
-      summary: 'The process answers, as MLflow’s scoring server says it: with a line break.',
+      summary: 'Liveness check. Returns a line break, like MLflow’s scoring server.',
       answers: { 200: { description: 'Alive', contentType: 'text/plain' } },
       handle: () => ({ status: 200, headers: plain, body: '\n' }),
     }),
@@ -104,7 +100,7 @@ export const mlflowRoutes: readonly Route[] = [
     ...statusRoute,
     path: '/version',
     operationId: 'mlflowVersion',
-    summary: 'The version of Celeriac, where MLflow’s scoring server tells its own.',
+    summary: 'Returns the Celeriac version, in place of MLflow’s.',
     answers: { 200: { description: 'The version', contentType: 'text/plain' } },
     handle: (_input, { version }) => ({ status: 200, headers: plain, body: version }),
   }),
@@ -174,7 +170,7 @@ function predictionsFor(method: MlflowMethod, { predictions, model }: PredictAns
   const [first] = predictions
   if (first?.['probabilities'] === undefined)
     throw invalidInput('the model has no such method', [
-      fieldProblem('body.params.method', 'predict_proba is for classifiers; this model has predict alone'),
+      fieldProblem('body.params.method', 'predict_proba is for classifiers; this model only has predict'),
     ])
   const classes = classNamesOf(model.deployment, first)
   return predictions.map((prediction: Prediction) => probabilitiesOf(prediction, classes))

@@ -39,7 +39,7 @@ function jsonLengthOf({ headers }: IncomingMessage, all: number): number {
   const length = /^\d+$/.test(String(given)) ? Number(given) : NaN
   if (length <= all) return length
   const problems = new Problems()
-  problems.add('headers.Inference-Header-Content-Length', `0 to ${all}, the length of the body, is expected`)
+  problems.add('headers.Inference-Header-Content-Length', `expected 0 to ${all}, the length of the body`)
   problems.throwIfAny('the header Inference-Header-Content-Length is not valid')
   return all
 }

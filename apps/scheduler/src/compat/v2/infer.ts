@@ -42,13 +42,13 @@ export async function infer(
     const tensors = readTensors(inputs, binary, problems)
     problems.throwIfAny('the tensors cannot be read')
     const asked = rowsOfTensors(tensors, (await predictions.describe(address)).signature, problems)
-    problems.throwIfAny('the tensors do not fit the model')
+    problems.throwIfAny('the tensors do not match the model')
     return { head, asked }
   }
   const place = { address, deadlineAt: deadlineFor(maxPredictTimeoutS) }
   const { head: request, asked } = await openBody(call, readSmall, place, predictions)
   if (call instanceof LargeBody) checkHead(request, problems)
-  problems.throwIfAny('the request asks for what is not offered')
+  problems.throwIfAny('the request uses an unsupported feature')
   const deadlineAt = deadlineFor(timeoutSOf(request, problems))
   const answer = await predictions.predict({ deadlineAt, ...address, ...rest, ...asked })
   const { name, version, deployment } = answer.model
@@ -81,7 +81,7 @@ function timeoutSOf({ parameters }: BodyHead, problems: Problems): number | unde
   if (given === undefined || given === 0) return undefined
   const seconds = typeof given === 'number' ? given / 1_000_000 : NaN
   if (predictTimeoutSchema.safeParse(seconds).success) return seconds
-  problems.add('parameters.timeout', 'microseconds are expected, from 1000 to 60000000')
+  problems.add('parameters.timeout', 'expected microseconds, from 1000 to 60000000')
   return undefined
 }
 

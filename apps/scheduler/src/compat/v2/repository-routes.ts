@@ -74,11 +74,15 @@ export const inferenceRepositoryRoutes: readonly Route[] = [
       return { status: 200, body: index.filter(({ state }) => body.ready !== true || state === 'READY') }
     },
   }),
-  memoryRoute('load', 'v2Load', 'Has all predict workers load and warm the versions that serve the model.'),
+  memoryRoute(
+    'load',
+    'v2Load',
+    'Makes all predict workers load and warm up the versions that serve the model.',
+  ),
   memoryRoute(
     'unload',
     'v2Unload',
-    'Has all predict workers drop the model from memory. The next request loads it again.',
+    'Makes all predict workers unload the model from memory. The next request loads it again.',
   ),
   defineRoute({
     ...v2Route,

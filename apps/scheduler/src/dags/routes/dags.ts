@@ -29,7 +29,7 @@ export const dagRoutes: readonly Route[] = [
     summary:
       'Registers a DAG document as an immutable version; the same content again gives the same version.',
     description:
-      'The document that is submitted last counts, also when it equals an older version: it is the newest one, and its schedule is the schedule of the DAG.',
+      "The last document submitted becomes the newest version, even if it equals an older one, and its schedule becomes the DAG's schedule.",
     access: 'editor',
     audit: { action: 'dag.register', target: (_params, { name }) => name, details: scheduleChanged },
     query: dagNameQuery,
@@ -67,7 +67,9 @@ export const dagRoutes: readonly Route[] = [
     summary: 'Checks a DAG document and lists every problem; stores nothing.',
     access: 'viewer',
     body: uncheckedDocumentBody,
-    answers: { 200: { description: 'The verdict, good or bad', schema: validationSchema } },
+    answers: {
+      200: { description: 'The result, whether or not the document is valid', schema: validationSchema },
+    },
     errors: ['LIMIT_DOCUMENTS'],
     async handle({ body }, deps) {
       return { status: 200, body: await documentChecks(deps).do('validate', body) }
@@ -78,7 +80,7 @@ export const dagRoutes: readonly Route[] = [
     path: '/api/v1/dags',
     operationId: 'listDags',
     tag: 'dags',
-    summary: 'Lists DAGs, newest version each, newest first.',
+    summary: 'Lists DAGs with their newest version, newest first.',
     access: 'viewer',
     query: dagsQuerySchema,
     answers: { 200: { description: 'A page of DAGs', schema: dagPageSchema } },
@@ -106,7 +108,7 @@ export const dagRoutes: readonly Route[] = [
     path: '/api/v1/dags/{id}/versions',
     operationId: 'listDagVersions',
     tag: 'dags',
-    summary: 'Lists the versions of a DAG, by id or name, the highest number first.',
+    summary: 'Lists the versions of a DAG, by id or name, newest first.',
     access: 'viewer',
     params: dagParams,
     query: pageQuerySchema,

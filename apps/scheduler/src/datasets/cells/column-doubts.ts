@@ -66,7 +66,7 @@ function otherNumber(survey: ColumnSurvey, { notation, isPointDoubtful }: Table)
   return {
     code: 'decimal_or_thousands',
     value,
-    message: `was read as ${Number(survey.plain(value))}; its point may be a decimal or a thousands sign`,
+    message: `was read as ${Number(survey.plain(value))}; its point may be a decimal or a thousands separator`,
     choices: [[option('decimal', notation.decimal === '.' ? ',' : '.')]],
   }
 }
@@ -84,7 +84,7 @@ function otherSpelling(survey: ColumnSurvey): Finding | null {
     return {
       code: 'written_numbers',
       value,
-      message: 'stays text until the decimal and thousands signs are named, here or in algo_local_cast',
+      message: 'stays text until the decimal and thousands separators are set, here or in algo_local_cast',
       choices: notations.map(({ decimal, thousands }) => [
         option('decimal', decimal),
         option('thousands', thousands),
@@ -96,7 +96,7 @@ function otherSpelling(survey: ColumnSurvey): Finding | null {
     return {
       code: 'amounts',
       value,
-      message: 'stays text; the operator algo_local_cast makes numbers of amounts and percentages',
+      message: 'stays text; the operator algo_local_cast converts amounts and percentages to numbers',
       choices: [],
     }
   const formats = dateFormatsOf(texts)
@@ -112,7 +112,7 @@ function otherSpelling(survey: ColumnSurvey): Finding | null {
     return {
       code: 'written_dates',
       value,
-      message: 'stays text until the format of the dates is named, here or in algo_local_cast',
+      message: 'stays text until the date format is set, here or in algo_local_cast',
       choices,
     }
   const truths = new Set(examples.map(readBoolean))
@@ -136,11 +136,11 @@ function strayText({ tallies }: ColumnSurvey, { tokens }: Table): Finding | null
     stray.form === 'text' && texts.length <= 3 && texts.every((text) => /^#|^\P{Nd}*$/u.test(text))
   const others = tallies.reduce((sum, { count }) => sum + count, 0) - stray.count
   if (value === undefined || (!areTokens && stray.form === 'text' && stray.count > others)) return null
-  const advice = areTokens ? 'it may mean "missing"' : 'mend it, or use algo_local_cast with invalid: missing'
+  const advice = areTokens ? 'it may mean "missing"' : 'fix it, or use algo_local_cast with invalid: missing'
   return {
     code: 'stray_text',
     value,
-    message: `is unlike the other cells and makes the column text; ${advice}`,
+    message: `differs from the other cells, so the column is read as text; ${advice}`,
     choices: areTokens ? [tokenOptions([...texts, ...tokens])] : [],
   }
 }
@@ -152,7 +152,7 @@ function tokenAsWord(survey: ColumnSurvey): Finding | null {
   return {
     code: 'null_or_code',
     value,
-    message: 'was read as missing, but may be a value like the others',
+    message: 'was read as missing, but may be a real value',
     choices: [[option('types', `${survey.name}:string`)]],
   }
 }

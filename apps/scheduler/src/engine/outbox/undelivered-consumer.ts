@@ -171,7 +171,7 @@ export class UndeliveredConsumer {
       throw new AppError('BROKER_MESSAGE_MALFORMED', 'a dead-lettered message that is not an operator task')
     const failure = {
       code: 'TASK_WORKER_LOST',
-      message: 'the task was lost with its worker too often; it may be what kills them (memory?)',
+      message: 'the task lost its worker too many times; it may be crashing workers (out of memory?)',
       details: { deliveries: deliveryCount },
     } as const
     const runner = { worker: this.#deps.name, startedAt: null }
@@ -182,7 +182,7 @@ export class UndeliveredConsumer {
 const returnedTooOften = (): AppError =>
   new AppError(
     'INTERNAL_ERROR',
-    'the broker gave the event back again and again; it may be what ends the schedulers that read it',
+    'the broker redelivered the event too many times; it may be crashing the schedulers that read it',
   )
 
 /** Names the attempt for the log, as far as the message tells it. */

@@ -8,7 +8,7 @@ export const scoreMetricTable = {
   scores: {
     type: 'counter',
     name: 'predict_scores_total',
-    help: 'Scores that callers got, by the bin of the version`s score histogram (00: the lowest). Sum it over schedulers.',
+    help: "Scores returned to callers, by bin of the version's score histogram (00 is the lowest). Sum over schedulers.",
     labels: ofBin,
   },
   expected: {
@@ -20,7 +20,7 @@ export const scoreMetricTable = {
   psi: {
     type: 'gauge',
     name: 'predict_psi',
-    help: 'Population stability index of the scores that this scheduler gave in the last 24 hours: below 0.1 stable, from 0.25 on shifted. Absent with fewer than 50 scores for each bin. Of the fleet: `model_version:celeriac_predict_psi:increase24h`.',
+    help: 'Population stability index of the scores that this scheduler returned in the last 24 hours: below 0.1 stable, from 0.25 on shifted. Absent with fewer than 50 scores for each bin. For all schedulers: `model_version:celeriac_predict_psi:increase24h`.',
     labels: { model: 'open', version: 'open' },
   },
 } as const satisfies MetricTable

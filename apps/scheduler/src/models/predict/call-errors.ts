@@ -18,7 +18,7 @@ export function notTaken(message: OutgoingMessage): AppError {
 }
 
 export const tooMuch = (): AppError =>
-  new AppError('PREDICT_SHED', 'too much waits for predictions', { details: { reason: 'memory' } })
+  new AppError('PREDICT_SHED', 'too much data is waiting for predictions', { details: { reason: 'memory' } })
 
 export const stopping = (): AppError =>
   new AppError('PREDICT_SHED', 'the scheduler is stopping', { details: { reason: 'stopping' } })

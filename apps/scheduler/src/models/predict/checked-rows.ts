@@ -16,7 +16,7 @@ export function checkedRows(
 ): readonly CheckedRow[] {
   const { rows, problems } = checkRows(signature, given, columns)
   if (problems.length === 0) return rows
-  throw new AppError('VALIDATION_ROW_INVALID', "the rows do not fit the model's signature", {
+  throw new AppError('VALIDATION_ROW_INVALID', "the rows do not match the model's signature", {
     details: { fields: problems as unknown as JsonValue },
   })
 }

@@ -6,13 +6,13 @@ export const limitMetricTable = {
   limit: {
     type: 'gauge',
     name: 'predict_limit',
-    help: 'Predictions of a model that may be under way at a time at this scheduler; it follows what the workers get done.',
+    help: "Adaptive limit on a model's concurrent predictions at this scheduler; it follows worker throughput.",
     labels: { model: 'open' },
   },
   underWay: {
     type: 'gauge',
     name: 'predict_in_flight',
-    help: 'Predictions of a model that callers wait for now.',
+    help: 'Predictions of a model that are in flight.',
     labels: { model: 'open' },
   },
 } as const satisfies MetricTable
@@ -22,12 +22,12 @@ export const waitingMetricTable = {
   cells: {
     type: 'gauge',
     name: 'predict_waiting_cells',
-    help: 'Cells of the rows that callers wait for now; beyond 4 million predictions are refused.',
+    help: 'Cells in the rows of in-flight predictions; above 4 million, predictions are refused.',
   },
   bytes: {
     type: 'gauge',
     name: 'predict_waiting_bytes',
-    help: 'The rows that callers wait for now, as JSON; beyond 128 MiB predictions are refused.',
+    help: 'JSON size of the rows of in-flight predictions; above 128 MiB, predictions are refused.',
   },
 } as const satisfies MetricTable
 

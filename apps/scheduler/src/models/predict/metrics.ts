@@ -5,7 +5,7 @@ export const gatewayMetricTable = {
   requests: {
     type: 'counter',
     name: 'gateway_predictions_total',
-    help: 'Predictions that were asked for, by model, version and outcome: `ok`, or the code of the error. Beyond 200 models and versions: `other`.',
+    help: 'Prediction requests, by model, version and outcome: `ok`, or the code of the error. Beyond 200 models and versions: `other`.',
     labels: { model: 'open', version: 'open', code: 'open' },
   },
   duration: {
@@ -18,30 +18,30 @@ export const gatewayMetricTable = {
   underWay: {
     type: 'gauge',
     name: 'gateway_predictions_in_flight',
-    help: 'Predictions that callers wait for now.',
+    help: 'Predictions in flight.',
   },
   shed: {
     type: 'counter',
     name: 'gateway_predictions_shed_total',
-    help: 'Predictions that were refused: `full` is the adaptive limit, `deadline` what would have been late, `memory` too much waiting in all, `queue_full` the broker, `worker` a worker with too much to do.',
+    help: 'Predictions that were refused, by cause: `full` (adaptive limit), `deadline` (would have been late), `memory` (too much data waiting), `queue_full` (the broker), `worker` (an overloaded worker).',
     labels: { reason: ['full', 'deadline', 'memory', 'queue_full', 'no_worker', 'worker', 'stopping'] },
   },
   shadow: {
     type: 'counter',
     name: 'gateway_shadow_predictions_total',
-    help: 'Requests that were to be asked of a shadow as well, by whether it answered the same.',
+    help: 'Requests selected for a shadow version, by whether its answer matched.',
     labels: { outcome: ['equal', 'different', 'failed', 'dropped'] },
   },
   refreshes: {
     type: 'counter',
     name: 'gateway_route_refreshes_total',
-    help: 'Routes of models read from the database: asked for the first time, after an event, or found old by their revision.',
+    help: 'Model routes read from the database: on first use, after an event, or because their revision was stale.',
     labels: { reason: ['first', 'event', 'revision'] },
   },
   messageRows: {
     type: 'histogram',
     name: 'gateway_message_rows',
-    help: 'Rows of one message to the predict workers; requests that arrive together share one.',
+    help: 'Rows per message to the predict workers; requests that arrive together share one.',
     buckets: [1, 2, 4, 8, 16, 32, 64, 128, 256],
   },
 } as const satisfies MetricTable

@@ -198,9 +198,9 @@ export class PredictGateway implements PredictService {
 const shedReasons = ['full', 'deadline', 'memory', 'queue_full', 'no_worker', 'stopping'] as const
 
 const shedTexts = {
-  full: 'as many predictions of this model wait as it can answer soon',
+  full: 'too many predictions for this model are waiting',
   deadline: 'the prediction would not be ready before its deadline',
-  memory: 'too much waits for predictions',
+  memory: 'too much data is waiting for predictions',
 } as const
 
 const shedError = (reason: keyof typeof shedTexts, name: string): AppError =>

@@ -16,7 +16,7 @@ export const batchPredictRoutes: readonly Route[] = [
     summary:
       'Scores a data set with a model version, as a run; the result is a table that can be downloaded.',
     description: [
-      'The version is found now and does not change any more, whatever becomes of aliases. The result is output 0 of the',
+      'The version is fixed at submission, even if aliases change later. The result is output 0 of the',
       'operator `predict`: the columns that are kept, and the predictions beside them, one row per row of the data set.',
     ].join('\n'),
     access: 'editor',

@@ -26,7 +26,7 @@ import {
   newModelAliasParams,
 } from '../../http/path-params.ts'
 
-const answers = { 200: { description: 'The model as it is now', schema: modelStateAnswerSchema } }
+const answers = { 200: { description: 'The updated model', schema: modelStateAnswerSchema } }
 const aliasTarget = ({ name, alias }: Readonly<Record<string, unknown>>) => `${String(name)}@${String(alias)}`
 const versionTarget = ({ name, version }: Readonly<Record<string, unknown>>) =>
   `${String(name)}/${String(version)}`
@@ -57,7 +57,7 @@ export const modelChangeRoutes: readonly Route[] = [
     path: '/api/v1/models/{name}/aliases/{alias}',
     operationId: 'removeModelAlias',
     tag: 'models',
-    summary: 'Removes an alias; its version stays.',
+    summary: 'Removes an alias; the version is kept.',
     description: 'Without a champion the newest version that is not archived serves.',
     access: 'editor',
     audit: { action: 'model.alias_remove', target: aliasTarget },
@@ -73,8 +73,8 @@ export const modelChangeRoutes: readonly Route[] = [
     path: '/api/v1/models/{name}/promote',
     operationId: 'promoteModel',
     tag: 'models',
-    summary: 'Makes a version the champion: from now on it serves.',
-    description: `Without a version or an alias: the one that \`${candidateAlias}\` names. Its share of canary or shadow traffic ends.`,
+    summary: 'Makes a version the champion, which serves requests by default.',
+    description: `Defaults to the version that \`${candidateAlias}\` points to. Its share of canary or shadow traffic ends.`,
     access: 'editor',
     audit: { action: 'model.promote', target: ({ name }) => name },
     params: modelParams,
@@ -93,7 +93,7 @@ export const modelChangeRoutes: readonly Route[] = [
     path: '/api/v1/models/{name}/rollback',
     operationId: 'rollBackModel',
     tag: 'models',
-    summary: 'Makes the champion before the last change champion again; done again, the one before that.',
+    summary: 'Restores the previous champion. Repeat to go further back.',
     description: 'Canary traffic ends.',
     access: 'editor',
     audit: { action: 'model.rollback', target: ({ name }) => name },
@@ -109,8 +109,8 @@ export const modelChangeRoutes: readonly Route[] = [
     path: '/api/v1/models/{name}/traffic',
     operationId: 'setModelTraffic',
     tag: 'models',
-    summary: 'Sets canary and shadow traffic; what is left out, or null, ends.',
-    description: 'A share of the version that serves anyway has no effect.',
+    summary: 'Sets canary and shadow traffic. An omitted or null value turns it off.',
+    description: 'A share for the version that is already serving has no effect.',
     access: 'editor',
     audit: { action: 'model.traffic', target: ({ name }) => name },
     params: modelParams,
@@ -131,7 +131,7 @@ export const modelChangeRoutes: readonly Route[] = [
       tag: 'models',
       summary:
         verb === 'archive'
-          ? 'Archives a version: it is kept, but neither served nor given an alias.'
+          ? 'Archives a version: it is kept, but cannot be served or given an alias.'
           : 'Restores an archived version.',
       access: 'editor',
       audit: { action: `model.${verb}`, target: versionTarget },
@@ -154,15 +154,15 @@ export const modelChangeRoutes: readonly Route[] = [
     path: '/api/v1/models/{name}/versions/{version}',
     operationId: 'deleteModelVersion',
     tag: 'models',
-    summary: 'Deletes an archived version for good; its number is not given again.',
+    summary: 'Permanently deletes an archived version. Its number is not reused.',
     description: [
-      'Refused while an alias or traffic names it, a rollback would make it champion again, or an open run made it or',
-      'scores with it. Its files go with the artifacts of the run that it came from, by the rules of retention.',
+      'Refused while an alias or traffic points to it, a rollback would make it champion again, or an unfinished run created it or',
+      'scores with it. Its files are deleted with the artifacts of the run that created it, under the retention policy.',
     ].join('\n'),
     access: 'admin',
     audit: { action: 'model.delete', target: versionTarget },
     params: modelVersionParams,
-    answers: { 200: { description: 'The version as it was', schema: modelSchema } },
+    answers: { 200: { description: 'The deleted version', schema: modelSchema } },
     errors: ['NOT_FOUND_MODEL', 'CONFLICT_MODEL_NOT_ARCHIVED', 'CONFLICT_MODEL_IN_USE'],
     async handle({ params, caller }, deps) {
       const model = await deps.store.deleteModelVersion({ ...params, actor: nameOf(caller) })

@@ -11,10 +11,10 @@ export const modelDriftRoutes: readonly Route[] = [
     path: '/api/v1/models/{name}/versions/{version}/drift',
     operationId: 'getModelDrift',
     tag: 'models',
-    summary: 'The scores a version gave in the last 24 hours beside those of its training rows.',
+    summary: "Compares a version's scores from the last 24 hours with its training scores.",
     description: [
-      'Predictions of all protocols that this scheduler answered, since it started; the others count theirs. For all',
-      'schedulers together ask Prometheus for `model_version:celeriac_predict_psi:increase24h`. Shadows and batch',
+      'Covers predictions of all protocols that this scheduler served since it started; each scheduler counts its own. For all',
+      'schedulers together, query Prometheus for `model_version:celeriac_predict_psi:increase24h`. Shadows and batch',
       'predictions are not counted.',
     ].join('\n'),
     access: 'viewer',

@@ -7,7 +7,9 @@ import { fieldProblem, invalidInput } from '../../http/check-input.ts'
 export const timeoutQuery = z.object({
   timeout: predictTimeoutSchema
     .optional()
-    .describe('Seconds after which the answer is 504; of several given ones the shortest counts.'),
+    .describe(
+      'Timeout in seconds, after which the response is 504. If several are given, the shortest applies.',
+    ),
 })
 
 /**
@@ -27,6 +29,6 @@ function secondsOf(header: unknown): number {
   const timeout = predictTimeoutSchema.safeParse(header)
   if (timeout.success) return timeout.data
   throw invalidInput('the header X-Request-Timeout is not valid', [
-    fieldProblem('headers.X-Request-Timeout', 'seconds are expected, from 0.001 to 60'),
+    fieldProblem('headers.X-Request-Timeout', 'expected seconds, from 0.001 to 60'),
   ])
 }

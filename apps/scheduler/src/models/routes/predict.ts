@@ -43,7 +43,7 @@ export const predictRoutes: readonly Route[] = [
     summary: 'Scores rows with a model version, synchronously.',
     description: [
       'Without a version or an alias the model’s route decides: its champion (else its newest version), or the canary',
-      'for its share of the requests. The answer says which one it was, also in the headers `x-model-version` and',
+      'for its share of the requests. The response says which one it was, also in the headers `x-model-version` and',
       '`x-route`; `Server-Timing` holds the milliseconds spent waiting (`queue`), scoring (`compute`) and in all (`total`).',
     ].join('\n'),
     access: 'viewer',
@@ -52,11 +52,11 @@ export const predictRoutes: readonly Route[] = [
     query: predictQuerySchema,
     headers: {
       'X-Request-Timeout': {
-        description: `Seconds after which the answer is 504. Default ${defaultPredictTimeoutS}, at most 60.`,
+        description: `Timeout in seconds, after which the response is 504. Default ${defaultPredictTimeoutS}, at most 60.`,
         schema: predictTimeoutSchema,
       },
       'X-Sticky-Key': {
-        description: 'Requests with the same key take the same side of a canary split. Default: by chance.',
+        description: 'Requests with the same key take the same side of a canary split. Default: random.',
         schema: stickyKeySchema,
       },
     },
@@ -158,6 +158,6 @@ export function stickyKeyOf(headers: IncomingHttpHeaders): string | undefined {
   const key = stickyKeySchema.safeParse(given)
   if (key.success) return key.data
   throw invalidInput('the header X-Sticky-Key is not valid', [
-    fieldProblem('headers.X-Sticky-Key', 'a line of 1 to 200 characters is expected'),
+    fieldProblem('headers.X-Sticky-Key', 'expected a single line of 1 to 200 characters'),
   ])
 }

@@ -46,16 +46,16 @@ export const taskRoutes: readonly Route[] = [
     path: '/api/v1/tasks/{id}/result',
     operationId: 'getTaskResult',
     tag: 'tasks',
-    summary: 'How a task ended: its result, or its error. While it has not ended the answer is 409.',
+    summary: "Returns a task's result or error, or 409 if it has not finished.",
     access: 'viewer',
     params: taskParams,
-    answers: { 200: { description: 'The end of the task', schema: taskOutcomeSchema } },
+    answers: { 200: { description: 'The outcome of the task', schema: taskOutcomeSchema } },
     errors: ['NOT_FOUND_TASK', 'CONFLICT_TASK_ACTIVE'],
     async handle({ params }, deps) {
       const { id, state, run_id, result, error, finished_at } = await readTask(params.id, deps)
       if (isEndTaskState(state))
         return { status: 200, body: { id, state, run_id, result, error, finished_at } }
-      throw new AppError('CONFLICT_TASK_ACTIVE', 'the task has not ended yet', {
+      throw new AppError('CONFLICT_TASK_ACTIVE', 'the task has not finished yet', {
         details: { task_id: id, state },
       })
     },
@@ -65,17 +65,17 @@ export const taskRoutes: readonly Route[] = [
     path: '/api/v1/tasks/{id}/events',
     operationId: 'watchTask',
     tag: 'tasks',
-    summary: 'A task as it goes on, as Server-Sent Events. For runs; plain tasks are asked for again.',
+    summary: "Streams a task's progress as Server-Sent Events. Runs only; poll for plain tasks.",
     description: [
       'First `task`, the task as `GET /api/v1/tasks/{id}` shows it; then `progress` for what changes: state and progress of',
       'the task, and the stage that changed; last `end`, the task with its result or error. Reconnecting with',
-      '`Last-Event-ID`, heartbeats and slow readers: as `GET /api/v1/runs/{id}/events` has it.',
+      '`Last-Event-ID`, heartbeats and slow readers: the same as `GET /api/v1/runs/{id}/events`.',
     ].join('\n'),
     access: 'viewer',
     params: taskParams,
     headers: {
       'Last-Event-ID': {
-        description: 'Id of the last event that was received of this task. Anything else is as good as none.',
+        description: 'Id of the last event received for this task. Any other value is ignored.',
         schema: z.string(),
       },
     },
@@ -118,7 +118,7 @@ export const taskRoutes: readonly Route[] = [
     operationId: 'getTaskLogs',
     tag: 'tasks',
     summary:
-      'Log lines of one stage of a task from a byte offset; follow by asking again from `next_offset`.',
+      'Log lines of one stage of a task from a byte offset; to follow the log, repeat the request with `next_offset`.',
     access: 'viewer',
     params: taskParams,
     query: taskLogsQuerySchema,
@@ -137,12 +137,12 @@ export const taskRoutes: readonly Route[] = [
     path: '/api/v1/tasks/{id}/cancel',
     operationId: 'cancelTask',
     tag: 'tasks',
-    summary: 'Cancels a task: stops what runs, starts nothing more. Cancelling twice is no error.',
+    summary: 'Cancels a task: stops its running stages and starts no new ones. Safe to repeat.',
     access: 'editor',
     audit: { action: 'run.cancel', target: ({ id }) => id },
     params: taskParams,
     answers: {
-      202: { description: 'Accepted; the task as it is now', schema: taskSchema, location: 'The task' },
+      202: { description: "Accepted; the task's current state", schema: taskSchema, location: 'The task' },
     },
     errors: ['NOT_FOUND_TASK', 'CONFLICT_TASK_PLAIN', 'CONFLICT_RUN_FINISHED', 'BROKER_UNAVAILABLE'],
     async handle({ params: { id } }, deps) {
@@ -175,9 +175,13 @@ async function findTaskRun(id: string, deps: ApiDeps): Promise<RunRecord> {
 async function refusePlain(id: string, { store }: ApiDeps): Promise<never> {
   const [plain] = await store.findTaskResults([id])
   if (plain === undefined) throw taskNotFound(id)
-  throw new AppError('CONFLICT_TASK_PLAIN', 'the task is no run: its worker alone has it', {
-    details: { task_id: id, state: plain.status },
-  })
+  throw new AppError(
+    'CONFLICT_TASK_PLAIN',
+    'the task is a plain task, not a run: only its worker can handle this request',
+    {
+      details: { task_id: id, state: plain.status },
+    },
+  )
 }
 
 async function unknownRun(error: unknown, id: string, deps: ApiDeps): Promise<never> {

@@ -6,7 +6,7 @@ import { defineRoute, type Route, type RouteAnswer } from '../../http/route.ts'
 import { idempotencyHeader, idempotencyKeyOf } from '../../http/idempotency-key.ts'
 
 export const submittedTask = {
-  description: 'Accepted; the task is a run that was made for it',
+  description: 'Accepted; the task is a run that was created for it',
   schema: submittedTaskSchema,
   location: 'The task',
 }
@@ -18,7 +18,7 @@ export const trainRoutes: readonly Route[] = [
     operationId: 'train',
     tag: 'tasks',
     summary:
-      'Trains an algorithm on a data set: holds rows out, prepares, fits, measures and deploys, as asked.',
+      'Trains an algorithm on a data set: splits, preprocesses, fits, evaluates and deploys, as requested.',
     description: [
       'The request becomes a DAG, `train-<name>`, which is registered and run as if it had been sent; `GET /api/v1/dags`',
       'has it, and `dag_source` of the answer is its short form. All problems are listed at once: algorithms, parameters and columns that do not exist, with the nearest',

@@ -16,8 +16,8 @@ export function csvRows(text: string, { inputs }: Pick<ModelSignature, 'inputs'>
   const [columns = [], ...records] = recordsOf(text, problems)
   checkColumns(columns, 'body.header', problems)
   if (problems.count === 0 && (records.length === 0 || records.length > maxPredictRows))
-    problems.add('body', `a header and 1 to ${maxPredictRows} rows are expected`)
-  problems.throwIfAny('the body is not CSV that the model can be asked with')
+    problems.add('body', `expected a header and 1 to ${maxPredictRows} rows`)
+  problems.throwIfAny('the body is not valid CSV input for the model')
   const types = columns.map((name) => inputs.find((input) => input.name === name)?.type)
   return { columns, rows: records.map((record) => record.map((cell, index) => cellOf(cell, types[index]))) }
 }

@@ -79,12 +79,12 @@ export const isV2Datatype = (name: string): name is V2Datatype => v2Datatypes.so
 
 /** Why a datatype that exists is not taken. */
 export const refusedDatatypes: Readonly<Record<string, string>> = {
-  BF16: 'BF16 is not taken; send FP32',
+  BF16: 'BF16 is not supported; send FP32',
 }
 
 /** Why a datatype that is taken in binary is not taken in JSON. */
 export const binaryDatatypes: Readonly<Record<string, string>> = {
-  FP16: 'FP16 has no portable form in JSON and is not taken; send FP32',
+  FP16: 'FP16 has no portable form in JSON and is not supported; send FP32',
 }
 
 /** What the models of this platform compute with. */

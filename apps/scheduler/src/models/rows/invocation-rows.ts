@@ -14,8 +14,8 @@ export function invocationRows(body: MlflowBody): InvocationRows {
   const format = mlflowFormats.find((each) => body[each] !== undefined) ?? 'inputs'
   const { length } = found.rows
   if (problems.count === 0 && (length === 0 || length > maxPredictRows))
-    problems.add(`body.${format}`, `1 to ${maxPredictRows} rows are expected, got ${length}`)
-  problems.throwIfAny('the body does not fit its schema')
+    problems.add(`body.${format}`, `expected 1 to ${maxPredictRows} rows, got ${length}`)
+  problems.throwIfAny('the body does not match its schema')
   return found
 }
 
@@ -48,7 +48,7 @@ function columnRows(byName: Readonly<Record<string, unknown>>, problems: Problem
     if (Array.isArray(list) && list.length !== count)
       problems.add(
         `body.inputs.${columns[index]}`,
-        `${count} values are expected, as in "${columns[first]}", got ${list.length}`,
+        `expected ${count} values, as in "${columns[first]}", got ${list.length}`,
       )
   // Rows of columns of different lengths would be larger than the body by far.
   if (problems.count > 0) return { rows: [], columns }
@@ -74,6 +74,6 @@ export function checkColumns(columns: readonly string[], path: string, problems:
 const mostColumns = 5_000
 
 function areTooMany({ length }: readonly string[], path: string, problems: Problems): boolean {
-  if (length > mostColumns) problems.add(path, `at most ${mostColumns} columns are expected, got ${length}`)
+  if (length > mostColumns) problems.add(path, `expected at most ${mostColumns} columns, got ${length}`)
   return length > mostColumns
 }

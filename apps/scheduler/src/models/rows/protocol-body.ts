@@ -55,7 +55,7 @@ export async function readProtocolBody(
       })
     throw new AppError(
       'VALIDATION_BODY_INVALID',
-      `the request body is not what its encoding ${encoding} says`,
+      `the request body is not valid for its encoding ${encoding}`,
       { cause },
     )
   }

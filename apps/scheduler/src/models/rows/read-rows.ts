@@ -81,7 +81,7 @@ function openBody({ format, bytes, jsonBytes, signature }: RowsJob): OpenedBody 
       )
       problems.throwIfAny('the tensors cannot be read')
       const found = rowsOfTensors(tensors, signature, problems)
-      problems.throwIfAny('the tensors do not fit the model')
+      problems.throwIfAny('the tensors do not match the model')
       return { head, ...found }
     }
   }

@@ -23,7 +23,7 @@ export function rowsOfTensors(
   const isTable = tensors.length === 1 && inputs.length > 1 && first.shape.length === 2
   const count = first.shape[0] ?? 0
   if (count === 0 || count > maxPredictRows) {
-    problems.add('inputs[0].shape', `1 to ${maxPredictRows} rows are expected, got ${count}`)
+    problems.add('inputs[0].shape', `expected 1 to ${maxPredictRows} rows, got ${count}`)
     return none
   }
   return isTable && first.shape[1] !== 1
@@ -68,7 +68,7 @@ function fromColumns(
     given.add(name)
     const isColumn = shape.length === 1 || (shape.length === 2 && shape[1] === 1)
     if (!isColumn || shape[0] !== count)
-      problems.add(`${path}.shape`, `[${count}] or [${count}, 1] is expected, got [${shape.join(', ')}]`)
+      problems.add(`${path}.shape`, `expected [${count}] or [${count}, 1], got [${shape.join(', ')}]`)
   }
   // A nullable input may be left out, unless an unknown tensor may be its misspelt name.
   const hasUnknown = columns.some((name) => !names.has(name))
@@ -86,7 +86,7 @@ function unknownName(name: string, known: readonly string[]): string {
   const near = nearestName(name, known)
   const hint =
     near === undefined
-      ? `one tensor [n, ${known.length}], or one per input, is expected`
+      ? `expected one tensor [n, ${known.length}], or one per input`
       : `did you mean "${near}"?`
   return `the model has no input "${name}"; ${hint}`
 }

@@ -46,7 +46,7 @@ function binarySizeOf({ parameters }: V2Input, path: string, problems: Problems)
   const size = parameters?.['binary_data_size']
   if (size === undefined) return null
   if (typeof size === 'number' && Number.isSafeInteger(size) && size >= 0) return size
-  problems.add(`${path}.parameters.binary_data_size`, 'a number of bytes is expected')
+  problems.add(`${path}.parameters.binary_data_size`, 'expected a number of bytes')
   return null
 }
 
@@ -57,17 +57,16 @@ function readValues(
   problems: Problems,
 ): readonly Cell[] {
   if (parameters?.['shared_memory_region'] !== undefined)
-    problems.add(`${path}.parameters.shared_memory_region`, 'shared memory is not offered; send the data')
+    problems.add(`${path}.parameters.shared_memory_region`, 'shared memory is not supported; send the data')
   // Before anything is read: what is refused anyway must not cost more than its JSON.
   const [rows = 0] = shape
   if (rows > maxPredictRows) {
-    problems.add(`${path}.shape`, `1 to ${maxPredictRows} rows are expected, got ${rows}`)
+    problems.add(`${path}.shape`, `expected 1 to ${maxPredictRows} rows, got ${rows}`)
     return []
   }
   if (!isV2Datatype(datatype)) {
     const near = nearestName(datatype.toUpperCase(), v2Datatypes)
-    const known =
-      near === undefined ? `one of ${v2Datatypes.join(', ')} is expected` : `did you mean ${near}?`
+    const known = near === undefined ? `expected one of ${v2Datatypes.join(', ')}` : `did you mean ${near}?`
     problems.add(
       `${path}.datatype`,
       refusedDatatypes[datatype] ?? `there is no datatype ${datatype}; ${known}`,
@@ -127,7 +126,7 @@ function flatten(data: readonly unknown[], shape: readonly number[]): readonly u
   for (const [depth, length] of shape.entries()) {
     const outer: readonly unknown[] = depth === 0 ? [level] : level
     if (!outer.every((part) => Array.isArray(part) && part.length === length))
-      return `is nested in another way than ${said}`
+      return `is nested differently from ${said}`
     if (depth > 0) level = outer.flat()
   }
   return level.some(Array.isArray) ? `is nested deeper than ${said}` : level
@@ -149,7 +148,7 @@ function readBinary(bytes: Buffer, datatype: V2Datatype, place: Place): readonly
   return Array.from({ length: expected }, (_, index) => {
     const value = read(view, index * size)
     if (value === undefined) {
-      problems.add(`${path}[${index}]`, `no double is equal to this ${datatype}`)
+      problems.add(`${path}[${index}]`, `this ${datatype} cannot be represented exactly as a double`)
       return null
     }
     if (typeof value !== 'number' || Number.isFinite(value)) return value
@@ -177,6 +176,6 @@ function readTexts(bytes: Buffer, { shape, path, problems }: Place): readonly Ce
     offset = end
   }
   if (!problems.isFull && (offset !== bytes.length || texts.length !== expected))
-    problems.add(path, `its bytes are not ${expected} values of BYTES, each behind its length`)
+    problems.add(path, `its bytes are not ${expected} values of BYTES, each prefixed with its length`)
   return texts
 }

@@ -81,7 +81,7 @@ function problemsOf(
       .map((input) => {
         const near = advice(input.name)
         const hint = near === undefined ? '' : `; ${near} may be it: upload it with a rename`
-        const message = `${name} v${version} needs the column ${input.name} (${input.type}), which the data set has not`
+        const message = `${name} v${version} needs the column ${input.name} (${input.type}), which the data set does not have`
         return problem('unknown_column', 'dataset', message + hint, near)
       }),
     ...(keep ?? []).flatMap((column, index) => {

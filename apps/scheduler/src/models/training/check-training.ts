@@ -65,7 +65,7 @@ export function checkTraining(
       problemOf('warning', {
         code: 'evaluated_on_training_rows',
         path: 'evaluate',
-        message: 'no rows are held out: the model is measured on the rows it was trained on',
+        message: 'no rows are held out: the model is evaluated on the rows it was trained on',
         suggestion: '"split": 0.2',
       }),
     )
@@ -127,9 +127,9 @@ function learnt(
   const isSupervised = trainer === null || isSupervisedTrainer(trainer)
   const target = body.target ?? textOf(given['y_col'])
   if (body.target !== undefined && given['y_col'] !== undefined && given['y_col'] !== body.target)
-    report('contradiction', 'params.y_col', 'the target is given twice, and differently')
+    report('contradiction', 'params.y_col', 'the target is given twice, with different values')
   if (body.features !== undefined && given['x_cols'] !== undefined)
-    report('contradiction', 'params.x_cols', 'the features are given twice: leave one of them out')
+    report('contradiction', 'params.x_cols', 'the features are given twice: remove one of them')
   if (isSupervised && target === null && trainer !== null)
     report(
       'missing_key',
@@ -187,7 +187,7 @@ function evaluationOf(
       report(
         'invalid_value',
         'evaluate',
-        'anomalies have neither labels nor clusters to be measured by; leave evaluate out',
+        'anomaly detection has no labels or clusters to evaluate against; omit evaluate',
       )
     return null
   }

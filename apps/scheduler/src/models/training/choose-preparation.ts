@@ -60,7 +60,7 @@ export async function choosePreparation(
     const message = `no column is left to learn from${leftOut.length === 0 ? '' : `: ${listOf(leftOut)}`}; ${advice}`
     return { problems: [problemOf('error', { ...about, code: 'no_features', message })] }
   }
-  const message = `not learnt from: ${listOf(leftOut)}; to choose otherwise, ${advice}`
+  const message = `not used as features: ${listOf(leftOut)}; to choose otherwise, ${advice}`
   return {
     training: prepared(withLeanSolver(training, dataset.rows), features, dataset.columns),
     warnings:
@@ -72,7 +72,7 @@ const notScaled: ProblemView = problemOf('warning', {
   code: 'not_scaled',
   path: 'transforms',
   message:
-    'the features are numbers without gaps and are taken as they are; "transforms": "auto" (--transform auto) scales them and leaves ids out',
+    'the features are numeric with no missing values, so they are used unchanged; "transforms": "auto" (--transform auto) scales them and leaves ids out',
   suggestion: null,
 })
 

@@ -54,9 +54,13 @@ async function sampleOf(dataset: DatasetRecord): Promise<Sample> {
 }
 
 export const trainingInvalid = (problems: readonly ProblemView[]): AppError =>
-  new AppError('VALIDATION_TRAINING_INVALID', 'the request does not fit what it names', {
-    details: { problems: problems.map((problem) => ({ ...problem })) },
-  })
+  new AppError(
+    'VALIDATION_TRAINING_INVALID',
+    'the request is incompatible with its algorithm, model or data set',
+    {
+      details: { problems: problems.map((problem) => ({ ...problem })) },
+    },
+  )
 
 interface Submitted extends Requester {
   readonly document: DagDocument

@@ -56,7 +56,7 @@ export async function planRun(request: PlanRequest, deps: PlanDeps): Promise<Run
   }
   throw new AppError(
     'CONFLICT_OUTPUTS_UNAVAILABLE',
-    firstObstacle ?? 'the DAG has no run to take outputs from; run it whole, or name a run to reuse',
+    firstObstacle ?? 'the DAG has no run to take outputs from; run the whole DAG, or name a run to reuse',
   )
 }
 
@@ -112,7 +112,7 @@ async function obstacleOf(
     const id = plan.operators[ordinal]?.id
     const changes = result.reuse?.changes ?? []
     if (result.reuse?.kind === 'left_out' && required.has(ordinal))
-      return `run ${sourceId} has no outputs of ${id}; run from ${id}, or wait if it has yet to end there`
+      return `run ${sourceId} has no outputs of ${id}; run from ${id}, or wait if it has not finished in that run yet`
     if (changes.length > 0 && !isNamed)
       return `the outputs of ${id} in run ${sourceId} differ in ${changesInWords(changes)}; run from ${id}, or name that run to reuse them anyway`
     if (!(await hasFiles(result, artifacts)))

@@ -13,7 +13,8 @@ export const logRoutes: readonly Route[] = [
     path: '/api/v1/runs/{id}/operators/{operator}/logs',
     operationId: 'getLogs',
     tag: 'runs',
-    summary: 'Log lines of an attempt from a byte offset; follow by asking again from `next_offset`.',
+    summary:
+      'Log lines of an attempt from a byte offset; to follow the log, repeat the request with `next_offset`.',
     access: 'viewer',
     params: operatorParams,
     query: logsQuerySchema,

@@ -7,7 +7,7 @@ import { requireRunId } from './operator-task.ts'
 import { runParams } from '../../http/path-params.ts'
 import { readRun } from './runs.ts'
 
-const accepted = { description: 'Accepted; the run as it is now', schema: runSchema, location: 'The run' }
+const accepted = { description: "Accepted; the run's current state", schema: runSchema, location: 'The run' }
 
 export const runChangeRoutes: readonly Route[] = [
   defineRoute({
@@ -15,7 +15,7 @@ export const runChangeRoutes: readonly Route[] = [
     path: '/api/v1/runs/{id}/cancel',
     operationId: 'cancelRun',
     tag: 'runs',
-    summary: 'Cancels a run: stops what is running, starts nothing more. Cancelling twice is no error.',
+    summary: 'Cancels a run: stops its running operators and starts no new ones. Safe to repeat.',
     access: 'editor',
     audit: { action: 'run.cancel', target: ({ id }) => id },
     params: runParams,
@@ -32,7 +32,8 @@ export const runChangeRoutes: readonly Route[] = [
     path: '/api/v1/runs/{id}/rerun',
     operationId: 'rerunRun',
     tag: 'runs',
-    summary: 'Runs a finished run again, from what failed or from an operator; the rest keeps its outputs.',
+    summary:
+      'Reruns a finished run from its failed operators or from a given operator; the others keep their outputs.',
     access: 'editor',
     audit: { action: 'run.rerun', target: ({ id }) => id },
     params: runParams,

@@ -22,7 +22,7 @@ export const selectionErrors = [
   'CONFLICT_OUTPUTS_UNAVAILABLE',
 ] as const
 const errors = ['VALIDATION_DATASET_MISSING', 'VALIDATION_PARAMETERS_INVALID', ...selectionErrors] as const
-const answers = { 200: { description: 'What would run, and what would be taken', schema: runPlanSchema } }
+const answers = { 200: { description: 'What would run, and what would be reused', schema: runPlanSchema } }
 
 export const runPlanRoutes: readonly Route[] = [
   defineRoute({
@@ -30,7 +30,7 @@ export const runPlanRoutes: readonly Route[] = [
     path: '/api/v1/run-plans',
     operationId: 'planRun',
     tag: 'runs',
-    summary: 'Tells what a run of a DAG document would do; stores nothing.',
+    summary: 'Shows what a run of a DAG document would do; stores nothing.',
     access: 'editor',
     query: dagNameQuery
       .pick({ name: true })
@@ -50,7 +50,7 @@ export const runPlanRoutes: readonly Route[] = [
     path: '/api/v1/dags/{id}/run-plans',
     operationId: 'planDagRun',
     tag: 'runs',
-    summary: 'Tells what a run of a registered DAG would do; stores nothing.',
+    summary: 'Shows what a run of a registered DAG would do; stores nothing.',
     access: 'editor',
     params: dagParams,
     body: jsonBody(createRunBodySchema, { optional: true }),

@@ -42,7 +42,7 @@ async function scheduleOf(dag: Dag, store: Store): Promise<ScheduleRecord> {
   const [only, other] = found
   if (only === undefined)
     throw backfillRefused(
-      `${dag.name} has no schedule; say when it is due, as with --cron '@daily' (over HTTP: when)`,
+      `${dag.name} has no schedule; say when it is due, for example with --cron '@daily' (over HTTP: when)`,
     )
   if (other !== undefined)
     throw backfillRefused(

@@ -18,7 +18,7 @@ export async function dueRange(
 ): Promise<RunTimes[]> {
   const start = from.includes('T') ? Date.parse(from) : firstNear(from, (at) => timetable.dateOf(at) >= from)
   const end = to.includes('T') ? Date.parse(to) : firstNear(to, (at) => timetable.dateOf(at) > to) - 1
-  if (end < start) throw backfillRefused(`from (${from}) lies after to (${to})`)
+  if (end < start) throw backfillRefused(`from (${from}) is after to (${to})`)
   const range: RunTimes[] = []
   let previous: Instant | undefined
   for (
@@ -28,7 +28,7 @@ export async function dueRange(
   ) {
     if (range.length === maxDueTimes)
       throw backfillRefused(
-        `the range has more than ${maxDueTimes} due times; take a part, such as up to ${range.at(-1)?.due_at}`,
+        `the range has more than ${maxDueTimes} due times; choose a shorter range, such as up to ${range.at(-1)?.due_at}`,
       )
     range.push(timetable.timesAt(at, previous))
     previous = at

@@ -25,7 +25,9 @@ export const backfillRoutes: readonly Route[] = [
     audit: { action: 'dag.backfill', target: ({ id }) => id, details: madeBy },
     params: dagParams,
     body: jsonBody(backfillBodySchema, { maxBytes: 262_144 }),
-    answers: { 200: { description: 'What became of each due time, or would', schema: backfillSchema } },
+    answers: {
+      200: { description: 'The outcome, or planned outcome, for each due time', schema: backfillSchema },
+    },
     errors: [
       'NOT_FOUND_DAG',
       'NOT_FOUND_SCHEDULE',

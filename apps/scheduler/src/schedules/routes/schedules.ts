@@ -30,7 +30,7 @@ import { scheduleView, targetOf } from '../views.ts'
 import { scheduleParams } from '../../http/path-params.ts'
 
 const described = (description: string) => ({ description, schema: scheduleSchema })
-const created = { ...described('The schedule was made'), location: 'The schedule' }
+const created = { ...described('The schedule was created'), location: 'The schedule' }
 const placeOf = (name: string) => ({ location: `/api/v1/schedules/${encodeURIComponent(name)}` })
 
 export const scheduleRoutes: readonly Route[] = [
@@ -53,8 +53,8 @@ export const scheduleRoutes: readonly Route[] = [
     path: '/api/v1/schedules',
     operationId: 'createSchedule',
     tag: 'schedules',
-    summary: 'Makes a schedule of a DAG or of a plain Celery task.',
-    description: 'The first due time lies after now; intervals are counted from now.',
+    summary: 'Creates a schedule for a DAG or a plain Celery task.',
+    description: 'The first due time is in the future; intervals are counted from now.',
     access: 'editor',
     audit: { action: 'schedule.create', target: (_params, { name }) => name },
     body: jsonBody(createScheduleBodySchema),
@@ -72,7 +72,7 @@ export const scheduleRoutes: readonly Route[] = [
     path: '/api/v1/schedules/preview',
     operationId: 'previewSchedule',
     tag: 'schedules',
-    summary: 'When something would be due next; makes no schedule.',
+    summary: 'Previews the next due times without creating a schedule.',
     access: 'viewer',
     body: jsonBody(previewScheduleBodySchema, { maxBytes: 262_144 }),
     answers: { 200: { description: 'The next due times', schema: schedulePreviewSchema } },
@@ -101,8 +101,8 @@ export const scheduleRoutes: readonly Route[] = [
     path: '/api/v1/schedules/{name}',
     operationId: 'putSchedule',
     tag: 'schedules',
-    summary: 'Makes a schedule, or replaces all of it.',
-    description: 'While `when` stays the same, intervals are counted from where they were.',
+    summary: 'Creates or replaces a schedule.',
+    description: 'If `when` is unchanged, intervals keep their starting point.',
     access: 'editor',
     audit: { action: 'schedule.put', target: ({ name }) => name },
     params: scheduleParams,
@@ -135,14 +135,14 @@ export const scheduleRoutes: readonly Route[] = [
     path: '/api/v1/schedules/{name}',
     operationId: 'patchSchedule',
     tag: 'schedules',
-    summary: 'Changes some of a schedule: enables it, disables it, moves it.',
+    summary: 'Updates part of a schedule, for example to enable, disable or reschedule it.',
     description:
-      'What came due while it was disabled is not caught up on. Of a schedule that a DAG document brings along only `enabled` can be changed.',
+      'Times missed while it was disabled are skipped. For a schedule defined in a DAG document, only `enabled` can be changed.',
     access: 'editor',
     audit: { action: 'schedule.update', target: ({ name }) => name },
     params: scheduleParams,
     body: jsonBody(patchScheduleBodySchema),
-    answers: { 200: described('The schedule as it is now') },
+    answers: { 200: described('The updated schedule') },
     errors: [
       'NOT_FOUND_SCHEDULE',
       'CONFLICT_SCHEDULE_OWNED',
@@ -163,11 +163,11 @@ export const scheduleRoutes: readonly Route[] = [
     path: '/api/v1/schedules/{name}',
     operationId: 'deleteSchedule',
     tag: 'schedules',
-    summary: 'Removes a schedule with the record of its firings; what it started goes on.',
+    summary: 'Removes a schedule and its history. Work that it started continues.',
     access: 'editor',
     audit: { action: 'schedule.delete', target: ({ name }) => name },
     params: scheduleParams,
-    answers: { 200: described('The schedule as it was') },
+    answers: { 200: described('The removed schedule') },
     errors: ['NOT_FOUND_SCHEDULE'],
     async handle({ params }, { store }) {
       const schedule = await store.deleteSchedule(params.name)
@@ -206,7 +206,7 @@ async function change(
     if (after !== null) return after
     before = await findSchedule(known.name, store)
   }
-  throw new AppError('STORE_CONFLICT', 'the schedule is being changed by others; try again', {
+  throw new AppError('STORE_CONFLICT', 'the schedule is being changed concurrently; try again', {
     details: { schedule: known.name },
   })
 }

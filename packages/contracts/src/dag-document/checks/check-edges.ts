@@ -152,7 +152,7 @@ class EdgeReader implements CheckedEdges {
     )
     const message =
       pair === undefined
-        ? `no output of ${show(from.id)} has the type of an input of ${show(target.id)}; outputs: ${listOf(outputs)}; inputs: ${listOf(inputs)}; to say only what comes first, write { target: ${show(target.id)}, order: true }`
+        ? `no output of ${show(from.id)} has the type of an input of ${show(target.id)}; outputs: ${listOf(outputs)}; inputs: ${listOf(inputs)}; to set only the order, write { target: ${show(target.id)}, order: true }`
         : `${show(from.id)} can feed ${show(target.id)} in ${pairs.length} ways; write ${choices.join(' or ')}`
     this.#problems.add({ code: 'unclear_edge', message, path })
   }

@@ -47,7 +47,7 @@ function reportCycle(ids: readonly string[], closing: CheckedEdge | undefined, p
   const shown = ids.length > longestPrintedCycle ? [...ids.slice(0, longestPrintedCycle), '…'] : ids
   problems.add({
     code: 'cycle',
-    message: `operators wait for one another: ${[...shown, ids[0]].join(' → ')}; remove one of these edges`,
+    message: `operators form a cycle: ${[...shown, ids[0]].join(' → ')}; remove one of these edges`,
     path: closing === undefined ? ['dag', 'operator_rels'] : targetPathOf(closing),
   })
 }
@@ -70,7 +70,7 @@ function reportUnreachable(
   }
   for (const [number, operator] of nodes.entries()) {
     if (reached.has(number) || inKnot.has(number)) continue
-    const message = `${show(operator.id)} could never start: all it waits for is part of a circle`
+    const message = `${show(operator.id)} can never start: all its upstream operators are part of a cycle`
     problems.add({ code: 'unreachable_operator', message, path: operator.path, atKey: true })
   }
 }

@@ -144,9 +144,9 @@ function readAlgoName(details: YamlMapping, path: DocumentPath, problems: Proble
   if (typeof value === 'string') return value
   const algoPath = [...path, 'algo_name']
   if (value === null) {
-    problems.add({ code: 'missing_key', message: 'algo_name is required, or task', path: algoPath })
+    problems.add({ code: 'missing_key', message: 'either algo_name or task is required', path: algoPath })
   } else {
-    const message = `algo_name must be a text, got ${typeNameOf(value)} ${show(value)}`
+    const message = `algo_name must be a string, got ${typeNameOf(value)} ${show(value)}`
     problems.add({ code: 'wrong_type', message, path: algoPath, suggestion: converted(value, 'string') })
   }
   return null
@@ -216,7 +216,7 @@ function checkLabels(details: YamlMapping, path: DocumentPath, problems: Problem
   for (const key of ['data_type', 'type', 'cn_name']) {
     const value = details.entries.get(key)?.node.value ?? null
     if (value === null || typeof value === 'string') continue
-    const message = `${key} should be a text; it is kept as it is`
+    const message = `${key} should be a string; it is kept as it is`
     problems.add({ code: 'malformed_canvas', message, path: [...path, key] })
   }
   const coordinate = details.entries.get('coordinate')?.node.value ?? null

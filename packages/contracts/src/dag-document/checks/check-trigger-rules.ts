@@ -18,7 +18,7 @@ export function checkTriggerRules(
     problems.add({ code: 'invalid_value', message, path })
   }
   for (const { id, path } of withoutUpstream) {
-    const message = `${show(id)} has no upstream operator, so it runs in every run; name those whose failure it waits for in depends_on`
+    const message = `${show(id)} has no upstream operator, so it runs in every run; list the operators whose failure should trigger it in depends_on`
     problems.add({ code: 'ignored_key', message, path: [...path, 'trigger_rule'] })
   }
 }

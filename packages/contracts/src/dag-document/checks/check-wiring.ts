@@ -79,11 +79,11 @@ function checkPorts(edge: CheckedEdge, problems: ProblemList): void {
 
 /** Without ports at one end, order is all that can have been meant. */
 const orderHint = (ports: readonly unknown[]): string =>
-  ports.length === 0 ? '; leave both indexes out to say only what comes first' : ''
+  ports.length === 0 ? '; omit both indexes to set only the order' : ''
 
 /** Of edges at one port: one without indexes may have been meant to say only what comes first. */
 const bareHint = (...edges: readonly CheckedEdge[]): string =>
-  edges.some(({ isBare }) => isBare) ? '; if the edge only says what comes first, add order: true' : ''
+  edges.some(({ isBare }) => isBare) ? '; if the edge only sets the order, add order: true' : ''
 
 /** What only orders has no use for a port: 0 stands for none, and another number is taken for a misunderstanding. */
 function checkOrderPort(
@@ -99,7 +99,7 @@ function checkOrderPort(
       : `${show(task.id)} is a task, which has no ports: an edge from or to it`
   problems.add({
     code: 'port_out_of_range',
-    message: `${reason} only says what comes first; leave ${key} out`,
+    message: `${reason} only sets the order; remove ${key}`,
     path: [...edge.path, key],
     suggestion: '0',
   })
@@ -122,7 +122,7 @@ function reportMismatch(
   const hint = others.length === 0 ? '' : `; ${key} ${others.map(nameOf).join(' or ')} would fit`
   problems.add({
     code: 'port_type_mismatch',
-    message: `output ${nameOf(output)} of ${show(from.id)} does not fit input ${nameOf(input)} of ${show(to.id)}${hint}${bareHint(edge)}`,
+    message: `output ${nameOf(output)} of ${show(from.id)} is not compatible with input ${nameOf(input)} of ${show(to.id)}${hint}${bareHint(edge)}`,
     path: [...edge.path, key],
     suggestion: onlyIndex(others),
   })
@@ -133,7 +133,7 @@ function checkOccupied(edge: CheckedEdge, first: CheckedEdge, problems: ProblemL
   if (input === undefined || input.multiple) return
   problems.add({
     code: 'port_occupied',
-    message: `input ${nameOf(input)} of ${show(edge.to.id)} has an edge already, from ${show(first.from.id)}; it takes one${bareHint(edge, first)}`,
+    message: `input ${nameOf(input)} of ${show(edge.to.id)} already has an edge from ${show(first.from.id)}; it accepts only one${bareHint(edge, first)}`,
     path: [...edge.path, 'target_index'],
     port: { side: 'input', index: input.index },
   })

@@ -17,7 +17,7 @@ import { yaml11Value } from '../yaml11-values.ts'
 import type { YamlMapping } from '../yaml/yaml-tree.ts'
 
 const day = 86_400_000
-const durationForm = 'must be a duration: seconds, or a text such as "10s", "5m" or "1h30m"'
+const durationForm = 'must be a duration: seconds, or a string such as "10s", "5m" or "1h30m"'
 
 const duration = (range: { readonly minMs: number; readonly maxMs: number; readonly text: string }) =>
   z.unknown().transform((value, context) => {
@@ -37,9 +37,9 @@ const otherRuleNames: Readonly<Record<string, TriggerRule>> = {
 const missingRules: Readonly<Record<string, string>> = {
   all_failed: 'one_failed runs it after the first failure',
   all_done_min_one_success: 'one_success runs it after the first success',
-  one_done: 'all_done runs it when the last of the operators before it has ended',
+  one_done: 'all_done runs it when all upstream operators have finished',
   none_skipped: 'all_success runs it when none was skipped and none failed',
-  all_skipped: 'all_done runs it whatever became of the operators before it',
+  all_skipped: 'all_done runs it whatever the outcome of the upstream operators',
 }
 
 const backoff = duration({ minMs: 0, maxMs: 7 * day, text: 'must be at most 7 days' })
@@ -108,7 +108,7 @@ export function readOperatorSettings(
 function isMissingRule(details: YamlMapping, path: DocumentPath, problems: ProblemList): boolean {
   const rule = details.entries.get('trigger_rule')?.node.value
   if (typeof rule !== 'string' || !Object.hasOwn(missingRules, rule)) return false
-  const message = `there is no trigger_rule ${rule}; the nearest: ${missingRules[rule]}`
+  const message = `there is no trigger_rule ${rule}; the closest match: ${missingRules[rule]}`
   problems.add({ code: 'invalid_value', message, path: [...path, 'trigger_rule'] })
   return true
 }

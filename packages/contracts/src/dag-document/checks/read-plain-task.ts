@@ -49,7 +49,7 @@ export function readPlainTask(
 export function warnOfTaskKeys(details: YamlMapping, path: DocumentPath, problems: ProblemList): void {
   for (const key of ['args', 'kwargs', 'queue']) {
     if (present(details, key) === undefined) continue
-    const message = `${key} belongs to an operator with the key task; it is kept and ignored`
+    const message = `${key} only applies to an operator with the key task; it is kept and ignored`
     problems.add({ code: 'unknown_key', message, path: [...path, key], atKey: true })
   }
 }
@@ -64,7 +64,7 @@ function refuseKeysOfAlgorithms(details: YamlMapping, path: DocumentPath, proble
   if (params !== undefined && !(params.kind === 'mapping' && params.entries.size === 0))
     refuse('params', 'a task takes args and kwargs, not params')
   if (present(details, 'executor') !== undefined)
-    refuse('executor', 'a task has no executor: whoever consumes its queue runs it; name a queue instead')
+    refuse('executor', 'a task has no executor: any worker on its queue runs it; set a queue instead')
 }
 
 function readName(
@@ -77,7 +77,7 @@ function readName(
   if (value === undefined) return null
   const place = [...path, key]
   if (typeof value !== 'string') {
-    const message = `${key} must be a text, got ${typeNameOf(value)} ${show(value)}`
+    const message = `${key} must be a string, got ${typeNameOf(value)} ${show(value)}`
     problems.add({ code: 'wrong_type', message, path: place, suggestion: converted(value, 'string') })
     return null
   }
@@ -86,8 +86,8 @@ function readName(
     value !== '' && encoder.encode(value).length <= longestNameBytes && !unusableInName.test(value)
   if (isUsable && taken === undefined) return value
   const rule = isUsable
-    ? `must not begin with ${taken}: such names belong to the platform`
-    : `must have 1 to ${longestNameBytes} bytes, no control characters, and no blanks at its ends`
+    ? `must not begin with ${taken}: these names are reserved for the platform`
+    : `must have 1 to ${longestNameBytes} bytes, no control characters, and no leading or trailing whitespace`
   problems.add({ code: 'invalid_value', message: `${key} ${rule}; got ${show(value)}`, path: place })
   return null
 }

@@ -37,8 +37,7 @@ export function readResources(
   }
   if (executor === plainTaskExecutor)
     return ignore(path, 'a task goes to the workers of its queue; set queue')
-  if (executor === 'dc')
-    return ignore(path, 'a job of the executor dc has the size that is set for its platform')
+  if (executor === 'dc') return ignore(path, "a dc job's size is set in its platform's configuration")
   if (node.kind !== 'mapping')
     return ignore(path, `it must be a mapping such as { cpu: 2, memory: 8GiB }, got ${show(node.value)}`)
   checkKeys(node, path, resourceKeys, problems)

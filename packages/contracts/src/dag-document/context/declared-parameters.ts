@@ -83,14 +83,14 @@ export function readDeclaration(name: string, written: JsonValue): Declaration |
 function faultOf(issue: z.core.$ZodIssue | undefined): DeclarationFault {
   if (issue?.code === 'unrecognized_keys')
     return {
-      fault: `it has no key ${show(issue.keys[0])}; known are ${Object.keys(declarationSchema.shape).join(', ')}`,
+      fault: `it has no key ${show(issue.keys[0])}; valid keys are ${Object.keys(declarationSchema.shape).join(', ')}`,
       path: issue.keys.slice(0, 1),
     }
   const key = String(issue?.path[0])
   const expected: Readonly<Record<string, string>> = {
     type: `one of ${parameterTypes.join(', ')}`,
     description: 'a text',
-    enum: 'a list of texts or numbers',
+    enum: 'a list of strings or numbers',
   }
   return { fault: `its ${key} must be ${expected[key] ?? 'a number'}`, path: [key] }
 }

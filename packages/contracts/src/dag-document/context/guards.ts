@@ -36,7 +36,7 @@ export function readConditions(
     if (when === undefined || when.node.value === null) continue
     const path = [...operator.path, 'when']
     if (/\s!\s+$/.test(text.slice(when.keyAt, when.node.at))) {
-      const message = 'YAML takes ! for a tag and drops it; write NOT to negate a condition'
+      const message = 'YAML treats ! as a tag and drops it; write NOT to negate a condition'
       problems.add({ code: 'unsupported_tag', message, path })
     }
     ids ??= new Set(operators.keys())
@@ -75,9 +75,7 @@ function checkWhen(
   const condition = readCondition(text, site)
   if (!earlyRules.includes(triggerRule)) return condition
   if (condition.sources.length === 0) return { ...condition, words: [] }
-  return refuse(
-    `with trigger_rule ${triggerRule} the metrics may not be there yet; use all_done or none_failed`,
-  )
+  return refuse(`with trigger_rule ${triggerRule} the metrics may not exist yet; use all_done or none_failed`)
 }
 
 /** An operator runs after those whose metrics its condition names. */

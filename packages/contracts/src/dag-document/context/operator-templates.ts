@@ -42,7 +42,7 @@ export function findTemplates(
     const at = [...site.path, ...path]
     if (!site.scope.hasTemplates) {
       const message =
-        '${{ … }} stays as it is written, because it names nothing that the document declares; to have it filled in, declare it below parameters at the top (parameters: {} is enough for the times of the run)'
+        '${{ … }} is left as written, because it refers to nothing that the document declares; to substitute it, declare it under the top-level parameters key (parameters: {} is enough for the times of the run)'
       if (ownBraces.test(value)) site.problems.add({ code: 'plain_braces', message, path: at })
       return
     }

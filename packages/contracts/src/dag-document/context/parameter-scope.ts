@@ -79,7 +79,7 @@ export class ParameterScope {
     const otherwise =
       scope === 'run'
         ? `a run has ${runNames.join(', ')}`
-        : 'declare it below parameters, at the top of the document'
+        : 'declare it under parameters, at the top of the document'
     const message = `there is no ${show(referenceName(reference))}; ${nearest === undefined ? otherwise : `did you mean ${scope}.${nearest}?`}`
     this.#problems.add({ code: 'invalid_value', message, path })
     return null
@@ -102,7 +102,7 @@ export class ParameterScope {
     })
     for (const { name, isRequired } of parameters) {
       if (schedule === undefined || !isRequired || Object.hasOwn(scheduleValues, name)) continue
-      const message = `the schedule has no value for ${name}; give the parameter a default, or write parameters: { ${name}: … } below schedule`
+      const message = `the schedule has no value for ${name}; give the parameter a default, or write parameters: { ${name}: … } under schedule`
       this.#problems.add({ code: 'missing_parameter', message, path: schedule.path, atKey: true })
     }
     return this.#isMapping || this.#used.size > 0 ? { parameters, scheduleValues } : {}

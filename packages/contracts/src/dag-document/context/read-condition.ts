@@ -20,7 +20,7 @@ export function readCondition(text: string, site: ConditionSite): Condition {
   const { scope, problems, path } = site
   const { expression, names, isBalanced } = quoteNames(text)
   const refuse = (message: string): void => problems.add({ code: 'invalid_value', message, path })
-  if (!isBalanced) refuse('when has a quote or a parenthesis without its partner')
+  if (!isBalanced) refuse('when has an unmatched quote or parenthesis')
   const references: PlanCondition['references'][number][] = []
   const sources = new Set<CheckedOperator>()
   for (const name of names) {
@@ -62,7 +62,7 @@ function sourceOf(
   const nearest = problems.nearest(id, ids)
   const hint =
     nearest === undefined
-      ? 'a metric is written "operator.metric", and a text in \'single quotes\''
+      ? 'write a metric as "operator.metric", and a string in \'single quotes\''
       : `did you mean ${nearest}?`
   problems.add({ code: 'unknown_operator', message: `there is no operator ${show(id)}; ${hint}`, path })
   return undefined

@@ -33,7 +33,7 @@ type Placement = Omit<Placeholder, keyof Reference> | { readonly fault: string }
 export function readTemplate(text: string, language: Language, site: TemplateSite): Template['parts'] {
   if (language === 'code')
     return split(text, site, () => ({
-      fault: 'cannot be written into code; hand it to the code through its params',
+      fault: 'cannot be substituted into code; pass it to the code through its params',
     }))
   if (language === 'text') {
     const places = placesInText(text.split(braces).filter((_, index) => index % 2 === 0))
@@ -84,7 +84,7 @@ function split(
   const parts = text.split(braces).map((piece, index): string | Placeholder => {
     const isBraced = index % 2 === 1
     if (!ownBraces.test(piece)) {
-      const message = `${show(piece)} stays as it is written; a reference begins with parameters. or run.`
+      const message = `${show(piece)} is left as written; a reference begins with parameters. or run.`
       if (isBraced) problems.add({ code: 'plain_braces', message, path })
       return piece
     }
@@ -92,7 +92,7 @@ function split(
     const [, area, name] = /^\$\{\{\s*(parameters|run)\.(\w+)\s*\}\}$/.exec(piece) ?? []
     if (name === undefined) {
       refuse(
-        `${show(piece)} is no reference; write one name between the braces, as in \${{ parameters.day }}`,
+        `${show(piece)} is not a reference; write one name between the braces, as in \${{ parameters.day }}`,
       )
       return piece
     }

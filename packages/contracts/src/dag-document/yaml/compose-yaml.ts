@@ -187,7 +187,7 @@ class Composer {
     this.#addUnreadable({
       code: isRecursive ? 'recursive_alias' : 'unknown_alias',
       message: isRecursive
-        ? `alias *${name} stands inside the node that it repeats`
+        ? `alias *${name} is inside the node that it refers to`
         : `there is no anchor &${name} before this alias`,
       path: this.#path(),
       offset: at,
@@ -223,12 +223,12 @@ class Composer {
       return false
     }
     if (frame.entries.has(name) && frame.merged?.has(name) !== true)
-      return refuse('duplicate_key', `the key ${JSON.stringify(name.slice(0, 80))} is there twice; keep one`)
+      return refuse('duplicate_key', `the key ${JSON.stringify(name.slice(0, 80))} appears twice; keep one`)
     if (name === '__proto__') return refuse('invalid_key', 'the key __proto__ is reserved')
     if (unstorable.test(name)) {
       return refuse(
         'invalid_character',
-        'a key holds a NUL or half a surrogate pair; leave the character out',
+        'a key contains a NUL or an unpaired surrogate; remove the character',
       )
     }
     return true
@@ -248,7 +248,7 @@ class Composer {
       const limit = this.#limits.expandedCharacters
       this.#giveUp(
         'aliases_too_large',
-        `written out, the aliases make more than ${limit} characters`,
+        `when expanded, the aliases take more than ${limit} characters`,
         node.at,
       )
       return
@@ -274,7 +274,7 @@ class Composer {
   #merge(frame: MappingFrame, node: YamlNode): void {
     for (const source of node.kind === 'sequence' ? node.items : [node]) {
       if (source.kind !== 'mapping') {
-        const message = '<< takes in the keys of a mapping, or of a list of mappings: << : *defaults'
+        const message = '<< merges the keys of a mapping, or of a list of mappings: << : *defaults'
         this.#problems.add({ code: 'invalid_value', message, path: this.#path(), offset: source.at })
         continue
       }

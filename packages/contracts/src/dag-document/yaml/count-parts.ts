@@ -33,7 +33,7 @@ export function partsBeyondLimits(
       const isOperatorList = depth === 2 && sectionOf(levels) === 'operator_list'
       const operators = isOperatorList && levels[2]?.isMapping === false ? levels[2].items : 0
       if (operators > limits.operators * 2) {
-        const message = `${operators} operators are more than ${limits.operators}; split the DAG`
+        const message = `${operators} operators exceed the limit of ${limits.operators}; split the DAG`
         return {
           code: 'too_many_operators',
           message,

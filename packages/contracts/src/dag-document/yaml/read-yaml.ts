@@ -35,7 +35,7 @@ export function readYaml(text: string, limits: DagLimits, problems: ProblemList)
         .slice(second)
         .map(startOf)
         .find((start) => start >= 0) ?? text.length
-    const message = 'the text holds more than one document (---); send them one by one'
+    const message = 'the text contains more than one document (---); send them one by one'
     problems.add({ code: 'multiple_documents', message, path: [], offset })
     return null
   }
@@ -47,7 +47,7 @@ export function readYaml(text: string, limits: DagLimits, problems: ProblemList)
   const root = composeYaml(text, events, limits, problems)
   if (root === null || root.value === null) {
     if (!problems.hasErrors) {
-      const message = 'the text holds no document; it starts with the key dag'
+      const message = 'the text contains no document; a document starts with the key dag'
       problems.add({ code: 'empty_document', message, path: [], offset: 0 })
     }
     return null
@@ -87,7 +87,7 @@ function addSyntaxProblem(error: unknown, text: string, limits: DagLimits, probl
     const message = `this is not YAML: ${cause}; put the value in quotes: ${suggestion}`
     problems.add({ code: 'yaml_syntax', message, path: [], offset: at, suggestion })
   } else {
-    const message = `this is not YAML: ${reason}; look at the indentation, quotes and brackets here and just before`
+    const message = `this is not YAML: ${reason}; check the indentation, quotes and brackets here and just before`
     problems.add({ code: 'yaml_syntax', message, path: [], offset })
   }
 }

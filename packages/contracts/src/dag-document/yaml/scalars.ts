@@ -90,11 +90,11 @@ function jsonValue(value: unknown, text: string): ScalarReading {
 
 function numberValue(value: number, text: string): ScalarReading {
   if (!Number.isFinite(value)) {
-    const message = `${text} is not a number that JSON can hold; write null or leave the key out`
+    const message = `${text} is not a number that JSON can represent; write null or omit the key`
     return { value: null, problem: { code: 'unsupported_number', message } }
   }
   if (integerText.test(text) && !isExact(value, text)) {
-    const message = `${text.slice(0, 80)} is too large to be held exactly; write it in quotes`
+    const message = `${text.slice(0, 80)} is too large to be represented exactly; write it in quotes`
     const suggestion = JSON.stringify(text.slice(0, 200))
     return { value: null, problem: { code: 'unsupported_number', message, suggestion } }
   }
@@ -107,6 +107,6 @@ const isExact = (value: number, text: string): boolean =>
 
 function stringValue(text: string): ScalarReading {
   if (!unstorable.test(text)) return { value: text, problem: null }
-  const message = 'the text holds a NUL or half a surrogate pair; leave the character out'
+  const message = 'the text contains a NUL or an unpaired surrogate; remove the character'
   return { value: null, problem: { code: 'invalid_character', message } }
 }

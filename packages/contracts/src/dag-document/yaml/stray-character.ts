@@ -2,12 +2,13 @@ const strays: readonly { readonly pattern: RegExp; readonly advice: string }[] =
   // Web pages, chats and word processors put it where a blank was typed.
   {
     pattern: /^[^'"#\n\r]*?:(?=[\u00a0\u2000-\u200a\u202f\u3000])/m,
-    advice: 'the blank after this colon is another character (as copied from a web page); type it anew',
+    advice:
+      'the space after this colon is not a regular space (it may have been copied from a web page); retype it',
   },
-  { pattern: /^[^'"#:\n\r]*(?=\uff1a)/m, advice: 'this colon is a wide one (：); type : and a blank' },
+  { pattern: /^[^'"#:\n\r]*(?=\uff1a)/m, advice: 'this is a full-width colon (：); type : and a space' },
   {
     pattern: /^(?=```)/m,
-    advice: 'leave out the lines with ```, which belong to the page around the document',
+    advice: 'remove the lines with ```, which are Markdown and not part of the document',
   },
 ]
 

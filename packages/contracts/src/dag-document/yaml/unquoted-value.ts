@@ -20,5 +20,7 @@ export function unquotedValueAt(
   // Without a key or a dash before it, the line is not one with a value.
   if (before.trim() === '' || value === '') return null
   if ('*@%`'.includes(first)) return { value, at, reason: `a value must not begin with ${first}` }
-  return value.includes(': ') ? { value, at, reason: 'a value must not hold a colon and a blank' } : null
+  return value.includes(': ')
+    ? { value, at, reason: 'a value must not contain a colon followed by a space' }
+    : null
 }

@@ -6,7 +6,7 @@ export const deadlinePassed = (): AppError =>
   new AppError('PREDICT_DEADLINE', 'the prediction was not ready before its deadline')
 
 export const rowsInvalid = (fields: readonly RowProblem[]): AppError =>
-  new AppError('VALIDATION_ROW_INVALID', "the rows do not fit the model's signature", {
+  new AppError('VALIDATION_ROW_INVALID', "the rows do not match the model's signature", {
     details: { fields: fields.map((field) => ({ ...field })) },
   })
 
@@ -15,7 +15,7 @@ export const serverStopped = (): AppError => new AppError('EXECUTOR_UNAVAILABLE'
 /** What a Python process said about rows or a model that it could not serve. */
 export function faultOfChild(error: ErrorOfChild): AppError {
   if (error.code === 'TASK_INVALID_PARAMS' || error.code === 'TASK_INVALID_INPUT')
-    return new AppError('VALIDATION_ROW_INVALID', "the rows do not fit the model's signature", {
+    return new AppError('VALIDATION_ROW_INVALID', "the rows do not match the model's signature", {
       details: { reason: error.message, fields: fieldsOf(error.details) },
     })
   return new AppError(isErrorCode(error.code) ? error.code : 'TASK_FAILED', 'the prediction failed', {
