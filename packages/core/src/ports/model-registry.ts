@@ -95,6 +95,16 @@ export interface ArchivedVersion {
   readonly cursor: ArchivedVersionCursor
 }
 
+export interface ModelVersionHead extends Pick<ModelVersionRecord, 'name' | 'version' | 'uri'> {
+  readonly isArchived: boolean
+}
+
+/** The drift counters of one version in one time slice. The scheduler decides what each position means. */
+export interface DriftCounts {
+  readonly slice: number
+  readonly counts: readonly number[]
+}
+
 /** The registry part of the store. */
 export interface ModelRegistry {
   /** Newest first; with `runId` those that the run registered. */
@@ -104,6 +114,28 @@ export interface ModelRegistry {
     readonly limit: number
     readonly cursor?: string
   }): Promise<Page<ModelVersionRecord>>
+  /** The newest versions of all models, without their large descriptions. */
+  listModelVersionHeads(limit: number): Promise<readonly ModelVersionHead[]>
+  /**
+   * Replaces the writer's counts for the slice, unless the version has been deleted. Also deletes the counts of every
+   * version from before `oldestSlice`.
+   */
+  saveDriftCounts(
+    entry: DriftCounts & {
+      readonly name: string
+      readonly version: number
+      /** A UUID. */
+      readonly writer: string
+      readonly oldestSlice: number
+    },
+  ): Promise<void>
+  /** One entry per writer and slice, in no particular order. */
+  listDriftCounts(query: {
+    readonly name: string
+    readonly version: number
+    readonly oldestSlice: number
+    readonly exceptWriter: string | null
+  }): Promise<readonly DriftCounts[]>
   /** By version number, by alias, or (neither) the newest. */
   findModelVersion(query: {
     readonly name: string

@@ -147,3 +147,28 @@ export const modelChanges = pgTable(
     check('model_changes_kind', sql`${table.kind} in ${literals(modelChangeKinds)}`),
   ],
 )
+
+/** Served scores and inputs per half hour. Each writer replaces only its own rows, so saving twice is harmless. */
+export const driftCounts = pgTable(
+  'drift_counts',
+  {
+    name: text('name').notNull(),
+    version: integer('version').notNull(),
+    /** Half hours since the epoch. */
+    slice: integer('slice').notNull(),
+    writer: uuid('writer').notNull(),
+    counts: jsonb('counts').$type<readonly number[]>().notNull(),
+  },
+  (table) => [
+    primaryKey({
+      name: 'drift_counts_pkey',
+      columns: [table.name, table.version, table.slice, table.writer],
+    }),
+    foreignKey({
+      name: 'drift_counts_version_fk',
+      columns: [table.name, table.version],
+      foreignColumns: [modelVersions.name, modelVersions.version],
+    }).onDelete('cascade'),
+    index('drift_counts_by_slice').on(table.slice),
+  ],
+)

@@ -17,13 +17,16 @@ export async function fillModels(sql: RunSql): Promise<void> {
     select 'model-' || case when n % 2 = 0 then 10 else 1 + n % 1000 end, n, 'promoted', 1,
       case when n % 4 = 0 then 'champion' when n % 4 = 1 then 'blue' end, 2, now()
     from generate_series(1, 100000) n`)
+  await sql(`
+    insert into drift_counts (name, version, slice, writer, counts)
+    select name, 3, slice, gen_random_uuid(), '[1, 2]' from models, generate_series(1, 10) slice`)
   await sql(`update models set revision = 100000`)
   // One version of each model lies archived, which nothing names.
   await sql(`delete from model_aliases where version = 9`)
   await sql(`update model_versions set archived_at = now() - id * interval '1 second' where version = 9`)
   await sql('vacuum analyze models')
   await sql('vacuum analyze model_versions')
-  await sql('analyze model_aliases, model_traffic, model_changes')
+  await sql('analyze model_aliases, model_traffic, model_changes, drift_counts')
 }
 
 interface Case {
@@ -95,6 +98,23 @@ export const modelCases: Record<keyof ModelRegistry, string | readonly Case[]> =
       what: 'without a champion',
       run: (store) => store.findModelRoute('model-5'),
       sorts: aliases,
+    },
+  ],
+  listModelVersionHeads: [
+    { what: 'the newest', run: (store) => store.listModelVersionHeads(50), index: 'model_versions_pkey' },
+  ],
+  saveDriftCounts: [
+    {
+      what: 'one slice',
+      run: (store) =>
+        store.saveDriftCounts({ name, version: 3, writer: run10, slice: 10, counts: [1], oldestSlice: 1 }),
+    },
+  ],
+  listDriftCounts: [
+    {
+      what: 'of one version',
+      run: (store) => store.listDriftCounts({ name, version: 3, oldestSlice: 1, exceptWriter: run10 }),
+      index: 'drift_counts_pkey',
     },
   ],
   listModelRevisions: [

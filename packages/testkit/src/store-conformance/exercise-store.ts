@@ -11,6 +11,7 @@ import { exerciseHistory } from './history.ts'
 import { exerciseIris } from './iris.ts'
 import { exerciseLists } from './lists.ts'
 import { exerciseModelDeletion } from './model-deletion.ts'
+import { exerciseModelDrift } from './model-drift.ts'
 import { exerciseModels } from './models.ts'
 import { exerciseNotifications } from './notifications.ts'
 import { exerciseOpenWork } from './open-work.ts'
@@ -46,6 +47,7 @@ export function exerciseStore(name: string, makeStore: MakeStore): void {
     describe('attempts and model versions', () => exerciseHistory(use))
     describe('model registry', () => exerciseModels(use))
     describe('deleted model versions', () => exerciseModelDeletion(use))
+    describe('drift counts and version heads', () => exerciseModelDrift(use))
     describe('data sets', () => exerciseDatasets(use))
     describe('pools', () => exercisePools(use))
     describe('lists', () => exerciseLists(use))
