@@ -9,7 +9,7 @@ export const brokerMetricTable = {
   state: {
     type: 'gauge',
     name: 'broker_state',
-    help: 'Links to the broker, each of two connections, by state. A service has one; `standalone` has two.',
+    help: 'Broker links by state; each link has two connections. A service has one; `standalone` has two.',
     labels: { state: brokerStates },
   },
   reconnects: {
@@ -20,7 +20,7 @@ export const brokerMetricTable = {
   confirmDuration: {
     type: 'histogram',
     name: 'publish_confirm_duration_seconds',
-    help: 'Time from handing a batch of messages to the broker to the last of its confirms, or to giving up on it.',
+    help: 'Time from publishing a batch of messages to its last confirm, or to its failure.',
     buckets: [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 5, 10, 30],
   },
 } as const satisfies MetricTable

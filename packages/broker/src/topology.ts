@@ -169,9 +169,9 @@ function refuseUnusableNames(ownExecutors: readonly string[], { prefix, queues, 
   const taken = [...queues, ...exchanges].map(({ name }) => name)
   const problems = ownExecutors.flatMap((executor) => {
     if (!ownExecutorPattern.test(executor))
-      return [`${executor} cannot name an executor: up to 32 of a-z, 0-9, _ and - are expected`]
+      return [`${executor} is not a valid executor name: use up to 32 of a-z, 0-9, _ and -`]
     const uses = taken.filter((name) => name === `${prefix}celeriac.${executor}`).length
-    return uses > 1 ? [`${executor} is a name that Celeriac uses itself`] : []
+    return uses > 1 ? [`${executor} is a reserved name`] : []
   })
   if (problems.length === 0) return
   throw new AppError('CONFIG_INVALID', 'the configuration is invalid', {

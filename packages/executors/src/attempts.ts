@@ -66,7 +66,7 @@ export abstract class Attempt<Options extends AttemptOptions = AttemptOptions> i
         if (this.decided !== null) return
         const message = `ran longer than its time limit of ${limitS} s and was killed`
         this.decided = failed('TASK_TIMED_OUT', message, { time_limit_s: limitS })
-        this.forceToEnd('the time limit is over')
+        this.forceToEnd('the time limit was exceeded')
       })
     listener.onStarted()
   }

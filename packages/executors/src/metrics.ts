@@ -23,25 +23,25 @@ export const executorMetricTable = {
   waiting: {
     type: 'gauge',
     name: 'executor_waiting',
-    help: 'Attempts that wait for a process; in predict: models with rows to score or to load.',
+    help: 'Attempts waiting for a process; in predict: models with rows to score or to load.',
     labels: { executor: poolNames },
   },
   restarts: {
     type: 'counter',
     name: 'executor_process_restarts_total',
-    help: 'Python processes that were replaced. recycled: had its share of attempts or of memory; killed: its attempt was stopped or left it unsound; died: by itself or its operator; start_failed: was never ready.',
+    help: 'Python processes that were replaced. recycled: reached its attempt or memory limit; killed: its attempt was stopped or left it unusable; died: crashed or was ended by its operator; start_failed: was never ready.',
     labels: { executor: poolNames, reason: replacementReasons },
   },
   leaked: {
     type: 'gauge',
     name: 'executor_leaked_bytes',
-    help: 'The most memory that an algorithm has left behind in one live Python process, its first attempt there not counted.',
+    help: 'Largest amount of memory that an algorithm has retained in one live Python process, excluding its first attempt there.',
     labels: { executor: poolNames, algorithm: 'open' },
   },
   outgrown: {
     type: 'counter',
     name: 'executor_memory_renewals_total',
-    help: 'Python processes that were replaced for their memory, by the algorithm that had left most of it behind.',
+    help: 'Python processes that were replaced for using too much memory, by the algorithm that retained the most.',
     labels: { executor: poolNames, algorithm: 'open' },
   },
 } as const satisfies MetricTable

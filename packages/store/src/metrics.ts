@@ -8,7 +8,7 @@ export const storeMetricTable = {
   duration: {
     type: 'histogram',
     name: 'store_operation_duration_seconds',
-    help: 'Time of one call of the store. error: the database was not reached or failed; what it refuses as a fault of the caller is ok.',
+    help: 'Duration of one store call. error: the database was unreachable or failed; a call rejected because of the caller counts as ok.',
     labels: { operation: storeOperations, outcome: outcomes },
     buckets: [0.001, 0.0025, 0.005, 0.01, 0.025, 0.1, 0.5, 2.5, 10],
   },

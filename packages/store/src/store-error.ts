@@ -12,14 +12,14 @@ const sqlStates: Readonly<Record<string, readonly [ErrorCode, string]>> = {
   '58': ['STORE_UNAVAILABLE', 'the database has a system error'],
   '25006': ['STORE_UNAVAILABLE', 'the database is read-only'],
   // A mistake of administration that will be mended; the statements themselves are ours and tested.
-  '42501': ['STORE_UNAVAILABLE', 'the database refuses the permission'],
+  '42501': ['STORE_UNAVAILABLE', 'the database denied permission'],
   '25P03': ['STORE_UNAVAILABLE', 'the database ended an idle transaction'],
   '55P03': ['STORE_UNAVAILABLE', 'a lock was not available in time'],
   '42P01': ['STORE_SCHEMA_OLDER', 'the database lacks a table'],
   '42703': ['STORE_SCHEMA_OLDER', 'the database lacks a column'],
   '42883': ['STORE_SCHEMA_OLDER', 'the database lacks a function'],
-  '22021': ['VALIDATION_BODY_INVALID', 'a text holds characters that cannot be stored'],
-  '22P05': ['VALIDATION_BODY_INVALID', 'a text holds characters that cannot be stored'],
+  '22021': ['VALIDATION_BODY_INVALID', 'a string contains characters that cannot be stored'],
+  '22P05': ['VALIDATION_BODY_INVALID', 'a string contains characters that cannot be stored'],
   '54000': ['VALIDATION_BODY_INVALID', 'a name is too long to be stored'],
 }
 

@@ -14,7 +14,7 @@ export function* taskLines(task: TaskView, io: Io): Generator<string> {
   const filled = Math.round((percent / 100) * barWidth)
   const bar = `[${'='.repeat(filled)}${' '.repeat(barWidth - filled)}] ${Math.round(percent)} %`
   yield `${task.id}  ${task.dag_name ?? 'plain task'}  ${task.state}  ${bar}  ${oneLine(message)}`.trimEnd()
-  if (task.is_cancelling && !isEndTaskState(task.state)) yield 'it is being cancelled'
+  if (task.is_cancelling && !isEndTaskState(task.state)) yield 'cancelling'
   const stages = renderTable<TaskStageView>(
     [
       signColumn(io),

@@ -77,6 +77,6 @@ export async function createMessageCodec(options: MessageCodecOptions = {}): Pro
 const tooLarge = (bytes: number, limit: number): AppError =>
   new AppError(
     'BROKER_MESSAGE_TOO_LARGE',
-    'the call is larger than a message may be; store the data, and pass where it is',
+    'the call exceeds the message size limit; put the data in storage and pass a reference',
     { details: { bytes, limit } },
   )

@@ -57,7 +57,7 @@ export function createSigner(keys: readonly SigningKey[]): MessageSigner {
   const problems = keyProblems(keys)
   const [first] = keys
   if (problems.length > 0 || first === undefined)
-    throw new AppError('CONFIG_INVALID', 'the signing keys have faults', { details: { problems } })
+    throw new AppError('CONFIG_INVALID', 'the signing keys are invalid', { details: { problems } })
   return {
     sign: (message) => `1.${first.id}.${macOf(message, first).toString('base64url')}`,
     verify(message) {
@@ -80,11 +80,15 @@ const minSecretLength = 32
 function keyProblems(keys: readonly SigningKey[]): string[] {
   if (keys.length === 0) return ['there is no key']
   return keys.flatMap(({ id, secret }, index) => [
-    ...(/^[\w-]{1,64}$/.test(id) ? [] : [`key ${index + 1}: the id is not made of letters, digits, - and _`]),
-    ...(secret.length >= minSecretLength ? [] : [`key ${index + 1}: the secret has less than 32 characters`]),
+    ...(/^[\w-]{1,64}$/.test(id)
+      ? []
+      : [`key ${index + 1}: the id may only contain letters, digits, - and _`]),
+    ...(secret.length >= minSecretLength
+      ? []
+      : [`key ${index + 1}: the secret has fewer than 32 characters`]),
     ...(keys.findIndex((other) => other.id === id) === index
       ? []
-      : [`key ${index + 1}: the id is there twice`]),
+      : [`key ${index + 1}: the id appears twice`]),
   ])
 }
 

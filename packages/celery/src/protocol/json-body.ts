@@ -54,7 +54,7 @@ export function decodePythonJson(body: Uint8Array): unknown {
 export function parseWith<S extends z.ZodType>(schema: S, value: unknown, part: string): z.output<S> {
   const parsed = schema.safeParse(value)
   if (parsed.success) return parsed.data
-  throw new AppError('BROKER_MESSAGE_MALFORMED', `the message ${part} does not fit its schema`, {
+  throw new AppError('BROKER_MESSAGE_MALFORMED', `the message ${part} does not match its schema`, {
     details: { problems: problemsOf({ [part]: parsed.error }) },
   })
 }

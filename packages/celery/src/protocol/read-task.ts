@@ -21,7 +21,7 @@ export function readTask(delivery: MessageProperties, wireBody: unknown): TaskCa
   const body = (isV1 ? bodyV1Schema : bodyV2Schema).safeParse(wireBody)
   if (headers !== null && body.success) return callOf(delivery, headers, body.data)
   const problems = problemsOf({ headers: taskHeadersSchema.safeParse(wireHeaders).error, body: body.error })
-  throw new AppError('BROKER_MESSAGE_MALFORMED', 'the message is no task', { details: { problems } })
+  throw new AppError('BROKER_MESSAGE_MALFORMED', 'the message is not a task', { details: { problems } })
 }
 
 /** Protocol 1 has its headers in the body, calls the group `taskset`, and knows none of the newer headers. */

@@ -111,7 +111,7 @@ const textOrNull = (value: unknown): string | null =>
 export function parseStored<T>(schema: z.ZodType<T>, text: string, what: string): T {
   const parsed = schema.safeParse(decodeJson(text))
   if (parsed.success) return parsed.data
-  throw new AppError('BROKER_MESSAGE_MALFORMED', `${what} does not fit its schema`, {
+  throw new AppError('BROKER_MESSAGE_MALFORMED', `${what} does not match its schema`, {
     details: { problems: parsed.error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`) },
   })
 }

@@ -41,7 +41,7 @@ const zstd: Compressor = {
 /** Size of the content as the frame's header tells it, which the decoder does not exceed; null: it does not tell. */
 function zstdContentSize(frame: Uint8Array): number | null {
   const view = new DataView(frame.buffer, frame.byteOffset, frame.byteLength)
-  if (view.byteLength < 6 || view.getUint32(0, true) !== 0xfd2fb528) throw new Error('it is no zstd frame')
+  if (view.byteLength < 6 || view.getUint32(0, true) !== 0xfd2fb528) throw new Error('it is not a zstd frame')
   const descriptor = view.getUint8(4)
   const isSingleSegment = (descriptor & 0x20) !== 0
   const sizeFlag = descriptor >> 6

@@ -64,6 +64,6 @@ export function untagged(value: Tagged): TaskValue {
   const type = String(value[typeKey])
   if (!Object.hasOwn(readers, type)) throw unreadable('there is a value of an unknown type')
   const read = readers[type]?.(value[valueKey]) ?? null
-  if (read === null) throw unreadable(`there is a ${type} that is none`)
+  if (read === null) throw unreadable(`there is an invalid ${type} value`)
   return read
 }

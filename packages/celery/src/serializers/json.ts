@@ -146,7 +146,10 @@ class JsonWriter {
     if (prototype !== Object.prototype && prototype !== null)
       throw unwritable(`a ${value.constructor.name} cannot be sent`, path)
     if (isTagged(value))
-      throw unwritable('the keys __type__ and __value__ alone stand for something else', path)
+      throw unwritable(
+        'an object with only the keys __type__ and __value__ is reserved for tagged values',
+        path,
+      )
     const entries = Object.entries(value)
       .filter(([, entry]) => entry !== undefined)
       .map(([key, entry]) => `${JSON.stringify(key)}:${this.write(entry, `${path}.${key}`, depthLeft - 1)}`)

@@ -53,7 +53,7 @@ function packable(value: unknown, path: string, depthLeft: number, maxDepth: num
         )
       if (value instanceof Date || isTaggedValue(value))
         throw unwritable(
-          `MessagePack carries no ${value instanceof Date ? 'datetime' : value.tag}; use json`,
+          `MessagePack cannot represent ${value instanceof Date ? 'datetime' : value.tag}; use json`,
           path,
         )
       return Object.fromEntries(

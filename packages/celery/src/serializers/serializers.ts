@@ -115,6 +115,6 @@ const refusedContent = (contentType: string | undefined, accepted: readonly stri
         'pickle is refused: it can run any code; set task_serializer (result_serializer) of the sender to json',
         { details: { content_type: contentType ?? null, accepted: [...accepted] } },
       )
-    : new AppError('BROKER_CONTENT_REFUSED', 'the content type is not among those of the setting accept', {
+    : new AppError('BROKER_CONTENT_REFUSED', 'the content type is not listed in the accept setting', {
         details: { content_type: contentType ?? null, accepted: [...accepted] },
       })

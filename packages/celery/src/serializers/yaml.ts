@@ -116,7 +116,7 @@ function assertWritable(value: unknown, path: string, depthLeft: number, maxDept
         if (isoTextOf(value) === null) throw unwritable('the date is not valid', path)
         return
       }
-      if (isTaggedValue(value)) throw unwritable(`YAML carries no ${value.tag}; use json`, path)
+      if (isTaggedValue(value)) throw unwritable(`YAML cannot represent ${value.tag}; use json`, path)
       if (depthLeft === 0) throw unwritable(tooDeep(maxDepth), path)
       for (const [key, entry] of Object.entries(value))
         assertWritable(
@@ -143,7 +143,7 @@ function plain(value: unknown, { depthLeft, values }: Budget): TaskValue {
   if (typeof value !== 'object' || value === null) return value as TaskValue
   if (value instanceof Uint8Array) return value.slice()
   if (value instanceof Date || value instanceof CalendarDate) return value
-  if (depthLeft === 0) throw unreadable('it nests too deep')
+  if (depthLeft === 0) throw unreadable('it nests too deeply')
   const within = { depthLeft: depthLeft - 1, values }
   if (value instanceof Set) return [...(value as Set<unknown>)].map((item) => plain(item, within))
   if (value instanceof Map)

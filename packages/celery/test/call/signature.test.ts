@@ -114,9 +114,9 @@ test('faulty keys are refused, all at once and without their secrets', async () 
       code: 'CONFIG_INVALID',
       details: {
         problems: [
-          'key 1: the id is not made of letters, digits, - and _',
-          'key 1: the secret has less than 32 characters',
-          'key 3: the id is there twice',
+          'key 1: the id may only contain letters, digits, - and _',
+          'key 1: the secret has fewer than 32 characters',
+          'key 3: the id appears twice',
         ],
       },
     }),

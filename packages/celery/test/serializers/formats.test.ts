@@ -68,10 +68,10 @@ test('MessagePack: what it cannot carry is refused by name, integers up to 64 bi
   ])
   const refusal = (reason: string, path: string) => refused('BROKER_MESSAGE_UNENCODABLE', { reason, path })
   expect(() => encodeMsgpack({ at: new Date() })).toThrow(
-    refusal('MessagePack carries no datetime; use json', '$.at'),
+    refusal('MessagePack cannot represent datetime; use json', '$.at'),
   )
   expect(() => encodeMsgpack([Decimal.parse('1')!])).toThrow(
-    refusal('MessagePack carries no decimal; use json', '$[0]'),
+    refusal('MessagePack cannot represent decimal; use json', '$[0]'),
   )
   expect(() => encodeMsgpack(2n ** 64n)).toThrow(refusal('MessagePack has no integers over 64 bits', '$'))
 })
@@ -127,7 +127,10 @@ test('YAML: python objects, alias bombs and depth are refused', () => {
 
 test('YAML: what it cannot carry is refused by name', () => {
   expect(() => encodeYaml({ price: Decimal.parse('1.5')! })).toThrow(
-    refused('BROKER_MESSAGE_UNENCODABLE', { reason: 'YAML carries no decimal; use json', path: '$.price' }),
+    refused('BROKER_MESSAGE_UNENCODABLE', {
+      reason: 'YAML cannot represent decimal; use json',
+      path: '$.price',
+    }),
   )
 })
 

@@ -110,9 +110,9 @@ test.each([
   ['', 'it is not JSON'],
   [tagged('set', []), 'there is a value of an unknown type'],
   [tagged('toString', []), 'there is a value of an unknown type'],
-  [tagged('uuid', '12'), 'there is a uuid that is none'],
-  [tagged('bytes', 1), 'there is a bytes that is none'],
-  ['9'.repeat(5_000), 'there is a int that is none'],
+  [tagged('uuid', '12'), 'there is an invalid uuid value'],
+  [tagged('bytes', 1), 'there is an invalid bytes value'],
+  ['9'.repeat(5_000), 'there is an invalid int value'],
 ])('%s is refused', (text, reason) => {
   expect(() => decodeJson(text)).toThrow(
     expect.objectContaining({ code: 'BROKER_MESSAGE_MALFORMED', details: { reason } }),

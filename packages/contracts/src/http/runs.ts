@@ -25,9 +25,9 @@ const runFields = {
   dag_name: z.string(),
   dag_version: z.number().int(),
   state: z.enum(runStates),
-  version: z.number().int().describe("Grows with each stored change of the run's head."),
+  version: z.number().int().describe('Increases with each stored change to the run itself.'),
   created_at: instantSchema,
-  started_at: instantSchema.nullable().describe('Of a run that was run again: when it was so last.'),
+  started_at: instantSchema.nullable().describe('When the run was last rerun, if it was.'),
   finished_at: instantSchema.nullable(),
 }
 
@@ -59,14 +59,14 @@ export const runsQuerySchema = pageQuerySchema.extend({
     .describe('Only runs in this state; may be given several times.'),
   dag: textSchema(300).optional().describe('Only runs of this DAG, by id or name.'),
   submitted_by: textSchema(300).optional().describe('Only runs that this user, token or schedule submitted.'),
-  from: instantSchema.optional().describe('Only runs that were accepted then or later.'),
-  until: instantSchema.optional().describe('Only runs that were accepted before.'),
+  from: instantSchema.optional().describe('Only runs accepted at or after this time.'),
+  until: instantSchema.optional().describe('Only runs accepted before this time.'),
   counts: flagSchema.default(false).describe('True: with the number of operators by state.'),
   id_prefix: z
     .string()
     .regex(/^[0-9A-Fa-f][0-9A-Fa-f-]{0,35}$/)
     .optional()
-    .describe('Only runs whose id begins with these hexadecimal digits; dashes do not count.'),
+    .describe('Only runs whose id begins with these hexadecimal digits; dashes are ignored.'),
 })
 
 /** Answer to a submission. `is_new` is false when the idempotency key had already created the run. */
@@ -125,7 +125,7 @@ export const operatorTaskSchema = named(
     finished_at: instantSchema.nullable(),
     retry_at: instantSchema
       .nullable()
-      .describe('When the next attempt is due; set exactly in the state `retry_wait`.'),
+      .describe('When the next attempt is due; set only in the state `retry_wait`.'),
     error: taskErrorSchema.nullable(),
     progress: z
       .object({
@@ -145,7 +145,7 @@ export const operatorTaskSchema = named(
     returned: z
       .object({ value: z.unknown(), is_cut_off: z.boolean() })
       .nullable()
-      .describe('What a plain task returned; of a large value, cut off, the beginning of its JSON text.'),
+      .describe('What a plain task returned. A large value is truncated to the beginning of its JSON text.'),
     skipped: z.string().nullable().describe('Why the operator chose not to run.'),
     warnings: z
       .array(operatorWarningSchema)
@@ -177,7 +177,7 @@ export const createRunBodySchema = named(
   'CreateRunBody',
   z.strictObject({
     ...poolChoiceFields,
-    version: z.number().int().positive().optional().describe('DAG version to run; the newest when left out.'),
+    version: z.number().int().positive().optional().describe('DAG version to run; the newest by default.'),
     parameters: givenParametersSchema.optional(),
     ...selectionFields,
   }),
@@ -191,21 +191,23 @@ export const rerunBodySchema = named(
       .min(1)
       .default('failed')
       .describe(
-        '`failed`: all that did not succeed, and what hangs on it; else the id of the operator to start from.',
+        '`failed`: all operators that did not succeed and those downstream. Otherwise, the id of the operator to start from.',
       ),
-    only: z.boolean().default(false).describe('That operator alone, without what is downstream of it.'),
+    only: z.boolean().default(false).describe('Rerun only that operator, not its downstream operators.'),
   }),
 )
 
 export const logsQuerySchema = z.strictObject({
   offset: countSchema(0, Number.MAX_SAFE_INTEGER)
     .default(0)
-    .describe('Byte offset into the log: 0, or the `next_offset` of the page before.'),
+    .describe('Byte offset into the log: 0, or the `next_offset` of the previous page.'),
   before: z
     .union([z.literal('end'), countSchema(0, Number.MAX_SAFE_INTEGER)])
     .optional()
-    .describe('In place of `offset`: the last lines before this byte offset; `end`: of the log as it is.'),
-  limit: countSchema(1, 10_000).default(1_000).describe('Most lines of the page.'),
+    .describe(
+      'In place of `offset`: return the last lines before this byte offset, or before the current end of the log with `end`.',
+    ),
+  limit: countSchema(1, 10_000).default(1_000).describe('Maximum number of lines per page.'),
   attempt: countSchema(1).optional().describe('Default: the current attempt.'),
 })
 
@@ -224,7 +226,7 @@ export const logPageSchema = named(
       .number()
       .int()
       .optional()
-      .describe('With `before`: where the page begins; 0 when nothing stands before it.'),
+      .describe('With `before`: where the page begins; 0 at the start of the log.'),
     next_offset: z.number().int(),
     complete: z
       .boolean()

@@ -39,7 +39,7 @@ export const taskStageSchema = named(
     progress: z
       .object(progressFields)
       .nullable()
-      .describe('As the operator tells it: trees, iterations, rows.'),
+      .describe('As the operator reports it: trees, iterations, rows.'),
   }),
 )
 export type TaskStageView = z.output<typeof taskStageSchema>
@@ -52,9 +52,9 @@ const progressSchema = z.object({
 const statusFields = {
   id: z.string(),
   state: z.enum(taskStates),
-  is_cancelling: z.boolean().describe('A cancel was accepted; what runs is being stopped.'),
+  is_cancelling: z.boolean().describe('A cancel was accepted; running stages are being stopped.'),
   progress: progressSchema.describe(
-    '`total` is the number of stages; `n` of them are done, the part that is done of a running one included.',
+    '`total` is the number of stages; `n` is the number done, including the completed fraction of a running stage.',
   ),
 }
 
@@ -62,7 +62,7 @@ const artifactAtSchema = z.object({
   operator_id: z.string(),
   port: z.int(),
   ...artifactSchema.shape,
-  url: z.string().describe('Where its description is.'),
+  url: z.string().describe('Location of its description.'),
 })
 
 export const taskResultViewSchema = named(
@@ -71,10 +71,12 @@ export const taskResultViewSchema = named(
     model: z
       .object({ name: z.string(), version: z.int() })
       .nullable()
-      .describe('The model version that was registered, the last one of several.'),
+      .describe('The model version that was registered, or the last one if there were several.'),
     metrics: z
       .record(z.string(), z.number())
-      .describe('Of training and evaluation; where both have one of a name, that of the evaluation.'),
+      .describe(
+        'Training and evaluation metrics. If both have the same name, the evaluation metric takes precedence.',
+      ),
     outputs: z.array(artifactAtSchema).describe('Outputs of the last stages, and models.'),
     warnings: z
       .array(operatorWarningSchema.extend({ operator_id: z.string() }))
@@ -100,8 +102,8 @@ export const taskSchema = named(
     run_id: z.string().nullable().describe('Null for a plain task.'),
     dag_name: z.string().nullable(),
     stages: z.array(taskStageSchema).describe('In the order of the document.'),
-    result: taskResultViewSchema.nullable().describe('Set exactly in SUCCESS.'),
-    error: errorSchema.nullable().describe('Of the stage that failed first.'),
+    result: taskResultViewSchema.nullable().describe('Set only in the state SUCCESS.'),
+    error: errorSchema.nullable().describe('The error of the stage that failed first.'),
     created_at: instantSchema.nullable(),
     started_at: instantSchema.nullable(),
     finished_at: instantSchema.nullable(),

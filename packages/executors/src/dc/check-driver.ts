@@ -27,7 +27,7 @@ export const ADVICE = {
   run: "Check `python` of the platform, and the job's page. If the cluster is only slow, raise --timeout.",
   log: 'Operators will run without logs. On Spark, the web UI of each Spark worker must be reachable from here; on Livy, jobs must run in client mode.',
   store:
-    'Mount the artifact store (CELERIAC_ARTIFACT_URL) under the same path on every machine, and let workers and jobs read and write the files of each other.',
+    "Mount the artifact store (CELERIAC_ARTIFACT_URL) under the same path on every machine, and let workers and jobs read and write each other's files.",
   stop: "Check that the platform lets this user stop jobs. This check's job ends by itself.",
 } as const
 
@@ -116,7 +116,7 @@ async function hearFrom(
     poll(Math.min(timeoutMs, SECOND_WAY_MS), signal, async (isLast) => {
       try {
         if ((await read()) !== null) return passed(step, message)
-        return isLast ? failed(step, 'what the job wrote does not arrive here', ADVICE[step]) : null
+        return isLast ? failed(step, 'files that the job wrote are not visible here', ADVICE[step]) : null
       } catch (error) {
         // A network file system may hide a new file for a while.
         const mayCome = (error as NodeJS.ErrnoException).code === 'ENOENT' && !isLast
@@ -138,7 +138,7 @@ async function stop({ driver, timeoutMs, signal, tell }: DriverCheck, jobId: str
     const status = await driver.status(jobId)
     return isActive(status) && !isLast ? null : status
   })
-  if (state !== 'stopped') throw new Error(`after the order to stop, the job is "${state}"`)
+  if (state !== 'stopped') throw new Error(`after the stop request, the job is "${state}"`)
   tell(passed('stop', 'the job was stopped'))
 }
 

@@ -47,7 +47,7 @@ export async function checkPlatform(platform: Platform, check: PlatformCheck): P
     const server = connectServer(platform, await check.python())
     if (!(await reach(server.describe()))) return
     if (storePath === null)
-      tell({ ...passed('store', 'not tried, because it is no file system'), verdict: 'warning' })
+      tell({ ...passed('store', 'not tested, because it is not a file system'), verdict: 'warning' })
     else await passes('store', server.tryStore(storePath), ADVICE.store)
     return
   }

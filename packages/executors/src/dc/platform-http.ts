@@ -70,7 +70,7 @@ export function platformHttp(options: PlatformHttpOptions): PlatformHttp {
         )
       }
       if (bytes === null)
-        throw new AppError('EXECUTOR_PROTOCOL', `${who} answered ${method} ${path} with too much`)
+        throw new AppError('EXECUTOR_PROTOCOL', `${who} sent too large a response to ${method} ${path}`)
       return answerOf(who, `${method} ${path}`, status, bytes)
     },
   }

@@ -3,7 +3,7 @@ import { z } from 'zod'
 
 const text = z.string().trim().min(1)
 const httpUrl = z.url({ protocol: /^https?$/, error: 'must be a URL that starts with http:// or https://' })
-const token = text.regex(/^[!-~]+$/, { error: 'must be printable ASCII without blanks' }).optional()
+const token = text.regex(/^[!-~]+$/, { error: 'must be printable ASCII without spaces' }).optional()
 
 const jobFields = {
   url: httpUrl,

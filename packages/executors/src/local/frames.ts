@@ -78,7 +78,7 @@ export const parseChildFrame = (frame: unknown): ChildFrame => parseFrame(childF
 function parseFrame<S extends z.ZodType>(schema: S, frame: unknown): z.output<S> {
   const parsed = schema.safeParse(frame)
   if (parsed.success) return parsed.data
-  throw new AppError('EXECUTOR_PROTOCOL', 'a frame does not fit its schema', {
+  throw new AppError('EXECUTOR_PROTOCOL', 'a frame does not match its schema', {
     details: {
       problems: parsed.error.issues
         .slice(0, 5)

@@ -83,8 +83,8 @@ function causeOfDeath(exitCode: number | null, signal: string | null): string {
   if (signal === null) return exitCode === null ? 'was lost with its parent' : `exited with code ${exitCode}`
   if (signal !== 'SIGKILL') return `was killed by ${signal}`
   return (
-    'was killed by SIGKILL; if nobody did so by hand, the machine ran out of ' +
-    'memory (see the kernel log for "oom-kill"): give the worker more memory or a lower concurrency'
+    'was killed by SIGKILL; unless somebody killed it manually, the machine ran out of memory (see the ' +
+    'kernel log for "oom-kill"): give the worker more memory or a lower concurrency'
   )
 }
 

@@ -33,7 +33,11 @@ export async function loadExecutor(
   if (isExecutor(made)) return made
   if (isBehaviour(made))
     return new BaseExecutor({ ...options, name: context.name, behaviour: made, logger: context.logger })
-  throw faultOf(context.name, module, "the module's factory gave nothing with a method `execute`")
+  throw faultOf(
+    context.name,
+    module,
+    "the module's factory did not return an object with an `execute` method",
+  )
 }
 
 async function factoryOf(module: string, name: string): Promise<ExecutorFactory> {

@@ -117,7 +117,7 @@ function checked<Schema extends z.ZodType>(schema: Schema, json: unknown, name: 
 }
 
 const malformed = (file: string, problems: readonly string[], cause?: unknown): AppError =>
-  new AppError('EXECUTOR_PROTOCOL', 'a file of the deployment does not fit its schema', {
+  new AppError('EXECUTOR_PROTOCOL', 'a file of the deployment does not match its schema', {
     details: { file, problems },
     cause,
   })

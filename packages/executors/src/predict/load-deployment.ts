@@ -50,7 +50,7 @@ export async function loadDeployment(
   }))
   const served = isSound
     ? await serve(sidecar, sample, read)
-    : byPython('rows of the sample do not fit the signature', tolerance)
+    : byPython('rows of the sample do not match the signature', tolerance)
   return { uri, name, signature, ...served, sample: isSound ? checked.rows : [] }
 }
 

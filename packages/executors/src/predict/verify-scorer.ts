@@ -35,7 +35,7 @@ export function verifyScorer(
   for (const [index, { expected }] of sample.entries()) {
     const difference = differenceOf(answers[index], expected)
     if (difference === null)
-      return report(`the native scorer answers row ${index} of the sample otherwise`, null)
+      return report(`the native scorer gives a different answer for row ${index} of the sample`, null)
     greatest = Math.max(greatest, difference)
   }
   if (greatest <= tolerance) return report(null, greatest)

@@ -60,7 +60,11 @@ test.each([
   ['cannot be loaded', 'this is no code', /cannot be loaded/],
   ['has no factory', 'export const executor = 7', /exports no function `createExecutor`/],
   ['throws', 'export default () => { throw new Error("no licence") }', /factory failed: no licence/],
-  ['gives no executor', 'export default () => ({ run() {} })', /nothing with a method `execute`/],
+  [
+    'gives no executor',
+    'export default () => ({ run() {} })',
+    /did not return an object with an `execute` method/,
+  ],
 ])('a module that %s is a fault of the configuration', async (_what, code, message) => {
   const file = await aModule(code)
   await expect(loadExecutor(file, context)).rejects.toMatchObject({

@@ -48,7 +48,7 @@ test('another label or cluster is never within the tolerance', async () => {
   })
   expect((await load(clusters(1))).report.runtime).toBe('native')
   expect((await load(clusters(0))).report.reason).toBe(
-    'the native scorer answers row 0 of the sample otherwise',
+    'the native scorer gives a different answer for row 0 of the sample',
   )
 })
 

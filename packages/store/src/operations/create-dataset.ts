@@ -35,7 +35,9 @@ export async function createDataset(database: Database, dataset: NewDataset): Pr
       : insertUnlessTaken(db, { ...values, id }),
   )
   if (stored === undefined)
-    throw new AppError('CONFLICT_DATASET_EXISTS', 'a data set with this id exists', { details: { id } })
+    throw new AppError('CONFLICT_DATASET_EXISTS', 'a data set with this id already exists', {
+      details: { id },
+    })
   return stored
 }
 

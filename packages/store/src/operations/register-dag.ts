@@ -136,7 +136,7 @@ async function refuseSettings(db: Queryable, name: string): Promise<void> {
   if (found !== undefined)
     throw new AppError(
       'CONFLICT_DAG_SETTINGS',
-      'the DAG of this name has a schedule or a limit of runs, which would be lost; take another name',
+      'the DAG with this name has a schedule or a run limit that would be lost; choose another name',
       { details: { dag: name } },
     )
 }

@@ -10,11 +10,11 @@ export class DeclaredTasks implements TaskRegistry {
   add(task: TaskDeclaration): void {
     const { name } = task
     const fault = this.#tasks.has(name)
-      ? 'a task of this name is declared already'
+      ? 'a task with this name is already declared'
       : name === '' || name.length > 255
-        ? 'the name of a task has 1 to 255 characters'
+        ? 'a task name must have 1 to 255 characters'
         : /^celery\.(?!ping$)/.test(name)
-          ? 'names that begin with celery. are taken'
+          ? 'names that begin with celery. are reserved'
           : null
     if (fault !== null) throw new AppError('CONFIG_INVALID', fault, { details: { task: name } })
     this.#tasks.set(name, task)

@@ -42,9 +42,9 @@ const isMoment = (value: unknown): boolean =>
   value instanceof Date
     ? !Number.isNaN(value.getTime())
     : typeof value === 'string' && !Number.isNaN(Date.parse(value))
-const moment: Kind = { expected: 'a Date, or its ISO 8601 text', fits: isMoment }
+const moment: Kind = { expected: 'a Date, or an ISO 8601 string', fits: isMoment }
 const expiry: Kind = {
-  expected: 'a number of seconds, a Date, or its ISO 8601 text',
+  expected: 'a number of seconds, a Date, or an ISO 8601 string',
   fits: (value) => number.fits(value) || isMoment(value),
 }
 const priority: Kind = {
@@ -141,7 +141,7 @@ export function callSettings(given: object, stamped: readonly string[] = []): Si
   if (problems.length === 0) return options
   throw new AppError(
     'CONFIG_INVALID',
-    `the options of the call have faults: ${problems.map(({ option, message }) => `${option}: ${message}`).join('; ')}`,
+    `the call options are invalid: ${problems.map(({ option, message }) => `${option}: ${message}`).join('; ')}`,
     { details: { problems } },
   )
 }

@@ -20,7 +20,7 @@ export async function* completions(
   const { timeout, signal } = options
   signal?.throwIfAborted()
   if (timeout !== undefined && !(typeof timeout === 'number' && timeout >= 0))
-    throw new AppError('CONFIG_INVALID', 'a timeout is a number of seconds', {
+    throw new AppError('CONFIG_INVALID', 'a timeout must be a number of seconds', {
       details: { timeout: String(timeout) },
     })
   const waiting = new Set(taskIds)

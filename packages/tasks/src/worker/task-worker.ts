@@ -64,7 +64,7 @@ class Worker implements TaskWorker {
     return this.#consumers.counts
   }
 
-  pauseOperators(reason = 'it was told to pause'): void {
+  pauseOperators(reason = 'it was asked to pause'): void {
     this.#consumers.setPaused(reason)
   }
 

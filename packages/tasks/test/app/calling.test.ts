@@ -129,7 +129,7 @@ test.each([
   [{ countdown: Infinity }, 'countdown: a number of seconds is expected'],
   [{ timelimit: 1 }, 'timelimit: there is no such option; did you mean timeLimit?'],
   [{ timeLimit: 0, priority: 300 }, 'timeLimit: a number of seconds above 0 is expected; priority: '],
-  [{ eta: 'tomorrow' }, 'eta: a Date, or its ISO 8601 text is expected'],
+  [{ eta: 'tomorrow' }, 'eta: a Date, or an ISO 8601 string is expected'],
   [{ queue: 5 }, 'queue: a text is expected'],
   [{ link: 'tasks.add' }, 'link: a signature, or a list of them is expected'],
   [{ retry_policy: {} }, 'retry_policy: there is no such option'],

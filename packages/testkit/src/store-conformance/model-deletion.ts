@@ -69,7 +69,7 @@ export function exerciseModelDeletion(use: () => StoreUnderTest): void {
     await rollback(name)
     await expect(rollback(name)).rejects.toMatchObject({
       code: 'CONFLICT_MODEL_NO_PREVIOUS',
-      message: 'the version that was champion before was deleted; promote another',
+      message: 'the previous champion was deleted; promote another',
     })
   })
 

@@ -70,7 +70,7 @@ async function execute(execution: Execution): Promise<TaskResult> {
     const [latest = session] = await recordedSessions(attempt)
     const isLost = outcome.failure.code === 'EXECUTOR_UNAVAILABLE' || latest.session_id !== session.session_id
     if (!isLost || count === maxSessions) throw new JobFailure(outcome.failure, outcome.retryable)
-    job.note(`the session was lost, so the operator begins again: ${outcome.failure.message}`)
+    job.note(`the session was lost, so the operator restarts: ${outcome.failure.message}`)
     // Where only the network was away, the lost session's queries still run.
     abandoned = [session]
   }

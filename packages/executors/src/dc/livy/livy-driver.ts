@@ -92,7 +92,10 @@ class LivyDriver implements ComputeDriver {
         return name
       }
       if (answer.status === 400 && answer.text.includes('too many sessions')) {
-        throw new AppError('EXECUTOR_UNAVAILABLE', `Livy at ${this.#http.url} runs as many jobs as it may`)
+        throw new AppError(
+          'EXECUTOR_UNAVAILABLE',
+          `Livy at ${this.#http.url} has reached its limit of concurrent jobs`,
+        )
       }
       if (answer.status !== 201) throw answer.refusal(withoutCodeSecrets(answer.text))
     } catch (error) {

@@ -107,7 +107,7 @@ class RayDriver implements ComputeDriver {
     const answer = await this.#http.call('GET', pathOf(jobId))
     const status: JobStatus =
       answer.status === 404
-        ? { state: 'unknown', reason: 'Ray does not know it, as after a restart of the head' }
+        ? { state: 'unknown', reason: 'Ray does not know the job; the head may have restarted' }
         : { ...statusOfRayJob(answer.json(rayJobSchema)), pageUrl: `${this.#http.url}/#/jobs/${jobId}` }
     if (status.state !== 'waiting' && status.state !== 'running') this.#active.delete(jobId)
     return status

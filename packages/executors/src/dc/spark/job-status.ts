@@ -56,5 +56,8 @@ function running(state: MasterState, driver: DriverEntry, label: JobLabel | null
       reason: 'the cluster was full of jobs that all waited for executors, so this one gave way',
     }
   }
-  return { state: 'waiting', reason: `the application ${application.id} waits for room for its executors` }
+  return {
+    state: 'waiting',
+    reason: `the application ${application.id} is waiting for capacity for its executors`,
+  }
 }

@@ -115,7 +115,7 @@ export class SparkMaster {
   #notInCharge(standing: string): AppError {
     return new AppError(
       'EXECUTOR_UNAVAILABLE',
-      `the Spark master at ${this.#rest.url} is ${standing} and takes no orders`,
+      `the Spark master at ${this.#rest.url} is ${standing} and is not accepting requests`,
     )
   }
 }

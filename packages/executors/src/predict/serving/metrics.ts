@@ -18,7 +18,7 @@ export const servingMetricTable = {
   requests: {
     type: 'counter',
     name: 'serving_requests_total',
-    help: 'Calls for predictions that this worker took, by how they ended. A call may carry the rows of many HTTP requests.',
+    help: 'Prediction calls that this worker received, by outcome. A call may carry the rows of many HTTP requests.',
     labels: { outcome: outcomes },
   },
   inferences: {
@@ -30,13 +30,13 @@ export const servingMetricTable = {
   executions: {
     type: 'counter',
     name: 'serving_executions_total',
-    help: 'Batches that were scored; inferences by executions is the mean size of a batch.',
+    help: 'Batches that were scored; inferences divided by executions is the mean batch size.',
     labels: runtime,
   },
   batchRows: {
     type: 'histogram',
     name: 'serving_batch_rows',
-    help: 'Rows of a batch.',
+    help: 'Rows per batch.',
     labels: runtime,
     buckets: [1, 2, 4, 8, 16, 32, 64, 128, 256, 1_024, 4_096],
   },
@@ -57,18 +57,18 @@ export const servingMetricTable = {
   queuedRows: {
     type: 'gauge',
     name: 'serving_queued_rows',
-    help: 'Rows that wait for a Python process.',
+    help: 'Rows waiting for a Python process.',
   },
   models: {
     type: 'gauge',
     name: 'serving_models_loaded',
-    help: 'Models in memory. native: in the process of the worker, also those that Python answers; python: summed over the Python processes.',
+    help: "Models in memory. native: in the worker's process, including those that Python serves; python: summed over the Python processes.",
     labels: runtime,
   },
   modelBytes: {
     type: 'gauge',
     name: 'serving_model_bytes',
-    help: 'Memory that these models take, about.',
+    help: 'Approximate memory used by these models.',
     labels: runtime,
   },
   loads: {
@@ -86,13 +86,13 @@ export const servingMetricTable = {
   evictions: {
     type: 'counter',
     name: 'serving_model_evictions_total',
-    help: 'Models that left memory: for others, or because they were unloaded.',
+    help: 'Models removed from memory: evicted or unloaded.',
     labels: runtime,
   },
   retries: {
     type: 'counter',
     name: 'serving_batch_retries_total',
-    help: 'Requests that were scored again by themselves. batch_failed: a row of their batch was refused; process_died: the Python process ended.',
+    help: 'Requests that were scored again individually. batch_failed: a row of their batch was refused; process_died: the Python process ended.',
     labels: { reason: ['batch_failed', 'process_died'] },
   },
 } as const satisfies MetricTable

@@ -47,6 +47,6 @@ function read<T>(end: JobEnd, parse: (result: unknown) => T | null): Ended<T> {
   if (answer !== null) return { kind: 'answer', answer }
   return {
     kind: 'refused',
-    error: new AppError('EXECUTOR_PROTOCOL', 'the answer of the Python process does not fit its schema'),
+    error: new AppError('EXECUTOR_PROTOCOL', 'the answer of the Python process does not match its schema'),
   }
 }

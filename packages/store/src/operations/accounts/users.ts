@@ -87,7 +87,9 @@ export async function createUser(database: Database, user: NewUser): Promise<Use
   const { id, username, email, passwordHash, role } = user
   const [row] = await database.call<UserRow>(insert, [id, username, email, passwordHash, role])
   if (row !== undefined) return toUser(row)
-  throw new AppError('CONFLICT_USER_EXISTS', 'a user of this name exists', { details: { username } })
+  throw new AppError('CONFLICT_USER_EXISTS', 'a user with this name already exists', {
+    details: { username },
+  })
 }
 
 export async function findUser(database: Database, idOrName: string): Promise<UserSecret | null> {

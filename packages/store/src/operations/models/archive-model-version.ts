@@ -19,7 +19,7 @@ export async function archiveModelVersion(
     if ((found.archivedAt !== null) === isArchived) return null
     const traffic = rolesOf({ canary, shadow }, version)
     if (isArchived && (found.aliases.length > 0 || traffic.length > 0))
-      throw new AppError('CONFLICT_MODEL_IN_USE', 'an alias or traffic names the model version', {
+      throw new AppError('CONFLICT_MODEL_IN_USE', 'an alias or traffic split points to the model version', {
         details: { name, version, aliases: [...found.aliases], traffic },
       })
     await db

@@ -59,10 +59,10 @@ async function requireUnused(
   const traffic = rolesOf(before, version)
   const isRollbackTarget = (await rollbackTarget(db, name)) === version
   const users = [
-    ...(aliases.length > 0 ? [`the alias ${aliases.join(', ')} names it`] : []),
+    ...(aliases.length > 0 ? [`the alias ${aliases.join(', ')} points to it`] : []),
     ...(traffic.length > 0 ? [`it has a share of traffic (${traffic.join(', ')})`] : []),
     ...(isRollbackTarget ? ['a rollback would make it champion again'] : []),
-    ...(runs.length > 0 ? [`open runs made it or score with it: ${runs.join(', ')}`] : []),
+    ...(runs.length > 0 ? [`unfinished runs created it or are scoring with it: ${runs.join(', ')}`] : []),
   ]
   if (users.length === 0) return
   throw new AppError('CONFLICT_MODEL_IN_USE', `the model version is in use: ${users.join('; ')}`, {

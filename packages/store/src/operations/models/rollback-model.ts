@@ -22,7 +22,7 @@ export const rollbackModel = (
   changeModel(database, name, async (db, before) => {
     const version = await rollbackTarget(db, name)
     if (version === null)
-      throw new AppError('CONFLICT_MODEL_NO_PREVIOUS', 'no version was champion before this one', {
+      throw new AppError('CONFLICT_MODEL_NO_PREVIOUS', 'there is no previous champion', {
         details: { name },
       })
     await requireRestorable(db, name, version)
@@ -57,8 +57,8 @@ async function requireRestorable(db: Queryable, name: string, version: number): 
     throw new AppError(
       'CONFLICT_MODEL_NO_PREVIOUS',
       error.code === 'NOT_FOUND_MODEL'
-        ? 'the version that was champion before was deleted; promote another'
-        : 'the version that was champion before is archived; restore it, or promote another',
+        ? 'the previous champion was deleted; promote another'
+        : 'the previous champion is archived; restore it, or promote another',
       { details: { name, version }, cause: error },
     )
   }

@@ -75,7 +75,7 @@ export async function insertSchedule(
   const params = [randomUUID(), schedule.name, ...settingParams(schedule, schedule.target), ownerDagId]
   const [row] = await rowsOf<ScheduleRow>(db, inlined(insert, params))
   if (row !== undefined) return toSchedule(row)
-  throw new AppError('CONFLICT_SCHEDULE_EXISTS', 'a schedule of this name exists', {
+  throw new AppError('CONFLICT_SCHEDULE_EXISTS', 'a schedule with this name already exists', {
     details: { schedule: schedule.name },
   })
 }

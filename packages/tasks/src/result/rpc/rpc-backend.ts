@@ -164,7 +164,7 @@ function messageTo(replyTo: string, meta: TaskMeta): OutgoingMessage {
   if (body.byteLength > maxTaskBytes)
     throw new AppError(
       'BROKER_MESSAGE_TOO_LARGE',
-      'the result is larger than a message may be; store the data, and return where it is',
+      'the result exceeds the message size limit; put the data in storage and return a reference',
       { details: { bytes: body.byteLength, limit: maxTaskBytes, task_id: meta.task_id } },
     )
   const message = writeResult(meta.task_id, replyTo, body)

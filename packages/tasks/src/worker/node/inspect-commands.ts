@@ -52,7 +52,7 @@ export function inspectCommands(node: ControlledNode): Commands {
     query_task: (given) => queryTask(node, idsSchema.parse(given['ids'])),
     memsample: () => `${Math.round(process.memoryUsage.rss() / 1_048_576)}MB`,
     memdump: () => JSON.stringify(process.memoryUsage()),
-    objgraph: () => nok('objgraph is a tool of Python; use a heap snapshot of Node'),
+    objgraph: () => nok('objgraph is a Python tool; use a Node heap snapshot'),
     hello: (given) => {
       const { from_node: from, revoked: theirs } = helloSchema.parse(given)
       if (from === node.worker) return null

@@ -23,18 +23,18 @@ export const plainTaskMetricTable = {
   runDuration: {
     type: 'histogram',
     name: 'plain_task_run_duration_seconds',
-    help: 'Time that the handlers of plain tasks took, by queue.',
+    help: 'Run time of plain task handlers, by queue.',
     labels: { queue: 'open' },
   },
   active: {
     type: 'gauge',
     name: 'plain_tasks_active',
-    help: 'Plain tasks whose handlers run.',
+    help: 'Plain tasks that are currently running.',
   },
   delayed: {
     type: 'counter',
     name: 'plain_tasks_delayed_total',
-    help: 'Plain tasks that were published again to wait on the broker, by reason.',
+    help: 'Plain tasks that were republished to wait on the broker, by reason.',
     labels: { reason: ['eta', 'rate_limit'] },
   },
   malformed: {

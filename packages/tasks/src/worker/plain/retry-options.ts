@@ -17,7 +17,7 @@ const schema = z.strictObject({
 export function retryOptions(given: RetryOptions = {}): RetryOptions {
   const parsed = schema.safeParse(given)
   if (!parsed.success)
-    throw new AppError('CONFIG_INVALID', 'the options of the retry have faults', {
+    throw new AppError('CONFIG_INVALID', 'the retry options are invalid', {
       details: {
         problems: parsed.error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`),
       },

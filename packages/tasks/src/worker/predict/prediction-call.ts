@@ -70,6 +70,6 @@ function callOf(
 }
 
 const malformed = (path: string, message: string): AppError =>
-  new AppError('BROKER_MESSAGE_MALFORMED', 'the message kwargs does not fit its schema', {
+  new AppError('BROKER_MESSAGE_MALFORMED', 'the message kwargs does not match its schema', {
     details: { problems: [{ path, message }] },
   })

@@ -27,6 +27,6 @@ export function notedCopy(
 export const workersLost = (workers: number): AppError =>
   new AppError(
     'TASK_PROCESS_DIED',
-    `${workers} workers were lost while they had the call; its rows may be what ends them`,
+    `${workers} workers were lost while handling the call; its rows may be crashing them`,
     { details: { workers } },
   )
