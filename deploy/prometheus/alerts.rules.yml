@@ -9,7 +9,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: No scheduler is up with a connection to the broker
-          description: No run moves and the API does not answer. What was accepted is kept and goes on with the first scheduler.
+          description: Runs are stalled and the API is down. Accepted work is kept and resumes when a scheduler is back.
           runbook_url: docs/operations/runbooks/CeleriacNoSchedulerReady.md
 
       - alert: CeleriacTargetDown
@@ -18,7 +18,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.job }} on {{ $labels.instance }} cannot be scraped'
-          description: The process is gone, hangs, or refuses the token. Its work is with the others, if there are any.
+          description: The process is down, hangs, or rejects the token. Other instances, if any, take over its work.
           runbook_url: docs/operations/runbooks/CeleriacTargetDown.md
 
       - alert: CeleriacPartitionWithoutOwner
@@ -27,7 +27,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: No scheduler owns partition {{ $labels.partition }}
-          description: Its runs stand still, although at least one scheduler is up.
+          description: Its runs are stalled, although at least one scheduler is up.
           runbook_url: docs/operations/runbooks/CeleriacPartitionWithoutOwner.md
 
       - alert: CeleriacNoWorker
@@ -36,15 +36,15 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: No worker is alive
-          description: Schedulers hear no heartbeat. Operators wait in their queues; predictions are refused with 503.
+          description: Schedulers receive no worker heartbeats. Operators wait in their queues; predictions are refused with 503.
           runbook_url: docs/operations/runbooks/CeleriacNoWorker.md
 
       - alert: CeleriacWorkerLost
         expr: state:celeriac_workers:max{state="lost"} > 0
         labels: { severity: warning }
         annotations:
-          summary: '{{ $value }} worker(s) fell silent without a farewell'
-          description: Killed, cut off or hanging. RabbitMQ gives what it held to other workers. Forgotten after 10 minutes.
+          summary: '{{ $value }} worker(s) stopped sending heartbeats without shutting down'
+          description: The worker was killed, is disconnected or hangs. RabbitMQ redelivers its messages to other workers. The alert clears after 10 minutes.
           runbook_url: docs/operations/runbooks/CeleriacWorkerLost.md
 
       - alert: CeleriacLeasesExpiring
@@ -52,8 +52,8 @@ groups:
         expr: max by (instance) (changes(celeriac_scheduler_leases_expired_total[1h])) >= 3
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} called leases expired on {{ $value }} occasions within an hour'
-          description: Workers die, or fall silent for seconds, again and again. Long operators begin anew each time, and fail after the sixth.
+          summary: '{{ $labels.instance }} found expired leases on {{ $value }} occasions within an hour'
+          description: Workers repeatedly die or pause for several seconds. Long operators restart each time, and fail after the sixth loss.
           runbook_url: docs/operations/runbooks/CeleriacLeasesExpiring.md
 
       - alert: CeleriacWorkerMemoryHigh
@@ -70,8 +70,8 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: 'The disk of the artifacts is full on {{ $labels.instance }}'
-          description: A worker takes no operators and a scheduler no new work. Both go on by themselves when there is space.
+          summary: 'The artifact disk is full on {{ $labels.instance }}'
+          description: Workers stop taking operators and schedulers refuse new work. Both resume automatically when space is freed.
           runbook_url: docs/operations/runbooks/CeleriacDiskFull.md
 
       - alert: CeleriacDiskFilling
@@ -82,8 +82,8 @@ groups:
         for: 30m
         labels: { severity: warning }
         annotations:
-          summary: 'The disk of the artifacts on {{ $labels.instance }} will be full within four hours'
-          description: That is at the pace of the last hour. Work stops when it is full.
+          summary: 'The artifact disk on {{ $labels.instance }} will be full within four hours'
+          description: The estimate is based on the last hour. Work stops when the disk is full.
           runbook_url: docs/operations/runbooks/CeleriacDiskFilling.md
 
       - alert: CeleriacClockSet
@@ -91,8 +91,8 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: The clock of {{ $labels.instance }} was set by {{ $value | humanizeDuration }} or more
-          description: Time limits and retries go on by the old time and approach the new one by six minutes in an hour. Schedules go by the new one.
+          summary: The clock of {{ $labels.instance }} jumped by {{ $value | humanizeDuration }} or more
+          description: Time limits and retries keep using the old time and converge on the new one by six minutes per hour. Schedules use the new time.
           runbook_url: docs/operations/runbooks/CeleriacClockSet.md
 
   - name: celeriac-work
@@ -130,7 +130,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'An operator has waited {{ $value | humanizeDuration }} for a worker'
-          description: Its upstream operators have ended and it has not started. celeriac explain says what it waits for.
+          description: Its upstream operators have finished, but it has not started. celeriac explain shows what it is waiting for.
           runbook_url: docs/operations/runbooks/CeleriacWorkWaitingLong.md
 
       - alert: CeleriacQueueWaitHigh
@@ -139,7 +139,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: One in twenty {{ $labels.executor }} operators waits longer than {{ $value | humanizeDuration }}
-          description: More work is ready than the fleet takes. Runs get slower, nothing is lost.
+          description: More work is ready than the workers can handle. Runs get slower, but nothing is lost.
           runbook_url: docs/operations/runbooks/CeleriacQueueWaitHigh.md
 
       - alert: CeleriacNoFreeSlots
@@ -175,7 +175,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $value | humanizePercentage }} of the attempts of the last 30 minutes failed and are tried again'
+          summary: '{{ $value | humanizePercentage }} of the attempts of the last 30 minutes failed and were retried'
           description: Runs still succeed, but the fleet does much of its work more than once.
           runbook_url: docs/operations/runbooks/CeleriacRetriesSurge.md
 
@@ -189,7 +189,7 @@ groups:
             ) >= 2
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.algorithm }} keeps memory after its attempts'
+          summary: '{{ $labels.algorithm }} retains memory after its attempts'
           description: Python processes grow until they are replaced at CELERIAC_MAX_MEMORY_PER_CHILD_MIB.
           runbook_url: docs/operations/runbooks/CeleriacAlgorithmLeaking.md
 
@@ -207,7 +207,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: A schedule has been due for {{ $value | humanizeDuration }} and was not fired
-          description: No scheduler fires due times, or one schedule fails again and again. What its catch-up policy says is fired later.
+          description: No scheduler is firing schedules, or one schedule keeps failing. Missed times are run later, according to its catch-up policy.
           runbook_url: docs/operations/runbooks/CeleriacSchedulesOverdue.md
 
       - alert: CeleriacNotificationsFailing
@@ -218,7 +218,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Notifications do not reach their receivers'
-          description: Runs go on, but people may not hear of those that fail.
+          description: Runs continue, but failures may go unnoticed.
           runbook_url: docs/operations/runbooks/CeleriacNotificationsFailing.md
 
       - alert: CeleriacRetentionStale
@@ -227,8 +227,8 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: What is old was last deleted {{ $value | humanizeDuration }} ago
-          description: Files cannot be removed, or the database does not let go of old runs. Nothing stands still, but the disks fill up.
+          summary: The last complete retention pass was {{ $value | humanizeDuration }} ago
+          description: Files or old runs cannot be deleted. Work continues, but the disks are filling up.
           runbook_url: docs/operations/runbooks/CeleriacRetentionStale.md
 
       - alert: CeleriacPlainTaskFailureRatioHigh
@@ -240,7 +240,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $value | humanizePercentage }} of the tasks from {{ $labels.queue }} of the last 30 minutes failed'
-          description: A service that they call is away, or a caller sends what they cannot take.
+          description: A service that they call is unreachable, or a caller is sending invalid arguments.
           runbook_url: docs/operations/runbooks/CeleriacPlainTaskFailureRatioHigh.md
 
   - name: celeriac-engine
@@ -262,7 +262,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} has {{ $value }} ready operators and publishes none'
-          description: The broker takes no messages from this scheduler. The operators are kept in the database and published when it does.
+          description: The broker is not accepting messages from this scheduler. The operators are kept in the database and published when it recovers.
           runbook_url: docs/operations/runbooks/CeleriacOutboxStuck.md
 
       - alert: CeleriacIllegalTransition
@@ -273,7 +273,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The engine refused {{ $value }} event(s) that the state machine forbids
-          description: A defect in Celeriac or a foreign sender. The run was not changed by them.
+          description: The cause is a bug in Celeriac or an unknown sender. The events did not change the run.
           runbook_url: docs/operations/runbooks/CeleriacIllegalTransition.md
 
       - alert: CeleriacRunSetAside
@@ -283,15 +283,15 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} has set {{ $value }} run(s) aside'
-          description: Their rows in the database are damaged or refused. They stand still until somebody mends them; the others go on.
+          description: Their rows in the database are damaged or refused. They are stalled until you fix them; other runs continue.
           runbook_url: docs/operations/runbooks/CeleriacRunSetAside.md
 
       - alert: CeleriacMessagesLost
         expr: sum(increase(celeriac_scheduler_messages_lost_total[15m])) > 0
         labels: { severity: warning }
         annotations:
-          summary: 'Messages of operators were lost and have been sent again'
-          description: Neither a queue nor a worker had them. The runs go on; find out what removed the messages.
+          summary: 'Operator messages were lost and have been resent'
+          description: Neither a queue nor a worker had them. The runs continue; find out what removed the messages.
           runbook_url: docs/operations/runbooks/CeleriacMessagesLost.md
 
       - alert: CeleriacDeadLetterNotEmpty
@@ -299,7 +299,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $value }} malformed message(s) are parked in celeriac.dead-letter'
-          description: Somebody sends messages of the wrong shape. Their headers say from which queue they came and what is wrong.
+          description: A client is sending malformed messages. Their headers name the original queue and the problem.
           runbook_url: docs/operations/runbooks/CeleriacDeadLetterNotEmpty.md
 
   - name: celeriac-dependencies
@@ -318,7 +318,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} ({{ $labels.job }}) lost its connection to RabbitMQ {{ $value | humanize }} times in 15 minutes'
-          description: Each loss delivers unacknowledged tasks again. Too many use up the delivery limit of a long task.
+          description: Each disconnect redelivers unacknowledged tasks. Too many can exhaust the delivery limit of a long task.
           runbook_url: docs/operations/runbooks/CeleriacBrokerReconnecting.md
 
       - alert: CeleriacBrokerSlow
@@ -336,8 +336,8 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: No scheduler reaches PostgreSQL
-          description: The API answers 503 and no run moves. Workers finish what they hold; results wait in the event queues.
+          summary: No scheduler can reach PostgreSQL
+          description: The API returns 503 and runs are stalled. Workers finish their current tasks; results wait in the event queues.
           runbook_url: docs/operations/runbooks/CeleriacDatabaseUnavailable.md
 
       - alert: CeleriacDatabaseErrors
@@ -345,7 +345,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $value | humanize }} database operations of {{ $labels.instance }} failed in 10 minutes'
-          description: Connections are refused or cut, or statements run into an outage. The engine repeats them; users of the API see 503.
+          description: Connections are refused or cut, or statements run into an outage. The engine retries them; users of the API see 503.
           runbook_url: docs/operations/runbooks/CeleriacDatabaseErrors.md
 
       - alert: CeleriacDatabaseSlow
@@ -365,7 +365,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $value | humanizePercentage }} of the predictions fail'
-          description: 503 is shed (as when no worker serves them), 504 past its deadline, 500 an error of the model.
+          description: 503 means that the request was shed (for example, no worker serves predictions), 504 a missed deadline, 500 a model error.
           runbook_url: docs/operations/runbooks/CeleriacPredictErrors.md
 
       - alert: CeleriacHttpErrors
@@ -374,7 +374,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $value | humanizePercentage }} of the API requests are answered with 5xx'
-          description: 503 names an unreachable database or broker in its body, 500 is a defect with a line in the log.
+          description: 503 names an unreachable database or broker in its body, 500 is a bug and is logged.
           runbook_url: docs/operations/runbooks/CeleriacHttpErrors.md
 
       - alert: CeleriacSubmissionsRefused
@@ -384,7 +384,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Runs have been refused for ten minutes because too many are open
-          description: More is submitted than the installation gets done, or unfinished runs have piled up. What was accepted goes on.
+          description: Runs are submitted faster than they finish, or unfinished runs have piled up. Accepted runs continue.
           runbook_url: docs/operations/runbooks/CeleriacSubmissionsRefused.md
 
       - alert: CeleriacLoginsFailing
@@ -394,7 +394,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $value | printf "%.0f" }} logins failed within 15 minutes'
-          description: Somebody guesses at passwords, or a program logs in with one that is not valid any more. Guesses are slowed down already.
+          description: Somebody is guessing passwords, or a program is using an outdated one. Login attempts are already throttled.
           runbook_url: docs/operations/runbooks/CeleriacLoginsFailing.md
 
   - name: celeriac-serving
@@ -409,7 +409,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: No worker serves predictions
-          description: Predictions are refused at once, 503 with the reason no_worker. Runs go on if other workers are up.
+          description: Predictions are refused at once, 503 with the reason no_worker. Runs continue if other workers are up.
           runbook_url: docs/operations/runbooks/CeleriacNoPredictWorker.md
 
       - alert: CeleriacPredictionsSlow
@@ -419,7 +419,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: One prediction in a hundred takes longer than {{ $value | humanizeDuration }}
-          description: Requests without a deadline of their own have 5 s. What takes longer is answered 504, and is not in this number.
+          description: Requests without a deadline of their own have 5 s. Slower requests get 504 and are not included in this number.
           runbook_url: docs/operations/runbooks/CeleriacPredictionsSlow.md
 
       - alert: CeleriacPredictionsShed
@@ -427,8 +427,8 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $value | humanizePercentage }} of the predictions are refused because there is too much to do'
-          description: Callers get 503 with Retry-After. What is accepted is answered in time; more is asked than the predict workers get done.
+          summary: '{{ $value | humanizePercentage }} of the predictions are refused because of overload'
+          description: Callers get 503 with Retry-After. Accepted requests are answered in time, but demand exceeds the capacity of the predict workers.
           runbook_url: docs/operations/runbooks/CeleriacPredictionsShed.md
 
       - alert: CeleriacScoresShifted
@@ -436,8 +436,8 @@ groups:
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: 'The scores of {{ $labels.model }}, version {{ $labels.version }}, are not those of its training: PSI {{ $value | printf "%.2f" }}'
-          description: The rows that are asked now differ from those that the model was trained on, or their columns are filled otherwise.
+          summary: 'The scores of {{ $labels.model }}, version {{ $labels.version }}, have drifted since training: PSI {{ $value | printf "%.2f" }}'
+          description: Incoming rows differ from the training data, or their columns are filled in differently.
           runbook_url: docs/operations/runbooks/CeleriacScoresShifted.md
 
   - name: celeriac-compute
@@ -448,7 +448,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The compute platform {{ $labels.platform }} cannot be used
-          description: Its operators wait, and go on when it is back. Their time limits keep counting.
+          description: Its operators wait, and continue when it is back. Their time limits keep running.
           runbook_url: docs/operations/runbooks/CeleriacComputePlatformAway.md
 
       - alert: CeleriacComputeJobsWaiting
@@ -458,6 +458,6 @@ groups:
         for: 30m
         labels: { severity: warning }
         annotations:
-          summary: Jobs wait for {{ $labels.platform }}, and none ends
-          description: The cluster has no room for them, or does not start them.
+          summary: Jobs wait for {{ $labels.platform }}, and none finishes
+          description: The cluster has no capacity for them, or is not starting them.
           runbook_url: docs/operations/runbooks/CeleriacComputeJobsWaiting.md

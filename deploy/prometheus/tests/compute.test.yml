@@ -17,7 +17,7 @@ tests:
           - exp_labels: { severity: warning, platform: ray }
             exp_annotations:
               summary: The compute platform ray cannot be used
-              description: Its operators wait, and go on when it is back. Their time limits keep counting.
+              description: Its operators wait, and continue when it is back. Their time limits keep running.
               runbook_url: docs/operations/runbooks/CeleriacComputePlatformAway.md
 
   - name: 'CeleriacComputePlatformAway is quiet: it has been away for three minutes'
@@ -42,8 +42,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, platform: ray }
             exp_annotations:
-              summary: Jobs wait for ray, and none ends
-              description: The cluster has no room for them, or does not start them.
+              summary: Jobs wait for ray, and none finishes
+              description: The cluster has no capacity for them, or is not starting them.
               runbook_url: docs/operations/runbooks/CeleriacComputeJobsWaiting.md
 
   - name: 'CeleriacComputeJobsWaiting is quiet: a full cluster gets work done'

@@ -40,7 +40,7 @@ tests:
           - exp_labels: { instance: 'w1:8781', job: celeriac-worker, severity: warning }
             exp_annotations:
               summary: 'w1:8781 (celeriac-worker) lost its connection to RabbitMQ 7 times in 15 minutes'
-              description: Each loss delivers unacknowledged tasks again. Too many use up the delivery limit of a long task.
+              description: Each disconnect redelivers unacknowledged tasks. Too many can exhaust the delivery limit of a long task.
               runbook_url: docs/operations/runbooks/CeleriacBrokerReconnecting.md
 
   - name: 'CeleriacBrokerReconnecting is quiet: RabbitMQ was restarted once'
@@ -95,8 +95,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical }
             exp_annotations:
-              summary: No scheduler reaches PostgreSQL
-              description: The API answers 503 and no run moves. Workers finish what they hold; results wait in the event queues.
+              summary: No scheduler can reach PostgreSQL
+              description: The API returns 503 and runs are stalled. Workers finish their current tasks; results wait in the event queues.
               runbook_url: docs/operations/runbooks/CeleriacDatabaseUnavailable.md
 
   - name: 'CeleriacDatabaseUnavailable is quiet: there are no unfinished runs'
@@ -129,7 +129,7 @@ tests:
           - exp_labels: { instance: 's1:8780', severity: warning }
             exp_annotations:
               summary: '10 database operations of s1:8780 failed in 10 minutes'
-              description: 'Connections are refused or cut, or statements run into an outage. The engine repeats them; users of the API see 503.'
+              description: 'Connections are refused or cut, or statements run into an outage. The engine retries them; users of the API see 503.'
               runbook_url: docs/operations/runbooks/CeleriacDatabaseErrors.md
 
   - name: 'CeleriacDatabaseErrors is quiet: a failover cost two of them'

@@ -34,8 +34,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, model: credit, version: '2' }
             exp_annotations:
-              summary: 'The scores of credit, version 2, are not those of its training: PSI 0.61'
-              description: The rows that are asked now differ from those that the model was trained on, or their columns are filled otherwise.
+              summary: 'The scores of credit, version 2, have drifted since training: PSI 0.61'
+              description: Incoming rows differ from the training data, or their columns are filled in differently.
               runbook_url: docs/operations/runbooks/CeleriacScoresShifted.md
 
   - name: 'CeleriacScoresShifted is quiet: the shares are nearly those of the training, a bin is empty in both'

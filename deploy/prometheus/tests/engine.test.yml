@@ -40,7 +40,7 @@ tests:
           - exp_labels: { instance: 's1:8780', severity: critical }
             exp_annotations:
               summary: 's1:8780 has 12 ready operators and publishes none'
-              description: The broker takes no messages from this scheduler. The operators are kept in the database and published when it does.
+              description: The broker is not accepting messages from this scheduler. The operators are kept in the database and published when it recovers.
               runbook_url: docs/operations/runbooks/CeleriacOutboxStuck.md
 
   - name: 'CeleriacOutboxStuck is quiet: a wide run keeps the outbox filled while it is published'
@@ -65,7 +65,7 @@ tests:
           - exp_labels: { severity: warning }
             exp_annotations:
               summary: The engine refused 1 event(s) that the state machine forbids
-              description: A defect in Celeriac or a foreign sender. The run was not changed by them.
+              description: The cause is a bug in Celeriac or an unknown sender. The events did not change the run.
               runbook_url: docs/operations/runbooks/CeleriacIllegalTransition.md
 
   - name: 'CeleriacIllegalTransition is quiet: it was longer than an hour ago'
@@ -96,7 +96,7 @@ tests:
           - exp_labels: { queue: celeriac.dead-letter, severity: warning }
             exp_annotations:
               summary: '1 malformed message(s) are parked in celeriac.dead-letter'
-              description: Somebody sends messages of the wrong shape. Their headers say from which queue they came and what is wrong.
+              description: A client is sending malformed messages. Their headers name the original queue and the problem.
               runbook_url: docs/operations/runbooks/CeleriacDeadLetterNotEmpty.md
 
   - name: 'CeleriacDeadLetterNotEmpty is quiet: other queues have messages'
@@ -121,7 +121,7 @@ tests:
           - exp_labels: { instance: 's1:8780', severity: warning }
             exp_annotations:
               summary: 's1:8780 has set 1 run(s) aside'
-              description: 'Their rows in the database are damaged or refused. They stand still until somebody mends them; the others go on.'
+              description: 'Their rows in the database are damaged or refused. They are stalled until you fix them; other runs continue.'
               runbook_url: docs/operations/runbooks/CeleriacRunSetAside.md
 
   - name: 'CeleriacRunSetAside is quiet: the next try went well'
@@ -144,8 +144,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations:
-              summary: 'Messages of operators were lost and have been sent again'
-              description: Neither a queue nor a worker had them. The runs go on; find out what removed the messages.
+              summary: 'Operator messages were lost and have been resent'
+              description: Neither a queue nor a worker had them. The runs continue; find out what removed the messages.
               runbook_url: docs/operations/runbooks/CeleriacMessagesLost.md
 
   - name: 'CeleriacMessagesLost is quiet: that was long ago'

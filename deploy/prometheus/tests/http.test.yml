@@ -17,7 +17,7 @@ tests:
           - exp_labels: { severity: critical }
             exp_annotations:
               summary: '10% of the predictions fail'
-              description: '503 is shed (as when no worker serves them), 504 past its deadline, 500 an error of the model.'
+              description: '503 means that the request was shed (for example, no worker serves predictions), 504 a missed deadline, 500 a model error.'
               runbook_url: docs/operations/runbooks/CeleriacPredictErrors.md
 
   - name: 'CeleriacPredictErrors is quiet: callers send rows that do not fit'
@@ -54,7 +54,7 @@ tests:
           - exp_labels: { severity: warning }
             exp_annotations:
               summary: '10% of the API requests are answered with 5xx'
-              description: '503 names an unreachable database or broker in its body, 500 is a defect with a line in the log.'
+              description: '503 names an unreachable database or broker in its body, 500 is a bug and is logged.'
               runbook_url: docs/operations/runbooks/CeleriacHttpErrors.md
 
   - name: 'CeleriacHttpErrors is quiet: a load balancer is told that the scheduler is not ready'
@@ -81,7 +81,7 @@ tests:
           - exp_labels: { severity: warning }
             exp_annotations:
               summary: Runs have been refused for ten minutes because too many are open
-              description: 'More is submitted than the installation gets done, or unfinished runs have piled up. What was accepted goes on.'
+              description: 'Runs are submitted faster than they finish, or unfinished runs have piled up. Accepted runs continue.'
               runbook_url: docs/operations/runbooks/CeleriacSubmissionsRefused.md
 
   - name: 'CeleriacSubmissionsRefused is quiet: a burst met the limit for three minutes'
@@ -119,7 +119,7 @@ tests:
           - exp_labels: { severity: warning }
             exp_annotations:
               summary: '150 logins failed within 15 minutes'
-              description: 'Somebody guesses at passwords, or a program logs in with one that is not valid any more. Guesses are slowed down already.'
+              description: 'Somebody is guessing passwords, or a program is using an outdated one. Login attempts are already throttled.'
               runbook_url: docs/operations/runbooks/CeleriacLoginsFailing.md
 
   - name: 'CeleriacLoginsFailing is quiet: many log in, and some mistype'

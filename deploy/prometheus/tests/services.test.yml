@@ -15,7 +15,7 @@ tests:
           - exp_labels: { severity: critical }
             exp_annotations:
               summary: No scheduler is up with a connection to the broker
-              description: No run moves and the API does not answer. What was accepted is kept and goes on with the first scheduler.
+              description: Runs are stalled and the API is down. Accepted work is kept and resumes when a scheduler is back.
               runbook_url: docs/operations/runbooks/CeleriacNoSchedulerReady.md
 
   - name: 'CeleriacNoSchedulerReady fires: no scheduler is there at all'
@@ -30,7 +30,7 @@ tests:
           - exp_labels: { severity: critical }
             exp_annotations:
               summary: No scheduler is up with a connection to the broker
-              description: No run moves and the API does not answer. What was accepted is kept and goes on with the first scheduler.
+              description: Runs are stalled and the API is down. Accepted work is kept and resumes when a scheduler is back.
               runbook_url: docs/operations/runbooks/CeleriacNoSchedulerReady.md
 
   - name: 'CeleriacNoSchedulerReady is quiet: one of two schedulers is connected'
@@ -57,7 +57,7 @@ tests:
           - exp_labels: { instance: 'w1:8781', job: celeriac-worker, severity: warning }
             exp_annotations:
               summary: 'celeriac-worker on w1:8781 cannot be scraped'
-              description: 'The process is gone, hangs, or refuses the token. Its work is with the others, if there are any.'
+              description: 'The process is down, hangs, or rejects the token. Other instances, if any, take over its work.'
               runbook_url: docs/operations/runbooks/CeleriacTargetDown.md
 
   - name: 'CeleriacTargetDown is quiet: a scrape is missed now and then'
@@ -86,7 +86,7 @@ tests:
           - exp_labels: { partition: '3', severity: critical }
             exp_annotations:
               summary: No scheduler owns partition 3
-              description: 'Its runs stand still, although at least one scheduler is up.'
+              description: 'Its runs are stalled, although at least one scheduler is up.'
               runbook_url: docs/operations/runbooks/CeleriacPartitionWithoutOwner.md
 
   - name: 'CeleriacPartitionWithoutOwner is quiet: a partition moves from one scheduler to the other'
@@ -111,7 +111,7 @@ tests:
           - exp_labels: { severity: critical, state: alive }
             exp_annotations:
               summary: No worker is alive
-              description: Schedulers hear no heartbeat. Operators wait in their queues; predictions are refused with 503.
+              description: Schedulers receive no worker heartbeats. Operators wait in their queues; predictions are refused with 503.
               runbook_url: docs/operations/runbooks/CeleriacNoWorker.md
 
   - name: 'CeleriacNoWorker is quiet: a scheduler that has just started has heard of none yet'
@@ -135,8 +135,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, state: lost }
             exp_annotations:
-              summary: '1 worker(s) fell silent without a farewell'
-              description: 'Killed, cut off or hanging. RabbitMQ gives what it held to other workers. Forgotten after 10 minutes.'
+              summary: '1 worker(s) stopped sending heartbeats without shutting down'
+              description: 'The worker was killed, is disconnected or hangs. RabbitMQ redelivers its messages to other workers. The alert clears after 10 minutes.'
               runbook_url: docs/operations/runbooks/CeleriacWorkerLost.md
 
   - name: 'CeleriacWorkerLost is quiet: all are alive'
@@ -162,8 +162,8 @@ tests:
         exp_alerts:
           - exp_labels: { instance: 's1:8780', severity: warning }
             exp_annotations:
-              summary: 's1:8780 called leases expired on 3 occasions within an hour'
-              description: 'Workers die, or fall silent for seconds, again and again. Long operators begin anew each time, and fail after the sixth.'
+              summary: 's1:8780 found expired leases on 3 occasions within an hour'
+              description: 'Workers repeatedly die or pause for several seconds. Long operators restart each time, and fail after the sixth loss.'
               runbook_url: docs/operations/runbooks/CeleriacLeasesExpiring.md
 
   - name: 'CeleriacLeasesExpiring is quiet: one worker died with all that it ran'
@@ -185,8 +185,8 @@ tests:
         exp_alerts:
           - exp_labels: { job: celeriac-worker, instance: 'w1:8781', severity: warning }
             exp_annotations:
-              summary: 'The clock of w1:8781 was set by 59m 0s or more'
-              description: 'Time limits and retries go on by the old time and approach the new one by six minutes in an hour. Schedules go by the new one.'
+              summary: 'The clock of w1:8781 jumped by 59m 0s or more'
+              description: 'Time limits and retries keep using the old time and converge on the new one by six minutes per hour. Schedules use the new time.'
               runbook_url: docs/operations/runbooks/CeleriacClockSet.md
 
   - name: 'CeleriacClockSet is quiet: a clock was corrected by some seconds'
@@ -235,8 +235,8 @@ tests:
         exp_alerts:
           - exp_labels: { instance: 'w1:8781', severity: critical }
             exp_annotations:
-              summary: 'The disk of the artifacts is full on w1:8781'
-              description: A worker takes no operators and a scheduler no new work. Both go on by themselves when there is space.
+              summary: 'The artifact disk is full on w1:8781'
+              description: Workers stop taking operators and schedulers refuse new work. Both resume automatically when space is freed.
               runbook_url: docs/operations/runbooks/CeleriacDiskFull.md
 
   - name: 'CeleriacDiskFull is quiet: space was freed at once'
@@ -262,8 +262,8 @@ tests:
         exp_alerts:
           - exp_labels: { instance: 'w1:8781', severity: warning }
             exp_annotations:
-              summary: 'The disk of the artifacts on w1:8781 will be full within four hours'
-              description: That is at the pace of the last hour. Work stops when it is full.
+              summary: 'The artifact disk on w1:8781 will be full within four hours'
+              description: The estimate is based on the last hour. Work stops when the disk is full.
               runbook_url: docs/operations/runbooks/CeleriacDiskFilling.md
 
   - name: 'CeleriacDiskFilling is quiet: days are left'

@@ -19,7 +19,7 @@ tests:
           - exp_labels: { severity: critical, queue: celeriac.predict }
             exp_annotations:
               summary: No worker serves predictions
-              description: Predictions are refused at once, 503 with the reason no_worker. Runs go on if other workers are up.
+              description: Predictions are refused at once, 503 with the reason no_worker. Runs continue if other workers are up.
               runbook_url: docs/operations/runbooks/CeleriacNoPredictWorker.md
 
   - name: 'CeleriacNoPredictWorker is quiet: nobody asks for predictions'
@@ -53,7 +53,7 @@ tests:
           - exp_labels: { severity: warning }
             exp_annotations:
               summary: One prediction in a hundred takes longer than 3.75s
-              description: Requests without a deadline of their own have 5 s. What takes longer is answered 504, and is not in this number.
+              description: Requests without a deadline of their own have 5 s. Slower requests get 504 and are not included in this number.
               runbook_url: docs/operations/runbooks/CeleriacPredictionsSlow.md
 
   - name: 'CeleriacPredictionsSlow is quiet: one in two hundred takes seconds'
@@ -87,8 +87,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations:
-              summary: '2% of the predictions are refused because there is too much to do'
-              description: Callers get 503 with Retry-After. What is accepted is answered in time; more is asked than the predict workers get done.
+              summary: '2% of the predictions are refused because of overload'
+              description: Callers get 503 with Retry-After. Accepted requests are answered in time, but demand exceeds the capacity of the predict workers.
               runbook_url: docs/operations/runbooks/CeleriacPredictionsShed.md
 
   - name: 'CeleriacPredictionsShed is quiet: a burst of a few minutes'
@@ -118,5 +118,5 @@ tests:
           - exp_labels: { severity: critical }
             exp_annotations:
               summary: '20% of the predictions fail'
-              description: '503 is shed (as when no worker serves them), 504 past its deadline, 500 an error of the model.'
+              description: '503 means that the request was shed (for example, no worker serves predictions), 504 a missed deadline, 500 a model error.'
               runbook_url: docs/operations/runbooks/CeleriacPredictErrors.md

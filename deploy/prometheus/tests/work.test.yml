@@ -60,7 +60,7 @@ tests:
           - exp_labels: { executor: local, severity: warning }
             exp_annotations:
               summary: One in twenty local operators waits longer than 7m 29s
-              description: 'More work is ready than the fleet takes. Runs get slower, nothing is lost.'
+              description: 'More work is ready than the workers can handle. Runs get slower, but nothing is lost.'
               runbook_url: docs/operations/runbooks/CeleriacQueueWaitHigh.md
 
   - name: 'CeleriacQueueWaitHigh is quiet: all start within five minutes'
@@ -168,7 +168,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations:
-              summary: '50% of the attempts of the last 30 minutes failed and are tried again'
+              summary: '50% of the attempts of the last 30 minutes failed and were retried'
               description: 'Runs still succeed, but the fleet does much of its work more than once.'
               runbook_url: docs/operations/runbooks/CeleriacRetriesSurge.md
 
@@ -229,7 +229,7 @@ tests:
           - exp_labels: { severity: warning }
             exp_annotations:
               summary: A schedule has been due for 10m 0s and was not fired
-              description: 'No scheduler fires due times, or one schedule fails again and again. What its catch-up policy says is fired later.'
+              description: 'No scheduler is firing schedules, or one schedule keeps failing. Missed times are run later, according to its catch-up policy.'
               runbook_url: docs/operations/runbooks/CeleriacSchedulesOverdue.md
 
   - name: 'CeleriacSchedulesOverdue is quiet: one scheduler has not looked for a while, the other has'
@@ -256,8 +256,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations:
-              summary: What is old was last deleted 1d 1h 20m 0s ago
-              description: 'Files cannot be removed, or the database does not let go of old runs. Nothing stands still, but the disks fill up.'
+              summary: The last complete retention pass was 1d 1h 20m 0s ago
+              description: 'Files or old runs cannot be deleted. Work continues, but the disks are filling up.'
               runbook_url: docs/operations/runbooks/CeleriacRetentionStale.md
 
   - name: 'CeleriacRetentionStale is quiet: one scheduler has not read it yet, the other saw a pass within the day'
@@ -284,7 +284,7 @@ tests:
           - exp_labels: { severity: warning, queue: mail }
             exp_annotations:
               summary: 50% of the tasks from mail of the last 30 minutes failed
-              description: 'A service that they call is away, or a caller sends what they cannot take.'
+              description: 'A service that they call is unreachable, or a caller is sending invalid arguments.'
               runbook_url: docs/operations/runbooks/CeleriacPlainTaskFailureRatioHigh.md
 
   - name: 'CeleriacPlainTaskFailureRatioHigh is quiet: one in ten fails'
@@ -385,7 +385,7 @@ tests:
           - exp_labels: { severity: warning }
             exp_annotations:
               summary: 'An operator has waited 22m 0s for a worker'
-              description: Its upstream operators have ended and it has not started. celeriac explain says what it waits for.
+              description: Its upstream operators have finished, but it has not started. celeriac explain shows what it is waiting for.
               runbook_url: docs/operations/runbooks/CeleriacWorkWaitingLong.md
 
   - name: 'CeleriacWorkWaitingLong is quiet: a backlog moves'
@@ -407,7 +407,7 @@ tests:
         exp_alerts:
           - exp_labels: { algorithm: algo_own, severity: warning }
             exp_annotations:
-              summary: 'algo_own keeps memory after its attempts'
+              summary: 'algo_own retains memory after its attempts'
               description: Python processes grow until they are replaced at CELERIAC_MAX_MEMORY_PER_CHILD_MIB.
               runbook_url: docs/operations/runbooks/CeleriacAlgorithmLeaking.md
 
@@ -422,7 +422,7 @@ tests:
         exp_alerts:
           - exp_labels: { algorithm: algo_own, severity: warning }
             exp_annotations:
-              summary: 'algo_own keeps memory after its attempts'
+              summary: 'algo_own retains memory after its attempts'
               description: Python processes grow until they are replaced at CELERIAC_MAX_MEMORY_PER_CHILD_MIB.
               runbook_url: docs/operations/runbooks/CeleriacAlgorithmLeaking.md
 
@@ -448,7 +448,7 @@ tests:
           - exp_labels: { severity: warning }
             exp_annotations:
               summary: 'Notifications do not reach their receivers'
-              description: Runs go on, but people may not hear of those that fail.
+              description: Runs continue, but failures may go unnoticed.
               runbook_url: docs/operations/runbooks/CeleriacNotificationsFailing.md
 
   - name: 'CeleriacNotificationsFailing fires: one was given up'
@@ -463,7 +463,7 @@ tests:
           - exp_labels: { severity: warning }
             exp_annotations:
               summary: 'Notifications do not reach their receivers'
-              description: Runs go on, but people may not hear of those that fail.
+              description: Runs continue, but failures may go unnoticed.
               runbook_url: docs/operations/runbooks/CeleriacNotificationsFailing.md
 
   - name: 'CeleriacNotificationsFailing is quiet: a receiver was away for ten minutes'

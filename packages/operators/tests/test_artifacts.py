@@ -97,7 +97,7 @@ class TestStrictJson:
         assert json.loads(strict_json.dumps(value)) == {"1": 3, "a": [1.5, None], "b": True, "t": "2018-01-01T00:00:00"}
 
     def test_nothing_is_guessed(self) -> None:
-        with pytest.raises(TypeError, match="set has no place in JSON"):
+        with pytest.raises(TypeError, match="set cannot be represented in JSON"):
             strict_json.dumps({"a": {1}})
 
 

@@ -147,7 +147,7 @@ def test_the_report_shows_the_importances(workspace: Workspace) -> None:
         ({"y": ["u", "v"] * 75}, {"task": "regression"}, InvalidInput, "a regression learns numbers"),
         ({"y": [2**60, 2**60 + 1] * 75}, {}, InvalidInput, "which JSON does not carry exactly"),
         ({}, {"class_weight": {"7": 1}}, InvalidParams, "class_weight: 7 is not one of the labels"),
-        ({}, {"criterion": "poisson"}, InvalidParams, "poisson is no criterion of a classification"),
+        ({}, {"criterion": "poisson"}, InvalidParams, "poisson is not a criterion for a classification"),
         ({"y": SCORE.tolist()}, {"class_weight": "balanced"}, InvalidParams, "a regression has no classes"),
         ({"y": SCORE.tolist()}, {"criterion": "poisson"}, InvalidParams, "poisson needs labels that are not negative"),
         ({}, {"task": "regression", "pre_value": 1}, InvalidParams, "task regression has no classes"),

@@ -181,7 +181,7 @@ def test_the_points_of_a_scorecard_are_the_sum_of_its_table(workspace: Workspace
     worth = {(name, woe): value for name, _, _, _, woe, value in lines}
     rows = evidence.drop(columns="y").to_dict("records")
     np.testing.assert_allclose(points, [base[-1] + sum(worth[cell] for cell in row.items()) for row in rows])
-    with pytest.raises(InvalidInput, match="change it no further"):
+    with pytest.raises(InvalidInput, match="bin it as the last step"):
         workspace.run(
             "algo_local_model_scorecard", params, workspace.run("algo_local_standardize", {}, binned.out()).out()
         )
@@ -198,9 +198,9 @@ def test_the_points_of_a_scorecard_are_the_sum_of_its_table(workspace: Workspace
         ("naive_bayes", {"a": [-1, 1, 2]}, {"distribution": "multinomial"}, '"a" has negative values'),
         ("naive_bayes", {"a": [1, 1, 1]}, {}, "features are constant"),
         ("knn", {}, {}, "at most the 3 rows"),
-        ("svm", {}, {}, 'label "0" of column "y" is on one row only'),
+        ("svm", {}, {}, 'label "0" of column "y" occurs in only one row'),
         ("svm", {}, {"max_rows": 2}, "choose kernel linear"),
-        ("scorecard", {}, {}, "put algo_local_binning"),
+        ("scorecard", {}, {}, "add algo_local_binning"),
     ],
 )
 @pytest.mark.filterwarnings("ignore::RuntimeWarning")

@@ -86,7 +86,7 @@ def test_many_classes_are_shown_in_part(workspace: Workspace) -> None:
     ("columns", "message"),
     [
         ({"y": [None] * len(SCORED["y"])}, f'label column "y" has {len(SCORED["y"])} missing values'),
-        ({"p_u": [1.5] * 80}, "must lie in [0, 1]"),
+        ({"p_u": [1.5] * 80}, "must be in [0, 1]"),
         ({"y": [], "predict_result": [], "p_u": [], "p_v": [], "p_w": []}, "no rows to evaluate"),
     ],
 )

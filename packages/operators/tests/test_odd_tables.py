@@ -46,8 +46,8 @@ TWO = [0, 1, 0, 1, 0, 1]
 
 FINE = ""
 NOT_FOR_REGRESSION = "a regression learns numbers"
-ALONE = "is on one row only, and n_iter_no_change needs two of each"
-FEW_CLUSTERS = "clusters need as many distinct rows"
+ALONE = "occurs in only one row, and n_iter_no_change needs two of each"
+FEW_CLUSTERS = "clusters need at least as many distinct rows"
 
 # What is in the table; what a classifier, a regression and a clustering say of it (FINE: they make a model of it); and
 # what single learners say that others of their kind do not.
@@ -75,10 +75,10 @@ CASES: dict[str, tuple[Columns, str, str, str, dict[str, str]]] = {
     "constant feature": ({"a": [2.0] * 6, "y": TWO}, FINE, FINE, FEW_CLUSTERS, {}),
     "a label on one row": ({**ROWS, "y": [0, 0, 0, 0, 0, 1]}, FINE, FINE, FINE, {"gbdt_early": ALONE}),
     "a missing label": (
-        {**ROWS, "y": [0, 1, None, 1, 0, 1]}, FINE, FINE, FINE, {"gbdt_early": "parts the 5 rows"},
+        {**ROWS, "y": [0, 1, None, 1, 0, 1]}, FINE, FINE, FINE, {"gbdt_early": "splits the 5 rows"},
     ),
     "a label that is NaN": (
-        {**ROWS, "y": [0.0, 1.0, float("nan"), 1.0, 0.0, 1.0]}, FINE, FINE, FINE, {"gbdt_early": "parts the 5 rows"},
+        {**ROWS, "y": [0.0, 1.0, float("nan"), 1.0, 0.0, 1.0]}, FINE, FINE, FINE, {"gbdt_early": "splits the 5 rows"},
     ),
     "an infinite label": (
         {**ROWS, "y": [0.0, 1.0, float("inf"), 1.0, 0.0, 1.0]}, "not class labels", r"row 2 \(infinite", FINE, {},
@@ -95,7 +95,7 @@ CASES: dict[str, tuple[Columns, str, str, str, dict[str, str]]] = {
     "labels 3, 7, 40": (
         {**ROWS, "y": [3, 7, 40] * 2}, FINE, FINE, FINE,
         {
-            "gbdt_early": "parts the 6 rows into 4 and 2 .* each of the 3 labels",
+            "gbdt_early": "splits the 6 rows into 4 and 2 .* each of the 3 labels",
             "2c_l": "must have exactly 2 distinct values, has 3: 3, 7, 40",
             "2c_l_lbfgs": "must have exactly 2 distinct values",
         },

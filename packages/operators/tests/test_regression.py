@@ -123,7 +123,7 @@ class TestBoostedTrees:
             ({"task": "regression", "loss": "log_loss"}, "task regression has the losses"),
             ({"task": "regression", "pre_value": 1}, "no positive label"),
             ({"loss": "huber"}, "task classification has the losses"),
-            ({"task": "auto", "loss": "deviance"}, "deviance is no loss of a regression"),
+            ({"task": "auto", "loss": "deviance"}, "deviance is not a loss for a regression"),
         ],
     )
     def test_errors(self, workspace: Workspace, params: dict, message: str) -> None:

@@ -204,9 +204,9 @@ class TestBinaryEvaluation:
             ({"predict_result": [1]}, {}, InvalidInput, 'no label column "y"'),
             ({"y": [0, 1]}, {}, InvalidInput, 'no prediction column "predict_result"'),
             ({"y": [0, 1]}, {"pre_col": None}, InvalidParams, "nothing to evaluate"),
-            ({"y": [0, 1], "p": [0.5, 1.5]}, {"score_col": "p"}, InvalidInput, "must lie in [0, 1]"),
+            ({"y": [0, 1], "p": [0.5, 1.5]}, {"score_col": "p"}, InvalidInput, "must be in [0, 1]"),
             ({"y": [0, 1], "predict_result": [0, 1]}, {"pre_value": 3}, InvalidParams, "3 is not one of the labels"),
-            ({"y": [0, 1, 2], "predict_result": [0, 1, 2]}, {}, InvalidParams, "say which is positive"),
+            ({"y": [0, 1, 2], "predict_result": [0, 1, 2]}, {}, InvalidParams, "specify which is positive"),
             ({"y": [0, 1], "predict_result": [0, 1]}, {"threshold": 0.5}, InvalidParams, "needs a score column"),
         ],
     )

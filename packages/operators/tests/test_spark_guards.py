@@ -84,8 +84,8 @@ def test_files_that_spark_must_not_or_would_not_read_are_refused(tmp_path: Path,
 @pytest.mark.parametrize(
     ("mode", "content", "message"),
     [
-        (0o644, {"shop": {"url": "jdbc:derby:memory:a", "password": "hush"}}, "open to every user"),
-        (0o600, {"shop": {"url": "jdbc:derby:memory:a;password=hush"}}, "holds a secret"),
+        (0o644, {"shop": {"url": "jdbc:derby:memory:a", "password": "hush"}}, "accessible to every user"),
+        (0o600, {"shop": {"url": "jdbc:derby:memory:a;password=hush"}}, "contains a secret"),
         (0o600, {"shop": {"password": "hush"}}, 'has no "url"'),
         (0o600, {"shops": {}}, 'did you mean "shops"'),
         (0o600, ["hush"], "must hold an object"),

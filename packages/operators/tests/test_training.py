@@ -210,7 +210,12 @@ class TestKMeans:
     @pytest.mark.parametrize(
         ("columns", "params", "error", "message"),
         [
-            ({"a": [1.0, 1.0, 2.0]}, {}, InvalidInput, "3 clusters need as many distinct rows; the table has 2"),
+            (
+                {"a": [1.0, 1.0, 2.0]},
+                {},
+                InvalidInput,
+                "3 clusters need at least as many distinct rows; the table has 2",
+            ),
             (FEATURES, {"n_clusters": 5, "k_max": 4}, InvalidParams, "k_max: must be at least 5"),
             (FEATURES, {"init": [[1.0, 2.0, 3.0]]}, InvalidParams, "init: has 1 centres for 3 clusters"),
             (FEATURES, {"init": [[1.0]] * 3}, InvalidParams, "init: every centre must have 3 numbers"),

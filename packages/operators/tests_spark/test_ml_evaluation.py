@@ -59,7 +59,7 @@ def test_a_table_without_scores_or_positive_rows_is_counted(workspace: SparkWork
 
 def test_scores_that_are_no_probabilities_are_refused(workspace: SparkWorkspace) -> None:
     table = workspace.table({"y": [0, 1], "p": [0.5, 7.0]})
-    with pytest.raises(InvalidInput, match=r'"p" must lie in \[0, 1\]; it spans 0.5 to 7'):
+    with pytest.raises(InvalidInput, match=r'"p" must be in \[0, 1\]; it spans 0.5 to 7'):
         workspace.run("algo_dc_model_2c_eval", {"y_col": "y", "score_col": "p"}, table)
 
 

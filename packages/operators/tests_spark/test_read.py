@@ -60,7 +60,7 @@ def test_a_fault_of_a_small_file_has_its_line(workspace: SparkWorkspace) -> None
     ("record", "params", "message"),
     [
         (b"3,4,5", {}, "d: a record does not have the 2 fields of the first line: 3,4,5"),
-        (b'"x\ny",4\r\n5,6\r\n', {}, "partly in CRLF"),
+        (b'"x\ny",4\r\n5,6\r\n', {}, "mixes LF and CRLF"),
         (b"2.5,4", {"infer_rows": 1}, 'column "a": "2.5" is not int; raise infer_rows'),
         (b"\xff,4", {}, 'd: the line "\ufffd,4" is not utf-8'),
     ],

@@ -106,7 +106,7 @@ def test_a_table_is_joined_with_itself_and_missing_keys_match_nothing(workspace:
     ("name", "params", "message"),
     [
         ("filter", {"conditions": [{"column": "stratum", "op": ">", "value": 3}]}, "cannot be compared with 3"),
-        ("cast", {"types": {"row": "datetime"}}, "int64, which cannot become datetime"),
+        ("cast", {"types": {"row": "datetime"}}, "int64, which cannot be converted to datetime"),
         ("join", {"keys": ["row"], "right_keys": ["stratum"]}, 'is numeric, the right key "stratum" is string'),
         ("split_data", {"stratify": "Stratum"}, 'did you mean "stratum"'),
     ],

@@ -18,9 +18,9 @@ def main(argv: list[str] | None = None) -> int:
     parser = argparse.ArgumentParser(prog="python -m celeriac", description=__doc__)
     commands = parser.add_subparsers(dest="command", required=True)
     listing = commands.add_parser("manifests", help="print the manifests of all algorithms as a JSON list")
-    listing.add_argument("--all", action="store_true", help="also the hidden ones (for tests)")
+    listing.add_argument("--all", action="store_true", help="include hidden algorithms (for tests)")
     running = commands.add_parser("run-operator", help="run one operator task in a process of its own")
-    running.add_argument("file", help="JSON file with the kwargs of celeriac.run_operator; - is standard input")
+    running.add_argument("file", help="JSON file with the kwargs of celeriac.run_operator; - reads standard input")
     running.add_argument(
         "--events-fd",
         type=int,
@@ -29,7 +29,7 @@ def main(argv: list[str] | None = None) -> int:
         "(N = 1: what the operator prints to standard output then goes to standard error)",
     )
     running.add_argument(
-        "--soft-time-limit", type=float, metavar="SECONDS", help="after this time the operator is asked to end"
+        "--soft-time-limit", type=float, metavar="SECONDS", help="ask the operator to stop after this time"
     )
     arguments = parser.parse_args(argv)
     if arguments.command == "manifests":

@@ -206,7 +206,7 @@ def _any_of(schemas: list[Any], value: Any, path: str, schema: dict) -> Iterator
 
 def _one_of(schemas: list[Any], value: Any, path: str, schema: dict) -> Iterator[Problem]:
     if sum(is_valid(option, value) for option in schemas) != 1:
-        yield Problem(path, schema.get("x-message") or f"{_show(value)} fits none or several of the allowed forms")
+        yield Problem(path, schema.get("x-message") or f"{_show(value)} matches none or several of the allowed forms")
 
 
 def _all_of(schemas: list[Any], value: Any, path: str, _: dict) -> Iterator[Problem]:

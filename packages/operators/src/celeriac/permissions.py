@@ -26,7 +26,7 @@ def require_language(ctx: Context, param: str, language: str) -> None:
     if language not in re.split(r"[,\s]+", os.environ.get("CELERIAC_SPARK_ALLOW", "").lower()):
         raise ctx.invalid(
             param,
-            f"documents may not bring {language} here; an administrator allows it by adding {language} to "
+            f"documents may not contain {language} here; an administrator allows it by adding {language} to "
             "CELERIAC_SPARK_ALLOW on the workers",
         )
 

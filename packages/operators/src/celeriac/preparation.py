@@ -52,7 +52,7 @@ def write_rows(
     if not keeps_transforms and any(ctx.table(port).transforms for port in ctx.wired_ports()):
         print(
             "warning: a model trained on this table takes the columns as they are here, and does not repeat the "
-            "transforms upstream; move them behind this operator if requests are to bring raw values"
+            "transforms upstream; move them downstream of this operator if requests will contain raw values"
         )
     ctx.progress(1, 2, "writing", at_once=True)
     ctx.write_table(0, table, facts={"lineage": lineage or {}} | ({} if keeps_transforms else {"transforms": []}))

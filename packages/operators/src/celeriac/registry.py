@@ -65,7 +65,7 @@ def manifests(*, include_hidden: bool = False) -> list[dict[str, Any]]:
                 try:
                     found[path.stem] = read_manifest(path)
                 except AlgorithmNotFound as problem:
-                    print(f"{problem}; this algorithm is left out", file=sys.stderr)
+                    print(f"{problem}; this algorithm is skipped", file=sys.stderr)
     return [found[name] for name in sorted(found) if include_hidden or not found[name].get("hidden")]
 
 

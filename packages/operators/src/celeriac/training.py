@@ -217,15 +217,15 @@ def require_split(data: TrainingSet, fraction: float, target: str, param: str) -
     if counts.min() < 2:
         alone = label_text(found.tolist()[int(np.argmin(counts))])
         raise InvalidInput(
-            f'label "{alone}" of column "{target}" is on one row only, and {param} needs two of each: one to train on, '
-            f"one to see when to stop{advice}",
+            f'label "{alone}" of column "{target}" occurs in only one row, and {param} needs two of each: one '
+            f"to train on, one to see when to stop{advice}",
             column=target,
         )
     if min(aside, rows - aside) < len(found):
         raise InvalidInput(
-            f"{param} parts the {rows} rows into {rows - aside} and {aside} (validation_fraction {fraction}), and each "
-            f'part needs a row of each of the {len(found)} labels of column "{target}"; '
-            f"change validation_fraction, add rows, or leave out {param}",
+            f"{param} splits the {rows} rows into {rows - aside} and {aside} (validation_fraction {fraction}), and "
+            f'each part needs a row of each of the {len(found)} labels of column "{target}"; change '
+            f"validation_fraction, add rows, or leave out {param}",
             column=target,
         )
 
@@ -262,7 +262,9 @@ def require_squares(data: TrainingSet) -> None:
 
 def require_liblinear(data: TrainingSet) -> None:
     """Raises InvalidInput for features with which liblinear does not end."""
-    require_within(data, LIBLINEAR_MAX, "with which solver liblinear does not end; standardise the features first")
+    require_within(
+        data, LIBLINEAR_MAX, "with which solver liblinear does not terminate; standardise the features first"
+    )
 
 
 def advise_on_liblinear(data: TrainingSet) -> None:

@@ -40,7 +40,9 @@ def cast(ctx: Context, field: pa.Field, wanted: str) -> Column:
     elif logical_type(kind) == wanted:
         result = value.cast("timestamp_ntz")
     else:
-        raise ctx.invalid("types", f'column "{field.name}" is {logical_type(kind)}, which cannot become {wanted}')
+        raise ctx.invalid(
+            "types", f'column "{field.name}" is {logical_type(kind)}, which cannot be converted to {wanted}'
+        )
     if ctx.params["invalid"] == "missing":
         return result
     advice = f'" is not {wanted}; with invalid: missing such values become missing'

@@ -72,7 +72,7 @@ def run(ctx: Context) -> None:
 def cluster_counts(ctx: Context) -> list[int]:
     counts, rows = counts_to_try(ctx), ctx.table(0).rows
     if rows < counts[-1]:
-        raise InvalidInput(f"{counts[-1]} clusters need as many distinct rows; the table has {rows} rows")
+        raise InvalidInput(f"{counts[-1]} clusters need at least as many distinct rows; the table has {rows} rows")
     return counts
 
 
@@ -95,7 +95,9 @@ def search(
             if len(start.centres) == count and (best is None or start.inertia < best.inertia):
                 best = start
         if best is None:
-            raise InvalidInput(f"{count} clusters need as many distinct rows, and Spark drew fewer; ask for fewer")
+            raise InvalidInput(
+                f"{count} clusters need at least as many distinct rows, and Spark drew fewer; ask for fewer"
+            )
         if len(counts) > 1:
             value = sampled_silhouette(best.assigned(rows), ctx.params["silhouette_sample"], seed)
             print(f"{count} clusters: inertia {best.inertia:.6f}, silhouette {value}")

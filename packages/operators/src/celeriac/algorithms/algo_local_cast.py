@@ -40,7 +40,7 @@ def check_params(ctx: Context) -> None:
     if both := words(params["true_values"]) & words(params["false_values"]):
         raise ctx.invalid("false_values", f'"{min(both)}" is also one of true_values')
     if (date_format := params["date_format"]) is not None and not keeps_year(date_format):
-        raise ctx.invalid("date_format", f'"{date_format}" is no format of strptime with a year, such as %d/%m/%Y')
+        raise ctx.invalid("date_format", f'"{date_format}" is not a strptime format with a year, such as %d/%m/%Y')
 
 
 def keeps_year(date_format: str) -> bool:
@@ -58,6 +58,6 @@ def column_spec(ctx: Context, field: pa.Field, wanted: str) -> dict[str, Any]:
     from_number = is_numeric(kind) and wanted != "datetime"
     from_moment = dtype == "datetime" and wanted in ("datetime", "string")
     if not (is_text(kind) or from_number or from_moment):
-        advice = "; make it string first" if is_numeric(kind) else ""
-        raise ctx.invalid("types", f'column "{field.name}" is {dtype}, which cannot become {wanted}{advice}')
+        advice = "; convert it to string first" if is_numeric(kind) else ""
+        raise ctx.invalid("types", f'column "{field.name}" is {dtype}, which cannot be converted to {wanted}{advice}')
     return {"name": field.name, "dtype": dtype, "to": wanted}

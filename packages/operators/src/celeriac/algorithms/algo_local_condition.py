@@ -44,9 +44,9 @@ def value_of(name: str, values: dict[str, Any], metrics: dict[str, dict[str, flo
         return None
     meant = [full for owner in ("parameters", *metrics) if (full := f"{owner}.{name}") in known]
     if len(meant) > 1:
-        raise InvalidParams(f'when: "{name}" may be {" or ".join(meant[:5])}; write the one that is meant')
+        raise InvalidParams(f'when: "{name}" may be {" or ".join(meant[:5])}; write the one you mean')
     if not meant:
-        advice = "; write parameters.NAME or OPERATOR.METRIC, and a text in 'single quotes'"
+        advice = "; write parameters.NAME or OPERATOR.METRIC, and a string in 'single quotes'"
         choice = f"; there are {', '.join(sorted(known)[:20])}" if "." in name and known else advice
         raise InvalidParams(f'when: there is no value "{name}"{did_you_mean(name, known) or choice}')
     return known[meant[0]]

@@ -54,7 +54,9 @@ def correlations(table: pa.Table, method: str) -> list[Chart]:
     if method == "none" or len(names) < 2:
         return []
     if len(names) > MOST_CORRELATED:
-        print(f"the first {MOST_CORRELATED} of {len(names)} numeric columns are correlated; choose others by columns")
+        print(
+            f"the first {MOST_CORRELATED} of {len(names)} numeric columns are correlated; use columns to choose others"
+        )
         names = names[:MOST_CORRELATED]
     found = pd.DataFrame({name: numbers(table.column(name)) for name in names}, copy=False).corr(method).to_numpy()
     pairs = [[names[a], names[b], found[a, b]] for a, b in itertools.combinations(range(len(names)), 2)]

@@ -110,7 +110,7 @@ def cluster_counts(ctx: Context, x: np.ndarray, names: list[str]) -> list[int]:
             raise ctx.invalid("init", f"every centre must have {len(names)} numbers, one per feature")
     if len(x) < counts[-1] or (len(x) <= 100_000 and len(np.unique(x, axis=0)) < counts[-1]):
         distinct = len(np.unique(x, axis=0))
-        raise InvalidInput(f"{counts[-1]} clusters need as many distinct rows; the table has {distinct}")
+        raise InvalidInput(f"{counts[-1]} clusters need at least as many distinct rows; the table has {distinct}")
     return counts
 
 

@@ -101,7 +101,7 @@ def positive_label(ctx: Context, truth: np.ndarray, sidecar: dict[str, Any]) -> 
             return wanted  # a table without a positive row can still be measured
     if len(classes) > 2:
         raise ctx.invalid(
-            "pre_value", f'column "{ctx.params["y_col"]}" has {len(classes)} labels; say which is positive'
+            "pre_value", f'column "{ctx.params["y_col"]}" has {len(classes)} labels; specify which is positive'
         )
     return classes[-1]
 
@@ -135,7 +135,7 @@ def score_values(ctx: Context, table: pa.Table, sidecar: dict[str, Any], positiv
         return None
     scores = matrix(table, [name], "score column")[:, 0]
     if scores.min() < 0 or scores.max() > 1:
-        raise InvalidInput(f'score column "{name}" must lie in [0, 1]; it spans {scores.min():g} to {scores.max():g}')
+        raise InvalidInput(f'score column "{name}" must be in [0, 1]; it spans {scores.min():g} to {scores.max():g}')
     return scores
 
 

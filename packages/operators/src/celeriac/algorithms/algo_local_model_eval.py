@@ -34,7 +34,9 @@ def task_of(ctx: Context, read_labels: Callable[[], pa.Table]) -> str:
     """
     task = ctx.table(0).sidecar.get("task")
     if task == "clustering":
-        raise InvalidInput("a cluster model scored the table; evaluate it with algo_local_cluster_eval or its twin")
+        raise InvalidInput(
+            "a cluster model scored the table; evaluate it with algo_local_cluster_eval or its Spark equivalent"
+        )
     if task not in EVALUATIONS:
         table = read_labels()
         require(table, [ctx.params["y_col"]], "label column")

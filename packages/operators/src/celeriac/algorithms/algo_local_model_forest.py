@@ -58,7 +58,7 @@ def prepared(ctx: Context, data: TrainingSet) -> tuple[Model, dict[str, Any], np
     given["verbose"] = int(given["verbose"] or 0)
     criterion = given["criterion"]
     if criterion is not None and (criterion in CLASS_CRITERIA) != (data.task == "classification"):
-        raise ctx.invalid("criterion", f"{criterion} is no criterion of a {data.task}")
+        raise ctx.invalid("criterion", f"{criterion} is not a criterion for a {data.task}")
     labels = label_facts(ctx, data)
     if data.task == "regression":
         given.pop("class_weight")

@@ -71,8 +71,8 @@ def parts_weigh_something(ctx: Context, data: TrainingSet) -> Iterator[None]:
         if ctx.params["n_iter_no_change"] is None or data.weights is None or (data.weights > 0).all():
             raise
         raise InvalidInput(
-            "n_iter_no_change parts the rows in two, and the rows of one part weigh nothing, or those of all labels "
-            "but one: leave rows of weight 0 out of the table, or leave out n_iter_no_change",
+            "n_iter_no_change splits the rows in two, and one part has no weight at all or weight for only one "
+            "label: remove the rows with weight 0, or leave out n_iter_no_change",
             column=ctx.params["weight_col"],
         ) from error
 
@@ -81,7 +81,7 @@ def check_loss(ctx: Context, data: TrainingSet) -> None:
     """Raises InvalidParams when the loss is not one of the task; the schema knows only of tasks that are given."""
     loss = ctx.params["loss"]
     if loss is not None and (loss in CLASS_LOSSES) != (data.task == "classification"):
-        raise ctx.invalid("loss", f"{loss} is no loss of a {data.task}")
+        raise ctx.invalid("loss", f"{loss} is not a loss for a {data.task}")
 
 
 def summary(model: Model, names: list[str]) -> dict[str, Any]:

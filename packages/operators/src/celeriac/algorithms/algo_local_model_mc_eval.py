@@ -95,7 +95,7 @@ def probabilities(ctx: Context, table: pa.Table, sidecar: dict[str, Any], names:
         return None
     given = matrix(table, [f"{prefix}_{names[index]}" for index in present], "score column")
     if given.min() < 0 or given.max() > 1:
-        raise InvalidInput(f'the columns "{prefix}_<label>" must lie in [0, 1]')
+        raise InvalidInput(f'the columns "{prefix}_<label>" must be in [0, 1]')
     out = np.zeros((table.num_rows, len(names)))
     out[:, present] = given
     return out

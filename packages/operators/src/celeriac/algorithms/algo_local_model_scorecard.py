@@ -23,14 +23,14 @@ Binned = dict[str, dict[str, Any]]
 def run(ctx: Context) -> None:
     binned = binned_columns(ctx)
     if not binned:
-        raise InvalidInput("the table has no weights of evidence; put algo_local_binning (output woe) in front")
+        raise InvalidInput("the table has no weights of evidence; add algo_local_binning (output woe) upstream")
     data = training_set(ctx, candidates=list(binned))
     require_two_classes(ctx, distinct_labels(data.y))
     for name, values in zip(data.names, data.x.T, strict=True):
         if name not in binned or not np.isin(values, [each["woe"] for each in binned[name]["bins"]]).all():
             raise InvalidInput(
-                f'feature "{name}" does not hold the weights of evidence of algo_local_binning; '
-                "bin it and change it no further, or leave it out of x_cols",
+                f'feature "{name}" does not hold the weights of evidence of algo_local_binning; bin it as the '
+                "last step, or leave it out of x_cols",
                 column=name,
             )
     train(ctx, data, lambda _, weighted: fit(ctx, weighted, binned))

@@ -25,7 +25,7 @@ def run(ctx: Context) -> None:
         data = data.take(np.flatnonzero(data.weights))  # A fold of the calibration could have no other rows.
     if ctx.params["kernel"] != "linear" and len(data.x) > ctx.params["max_rows"]:
         raise InvalidInput(
-            f"the table has {len(data.x)} rows, and the time of kernel {ctx.params['kernel']} grows with their square; "
+            f"the table has {len(data.x)} rows, and the time of kernel {ctx.params['kernel']} grows quadratically; "
             f"take a sample, choose kernel linear, or raise max_rows ({ctx.params['max_rows']})"
         )
     train(ctx, data, fit)
@@ -54,8 +54,8 @@ def calibration_folds(ctx: Context, data: TrainingSet) -> int:
     classes, counts = np.unique(data.y, return_counts=True)
     if counts.min() < 2:
         raise InvalidInput(
-            f'label "{label_text(classes.tolist()[counts.argmin()])}" of column "{ctx.params["y_col"]}" is on one row '
-            "only, and calibrating probabilities needs two of each; add rows, or leave that one out",
+            f'label "{label_text(classes.tolist()[counts.argmin()])}" of column "{ctx.params["y_col"]}" occurs '
+            "in only one row, and calibrating probabilities needs two of each; add rows, or leave that one out",
             column=ctx.params["y_col"],
         )
     return min(CALIBRATION_FOLDS, int(counts.min()))

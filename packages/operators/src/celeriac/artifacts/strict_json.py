@@ -39,4 +39,4 @@ def plain(value: Any) -> Any:
         return None if np.isnat(value) else str(value)
     if isinstance(value, str):
         return str(value)
-    raise TypeError(f"{type(value).__name__} has no place in JSON")
+    raise TypeError(f"{type(value).__name__} cannot be represented in JSON")

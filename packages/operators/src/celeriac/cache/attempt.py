@@ -46,7 +46,7 @@ class CachedAttempt:
             for name in self._names:
                 entries.file_under(self._root, name, self._ctx.outputs.prefix)
         except OSError as problem:
-            print(f"warning: the outputs could not be entered into the cache: {problem}")
+            print(f"warning: the outputs could not be stored in the cache: {problem}")
         return committed
 
     def _make_key(self) -> str | None:
@@ -102,7 +102,7 @@ class CachedAttempt:
         if "deployment" in result:
             return result | _bypassed("deploying a model is a side effect")
         if folder and not result["outputs"] and not result["metrics"]:
-            return result | _bypassed("it has neither outputs nor metrics, so it runs for an effect")
+            return result | _bypassed("it has neither outputs nor metrics, so it runs for its side effects")
         try:
             modules = code.loose_modules(folder) if folder else {}
         except (code.ChangedCode, OSError) as problem:

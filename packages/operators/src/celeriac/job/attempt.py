@@ -32,8 +32,9 @@ def run(code: Path) -> int:
             return 0
     except OSError as problem:
         sys.exit(
-            f"celeriac: {socket.gethostname()} cannot write to {folder.path} ({problem.strerror}); the cluster needs "
-            "the artifact store (CELERIAC_ARTIFACT_URL) under the same path as the workers, with the right to write"
+            f"celeriac: {socket.gethostname()} cannot write to {folder.path} ({problem.strerror}); the cluster "
+            "needs the artifact store (CELERIAC_ARTIFACT_URL) under the same path as the workers, with write "
+            "permission"
         )
     for name, value in order["env"].items():
         if value is None:

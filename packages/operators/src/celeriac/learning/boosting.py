@@ -36,8 +36,8 @@ def _raw_feature(ctx: Context, name: str, column: pa.ChunkedArray) -> Feature:
     feature: Feature = {"name": name, "dtype": logical_type(column.type), "nullable": True}
     if not is_text(column.type) and not is_numeric(column.type):
         raise InvalidInput(
-            f'feature "{name}" is {feature["dtype"]}; make numbers of it (algo_local_date_parts) '
-            "or leave it out of x_cols",
+            f'feature "{name}" is {feature["dtype"]}; convert it to numbers (algo_local_date_parts) or leave it '
+            "out of x_cols",
             column=name,
         )
     if column.null_count == len(column):

@@ -46,7 +46,7 @@ class Mapping:
         """Null means seed 0, so that a run can be repeated; recorded where the seed has an effect."""
         if self.kwargs.get("random_state") is None:
             if matters:
-                self.rewrite("random_state", 0, "null drew another seed on each run; 0 makes a run repeatable")
+                self.rewrite("random_state", 0, "null picked a different seed on each run; 0 makes a run repeatable")
             else:
                 self.kwargs["random_state"] = 0
 

@@ -94,7 +94,7 @@ def _cells(spark: SparkSession, files: Sequence[str], layout: Layout, options: C
         F.concat(F.lit(f"a record does not have the {len(fields)} fields of the first line: "), "malformed"),
     )
     if settings["multiLine"]:  # Spark then takes the first line's ending for that of all.
-        fault = fault.when(F.col(fields[-1]).endswith("\r"), "its lines end partly in LF, partly in CRLF; convert them")
+        fault = fault.when(F.col(fields[-1]).endswith("\r"), "it mixes LF and CRLF line endings; convert them")
     if not is_utf8:
         record = F.concat_ws(layout.delimiter, *fields)
         fault = fault.when(record.contains("\ufffd"), F.concat(F.lit(f"a record is not {layout.charset}: "), record))

@@ -33,7 +33,8 @@ def connection(ctx: Context, name: str) -> dict[str, Any]:
         raise ctx.invalid("connection", f'"{name}" in {VARIABLE} has no "url"')
     if _SECRET_IN_URL.search(options["url"]):
         raise ctx.invalid(
-            "connection", f'the url of "{name}" holds a secret, which drivers would log; give it as "password" instead'
+            "connection",
+            f'the url of "{name}" contains a secret, which drivers would log; give it as "password" instead',
         )
     return options
 
@@ -59,7 +60,7 @@ def _connections(ctx: Context) -> dict[str, Any]:
     path = Path(os.environ[VARIABLE])
     try:
         if path.stat().st_mode & (stat.S_IROTH | stat.S_IWOTH):
-            raise ValueError("it is open to every user; close it with chmod o-rw")
+            raise ValueError("it is accessible to every user; restrict it with chmod o-rw")
         known = json.loads(path.read_bytes())
         if not isinstance(known, dict):
             raise ValueError("it must hold an object of connections by name")

@@ -122,8 +122,8 @@ def _tidied(place: str) -> dict[str, int]:
     numbered = sorted((int(found[1]), int(found[2]), name) for name in names if (found := _PART.fullmatch(name)))
     if not numbered:
         raise OperatorError(
-            f"what Spark wrote to {place} is not there: the workers and every machine of the cluster must share the "
-            "artifact store (CELERIAC_ARTIFACT_URL)"
+            f"what Spark wrote to {place} cannot be found: the workers and every machine of the cluster must share "
+            "the artifact store (CELERIAC_ARTIFACT_URL)"
         )
     counted = {name: parquet.row_count(uris.join(place, name)) for _, _, name in numbered}
     kept = {name: rows for name, rows in counted.items() if rows} or {next(iter(counted)): 0}

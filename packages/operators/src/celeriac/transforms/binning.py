@@ -77,8 +77,8 @@ def _few_categories(name: str, column: pa.ChunkedArray) -> list[str]:
     values = categories_of(name, column)
     if len(values) > MOST_CATEGORIES:
         raise InvalidInput(
-            f'column "{name}" has {len(values)} values, and more than {MOST_CATEGORIES} bins would learn the labels by '
-            "heart; leave it out, or use algo_local_target_encode",
+            f'column "{name}" has {len(values)} values, and more than {MOST_CATEGORIES} bins would memorise the '
+            "labels; leave it out, or use algo_local_target_encode",
             column=name,
         )
     return values

@@ -49,7 +49,7 @@ def _values(ctx: Context, name: str, given: Any, spec: dict[str, Any]) -> list[A
     if name == "task":
         raise ctx.invalid(place, "models of different tasks cannot be compared; set it in params")
     if name in ctx.params["params"]:
-        raise ctx.invalid(place, "is also in params; leave it out of one")
+        raise ctx.invalid(place, "is also in params; remove it from one of them")
     if isinstance(given, list):
         return given
     if ctx.params["method"] == "grid":

@@ -44,7 +44,7 @@ def number_ranges(
 def require_scores(frame: DataFrame, names: Sequence[str]) -> None:
     for name, (low, high) in zip(names, number_ranges(frame, names, "score column"), strict=True):
         if low < 0 or high > 1:
-            raise InvalidInput(f'score column "{name}" must lie in [0, 1]; it spans {low:g} to {high:g}', column=name)
+            raise InvalidInput(f'score column "{name}" must be in [0, 1]; it spans {low:g} to {high:g}', column=name)
 
 
 def weight_column(frame: DataFrame, name: str | None) -> Column:

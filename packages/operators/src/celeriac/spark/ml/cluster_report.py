@@ -29,7 +29,9 @@ def cluster_report(
     sums = "count(*) AS size", "first(mean) AS mean", "sum(square) AS squares", "avg(sqrt(square)) AS spread"
     found = apart.groupBy("cluster").agg(*map(F.expr, sums)).orderBy("cluster").limit(MAX_CLUSTERS + 1).toArrow()
     if found.num_rows > MAX_CLUSTERS:
-        raise InvalidInput(f"the table has more than {MAX_CLUSTERS} clusters; see that cluster_col names the right one")
+        raise InvalidInput(
+            f"the table has more than {MAX_CLUSTERS} clusters; check that cluster_col names the right one"
+        )
     labels, sizes, squares, spreads = (found[name].to_numpy() for name in ("cluster", "size", "squares", "spread"))
     means, inertia = as_matrix(found["mean"]), float(squares.sum())
     if centres is not None and labels[0] >= 0 and labels[-1] < len(centres):

@@ -47,7 +47,7 @@ def map_logistic(params: dict[str, Any], weight: float) -> Mapped:
     mapping.rename("max_iter", "maxIter", given["max_iter"], SAME)
     mapping.drop("solver", "Spark minimises the same function by L-BFGS, or by OWL-QN with an L1 penalty")
     mapping.drop("dual", "the primal problem has the same solution", silent=(False,))
-    mapping.drop("random_state", "Spark's solver draws nothing")
+    mapping.drop("random_state", "Spark's solver uses no randomness")
     # With standardization Spark would penalise the coefficients of scaled features, which is another model.
     return _end(mapping, params, tol=float(given["tol"]), standardization=False)
 
@@ -56,7 +56,7 @@ def map_gbdt(params: dict[str, Any], shape: Shape, invalid: Invalid) -> Mapped:
     mapping = _trees(params, shape, invalid, usual_features=None)
     loss, rate = params["loss"], float(params["learning_rate"])
     if loss is not None and (loss in ("squared_error", "ls")) != shape.is_regression:
-        raise invalid("loss", f"{loss} is no loss of a {_task(shape)}")
+        raise invalid("loss", f"{loss} is not a loss for a {_task(shape)}")
     mapping.rename("loss", "lossType", "squared" if shape.is_regression else "logistic", SAME)
     mapping.rename("n_estimators", "maxIter", params["n_estimators"], SAME)
     mapping.rename("subsample", "subsamplingRate", float(params["subsample"]), SAME)
@@ -73,7 +73,7 @@ def map_forest(params: dict[str, Any], shape: Shape, invalid: Invalid) -> Mapped
     mapping = _trees(params, shape, invalid, usual_features="auto")
     criterion, drawn = params["criterion"], params["max_samples"]
     if criterion is not None and (criterion == "squared_error") != shape.is_regression:
-        raise invalid("criterion", f"{criterion} is no criterion of a {_task(shape)}")
+        raise invalid("criterion", f"{criterion} is not a criterion for a {_task(shape)}")
     mapping.rename("criterion", "impurity", "variance" if shape.is_regression else criterion or "gini", SAME)
     mapping.rename("n_estimators", "numTrees", params["n_estimators"], SAME)
     if drawn is not None:
@@ -96,7 +96,7 @@ def map_kmeans(params: dict[str, Any], variance: float) -> Mapped:
         mapping.rewrite("n_init", 10 if params["init"] == "random" else 1, "auto is 10 with random centres, else 1")
     mapping.rename("max_iter", "maxIter", params["max_iter"], SAME)
     move = math.sqrt(params["tol"] * variance / (params["k_max"] or params["n_clusters"]))
-    mapping.rewrite("tol", move, "Spark bounds the move of each centre: sqrt(tol * mean variance / clusters)")
+    mapping.rewrite("tol", move, "Spark bounds the movement of each centre: sqrt(tol * mean variance / clusters)")
     mapping.drop("algorithm", "all of them give the result of Lloyd's", silent=("lloyd",))
     mapping.drop("precompute_distances", "it only changed the speed")
     mapping.drop("copy_x", "the input is never changed", silent=(None, True))
@@ -140,12 +140,17 @@ def _task(shape: Shape) -> str:
 
 def _seed(mapping: Mapping) -> None:
     seed = mapping.kwargs["random_state"] or 0
-    mapping.rename("random_state", "seed", seed, "Spark draws other numbers from it; null is 0, so that a run repeats")
+    mapping.rename(
+        "random_state",
+        "seed",
+        seed,
+        "Spark derives different random numbers from it; null means 0, so that runs are repeatable",
+    )
 
 
 def _begin(params: dict[str, Any]) -> Mapping:
     mapping = Mapping(dict(params))
-    mapping.drop("n_jobs", "the cluster decides how many cores work", silent=(None, 1))
+    mapping.drop("n_jobs", "the cluster decides how many cores are used", silent=(None, 1))
     mapping.drop("verbose", "Spark writes its own log", silent=(None, 0, False))
     mapping.drop("warm_start", "each run trains from the start", silent=(None, False))
     return mapping
