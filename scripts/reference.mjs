@@ -61,7 +61,7 @@ function states(core) {
     ].join('\n')
   return `# States\n\n${note}
 ## Operator task\n\n${diagram(core.operatorTaskTransitions)}\n
-Final: ${core.finalOperatorTaskStates.join(', ')}. A final state is left only by a rerun. The meaning of each state is written at its declaration in \`packages/core/src/states.ts\`.
+Final: ${core.finalOperatorTaskStates.join(', ')}. Only a rerun leaves a final state. \`packages/core/src/states.ts\` documents each state.
 
 ${table(
   ['from', 'to'],
@@ -83,7 +83,7 @@ function errors({ errorCodes }) {
     retryable ? 'yes' : 'no',
     meaning,
   ])
-  return `# Error codes\n\n${note}\nHTTP errors are RFC 9457 problem details with this \`code\`; failed attempts carry it as \`error.code\`. Retryable: the same call may succeed later.\n\n${table(['code', 'HTTP', 'retryable', 'meaning'], rows)}`
+  return `# Error codes\n\n${note}\nHTTP errors are RFC 9457 problem details with one of these codes in \`code\`. Failed attempts have it in \`error.code\`. A retryable call may succeed if you repeat it later.\n\n${table(['code', 'HTTP', 'retryable', 'meaning'], rows)}`
 }
 
 function problems({ problemCodes }) {
@@ -92,7 +92,7 @@ function problems({ problemCodes }) {
     severity,
     meaning,
   ])
-  return `# Problems of DAG documents\n\n${note}\nAll problems of a document are reported at once, each with line, column, path and, where one is known, a suggestion. Errors refuse the document; warnings do not.\n\n${table(['code', 'severity', 'meaning'], rows)}`
+  return `# Problems of DAG documents\n\n${note}\nValidation reports all problems at once, each with its line, column, path and, where possible, a suggestion. An error rejects the document. A warning does not.\n\n${table(['code', 'severity', 'meaning'], rows)}`
 }
 
 function metrics(tables) {
@@ -110,17 +110,16 @@ function metrics(tables) {
   return `# Metrics
 
 ${note}
-Served on \`/metrics\`: by a scheduler on the API's port (with a token unless on loopback), by a worker on 8781;
-\`celeriac standalone\` serves both on the API's port. Node's process metrics (\`process_*\`, \`nodejs_*\`) come besides.
+Schedulers serve \`/metrics\` on the API port, which needs a token except on loopback. Workers use port 8781.
+\`celeriac standalone\` serves both sets on the API port. The standard \`process_*\` and \`nodejs_*\` metrics are included.
 
-- Where the values of all labels are listed, every series exists from the start, at 0. Else it appears on first use, and
-  its labels are bounded: routes are patterns, algorithms those of the catalogue (there from the start), executors and
-  queues those of the topology.
-- What “use max” is written behind is told by every scheduler about the whole installation. Everything else is about the
-  process that tells it: sum.
-- What is read from the database or the broker (\`dag_runs\`, \`operator_tasks\`, \`queue_*\`) is up to 5 s old, a minute while
-  it cannot be read, and then absent. \`workers\` and \`fleet_slots\` are absent while the scheduler has no connection to the
-  broker. A scrape waits one second for all of this, no longer.
+- If a metric lists all its label values, every series starts at 0. Other series appear on first use. Their labels are
+  bounded: route patterns, the catalogue's algorithms, and the topology's executors and queues.
+- A metric marked “use max” describes the whole installation, and every scheduler reports it. All others describe one
+  process, so sum them.
+- Values read from the database or broker (\`dag_runs\`, \`operator_tasks\`, \`queue_*\`) are up to 5 seconds old. If they cannot be
+  read, they disappear after a minute. \`workers\` and \`fleet_slots\` are absent while the scheduler is disconnected from the
+  broker. A scrape waits at most one second for these values.
 
 ${parts.join('\n')}`
 }
@@ -143,7 +142,7 @@ function configuration({ flagOf, fileKeyOf }, schemas) {
     ])
     return `## ${service}\n\n${table(['environment', 'flag', 'file', 'default', 'meaning'], rows)}`
   })
-  return `# Configuration\n\n${note}\nPrecedence: flag, environment, file (JSON, named by \`CELERIAC_CONFIG\` or \`--config\`), default. All faults are reported at once; exit code 78.\n\n${parts.join('\n')}`
+  return `# Configuration\n\n${note}\nA flag takes precedence over the environment, then the JSON file named by \`CELERIAC_CONFIG\` or \`--config\`, then the default. Invalid settings are all reported at once, with exit code 78.\n\n${parts.join('\n')}`
 }
 
 function topology(built, queueArguments) {
@@ -162,7 +161,7 @@ function topology(built, queueArguments) {
     `\`${queue}\``,
     `\`${routingKey}\``,
   ])
-  return `# Broker topology\n\n${note}\nAsserted by every service on each (re)connect. \`CELERIAC_QUEUE_PREFIX\` goes in front of every name.\n\n## Queues\n\n${table(['queue', 'type', 'arguments'], queues)}\n## Exchanges\n\n${table(['exchange', 'type', 'durable'], exchanges)}\n## Bindings\n\n${table(['exchange', 'queue', 'routing key'], bindings)}`
+  return `# Broker topology\n\n${note}\nServices declare this topology when they connect. \`CELERIAC_QUEUE_PREFIX\` is prepended to every name.\n\n## Queues\n\n${table(['queue', 'type', 'arguments'], queues)}\n## Exchanges\n\n${table(['exchange', 'type', 'durable'], exchanges)}\n## Bindings\n\n${table(['exchange', 'queue', 'routing key'], bindings)}`
 }
 
 function algorithmPages(catalog) {
@@ -186,7 +185,7 @@ function algorithmPages(catalog) {
       ])
       return `## ${manifest.algo_name}\n\n**${manifest.en_name} · ${manifest.cn_name}** (${manifest.category}). ${manifest.description}\n\n- inputs: ${ports(manifest.inputs)}\n- outputs: ${ports(manifest.outputs)}\n\n${table(['parameter', 'type', 'default', 'meaning'], rows)}`
     })
-  return `# Algorithms\n\n${note}\nFrom the manifests in \`packages/operators/src/celeriac/algorithms\`; \`celeriac algorithms\` lists them too.\n\n${parts.join('\n')}`
+  return `# Algorithms\n\n${note}\nThese are the built-in algorithms, from the manifests in \`packages/operators/src/celeriac/algorithms\`. \`celeriac algorithms\` also lists them.\n\n${parts.join('\n')}`
 }
 
 if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href)

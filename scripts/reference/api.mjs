@@ -50,13 +50,13 @@ export function apiPage(document) {
 ${note}
 ${document.info.description}
 
-A running scheduler serves the same as an OpenAPI ${document.openapi} document at \`/api/openapi.json\`. Bodies are JSON unless a route says
-otherwise; instants are ISO 8601 in UTC with milliseconds. The examples assume:
+A running scheduler serves this reference as an OpenAPI ${document.openapi} document at \`/api/openapi.json\`. Bodies are JSON unless a route
+says otherwise. Timestamps are ISO 8601 in UTC with milliseconds. The examples assume:
 
 ${fence('sh', `export CELERIAC_SERVER=http://127.0.0.1:8780\nexport CELERIAC_API_TOKEN=$(cat .celeriac/token)`)}
-The role is the least that is needed: admins may do what editors may, and these what viewers may. An API token also needs the scope
-of that role: \`read\` for viewer, \`run\` for editor, \`admin\` for admin. \`public\` needs no token; \`loopback\` none from the same
-machine, else one of a viewer. See [accounts](../guide/accounts.md).
+The table gives each route's minimum role. An API token also needs that role's scope: \`read\` for viewer, \`run\` for editor and
+\`admin\` for admin. \`public\` routes need no token. \`loopback\` routes need none from the same machine, and a viewer's token
+otherwise. See [accounts](../guide/accounts.md).
 
 ${table(['route', 'role', ''], rows)}
 ${groups.join('\n')}
@@ -84,10 +84,9 @@ function operationText(operation, document) {
 }
 
 function accessText({ security, 'x-least-role': role, 'x-token-scope': scope }) {
-  if (security === undefined) return `Needs the role ${role}; of an API token also the scope \`${scope}\`.`
-  return security.length === 0
-    ? 'Needs no token.'
-    : 'Needs a token, unless it is asked from the same machine.'
+  if (security === undefined)
+    return `Requires the ${role} role. An API token also needs the \`${scope}\` scope.`
+  return security.length === 0 ? 'Needs no token.' : 'Needs a token, except from the same machine.'
 }
 
 const parameterTable = (parameters) =>

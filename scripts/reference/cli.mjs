@@ -37,9 +37,9 @@ export async function cliPage({
   return `# Command line
 
 ${note}
-\`celeriac <command> --help\` shows the same. Results go to standard output, everything about them to standard error; with \`--json\` results
-are as [json-output.md](json-output.md) says. Settings come from the flag, else the environment, else the file of \`--config\`, else the
-default ([configuration.md](configuration.md)). \`NO_COLOR\` is respected; live screens appear on terminals only.
+\`celeriac <command> --help\` shows the same information. Results go to standard output, and everything else to standard error.
+Use [\`--json\`](json-output.md) in scripts. A flag takes precedence over the environment, then the \`--config\` file, then the
+[default](configuration.md). \`NO_COLOR\` is respected, and live screens appear only on a terminal.
 
 ${index.join('\n')}
 ## Exit codes

@@ -18,7 +18,7 @@ const jsonSchemaOf = (schema, named) =>
 export function jsonOutputPage({ jsonOutputs, faultSchema }, { httpSchemas }) {
   const shapeText = (schema) => {
     const id = httpSchemas.get(schema)?.id
-    if (id !== undefined) return `As the HTTP interface answers: ${link(id, `api.md#${id.toLowerCase()}`)}.`
+    if (id !== undefined) return `The same as the HTTP response: ${link(id, `api.md#${id.toLowerCase()}`)}.`
     return fieldTable(jsonSchemaOf(schema, httpSchemas), 'api.md')
   }
   const parts = Object.entries(jsonOutputs).map(([name, { form, schema, note: remark }]) => {
@@ -29,14 +29,13 @@ export function jsonOutputPage({ jsonOutputs, faultSchema }, { httpSchemas }) {
   return `# JSON output
 
 ${note}
-With \`--json\` a command prints nothing but JSON on standard output: one document, or JSON lines where it says so. Keys are stable: they may be
-added, never renamed or removed. The exit code is the same as without. Everything else (logs of services, the narrative of the demo) goes to
-standard error. A test runs every command on a running platform and holds it to these shapes.
+With \`--json\`, a command prints only JSON on standard output: one document, or JSON Lines where noted. Keys may be added, but
+are never renamed or removed. Exit codes are unchanged, and logs and progress go to standard error.
 
 ${fence('sh', "celeriac runs --state failed --json | jq -r '.items[].id'\nceleriac logs 01a1fc1c-c625-74b9-83de-9685714d747d fit -f --json | jq -r .text")}
 ## Failures
 
-A command that fails prints one JSON line on standard error, after whatever it printed before: \`{"error": {…}}\`, with
+A failed command ends with one JSON line on standard error, \`{"error": {…}}\`, with these fields:
 
 ${fieldTable(jsonSchemaOf(faultSchema, httpSchemas).properties.error, 'api.md')}
 ${parts.join('\n')}`

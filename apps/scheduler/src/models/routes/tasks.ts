@@ -31,7 +31,7 @@ export const taskRoutes: readonly Route[] = [
     summary: 'A task: state, progress, and at the end its result or error.',
     description: [
       'Every run is a task, under the same id. A plain task is known here when its result is kept in the database',
-      '(`db+postgresql://`) and something of it was written there; who calls it need not write before it starts.',
+      '(`postgres://`) and a state has been stored there. A task that has not started may have none yet.',
     ].join('\n'),
     access: 'viewer',
     params: taskParams,
