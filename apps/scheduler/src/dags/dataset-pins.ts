@@ -50,7 +50,7 @@ const pinOf = (dataset: DatasetRecord): JsonObject => ({
   format: dataset.format,
   name: dataset.name,
   rename: dataset.rename,
-  ...(dataset.reading && {
+  ...(dataset.format === 'csv' && dataset.reading && {
     reading: {
       delimiter: dataset.reading.delimiter,
       decimal: dataset.reading.decimal,

@@ -1,28 +1,21 @@
 import type { DatasetPreviewView } from '@celeriac/contracts'
 import type { DatasetRecord } from '@celeriac/core'
 import { RecentMap, pathOf } from '@celeriac/runtime'
-import { entryBeside } from '../threads/thread-entry.ts'
-import { inThread, ReadingQueue, smallBytes } from '../tables/reading-queue.ts'
-import { makePreview } from './preview/make-preview.ts'
+import { decoders } from '../decoding/decoder.ts'
 
-const entry = entryBeside(import.meta.url, 'preview-thread')
 const mostKept = 32
 
-/**
- * First rows and statistics of data sets. One at a time, those of large files in a thread, so that they hold nobody up; and
- * kept: the file of a data set never changes.
- */
+/** First rows and statistics of data sets. They are cached, because the file of a data set never changes. */
 export class DatasetPreviews {
   readonly #kept = new RecentMap<string, Promise<DatasetPreviewView>>(mostKept)
-  readonly #queue = new ReadingQueue()
 
-  /** Throws LIMIT_DOCUMENTS while too many are wanted at once. */
+  /** Throws LIMIT_DOCUMENTS, VALIDATION_DECODING_LIMIT and VALIDATION_DATASET_MALFORMED. */
   of(dataset: DatasetRecord): Promise<DatasetPreviewView> {
     // Data sets that share a file may name and read its columns differently.
     const key = JSON.stringify([dataset.uri, dataset.columns, dataset.reading])
     const known = this.#kept.get(key)
     if (known !== undefined) return known
-    const made = this.#queue.add(() => preview(dataset))
+    const made = decoders.views.run('makePreview', pathOf(dataset.uri), dataset)
     this.#kept.set(key, made)
     made.catch(() => this.#kept.delete(key))
     return made
@@ -30,9 +23,3 @@ export class DatasetPreviews {
 }
 
 export const datasetPreviews = new DatasetPreviews()
-
-function preview(dataset: DatasetRecord): Promise<DatasetPreviewView> {
-  const file = pathOf(dataset.uri)
-  if (dataset.bytes <= smallBytes) return makePreview(file, dataset)
-  return inThread(entry, { file, dataset })
-}

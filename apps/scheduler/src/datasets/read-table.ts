@@ -4,6 +4,8 @@
  */
 import type { ReadingOptions } from '@celeriac/contracts'
 import type { DatasetReading, DatasetRecord, ReadingDoubt } from '@celeriac/core'
+import { createReadStream } from 'node:fs'
+import { decoders } from '../decoding/decoder.ts'
 import { checkCsv } from './csv/csv-check.ts'
 import { headBytes, type DialectOptions } from './csv/find-dialect.ts'
 import { writeRecords } from './csv/records.ts'
@@ -11,16 +13,15 @@ import type { IncomingFile } from './dataset-files.ts'
 import { gunzipped, memberOf, openZip, type Zip } from './formats/archives.ts'
 import { asUtf8, encodingDoubts, encodingOf } from './formats/encodings.ts'
 import { jsonRecords } from './formats/json-lines.ts'
-import { sheetRecords } from './formats/sheet-records.ts'
 import { kindOf, kindOfText, notReadable, signatureBytes } from './formats/signatures.ts'
 import { headOf, type Spool } from './formats/spool.ts'
 import type { Staging } from './formats/staging.ts'
-import { isWorkbook, readWorkbook, sheetOf } from './formats/workbook.ts'
+import { isWorkbook } from './formats/workbook.ts'
 import { fileDoubt, fileMalformed } from './line-problem.ts'
 import { ParquetCheck } from './parquet/parquet-check.ts'
 import { checkOptionsFor, decimalSign, declaredTypes, givenOptions, optionFault } from './reading-options.ts'
 import type { Rename } from './rename.ts'
-import { shownName, shownNames } from './shown-name.ts'
+import { shownNames } from './shown-name.ts'
 
 export interface TableOptions extends ReadingOptions {
   /** What the sender says that the file is. It counts where the first bytes do not tell. */
@@ -45,6 +46,12 @@ interface CsvText {
 
 const maxDoubts = 50
 
+/** Parquet has a reading only to carry doubts. The fields that describe text have no meaning for it. */
+const parquetReading = {
+  format: 'parquet', sheet: null, encoding: 'utf-8', delimiter: ',', quote: '"', header: true, skipRows: 0, skipFooter: 0,
+  decimal: '.', thousands: null, dateFormat: null, nullTokens: [], declared: [], isConverted: false,
+} as const
+
 /** Throws VALIDATION_*, STORE_FULL, STORE_UNAVAILABLE. */
 export async function readTable(
   chunks: AsyncIterable<Buffer>,
@@ -60,9 +67,9 @@ export async function readTable(
   if (options.member !== undefined && packing.member === null)
     throw optionFault('member', 'the file is no zip archive')
   if (kind === 'parquet' || (kind === 'text' && options.format === 'parquet'))
-    return readParquet(file, rename, options)
+    return readParquet(file, rename, options, packing)
   const text =
-    zip === null ? await fromText(file, staging, options) : await fromWorkbook(zip, staging, options)
+    zip === null ? await fromText(file, staging, options) : await fromWorkbook(file, staging, options)
   const { rows, columns, dialect, notation, doubts, plainCopy } = await checkCsv(
     text.file,
     rename,
@@ -97,7 +104,8 @@ async function unpack(
   const head = await headOf(file, signatureBytes)
   if (head.length === 0) throw fileMalformed('the file is empty')
   const kind = kindOf(head)
-  const zip = kind === 'zip' ? await openZip(file, staging) : null
+  const zip = kind === 'zip' ? await openZip((await file.whole()).path, staging.room) : null
+  if (zip !== null) staging.closeLater(zip)
   if (zip === null ? kind !== 'gzip' : isWorkbook(zip)) return { file, kind, zip, packing }
   if (packing.compression !== null) throw notReadable('an archive inside an archive')
   if (zip === null)
@@ -109,12 +117,21 @@ async function unpack(
   return unpack(await staging.spool(zip.read(member)), staging, options, { compression: 'zip', member })
 }
 
-async function readParquet(spool: Spool, rename: Rename, options: TableOptions): Promise<ReadTable> {
+async function readParquet(spool: Spool, rename: Rename, options: TableOptions, packing: Packing): Promise<ReadTable> {
   checkOptionsFor('parquet', options)
-  const check = new ParquetCheck(rename)
-  await check.write(await headOf(spool, signatureBytes))
+  await new ParquetCheck(rename).write(await headOf(spool, signatureBytes))
   const file = await spool.whole()
-  return { file, format: 'parquet', ...(await check.end(file)), reading: null }
+  const { rows, columns, nested = [] } = await decoders.footers.run('checkParquetFile', file.path, rename.names)
+  const table = { file, format: 'parquet', rows, columns } as const
+  if (nested.length === 0) return { ...table, reading: null }
+  const names = shownNames(nested)
+  const reading: DatasetReading = {
+    ...parquetReading,
+    ...packing,
+    options: givenOptions(options),
+    doubts: [fileDoubt('nested_columns', names, `nested columns were left out: ${names}`)],
+  }
+  return { ...table, reading }
 }
 
 async function fromText(raw: Spool, staging: Staging, options: TableOptions): Promise<CsvText> {
@@ -136,42 +153,15 @@ async function fromText(raw: Spool, staging: Staging, options: TableOptions): Pr
   }
 }
 
-async function fromWorkbook(zip: Zip, staging: Staging, options: TableOptions): Promise<CsvText> {
+async function fromWorkbook(workbook: Spool, staging: Staging, options: TableOptions): Promise<CsvText> {
   checkOptionsFor('xlsx', options)
-  const workbook = await readWorkbook(zip)
-  const { name, part } = sheetOf(workbook, options.sheet)
-  const errors = { count: 0, first: '' }
-  const onErrorCell = (address: string): void => {
-    if (errors.count++ === 0) errors.first = address.slice(0, 12)
-  }
-  const records = sheetRecords(zip.read(part), workbook, { decimal: decimalSign(options), onErrorCell })
-  const file = await staging.spool(writeRecords(records, ','))
-  const others = workbook.sheets
-    .filter((sheet) => sheet.isVisible && sheet.name !== name)
-    .map((sheet) => sheet.name)
-  if ((await file.whole()).bytes === 0)
-    throw fileMalformed(
-      `the sheet ${shownName(name)} is empty`,
-      others.length > 0 ? `the option sheet takes one of ${shownNames(others)}` : undefined,
-    )
-  const doubts: ReadingDoubt[] = []
-  if (options.sheet === undefined && others.length > 0)
-    doubts.push(
-      fileDoubt(
-        'other_sheets',
-        name,
-        `only the sheet ${shownName(name)} was read`,
-        ...others.slice(0, 10).map((sheet) => ({ sheet })),
-      ),
-    )
-  if (errors.count > 0)
-    doubts.push(
-      fileDoubt(
-        'error_cells',
-        errors.first,
-        `errors and formulas without a result were read as missing: ${errors.count}, the first in ${errors.first}`,
-      ),
-    )
-  const origin = { format: 'xlsx', sheet: name, encoding: 'utf-8' } as const
+  const { path } = await workbook.whole()
+  // A workbook is never committed, so this file is deleted with the workbook's private directory.
+  const target = `${path}.csv`
+  const job = { path, target, room: staging.room, sheet: options.sheet, decimal: decimalSign(options) }
+  const { sheet, doubts } = await decoders.workbooks.run('convertWorkbook', job)
+  const file = await staging.spool(createReadStream(target))
+  await file.whole()
+  const origin = { format: 'xlsx', sheet, encoding: 'utf-8' } as const
   return { file, origin, options: { ...options, delimiter: ',', firstRow: 1 }, doubts }
 }

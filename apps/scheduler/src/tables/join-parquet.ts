@@ -4,6 +4,7 @@
  */
 import { createReadStream } from 'node:fs'
 import { buffer } from 'node:stream/consumers'
+import { decoders } from '../decoding/decoder.ts'
 import type { ArtifactFile } from '../runs/artifact-file.ts'
 import type { TablePart } from './table-parts.ts'
 import {
@@ -29,16 +30,39 @@ const groupFields = { columns: 1, offsets: [5], ordinal: 7 } as const
 const chunkFields = { offsets: [2], metadata: 3, pageIndexes: [4, 5, 6, 7] } as const
 const metadataOffsets = [9, 10, 11, 14] as const
 
+type PartPlace = Pick<TablePart, 'path' | 'bytes'>
+
+interface JoinPlan {
+  readonly bytes: number
+  /** The row groups of each file end at `end`. */
+  readonly bodies: readonly { readonly path: string; readonly end: number }[]
+  /** The joined footer and the trailer. */
+  readonly tail: Uint8Array
+}
+
 /** Rejects when a part is no Parquet file, or when the parts have different columns. */
 export async function joinParquet(parts: readonly TablePart[]): Promise<ArtifactFile> {
-  const [first] = parts
+  const [first, ...rest] = parts
   if (first === undefined) throw new Error('the table has no files')
-  if (parts.length === 1) return first
+  if (rest.length === 0) return first
+  const place = ({ path, bytes }: TablePart): PartPlace => ({ path, bytes })
+  const { bytes, bodies, tail } = await decoders.views.run('planJoin', place(first), rest.map(place))
+
+  async function* content(): AsyncGenerator<Uint8Array> {
+    yield magic
+    for (const body of bodies) yield* rangeOf(body.path, magic.length, body.end)
+    yield tail
+  }
+  return { bytes, content: content() }
+}
+
+/** Parses and rewrites every footer, so a decoder process runs this. */
+export async function planJoin(first: PartPlace, rest: readonly PartPlace[]): Promise<JoinPlan> {
   const { footer: joined } = await footerOf(first, mostFooterBytes)
   const groups: Field[] = []
   const bodies: { readonly path: string; readonly end: number }[] = []
   let [rows, shift, room] = [0, 0, mostFooterBytes]
-  for (const part of parts) {
+  for (const part of [first, ...rest]) {
     const { footer, start } = await footerOf(part, room)
     if (Buffer.compare(bytesOf(footer, fileFields.schema), bytesOf(joined, fileFields.schema)) !== 0)
       throw new Error('the files of the table have different columns')
@@ -53,17 +77,11 @@ export async function joinParquet(parts: readonly TablePart[]): Promise<Artifact
   joined.set(fileFields.rows, countField(rows)).set(fileFields.rowGroups, structListField(groups))
   const end = Buffer.concat([structField(joined).bytes, Buffer.alloc(4), magic])
   end.writeUInt32LE(end.length - trailerBytes, end.length - trailerBytes)
-
-  async function* content(): AsyncGenerator<Uint8Array> {
-    yield magic
-    for (const body of bodies) yield* rangeOf(body.path, magic.length, body.end)
-    yield end
-  }
-  return { bytes: magic.length + shift + end.length, content: content() }
+  return { bytes: magic.length + shift + end.length, bodies, tail: end }
 }
 
 async function footerOf(
-  { path, bytes }: TablePart,
+  { path, bytes }: PartPlace,
   room: number,
 ): Promise<{ readonly footer: Struct; readonly start: number }> {
   const trailer = await buffer(rangeOf(path, bytes - trailerBytes, bytes))

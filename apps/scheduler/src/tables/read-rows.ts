@@ -1,8 +1,8 @@
-/** A page of the rows of a table. It blocks while it decodes, so large tables are read in a thread. */
+/** A page of the rows of a table. It blocks while it decodes, so only decoder processes use it. */
 import type { TableRowsView } from '@celeriac/contracts'
-import { asyncBufferFromFile, parquetMetadataAsync, parquetRead, parquetSchema } from 'hyparquet'
 import { isDeepStrictEqual } from 'node:util'
-import { compressors } from '../datasets/preview/read-sample.ts'
+import { rowsWithin } from './cut-text.ts'
+import { openParquet, readParquetRows } from './parquet-file.ts'
 
 export interface WantedRows {
   /** The table's Parquet files, in order. */
@@ -15,52 +15,37 @@ export interface WantedRows {
 
 const mostCells = 200_000
 const mostCharacters = 4_000_000
+const maxCellLength = 100_000
 
 export async function readRows({ paths, total, offset, limit }: WantedRows): Promise<TableRowsView> {
   const rows: unknown[][] = []
   let columns: string[] = []
   let passed = 0
+  let end = offset + limit
   for (const path of paths) {
-    const file = await asyncBufferFromFile(path)
-    const metadata = await parquetMetadataAsync(file)
-    const names = parquetSchema(metadata).children.map(({ element }) => element.name)
+    const parquet = await openParquet(path)
+    const { metadata, schema } = parquet
+    const names = schema.children.map(({ element }) => element.name)
     if (path === paths[0]) columns = names
     else if (!isDeepStrictEqual(names, columns))
       throw new Error('the files of the table have different columns')
-    const end = offset + Math.min(limit, Math.ceil(mostCells / columns.length))
+    end = Math.min(end, offset + Math.ceil(mostCells / columns.length))
     const [rowStart, rowEnd] = [
       Math.max(0, offset - passed),
       Math.min(Number(metadata.num_rows), end - passed),
     ]
     if (rowStart < rowEnd) {
-      const part = Array.from({ length: rowEnd - rowStart }, (): unknown[] => [])
-      // A row group may have a million rows: only one column of it is in memory at a time.
-      for (const name of columns)
-        await parquetRead({
-          file,
-          metadata,
-          compressors,
-          parsers,
-          rowStart,
-          rowEnd,
-          columns: [name],
-          onComplete: (read) => read.forEach(([cell], index) => part[index]?.push(jsonOf(cell))),
-        })
+      const part = await readParquetRows(parquet, { columns: schema.children, start: rowStart, end: rowEnd, maxCellLength, maxCharacters: mostCharacters, parsers, toCell: jsonOf })
       rows.push(...part)
+      // The page is full. Rows from the next file would leave a gap.
+      if (part.length < rowEnd - rowStart) end = offset + rows.length
     }
     passed += Number(metadata.num_rows)
     if (total !== null && passed > end) break
   }
-  const sent = fitting(rows)
+  const sent = rowsWithin(rows, mostCharacters)
   const next = offset + sent.length
   return { columns, rows: sent, offset, total: total ?? passed, next_offset: next < passed ? next : null }
-}
-
-/** The first row always fits, so that a client gets on. */
-function fitting(rows: unknown[][]): unknown[][] {
-  let characters = 0
-  const over = rows.findIndex((row) => (characters += JSON.stringify(row).length) > mostCharacters)
-  return over === -1 ? rows : rows.slice(0, Math.max(1, over))
 }
 
 /** A day has no time, and a Date would cut off what is finer than a millisecond. */

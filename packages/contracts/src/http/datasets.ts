@@ -30,7 +30,7 @@ export const datasetSchema = named(
       ),
     reading: datasetReadingSchema
       .nullish()
-      .describe('How the uploaded file was read. Null for Parquet, and for data sets of version 0.1.'),
+      .describe('How the uploaded file was read. Null for Parquet without doubts, and for data sets of version 0.1.'),
     created_at: instantSchema,
   }),
 )
@@ -70,7 +70,7 @@ export const datasetPreviewSchema = named(
     ),
     rows: z
       .array(z.array(z.string().nullable()))
-      .describe('The first rows, as the file has them; null: missing.'),
+      .describe('The first rows, as the file has them; null: missing. Cells are cut after 1,000 characters.'),
   }),
 )
 export type DatasetPreviewView = z.output<typeof datasetPreviewSchema>

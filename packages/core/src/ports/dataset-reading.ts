@@ -20,6 +20,10 @@ export const readingDoubtCodes = [
   'day_or_month',
   'written_booleans',
   'codes',
+  'nested_columns',
+  'renamed_columns',
+  'second_header',
+  'bare_quote',
 ] as const
 
 /** A parameter of the upload's query. */

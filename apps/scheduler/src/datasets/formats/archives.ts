@@ -6,8 +6,7 @@ import yauzl, { type Entry } from 'yauzl'
 import { fileMalformed } from '../line-problem.ts'
 import { shownName, shownNames } from '../shown-name.ts'
 import { notReadable } from './signatures.ts'
-import type { Spool } from './spool.ts'
-import type { Staging } from './staging.ts'
+import { requireRoom, type Room } from './staging.ts'
 
 const maxEntries = 5_000
 const maxEntryHeaderBytes = 4_096
@@ -34,14 +33,15 @@ export interface Zip {
   readonly names: readonly string[]
   /** @param maxBytes a limit of its own, for a file that is going to be held in memory */
   read(name: string, maxBytes?: number): AsyncIterable<Buffer>
+  close(): void
 }
 
-/** Waits for the whole file, since a zip archive lists its content at its end. */
-export async function openZip(file: Spool, staging: Staging): Promise<Zip> {
-  const { path } = await file.whole()
+/** The file must be complete, because a zip archive lists its content at the end. */
+export async function openZip(path: string, room: Room): Promise<Zip> {
+  const zip = await yauzl
+    .openPromise(path, { lazyEntries: true, autoClose: false })
+    .catch((error: unknown) => Promise.reject(damaged('zip', error)))
   try {
-    const zip = await yauzl.openPromise(path, { lazyEntries: true, autoClose: false })
-    staging.closeLater(zip)
     if (zip.entryCount > maxEntries) throw fileMalformed(`the zip file holds more than ${maxEntries} files`)
     const entries = new Map<string, Entry>()
     for await (const entry of zip.eachEntry()) {
@@ -51,6 +51,7 @@ export async function openZip(file: Spool, staging: Staging): Promise<Zip> {
     }
     return {
       names: [...entries.keys()],
+      close: () => zip.close(),
       async *read(name, maxBytes = Infinity) {
         const entry = entries.get(name)
         if (entry === undefined)
@@ -58,7 +59,7 @@ export async function openZip(file: Spool, staging: Staging): Promise<Zip> {
         if (entry.isEncrypted()) throw notReadable('a zip archive with a password')
         if (!entry.canDecodeFileData()) throw notReadable('a zip archive that is not packed with Deflate')
         // The library ends a stream that outgrows the size that its entry names.
-        staging.requireRoom(entry.uncompressedSize)
+        requireRoom(entry.uncompressedSize, room)
         if (entry.uncompressedSize > maxBytes)
           throw fileMalformed(
             `the part ${shownName(name)} unpacks to more than ${maxBytes} bytes`,
@@ -68,6 +69,7 @@ export async function openZip(file: Spool, staging: Staging): Promise<Zip> {
       },
     }
   } catch (error) {
+    zip.close()
     throw damaged('zip', error)
   }
 }

@@ -6,6 +6,22 @@ import { Spool } from './spool.ts'
 const maxGrowth = 200
 const freeGrowthBytes = 32 * 1_048_576
 
+export interface Room {
+  readonly maxBytes: number
+  /** The size of the file as it was sent. */
+  readonly uploadBytes: number
+}
+
+/** Throws VALIDATION_BODY_TOO_LARGE when no form of the upload may be so large. */
+export function requireRoom(bytes: number, { maxBytes, uploadBytes }: Room): void {
+  const refusal = (message: string, limit: number) =>
+    new AppError('VALIDATION_BODY_TOO_LARGE', message, { details: { max_bytes: limit } })
+  if (bytes > maxBytes) throw refusal('the data set is larger than the limit', maxBytes)
+  const limit = Math.max(freeGrowthBytes, maxGrowth * uploadBytes)
+  if (bytes > limit)
+    throw refusal(`the file unpacks to more than ${maxGrowth} times its size; upload it as plain CSV`, limit)
+}
+
 /** The files of one upload: the bytes that were sent, and each form that is made from them. */
 export class Staging {
   readonly #newFile: () => Promise<IncomingFile>
@@ -29,17 +45,8 @@ export class Staging {
     this.#opened.push(resource)
   }
 
-  /** Throws VALIDATION_BODY_TOO_LARGE when no form of this upload may be so large. */
-  requireRoom(bytes: number): void {
-    const refusal = (message: string, limit: number) =>
-      new AppError('VALIDATION_BODY_TOO_LARGE', message, { details: { max_bytes: limit } })
-    if (bytes > this.#maxBytes) throw refusal('the data set is larger than the limit', this.#maxBytes)
-    const limit = Math.max(freeGrowthBytes, maxGrowth * (this.#spools[0]?.bytes ?? 0))
-    if (bytes > limit)
-      throw refusal(
-        `the file unpacks to more than ${maxGrowth} times its size; upload it as plain CSV`,
-        limit,
-      )
+  get room(): Room {
+    return { maxBytes: this.#maxBytes, uploadBytes: this.#spools[0]?.bytes ?? 0 }
   }
 
   /** Removes every file that was not committed. */
@@ -52,7 +59,7 @@ export class Staging {
     let bytes = 0
     for await (const chunk of source) {
       bytes += chunk.length
-      this.requireRoom(bytes)
+      requireRoom(bytes, this.room)
       yield chunk
     }
   }

@@ -1,9 +1,10 @@
 import type { DatasetColumn } from '@celeriac/core'
+import { open } from 'node:fs/promises'
 import type { WrittenFile } from '../dataset-files.ts'
 import { datasetMalformed } from '../line-problem.ts'
 import { decodeParquetFooter, type ParquetFooter } from './parquet-footer.ts'
 import { problemsOfParquet, schemaOfParquet } from './parquet-schema.ts'
-import type { Rename } from '../rename.ts'
+import { parseRename, type Rename } from '../rename.ts'
 
 const magic = Buffer.from('PAR1')
 const encryptedMagic = Buffer.from('PARE')
@@ -21,6 +22,8 @@ export interface ParquetSchema {
   readonly rows: number
   /** Under the names after renaming. */
   readonly columns: readonly DatasetColumn[]
+  /** Lists, maps and structs, which are not among the columns. Absent when there are none. */
+  readonly nested?: readonly string[]
 }
 
 /**
@@ -49,6 +52,22 @@ export class ParquetCheck {
     const problems = problemsOfParquet(footer, file.bytes, this.#rename)
     if (problems.length > 0) throw malformed(...problems)
     return schemaOfParquet(footer, this.#rename)
+  }
+}
+
+/** Checks a complete file. Parsing a large footer takes seconds, so a decoder process runs this. */
+export async function checkParquetFile(path: string, renames: Rename['names']): Promise<ParquetSchema> {
+  const handle = await open(path)
+  try {
+    const read = async (offset: number, length: number): Promise<Buffer> => {
+      const { buffer, bytesRead } = await handle.read(Buffer.alloc(length), 0, length, offset)
+      return buffer.subarray(0, bytesRead)
+    }
+    const check = new ParquetCheck(parseRename([JSON.stringify(renames)]))
+    await check.write(await read(0, magic.length))
+    return await check.end({ bytes: (await handle.stat()).size, read })
+  } finally {
+    await handle.close()
   }
 }
 

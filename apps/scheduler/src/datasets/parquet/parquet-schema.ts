@@ -1,33 +1,48 @@
 /** What the footer of a Parquet file says about its table, in the terms of a data set. Pure. */
 import type { DatasetColumn } from '@celeriac/core'
+import type { ParquetSchema } from './parquet-check.ts'
 import type { ParquetChunk, ParquetElement, ParquetFooter } from './parquet-footer.ts'
 import { problemsOfFinalNames, problemsOfNames } from '../column-names.ts'
 import { maxColumns } from '../limits.ts'
 import { applyRename, type Rename } from '../rename.ts'
-import { shownName } from '../shown-name.ts'
+import { shownNames } from '../shown-name.ts'
 
 const maxProblems = 20
 
-/** The columns of a flat table: all elements of the schema behind its root. */
-const elementsOf = ({ schema }: ParquetFooter): readonly ParquetElement[] => schema.slice(1)
+interface FlatColumn extends ParquetElement {
+  /** The position of its chunk in each row group. */
+  readonly leaf: number
+}
+
+/** Sorts the top-level columns into flat and nested ones. The footer lists the schema tree depth first. */
+function columnsOf({ schema }: ParquetFooter): { flat: FlatColumn[]; nested: string[]; leaves: number } {
+  const columns = { flat: [] as FlatColumn[], nested: [] as string[], leaves: 0 }
+  let descendantsLeft = 0
+  for (const element of schema.slice(1)) {
+    if (descendantsLeft > 0) descendantsLeft -= 1
+    else if (isNested(element)) columns.nested.push(element.name)
+    else columns.flat.push({ ...element, leaf: columns.leaves })
+    const { type, num_children: children = 0 } = element
+    descendantsLeft += children
+    if (type !== undefined && children === 0) columns.leaves += 1
+  }
+  return columns
+}
 
 /** What makes the file useless to operators, in words for its sender; none = well. `bytes` is the size of the file. */
 export function problemsOfParquet(footer: ParquetFooter, bytes: number, rename: Rename): readonly string[] {
-  const elements = elementsOf(footer)
+  const { flat: elements, nested, leaves } = columnsOf(footer)
+  if (elements.length === 0 && nested.length > 0)
+    return [`all columns are nested (${shownNames(nested)}); flatten them, because operators need plain columns`]
   if (elements.length === 0) return ['the Parquet file has no columns']
   if (elements.length > maxColumns)
     return [`the file has ${elements.length} columns, the limit is ${maxColumns}`]
-  const nested = elements.filter(isNested)
-  if (nested.length > 0)
-    return nested
-      .slice(0, maxProblems)
-      .map(({ name }) => `column ${shownName(name)} is nested; operators work on plain columns`)
   const names = namesOf(elements)
   return [
     ...problemsOfNames(names),
     ...rename.faultsOf(names),
     ...problemsOfFinalNames(applyRename(names, rename)),
-    ...layoutProblems(footer, bytes),
+    ...layoutProblems(footer, bytes, leaves),
   ].slice(0, maxProblems)
 }
 
@@ -37,8 +52,7 @@ const isNested = ({ type, num_children: children, repetition_type: repetition }:
   type === undefined || (children ?? 0) > 0 || repetition === 'REPEATED'
 
 /** A footer that belongs to other bytes: of another file, or of this one before a part in the middle was lost. */
-function layoutProblems(footer: ParquetFooter, bytes: number): string[] {
-  const columns = elementsOf(footer).length
+function layoutProblems(footer: ParquetFooter, bytes: number, columns: number): string[] {
   const end = bytes - footer.metadata_length - 8
   let rows = 0n
   for (const group of footer.row_groups) {
@@ -67,26 +81,27 @@ function isWithin(chunk: ParquetChunk, end: bigint): boolean {
 export function schemaOfParquet(
   footer: ParquetFooter,
   rename: Rename,
-): { readonly rows: number; readonly columns: readonly DatasetColumn[] } {
-  const elements = elementsOf(footer)
+): ParquetSchema {
+  const { flat: elements, nested } = columnsOf(footer)
   const names = applyRename(namesOf(elements), rename)
   return {
     rows: Number(footer.num_rows),
     columns: elements.map((element, index) => ({
       name: names[index] ?? element.name,
       type: typeOf(element),
-      nulls: nullsOf(footer, element, index),
+      nulls: nullsOf(footer, element),
     })),
+    ...(nested.length > 0 && { nested }),
   }
 }
 
 /** Null when a piece of the column has no statistics. */
-function nullsOf(footer: ParquetFooter, element: ParquetElement, index: number): number | null {
+function nullsOf(footer: ParquetFooter, element: FlatColumn): number | null {
   if (element.repetition_type === 'REQUIRED') return 0
   if (element.logical_type?.type === 'NULL') return Number(footer.num_rows)
   let nulls = 0
   for (const { columns, num_rows: rows } of footer.row_groups) {
-    const missing = rows === 0n ? 0n : columns[index]?.meta_data?.statistics?.null_count
+    const missing = rows === 0n ? 0n : columns[element.leaf]?.meta_data?.statistics?.null_count
     if (missing === undefined) return null
     nulls += Number(missing)
   }

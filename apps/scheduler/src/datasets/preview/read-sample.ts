@@ -1,8 +1,8 @@
-/** The first rows of a data set's file. Blocks while it reads: for the thread that makes previews. */
+/** The first rows of a data set's file. Blocks while it reads: only decoder processes use it. */
 import type { DatasetRecord } from '@celeriac/core'
-import { asyncBufferFromFile, parquetMetadataAsync, parquetReadObjects, type Compressors } from 'hyparquet'
 import { createReadStream } from 'node:fs'
-import { brotliDecompressSync, gunzipSync } from 'node:zlib'
+import { cutText } from '../../tables/cut-text.ts'
+import { isFlat, openParquet, readParquetRows } from '../../tables/parquet-file.ts'
 import { bare, defaultNullTokens } from '../cells/cell-form.ts'
 import { findDialect, headBytes } from '../csv/find-dialect.ts'
 import { readRecords } from '../csv/records.ts'
@@ -11,6 +11,7 @@ import type { Sample } from './describe-columns.ts'
 
 export const sampleRows = 10_000
 const sampleCharacters = 16 * 1_048_576
+const maxCellLength = 1_000
 
 export interface ReadSample {
   readonly rows: Sample
@@ -36,29 +37,29 @@ async function readCsv(path: string, { columns, reading }: DatasetRecord): Promi
       characters += cells.reduce((sum, cell) => sum + cell.length, cells.length)
       const isMissing = (cell: string, at: number): boolean =>
         columns[at]?.type === 'string' ? quoted[at] !== true && tokens.has(cell) : tokens.has(bare(cell))
-      records.push(cells.map((cell, at) => (isMissing(cell, at) ? null : cell)))
+      records.push(cells.map((cell, at) => (isMissing(cell, at) ? null : cutText(cell, maxCellLength))))
     }
   return { rows: records.slice(1), isWhole: true }
 }
 
-/** Snappy is the library's own; what else is usual, Node has. */
-export const compressors: Compressors = {
-  GZIP: (input) => gunzipSync(input),
-  BROTLI: (input) => brotliDecompressSync(input),
-}
-
 async function readParquet(path: string): Promise<ReadSample> {
-  const file = await asyncBufferFromFile(path)
-  const metadata = await parquetMetadataAsync(file)
-  const rowEnd = Math.min(Number(metadata.num_rows), sampleRows)
-  const objects = await parquetReadObjects({ file, metadata, compressors, rowEnd })
-  const rows = objects.map((object) => Object.values(object).map(cellText))
-  return { rows, isWhole: rowEnd === Number(metadata.num_rows) }
+  const parquet = await openParquet(path)
+  const total = Number(parquet.metadata.num_rows)
+  const rows = await readParquetRows(parquet, {
+    columns: parquet.schema.children.filter(isFlat),
+    start: 0,
+    end: Math.min(total, sampleRows),
+    maxCellLength,
+    maxCharacters: sampleCharacters,
+    toCell: cellText,
+  })
+  return { rows, isWhole: rows.length === total }
 }
 
 function cellText(value: unknown): string | null {
   if (value === null || value === undefined || Number.isNaN(value)) return null
-  if (value instanceof Date) return value.toISOString()
+  if (value instanceof Date) return Number.isNaN(value.getTime()) ? 'out of range' : value.toISOString()
+  if (value instanceof Uint8Array) return Buffer.from(value.subarray(0, maxCellLength)).toString('hex')
   return typeof value === 'object'
     ? JSON.stringify(value, (_key, part: unknown) => (typeof part === 'bigint' ? String(part) : part))
     : String(value as string | number | bigint | boolean)

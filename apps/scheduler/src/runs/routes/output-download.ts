@@ -1,6 +1,7 @@
 import { AppError } from '@celeriac/core'
 import { downloadFormats } from '@celeriac/contracts'
 import { z } from 'zod'
+import { isDecoderLimit } from '../../decoding/decoder.ts'
 import { joinParquet } from '../../tables/join-parquet.ts'
 import { tableParts } from '../../tables/table-parts.ts'
 import { artifactFile } from '../artifact-file.ts'
@@ -29,7 +30,7 @@ export const outputDownloadRoutes: readonly Route[] = [
         ),
     }),
     answers: { 200: { description: 'The file', contentType: 'application/octet-stream' } },
-    errors: ['NOT_FOUND_RUN', 'NOT_FOUND_OPERATOR', 'NOT_FOUND_OUTPUT'],
+    errors: ['NOT_FOUND_RUN', 'NOT_FOUND_OPERATOR', 'NOT_FOUND_OUTPUT', 'LIMIT_DOCUMENTS', 'VALIDATION_DECODING_LIMIT'],
     async handle({ params, query: { format } }, { store, artifacts }) {
       const details = { run_id: params.id, operator_id: params.operator, port: params.port, format }
       const { uri } = await findTable(params, details, { store })
@@ -53,6 +54,7 @@ export const outputDownloadRoutes: readonly Route[] = [
           stream: isForPeople ? forSpreadsheets(content) : content,
         }
       } catch (cause) {
+if (isDecoderLimit(cause)) throw cause
         throw new AppError('NOT_FOUND_OUTPUT', 'the table was not written in this format, or is gone', {
           cause,
           details,

@@ -1,13 +1,10 @@
 import { tableRowsQuerySchema, tableRowsSchema } from '@celeriac/contracts'
 import { AppError } from '@celeriac/core'
-import { ReadingQueue } from '../../tables/reading-queue.ts'
+import { decoders, isDecoderLimit } from '../../decoding/decoder.ts'
 import { tableParts } from '../../tables/table-parts.ts'
-import { tableRows } from '../../tables/table-rows.ts'
 import { defineRoute, type Route } from '../../http/route.ts'
 import { findTable } from './operator-task.ts'
 import { outputParams } from '../../http/path-params.ts'
-
-const queue = new ReadingQueue()
 
 export const outputRowRoutes: readonly Route[] = [
   defineRoute({
@@ -20,13 +17,14 @@ export const outputRowRoutes: readonly Route[] = [
     params: outputParams,
     query: tableRowsQuerySchema,
     answers: { 200: { description: 'The rows', schema: tableRowsSchema } },
-    errors: ['NOT_FOUND_RUN', 'NOT_FOUND_OPERATOR', 'NOT_FOUND_OUTPUT', 'LIMIT_DOCUMENTS'],
+    errors: ['NOT_FOUND_RUN', 'NOT_FOUND_OPERATOR', 'NOT_FOUND_OUTPUT', 'LIMIT_DOCUMENTS', 'VALIDATION_DECODING_LIMIT'],
     async handle({ params, query }, { store, artifacts }) {
       const details = { run_id: params.id, operator_id: params.operator, port: params.port }
       const { uri, rows } = await findTable(params, details, { store })
-      const body = await queue
-        .add(async () => tableRows(await tableParts(uri, artifacts), { ...query, total: rows ?? null }))
-        .catch((cause: unknown) => {
+      const body = await tableParts(uri, artifacts)
+.then((parts) => decoders.views.run('readRows', { ...query, paths: parts.map(({ path }) => path), total: rows ?? null }))
+.catch((cause: unknown) => {
+ if (isDecoderLimit(cause)) throw cause
           throw new AppError('NOT_FOUND_OUTPUT', 'the files of the table are gone, or cannot be read here', {
             cause,
             details,

@@ -1,0 +1,106 @@
+/**
+ * Reads a range of values from a flat Parquet column, one page at a time. The library's own reader loads a whole column
+ * chunk, which can be gigabytes, to return its first rows.
+ */
+import type { ColumnMetaData, DataReader, DecodedArray } from 'hyparquet'
+import { parquetHeader, readPage } from 'hyparquet/src/column.js'
+import { convert } from 'hyparquet/src/convert.js'
+import { decompressPage } from 'hyparquet/src/datapage.js'
+import { readRleBitPackedHybrid } from 'hyparquet/src/encoding.js'
+import { readSync } from 'node:fs'
+
+export type ColumnDecoder = Parameters<typeof readPage>[2]
+type PageHeader = ReturnType<typeof parquetHeader>
+
+export interface OpenFile {
+  readonly fd: number
+  readonly bytes: number
+}
+
+/** Writers limit pages by their encoded size, so a page of repeated values can hold a whole row group. */
+const hugePageValues = 1_048_576
+
+/** Yields the values of the chunk's rows from `start` up to `end`. Throws when the chunk is damaged. */
+export function* readChunkValues(
+  file: OpenFile,
+  chunk: ColumnMetaData,
+  decoder: ColumnDecoder,
+  [start, end]: readonly [number, number],
+): Generator {
+  const offsets = [chunk.dictionary_page_offset, chunk.data_page_offset].map(Number)
+  let position = Math.min(...offsets.filter((offset) => offset > 0))
+  let dictionary: DecodedArray | undefined
+  for (let row = 0; row < end; ) {
+    const { header, length } = readHeader(file, position)
+    const bodyAt = position + length
+    position = bodyAt + header.compressed_page_size
+    if (!(position >= bodyAt && position <= file.bytes)) throw new Error('a page ends outside the file')
+    const body = (): DataReader => readerOf(readBytes(file, bodyAt, header.compressed_page_size))
+    if (header.type === 'DICTIONARY_PAGE')
+      dictionary = convert(readPage(body(), header, decoder, undefined, undefined, 0).data ?? [], decoder)
+    const { num_values: count = 0, encoding = '' } = header.data_page_header ?? header.data_page_header_v2 ?? {}
+    const [from, to] = [Math.max(0, start - row), Math.min(count, end - row)]
+    row += count
+    if (from >= to) continue
+    if (count > hugePageValues && dictionary !== undefined && encoding.endsWith('_DICTIONARY'))
+      yield* readDictionaryValues(body(), header, decoder, dictionary, [from, to])
+    else {
+      const { data = [] } = readPage(body(), header, decoder, dictionary, undefined, 0)
+      if (data.length < to) throw new Error('a page has fewer values than its header says')
+      yield* data.slice(from, to)
+    }
+  }
+}
+
+/** Decodes only the start of a dictionary-encoded page. A typed array ignores the rest of a run that overflows it. */
+function* readDictionaryValues(
+  { view }: DataReader,
+  header: PageHeader,
+  { codec, compressors, element }: ColumnDecoder,
+  dictionary: DecodedArray,
+  [from, to]: readonly [number, number],
+): Generator {
+  const bytes = new Uint8Array(view.buffer)
+  const v2 = header.data_page_header_v2
+  // Version 2 stores the definition levels uncompressed, in front of the values.
+  const levelBytes = v2?.definition_levels_byte_length ?? 0
+  const size = header.uncompressed_page_size - levelBytes
+  const pageCodec = v2?.is_compressed === false ? 'UNCOMPRESSED' : codec
+  const page = readerOf(decompressPage(bytes.subarray(levelBytes), size, pageCodec, compressors))
+  const isPresent = new Uint8Array(to).fill(1)
+  if (element.repetition_type !== 'REQUIRED')
+    readRleBitPackedHybrid(v2 ? readerOf(bytes) : page, 1, isPresent, v2?.definition_levels_byte_length)
+  const indexes = new Uint32Array(isPresent.reduce((sum, level) => sum + level, 0))
+  const width = indexes.length > 0 ? page.view.getUint8(page.offset++) : 0
+  if (width > 0) readRleBitPackedHybrid(page, width, indexes, size - page.offset)
+  for (let row = 0, next = 0; row < to; row++) {
+    const value: unknown = isPresent[row] === 1 ? dictionary[indexes[next++] ?? 0] : null
+    if (row >= from) yield value
+  }
+}
+
+/** A header does not state its own length, and its statistics can hold long values. */
+function readHeader(file: OpenFile, position: number): { header: PageHeader; length: number } {
+  for (let window = 1_024; ; window *= 32) {
+    const reader = readerOf(readBytes(file, position, Math.min(window, file.bytes - position)))
+    const isLastTry = position + window >= file.bytes || window > 1_048_576
+    try {
+      const header = parquetHeader(reader)
+      if (reader.offset < reader.view.byteLength) return { header, length: reader.offset }
+    } catch {
+      // The window may have ended inside the header.
+    }
+    if (isLastTry) throw new Error('a page header is damaged')
+  }
+}
+
+function readBytes({ fd }: OpenFile, position: number, length: number): Uint8Array {
+  const bytes = new Uint8Array(length)
+  if (readSync(fd, bytes, 0, length, position) < length) throw new Error('the file ends too early')
+  return bytes
+}
+
+const readerOf = (bytes: Uint8Array): DataReader => ({
+  view: new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength),
+  offset: 0,
+})
