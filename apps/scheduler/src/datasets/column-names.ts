@@ -17,6 +17,36 @@ export const namesOfHeader = (cells: readonly string[]): readonly string[] =>
     return name === '' && index === 0 && cells.length > 1 ? 'c0' : name
   })
 
+/** Joins the rows of a header, as in `sales_2025`. A merged cell has its text in the first of its columns only. */
+export function joinHeaderRows(rows: readonly (readonly string[])[]): readonly string[] {
+  const width = Math.max(...rows.map((cells) => cells.length))
+  let previous: string[] = []
+  return Array.from({ length: width }, (_, at) => {
+    const parts = rows.map((cells) => (cells[at] ?? '').replaceAll(outerBlanks, ''))
+    const firstFilled = Math.max(0, parts.findIndex((part) => part !== ''))
+    previous = [...previous.slice(0, firstFilled), ...parts.slice(firstFilled)]
+    return previous.filter((part) => part !== '').join('_')
+  })
+}
+
+/** Names an unnamed column by its position (`c2`), and numbers the repetitions of a name (`a`, `a_2`). */
+export function makeNamesUnique(names: readonly string[]): readonly string[] {
+  const taken = new Set(names)
+  const lastNumbers = new Map<string, number>()
+  return names.map((name, index) => {
+    if (name !== '' && !lastNumbers.has(name)) {
+      lastNumbers.set(name, 1)
+      return name
+    }
+    const base = name === '' ? `c${index}` : name
+    let [unique, number] = [base, lastNumbers.get(base) ?? 1]
+    while (taken.has(unique)) unique = `${base}_${++number}`
+    if (name !== '') lastNumbers.set(name, number)
+    taken.add(unique)
+    return unique
+  })
+}
+
 /** What is wrong with the names of a file. */
 export function problemsOfNames(names: readonly string[]): readonly string[] {
   const problems: string[] = []

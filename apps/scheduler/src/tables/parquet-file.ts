@@ -42,6 +42,8 @@ export interface RowRequest<Cell> {
 export async function openParquet(path: string): Promise<ParquetFile> {
   const buffer = await asyncBufferFromFile(path)
   const metadata = await parquetMetadataAsync(buffer, { geoparquet: false })
+  // Some writers leave the total at zero.
+  metadata.num_rows = metadata.row_groups.reduce((sum, group) => sum + group.num_rows, 0n)
   for (const element of metadata.schema) {
     // The library rejects these two types, and only scales decimals that have the legacy annotation.
     if (element.converted_type === 'BSON' || element.converted_type === 'INTERVAL') delete element.converted_type

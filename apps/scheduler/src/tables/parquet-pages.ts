@@ -7,6 +7,7 @@ import { parquetHeader, readPage } from 'hyparquet/src/column.js'
 import { convert } from 'hyparquet/src/convert.js'
 import { decompressPage } from 'hyparquet/src/datapage.js'
 import { readRleBitPackedHybrid } from 'hyparquet/src/encoding.js'
+import { readVarInt } from 'hyparquet/src/thrift.js'
 import { readSync } from 'node:fs'
 
 export type ColumnDecoder = Parameters<typeof readPage>[2]
@@ -52,7 +53,7 @@ export function* readChunkValues(
   }
 }
 
-/** Decodes only the start of a dictionary-encoded page. A typed array ignores the rest of a run that overflows it. */
+/** Decodes only the start of a dictionary-encoded page. */
 function* readDictionaryValues(
   { view }: DataReader,
   header: PageHeader,
@@ -68,14 +69,35 @@ function* readDictionaryValues(
   const pageCodec = v2?.is_compressed === false ? 'UNCOMPRESSED' : codec
   const page = readerOf(decompressPage(bytes.subarray(levelBytes), size, pageCodec, compressors))
   const isPresent = new Uint8Array(to).fill(1)
-  if (element.repetition_type !== 'REQUIRED')
-    readRleBitPackedHybrid(v2 ? readerOf(bytes) : page, 1, isPresent, v2?.definition_levels_byte_length)
+  // Version 1 stores their length in the first four bytes.
+  if (element.repetition_type !== 'REQUIRED') {
+    readRuns(v2 ? readerOf(bytes) : { ...page, offset: 4 }, 1, isPresent)
+    if (!v2) page.offset = 4 + page.view.getUint32(0, true)
+  }
   const indexes = new Uint32Array(isPresent.reduce((sum, level) => sum + level, 0))
   const width = indexes.length > 0 ? page.view.getUint8(page.offset++) : 0
-  if (width > 0) readRleBitPackedHybrid(page, width, indexes, size - page.offset)
+  if (width > 0) readRuns(page, width, indexes)
   for (let row = 0, next = 0; row < to; row++) {
     const value: unknown = isPresent[row] === 1 ? dictionary[indexes[next++] ?? 0] : null
     if (row >= from) yield value
+  }
+}
+
+/** Fills `output` from the RLE/bit-packed hybrid encoding. The library would expand the last run in full. */
+function readRuns(reader: DataReader, width: number, output: Uint8Array | Uint32Array): void {
+  for (let seen = 0; seen < output.length; ) {
+    const run = { ...reader }
+    const header = readVarInt(reader)
+    const count = header >>> 1
+    if (header & 1) {
+      if (count > 0) readRleBitPackedHybrid(run, width, output.subarray(seen, seen + 8 * count), 0)
+      reader.offset += count * width
+      seen += 8 * count
+    } else {
+      let value = 0
+      for (let shift = 0; shift < width; shift += 8) value |= reader.view.getUint8(reader.offset++) << shift
+      output.fill(value, seen, (seen += count))
+    }
   }
 }
 

@@ -18,6 +18,7 @@ import { shownName } from '../shown-name.ts'
 import { CsvFault, misfit } from './csv-problems.ts'
 import { findDialect, headBytes, type DialectOptions } from './find-dialect.ts'
 import { findLayout, isBlank, type Layout } from './find-layout.ts'
+import { layoutDoubts } from './layout-doubts.ts'
 import type { CsvRecord, Dialect } from './record-splitter.ts'
 import { readRecords, writeRecords } from './records.ts'
 import { TableRows } from './table-rows.ts'
@@ -68,6 +69,7 @@ export async function checkCsv(file: Bytes, rename: Rename, options: DialectOpti
     notation,
     doubts: [
       ...doubts,
+      ...layoutDoubts(layout, seen.bareQuote),
       ...rowDoubts(table, seen),
       ...columnDoubts(surveys, notation, { isDecimalGiven, delimiter: dialect.delimiter }),
     ],
@@ -110,7 +112,7 @@ async function surveyRows({ file, dialect, layout, options, surveys }: Table, pr
     problems.push({ ...error.problem, ...(column === undefined ? {} : { column }) })
   }
   if (problems.length > 0) throw datasetMalformed(problems.slice(0, maxProblems))
-  return { rows, last, emptyRows: picked.emptyRows, isPlain: picked.isPlain }
+  return { rows, last, emptyRows: picked.emptyRows, isPlain: picked.isPlain, bareQuote: picked.bareQuote }
 }
 
 function surveyRow(

@@ -25,7 +25,7 @@ export function raggedRow(
       line,
       message,
       column,
-      fix: `nothing stands under ${shownName(column)}; is a delimiter missing?`,
+      fix: `nothing stands under ${shownName(column)}; if no delimiter is missing, give the option short_rows=fill`,
     }
   }
   const mark = delimiterNames[delimiter] ?? 'delimiter'
@@ -67,12 +67,12 @@ export const quoteNotClosed = (line: number, position: number): CsvFault =>
     position,
   )
 
-export const quoteInside = (line: number, position: number, start: string): CsvFault =>
+export const quoteInside = (line: number, position: number): CsvFault =>
   new CsvFault(
     {
       line,
       message: 'a quote stands inside a cell that does not begin with one',
-      fix: `the cell begins with ${shownName(start)}; write the whole cell in double quotes, and each quote in it twice`,
+      fix: 'remove the blanks in front of the quote, or give the option quote=none to read quotes as text',
     },
     position,
   )

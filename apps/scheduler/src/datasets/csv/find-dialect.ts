@@ -32,7 +32,7 @@ export function findDialect(
   const rows = rowsOf(text, quote, firstRow !== undefined).filter(({ linesAbove }) => linesAbove >= skipped)
   if (head.length >= headBytes && rows.length > 1) rows.pop()
   const [best, second] = (given === undefined ? usualDelimiters : [given])
-    .map((delimiter) => trial(rows, delimiter, header && options.skip_rows === undefined))
+    .map((delimiter) => trial(rows, delimiter, header && options.skip_rows === undefined && (options.header_rows ?? 1) === 1))
     .filter(({ width }) => width > 1)
     .toSorted(
       (a, b) => b.share - a.share || a.start - b.start || a.leftOver - b.leftOver || b.width - a.width,
@@ -69,7 +69,9 @@ export function findDialect(
 }
 
 function rowsOf(text: string, quote: string, isOneLineEach: boolean): Row[] {
-  const quoted = new RegExp(quote === 'none' ? '[]' : `${quote}[^${quote}]*${quote}`, 'g')
+  // Only a quote at the start of a cell opens it. Elsewhere it is text, such as an inch mark.
+  const opening = `(?<=^|[\\s,;|:^~${quote}])${quote}`
+  const quoted = new RegExp(quote === 'none' ? '[]' : `${opening}[^${quote}]*${quote}`, 'g')
   const rows: Row[] = []
   let linesAbove = 0
   for (const [whole, row = ''] of text.matchAll(

@@ -2,7 +2,7 @@
 import type { ReadingOptions } from '@celeriac/contracts'
 import { bare, defaultNullTokens, formOf } from '../cells/cell-form.ts'
 import { notationsOf, type Notation, type NumberNotation } from '../cells/notation.ts'
-import { namesOfHeader } from '../column-names.ts'
+import { joinHeaderRows, makeNamesUnique, namesOfHeader } from '../column-names.ts'
 import { datasetMalformed } from '../line-problem.ts'
 import { decimalSign } from '../reading-options.ts'
 import { CsvFault } from './csv-problems.ts'
@@ -11,7 +11,13 @@ import { readRecords } from './records.ts'
 
 export interface Layout {
   readonly headerLine: number
+  /** The line on which the last row of the header starts; 0 without a header. */
+  readonly lastHeaderLine: number
   readonly names: readonly string[]
+  /** The new names of columns whose own name is empty or repeated. */
+  readonly renamed: readonly string[]
+  /** A cell of the first data row, if that row looks like a part of the header. */
+  readonly secondHeader: string | null
   /** Where each column stands in a record. Columns with neither a name nor values are left out. */
   readonly positions: readonly number[]
   /** The most cells that a record may have: more than the header when every row ends in a delimiter. */
@@ -20,6 +26,8 @@ export interface Layout {
 }
 
 const sampleRows = 1_000
+/** The longest header and a row of data. */
+const leastRecords = 5
 const sampleCharacters = 131_072
 
 /** Programs of the DOS family end a file with Ctrl-Z. */
@@ -38,22 +46,30 @@ export async function findLayout(
       dialect.skipRows > 0 ? `the file has nothing below line ${dialect.skipRows}` : 'the file is empty'
     throw datasetMalformed([{ line: null, message }])
   }
+  const headerRows = records.slice(0, dialect.header ? (options.header_rows ?? 1) : 0)
   const rows = records
-    .slice(dialect.header ? 1 : 0)
+    .slice(headerRows.length)
     .map(({ cells }) => cells)
     .filter((cells) => !cells.every(isBlank))
   const lengths = rows.map((cells) => cells.length)
   const count = dialect.firstRow === undefined ? first.cells.length : Math.max(first.cells.length, ...lengths)
-  const header = dialect.header ? first.cells : Array.from({ length: count }, (_, index) => `c${index}`)
+  const header = dialect.header ? joinHeaderRows(headerRows.map(({ cells }) => cells)) : Array.from({ length: count }, (_, index) => `c${index}`)
   const used = [...header.keys()].filter(
     (at) => !isBlank(header[at]) || rows.some((cells) => !isBlank(cells[at])),
   )
   const positions = used.length > 0 ? used : [...header.keys()]
   const nullTokens = [...new Set(['', ...(options.null_tokens ?? defaultNullTokens).map(bare)])]
   const columns = positions.map((at) => rows.map((cells) => bare(cells[at] ?? '')))
+  const given = namesOfHeader(positions.map((at) => header[at] ?? ''))
+  const names = used.length > 0 ? makeNamesUnique(given) : given
+  const renamed = names.filter((name, at) => name !== given[at])
+  const isHeaderSettled = !dialect.header || options.header_rows !== undefined
   return {
     headerLine: first.line,
-    names: namesOfHeader(positions.map((at) => header[at] ?? '')),
+    lastHeaderLine: headerRows.at(-1)?.line ?? 0,
+    names,
+    renamed,
+    secondHeader: isHeaderSettled ? null : findSecondHeader(columns, nullTokens, renamed.length > 0),
     positions,
     width: Math.max(header.length, rows.length > 0 ? Math.min(...lengths) : 0),
     notation: {
@@ -64,6 +80,20 @@ export async function findLayout(
   }
 }
 
+const isNumber = (cell: string): boolean => /^[+-]?[\d.,]+$/.test(cell)
+
+/** Finds words above columns of numbers, such as a row of units. Below merged cells, years count as words. */
+function findSecondHeader(columns: readonly string[][], nullTokens: readonly string[], hasMergedCells: boolean): string | null {
+  const tokens = new Set(nullTokens)
+  const tops = columns.flatMap(([top = '', ...below]) => {
+    const values = below.filter((cell) => !tokens.has(cell))
+    return !tokens.has(top) && values.length > 0 && values.every(isNumber) ? [top] : []
+  })
+  const isLabel = (cell: string): boolean => (/\p{L}/u.test(cell) && formOf(cell) === 'text') || (hasMergedCells && /^(?:19|20)\d\d$/.test(cell))
+  const isHeader = tops.length >= (hasMergedCells ? 1 : 2) && tops.every(isLabel)
+  return isHeader ? (tops[0]?.slice(0, 80) ?? null) : null
+}
+
 async function firstRecords(chunks: AsyncIterable<Buffer>, dialect: Dialect): Promise<CsvRecord[]> {
   const records: CsvRecord[] = []
   let characters = 0
@@ -72,7 +102,7 @@ async function firstRecords(chunks: AsyncIterable<Buffer>, dialect: Dialect): Pr
       for (const record of batch) {
         // Short rows count as wide as the header, because each column looks at each of them.
         characters += record.cells.reduce((sum, cell) => sum + cell.length, records[0]?.cells.length ?? 0)
-        if (records.push(record) > sampleRows || (characters > sampleCharacters && records.length > 2))
+        if (records.push(record) > sampleRows || (characters > sampleCharacters && records.length > leastRecords))
           return records
       }
   } catch (error) {

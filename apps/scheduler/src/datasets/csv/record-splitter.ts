@@ -23,6 +23,8 @@ export interface CsvRecord {
   readonly line: number
   /** True for the last record of a file that does not end with a line end. */
   readonly isUnended?: boolean
+  /** The position of a cell that has a quote in its unquoted text, as in `12" pipe`. */
+  readonly bareQuoteAt?: number
 }
 
 const newline = 0x0a
@@ -35,7 +37,7 @@ export class RecordSplitter {
   #state: 'skipping' | 'plain' | 'quoted' | 'closed'
   #isHeader: boolean
   #line: number
-  #record: { cells: string[]; quoted: boolean[]; line: number; isUnended?: boolean }
+  #record: { cells: string[]; quoted: boolean[]; line: number; isUnended?: boolean; bareQuoteAt?: number }
   #cell = ''
   /** What earlier pieces held of the open record. */
   #carriedBytes = 0
@@ -102,10 +104,18 @@ export class RecordSplitter {
     const { cells, quoted } = this.#record
     if (this.#state === 'closed') this.#cell += this.#dialect.quote
     else if (this.#state === 'plain') {
-      if (this.#cell !== '') throw quoteInside(this.#line, cells.length, this.#cell)
+      if (this.#cell !== '') return this.#takeBareQuote()
       quoted[cells.length] = true
     }
     this.#state = this.#state === 'quoted' ? 'closed' : 'quoted'
+  }
+
+  #takeBareQuote(): void {
+    const { cells } = this.#record
+    // After nothing but blanks, the quote was probably meant to open the cell.
+    if (this.#record.bareQuoteAt !== cells.length && this.#cell.trim() === '') throw quoteInside(this.#line, cells.length)
+    this.#record.bareQuoteAt = cells.length
+    this.#cell += this.#dialect.quote
   }
 
   #endCell(): void {

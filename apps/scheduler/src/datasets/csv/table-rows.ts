@@ -8,6 +8,8 @@ import type { CsvRecord, Dialect } from './record-splitter.ts'
 /** Picks the rows of the table out of the records of a file: without header, footer, empty rows and margins. */
 export class TableRows {
   emptyRows = 0
+  /** The first unquoted cell that has a quote in it. */
+  bareQuote: { readonly cell: string; readonly line: number } | null = null
   /** False once a record was left out or changed. */
   isPlain: boolean
   readonly #dialect: Dialect
@@ -22,17 +24,21 @@ export class TableRows {
     this.#options = options
     this.#positions = new Set(layout.positions)
     this.isPlain =
-      layout.width === layout.names.length && (options.skip_footer ?? 0) === 0 && options.trim !== true
+      layout.width === layout.names.length && layout.renamed.length === 0 && layout.lastHeaderLine === layout.headerLine && (options.skip_footer ?? 0) === 0 && options.trim !== true
   }
 
   /** Takes each record in order. Gives the next row, what is wrong with it, or null when there is none yet. */
   next(record: CsvRecord): CsvRecord | LineProblem | null {
-    const { names, headerLine } = this.#layout
+    const { names, headerLine, lastHeaderLine } = this.#layout
     const { empty_rows: emptyRows, skip_footer: footerRows = 0 } = this.#options
     // Without a line end, Arrow refuses a header, and takes an empty last cell for a quoted one.
     if (record.isUnended === true && (record.line === headerLine || record.cells.at(-1) === ''))
       this.isPlain = false
-    if (this.#dialect.header && record.line === headerLine) return null
+    if (record.bareQuoteAt !== undefined) {
+      this.bareQuote ??= { cell: record.cells[record.bareQuoteAt] ?? '', line: record.line }
+      this.isPlain = false
+    }
+    if (record.line <= lastHeaderLine) return null
     if (emptyRows !== 'keep' && names.length > 1 && record.cells.every(isBlank)) {
       if (record.cells.length > 1) this.emptyRows++
       this.isPlain = false
@@ -53,7 +59,8 @@ export class TableRows {
     const stray = cells.findIndex((cell, at) => !this.#positions.has(at) && !isBlank(cell))
     // A sheet does not store the empty cells at the end of a row. In a CSV file their absence is a fault.
     const isCsv = this.#dialect.firstRow === undefined
-    if (isCsv && (cells.length < end || cells.length > width || stray >= end)) {
+    const isShort = cells.length < end && this.#options.short_rows !== 'fill'
+    if (isCsv && (isShort || cells.length > width || stray >= end)) {
       const header = Array.from({ length: end }, () => '')
       positions.forEach((at, index) => (header[at] = names[index] ?? ''))
       return raggedRow(cells, header, line, this.#dialect.delimiter)

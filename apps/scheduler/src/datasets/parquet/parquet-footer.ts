@@ -10,7 +10,7 @@ const elementSchema = z.object({
   num_children: z.int().optional(),
   repetition_type: z.string().optional(),
   converted_type: z.string().optional(),
-  logical_type: z.object({ type: z.string() }).optional(),
+  logical_type: z.object({ type: z.string().optional() }).optional(),
 })
 
 const chunkSchema = z.object({
@@ -43,7 +43,10 @@ export type ParquetChunk = z.output<typeof chunkSchema>
 /** Reads a footer with the eight bytes behind it; null when the bytes are none. */
 export function decodeParquetFooter(bytes: Uint8Array): ParquetFooter | null {
   try {
-    return footerSchema.safeParse(parquetMetadata(bytes, { geoparquet: false })).data ?? null
+    const footer = footerSchema.parse(parquetMetadata(bytes, { geoparquet: false }))
+    // Some writers leave the total at zero.
+    footer.num_rows ||= footer.row_groups.reduce((sum, group) => sum + group.num_rows, 0n)
+    return footer
   } catch {
     // Whatever the reader stumbled over (a range, a missing field).
     return null

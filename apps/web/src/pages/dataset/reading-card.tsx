@@ -50,7 +50,7 @@ export function ReadingCard({ reading, whyNot, onReadAgain }: ReadingCardProps) 
         facts={[
           [t('format'), [reading.format, reading.compression ?? []].flat().join(' · ').toUpperCase()],
           ...facts
-            .filter(([, value]) => value !== null)
+            .filter(([, value]) => value !== null && reading.format !== 'parquet')
             .map(([name, value]) => [t(`reading.option.${name}`), value] as const),
         ]}
       />
