@@ -5,6 +5,7 @@ export const operatorTaskOf = (attempt: OperatorAttempt): JsonObject => ({
   run_id: attempt.runId,
   operator_id: attempt.operatorId,
   attempt: attempt.attempt,
+  attempt_id: attempt.attemptId,
   algo_name: attempt.algoName,
   params: attempt.params,
   inputs: attempt.inputs,

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import io
 import itertools
+import json
 import threading
 from collections.abc import Callable, Iterator
 from typing import Any
@@ -15,7 +16,7 @@ import pytest
 from celeriac.artifacts import commit, storage, uris
 from celeriac.artifacts.commit import Outputs, require_committed, stored_result
 from celeriac.artifacts.tables import TableArtifact
-from celeriac.errors import ArtifactNotFound, describe
+from celeriac.errors import ArtifactNotFound, OperatorError, describe
 from celeriac.operator_task import execute
 from workspace import Workspace
 
@@ -29,6 +30,44 @@ def remote() -> Iterator[str]:
     yield f"memory:/{root}/run/op/1"
     with contextlib.suppress(FileNotFoundError):
         fsspec.filesystem("memory").rm(root, recursive=True)
+
+
+FORGOTTEN, CURRENT = "019b0000-0000-7000-8000-000000000001", "019b0000-0000-7000-8000-000000000002"
+
+
+def read_as(workspace: Workspace, attempt_id: str | None, value: int, **more: Any) -> Any:
+    """Reads a file that holds `value`, always as the first attempt of the same operator."""
+    data_id = workspace.dataset(f"{value}.csv", f"v\n{value}\n")
+    return workspace.run("algo_local_read_file", {"data_id": data_id}, operator_id="a", attempt_id=attempt_id, **more)
+
+
+@pytest.mark.parametrize("is_remote", [False, True])
+def test_a_marker_counts_only_for_the_attempt_that_wrote_it(workspace: Workspace, remote: str, is_remote: bool) -> None:
+    place = {"output_prefix": remote} if is_remote else {}
+    forgotten = read_as(workspace, FORGOTTEN, 1, **place)
+    assert read_as(workspace, CURRENT, 2, **place).columns() == {"v": [2]}
+    # Redeliveries find their own markers, and neither attempt changes the outputs of the other.
+    assert read_as(workspace, CURRENT, 3, **place).columns() == {"v": [2]}
+    assert read_as(workspace, FORGOTTEN, 4, **place).columns() == forgotten.columns() == {"v": [1]}
+
+
+@pytest.mark.parametrize(("committed_at", "value"), [("2025-01-01T00:00:00.000Z", 2), ("2026-06-01T00:00:00.000Z", 1)])
+def test_a_marker_without_an_id_counts_unless_it_predates_the_attempt(
+    workspace: Workspace, committed_at: str, value: int
+) -> None:
+    read_as(workspace, None, 1)
+    marker = uris.to_path(workspace.prefix("a", 1)) / commit.MARKER
+    marker.write_text(json.dumps(json.loads(marker.read_text()) | {"committed_at": committed_at}))
+    assert read_as(workspace, CURRENT, 2).columns() == {"v": [value]}  # The id dates from December 2025.
+
+
+def test_an_attempt_does_not_adopt_a_foreign_commit_made_while_it_ran(workspace: Workspace) -> None:
+    outputs = written(workspace.prefix("a", 1), "mine")
+    outputs.attempt_id = CURRENT
+    read_as(workspace, FORGOTTEN, 1)
+    with pytest.raises(OperatorError, match="before a restore") as raised:
+        outputs.commit({})
+    assert raised.value.retryable
 
 
 def files(prefix: str) -> dict[str, bytes]:

@@ -125,11 +125,31 @@ def test_parquet_keeps_its_types(workspace: Workspace) -> None:
     assert result.columns() == {"a": [1, None], "b": [None, 1.5]}
 
 
-def test_nested_parquet_columns_are_refused(workspace: Workspace) -> None:
+def test_nested_parquet_columns_are_left_out_and_named(workspace: Workspace, capsys: pytest.CaptureFixture) -> None:
+    sink = io.BytesIO()
+    pq.write_table(pa.table({"a": [[1], [2]], "n": [3, 4], "s": [{"n": 1}, None]}), sink)
+    assert read(workspace, sink.getvalue()).columns() == {"n": [3, 4]}
+    assert 'nested columns were left out: "a", "s"' in capsys.readouterr().out
+    with pytest.raises(InvalidInput, match='"a" is nested'):
+        read(workspace, sink.getvalue(), columns=["n", "a"])
+
+
+def test_a_parquet_file_with_only_nested_columns_is_refused(workspace: Workspace) -> None:
     sink = io.BytesIO()
     pq.write_table(pa.table({"a": [[1], [2]]}), sink)
     with pytest.raises(InvalidInput, match='"a" is nested'):
         read(workspace, sink.getvalue())
+
+
+def test_a_file_that_has_not_arrived_is_retried_but_a_lost_data_set_is_not(workspace: Workspace) -> None:
+    uri = f"{workspace.uri}/inbox/late.csv"
+    with pytest.raises(ArtifactNotFound) as late:
+        workspace.run("algo_local_read_file", {"uri": uri})
+    assert (late.value.code, late.value.retryable) == ("TASK_ARTIFACT_NOT_FOUND", True)
+    workspace.datasets["7"] = {"uri": uri}
+    with pytest.raises(ArtifactNotFound) as lost:
+        workspace.run("algo_local_read_file", {"data_id": 7})
+    assert lost.value.retryable is False
 
 
 def test_an_unknown_data_set_is_named(workspace: Workspace) -> None:

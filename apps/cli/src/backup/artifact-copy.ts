@@ -2,8 +2,9 @@ import { mkdtemp, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { copyTree, unlessGone } from './file-tree.ts'
 
-const unfinished = /^(?:lost\+found|datasets\/\.incoming-[^/]+|runs\/[^/]+\/[^/]+\/\d+\.staging-[^/]+)$/
-const attempt = /^runs\/[^/]+\/[^/]+\/\d+$/
+const unfinished =
+  /^(?:lost\+found|datasets\/\.incoming-[^/]+|runs\/[^/]+\/[^/]+\/\d+(?:\.again-[\w-]+)?\.staging-[^/]+)$/
+const attempt = /^runs\/[^/]+\/[^/]+\/\d+(?:\.again-[\w-]+)?$/
 
 /**
  * Copies the artifact store as it is when this call begins. Attempts that commit later are left out. Otherwise the copy

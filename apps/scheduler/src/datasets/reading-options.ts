@@ -21,6 +21,8 @@ export function checkOptions(options: ReadingOptions): void {
   declaredTypes(options)
   if (options.thousands === decimalSign(options))
     throw optionFault('thousands', 'the thousands sign is also the decimal sign')
+  if (options.header === false && options.header_rows !== undefined)
+    throw optionFault('header_rows', 'it cannot be combined with header=false')
   if (encoding !== undefined && encodingNamed(encoding) === null)
     throw optionFault(
       'encoding',
@@ -35,8 +37,8 @@ export function checkOptions(options: ReadingOptions): void {
 
 const meaningless: Readonly<Record<DatasetReading['format'], readonly (keyof ReadingOptions)[]>> = {
   csv: ['sheet'],
-  xlsx: ['encoding', 'delimiter', 'quote'],
-  jsonl: ['sheet', 'delimiter', 'quote', 'header', 'skip_rows', 'trim'],
+  xlsx: ['encoding', 'delimiter', 'quote', 'short_rows'],
+  jsonl: ['sheet', 'delimiter', 'quote', 'header', 'header_rows', 'skip_rows', 'short_rows', 'trim'],
   parquet: optionNames.filter((name) => name !== 'member'),
 }
 

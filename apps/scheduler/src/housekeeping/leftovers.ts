@@ -19,7 +19,7 @@ export interface Leftover {
   readonly touchedAt: Instant
 }
 
-const stagingName = /^([1-9]\d{0,8})\.staging-[\w-]+$/
+const stagingName = /^([1-9]\d{0,8})(?:\.again-[\w-]+)?\.staging-[\w-]+$/
 
 export async function* findLeftovers(
   artifacts: ArtifactLayout,

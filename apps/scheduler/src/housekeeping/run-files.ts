@@ -22,8 +22,8 @@ export interface RunFilesDeps {
 
 const removeFromDisk = (path: string): Promise<void> => rm(path, { recursive: true, force: true })
 
-/** `<attempt>`, `<attempt>.staging-…`, `<attempt>.job` and `<attempt>.log.jsonl` in the directory of an operator. */
-const attemptName = /^([1-9]\d{0,8})(\.staging-[\w-]+|\.job|\.log\.jsonl)?$/
+/** `<attempt>`, `<attempt>.staging-…`, `<attempt>.job` and `<attempt>.log.jsonl` in the directory of an operator. After a restore, `<attempt>` may end in `.again-<id>`. */
+const attemptName = /^([1-9]\d{0,8})(?:\.again-[\w-]+)?(\.staging-[\w-]+|\.job|\.log\.jsonl)?$/
 
 /**
  * Carries out one removal; resolves when nothing is left to do. Twice is no error.

@@ -12,6 +12,7 @@ const recordSchema = z.object({
   work_key: z.string().nullable(),
 })
 const outcomeSchema = z.union([z.object({ error: errorSchema }), z.object({ result: z.unknown() })])
+const commitSchema = z.object({ attempt_id: z.string().optional() })
 const pulseSchema = z.object({ progress: taskProgressSchema.optional().catch(undefined) })
 
 export type JobOutcome = z.output<typeof outcomeSchema>
@@ -31,10 +32,25 @@ export async function findRecord(attempt: OperatorAttempt): Promise<JobRecord | 
     const stored = parse(recordSchema, await folder.read('record'), folder)
     if (stored === null) continue
     const isOwn = folder.attempt === attempt.attempt
-    if (!isOwn && (stored.work_key !== attempt.workKey || (await folder.has('stop')))) return null
+    // An attempt that a restore forgot can have the same number.
+    if (isOwn && stored.attempt_id !== attempt.attemptId) continue
+    if (!isOwn && (!isSameWork(stored.work_key, attempt) || (await folder.has('stop')))) return null
     return { folder, attemptId: stored.attempt_id, platform: stored.platform }
   }
   return null
+}
+
+/** A key in a record may lack the last part, the creation time of the run. */
+const isSameWork = (stored: string | null, { workKey }: OperatorAttempt): boolean =>
+  stored !== null && workKey !== undefined && `${workKey}.`.startsWith(`${stored}.`)
+
+/** The attempt's usual folder, unless an attempt that a restore forgot has used it. */
+async function chooseFolder(attempt: OperatorAttempt): Promise<JobFolder> {
+  const folder = new JobFolder(attempt)
+  const hasCommit = (await folder.readCommit()) !== null
+  const stored = parse(recordSchema, await folder.read('record'), folder)
+  const isTaken = stored === null ? hasCommit : stored.attempt_id !== attempt.attemptId
+  return isTaken ? folder.sibling(attempt.attemptId) : folder
 }
 
 /** Stores the record of a new job. Jobs of earlier attempts that are still at work have no use any more. */
@@ -44,7 +60,7 @@ export async function createRecord(attempt: OperatorAttempt, platform: string): 
       'CONFIG_INVALID',
       `jobs on ${platform} need a file system that workers and cluster share: set CELERIAC_ARTIFACT_URL to a file:// URL`,
     )
-  const folder = new JobFolder(attempt)
+  const folder = await chooseFolder(attempt)
   for (const earlier of await folder.history())
     if (earlier.attempt < attempt.attempt) await earlier.askToStop(`attempt ${attempt.attempt} replaces it`)
   const { attemptId, workKey = null } = attempt
@@ -57,8 +73,11 @@ export const holderOf = async (folder: JobFolder): Promise<number> =>
   Number((await folder.read('holder')) ?? folder.attempt)
 
 /** A commit counts even when the job died right after it. Failures, and operators without outputs, commit nothing. */
-export const readOutcome = async (folder: JobFolder): Promise<JobOutcome | null> =>
-  parse(outcomeSchema, (await folder.readCommit()) ?? (await folder.read('outcome')), folder)
+export async function readOutcome({ folder, attemptId }: JobRecord): Promise<JobOutcome | null> {
+  const commit = await folder.readCommit()
+  const isOwn = (parse(commitSchema, commit, folder)?.attempt_id ?? attemptId) === attemptId
+  return parse(outcomeSchema, (isOwn ? commit : null) ?? (await folder.read('outcome')), folder)
+}
 
 /** Throws the operator's failure where the outcome is one. */
 export function resultOf(outcome: JobOutcome): unknown {

@@ -64,7 +64,12 @@ async function requestOf({ attempt, record, job, platform, pack }: JobContext): 
     attemptId: record.attemptId,
     title: `${attempt.operatorId} of run ${attempt.runId}`,
     code: await pack({
-      task: { ...job.task, attempt: folder.attempt, output_prefix: folder.outputPrefix },
+      task: {
+        ...job.task,
+        attempt: folder.attempt,
+        attempt_id: record.attemptId,
+        output_prefix: folder.outputPrefix,
+      },
       folder: folder.path,
       soft_time_limit_s: attempt.softTimeLimitS,
       time_limit_s: attempt.timeLimitS,

@@ -23,7 +23,7 @@ export async function watchJob(context: JobContext, jobId: string | null): Promi
   for (; ; await pause()) {
     // The platform is asked first: a job that has ended by then has written all that it ever will.
     const status = await sight(context, jobId)
-    const outcome = await readOutcome(folder)
+    const outcome = await readOutcome(context.record)
     const pulse = await folder.read('pulse')
     if (pulse !== heard.pulse) heard = { pulse, at: clock.now() }
     view.locate(jobId, status.pageUrl)

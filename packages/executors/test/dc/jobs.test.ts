@@ -65,6 +65,31 @@ test('a commit counts although the job died after it', async () => {
   expect(await worker().run(first).outcome).toEqual({ status: 'succeeded', result })
 })
 
+test('after a restore, an attempt does not take the job or the commit of a forgotten attempt with its number', async () => {
+  const { cluster, first, worker } = await setup()
+  const forgotten = worker().run(first)
+  await forgotten.reaches('pending')
+  await forgotten.ends('handBack')
+  const commit = async (prefix: string, rows: number) => {
+    await mkdir(pathOf(prefix))
+    await writeFile(
+      join(pathOf(prefix), '_committed.json'),
+      JSON.stringify({ result: { ...result, metrics: { rows } } }),
+    )
+  }
+  await commit(first.outputPrefix, 1)
+  cluster.jobs[0]!.state = 'finished'
+
+  const current = { ...first, attemptId: 'current' }
+  const running = worker().run(current)
+  await running.reaches('pending')
+  await running.ends('handBack')
+  await commit(`${first.outputPrefix}.again-current`, 2)
+  cluster.jobs[1]!.state = 'finished'
+  expect(await worker().run(current).outcome).toMatchObject({ result: { metrics: { rows: 2 } } })
+  expect(cluster.jobs.map(({ attemptId }) => attemptId)).toEqual([first.attemptId, 'current'])
+})
+
 test('a cancel reaches the job through the artifact store while the platform is away', async () => {
   const { cluster, first, folder, worker } = await setup()
   const running = worker().run(first)

@@ -57,4 +57,4 @@ def run_operator(self: Any, **task: Any) -> dict[str, Any]:
     def report(current: float, total: float, message: str) -> None:
         self.update_state(state="PROGRESS", meta={"current": current, "total": total, "message": message})
 
-    return execute(task, report if self.request.id else None)
+    return execute({"attempt_id": self.request.id, **task}, report if self.request.id else None)

@@ -63,6 +63,18 @@ class ArtifactNotFound(OperatorError):
     retryable = False
 
 
+class InputFileMissing(ArtifactNotFound):
+    """A file that a document names by its URI does not exist. Another attempt may find that it has arrived."""
+
+    retryable = True
+
+
+class EmptyInputFolder(InvalidInput):
+    """A folder that a document names has no data files. Another attempt may find that they have arrived."""
+
+    retryable = True
+
+
 class SoftTimeLimitExceeded(OperatorError):
     """Raised inside the operator when its soft time limit passes; it may catch this to clean up."""
 

@@ -8,7 +8,7 @@ from typing import Any
 
 from . import params, registry
 from .artifacts import strict_json
-from .artifacts.commit import stored_result
+from .artifacts.commit import choose_prefix, stored_result
 from .cache.attempt import CachedAttempt
 from .cache.key import WatchedContext
 from .context import Context, Reporter
@@ -34,10 +34,12 @@ def execute(
     algorithm = registry.find(task["algo_name"])
     manifest = algorithm.manifest
     given = params.prepare(algorithm.name, manifest["params"], task.get("params") or {})
+    task = {**task, "output_prefix": choose_prefix(task["output_prefix"], task.get("attempt_id"))}
     earlier = stored_result(task["output_prefix"])
     if earlier is not None:
         return earlier
     ctx = (WatchedContext if task.get("cache") else Context)(task, manifest, given, report)
+    ctx.outputs.attempt_id = task.get("attempt_id")
     if manifest.get("executor") == "local" and manifest.get("category") in ("preprocess", "feature"):
         ctx.outputs.task = {"algo_name": algorithm.name, "params": given, "inputs": task.get("inputs") or {}}
     for port in manifest["inputs"]:

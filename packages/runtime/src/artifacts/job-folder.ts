@@ -20,7 +20,7 @@ export type JobFile =
   | 'stop'
   | 'sessions'
 
-const folderName = /^([1-9]\d{0,8})\.job$/
+const folderName = /^([1-9]\d{0,8})(?:\.again-[\w-]+)?\.job$/
 
 /** `<attempt>.job` beside the outputs of an attempt: what outlives the worker that submitted its job. */
 export class JobFolder {
@@ -38,14 +38,23 @@ export class JobFolder {
   /** The folders that exist of this attempt and of earlier ones of its operator task, the latest first. */
   async history(): Promise<readonly JobFolder[]> {
     const names = (await readdir(dirname(this.path)).catch(nullIfMissing)) ?? []
-    return names
-      .map((name) => Number(folderName.exec(name)?.[1]))
-      .filter((attempt) => attempt <= this.attempt)
-      .toSorted((a, b) => b - a)
-      .map(
-        (attempt) =>
-          new JobFolder({ attempt, outputPrefix: this.outputPrefix.replace(/[^/]+$/, String(attempt)) }),
-      )
+    return (
+      names
+        .map((name) => ({ attempt: Number(folderName.exec(name)?.[1]), name: name.replace(/\.job$/, '') }))
+        .filter(({ attempt }) => attempt <= this.attempt)
+        // Attempt ids sort by time, so the latest sibling comes first.
+        .toSorted((a, b) => b.attempt - a.attempt || (a.name < b.name ? 1 : -1))
+        .map(
+          ({ attempt, name }) =>
+            new JobFolder({ attempt, outputPrefix: this.outputPrefix.replace(/[^/]+$/, name) }),
+        )
+    )
+  }
+
+  /** The folder of an attempt whose usual place was used before a restore. `artifacts/commit.py` uses the same name. */
+  sibling(attemptId: string): JobFolder {
+    const outputPrefix = `${this.outputPrefix}.again-${attemptId.replaceAll(/[^\w-]/g, '_')}`
+    return new JobFolder({ attempt: this.attempt, outputPrefix })
   }
 
   read(file: JobFile): Promise<string | null> {

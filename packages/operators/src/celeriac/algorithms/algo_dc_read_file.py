@@ -47,10 +47,15 @@ def from_parquet(ctx: Context, uri: str, files: list[str]) -> DataFrame:
     """Files of a folder may differ in their columns, and folders such as `year=2024` become columns."""
     if ctx.params["types"]:
         raise ctx.invalid("types", "a Parquet file has types of its own; change them with algo_dc_cast")
-    if files == [uri]:
-        return parquet.read_parts(session(ctx), files)
     with parquet.opened(files[0]) as first:
         schema = first.schema_arrow
+    if files == [uri]:
+        frame = parquet.read_parts(session(ctx), files)
+        if ctx.params["data_id"] is None:
+            return frame
+        # A data set has only the flat columns of its file.
+        names = local.flat_names(ctx, schema, {})
+        return frame if len(names) == len(schema) else select(frame, names)
     spark = session(ctx)
     # Spark would read the folder zip=007 as the number 7.
     has_codes = any(re.search(r"=0\d[^/]*/", unquote(file.removeprefix(uri))) for file in files)

@@ -9,10 +9,10 @@ import pyarrow as pa
 
 from ..artifacts import storage
 from ..artifacts.columns import normalised, require
-from ..artifacts.tables import read_parquet
+from ..artifacts.tables import open_parquet, read_parquet
 from ..context import Context
 from ..dataset_reading import as_uploaded, read_decided, reading_fact
-from ..errors import ArtifactNotFound, InvalidInput, InvalidParams, did_you_mean
+from ..errors import ArtifactNotFound, InputFileMissing, InvalidInput, InvalidParams, did_you_mean
 from ..permissions import readable
 from ..reading import CsvOptions, read_csv
 
@@ -48,7 +48,10 @@ def locate(ctx: Context) -> tuple[str, str, dict[str, str]]:
     """URI, format and renames of what to read."""
     data_id = ctx.params["data_id"]
     if data_id is None:
-        return readable(ctx, ctx.params["uri"]), "auto", {}
+        uri = readable(ctx, ctx.params["uri"])
+        if not storage.exists(uri):
+            raise InputFileMissing(f"the file {uri} does not exist", uri=uri)
+        return uri, "auto", {}
     found = ctx.datasets.get(str(data_id))
     if found is None:
         known = ", ".join(ctx.datasets) or "none"
@@ -98,17 +101,25 @@ def from_parquet(ctx: Context, uri: str, rename: dict[str, str]) -> pa.Table:
     if ctx.params["types"]:
         raise InvalidParams("algo_local_read_file: types: a Parquet file has types of its own")
     try:
-        table = read_parquet(uri)
+        with open_parquet(uri) as file:
+            schema = file.schema_arrow
+        names = flat_names(ctx, schema, rename)
+        table = read_parquet(uri, names if len(names) < len(schema) else None)
     except pa.ArrowInvalid as problem:
         raise InvalidInput(f"the file is not Parquet: {problem}") from problem
     if ctx.params["limit"] is not None:
         table = table.slice(0, ctx.params["limit"])
-    return normalised(flat(table.rename_columns([rename.get(name, name) for name in table.column_names])))
+    return normalised(table.rename_columns([rename.get(name, name) for name in table.column_names]))
 
 
-def flat(table: pa.Table) -> pa.Table:
-    """Refuses nested columns: operators work on plain ones."""
-    nested: list[Any] = [field.name for field in table.schema if pa.types.is_nested(field.type)]
-    if nested:
-        raise InvalidInput(f'column "{nested[0]}" is nested ({table.schema.field(nested[0]).type})', column=nested[0])
-    return table
+def flat_names(ctx: Context, schema: pa.Schema, rename: dict[str, str]) -> list[str]:
+    """The columns that are not nested. Warns about the others, and refuses if they are needed."""
+    nested = [field for field in schema if pa.types.is_nested(field.type)]
+    names = [field.name for field in schema if not pa.types.is_nested(field.type)]
+    wanted = set(ctx.params["columns"] or ()) - {rename.get(name, name) for name in names}
+    for field in nested:
+        if not names or rename.get(field.name, field.name) in wanted:
+            raise InvalidInput(f'column "{field.name}" is nested ({field.type})', column=field.name)
+    if nested and ctx.params["columns"] is None:
+        print("warning: nested columns were left out:", ", ".join(f'"{field.name}"' for field in nested))
+    return names

@@ -14,6 +14,10 @@ Object stores have no rename: everything is written to `<prefix>/<token>`, its `
 cannot, two executions that commit in the same instant may both believe that they were first; each then reports a whole
 folder, and the engine takes the report that comes first.
 
+After a database restore, a new attempt can have the same run id, operator and number as one that the restore forgot.
+So the marker names the attempt that wrote it. An attempt that finds a foreign marker leaves those outputs untouched and
+commits to `<prefix>.again-<attempt id>`.
+
 `_committed.json` holds the result, so that a redelivery after the commit answers without running again. Of an
 operator that prepares a table it also holds the task, so that cross-validation can repeat it on each fold.
 """
@@ -25,22 +29,51 @@ import datetime
 import errno
 import json
 import os
+import re
 import secrets
 import shutil
+import uuid
 from typing import Any
 
 from ..errors import ArtifactNotFound, OperatorError
 from . import storage, strict_json, uris
 
 MARKER = "_committed.json"
+CLOCK_SKEW_S = 2
+
+
+def choose_prefix(prefix: str, attempt_id: str | None) -> str:
+    """Where the attempt commits: at `prefix`, or beside it if another attempt has committed there."""
+    marker = None if attempt_id is None else _read_marker(prefix)
+    if marker is None or not _is_foreign(marker, attempt_id):
+        return prefix
+    return f"{prefix.rstrip('/')}.again-{re.sub(r'[^0-9A-Za-z-]', '_', str(attempt_id))}"
+
+
+def _read_marker(prefix: str) -> dict[str, Any] | None:
+    try:
+        return json.loads(storage.read_bytes(uris.join(prefix, MARKER)))
+    except FileNotFoundError:
+        return None
+
+
+def _is_foreign(marker: dict[str, Any], attempt_id: str | None) -> bool:
+    """A marker without an attempt id is foreign if it is older than the attempt, whose UUIDv7 holds a timestamp."""
+    if attempt_id is None:
+        return False
+    if "attempt_id" in marker:
+        return marker["attempt_id"] != attempt_id
+    try:
+        parsed, committed_at = uuid.UUID(attempt_id), datetime.datetime.fromisoformat(marker["committed_at"])
+    except (KeyError, ValueError):
+        return False
+    return parsed.version == 7 and committed_at.timestamp() + CLOCK_SKEW_S < (parsed.int >> 80) / 1_000
 
 
 def stored_result(prefix: str) -> dict[str, Any] | None:
     """The result an earlier delivery committed at `prefix`, or None."""
-    try:
-        return json.loads(storage.read_bytes(uris.join(prefix, MARKER)))["result"]
-    except FileNotFoundError:
-        return None
+    marker = _read_marker(prefix)
+    return None if marker is None else marker["result"]
 
 
 def stored_task(uri: str) -> dict[str, Any] | None:
@@ -85,6 +118,7 @@ class Outputs:
         self._token = secrets.token_hex(8)
         self._folder = f"{self.prefix}.staging-{self._token}" if self._is_local else uris.join(self.prefix, self._token)
         self._is_empty = True
+        self.attempt_id: str | None = None
         self.task: dict[str, Any] | None = None  # kept for `stored_task`
         self.inputs: list[dict[str, Any]] = []  # kept for `stored_inputs`
 
@@ -106,6 +140,8 @@ class Outputs:
         if self._is_empty:
             return result
         marker = {"format": 1, "committed_at": utc_now(), "result": result}
+        if self.attempt_id is not None:
+            marker["attempt_id"] = self.attempt_id
         if self.inputs:
             marker["inputs"] = self.inputs
         if self.task is not None:
@@ -131,13 +167,12 @@ class Outputs:
         except OSError as problem:
             if problem.errno not in (errno.ENOTEMPTY, errno.EEXIST):
                 raise
-            earlier = stored_result(self.prefix)
+            earlier = _read_marker(self.prefix)
             if earlier is None:
                 raise OperatorError(
                     f"{self.prefix} exists but was not committed by this attempt; remove it and run again"
                 ) from problem
-            self.discard()
-            return earlier
+            return self._yield_to(earlier)
         self._is_empty = True
         _sync_directory(target.parent)
         return marker["result"]
@@ -150,9 +185,15 @@ class Outputs:
         # What stands there now decides, whoever wrote it.
         standing = json.loads(storage.read_bytes(manifest))
         if standing.get("folder") != self._token:
-            self.discard()
-            return standing["result"]
+            return self._yield_to(standing)
         self._is_empty = True
+        return marker["result"]
+
+    def _yield_to(self, marker: dict[str, Any]) -> dict[str, Any]:
+        """Drops these outputs in favour of those that another execution of the attempt committed first."""
+        self.discard()
+        if _is_foreign(marker, self.attempt_id):
+            raise OperatorError(f"an attempt from before a restore has just committed to {self.prefix}; run again")
         return marker["result"]
 
 

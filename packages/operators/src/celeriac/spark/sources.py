@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from ..artifacts import storage, uris
 from ..context import Context
-from ..errors import ArtifactNotFound, InvalidInput
+from ..errors import ArtifactNotFound, EmptyInputFolder, InvalidInput
 from ..permissions import readable
 from .columns import unused_name
 from .lazy import F
@@ -26,7 +26,7 @@ def data_files(ctx: Context, uri: str) -> list[str]:
             raise InvalidInput(f"Spark skips files whose names begin with _ or a dot; rename {uri}")
         return [uri]
     if not below:
-        raise InvalidInput(f"the folder {uri} has no data files")
+        raise EmptyInputFolder(f"the folder {uri} has no data files")
     return [uris.join(uri, name) for name in below]
 
 
