@@ -27,7 +27,11 @@ export const errorCodes = {
   VALIDATION_BODY_TIMEOUT: code(408, true, 'The request body did not arrive in time.'),
   VALIDATION_CONTENT_TYPE: code(415, false, 'The content type is not one that this route accepts.'),
   VALIDATION_DATASET_MALFORMED: code(422, false, 'The data set file cannot be read as what it claims to be.'),
-  VALIDATION_DECODING_LIMIT: code(422, false, 'Decoding the file takes more memory or time than the server allows.'),
+  VALIDATION_DECODING_LIMIT: code(
+    422,
+    false,
+    'Decoding the file takes more memory or time than the server allows.',
+  ),
   VALIDATION_DATASET_MISSING: code(422, false, 'The DAG names a data set that does not exist.'),
   VALIDATION_PARAMETERS_INVALID: code(422, false, 'The values do not fit the parameters of the DAG.'),
   VALIDATION_TRAINING_INVALID: code(

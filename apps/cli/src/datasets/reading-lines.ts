@@ -23,6 +23,7 @@ export function readingLines({ id, reading }: Pick<DatasetView, 'id' | 'reading'
 
 function summary(reading: DatasetReadingView): string {
   const { format, compression } = reading
+  if (format === 'parquet') return compression === null ? format : `${format} in ${compression}`
   const facts = {
     file: reading.member,
     sheet: reading.sheet,

@@ -50,17 +50,21 @@ const pinOf = (dataset: DatasetRecord): JsonObject => ({
   format: dataset.format,
   name: dataset.name,
   rename: dataset.rename,
-  ...(dataset.format === 'csv' && dataset.reading && {
-    reading: {
-      delimiter: dataset.reading.delimiter,
-      decimal: dataset.reading.decimal,
-      null_tokens: dataset.reading.nullTokens,
-      types: dataset.columns.map(({ type }) => typeLetters[type]).join(''),
-      declared: dataset.reading.declared.map((name) =>
-        dataset.columns.findIndex((column) => column.name === name),
-      ),
-    },
-  }),
+  ...(dataset.format === 'csv' &&
+    dataset.reading && {
+      reading: {
+        delimiter: dataset.reading.delimiter,
+        decimal: dataset.reading.decimal,
+        ...(dataset.reading.options.some(({ name, value }) => name === 'trim' && value === 'true') && {
+          trim: true,
+        }),
+        null_tokens: dataset.reading.nullTokens,
+        types: dataset.columns.map(({ type }) => typeLetters[type]).join(''),
+        declared: dataset.reading.declared.map((name) =>
+          dataset.columns.findIndex((column) => column.name === name),
+        ),
+      },
+    }),
 })
 
 function datasetsMissing(missing: readonly DatasetUse[]): AppError {

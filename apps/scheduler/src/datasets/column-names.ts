@@ -23,7 +23,10 @@ export function joinHeaderRows(rows: readonly (readonly string[])[]): readonly s
   let previous: string[] = []
   return Array.from({ length: width }, (_, at) => {
     const parts = rows.map((cells) => (cells[at] ?? '').replaceAll(outerBlanks, ''))
-    const firstFilled = Math.max(0, parts.findIndex((part) => part !== ''))
+    const firstFilled = Math.max(
+      0,
+      parts.findIndex((part) => part !== ''),
+    )
     previous = [...previous.slice(0, firstFilled), ...parts.slice(firstFilled)]
     return previous.filter((part) => part !== '').join('_')
   })

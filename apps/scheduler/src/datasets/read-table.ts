@@ -48,8 +48,20 @@ const maxDoubts = 50
 
 /** Parquet has a reading only to carry doubts. The fields that describe text have no meaning for it. */
 const parquetReading = {
-  format: 'parquet', sheet: null, encoding: 'utf-8', delimiter: ',', quote: '"', header: true, skipRows: 0, skipFooter: 0,
-  decimal: '.', thousands: null, dateFormat: null, nullTokens: [], declared: [], isConverted: false,
+  format: 'parquet',
+  sheet: null,
+  encoding: 'utf-8',
+  delimiter: ',',
+  quote: '"',
+  header: true,
+  skipRows: 0,
+  skipFooter: 0,
+  decimal: '.',
+  thousands: null,
+  dateFormat: null,
+  nullTokens: [],
+  declared: [],
+  isConverted: false,
 } as const
 
 /** Throws VALIDATION_*, STORE_FULL, STORE_UNAVAILABLE. */
@@ -117,11 +129,20 @@ async function unpack(
   return unpack(await staging.spool(zip.read(member)), staging, options, { compression: 'zip', member })
 }
 
-async function readParquet(spool: Spool, rename: Rename, options: TableOptions, packing: Packing): Promise<ReadTable> {
+async function readParquet(
+  spool: Spool,
+  rename: Rename,
+  options: TableOptions,
+  packing: Packing,
+): Promise<ReadTable> {
   checkOptionsFor('parquet', options)
   await new ParquetCheck(rename).write(await headOf(spool, signatureBytes))
   const file = await spool.whole()
-  const { rows, columns, nested = [] } = await decoders.footers.run('checkParquetFile', file.path, rename.names)
+  const {
+    rows,
+    columns,
+    nested = [],
+  } = await decoders.footers.run('checkParquetFile', file.path, rename.names)
   const table = { file, format: 'parquet', rows, columns } as const
   if (nested.length === 0) return { ...table, reading: null }
   const names = shownNames(nested)

@@ -38,7 +38,14 @@ export const datasetRoutes: readonly Route[] = [
     query: uploadQuerySchema,
     body: upload,
     answers: { 201: { description: 'The data set', schema: datasetSchema, location: 'The data set' } },
-    errors: ['VALIDATION_DATASET_MALFORMED', 'CONFLICT_DATASET_EXISTS', 'STORE_FULL', 'BROKER_UNAVAILABLE', 'VALIDATION_DECODING_LIMIT', 'LIMIT_DOCUMENTS'],
+    errors: [
+      'VALIDATION_DATASET_MALFORMED',
+      'CONFLICT_DATASET_EXISTS',
+      'STORE_FULL',
+      'BROKER_UNAVAILABLE',
+      'VALIDATION_DECODING_LIMIT',
+      'LIMIT_DOCUMENTS',
+    ],
     async handle({ query, request }, deps) {
       await deps.intake.require()
       const dataset = await receiveDataset(request, query, deps)
@@ -89,7 +96,12 @@ export const datasetRoutes: readonly Route[] = [
     params: datasetParams,
     query: datasetPreviewQuerySchema,
     answers: { 200: { description: 'The preview', schema: datasetPreviewSchema } },
-    errors: ['NOT_FOUND_DATASET', 'LIMIT_DOCUMENTS', 'VALIDATION_DATASET_MALFORMED', 'VALIDATION_DECODING_LIMIT'],
+    errors: [
+      'NOT_FOUND_DATASET',
+      'LIMIT_DOCUMENTS',
+      'VALIDATION_DATASET_MALFORMED',
+      'VALIDATION_DECODING_LIMIT',
+    ],
     async handle({ params, query }, { store }) {
       const [dataset] = await store.findDatasets([params.id])
       if (dataset === undefined)

@@ -11,7 +11,11 @@ export async function loadCodecs({ row_groups: groups }: FileMetaData): Promise<
     GZIP: (input, size) => gunzipSync(input, { maxOutputLength: size }),
     BROTLI: (input, size) => brotliDecompressSync(input, { maxOutputLength: size }),
   }
-  if (groups.some(({ columns }) => columns.some(({ meta_data }) => /^(?:ZSTD|LZ4)/.test(meta_data?.codec ?? '')))) {
+  if (
+    groups.some(({ columns }) =>
+      columns.some(({ meta_data }) => /^(?:ZSTD|LZ4)/.test(meta_data?.codec ?? '')),
+    )
+  ) {
     const { compressors } = (await import(extraCodecs)) as { compressors: Required<Compressors> }
     const { ZSTD, LZ4, LZ4_RAW } = compressors
     Object.assign(codecs, { ZSTD, LZ4, LZ4_RAW })

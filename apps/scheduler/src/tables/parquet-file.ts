@@ -46,7 +46,8 @@ export async function openParquet(path: string): Promise<ParquetFile> {
   metadata.num_rows = metadata.row_groups.reduce((sum, group) => sum + group.num_rows, 0n)
   for (const element of metadata.schema) {
     // The library rejects these two types, and only scales decimals that have the legacy annotation.
-    if (element.converted_type === 'BSON' || element.converted_type === 'INTERVAL') delete element.converted_type
+    if (element.converted_type === 'BSON' || element.converted_type === 'INTERVAL')
+      delete element.converted_type
     if (element.logical_type?.type === 'DECIMAL')
       Object.assign(element, { converted_type: 'DECIMAL', scale: element.logical_type.scale })
   }
@@ -62,10 +63,16 @@ export async function readParquetRows<Cell>(
   request: RowRequest<Cell>,
 ): Promise<(Cell | string)[][]> {
   const { columns, start, end, maxCellLength, maxCharacters, toCell } = request
-  const rows = Array.from({ length: Math.max(0, end - start) }, () => ({ cells: [] as (Cell | string)[], length: 0 }))
+  const rows = Array.from({ length: Math.max(0, end - start) }, () => ({
+    cells: [] as (Cell | string)[],
+    length: 0,
+  }))
   const parsers = { ...DEFAULT_PARSERS, stringFromBytes: textDecoder(maxCellLength), ...request.parsers }
   const chunkIndexes = new Map(
-    parquet.metadata.row_groups[0]?.columns.map(({ meta_data }, index) => [meta_data?.path_in_schema[0], index]),
+    parquet.metadata.row_groups[0]?.columns.map(({ meta_data }, index) => [
+      meta_data?.path_in_schema[0],
+      index,
+    ]),
   )
   const file = { fd: openSync(parquet.path, 'r'), bytes: parquet.buffer.byteLength }
   let characters = 0
@@ -91,7 +98,9 @@ export async function readParquetRows<Cell>(
       if (index < rows.length) throw new Error('it has fewer values than the file has rows')
     } catch (error) {
       closeSync(file.fd)
-      throw fileMalformed(`column ${shownName(name)} of the Parquet file cannot be decoded: ${messageOf(error)}`)
+      throw fileMalformed(
+        `column ${shownName(name)} of the Parquet file cannot be decoded: ${messageOf(error)}`,
+      )
     }
   }
   closeSync(file.fd)
@@ -118,7 +127,15 @@ function* readFlat(
       const chunk = group.columns[chunkIndex]?.meta_data
       if (chunk === undefined) throw new Error('a row group does not have it')
       const { type, codec } = chunk
-      const decoder = { pathInSchema, element, schemaPath: [schema, column], type, codec, compressors, parsers }
+      const decoder = {
+        pathInSchema,
+        element,
+        schemaPath: [schema, column],
+        type,
+        codec,
+        compressors,
+        parsers,
+      }
       for (const value of readChunkValues(file, chunk, decoder, range))
         // The library multiplies decimals by an inexact power of ten.
         yield typeof value === 'number' && element.converted_type === 'DECIMAL'

@@ -31,7 +31,7 @@ export function* readChunkValues(
   const offsets = [chunk.dictionary_page_offset, chunk.data_page_offset].map(Number)
   let position = Math.min(...offsets.filter((offset) => offset > 0))
   let dictionary: DecodedArray | undefined
-  for (let row = 0; row < end; ) {
+  for (let row = 0; row < end;) {
     const { header, length } = readHeader(file, position)
     const bodyAt = position + length
     position = bodyAt + header.compressed_page_size
@@ -39,7 +39,8 @@ export function* readChunkValues(
     const body = (): DataReader => readerOf(readBytes(file, bodyAt, header.compressed_page_size))
     if (header.type === 'DICTIONARY_PAGE')
       dictionary = convert(readPage(body(), header, decoder, undefined, undefined, 0).data ?? [], decoder)
-    const { num_values: count = 0, encoding = '' } = header.data_page_header ?? header.data_page_header_v2 ?? {}
+    const { num_values: count = 0, encoding = '' } =
+      header.data_page_header ?? header.data_page_header_v2 ?? {}
     const [from, to] = [Math.max(0, start - row), Math.min(count, end - row)]
     row += count
     if (from >= to) continue
@@ -85,7 +86,7 @@ function* readDictionaryValues(
 
 /** Fills `output` from the RLE/bit-packed hybrid encoding. The library would expand the last run in full. */
 function readRuns(reader: DataReader, width: number, output: Uint8Array | Uint32Array): void {
-  for (let seen = 0; seen < output.length; ) {
+  for (let seen = 0; seen < output.length;) {
     const run = { ...reader }
     const header = readVarInt(reader)
     const count = header >>> 1

@@ -35,7 +35,15 @@ export async function readRows({ paths, total, offset, limit }: WantedRows): Pro
       Math.min(Number(metadata.num_rows), end - passed),
     ]
     if (rowStart < rowEnd) {
-      const part = await readParquetRows(parquet, { columns: schema.children, start: rowStart, end: rowEnd, maxCellLength, maxCharacters: mostCharacters, parsers, toCell: jsonOf })
+      const part = await readParquetRows(parquet, {
+        columns: schema.children,
+        start: rowStart,
+        end: rowEnd,
+        maxCellLength,
+        maxCharacters: mostCharacters,
+        parsers,
+        toCell: jsonOf,
+      })
       rows.push(...part)
       // The page is full. Rows from the next file would leave a gap.
       if (part.length < rowEnd - rowStart) end = offset + rows.length

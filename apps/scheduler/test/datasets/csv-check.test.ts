@@ -2,6 +2,7 @@ import { AppError } from '@celeriac/core'
 import { expect, test } from 'vitest'
 import { checkCsv, type CheckedCsv } from '../../src/datasets/csv/csv-check.ts'
 import { parseRename } from '../../src/datasets/rename.ts'
+import { uploaded } from './uploaded.ts'
 
 async function check(
   content: string | Buffer,
@@ -81,12 +82,9 @@ test('stops after twenty problems', async () => {
   expect(await problemsOf(`a,b\n${'1\n'.repeat(1_000)}`)).toHaveLength(20)
 })
 
-test('names empty and repeated header names', async () => {
-  expect(await problemsOf('a,,a, \n1,2,3,4\n')).toEqual([
-    '1: column 2 has no name',
-    '1: columns 1 and 3 are both named "a"',
-    '1: column 4 has no name',
-  ])
+test('gives empty and repeated header names new ones that no other column has', async () => {
+  const { columns } = await check('a,,a, ,a_2,c1,a\n1,2,3,4,5,6,7\n')
+  expect(columns.map(({ name }) => name)).toEqual(['a', 'c1_2', 'a_3', 'c3', 'a_2', 'c1', 'a_4'])
 })
 
 test('names the line where a quote is not closed', async () => {
@@ -95,7 +93,7 @@ test('names the line where a quote is not closed', async () => {
 })
 
 test('names the line of a quote in the middle of a cell', async () => {
-  expect(await problemsOf('a,b\n1,2\nx"y,3\n')).toEqual([
+  expect(await problemsOf('a,b\n1,2\n "y",3\n')).toEqual([
     '3: a quote stands inside a cell that does not begin with one',
   ])
   expect(await problemsOf('a,b\n"x"y,3\n')).toEqual([
@@ -151,11 +149,11 @@ async function detailsOf(content: string): Promise<readonly unknown[]> {
 
 test('says which column and which value a problem is about, and what to do', async () => {
   expect(await detailsOf('size;price\n1\n2;3;4;5\n')).toEqual([
-    ['price', 'nothing stands under "price"; is a delimiter missing?'],
+    ['price', 'nothing stands under "price"; if no delimiter is missing, give the option short_rows=fill'],
     ['', 'the first cell too many holds "4"; a cell that contains a semicolon is written in double quotes'],
   ])
-  expect(await detailsOf('id,size\n1,5" pipe\n')).toEqual([
-    ['size', 'the cell begins with "5"; write the whole cell in double quotes, and each quote in it twice'],
+  expect(await detailsOf('id,size\n1, "pipe"\n')).toEqual([
+    ['size', 'remove the blanks in front of the quote, or give the option quote=none to read quotes as text'],
   ])
 })
 
@@ -183,10 +181,8 @@ test('a name that no row in JSON can have is refused, until it is renamed', asyn
 
 test('names in messages are cut, and show what cannot be seen', async () => {
   const long = 'x'.repeat(1_000)
-  expect(await problemsOf(`${long},${long},a\u202Eb,a\u202Eb\n`)).toEqual([
-    `1: columns 1 and 2 are both named "${'x'.repeat(80)}…"`,
-    '1: columns 3 and 4 are both named "a\\u{202e}b"',
-  ])
+  const { doubts } = await uploaded(`${long},${long},a\u202Eb,a\u202Eb\n`)
+  expect(doubts).toMatchObject([{ value: `"${'x'.repeat(80)}…", "a\\u{202e}b_2"` }])
 })
 
 /** The problem of a file that never ends, and how much of it was taken before it was refused. */

@@ -3,7 +3,8 @@ import fc from 'fast-check'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { ParquetCheck, type ParquetSchema } from '../../src/datasets/parquet/parquet-check.ts'
+import { ParquetCheck } from '../../src/datasets/parquet/parquet-check.ts'
+import type { ParquetSchema } from '../../src/datasets/parquet/parquet-schema.ts'
 import { parseRename } from '../../src/datasets/rename.ts'
 
 const sample = (name: string): Promise<Buffer> =>
@@ -78,11 +79,8 @@ test('renames columns, and refuses to rename one that is not there', async () =>
   ])
 })
 
-test.each([
-  ['nested', 'column "list" is nested; operators work on plain columns'],
-  ['repeated', 'columns 1 and 2 are both named "a"'],
-])('refuses a file with %s columns', async (name, problem) => {
-  expect(await problemsOf(await sample(name))).toContain(problem)
+test('refuses a file with repeated columns', async () => {
+  expect(await problemsOf(await sample('repeated'))).toContain('columns 1 and 2 are both named "a"')
 })
 
 describe('a damaged file', () => {

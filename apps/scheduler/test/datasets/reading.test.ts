@@ -90,7 +90,35 @@ test('a point far below decimal commas is not read as either sign', async () => 
   })
 })
 
+const merged = ',sales,,costs\nshop,2024,2025,2025\nA,1,2,3\n'
+
 test.each([
+  ['a,a,\n1,2,3\n', '', 'a,a_2,c2\n1,2,3\n', ['renamed_columns']],
+  ['a,b,c\n1,2,3\n4\n5,6\n', 'short_rows=fill', 'a,b,c\n1,2,3\n4,,\n5,6,\n', []],
+  [
+    'n;item\n1;12" pipe\n2;"a;b"\n3;3" x 4"\n',
+    '',
+    'n;item\n1;"12"" pipe"\n2;"a;b"\n3;"3"" x 4"""\n',
+    ['bare_quote'],
+  ],
+  [merged, 'header_rows=2', 'shop,sales_2024,sales_2025,costs_2025\nA,1,2,3\n', []],
+  ['name,size,mass\n,cm,kg\nA,1,2\n', 'header_rows=2', 'name,size_cm,mass_kg\nA,1,2\n', []],
+])('%j with the options "%s" is stored as %j', async (content, query, stored, codes) => {
+  const table = await uploaded(content, optionsOf(query))
+  expect([table.stored, table.doubts.map(({ code }) => code)]).toEqual([stored, codes])
+})
+
+test.each([merged, 'name,size,mass\n,cm,kg\nA,1,2\n'])(
+  'the two-row header of %j raises a doubt that names the option',
+  async (content) => {
+    const { doubts } = await uploaded(content)
+    expect(doubts[0]).toMatchObject({ code: 'second_header' })
+    expect(doubts[0]!.choices[0]).toEqual([{ name: 'header_rows', value: '2' }])
+  },
+)
+
+test.each([
+  ['a,b\n1,2\n3\n', '', 'short_rows=fill'],
   ['a,b\n1,\n1,5,\n', '', '3: the row has 3 cells, the header has 2'],
   ['place\nParis, Texas\nRome, Georgia\n', '', '2: the row has 2 cells'],
   ['a\n1\n2.5\n', 'types=a:int', '3: "2.5" does not fit the type integer of the column "a"'],

@@ -8,7 +8,11 @@ function split(text: string, size: number): unknown {
   const records: (readonly string[])[] = []
   const splitter = new RecordSplitter(
     { delimiter: ',', quote: '"', skipRows: 0, header: true },
-    ({ cells }) => records.push(cells),
+    ({ cells, bareQuoteAt }) => {
+      if (bareQuoteAt !== undefined)
+        throw new CsvFault({ line: null, message: 'strict CSV has no bare quotes' })
+      records.push(cells)
+    },
   )
   for (let at = 0; at < text.length; at += size) splitter.write(text.slice(at, at + size))
   splitter.end()
@@ -24,7 +28,7 @@ function outcome(read: () => unknown): unknown {
   }
 }
 
-test('any text, cut anywhere, gives the records of csv-parse or is refused by both', () => {
+test('any text, cut anywhere, gives the records of csv-parse or is refused by it and flagged by us', () => {
   const unit = fc.constantFrom('a', '名', ' ', '\t', ',', ',', '\n', '\r', '\r\n', '"', '""', ',"x,\r\n""y",')
   const options = { record_delimiter: ['\r\n', '\n', '\r'], relax_column_count: true, skip_empty_lines: true }
   fc.assert(

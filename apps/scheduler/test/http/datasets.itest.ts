@@ -94,7 +94,7 @@ test('data sets are listed, newest first', async () => {
 
 test.each([
   ['a ragged row', 'a,b\n1,2\n3\n', [{ line: 3, message: 'the row has 1 cell, the header has 2' }]],
-  ['a repeated name', 'a,a\n1,2\n', [{ line: 1, message: 'columns 1 and 2 are both named "a"' }]],
+  ['a blank header', ' \n \n', [{ line: 1, message: 'column 1 has no name' }]],
   [
     'an open quote',
     'a\n"x\n',

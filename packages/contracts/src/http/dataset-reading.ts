@@ -55,9 +55,15 @@ export const readingOptionsSchema = z
       .describe('One character, or tab. Default: detected from the first rows.'),
     quote: z.enum(['"', "'", 'none']).describe('The quote character, or none. Default: the double quote.'),
     header: flagSchema.describe('False: the first row is data, and columns are named c0, c1, …'),
+    header_rows: countSchema(1, 5).describe(
+      'Rows that make up the header; their cells are joined. Default: 1.',
+    ),
     skip_rows: countSchema(0, 10_000).describe('Lines above the header. Default: title lines are detected.'),
     skip_footer: countSchema(0, 20).describe('Rows to skip at the end, such as totals.'),
     empty_rows: z.enum(['skip', 'keep']).describe('Whether to skip (default) or keep rows of empty cells.'),
+    short_rows: z
+      .enum(['refuse', 'fill'])
+      .describe('Whether to refuse (default) rows with too few cells, or fill them with empty cells.'),
     trim: flagSchema.describe('True: trim whitespace around unquoted text.'),
     decimal: z.enum(['.', ',']).describe('The decimal separator. Default: detected from the first rows.'),
     thousands: z.enum([',', '.', ' ', "'"]).describe('The thousands separator.'),

@@ -30,7 +30,9 @@ export const datasetSchema = named(
       ),
     reading: datasetReadingSchema
       .nullish()
-      .describe('How the uploaded file was read. Null for Parquet without doubts, and for data sets of version 0.1.'),
+      .describe(
+        'How the uploaded file was read. Null for Parquet without doubts, and for data sets of version 0.1.',
+      ),
     created_at: instantSchema,
   }),
 )

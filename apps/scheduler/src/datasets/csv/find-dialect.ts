@@ -32,7 +32,9 @@ export function findDialect(
   const rows = rowsOf(text, quote, firstRow !== undefined).filter(({ linesAbove }) => linesAbove >= skipped)
   if (head.length >= headBytes && rows.length > 1) rows.pop()
   const [best, second] = (given === undefined ? usualDelimiters : [given])
-    .map((delimiter) => trial(rows, delimiter, header && options.skip_rows === undefined && (options.header_rows ?? 1) === 1))
+    .map((delimiter) =>
+      trial(rows, delimiter, header && options.skip_rows === undefined && (options.header_rows ?? 1) === 1),
+    )
     .filter(({ width }) => width > 1)
     .toSorted(
       (a, b) => b.share - a.share || a.start - b.start || a.leftOver - b.leftOver || b.width - a.width,

@@ -53,7 +53,9 @@ export async function findLayout(
     .filter((cells) => !cells.every(isBlank))
   const lengths = rows.map((cells) => cells.length)
   const count = dialect.firstRow === undefined ? first.cells.length : Math.max(first.cells.length, ...lengths)
-  const header = dialect.header ? joinHeaderRows(headerRows.map(({ cells }) => cells)) : Array.from({ length: count }, (_, index) => `c${index}`)
+  const header = dialect.header
+    ? joinHeaderRows(headerRows.map(({ cells }) => cells))
+    : Array.from({ length: count }, (_, index) => `c${index}`)
   const used = [...header.keys()].filter(
     (at) => !isBlank(header[at]) || rows.some((cells) => !isBlank(cells[at])),
   )
@@ -83,13 +85,18 @@ export async function findLayout(
 const isNumber = (cell: string): boolean => /^[+-]?[\d.,]+$/.test(cell)
 
 /** Finds words above columns of numbers, such as a row of units. Below merged cells, years count as words. */
-function findSecondHeader(columns: readonly string[][], nullTokens: readonly string[], hasMergedCells: boolean): string | null {
+function findSecondHeader(
+  columns: readonly string[][],
+  nullTokens: readonly string[],
+  hasMergedCells: boolean,
+): string | null {
   const tokens = new Set(nullTokens)
   const tops = columns.flatMap(([top = '', ...below]) => {
     const values = below.filter((cell) => !tokens.has(cell))
     return !tokens.has(top) && values.length > 0 && values.every(isNumber) ? [top] : []
   })
-  const isLabel = (cell: string): boolean => (/\p{L}/u.test(cell) && formOf(cell) === 'text') || (hasMergedCells && /^(?:19|20)\d\d$/.test(cell))
+  const isLabel = (cell: string): boolean =>
+    (/\p{L}/u.test(cell) && formOf(cell) === 'text') || (hasMergedCells && /^(?:19|20)\d\d$/.test(cell))
   const isHeader = tops.length >= (hasMergedCells ? 1 : 2) && tops.every(isLabel)
   return isHeader ? (tops[0]?.slice(0, 80) ?? null) : null
 }
@@ -102,7 +109,10 @@ async function firstRecords(chunks: AsyncIterable<Buffer>, dialect: Dialect): Pr
       for (const record of batch) {
         // Short rows count as wide as the header, because each column looks at each of them.
         characters += record.cells.reduce((sum, cell) => sum + cell.length, records[0]?.cells.length ?? 0)
-        if (records.push(record) > sampleRows || (characters > sampleCharacters && records.length > leastRecords))
+        if (
+          records.push(record) > sampleRows ||
+          (characters > sampleCharacters && records.length > leastRecords)
+        )
           return records
       }
   } catch (error) {

@@ -22,7 +22,9 @@ export function layoutDoubts(
     )
   if (renamed.length > 0) {
     const names = shownNames(renamed)
-    doubts.push(fileDoubt('renamed_columns', names, `columns with an empty or repeated name were named ${names}`))
+    doubts.push(
+      fileDoubt('renamed_columns', names, `columns with an empty or repeated name were named ${names}`),
+    )
   }
   if (bareQuote !== null) {
     const { cell, line } = bareQuote

@@ -113,7 +113,8 @@ export class RecordSplitter {
   #takeBareQuote(): void {
     const { cells } = this.#record
     // After nothing but blanks, the quote was probably meant to open the cell.
-    if (this.#record.bareQuoteAt !== cells.length && this.#cell.trim() === '') throw quoteInside(this.#line, cells.length)
+    if (this.#record.bareQuoteAt !== cells.length && this.#cell.trim() === '')
+      throw quoteInside(this.#line, cells.length)
     this.#record.bareQuoteAt = cells.length
     this.#cell += this.#dialect.quote
   }

@@ -24,7 +24,11 @@ export class TableRows {
     this.#options = options
     this.#positions = new Set(layout.positions)
     this.isPlain =
-      layout.width === layout.names.length && layout.renamed.length === 0 && layout.lastHeaderLine === layout.headerLine && (options.skip_footer ?? 0) === 0 && options.trim !== true
+      layout.width === layout.names.length &&
+      layout.renamed.length === 0 &&
+      layout.lastHeaderLine === layout.headerLine &&
+      (options.skip_footer ?? 0) === 0 &&
+      options.trim !== true
   }
 
   /** Takes each record in order. Gives the next row, what is wrong with it, or null when there is none yet. */

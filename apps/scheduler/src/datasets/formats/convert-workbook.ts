@@ -44,23 +44,23 @@ export async function convertWorkbook(job: WorkbookJob): Promise<{ sheet: string
         others.length > 0 ? `the option sheet takes one of ${shownNames(others)}` : undefined,
       )
     const doubts: ReadingDoubt[] = []
-  if (job.sheet === undefined && others.length > 0)
-    doubts.push(
-      fileDoubt(
-        'other_sheets',
-        name,
-        `only the sheet ${shownName(name)} was read`,
-        ...others.slice(0, 10).map((sheet) => ({ sheet })),
-      ),
-    )
-  if (errors.count > 0)
-    doubts.push(
-      fileDoubt(
-        'error_cells',
-        errors.first,
-        `errors and formulas without a result were read as missing: ${errors.count}, the first in ${errors.first}`,
-      ),
-    )
+    if (job.sheet === undefined && others.length > 0)
+      doubts.push(
+        fileDoubt(
+          'other_sheets',
+          name,
+          `only the sheet ${shownName(name)} was read`,
+          ...others.slice(0, 10).map((sheet) => ({ sheet })),
+        ),
+      )
+    if (errors.count > 0)
+      doubts.push(
+        fileDoubt(
+          'error_cells',
+          errors.first,
+          `errors and formulas without a result were read as missing: ${errors.count}, the first in ${errors.first}`,
+        ),
+      )
     return { sheet: name, doubts }
   } finally {
     zip.close()

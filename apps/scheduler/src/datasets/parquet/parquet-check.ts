@@ -1,9 +1,8 @@
-import type { DatasetColumn } from '@celeriac/core'
 import { open } from 'node:fs/promises'
 import type { WrittenFile } from '../dataset-files.ts'
 import { datasetMalformed } from '../line-problem.ts'
 import { decodeParquetFooter, type ParquetFooter } from './parquet-footer.ts'
-import { problemsOfParquet, schemaOfParquet } from './parquet-schema.ts'
+import { problemsOfParquet, schemaOfParquet, type ParquetSchema } from './parquet-schema.ts'
 import { parseRename, type Rename } from '../rename.ts'
 
 const magic = Buffer.from('PAR1')
@@ -17,14 +16,6 @@ const mostFooterBytes = 16 * 1_048_576
 
 /** True for bytes that begin a Parquet file. */
 export const looksLikeParquet = (head: Buffer): boolean => head.subarray(0, 4).equals(magic)
-
-export interface ParquetSchema {
-  readonly rows: number
-  /** Under the names after renaming. */
-  readonly columns: readonly DatasetColumn[]
-  /** Lists, maps and structs, which are not among the columns. Absent when there are none. */
-  readonly nested?: readonly string[]
-}
 
 /**
  * Checks a Parquet file: while it passes by, that it begins as one; when all of it is there, its footer, which names

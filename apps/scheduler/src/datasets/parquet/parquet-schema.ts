@@ -1,6 +1,5 @@
 /** What the footer of a Parquet file says about its table, in the terms of a data set. Pure. */
 import type { DatasetColumn } from '@celeriac/core'
-import type { ParquetSchema } from './parquet-check.ts'
 import type { ParquetChunk, ParquetElement, ParquetFooter } from './parquet-footer.ts'
 import { problemsOfFinalNames, problemsOfNames } from '../column-names.ts'
 import { maxColumns } from '../limits.ts'
@@ -8,6 +7,14 @@ import { applyRename, type Rename } from '../rename.ts'
 import { shownNames } from '../shown-name.ts'
 
 const maxProblems = 20
+
+export interface ParquetSchema {
+  readonly rows: number
+  /** Under the names after renaming. */
+  readonly columns: readonly DatasetColumn[]
+  /** Lists, maps and structs, which are not among the columns. Absent when there are none. */
+  readonly nested?: readonly string[]
+}
 
 interface FlatColumn extends ParquetElement {
   /** The position of its chunk in each row group. */
@@ -33,7 +40,9 @@ function columnsOf({ schema }: ParquetFooter): { flat: FlatColumn[]; nested: str
 export function problemsOfParquet(footer: ParquetFooter, bytes: number, rename: Rename): readonly string[] {
   const { flat: elements, nested, leaves } = columnsOf(footer)
   if (elements.length === 0 && nested.length > 0)
-    return [`all columns are nested (${shownNames(nested)}); flatten them, because operators need plain columns`]
+    return [
+      `all columns are nested (${shownNames(nested)}); flatten them, because operators need plain columns`,
+    ]
   if (elements.length === 0) return ['the Parquet file has no columns']
   if (elements.length > maxColumns)
     return [`the file has ${elements.length} columns, the limit is ${maxColumns}`]
@@ -78,10 +87,7 @@ function isWithin(chunk: ParquetChunk, end: bigint): boolean {
 }
 
 /** Rows and columns of a file without problems. */
-export function schemaOfParquet(
-  footer: ParquetFooter,
-  rename: Rename,
-): ParquetSchema {
+export function schemaOfParquet(footer: ParquetFooter, rename: Rename): ParquetSchema {
   const { flat: elements, nested } = columnsOf(footer)
   const names = applyRename(namesOf(elements), rename)
   return {

@@ -30,7 +30,13 @@ export const outputDownloadRoutes: readonly Route[] = [
         ),
     }),
     answers: { 200: { description: 'The file', contentType: 'application/octet-stream' } },
-    errors: ['NOT_FOUND_RUN', 'NOT_FOUND_OPERATOR', 'NOT_FOUND_OUTPUT', 'LIMIT_DOCUMENTS', 'VALIDATION_DECODING_LIMIT'],
+    errors: [
+      'NOT_FOUND_RUN',
+      'NOT_FOUND_OPERATOR',
+      'NOT_FOUND_OUTPUT',
+      'LIMIT_DOCUMENTS',
+      'VALIDATION_DECODING_LIMIT',
+    ],
     async handle({ params, query: { format } }, { store, artifacts }) {
       const details = { run_id: params.id, operator_id: params.operator, port: params.port, format }
       const { uri } = await findTable(params, details, { store })
@@ -54,7 +60,7 @@ export const outputDownloadRoutes: readonly Route[] = [
           stream: isForPeople ? forSpreadsheets(content) : content,
         }
       } catch (cause) {
-if (isDecoderLimit(cause)) throw cause
+        if (isDecoderLimit(cause)) throw cause
         throw new AppError('NOT_FOUND_OUTPUT', 'the table was not written in this format, or is gone', {
           cause,
           details,

@@ -1,4 +1,4 @@
-"""Writes the Parquet files of parquet-check.test.ts: `python make_files.py` in this directory, with pyarrow."""
+"""Writes the Parquet files of these tests: `python make_files.py` in this directory, with pyarrow."""
 
 import datetime
 import decimal
@@ -12,7 +12,9 @@ plain = pa.table(
         "share": pa.array([0.5, None, None], pa.float32()),
         "flag": pa.array([True, False, True]),
         "day": pa.array([datetime.date(2026, 1, 31)] * 3),
-        "at": pa.array([datetime.datetime(2026, 1, 31, 10, 30)] * 3, pa.timestamp("us", "UTC")),
+        "at": pa.array(
+            [datetime.datetime(2026, 1, 31, 10, 30)] * 3, pa.timestamp("us", "UTC")
+        ),
         "nanos": pa.array([1, 2, 3], pa.timestamp("ns")),
         "time": pa.array([datetime.time(1, 2)] * 3),
         "price": pa.array([decimal.Decimal("1.25")] * 3, pa.decimal128(10, 2)),
@@ -26,10 +28,25 @@ plain = pa.table(
 pq.write_table(plain, "plain.parquet", row_group_size=2)
 pq.write_table(plain.select(["name"]), "no-statistics.parquet", write_statistics=False)
 pq.write_table(plain.slice(0, 0).select(["name"]), "no-rows.parquet")
-pq.write_table(pa.table({"a": [1], "list": [[1, 2]], "struct": [{"x": 1}]}), "nested.parquet")
-pq.write_table(pa.Table.from_arrays([pa.array([1]), pa.array([2])], names=["a", "a"]), "repeated.parquet")
+pq.write_table(
+    pa.table(
+        {
+            "a": [1],
+            "list": [[1, 2]],
+            "struct": [{"x": 1, "y": 2}],
+            "0": pa.array([None], pa.int8()),
+        }
+    ),
+    "nested.parquet",
+)
+pq.write_table(
+    pa.Table.from_arrays([pa.array([1]), pa.array([2])], names=["a", "a"]),
+    "repeated.parquet",
+)
 required = pa.schema([pa.field("a", pa.int32(), nullable=False)])
-pq.write_table(pa.table({"a": [1, 2]}, schema=required), "required.parquet", write_statistics=False)
+pq.write_table(
+    pa.table({"a": [1, 2]}, schema=required), "required.parquet", write_statistics=False
+)
 exact = {
     "id": [2**53 + 1, 7],
     "__proto__": [float("inf"), float("nan")],
@@ -39,4 +56,32 @@ pq.write_table(pa.table(exact), "exact.parquet")
 for number, (start, end) in enumerate([(0, 3), (3, 3), (3, 20)]):
     numbers = pa.array(range(start, end), pa.int64())
     part = pa.table({"n": numbers, "text": numbers.cast(pa.string())})
-    pq.write_table(part, f"part-{number}.parquet", row_group_size=1, write_page_index=True)
+    pq.write_table(
+        part, f"part-{number}.parquet", row_group_size=1, write_page_index=True
+    )
+customers = pa.table(
+    {
+        "id": [f"c{n}" for n in range(40)],
+        "age": [None if n == 1 else n % 7 for n in range(40)],
+    }
+)
+for codec in ("snappy", "gzip", "brotli", "zstd", "lz4"):
+    pq.write_table(customers, f"{codec}.parquet", compression=codec, row_group_size=30)
+# These files are tiny, but expand to hundreds of megabytes.
+rows = 30_000_000
+runs = pa.chunked_array(
+    [
+        pa.array([None, 5, 6, None], pa.int8()),
+        pa.repeat(pa.scalar(7, pa.int8()), rows - 4),
+    ]
+)
+one_page = {"row_group_size": rows, "max_rows_per_page": rows, "compression": "zstd"}
+for version in ("1.0", "2.0"):
+    pq.write_table(
+        pa.table({"n": runs}),
+        f"one-page-v{version[0]}.parquet",
+        data_page_version=version,
+        **one_page,
+    )
+long = pa.table({"text": ["é" * 100_000_000, "short"]})
+pq.write_table(long, "long-cell.parquet", compression="brotli", write_statistics=False)
