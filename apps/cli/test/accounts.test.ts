@@ -56,7 +56,7 @@ test('a login asks for the password, keeps the token for its owner alone, and is
     return { body: { kind: 'session', user, role: 'editor', scopes: ['read', 'run', 'admin'], token: null } }
   }
   const { code, out, asked } = await run(respond, 'login', '--username', 'ann')
-  expect([code, asked]).toEqual([0, ['password of ann: ']])
+  expect([code, asked]).toEqual([0, ['password for ann: ']])
   expect(out).toBe('logged in as ann (editor) until 2026-11-21T14:50:00.000Z')
   const file = join(directory, 'login.json')
   expect((await stat(file)).mode & 0o777).toBe(0o600)

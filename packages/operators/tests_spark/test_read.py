@@ -80,7 +80,7 @@ def test_a_folder_of_csv_files_is_one_table(workspace: SparkWorkspace) -> None:
     params = {"uri": str(workspace.root / "datasets")}
     assert workspace.run("algo_dc_read_file", params).columns() == {"a": [1, 2.5, 3], "b": ["x", "y", "z"]}
     workspace.dataset("3.csv", "b,a\nx,1\n")
-    with pytest.raises(InvalidInput, match=r"3\.csv has other columns"):
+    with pytest.raises(InvalidInput, match=r"3\.csv has different columns"):
         workspace.run("algo_dc_read_file", params)
 
 

@@ -26,7 +26,7 @@ export function decodeCursor<const T extends readonly CursorKind[]>(
   const [name, ...parts] = Array.isArray(decoded) ? (decoded as unknown[]) : []
   const fits = parts.length === kinds.length && kinds.every((kind, index) => isOfKind(kind, parts[index]))
   if (name !== list || !fits)
-    throw new AppError('VALIDATION_BODY_INVALID', 'the cursor is not one of this list', {
+    throw new AppError('VALIDATION_BODY_INVALID', 'the cursor does not belong to this list', {
       details: { problems: [{ path: 'cursor', message: 'not a cursor of this list' }] },
     })
   return parts as CursorParts<T>

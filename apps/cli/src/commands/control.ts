@@ -23,7 +23,7 @@ export const controlCommand: AddCommands = (program, cli) => {
       'send a control command to workers, including Python Celery workers; exit code 1 if one refuses, 69 if none replies',
     )
     .addArgument(new Argument('<command>', 'control command to send').choices(controlNames))
-    .argument('[args...]', 'as below')
+    .argument('[args...]', 'arguments of the command, as listed below')
     .option('--terminate', 'with revoke: also terminate running tasks')
     .option('--signal <name>', 'with --terminate: the signal to send', 'SIGTERM')
     .addHelpText('after', `\nCommands:\n${controlUsage()}`)

@@ -23,7 +23,7 @@ export const loginCommands: AddCommands = (program, cli) => {
     .action(async (flags: RemoteFlags & { readonly username?: string }) => {
       const place = await placeOf(flags)
       const username = flags.username ?? userInfo().username
-      const password = await passwordOf(cli, `password of ${username}: `)
+      const password = await passwordOf(cli, `password for ${username}: `)
       const client = new ApiClient({ server: place.server, token: null })
       const login = await client.post('/api/v1/auth/login', loginSchema, { body: { username, password } })
       const { token, expires_at, user } = login

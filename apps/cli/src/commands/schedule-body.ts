@@ -48,8 +48,8 @@ export function whenOf({ cron, timezone, every, solar, at }: AddFlags): object {
   ].flat()
   if (when === undefined || others.length > 0)
     throw usageFault('set the timing with exactly one of --cron, --every and --solar')
-  if (timezone !== undefined && cron === undefined) throw usageFault('--timezone belongs to --cron')
-  if (at !== undefined && solar === undefined) throw usageFault('--at belongs to --solar')
+  if (timezone !== undefined && cron === undefined) throw usageFault('--timezone only applies to --cron')
+  if (at !== undefined && solar === undefined) throw usageFault('--at only applies to --solar')
   return when
 }
 
@@ -74,6 +74,6 @@ function targetOf({ dag, dagVersion, task, args, kwargs, queue, expires, param }
       expires_s: expires,
     }
   for (const [name, value] of Object.entries({ args, kwargs, queue, expires }))
-    if (value !== undefined) throw usageFault(`--${name} belongs to --task`)
+    if (value !== undefined) throw usageFault(`--${name} only applies to --task`)
   return { dag, version: dagVersion, parameters: param }
 }

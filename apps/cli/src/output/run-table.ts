@@ -73,7 +73,7 @@ export function noteOf(operator: OperatorTaskView): string {
     return `${operator.error.code}: ${operator.error.message}`
   if (operator.skipped !== null) return operator.skipped
   if (operator.reuse?.kind === 'hit') return 'from the cache'
-  if (operator.reuse?.kind === 'taken') return `taken from ${operator.reuse.run}`
+  if (operator.reuse?.kind === 'taken') return `reused from ${operator.reuse.run}`
   const { progress, returned } = operator
   if (operator.state === 'succeeded' && returned !== null && returned.value !== null) return textOf(returned)
   if (progress === null || operator.state !== 'running') return ''

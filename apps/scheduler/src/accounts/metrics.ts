@@ -11,7 +11,7 @@ export const accountMetricTable = {
   refusedTokens: {
     type: 'counter',
     name: 'tokens_refused_total',
-    help: 'Requests that were refused because they had no token (missing), or one that is not known, has expired or was revoked (invalid).',
+    help: 'Requests that were refused because they had no token (missing), or an unknown, expired or revoked one (invalid).',
     labels: { reason: ['missing', 'invalid'] },
   },
 } as const satisfies MetricTable

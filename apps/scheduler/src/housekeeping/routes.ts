@@ -42,7 +42,7 @@ export const retentionRoutes: readonly Route[] = [
     summary:
       'Previews what a retention pass would delete. It counts every expired item, so it can be slow on a large database.',
     access: 'admin',
-    answers: { 200: { description: 'What is old', schema: retentionPreviewSchema } },
+    answers: { 200: { description: 'What would be deleted', schema: retentionPreviewSchema } },
     errors: ['STORE_UNAVAILABLE'],
     async handle(_input, { retention }) {
       const { counts, dagVersions, bytes, measuredRuns } = await retention.preview()

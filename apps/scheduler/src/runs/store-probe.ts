@@ -80,7 +80,7 @@ export class StoreProbe {
 const inDoubt = (report: string): AppError =>
   new AppError(
     'STORE_UNAVAILABLE',
-    'the database stopped answering, and whether the request was carried out is not known; with an Idempotency-Key it can be repeated safely',
+    'the database stopped responding, so the request may or may not have been applied; with an Idempotency-Key it can be repeated safely',
     { details: { database: report } },
   )
 

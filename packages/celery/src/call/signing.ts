@@ -70,7 +70,7 @@ export function createSigner(keys: readonly SigningKey[]): MessageSigner {
       const expected = macOf(message, key)
       const given = Buffer.from(mac, 'base64url')
       if (given.length !== expected.length || !timingSafeEqual(given, expected))
-        throw refused('the signature does not fit the message', message)
+        throw refused('the signature does not match the message', message)
     },
   }
 }

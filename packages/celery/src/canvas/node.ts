@@ -230,6 +230,6 @@ function record(value: TaskValue | undefined, path: string): TaskObject {
 
 function list(value: TaskValue | undefined): readonly TaskValue[] {
   if (value === undefined || value === null) return []
-  if (!Array.isArray(value)) throw canvasError('a signature holds something else than a list')
+  if (!Array.isArray(value)) throw canvasError('a signature contains something other than a list')
   return value as readonly TaskValue[]
 }

@@ -48,7 +48,7 @@ test.each([
   const delivery = signed()
   const headers: JsonObject = { ...delivery.headers, [name]: value }
   expect(() => decodeTaskCall({ ...delivery, headers }, signing)).toThrow(
-    invalid('the signature does not fit the message'),
+    invalid('the signature does not match the message'),
   )
 })
 
@@ -63,7 +63,7 @@ test('a changed body, content type or reply queue is noticed', () => {
     { replyTo: 'thief' },
   ])
     expect(() => decodeTaskCall({ ...delivery, ...change }, signing)).toThrow(
-      invalid('the signature does not fit the message'),
+      invalid('the signature does not match the message'),
     )
 })
 
@@ -72,7 +72,7 @@ test('a message without a signature, or with one by an unknown key, is refused b
   expect(() => decodeTaskCall(unsigned, signing)).toThrow(invalid('the message is not signed'))
   const stranger = await createMessageCodec({ signingKeys: [foreign] })
   const forged = delivered(encodeTaskCall(aTaskCall(), aTaskRoute(), stranger, 0))
-  expect(() => decodeTaskCall(forged, signing)).toThrow(invalid('the signature does not fit the message'))
+  expect(() => decodeTaskCall(forged, signing)).toThrow(invalid('the signature does not match the message'))
   const other = await createMessageCodec({ signingKeys: [key('other')] })
   expect(() =>
     decodeTaskCall(delivered(encodeTaskCall(aTaskCall(), aTaskRoute(), other, 0)), signing),

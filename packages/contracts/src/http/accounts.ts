@@ -199,7 +199,7 @@ export const sessionSchema = named(
   z.object({
     caller: callerSchema.nullable().describe('The signed-in user, or null.'),
     is_registration_open: z.boolean(),
-    version: z.string().describe('Of the platform.'),
+    version: z.string().describe("The platform's version."),
   }),
 )
 export type SessionView = z.output<typeof sessionSchema>

@@ -43,7 +43,7 @@ export const runExplanationSchema = named(
       .describe(
         'The unfinished operators or, for a finished run, those that did not succeed. In document order.',
       ),
-    left_out: z.number().int().describe('Further ones, beyond `limit`.'),
+    left_out: z.number().int().describe('Number of further operators beyond `limit`.'),
   }),
 )
 export type RunExplanationView = z.output<typeof runExplanationSchema>

@@ -18,7 +18,7 @@ export const mlflowBodySchema = named(
         .object({
           columns: z.array(z.string().min(1)).min(1),
           data: z.array(z.array(z.unknown())),
-          index: z.array(z.unknown()).optional().describe('Means nothing here.'),
+          index: z.array(z.unknown()).optional().describe('Ignored.'),
         })
         .optional()
         .describe("As pandas' `to_dict(orient='split')`."),

@@ -35,7 +35,7 @@ export const predictBodySchema = named(
         .min(1)
         .max(maxPredictRows),
       columns: z.array(z.string().min(1)).optional(),
-      timeout: z.number().min(0.001).max(60).optional().describe('As the parameter of the query.'),
+      timeout: z.number().min(0.001).max(60).optional().describe('Same as the query parameter.'),
     })
     .refine((body) => body.columns !== undefined || body.rows.every((row) => !Array.isArray(row)), {
       message: 'rows that are lists need columns',

@@ -35,7 +35,7 @@ export const userRoutes: readonly Route[] = [
     path,
     operationId: 'createUser',
     tag: 'accounts',
-    summary: 'Makes a user.',
+    summary: 'Creates a user.',
     access: 'admin',
     body: jsonBody(createUserBodySchema, { maxBytes, isSecret: true }),
     answers: { 201: { description: 'The user', schema: userSchema } },

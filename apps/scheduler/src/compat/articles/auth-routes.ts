@@ -78,7 +78,7 @@ export const articlesAuthRoutes: readonly Route[] = [
     operationId: 'logoutArticles',
     summary: 'Revokes the token that the request is sent with.',
     access: 'viewer',
-    answers: { 204: { description: 'It is ended' } },
+    answers: { 204: { description: 'The token is revoked' } },
     errors: [],
     async handle({ caller, address }, { accounts }) {
       await accounts.logout(known(caller), { address })
@@ -92,7 +92,7 @@ export const articlesAuthRoutes: readonly Route[] = [
     operationId: 'logoutAllArticles',
     summary: "Ends all of the user's logins, including this one. API tokens stay valid.",
     access: 'viewer',
-    answers: { 204: { description: 'They are ended' } },
+    answers: { 204: { description: 'The logins are ended' } },
     errors: [],
     async handle({ caller, address }, { accounts }) {
       await accounts.logoutAll(known(caller), { address })

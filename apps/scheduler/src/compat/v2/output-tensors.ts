@@ -59,7 +59,7 @@ export function outputTensors(
           ),
         ],
   )
-  if (problems.length > 0) throw invalidInput('the request does not fit the model', problems)
+  if (problems.length > 0) throw invalidInput('the request does not match the model', problems)
   // Tensors of an answer are told apart by their names: what is asked for twice is answered once.
   return (names.length === 0 ? known : [...new Set(names)]).map(tensorOf)
 }

@@ -73,7 +73,7 @@ const isObject = (value: unknown): value is object =>
 /** Null for an empty line. */
 function fieldsOf({ text, line }: Line): Map<string, unknown> | null {
   if (text.trim() === '') return null
-  if (text.replaceAll('\\\\', '').includes('\\u0000')) throw fault(line, 'a text holds a NUL character')
+  if (text.replaceAll('\\\\', '').includes('\\u0000')) throw fault(line, 'a string contains a NUL character')
   const fields = new Map<string, unknown>()
   const flatten = (object: object, prefix: string, depth: number): void => {
     if (depth > maxDepth || prefix.length > 1_000) throw fault(line, 'the objects are nested too deeply')

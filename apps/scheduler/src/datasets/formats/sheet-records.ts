@@ -78,7 +78,7 @@ function textOf(
   if (type === 'b') return String(value === '1' || value === 'true')
   if (type === 's') {
     const text = workbook.texts[Number(value)]
-    if (text === undefined) throw damagedWorkbook('a cell refers to a text that it does not hold')
+    if (text === undefined) throw damagedWorkbook('a cell refers to a missing shared string')
     return text
   }
   const number = Number(value)

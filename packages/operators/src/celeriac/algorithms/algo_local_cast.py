@@ -36,7 +36,7 @@ def run(ctx: Context) -> None:
 def check_params(ctx: Context) -> None:
     params = ctx.params
     if params["thousands"] == params["decimal"]:
-        raise ctx.invalid("thousands", "is also the decimal sign; set decimal to the other one")
+        raise ctx.invalid("thousands", "is also the decimal separator; set decimal to the other one")
     if both := words(params["true_values"]) & words(params["false_values"]):
         raise ctx.invalid("false_values", f'"{min(both)}" is also one of true_values')
     if (date_format := params["date_format"]) is not None and not keeps_year(date_format):

@@ -47,7 +47,7 @@ def read_csv(spark: SparkSession, files: Sequence[str], options: CsvOptions) -> 
         layout = _layout(files[0], options)
         for file in files[1:]:
             if _layout(file, options) != layout:
-                raise InvalidInput(f"{file} has other columns, or another delimiter or encoding, than {files[0]}")
+                raise InvalidInput(f"{file} has different columns, delimiter or encoding from {files[0]}")
         names = [(options.rename or {}).get(name, name) for name in layout.names]
         reading.check_names(names, options)
         cells = first_rows(_cells(spark, files, layout, options), options.limit)
