@@ -247,7 +247,7 @@ test('Ctrl-C while a run is watched leaves it alone, and says so', async () => {
   expect([code, io.errLines]).toEqual([
     130,
     [
-      `stopped watching; run ${aRun().id} goes on`,
+      `stopped watching; run ${aRun().id} continues`,
       `celeriac status ${aRun().id} --watch follows it again; celeriac cancel ${aRun().id} stops it`,
     ],
   ])
