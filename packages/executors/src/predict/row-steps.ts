@@ -19,9 +19,19 @@ export interface Refusal {
 export type RowProgram = (row: Registers) => Refusal | null
 
 /** What Arrow trims in `utf8_trim_whitespace`; not quite what `String.trim` does. */
-const nothingButSpace =
+const space =
   // oxlint-disable-next-line no-control-regex -- control characters are the point
-  /^[\t-\r\u001c-\u0020\u0085\u00a0\u1680\u2000-\u200a\u2028\u2029\u202f\u205f\u3000]*$/
+  /[\t-\r\u001c-\u0020\u0085\u00a0\u1680\u2000-\u200a\u2028\u2029\u202f\u205f\u3000]/
+const nothingButSpace = new RegExp(`^${space.source}*$`)
+
+/** A loop, because a pattern anchored at the end takes quadratic time on long runs of spaces. */
+function trimSpaces(text: string): string {
+  let start = 0
+  let end = text.length
+  while (start < end && space.test(text[start]!)) start++
+  while (end > start && space.test(text[end - 1]!)) end--
+  return text.slice(start, end)
+}
 
 /** The steps of a scorer as one function; each column's tables are built once, here. */
 export function compileSteps({ steps, registers }: Pick<ScorerFile, 'steps' | 'registers'>): RowProgram {
@@ -70,6 +80,21 @@ function standardize(steps: readonly Standardize[]): RowProgram {
 
 function compile(step: Exclude<RowStep, Standardize> | RowStep): RowProgram {
   switch (step.op) {
+    case 'round_float32': {
+      const { at } = step
+      return ({ numbers }) => {
+        numbers[at] = Math.fround(numbers[at]!)
+        return null
+      }
+    }
+    case 'trim_text': {
+      const { at } = step
+      return ({ texts }) => {
+        const text = texts[at]!
+        if (text !== null) texts[at] = trimSpaces(text)
+        return null
+      }
+    }
     case 'blank_number': {
       const { at } = step
       const tokens = new Set(step.tokens)

@@ -11,6 +11,8 @@ const registerCount = register.max(1_000_000)
 const label = z.union([z.string(), z.number(), z.boolean()])
 
 const stepSchema = z.discriminatedUnion('op', [
+  z.object({ op: z.literal('round_float32'), at: register }),
+  z.object({ op: z.literal('trim_text'), at: register }),
   z.object({ op: z.literal('blank_number'), at: register, tokens: z.array(z.number()) }),
   z.object({ op: z.literal('blank_text'), at: register, tokens: z.array(z.string()), spaces: z.boolean() }),
   z.object({ op: z.literal('mark_number'), at: register, to: register }),

@@ -30,6 +30,7 @@ def as_uploaded(options: CsvOptions, pin: dict[str, Any]) -> CsvOptions:
     options = options._replace(
         encoding=None,  # The stored file is UTF-8, whatever was uploaded.
         delimiter=options.delimiter or reading["delimiter"],
+        is_trimmed=reading.get("trim", False),
         null_tokens=tokens if options.null_tokens == NULL_TOKENS else options.null_tokens,
     )
     if (options.delimiter, options.header, options.quote) != (reading["delimiter"], True, '"'):
@@ -110,7 +111,14 @@ def reading_fact(table: pa.Table, options: CsvOptions, also_kept: Iterable[str] 
         if is_text(column.type)
     }
     verbatim = [table.field(at).name for at in sorted(options.verbatim)]
-    return {"null_tokens": list(options.null_tokens), "kept": kept, "verbatim": verbatim}
+    fact = {"null_tokens": list(options.null_tokens), "kept": kept, "verbatim": verbatim}
+    if options.is_trimmed:  # A column keeps its padding if quotes protected some.
+        fact["trimmed"] = [name for name in kept if not _has_padding(table.column(name))]
+    return fact
+
+
+def _has_padding(column: pa.ChunkedArray) -> bool:
+    return bool(pc.any(pc.not_equal(column, pc.utf8_trim_whitespace(column))).as_py())
 
 
 def serving_steps(reading: dict[str, Any] | None, inputs: list[dict[str, Any]]) -> list[FillMissing]:

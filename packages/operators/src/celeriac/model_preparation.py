@@ -8,8 +8,9 @@ such as a second cast or a separately fitted scaler, stands in for the model's t
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Iterable
-from typing import NamedTuple
+from collections.abc import Callable, Collection, Iterable
+from functools import partial
+from typing import Any, NamedTuple
 
 import numpy as np
 import pyarrow as pa
@@ -17,17 +18,23 @@ import pyarrow.compute as pc
 
 from .artifacts.ancestry import Ancestor, trace_ancestors
 from .artifacts.columns import require
+from .artifacts.deployments import signature
 from .artifacts.models import ModelArtifact
 from .artifacts.tables import TableArtifact, read_sidecar
 from .artifacts.transforms import read_transform
+from .context import Context
+from .dataset_reading import serving_steps
 from .errors import ArtifactNotFound
 from .transforms import FillMissing, Rename, Transform
+from .transforms.as_trained import AsTrained
 from .transforms.base import Need
 from .transforms.by_column import ColumnTransform
 from .transforms.pca import Pca
+from .unknown_categories import UnknownCategories
 
 # Sidecar key: the columns that `predict` wrote in prepared form, beside columns that are still raw.
 PREPARED_COLUMNS = "prepared_columns"
+Warn = Callable[[str], None]
 ROW_NUMBER = "\0row"
 _ANY: Need = {"dtype": "float64", "nullable": True}
 
@@ -45,13 +52,15 @@ class Plan(NamedTuple):
     steps: list[Step]
     outputs: list[str]
 
-    def apply(self, table: pa.Table) -> tuple[pa.Table, np.ndarray | None]:
+    def apply(self, table: pa.Table, unknown: UnknownCategories | None = None) -> tuple[pa.Table, np.ndarray | None]:
         """The outputs, and the indexes of the rows that were kept (None if all were)."""
         if not self.steps:
             return table.select(self.outputs), None
         rows = table.num_rows
         table = table.append_column(ROW_NUMBER, pa.array(np.arange(rows)))
-        for step in self.steps:
+        for position, step in enumerate(self.steps):
+            if unknown is not None:
+                unknown.count_step(position, step.transform, table)
             table = step.transform.apply(table.select([*step.inputs, ROW_NUMBER]), serving=True)
             for name in step.required:
                 if table.column(name).null_count:
@@ -61,17 +70,18 @@ class Plan(NamedTuple):
 
 
 class Preparation:
-    """The part of a model's preparation that a table still needs. Prints a warning for anything doubtful."""
+    """The part of a model's preparation that a table still needs. Warns of anything doubtful."""
 
-    def __init__(self, table: TableArtifact, model: ModelArtifact, *, enabled: bool = True) -> None:
+    def __init__(self, ctx: Context, model: ModelArtifact, *, enabled: bool = True) -> None:
+        table, warn = ctx.table(0), partial(ctx.warn, "preparation_differs")
         self._model, self._present = model, set(table.schema.names)
         self._pending: list[Transform] = []
         self._finished: set[str] = set()
         if enabled and table.uri != model.sidecar.get("fitted_on"):
-            self._pending, self._finished = _find_pending(table, model)
+            self._pending, self._finished = _find_pending(table, model, warn)
         self.features = self.plan(model.features, drops_rows=True)
         if not self.can_run(self.features) and self._present.issuperset(model.features):
-            print("warning: the table has the model's features but not its raw columns, so it is scored as it is")
+            warn("the table has the model's features but not its raw columns, so it is scored as it is")
             self._pending, self.features = [], Plan(model.features, [], model.features)
         require(table.schema.empty_table(), self.features.inputs, "column" if self.features.steps else "feature")
         if self.features.steps:
@@ -99,7 +109,43 @@ class Preparation:
         return Plan(list(dict.fromkeys([*needed, *finished])), steps[::-1], outputs)
 
 
-def _find_pending(table: TableArtifact, model: ModelArtifact) -> tuple[list[Transform], set[str]]:
+def read_raw_table(model: ModelArtifact) -> TableArtifact:
+    """The table that the first transform was fitted on, or else the training table. Raises ArtifactNotFound."""
+    uris = model.sidecar.get("transforms")
+    return TableArtifact(read_sidecar(uris[0])["fitted_on"] if uris else model.sidecar["fitted_on"])
+
+
+def reading_steps(raw: TableArtifact, inputs: list[dict[str, Any]]) -> tuple[AsTrained, list[FillMissing]]:
+    """The steps that read the cells of the model's inputs as those of its raw table were read."""
+    reading = raw.sidecar.get("reading")
+    rules = AsTrained.fit(raw.schema, [spec["name"] for spec in inputs], (reading or {}).get("trimmed", []))
+    return rules, serving_steps(reading, inputs)
+
+
+def _find_reading_steps(table: TableArtifact, model: ModelArtifact, chain: list[Transform]) -> list[Transform]:
+    """The reading steps that can change a cell of this table."""
+    try:
+        raw = read_raw_table(model)
+        rules, tokens = reading_steps(raw, signature(model, chain)["inputs"])
+    except (ArtifactNotFound, KeyError):
+        return []
+    is_read_alike = table.sidecar.get("reading") == raw.sidecar.get("reading")
+    types = dict(zip(table.schema.names, table.schema.types, strict=True))
+    differing = {
+        spec["name"]
+        for spec in rules.state["columns"]
+        if (
+            not is_read_alike
+            if spec["as"] == "trimmed"
+            else types.get(spec["name"]) != raw.schema.field(spec["name"]).type
+        )
+    }
+    # These steps only turn tokens into missing values. With no value to fill in, they drop no row.
+    blanking = [FillMissing(step.state | {"keeps_rows": True}) for step in tokens]
+    return [_restrict(rules, differing), *([] if is_read_alike else blanking)]
+
+
+def _find_pending(table: TableArtifact, model: ModelArtifact, warn: Warn) -> tuple[list[Transform], set[str]]:
     """The transforms still to apply, cut down to the columns that need them, and the columns that are finished."""
     uris = model.sidecar.get("transforms") or []
     if uris and table.transforms == uris:
@@ -112,18 +158,21 @@ def _find_pending(table: TableArtifact, model: ModelArtifact) -> tuple[list[Tran
     if lost := trained - Counter(uris) - seen:
         kinds = {transform.kind for transform in stand_ins}
         if names := [_operator_of(uri) for uri in lost if read_sidecar(uri)["kind"] not in kinds]:
-            print(
-                f"warning: the training rows went through {', '.join(names)} and these rows did not. The model cannot "
+            warn(
+                f"the training rows went through {', '.join(names)} and these rows did not. The model cannot "
                 "repeat a transform that comes before SQL, a join or a custom step; move it after that step"
             )
     shared = {ancestor.table.uri for ancestor in theirs}
     finished = {n for a in ours if a.table.uri not in shared for n in a.table.sidecar.get(PREPARED_COLUMNS, [])}
-    return _subtract(uris, chain, seen, stand_ins), finished.intersection(table.schema.names)
+    pending, changed = _subtract(uris, chain, seen, stand_ins, warn)
+    reading = [_restrict(step, _keys(step) - changed) for step in _find_reading_steps(table, model, chain)]
+    return [*reading, *pending], finished.intersection(table.schema.names)
 
 
 def _subtract(
-    uris: list[str], chain: list[Transform], seen: Counter[str], stand_ins: list[Transform]
-) -> list[Transform]:
+    uris: list[str], chain: list[Transform], seen: Counter[str], stand_ins: list[Transform], warn: Warn
+) -> tuple[list[Transform], set[str]]:
+    """The parts of the chain that are left to apply, and the columns that the other parts have changed."""
     spare = Counter((transform.kind, key) for transform in stand_ins for key in _keys(transform))
     states = [(transform.kind, transform.state) for transform in stand_ins]
     covered: list[set[str]] = []
@@ -135,8 +184,8 @@ def _subtract(
         covered.append({key for key in _keys(transform) if spare[transform.kind, key] > 0})
         spare.subtract((transform.kind, key) for key in covered[-1])
         if covered[-1] and (transform.kind, transform.state) not in states:
-            print(
-                f"warning: {_list(covered[-1])} did not go through the model's {_operator_of(uri)} but through "
+            warn(
+                f"{_list(covered[-1])} did not go through the model's {_operator_of(uri)} but through "
                 f"another {transform.kind}; remove that step to let the model prepare the rows"
             )
     # A step cannot be made up for on a column that a later step has already changed.
@@ -144,17 +193,18 @@ def _subtract(
     changed: set[str] = set()
     for uri, transform, done in reversed(list(zip(uris, chain, covered, strict=True))):
         left = _keys(transform) - done
-        blocked = {key for key in left if changed and changed & _involved(_restrict(transform, {key}))}
+        involved = _involved(transform)
+        blocked = {key for key in left if not changed.isdisjoint(involved[key])}
         if blocked:
-            print(
-                f"warning: {_list(blocked)} did not go through {_operator_of(uri)} but through a later step of the "
+            warn(
+                f"{_list(blocked)} did not go through {_operator_of(uri)} but through a later step of the "
                 "model's preparation; wire the raw rows to let the model apply every step in order"
             )
         if left - blocked:
             pending.append(_restrict(transform, left - blocked))
         if done and not (isinstance(transform, FillMissing) and uri not in seen):
-            changed |= _involved(_restrict(transform, done))
-    return pending[::-1]
+            changed.update(*(involved[key] for key in done))
+    return pending[::-1], changed
 
 
 def _training_ancestors(model: ModelArtifact, columns: Collection[str]) -> list[Ancestor]:
@@ -188,7 +238,9 @@ def _keys_for(transform: Transform, needed: dict[str, Need]) -> set[str]:
     if isinstance(transform, Pca):
         return _keys(transform) if needed.keys() & transform.outputs else set()
     if isinstance(transform, ColumnTransform):
-        return {spec["name"] for spec in transform.state["columns"] if needed.keys() & transform.outputs(spec)}
+        return {
+            spec["name"] for spec in transform.state["columns"] if not needed.keys().isdisjoint(transform.outputs(spec))
+        }
     if transform.kind == "derive":  # An expression may read the result of an earlier one.
         wanted = set(needed)
         for spec in reversed(transform.state["columns"]):
@@ -208,17 +260,21 @@ def _restrict(transform: Transform, keys: set[str]) -> Transform:
     return type(transform)(transform.state | {"columns": specs})
 
 
-def _involved(transform: Transform) -> set[str]:
-    """The columns that a transform reads or writes."""
+def _involved(transform: Transform) -> dict[str, list[str]]:
+    """The columns that each part of a transform reads or replaces."""
     if isinstance(transform, Rename):
-        return {*transform.columns, *transform.state["rename"].values()}
+        return {old: [old, new] for old, new in transform.state["rename"].items()}
     if isinstance(transform, Pca):
-        return {*transform.columns, *transform.outputs}
-    return {*transform.columns, *_keys(transform)}
+        return {key: [*transform.columns, *transform.outputs] for key in _keys(transform)}
+    return {spec["name"]: [spec["name"], *spec.get("inputs", [])] for spec in transform.state["columns"]}
 
 
 def _dropping_columns(transform: Transform) -> list[str]:
-    specs = transform.state["columns"] if isinstance(transform, FillMissing) else []
+    specs = (
+        transform.state["columns"]
+        if isinstance(transform, FillMissing) and not transform.state.get("keeps_rows")
+        else []
+    )
     return [spec["name"] for spec in specs if spec["strategy"] == "drop"]
 
 

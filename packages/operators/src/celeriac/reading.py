@@ -60,6 +60,7 @@ class CsvOptions(NamedTuple):
     limit: int | None = None
     decided: dict[int, str] | None = None  # The types that the upload found, by position.
     verbatim: frozenset[int] = frozenset()  # The positions of text columns in which only empty cells are missing.
+    is_trimmed: bool = False  # The upload removed the white space around unquoted cells.
 
     def type_of(self, name: str, position: int) -> str | None:
         """None for a column whose type is to be inferred."""

@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 def run(ctx: Context) -> None:
     model = ctx.model(1).portable()
     require_portable(model)
-    preparation = Preparation(ctx.table(0), model, enabled=ctx.params["prepare"])
+    preparation = Preparation(ctx, model, enabled=ctx.params["prepare"])
     kept, extras = plan_output(ctx, model, preparation)
     frame, features, passed = prepare(read_table(ctx), preparation.features, extras)
     # On a table without rows the local operator checks the parameters, and gives the columns and their types.

@@ -22,6 +22,8 @@ from ..artifacts.tables import read_sidecar
 from ..context import Context
 from ..dataset_chunks import DatasetChunks, TypeInference, first_misfit
 from ..errors import InvalidInput, did_you_mean
+from ..reading import NULL_TOKENS
+from ..unknown_categories import UnknownCategories, encoded_categories, feature_categories
 from .algo_local_model_predict import CLUSTER_COLUMN, add_probabilities, no_rows
 
 MAX_PROBLEMS = 20
@@ -36,11 +38,12 @@ def run(ctx: Context) -> None:
     inference = TypeInference(source, kept)
     needed = list(dict.fromkeys([*kept, *(spec["name"] for spec in inputs)]))
     rows = check(ctx, source.read(needed), source, inputs, inference)
+    unknown = UnknownCategories(deployment.model)
     writer: TableWriter | None = None
     try:
         for part in source.read(needed):
             beside = part.select(kept) if source.is_parquet else inference.apply(part)
-            scored = score(ctx, deployment, typed(source, inputs, part), beside)
+            scored = score(ctx, deployment, typed(source, inputs, part), beside, unknown)
             writer = writer or ctx.table_writer(0, scored.schema, with_csv=ctx.params["output_format"] == "csv")
             writer.write(scored)
             pa.default_memory_pool().release_unused()
@@ -55,6 +58,7 @@ def run(ctx: Context) -> None:
         raise
     ctx.end_table(0, writer, facts(ctx, deployment.model))
     ctx.metric("rows", writer.rows)
+    unknown.report(ctx, writer.rows)
     version = ctx.params["model_version"]
     print(f"scored {writer.rows} rows with {deployment.name}" + (f" v{version}" if version else ""))
 
@@ -86,7 +90,23 @@ def open_dataset(ctx: Context, deployment: Deployment) -> DatasetChunks:
     pin = ctx.datasets.get(str(data_id))
     if pin is None:
         raise ctx.invalid("data_id", f"data set {data_id} does not exist")
-    return DatasetChunks(pin, ctx.params["batch_rows"], deployment.model.sidecar.get("reading"))
+    return DatasetChunks(
+        pin, ctx.params["batch_rows"], deployment.model.sidecar.get("reading") or infer_reading(deployment)
+    )
+
+
+def infer_reading(deployment: Deployment) -> dict[str, Any]:
+    """The reading rules of a model that was not trained on a CSV file: a token such as NA may be one of its categories.
+
+    A token is a missing value only if all text inputs have known categories, and none of them has this one.
+    """
+    known = [feature_categories(deployment.model), *map(encoded_categories, deployment.chain)]
+    values = {value for categories in known for column in categories.values() for value in column}
+    names = {name for categories in known for name in categories}
+    is_opaque = "imported" in deployment.model.sidecar and any(
+        spec["type"] == "string" and spec["name"] not in names for spec in deployment.signature
+    )
+    return {"null_tokens": [t for t in NULL_TOKENS if t == "" or not (is_opaque or t in values)], "verbatim": []}
 
 
 def keep(ctx: Context, source: DatasetChunks) -> list[str]:
@@ -167,10 +187,15 @@ def typed(source: DatasetChunks, inputs: list[dict[str, Any]], part: pa.Table) -
     return pa.table(columns)
 
 
-def score(ctx: Context, deployment: Deployment, rows: pa.Table, beside: pa.Table) -> pa.Table:
+def score(
+    ctx: Context, deployment: Deployment, rows: pa.Table, beside: pa.Table, unknown: UnknownCategories
+) -> pa.Table:
     model = deployment.model
-    features = model.matrix(deployment.prepare(rows))
-    scores = model.score(features)
+    for position, transform in enumerate(deployment.chain):
+        unknown.count_step(position, transform, rows)
+        rows = transform.apply(rows, serving=True)
+    unknown.count_features(rows)
+    scores = model.score(model.matrix(rows))
     return answers(ctx, model, beside, scores.labels, scores.probabilities)
 
 

@@ -12,18 +12,22 @@ from ..answerable import answerable_rows
 from ..artifacts.deployments import SAMPLE_CELLS, signature, write_deployment
 from ..artifacts.models import PLAIN_FILE, ModelArtifact
 from ..artifacts.strict_json import dumps
-from ..artifacts.tables import TableArtifact, read_sidecar
+from ..artifacts.tables import TableArtifact
 from ..artifacts.transforms import apply_chain, read_transform, write_transform
 from ..context import Context
-from ..dataset_reading import serving_steps
 from ..errors import InvalidInput, OperatorError
 from ..extras import import_extra
+from ..model_preparation import read_raw_table, reading_steps
 from ..score_histogram import Sampler, score_histogram
+from ..serving_check.report import announce, build_report
+from ..serving_check.scores import largest_difference, read_answers
+from ..serving_check.steps import find_unserved_steps
 from ..transforms import Transform
 
 ANSWER_TOLERANCE = 1e-9
 CELLS_AT_ONCE = 4_000_000
 MESSAGE_BYTES = 48 * 1024
+VERIFIED_CELLS = 4_000
 
 
 def run(ctx: Context) -> None:
@@ -38,7 +42,7 @@ def deploy(ctx: Context, model: ModelArtifact, sampler: Sampler) -> None:
     if ctx.has_input(1):
         metrics |= ctx.report_input(1)["metrics"]
     accepted = signature(model, chain)
-    sample = sample_rows(ctx, model, chain, chain_uris, accepted, sampler)
+    sample = sample_rows(ctx, model, chain, accepted, sampler)
     versions = library_versions(model)
     lineage: dict[str, Any] = {
         "name": name,
@@ -56,9 +60,25 @@ def deploy(ctx: Context, model: ModelArtifact, sampler: Sampler) -> None:
         "score_histogram": score_histogram(model, sampler),
     }
     verify(model, chain, sample)
-    uri = ctx.write_deployment(0, lambda place: write(ctx, place, model, chain_uris, lineage, sample))
-    ctx.deployment(description(ctx, uri, lineage))
+    answers: list[dict[str, Any]] = []
+    uri = ctx.write_deployment(0, lambda place: answers.extend(write(ctx, place, model, chain_uris, lineage, sample)))
+    report = check_serving(ctx, model, chain, sample, answers)
+    checked: dict[str, Any] = {"serving_check": report}
+    if announce(ctx, report):
+        checked |= {"alias": None, "held": {"alias": ctx.params["alias"], "reason": "serving_mismatch"}}
+    ctx.deployment(description(ctx, uri, lineage | checked))
     print(f"packed {name}: {len(accepted['inputs'])} inputs, {len(chain)} transforms, {sample.num_rows} sample rows")
+
+
+def check_serving(
+    ctx: Context, model: ModelArtifact, chain: list[Transform], sample: pa.Table, answers: list[dict[str, Any]]
+) -> dict[str, Any]:
+    """`answers` are those of the written deployment to the sample as JSON. The worker holds the native scorer to them."""
+    difference = 0.0
+    if answers:
+        trained = model.score(model.matrix(apply_chain(chain, sample, serving=True)))
+        difference = largest_difference(read_answers(answers), trained, model)
+    return build_report(find_unserved_steps(model, chain), len(answers), difference, ctx.params["tolerance"])
 
 
 def description(ctx: Context, uri: str, lineage: dict[str, Any]) -> dict[str, Any]:
@@ -77,37 +97,32 @@ def write(
     chain_uris: list[str],
     lineage: dict[str, Any],
     sample: pa.Table,
-) -> None:
+) -> list[dict[str, Any]]:
     names = ("run_id", "operator_id", "attempt", "algo_name")
     created_by = {"created_by": {key: getattr(ctx, key) for key in names}}
-    reading = read_sidecar(raw_table(model, chain_uris)).get("reading")
-    steps = serving_steps(reading, lineage["signature"]["inputs"])
+    raw = read_raw_table(model)
+    rules, steps = reading_steps(raw, lineage["signature"]["inputs"])
     first = [ctx.outputs.place(f"reading-{index}") for index in range(len(steps))]
     for staged, step in zip(first, steps, strict=True):
         write_transform(staged, step, created_by)
-    sidecar = lineage | created_by | {"reading": reading}
-    write_deployment(place, model, [*first, *chain_uris], sidecar, sample, ctx.params["runtime"])
-
-
-def raw_table(model: ModelArtifact, chain_uris: list[str]) -> str:
-    """The table that the first transform was fitted on, else the training table."""
-    return read_sidecar(chain_uris[0])["fitted_on"] if chain_uris else model.sidecar["fitted_on"]
+    sidecar = lineage | created_by | {"reading": raw.sidecar.get("reading")}
+    if rules.columns:
+        sidecar["as_trained"] = rules.state
+    return write_deployment(place, model, [*first, *chain_uris], sidecar, sample, ctx.params["runtime"])
 
 
 def sample_rows(
     ctx: Context,
     model: ModelArtifact,
     chain: list[Transform],
-    chain_uris: list[str],
     accepted: dict[str, Any],
     sampler: Sampler,
 ) -> pa.Table:
-    source = raw_table(model, chain_uris)
     names = [spec["name"] for spec in accepted["inputs"]]
     required = [spec["name"] for spec in accepted["inputs"] if not spec["nullable"]]
     # Workers read the sample whenever they load the model.
     most = min(ctx.params["sample_rows"], max(1, SAMPLE_CELLS // max(1, len(names))))
-    table = TableArtifact(source)
+    table = read_raw_table(model)
     return answerable_rows(model, chain, lambda count: sampler(table, names, required, count), most)
 
 
@@ -141,7 +156,8 @@ def verify(model: ModelArtifact, chain: list[Transform], sample: pa.Table, toler
     if sample.num_rows == 0:
         return
     together = model.score(model.matrix(apply_chain(chain, sample, serving=True)))
-    for index in range(sample.num_rows):
+    # A row costs as much as the whole sample, so fewer rows of a wide table are tried.
+    for index in range(0, sample.num_rows, max(1, sample.num_rows * sample.num_columns // VERIFIED_CELLS)):
         row = apply_chain(chain, sample.slice(index, 1), serving=True)
         alone = model.score(model.matrix(row))
         same = alone.labels[0] == together.labels[index]

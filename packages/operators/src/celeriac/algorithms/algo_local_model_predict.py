@@ -15,6 +15,7 @@ from ..errors import InvalidInput, did_you_mean
 from ..model_preparation import PREPARED_COLUMNS, Plan, Preparation
 from ..partial_reads import row_batches
 from ..training import label_text
+from ..unknown_categories import UnknownCategories
 
 CLUSTER_COLUMN = "cluster"
 POINTS_COLUMN = "predict_points"
@@ -30,14 +31,16 @@ def run(ctx: Context) -> None:
 def scored_table(ctx: Context) -> tuple[pa.Table, dict[str, Any]]:
     """The features are read in batches. The output is held whole, because its statistics need whole columns."""
     source, model = ctx.table(0), ctx.model(1)
-    preparation = Preparation(source, model, enabled=ctx.params["prepare"])
+    preparation = Preparation(ctx, model, enabled=ctx.params["prepare"])
     features = preparation.features
     kept, extras = plan_output(ctx, model, preparation)
     masks: list[np.ndarray] = []
+    unknown = UnknownCategories(model)
 
     def prepared_batches() -> Iterator[pa.Table]:
         for batch in row_batches(source, features.inputs, ctx.params["batch_rows"]):
-            prepared, rows = features.apply(batch)
+            prepared, rows = features.apply(batch, unknown)
+            unknown.count_features(prepared)
             masks.append(np.full(batch.num_rows, rows is None))
             if rows is not None:
                 masks[-1][rows] = True
@@ -51,6 +54,7 @@ def scored_table(ctx: Context) -> tuple[pa.Table, dict[str, Any]]:
         model.matrix(features.apply(source.read(features.inputs))[0])
         raise
     pa.default_memory_pool().release_unused()
+    unknown.report(ctx, source.rows)
     made = {name for plan in extras for name in plan.outputs}
     table = source.read(
         list(dict.fromkeys([*(n for n in kept if n not in made), *(n for p in extras for n in p.inputs)]))
@@ -91,7 +95,9 @@ def prepared_fact(plans: list[Plan]) -> dict[str, Any]:
 
 
 def report_dropped(ctx: Context, rows: int) -> None:
-    print(f"warning: {rows} rows were not scored, because the model's preparation drops rows with missing values")
+    ctx.warn(
+        "rows_dropped", f"{rows} rows were not scored, because the model's preparation drops rows with missing values"
+    )
     ctx.metric("rows_dropped", rows)
 
 

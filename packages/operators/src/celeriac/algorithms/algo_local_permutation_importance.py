@@ -41,7 +41,7 @@ def run(ctx: Context) -> None:
 
 def prepared_rows(ctx: Context, model: ModelArtifact, target: str | None, weight: str | None) -> pa.Table:
     """A sample of the features, the label and the weights, as the model saw them in training."""
-    preparation = Preparation(ctx.table(0), model)
+    preparation = Preparation(ctx, model)
     features, truth = (
         preparation.features,
         preparation.plan([*dict.fromkeys(filter(None, [target, weight]))], is_label=True),

@@ -26,7 +26,7 @@ def trace_ancestors(table: TableArtifact, columns: Collection[str]) -> list[Ance
     found: list[Ancestor] = []
     queue, seen = [table], {table.uri}
     for current in queue:
-        ancestor = _load_inputs(current)
+        ancestor = load_ancestor(current)
         found.append(ancestor)
         for source in _find_suppliers(ancestor, columns):
             if source.uri not in seen:
@@ -35,7 +35,7 @@ def trace_ancestors(table: TableArtifact, columns: Collection[str]) -> list[Ance
     return found
 
 
-def _load_inputs(table: TableArtifact) -> Ancestor:
+def load_ancestor(table: TableArtifact) -> Ancestor:
     sources, transforms = [], []
     for reference in commit.stored_inputs(table.uri):
         uri, kind = reference["uri"], reference.get("type", "Table")

@@ -81,6 +81,8 @@ def numbers(column: pa.ChunkedArray | pa.Array) -> np.ndarray:
     """A numeric column as float64, shape (rows,); null becomes NaN."""
     if pa.types.is_boolean(column.type):
         column = pc.cast(column, pa.uint8())
+    elif pa.types.is_decimal(column.type):  # Arrow's direct cast can miss the nearest double, which a request brings.
+        column = pc.cast(pc.cast(column, pa.string()), pa.float64())
     elif column.type != pa.float64():
         column = pc.cast(column, pa.float64(), safe=False)
     values = column.to_numpy() if isinstance(column, pa.ChunkedArray) else column.to_numpy(zero_copy_only=False)
@@ -174,6 +176,7 @@ def normalised(table: pa.Table) -> pa.Table:
     if len(set(names)) != len(names):
         repeated = next(name for name in names if names.count(name) > 1)
         raise InvalidInput(f'the table has two columns named "{repeated}"', column=repeated)
+    made = {}
     for index, field in enumerate(table.schema):
         if pa.types.is_floating(field.type):
             column = table.column(index)
@@ -181,10 +184,10 @@ def normalised(table: pa.Table) -> pa.Table:
                 column = pc.cast(column, pa.float32())
             if pc.any(pc.is_nan(column)).as_py():
                 column = pc.if_else(pc.is_nan(column), pa.scalar(None, column.type), column)
-            table = table.set_column(index, field.name, column)
+            made[field.name] = column
         elif pa.types.is_null(field.type):
-            table = table.set_column(index, field.name, pc.cast(table.column(index), pa.string()))
-    return table.replace_schema_metadata(None)
+            made[field.name] = pc.cast(table.column(index), pa.string())
+    return (with_columns(table, made) if made else table).replace_schema_metadata(None)
 
 
 def with_columns(table: pa.Table, made: dict[str, pa.Array]) -> pa.Table:

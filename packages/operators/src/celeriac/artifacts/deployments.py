@@ -20,7 +20,9 @@ import pyarrow as pa
 
 from ..errors import InvalidParams, OperatorError
 from ..transforms import Transform
+from ..transforms.as_trained import AsTrained
 from . import commit, storage, strict_json, uris
+from .columns import with_columns
 from .models import ModelArtifact, Scores
 from .scorers import SCORER_FILE, NotNative, scorer_json
 from .tables import SIDECAR_FILE, read_sidecar
@@ -49,7 +51,7 @@ class Deployment:
     def load(cls, uri: str, *, committed: bool = True) -> Deployment:
         """Reads a deployment. Raises ArtifactNotFound. `committed=False` reads one that is being written."""
         sidecar = read_sidecar(uri) if committed else json.loads(storage.read_bytes(uris.join(uri, SIDECAR_FILE)))
-        chain = [parse(storage.read_bytes(uris.join(uri, name))) for name in sidecar["chain"]]
+        chain = _load_chain(uri, sidecar["chain"], sidecar.get("as_trained"))
         if "imported" in sidecar:
             from ..imported.model import ImportedModel
 
@@ -63,9 +65,10 @@ class Deployment:
     def model(self) -> ModelArtifact:
         return self._model
 
-    def prepare(self, table: pa.Table) -> pa.Table:
-        """Rows with the columns of the signature, after the chain: what the model takes."""
-        return apply_chain(self._chain, table, serving=True)
+    @property
+    def chain(self) -> list[Transform]:
+        """The steps from rows with the columns of the signature to the features of the model."""
+        return self._chain
 
     def predict(self, rows: list[Any], columns: list[str] | None = None) -> list[dict[str, Any]]:
         """One answer per row: predict_result, and for classifiers predict_probability and probabilities by label."""
@@ -181,6 +184,12 @@ class Deployment:
             return None
 
 
+def _load_chain(uri: str, files: list[str], as_trained: dict[str, Any] | None) -> list[Transform]:
+    """The reading rules are in the sidecar and not in a file of the chain, so older workers can still load it."""
+    chain = [parse(storage.read_bytes(uris.join(uri, name))) for name in files]
+    return [AsTrained(as_trained), *chain] if as_trained else chain
+
+
 def signature(model: ModelArtifact, chain: list[Transform]) -> dict[str, Any]:
     """What a request must bring: the model's features traced back through the chain.
 
@@ -230,7 +239,7 @@ def write_deployment(
     for index, uri in enumerate(chain_uris):
         files.append(f"transform-{index}.json")
         storage.write_bytes(uris.join(place, files[-1]), storage.read_bytes(uris.join(uri, TRANSFORM_FILE)))
-    scorer = _write_scorer(place, model, files, sidecar["signature"]["inputs"], runtime)
+    scorer = _write_scorer(place, model, files, sidecar, runtime)
     inherited = (
         "task",
         "algorithm",
@@ -253,7 +262,7 @@ def write_deployment(
         **sidecar,
     }
     storage.write_bytes(uris.join(place, SIDECAR_FILE), strict_json.dumps(whole))
-    rows = [strict_json.plain(row) for row in sample.to_pylist()]
+    rows = request_rows(sample)
     answers = Deployment.load(place, committed=False).predict(rows)
     columns = [spec["name"] for spec in whole["signature"]["inputs"]]
     pairs = [{"input": {c: row.get(c) for c in columns}, "output": out} for row, out in zip(rows, answers, strict=True)]
@@ -261,14 +270,20 @@ def write_deployment(
     return answers
 
 
+def request_rows(table: pa.Table) -> list[dict[str, Any]]:
+    """The rows as a caller writes them in JSON: a float32 is 0.7, not 0.699999988079071."""
+    short = {f.name: table[f.name].cast(pa.string()).cast(pa.float64()) for f in table.schema if f.type == pa.float32()}
+    return [strict_json.plain(row) for row in with_columns(table, short).to_pylist()]
+
+
 def _write_scorer(
-    place: str, model: ModelArtifact, files: list[str], inputs: list[dict[str, Any]], runtime: str
+    place: str, model: ModelArtifact, files: list[str], sidecar: dict[str, Any], runtime: str
 ) -> dict[str, Any]:
     if runtime == "python":
         return {"file": None, "reason": "the deployment asked for Python"}
     try:
-        chain = [parse(storage.read_bytes(uris.join(place, name))) for name in files]
-        content = scorer_json(model, chain, inputs)
+        chain = _load_chain(place, files, sidecar.get("as_trained"))
+        content = scorer_json(model, chain, sidecar["signature"]["inputs"])
     except OperatorError:
         raise
     except Exception as problem:  # an estimator with other attributes than those of its type is Python's, too

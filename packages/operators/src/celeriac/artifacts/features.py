@@ -71,7 +71,7 @@ def _comparable(column: pa.ChunkedArray) -> pa.ChunkedArray:
     """Requests bring every number as a double. Zero is added because Arrow's hash tells -0.0 from 0.0."""
     if is_text(column.type):
         return pc.cast(column, pa.string())
-    return pc.add(pc.cast(column, pa.float64(), safe=False), 0.0)
+    return pa.chunked_array([pa.array(numbers(column) + 0.0, from_pandas=True)])
 
 
 def _without_infinity(values: np.ndarray, name: str) -> np.ndarray:

@@ -3,6 +3,8 @@
 A row is a list of numbers and a list of texts. Missing is NaN among the numbers (whose inputs are always finite), null
 among the texts; booleans are 0 and 1. Each step reads one register and writes one (`to`):
 
+{"op": "round_float32", "at"}                   the nearest float32
+{"op": "trim_text", "at"}                       without the white space around it
 {"op": "blank_number", "at", "tokens"}          missing, when it is one of the tokens
 {"op": "blank_text", "at", "tokens", "spaces"}  the same; `spaces`: also when nothing but white space is there
 {"op": "mark_number" | "mark_text", "at", "to"}           1 where it is missing, else 0
@@ -27,6 +29,7 @@ import pyarrow as pa
 
 from ..errors import InvalidParams
 from ..transforms import FillMissing, LabelEncode, OneHot, Rename, Standardize, Transform, fill_missing, label_encode
+from ..transforms.as_trained import AsTrained
 from ..transforms.binning import Binning
 from ..transforms.select_features import SelectFeatures
 from ..transforms.target_encode import TargetEncode
@@ -93,6 +96,15 @@ def describe_chain(chain: list[Transform], inputs: list[dict[str, Any]], feature
         "features": read,
         "feature_names": features,
     }
+
+
+def _as_trained(walk: _Walk, state: dict[str, Any]) -> None:
+    for spec, column in walk.present(state):
+        if spec["as"] == "float32":
+            walk.step("round_float32", column.register)
+            walk.columns[spec["name"]] = _Column(pa.float32(), column.register)
+        elif spec["as"] == "trimmed":
+            walk.step("trim_text", column.register)
 
 
 def _fill_missing(walk: _Walk, state: dict[str, Any]) -> None:
@@ -207,6 +219,7 @@ def _rename(walk: _Walk, state: dict[str, Any]) -> None:
 
 
 _DESCRIBERS = {
+    AsTrained: _as_trained,
     FillMissing: _fill_missing,
     LabelEncode: _label_encode,
     OneHot: _one_hot,

@@ -60,7 +60,8 @@ class ColumnTransform(Transform):
         replaced = set() if self.keeps_original else {spec["name"] for spec in specs}
         if not serving and not self.overwrites:  # A served row still has the columns that were dropped on the way.
             refuse(table, [name for spec in specs for name in self.outputs(spec) if name != spec["name"]], self.kind)
-        return with_columns(table, made).drop_columns(list(replaced - made.keys()))
+        table, dropped = with_columns(table, made), replaced - made.keys()
+        return table.select([name for name in table.column_names if name not in dropped]) if dropped else table
 
     def requires(self, needed: dict[str, Need]) -> dict[str, Need]:
         sources = {name: spec for spec in self.state["columns"] for name in self.outputs(spec)}

@@ -51,6 +51,8 @@ class Cast(Transform):
             column = pc.cast(column, column.type.value_type)
         if pa.types.is_temporal(column.type):
             column = pc.cast(column, ARROW_TYPES["datetime"], safe=False)
+        if pa.types.is_decimal(column.type) and spec["to"] == "float":
+            column = pc.cast(pc.cast(column, pa.string()), kind)  # The nearest double, as a request brings it.
         from_text = is_text(column.type)
         if column.type == kind or spec["to"] == ("string" if from_text else "float"):
             return pc.cast(column, kind, safe=False)

@@ -55,6 +55,9 @@ class FillMissing(Transform):
         for name, _, constant in plan:
             column, strategy = _as_null(table.column(name), match, tokens), strategies[name]
             value = _statistic(name, measured.get(name, column), strategy, constant)
+            if value is not None and pa.types.is_decimal(column.type):
+                # A request brings doubles, which must be filled with the same rounded value.
+                value = float(scalar(name, value, column.type).as_py())
             specs.append({"name": name, "dtype": logical_type(column.type), "strategy": strategy, "value": value})
         return cls({"columns": specs, "match": list(match), "tokens": list(tokens), "indicator": indicator})
 

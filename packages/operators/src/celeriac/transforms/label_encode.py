@@ -9,7 +9,7 @@ import numpy as np
 import pyarrow as pa
 import pyarrow.compute as pc
 
-from ..artifacts.columns import logical_type, refuse, require
+from ..artifacts.columns import logical_type, numbers, refuse, require
 from ..errors import InvalidInput
 from .base import Need
 from .by_column import Column, ColumnTransform, Spec
@@ -99,6 +99,11 @@ def comparable(column: pa.ChunkedArray, values: list[Any]) -> tuple[pa.ChunkedAr
     """Column and template in one type: the column's when the template can be read as it, else text."""
     if pa.types.is_dictionary(column.type):
         column = pc.cast(column, column.type.value_type)
+    if pa.types.is_decimal(column.type) and not any(isinstance(value, str) for value in values):
+        # A stored template holds decimals as doubles.
+        return pa.chunked_array([pa.array(numbers(column), from_pandas=True)]), pa.array(
+            map(float, values), pa.float64()
+        )
     try:
         return column, pc.cast(_template(values), column.type)
     except (pa.ArrowInvalid, pa.ArrowNotImplementedError, OverflowError):

@@ -54,7 +54,7 @@ def apply(transform: FillMissing, frame: DataFrame) -> DataFrame:
     for spec in state["columns"]:
         name = spec["name"]
         if spec["strategy"] == "drop":
-            needed.append(column(name).isNotNull())
+            needed += [] if state.get("keeps_rows") else [column(name).isNotNull()]
         else:
             filled[name] = F.coalesce(column(name), literal(scalar(name, spec["value"], schema.field(name).type)))
     frame = frame.withColumns(filled) if filled else frame

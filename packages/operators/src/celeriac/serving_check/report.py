@@ -1,0 +1,78 @@
+"""The result of the check, as the model version records it and as the deploy operator reports it."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from ..context import Context
+from ..errors import InvalidInput
+from .steps import UnservedStep
+
+MOST_STEPS = 10
+MOST_COLUMNS = 5
+# Scores of the same row may differ in their last bits, even with a `tolerance` of 0.
+ROUNDING = 1e-9
+
+
+def build_report(steps: list[UnservedStep], rows: int, difference: float, tolerance: float) -> dict[str, Any]:
+    """{"status", "rows", "max_difference", "findings"}. `difference` is between served and DAG scores of `rows` rows.
+
+    The status is `mismatch` if raw rows get other scores than in the DAG, `warning` if a step is not served but no
+    wrong answer is known, and `passed` otherwise.
+    """
+    tolerance = max(tolerance, ROUNDING)
+    findings = [_describe(step, tolerance) for step in steps]
+    if difference > tolerance:
+        message = (
+            f"sample rows sent as a request score up to {difference:.3g} differently than in the DAG, so JSON does not "
+            "carry a value exactly. Convert such a column to text, for example integer codes beyond 2^53"
+        )
+        findings.append({"operator_id": None, "algo_name": None, "effect": "differs", "columns": []})
+        findings[-1] |= {"max_difference": difference, "is_mismatch": True, "message": message}
+    findings.sort(key=lambda finding: not finding["is_mismatch"])
+    return {
+        "status": "passed" if not findings else "mismatch" if findings[0]["is_mismatch"] else "warning",
+        "rows": rows,
+        "max_difference": max([difference, *(step.max_difference or 0.0 for step in steps)]),
+        "findings": findings[:MOST_STEPS],
+    }
+
+
+def announce(ctx: Context, report: dict[str, Any]) -> bool:
+    """Warns of each finding, and returns whether the version is held back. Raises InvalidInput if asked to fail."""
+    is_mismatch, action = report["status"] == "mismatch", ctx.params["on_mismatch"]
+    if is_mismatch and action == "fail":
+        raise InvalidInput(f"the served model would not give the scores of the DAG: {report['findings'][0]['message']}")
+    for finding in report["findings"]:
+        ctx.warn("serving_mismatch" if finding["is_mismatch"] else "step_not_served", finding["message"])
+    if report["status"] == "passed":
+        print(f"serving check: {report['rows']} raw rows get the scores of the DAG")
+    is_held = is_mismatch and action == "hold"
+    if is_held and ctx.params["alias"] is not None:
+        ctx.warn(
+            "alias_withheld",
+            f'the version is registered without the alias "{ctx.params["alias"]}", because raw rows get other scores '
+            "than in the DAG. If your callers send prepared values, set on_mismatch: warn",
+        )
+    return is_held
+
+
+def _describe(step: UnservedStep, tolerance: float) -> dict[str, Any]:
+    shown = [name[:100] for name in step.columns[:MOST_COLUMNS]]
+    more = f" and {len(step.columns) - len(shown)} more" if len(step.columns) > len(shown) else ""
+    names, difference = ", ".join(f'"{name}"' for name in shown) + more, step.max_difference
+    is_mismatch = step.effect == "rewrites" and (difference is None or difference > tolerance)
+    outcome = "may get other scores than in the DAG"
+    if is_mismatch and difference is not None:
+        outcome = f"score up to {difference:.3g} differently than in the DAG"
+    advice = "Use algo_local_derive or another transform, placed after any SQL, join or custom step"
+    text = {
+        "rewrites": f"changes {names}, and a served model cannot repeat that: raw rows {outcome}. {advice}",
+        "makes": f"makes {names}, and a served model cannot repeat that: requests must bring these values. {advice}",
+        "fills": f"fills missing values of {names} in a way that a served model cannot repeat: such rows are refused "
+        "or get other scores. Use algo_local_fill_missing with a statistic or a constant",
+        "unchecked": f"is not repeated by a served model, and its table is too large to check that it leaves {names} "
+        "unchanged. If it changes them, requests must bring the changed values",
+    }[step.effect]
+    message = f'operator "{step.operator_id}" ({step.algo_name}) {text}'
+    return step._asdict() | {"columns": shown, "is_mismatch": is_mismatch, "message": message}
