@@ -30,7 +30,7 @@ from uploads import imported
 from workspace import Reference, Result, Workspace
 
 ROWS = 60
-NUMBERS, TEXTS = ["rate", "count", "price"], ["plan", "day"]
+NUMBERS = ["rate", "count", "price"]
 Step = tuple[str, dict[str, Any]]
 HARMLESS: list[Step] = [
     ("sql", {"query": "SELECT * FROM t1 WHERE id % 7 > 0 ORDER BY id DESC"}),
@@ -82,7 +82,8 @@ def draw_steps(random: Random, seed: int) -> list[Step]:
             [("cast", {"types": {"price": "float"}}), ("binning", {"columns": ["price"], "y_col": "y"})],
         ]
     )
-    steps.append((random.choice(["one_hot", "label_encode"]), {"columns": TEXTS}))
+    steps.append((random.choice(["one_hot", "label_encode"]), {"columns": ["plan"]}))
+    steps.append((random.choice(["date_parts", "label_encode"]), {"columns": ["day"]}))
     if foreign := [[], [], HARMLESS, REWRITING][seed % 4]:
         steps.insert(random.choice([0, random.randint(0, len(steps))]), random.choice(foreign))
     return steps

@@ -73,7 +73,7 @@ def deploy(ctx: Context, model: ModelArtifact, sampler: Sampler) -> None:
 def check_serving(
     ctx: Context, model: ModelArtifact, chain: list[Transform], sample: pa.Table, answers: list[dict[str, Any]]
 ) -> dict[str, Any]:
-    """`answers` are those of the written deployment to the sample as JSON. The worker holds the native scorer to them."""
+    """`answers` come from the written deployment, for the sample as JSON. The native scorer must reproduce them."""
     difference = 0.0
     if answers:
         trained = model.score(model.matrix(apply_chain(chain, sample, serving=True)))
