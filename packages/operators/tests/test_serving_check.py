@@ -56,7 +56,7 @@ def sql(workspace: Workspace, query: str, *tables: Reference) -> Reference:
 
 def deploy(workspace: Workspace, table: Reference, features: str = "income flag", **params: Any) -> Result:
     model = workspace.run(
-        "algo_local_model_2c_l", {"x_cols": features.split(), "y_col": "y", "solver": "newton-cg"}, table
+        "algo_local_model_2c_l", {"x_cols": features.split(), "y_col": "y", "solver": "newton-cholesky"}, table
     )
     return workspace.run("algo_local_model_deploy", {"alias": "champion", **params}, model.out())
 

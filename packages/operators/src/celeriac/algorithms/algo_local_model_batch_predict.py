@@ -14,7 +14,7 @@ import numpy as np
 import pyarrow as pa
 
 from ..artifacts import uris
-from ..artifacts.columns import logical_type, refuse, with_column
+from ..artifacts.columns import logical_type, numbers, refuse, with_column
 from ..artifacts.deployments import Deployment
 from ..artifacts.models import ModelArtifact, label_array
 from ..artifacts.table_writer import TableWriter
@@ -180,7 +180,10 @@ def typed(source: DatasetChunks, inputs: list[dict[str, Any]], part: pa.Table) -
     """The columns of the signature, in its types; all were checked."""
     columns: dict[str, Any] = {}
     for spec in inputs:
-        values = source.as_input(part.column(spec["name"]), spec["type"])
+        column = part.column(spec["name"])
+        if pa.types.is_decimal(column.type):  # The nearest double, as in a request and in the DAG.
+            column = pa.chunked_array([pa.array(numbers(column), from_pandas=True)])
+        values = source.as_input(column, spec["type"])
         if values is None:
             raise InvalidInput(f'column "{spec["name"]}" changed while it was read', column=spec["name"])
         columns[spec["name"]] = values

@@ -35,18 +35,14 @@ class HashedTable:
     def __init__(self, table: TableArtifact) -> None:
         self.table, self.rows = table, table.rows
         self._whole = table.read() if table.rows * len(table.schema) <= GROUP_CELLS else None
+        self._hashes: dict[str, np.ndarray] = {}  # Kept only for a table that is small enough to hold.
 
     def hash_column(self, name: str) -> np.ndarray:
-        from pandas.util import hash_array
-
-        column = decoded((self.table.read([name]) if self._whole is None else self._whole).column(name))
-        if is_numeric(column.type):
-            values = numbers(column) + 0.0  # Turns -0.0 into 0.0.
-        elif logical_type(column.type) == "datetime":
-            values = column.cast(pa.timestamp("us"), safe=False).cast(pa.int64()).fill_null(0).to_numpy()
-        else:
-            values = column.to_numpy().astype(object)
-        return np.where(column.is_null().to_numpy(), _NULL, hash_array(values))
+        if self._whole is None:
+            return _hash_cells(self.table.read([name]).column(0))
+        if name not in self._hashes:
+            self._hashes[name] = _hash_cells(self._whole.column(name))
+        return self._hashes[name]
 
     def hash_rows(self, names: Iterable[str]) -> np.ndarray:
         key = np.zeros(self.rows, np.uint64)
@@ -110,6 +106,19 @@ def _pair(after: np.ndarray, before: np.ndarray) -> np.ndarray | None:
     if pc.count_distinct(before).as_py() < len(before):
         return None
     return pc.index_in(after, value_set=pa.array(before)).fill_null(-1).to_numpy()
+
+
+def _hash_cells(column: pa.ChunkedArray) -> np.ndarray:
+    from pandas.util import hash_array
+
+    column = decoded(column)
+    if is_numeric(column.type):
+        values = numbers(column) + 0.0  # Turns -0.0 into 0.0.
+    elif logical_type(column.type) == "datetime":
+        values = column.cast(pa.timestamp("us"), safe=False).cast(pa.int64()).fill_null(0).to_numpy()
+    else:
+        values = column.to_numpy().astype(object)
+    return np.where(column.is_null().to_numpy(), _NULL, hash_array(values))
 
 
 def _extend(key: np.ndarray, hashes: np.ndarray) -> np.ndarray:
