@@ -101,3 +101,23 @@ test('when all versions are archived the newest is shown', async () => {
   await server.run('models', 'drift', 'credit')
   expect(server.asked.at(-1)?.url).toBe('/api/v1/models/credit/versions/3/drift')
 })
+
+test('the reference is named, and the inputs are listed', async () => {
+  const city = {
+    name: 'city',
+    verdict: 'shifted',
+    psi: 0.9,
+    rows: 4_000,
+    nulls: 40,
+    expected_null_share: 0,
+    unknown: 1_000,
+  }
+  answered = { ...drift, reference: 'held_out', inputs_verdict: 'shifted', inputs: [city] }
+  const { out } = await server.run('models', 'drift', 'credit')
+  expect(out).toContain('expected    398 held-out rows\ninputs      shifted')
+  expect(out).toMatch(/city +shifted +0.9000 +40 \(1.0 %\) +0.0 % +1000 \(25.0 %\)/)
+  answered = { ...drift, reference: 'training' }
+  expect((await server.run('models', 'drift', 'credit')).out).toContain(
+    'in-sample scores can overstate drift',
+  )
+})

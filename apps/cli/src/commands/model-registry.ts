@@ -177,7 +177,7 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
     })
 
   withVersion(withServer(models.command('drift')), 'the serving version')
-    .description('compare the scores of the last 24 hours with the training scores')
+    .description('compare the scores and inputs of the last 24 hours with their reference')
     .argument(...nameArgument)
     .action(async (name: string, { version, alias, ...flags }: VersionFlags) => {
       const client = await connect(flags)

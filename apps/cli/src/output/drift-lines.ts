@@ -4,6 +4,8 @@ import { renderTable } from './table.ts'
 
 type Bin = ModelDriftView['bins'][number]
 
+type Input = NonNullable<ModelDriftView['inputs']>[number]
+
 const barWidth = 40
 const reasons = {
   no_reference: 'the version was deployed without a histogram of its scores; deploy it again',
@@ -11,23 +13,61 @@ const reasons = {
   not_watched: 'more than 100 versions are served; this one is not monitored',
 } as const
 
+const references = {
+  held_out: 'held-out rows',
+  out_of_fold: 'rows scored out of fold',
+  sample: 'rows of the sample',
+  training: 'training rows',
+} as const
+const inSampleNote = 'in-sample scores can overstate drift; deploy the model again for a held-out reference'
+
 /** The verdict in words, and the two histograms as a picture. */
 export function driftLines(drift: ModelDriftView, io: TableRoom): readonly string[] {
-  const { name, version, psi, verdict, reason, scores, score } = drift
+  const { name, version, psi, verdict, reason, scores, score, inputs = [] } = drift
   const facts: readonly (readonly [string, string])[] = [
     ['model', `${name}, version ${version}`],
     ['verdict', psi === null ? `unknown: ${reasons[reason ?? 'too_few_scores']}` : verdict],
     ['PSI', psi === null ? '' : `${psi.toFixed(4)} (stable below 0.1, shifted from 0.25)`],
     ['scores', `${scores} in the last ${drift.window_seconds / 3_600} h${neededOf(drift)}`],
     ['of', score ?? ''],
-    ['expected', drift.expected_rows === null ? '' : `${drift.expected_rows} training rows`],
+    [
+      'expected',
+      drift.expected_rows === null
+        ? ''
+        : `${drift.expected_rows} ${references[drift.reference ?? 'training']}`,
+    ],
+    ['note', drift.reference === 'training' && score !== 'cluster' ? inSampleNote : ''],
+    ['inputs', inputs.length === 0 ? '' : (drift.inputs_verdict ?? '')],
   ]
   const lines = facts
     .filter(([, value]) => value !== '')
     .map(([title, value]) => `${title.padEnd(10)}  ${value}`)
-  if (drift.bins.length === 0) return lines
-  return [...lines, '', histogramTable(drift.bins, io), '', '█ as expected  ▓ more  ░ less']
+  if (drift.bins.length > 0)
+    lines.push('', histogramTable(drift.bins, io), '', '█ as expected  ▓ more  ░ less')
+  return inputs.length === 0 ? lines : [...lines, '', inputTable(inputs, io)]
 }
+
+function inputTable(inputs: readonly Input[], io: TableRoom): string {
+  return renderTable<Input>(
+    [
+      { title: 'input', value: ({ name }) => name, shrinksTo: 12 },
+      { title: 'verdict', value: ({ verdict }) => verdict },
+      { title: 'PSI', align: 'right', value: ({ psi }) => psi?.toFixed(4) ?? '–' },
+      { title: 'nulls', align: 'right', value: ({ nulls, rows }) => countText(nulls, rows) },
+      { title: 'in training', align: 'right', value: (input) => percentText(input.expected_null_share) },
+      {
+        title: 'unknown categories',
+        align: 'right',
+        value: ({ unknown, rows }) => (unknown === null ? '–' : countText(unknown, rows)),
+      },
+    ],
+    inputs,
+    io,
+  )
+}
+
+const countText = (count: number, rows: number): string =>
+  count === 0 ? '0' : `${count} (${percentText(count / rows)})`
 
 const neededOf = ({ psi, least_scores: least }: ModelDriftView): string =>
   psi === null && least > 0 ? `; ${least} are needed` : ''

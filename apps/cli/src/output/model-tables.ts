@@ -72,7 +72,7 @@ function inputsOf(signature: unknown): string {
   if (!Array.isArray(inputs)) return ''
   const shown = inputs
     .slice(0, mostInputs)
-    .map((input: Readonly<Record<string, unknown>>) => `${textOf(input['name'])} (${textOf(input['type'])})`)
+    .map((input: Readonly<Record<string, unknown>>) => `${textOf(input['name'])} (${input['integer'] === true ? 'integer' : textOf(input['type'])})`)
   return [...shown, ...(inputs.length > mostInputs ? [`${inputs.length - mostInputs} more`] : [])].join(', ')
 }
 

@@ -60,11 +60,11 @@ export interface ApiDeps extends TransportDeps {
   /** Without it nothing serves predictions, and their routes answer PREDICT_SHED. */
   readonly predictions?: PredictService
   /** Tells whether a worker serves a model. Without it every model counts as served. */
-  readonly modelHealth?: Pick<ModelHealth, 'isServed' | 'require' | 'faultOf'>
+  readonly modelHealth?: Pick<ModelHealth, 'isServed' | 'require' | 'findFaults'>
   /** What became of predictions, by version. */
   readonly predictionCounts?: Pick<PredictionCounts, 'of'>
   /** The scores that callers of predictions got. */
-  readonly scores?: Pick<ScoreWatch, 'of'>
+  readonly scores?: Pick<ScoreWatch, 'of' | 'writerOf'>
   /** What predict workers have in memory. */
   readonly modelMemory?: Pick<ModelMemory, 'load' | 'unload'>
   /** What `/invocations` means when the request does not say. */

@@ -74,7 +74,8 @@ test('a score falls into the bin whose edges are around it; the outer bins are o
 const histogram = { score: 'cluster', edges: [0, 1, 2, 3], shares: [0.2, 0.3, 0.5], rows: 60 }
 
 test('the histogram of a deployment is taken as it is; one that compares nothing is none', () => {
-  expect(scoreReferenceOf({ score_histogram: histogram })).toEqual(histogram)
+  expect(scoreReferenceOf({ score_histogram: histogram })).toEqual({ ...histogram, source: 'training' })
+  expect(scoreReferenceOf({ score_histogram: histogram, imported: {} })?.source).toBe('sample')
   for (const score_histogram of [
     null,
     { ...histogram, edges: [0.5, 0.5], shares: [1] },
@@ -111,7 +112,7 @@ test('the window counts what came in its last 24 hours, and forgets the rest by 
       (given) => {
         const scores = given.toSorted((one, other) => one.after - other.after)
         const window = new ScoreWindow(3)
-        for (const { after, bin } of scores) window.add(bin, start + after)
+        for (const { after, bin } of scores) window.countersAt(start + after)[bin]!++
         const end = scores.at(-1)?.after ?? 0
         const since = Math.floor(end / halfHour) * halfHour - windowMs + halfHour
         const kept = scores.filter(({ after }) => after >= since)

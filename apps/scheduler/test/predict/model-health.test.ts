@@ -1,8 +1,8 @@
-import { artifactLayout, fileUrlOf } from '@celeriac/runtime'
+import { artifactLayout, fileUrlOf, pathOf } from '@celeriac/runtime'
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { ModelHealth } from '../../src/models/predict/model-health.ts'
 
 /** A version with the files of a deployment, but for `missing`. */
@@ -31,6 +31,7 @@ test.each([
 ])('a version with %s', async (_what, given, fault) => {
   const { health, model } = await setup(given)
   expect(await health.faultOf(model)).toBe(fault)
+  expect((await health.findFaults([model])).get(model.uri) ?? null).toBe(fault)
   const required = health.require(model)
   if (fault === null) await expect(required).resolves.toBeUndefined()
   else await expect(required).rejects.toMatchObject({ code: 'TASK_ARTIFACT_NOT_FOUND' })
@@ -39,4 +40,19 @@ test.each([
 test('a model that no worker would score is not ready', async () => {
   const { health, model } = await setup({ isServed: false })
   await expect(health.require(model)).rejects.toMatchObject({ code: 'PREDICT_SHED' })
+})
+
+test('of many versions few are read in full per call, in turn, and a missing folder shows at once', async () => {
+  const { health, model } = await setup()
+  const models = Array.from({ length: 100 }, (_, version) => ({
+    ...model,
+    version,
+    uri: `${model.uri}-${version}`,
+  }))
+  // Empty folders, except that the last one does not exist.
+  await Promise.all(models.slice(0, -1).map(({ uri }) => mkdir(pathOf(uri))))
+  const read = vi.spyOn(health, 'faultOf')
+  expect((await health.findFaults(models)).has(models[99]!.uri)).toBe(true)
+  expect(read).toHaveBeenCalledTimes(32)
+  for (const found of [65, 97, 100]) expect((await health.findFaults(models)).size).toBe(found)
 })

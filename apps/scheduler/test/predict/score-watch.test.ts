@@ -127,3 +127,24 @@ test('the limits of models are read when somebody looks, of a hundred models at 
   for (let model = 0; model < 101; model++) limits.set(`m${model}`, { limit: 64, underWay: 0 })
   expect((await registry.expose()).match(/^celeriac_predict_limit\{/gm)).toHaveLength(100)
 })
+
+test('inputs are watched without a score reference, and only five of them become series', async () => {
+  const { watch, series } = setup()
+  const histograms = Array.from({ length: 30 }, (_, at) => ({
+    name: `x${at}`,
+    rows: 99,
+    cuts: [0],
+    shares: [0.5, 0.5, 0, 0],
+  }))
+  const rows = Array.from({ length: 100 }, (_, row) =>
+    histograms.map((_histogram, at) => (row < at ? null : (row % 2) - 0.5)),
+  )
+  watch.observe(versionOf(1, null), [], histograms, { rows })
+  expect(watch.of(versionOf(1, null), histograms).inputs[0]).toMatchObject({
+    histogram: { name: 'x29' },
+    nulls: 29,
+  })
+  const lines = await series()
+  expect(lines).toHaveLength(10)
+  expect(lines).toContain('celeriac_predict_input_null_share{model="model",version="1",input="x25"} 0.25')
+})

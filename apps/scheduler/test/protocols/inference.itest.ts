@@ -257,7 +257,7 @@ test('models and server are ready when a worker answers, and finds the files', a
     modelHealth: {
       isServed: () => Promise.resolve(false),
       require: ({ version }) => (version === 3 ? Promise.resolve() : Promise.reject(missing)),
-      faultOf: () => Promise.resolve(null),
+      findFaults: () => Promise.resolve(new Map()),
     },
   })
   const ready = await other.call('GET', '/v2/health/ready', { token: null })

@@ -10,7 +10,7 @@ import { SumModel } from './sum-model.ts'
 const service = new SumModel()
 const clock = { now: () => 1_000, after: () => () => undefined }
 const told: unknown[] = []
-/** The end of the address of a version whose files are gone. */
+/** The address of a version whose files are gone. */
 let lost = 'none'
 let api: Harness
 beforeAll(async () => {
@@ -21,7 +21,7 @@ beforeAll(async () => {
     modelHealth: {
       isServed: () => Promise.resolve(true),
       require: () => Promise.resolve(),
-      faultOf: ({ uri }) => Promise.resolve(uri.endsWith(lost) ? 'its files are gone' : null),
+      findFaults: () => Promise.resolve(new Map([[lost, 'its files are gone']])),
     },
     modelMemory: {
       load: (name) => memory().load(name),

@@ -55,6 +55,19 @@ const drift = {
     { from: 0.002, to: 0.31, expected: 0.5, served: 0.85, count: 3_400 },
     { from: 0.31, to: 0.998, expected: 0.5, served: 0.15, count: 600 },
   ],
+  reference: 'held_out',
+  inputs_verdict: 'shifted',
+  inputs: [
+    {
+      name: 'mean_radius',
+      verdict: 'shifted',
+      psi: 0.81,
+      rows: 4_000,
+      nulls: 0,
+      expected_null_share: 0,
+      unknown: null,
+    },
+  ],
   at: '2026-11-22T02:50:00.000Z',
 }
 

@@ -20,8 +20,6 @@ import { predictionsOf } from '../../models/routes/predict.ts'
 const pageSize = 200
 /** Such bodies hold a flag or nothing. */
 const maxRepositoryBytes = 65_536
-/** Versions whose files are looked for side by side. */
-const lookedUpAtOnce = 32
 /** Versions in one answer, at most: the newest. */
 const mostVersions = 10_000
 
@@ -70,7 +68,7 @@ export const inferenceRepositoryRoutes: readonly Route[] = [
     answers: { 200: { description: 'The versions', schema: v2IndexSchema } },
     errors: [],
     async handle({ body }, deps) {
-      const index = await indexOf(await versionsOf({}, deps), deps)
+      const index = await indexOf(deps)
       return { status: 200, body: index.filter(({ state }) => body.ready !== true || state === 'READY') }
     },
   }),
@@ -148,28 +146,21 @@ async function versionsOf(
     versions.push(...page.items)
     cursor = page.cursor
   } while (cursor !== null && versions.length < mostVersions)
-  return versions.toSorted((a, b) => compareText(a.name, b.name) || a.version - b.version)
+  return versions.toSorted(byNameAndVersion)
 }
 
-const compareText = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0)
+type Named = Pick<ModelVersionRecord, 'name' | 'version'>
 
-async function indexOf(
-  versions: readonly ModelVersionRecord[],
-  { modelHealth }: Pick<ApiDeps, 'modelHealth'>,
-): Promise<V2Index> {
-  const index: V2Index = []
-  for (let first = 0; first < versions.length; first += lookedUpAtOnce)
-    index.push(
-      ...(await Promise.all(
-        versions.slice(first, first + lookedUpAtOnce).map(async (model) => {
-          const fault = model.archivedAt === null ? await modelHealth?.faultOf(model) : 'archived'
-          const { name, version } = model
-          const state = (fault ?? null) === null ? 'READY' : 'UNAVAILABLE'
-          return { name, version: String(version), state, reason: fault ?? '' } as const
-        }),
-      )),
-    )
-  return index
+const byNameAndVersion = (a: Named, b: Named): number =>
+  a.name < b.name ? -1 : a.name > b.name ? 1 : a.version - b.version
+
+async function indexOf({ store, modelHealth }: Pick<ApiDeps, 'store' | 'modelHealth'>): Promise<V2Index> {
+  const versions = await store.listModelVersionHeads(mostVersions)
+  const faults = await modelHealth?.findFaults(versions.filter(({ isArchived }) => !isArchived))
+  return versions.toSorted(byNameAndVersion).map(({ name, version, uri, isArchived }) => {
+    const reason = isArchived ? 'archived' : (faults?.get(uri) ?? '')
+    return { name, version: String(version), state: reason === '' ? 'READY' : 'UNAVAILABLE', reason }
+  })
 }
 
 const statistics = (versions: readonly ModelVersionRecord[], { predictionCounts }: ApiDeps) => ({

@@ -1,7 +1,8 @@
+import { driftReferences } from '@celeriac/contracts'
 import type { JsonObject } from '@celeriac/core'
 import { z } from 'zod'
 
-/** The scores of a version on the rows it was trained on: what those that it gives now are compared with. */
+/** The scores that a version's served scores are compared with. */
 export interface ScoreReference {
   /** Key of the answer that is counted: `predict_probability`, `predict_result`, `cluster`. */
   readonly score: string
@@ -11,6 +12,7 @@ export interface ScoreReference {
   readonly shares: readonly number[]
   /** Rows that were counted. */
   readonly rows: number
+  readonly source: (typeof driftReferences)[number]
 }
 
 /** Clusters may be many, and each bin is a series of its own in Prometheus. */
@@ -22,6 +24,7 @@ const histogramSchema = z
     edges: z.array(z.number()).min(3),
     shares: z.array(z.number().min(0).max(1)),
     rows: z.number().int().positive(),
+    source: z.enum(driftReferences).optional(),
   })
   .refine(
     ({ edges, shares }) =>
@@ -32,15 +35,17 @@ const histogramSchema = z
  * The `score_histogram` of a deployment, neighbouring bins put together where there are more than 20. Null: it has none
  * (deployed by an older release, or its training table was gone), or a single bin, with which nothing can be compared.
  */
-export function scoreReferenceOf({ score_histogram: given }: JsonObject): ScoreReference | null {
+export function scoreReferenceOf({ score_histogram: given, imported }: JsonObject): ScoreReference | null {
   const parsed = histogramSchema.safeParse(given)
   if (!parsed.success) return null
-  const { edges, shares, ...rest } = parsed.data
+  // Releases up to 0.2.0 record no source: they scored the training rows, or the sample of an imported model.
+  const { edges, shares, source = imported === undefined ? 'training' : 'sample', ...rest } = parsed.data
   const step = Math.ceil(shares.length / mostBins)
-  if (step === 1) return parsed.data
+  if (step === 1) return { ...rest, source, edges, shares }
   const starts = shares.flatMap((_, bin) => (bin % step === 0 ? [bin] : []))
   return {
     ...rest,
+    source,
     edges: [...edges.filter((_, at) => at % step === 0 && at < shares.length), ...edges.slice(-1)],
     shares: starts.map((from) => shares.slice(from, from + step).reduce((sum, share) => sum + share, 0)),
   }

@@ -1,19 +1,20 @@
 /**
- * Which scores each version gives, beside those it gave to the rows it was trained on. Predictions of all protocols that
- * were answered are counted, to the version that answered; shadows are not. What is known is of this scheduler alone:
- * the counters sum up over all of them, and Prometheus makes the PSI of the fleet (deploy/prometheus/recording.rules.yml).
+ * Counts the scores and inputs that each version serves, in the bins of its reference. Answered predictions of every
+ * protocol count towards the version that answered; shadows do not. `DriftSaver` shares the counts through the database.
  *
- * It stands behind every prediction: a look-up, a binary search in a few edges, and two additions for each row.
+ * A version has one list of counters: the bins of its scores, then those of an `InputCounter`.
  */
-import type { Prediction } from '@celeriac/contracts'
-import type { Clock, Instant, ModelVersionRecord } from '@celeriac/core'
+import type { CheckedRow, Prediction } from '@celeriac/contracts'
+import type { Clock, DriftCounts, Instant, ModelVersionRecord } from '@celeriac/core'
+import { randomUUID } from 'node:crypto'
+import { measureInputDrift, type InputDrift } from './input-drift.ts'
+import { InputCounter, type InputHistogram } from './input-histograms.ts'
 import { leastScoresPerBin, psi, verdictOf, type DriftVerdict } from './psi.ts'
 import { binOf, scoreReferenceOf, type ScoreReference } from './score-reference.ts'
-import { ScoreWindow, windowMs } from './score-window.ts'
+import { ScoreWindow, sumCounts, windowMs } from './score-window.ts'
 
-/** What is known of a version's scores. */
 export interface Drift {
-  /** Null: there is nothing to compare with. */
+  /** Null: there is nothing to compare the scores with. */
   readonly reference: ScoreReference | null
   /** Scores of the window, by bin; empty without a reference. */
   readonly counts: readonly number[]
@@ -26,19 +27,32 @@ export interface Drift {
   readonly verdict: DriftVerdict | 'unknown'
   /** Why nothing is known: no histogram at deployment, too few scores, more versions served than are watched. */
   readonly reason: 'no_reference' | 'too_few_scores' | 'not_watched' | null
+  readonly inputs: readonly InputDrift[]
 }
 
-/** A version that was served here lately. */
+/** The rows of a request. A large request brings `inputCounts` from the thread that read it, and no rows. */
+export interface ServedInputs {
+  readonly rows: readonly CheckedRow[]
+  readonly inputCounts?: Float64Array
+}
+
+/** A version that this scheduler has served recently. */
 export interface WatchedVersion {
   readonly name: string
   readonly version: number
-  readonly reference: ScoreReference
-  /** Since it is watched, by bin. */
+  readonly reference: ScoreReference | null
+  readonly histograms: readonly InputHistogram[]
+  /** Scores by bin since the version has been watched. */
   readonly totals: Float64Array
+  /** Identifies `window` in the database. */
+  readonly writer: string
+  readonly window: ScoreWindow
+  /** The sum of all other writers' counts, as last loaded. */
+  elsewhere: readonly number[]
 }
 
 interface Watched extends WatchedVersion {
-  readonly window: ScoreWindow
+  readonly counter: InputCounter
   usedAt: Instant
 }
 
@@ -57,67 +71,104 @@ export class ScoreWatch {
     this.#clock = clock
   }
 
-  /** These are the answers that a caller got. */
-  observe(model: ModelVersionRecord, predictions: readonly Prediction[]): void {
+  /** Counts a request that was answered. */
+  observe(
+    model: ModelVersionRecord,
+    predictions: readonly Prediction[],
+    histograms?: readonly InputHistogram[],
+    inputs?: ServedInputs,
+  ): void {
     const key = keyOf(model)
     const now = this.#clock.now()
-    const watched = this.#watched.get(key) ?? this.#begin(key, model, now)
+    const watched = this.#watched.get(key) ?? this.#begin(key, model, histograms ?? [], now)
     if (watched === null) return
     watched.usedAt = now
-    const { reference, totals, window } = watched
-    for (const prediction of predictions) {
-      const score = prediction[reference.score]
-      if (typeof score !== 'number') continue
-      const bin = binOf(reference.edges, score)
-      totals[bin] = (totals[bin] ?? 0) + 1
-      window.add(bin, now)
-    }
+    const { reference, totals, counter } = watched
+    const counts = watched.window.countersAt(now)
+    if (reference !== null)
+      for (const prediction of predictions) {
+        const score = prediction[reference.score]
+        if (typeof score !== 'number') continue
+        const bin = binOf(reference.edges, score)
+        totals[bin] = (totals[bin] ?? 0) + 1
+        counts[bin] = (counts[bin] ?? 0) + 1
+      }
+    if (inputs === undefined) return
+    counter.add(inputs.rows, counts, totals.length)
+    inputs.inputCounts?.forEach(
+      (count, at) => (counts[totals.length + at] = (counts[totals.length + at] ?? 0) + count),
+    )
   }
 
-  of(model: ModelVersionRecord): Drift {
+  /** Null if this scheduler has no counts of the version in memory. */
+  writerOf(model: ModelVersionRecord): string | null {
+    return this.#watched.get(keyOf(model))?.writer ?? null
+  }
+
+  /** The drift of the counts in memory plus `saved`, which must leave out those of {@link writerOf}. */
+  of(
+    model: ModelVersionRecord,
+    histograms: readonly InputHistogram[] = [],
+    saved: readonly DriftCounts[] = [],
+  ): Drift {
     const key = keyOf(model)
-    const watched = this.#watched.get(key)
-    if (watched !== undefined) return this.#driftOf(watched)
-    const reference = scoreReferenceOf(model.deployment)
-    const counts = reference?.shares.map(() => 0) ?? []
-    const reason =
-      reference === null ? 'no_reference' : this.#left.has(key) ? 'not_watched' : 'too_few_scores'
-    const leastScores = counts.length * leastScoresPerBin
-    return { reference, counts, scores: 0, leastScores, psi: null, verdict: 'unknown', reason }
+    const entries = [{ counts: this.#watched.get(key)?.window.counts(this.#clock.now()) ?? [] }, ...saved]
+    const width = Math.max(...entries.map(({ counts }) => counts.length))
+    const drift = measureDrift(scoreReferenceOf(model.deployment), histograms, sumCounts(width, entries))
+    return drift.reason === 'too_few_scores' && this.#left.has(key)
+      ? { ...drift, reason: 'not_watched' }
+      : drift
   }
 
   /** Those served in the last 24 hours; older ones are forgotten now. */
-  all(): readonly (WatchedVersion & { readonly psi: number | null })[] {
+  versions(): readonly WatchedVersion[] {
     const now = this.#clock.now()
     for (const [key, { usedAt }] of this.#watched) if (now - usedAt > windowMs) this.#watched.delete(key)
-    return Array.from(this.#watched.values(), (watched) => ({ ...watched, psi: this.#driftOf(watched).psi }))
+    return [...this.#watched.values()]
   }
 
-  #driftOf({ reference, window }: Watched): Drift {
-    const counts = window.counts(this.#clock.now())
-    const scores = counts.reduce((sum, count) => sum + count, 0)
-    const leastScores = counts.length * leastScoresPerBin
-    const known = { reference, counts, scores, leastScores }
-    if (scores < leastScores) return { ...known, psi: null, verdict: 'unknown', reason: 'too_few_scores' }
-    const index = psi(
-      reference.shares,
-      counts.map((count) => count / scores),
-    )
-    return { ...known, psi: index, verdict: verdictOf(index), reason: null }
+  /** The watched versions with their drift, including the other writers' counts as last loaded. */
+  all(): readonly (WatchedVersion & { readonly drift: Drift })[] {
+    return this.versions().map((watched) => {
+      const { reference, histograms, window, elsewhere } = watched
+      const counts = sumCounts(window.width, [
+        { counts: window.counts(this.#clock.now()) },
+        { counts: elsewhere },
+      ])
+      return { ...watched, drift: measureDrift(reference, histograms, counts) }
+    })
   }
 
-  #begin(key: string, { name, version, deployment }: ModelVersionRecord, now: Instant): Watched | null {
+  #begin(
+    key: string,
+    { name, version, deployment }: ModelVersionRecord,
+    histograms: readonly InputHistogram[],
+    now: Instant,
+  ): Watched | null {
     const leftAt = this.#left.get(key)
     if (leftAt !== undefined && now - leftAt < settledMs) return null
     const reference = scoreReferenceOf(deployment)
-    if (reference === null || !this.#makeRoom(now)) {
+    if ((reference === null && histograms.length === 0) || !this.#makeRoom(now)) {
       if (this.#left.size >= 10 * mostVersions) this.#left.clear()
       this.#left.set(key, now)
       return null
     }
-    const bins = reference.shares.length
-    const totals = new Float64Array(bins)
-    const watched = { name, version, reference, totals, window: new ScoreWindow(bins), usedAt: now }
+    const totals = new Float64Array(reference?.shares.length ?? 0)
+    const counter = new InputCounter(histograms)
+    const window = new ScoreWindow(totals.length + counter.width)
+    const writer = randomUUID()
+    const watched = {
+      name,
+      version,
+      reference,
+      histograms,
+      totals,
+      counter,
+      window,
+      writer,
+      elsewhere: [],
+      usedAt: now,
+    }
     this.#left.delete(key)
     this.#watched.set(key, watched)
     return watched
@@ -130,6 +181,30 @@ export class ScoreWatch {
     if (idlest === undefined || now - idlest[1].usedAt < settledMs) return false
     return this.#watched.delete(idlest[0])
   }
+}
+
+function measureDrift(
+  reference: ScoreReference | null,
+  histograms: readonly InputHistogram[],
+  counters: readonly number[],
+): Drift {
+  const counts = reference?.shares.map((_, bin) => counters[bin] ?? 0) ?? []
+  const scores = counts.reduce((sum, count) => sum + count, 0)
+  const leastScores = counts.length * leastScoresPerBin
+  const inputs = measureInputDrift(histograms, counters.slice(counts.length))
+  const known = { reference, counts, scores, leastScores, inputs }
+  if (reference === null || scores < leastScores)
+    return {
+      ...known,
+      psi: null,
+      verdict: 'unknown',
+      reason: reference === null ? 'no_reference' : 'too_few_scores',
+    }
+  const index = psi(
+    reference.shares,
+    counts.map((count) => count / scores),
+  )
+  return { ...known, psi: index, verdict: verdictOf(index), reason: null }
 }
 
 const keyOf = ({ name, version }: ModelVersionRecord): string => `${name}\n${version}`

@@ -1,39 +1,65 @@
-import type { Instant } from '@celeriac/core'
+import type { DriftCounts, Instant } from '@celeriac/core'
 
 /** How far back it looks, in milliseconds. */
 export const windowMs = 24 * 3_600_000
 const slices = 48
 const sliceMs = windowMs / slices
 
-/** How often each bin was hit in the last 24 hours, in slices of half an hour: what is older leaves a slice at a time. */
+export const oldestSliceAt = (now: Instant): number => Math.floor(now / sliceMs) - slices + 1
+
+export function sumCounts(
+  width: number,
+  entries: readonly { readonly counts: ArrayLike<number> }[],
+): readonly number[] {
+  return Array.from({ length: width }, (_, at) =>
+    entries.reduce((sum, { counts }) => sum + (counts[at] ?? 0), 0),
+  )
+}
+
+interface Slice {
+  readonly slice: number
+  readonly counts: Float64Array
+  isSaved: boolean
+}
+
+/** Counters over the last 24 hours, in slices of half an hour. Old counts expire a slice at a time. */
 export class ScoreWindow {
-  readonly #bins: number
-  readonly #counts: Float64Array
-  /** Number of the half-hour since the epoch that each place holds. */
-  readonly #held: number[] = Array.from({ length: slices }, () => -1)
+  readonly width: number
+  #slices: Slice[] = []
 
-  constructor(bins: number) {
-    this.#bins = bins
-    this.#counts = new Float64Array(bins * slices)
+  constructor(width: number) {
+    this.width = width
   }
 
-  add(bin: number, now: Instant): void {
+  /** The counters to add to at this moment. */
+  countersAt(now: Instant): Float64Array {
     const slice = Math.floor(now / sliceMs)
-    const place = slice % slices
-    const start = place * this.#bins
-    if (this.#held[place] !== slice) {
-      this.#held[place] = slice
-      this.#counts.fill(0, start, start + this.#bins)
+    let current = this.#slices.at(-1)
+    // If the clock was set back, the newest slice goes on counting.
+    if (current === undefined || current.slice < slice) {
+      current = { slice, counts: new Float64Array(this.width), isSaved: false }
+      this.#slices = [...this.#live(now), current]
     }
-    this.#counts[start + bin] = (this.#counts[start + bin] ?? 0) + 1
+    current.isSaved = false
+    return current.counts
   }
 
-  /** Of each bin. */
   counts(now: Instant): readonly number[] {
-    const oldest = Math.floor(now / sliceMs) - slices
-    const places = this.#held.flatMap((slice, place) => (slice > oldest ? [place * this.#bins] : []))
-    return Array.from({ length: this.#bins }, (_, bin) =>
-      places.reduce((sum, start) => sum + (this.#counts[start + bin] ?? 0), 0),
-    )
+    return sumCounts(this.width, this.#live(now))
+  }
+
+  /** Writes the slices that have changed. A slice that fails is written again by the next call. */
+  async save(write: (entry: DriftCounts) => Promise<void>): Promise<void> {
+    for (const entry of this.#slices.filter(({ isSaved }) => !isSaved)) {
+      entry.isSaved = true
+      await write({ slice: entry.slice, counts: [...entry.counts] }).catch((error: unknown) => {
+        entry.isSaved = false
+        throw error
+      })
+    }
+  }
+
+  #live(now: Instant): readonly Slice[] {
+    return this.#slices.filter(({ slice }) => slice >= oldestSliceAt(now))
   }
 }

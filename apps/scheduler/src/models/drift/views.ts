@@ -1,12 +1,16 @@
 import type { ModelDriftView } from '@celeriac/contracts'
 import type { Instant, ModelVersionRecord } from '@celeriac/core'
+import { verdictOf } from './psi.ts'
 import type { Drift } from './score-watch.ts'
 import { windowMs } from './score-window.ts'
 import { isoOf } from '../../http/instant.ts'
 
+const judge = (index: number | null): ModelDriftView['verdict'] =>
+  index === null ? 'unknown' : verdictOf(index)
+
 export function modelDriftView(
   { name, version }: ModelVersionRecord,
-  { reference, counts, scores, leastScores, psi, verdict, reason }: Drift,
+  { reference, counts, scores, leastScores, psi, verdict, reason, inputs }: Drift,
   now: Instant,
 ): ModelDriftView {
   const edges = reference?.edges ?? []
@@ -28,6 +32,14 @@ export function modelDriftView(
       expected: Math.min(1, reference?.shares[bin] ?? 0),
       served: scores === 0 ? null : count / scores,
       count,
+    })),
+    reference: reference?.source ?? null,
+    inputs_verdict: judge(inputs[0]?.psi ?? null),
+    inputs: inputs.map(({ histogram, ...input }) => ({
+      name: histogram.name,
+      verdict: judge(input.psi),
+      ...input,
+      expected_null_share: histogram.shares.at(-1) ?? 0,
     })),
     at: isoOf(now),
   }

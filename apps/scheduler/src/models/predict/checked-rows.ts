@@ -6,6 +6,8 @@ export interface RowTexts {
   /** JSON of each row, a list in the order of the signature. */
   readonly texts: readonly string[]
   readonly cells: number
+  /** The rows as an `InputCounter` counts them, if the signature has histograms. */
+  readonly inputCounts?: Float64Array
 }
 
 /** Rows that fit. Throws VALIDATION_ROW_INVALID with all that does not. */

@@ -1,6 +1,6 @@
 import { AppError, type ModelVersionRecord } from '@celeriac/core'
-import { pathOf, type ArtifactLayout } from '@celeriac/runtime'
-import { access } from 'node:fs/promises'
+import { isBelow, pathOf, type ArtifactLayout } from '@celeriac/runtime'
+import { access, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { readSidecar } from '../../read-sidecar.ts'
 import { findDeploymentFiles } from '../registry/deployment-archive.ts'
@@ -9,10 +9,23 @@ import type { WorkerPresence } from './worker-presence.ts'
 
 type Version = Pick<ModelVersionRecord, 'name' | 'version' | 'uri'>
 
+interface Check {
+  readonly model: Version
+  readonly changedAt: number
+  readonly fault: string | null
+  /** The call that last checked it in full: 0 if none has, and -1 if its folder has changed since. */
+  readonly turn: number
+}
+
+const checkedPerCall = 32
+const notStored = 'its files are not in the artifact store'
+
 /** Whether predictions can be had, before anybody asks for one: somebody must score, and find the files of the model. */
 export class ModelHealth {
   readonly #workers: Pick<WorkerPresence, 'isServed'>
   readonly #artifacts: Pick<ArtifactLayout, 'root'>
+  #checks: ReadonlyMap<string, Check> = new Map()
+  #turn = 0
 
   constructor(deps: {
     readonly workers: Pick<WorkerPresence, 'isServed'>
@@ -49,7 +62,39 @@ export class ModelHealth {
       const missing = (listed as readonly unknown[]).filter((name) => !found.has(name))
       return missing.length === 0 ? null : `${missing.join(', ')} is missing`
     } catch {
-      return 'its files are not in the artifact store'
+      return notStored
+    }
+  }
+
+  /**
+   * The faults of many versions by URI, without reading every sidecar. Each folder's time of change is looked up. Then a
+   * bounded number of versions is checked in full: changed ones, those never checked, then those checked longest ago.
+   */
+  async findFaults(models: readonly Version[]): Promise<ReadonlyMap<string, string>> {
+    const faults = new Map<string, string>()
+    const checks = new Map<string, Check>()
+    const turn = ++this.#turn
+    const changes = await Promise.all(models.map(({ uri }) => this.#changedAt(uri)))
+    for (const [index, model] of models.entries()) {
+      const [changedAt = null, known] = [changes[index], this.#checks.get(model.uri)]
+      if (changedAt === null) faults.set(model.uri, notStored)
+      else if (known?.changedAt === changedAt) checks.set(model.uri, known)
+      else checks.set(model.uri, { model, changedAt, fault: null, turn: known === undefined ? 0 : -1 })
+    }
+    const due = [...checks.values()].toSorted((a, b) => a.turn - b.turn).slice(0, checkedPerCall)
+    await Promise.all(
+      due.map(async (check) => Object.assign(check, { fault: await this.faultOf(check.model), turn })),
+    )
+    this.#checks = checks
+    for (const [uri, { fault }] of checks) if (fault !== null) faults.set(uri, fault)
+    return faults
+  }
+
+  async #changedAt(uri: string): Promise<number | null> {
+    try {
+      return isBelow(this.#artifacts.root, uri) ? (await stat(pathOf(uri))).mtimeMs : null
+    } catch {
+      return null
     }
   }
 }

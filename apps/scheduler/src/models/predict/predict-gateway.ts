@@ -106,7 +106,7 @@ export class PredictGateway implements PredictService {
       const given = { rows, cells: cellsOf(rows), ...(query.rowsFor && (await query.rowsFor(signature))) }
       const answer = await this.#ask(query, chosen, given, startedAt)
       metrics.count(query.name, version, 'ok')
-      this.#deps.scores?.observe(answer.model, answer.predictions)
+      this.#deps.scores?.observe(answer.model, answer.predictions, signature.histograms, given)
       return answer
     } catch (error) {
       const code = isAppError(error) ? error.code : 'INTERNAL_ERROR'

@@ -76,7 +76,9 @@ export class Shadow {
       const answer = await client.call({
         uri: shadow.uri,
         rows: checkedRows(signature, query.rows, query.columns),
-        ...(query.rowsFor && { texts: (await query.rowsFor(signature)).texts }),
+        ...(query.rowsFor && {
+          texts: (await query.rowsFor({ inputs: signature.inputs, outputs: signature.outputs })).texts,
+        }),
         deadlineAt: clock.now() + patienceMs,
       })
       const row = answer.predictions.findIndex((prediction, index) => !isSame(prediction, predictions[index]))

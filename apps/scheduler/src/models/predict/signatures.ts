@@ -2,6 +2,7 @@ import { modelSignatureSchema, type ModelSignature } from '@celeriac/contracts'
 import { AppError, type ModelVersionRecord } from '@celeriac/core'
 import { RecentMap, type ArtifactLayout } from '@celeriac/runtime'
 import { readSidecar } from '../../read-sidecar.ts'
+import { hasInputHistograms, readInputHistograms, type WatchedSignature } from '../drift/input-histograms.ts'
 
 const mostKept = 1_000
 
@@ -11,20 +12,20 @@ const mostKept = 1_000
  */
 export class Signatures {
   readonly #artifacts: Pick<ArtifactLayout, 'root'>
-  readonly #kept = new RecentMap<string, ModelSignature | Promise<ModelSignature>>(mostKept)
+  readonly #kept = new RecentMap<string, WatchedSignature | Promise<WatchedSignature>>(mostKept)
 
   constructor(artifacts: Pick<ArtifactLayout, 'root'>) {
     this.#artifacts = artifacts
   }
 
   /** The signature, or a promise of it when it must be read: rejects with TASK_ARTIFACT_NOT_FOUND. */
-  of(model: ModelVersionRecord): ModelSignature | Promise<ModelSignature> {
+  of(model: ModelVersionRecord): WatchedSignature | Promise<WatchedSignature> {
     const key = `${model.name}\n${model.version}\n${model.uri}`
     const kept = this.#kept.get(key)
     if (kept !== undefined) return kept
     const registered = modelSignatureSchema.safeParse(model.deployment['signature'])
-    if (registered.success) return this.#keep(key, registered.data)
-    const reading = this.#read(model)
+    if (registered.success && !hasInputHistograms(model)) return this.#keep(key, registered.data)
+    const reading = this.#load(model, registered.data)
     void this.#keep(key, reading)
     // What cannot be read now may be readable later.
     reading.then(
@@ -34,9 +35,15 @@ export class Signatures {
     return reading
   }
 
-  #keep<S extends ModelSignature | Promise<ModelSignature>>(key: string, signature: S): S {
+  #keep<S extends WatchedSignature | Promise<WatchedSignature>>(key: string, signature: S): S {
     this.#kept.set(key, signature)
     return signature
+  }
+
+  async #load(model: ModelVersionRecord, registered: ModelSignature | undefined): Promise<WatchedSignature> {
+    const signature = registered ?? (await this.#read(model))
+    const histograms = await readInputHistograms(model, this.#artifacts)
+    return histograms.length === 0 ? signature : { ...signature, histograms }
   }
 
   async #read({ name, version, uri }: ModelVersionRecord): Promise<ModelSignature> {

@@ -9,13 +9,14 @@ import { ModelRoutes, type RouteReader } from './model-routes.ts'
 import { canReadInThread, RowReader } from '../rows/row-reader.ts'
 import { PredictClient } from './predict-client.ts'
 import { PredictGateway } from './predict-gateway.ts'
+import { DriftSaver, type DriftStore } from '../drift/drift-saver.ts'
 import { reportScores } from '../drift/score-metrics.ts'
 import { ScoreWatch } from '../drift/score-watch.ts'
 import { Shadow } from './shadow.ts'
 import { Signatures } from './signatures.ts'
 
 export interface PredictionParts {
-  readonly registry: RouteReader
+  readonly registry: RouteReader & DriftStore
   readonly broker: Broker
   readonly topology: Topology
   readonly artifacts: Pick<ArtifactLayout, 'root'>
@@ -51,6 +52,7 @@ export function createPredictions(parts: PredictionParts): Predictions {
     onOutcome: (outcome) => metrics.shadow.inc({ outcome }),
   })
   const scores = new ScoreWatch(clock)
+  const saver = new DriftSaver({ watch: scores, store: parts.registry, clock, logger })
   const reader = new RowReader({ clock })
   const rowReader = canReadInThread ? reader : undefined
   const deps = { rowReader, routes, signatures, client, shadow, metrics, scores, clock, random: Math.random }
@@ -67,10 +69,12 @@ export function createPredictions(parts: PredictionParts): Predictions {
     async start() {
       await client.start()
       await changes.start()
+      saver.start()
     },
     async stop() {
       routes.stop()
       await Promise.all([client.stop(), reader.stop()])
+      await saver.stop()
     },
   }
 }

@@ -1,5 +1,7 @@
 import { modelDriftSchema } from '@celeriac/contracts'
+import { readInputHistograms } from '../drift/input-histograms.ts'
 import { ScoreWatch } from '../drift/score-watch.ts'
+import { oldestSliceAt } from '../drift/score-window.ts'
 import { defineRoute, type Route } from '../../http/route.ts'
 import { modelDriftView } from '../drift/views.ts'
 import { findModelVersion } from './models.ts'
@@ -11,11 +13,10 @@ export const modelDriftRoutes: readonly Route[] = [
     path: '/api/v1/models/{name}/versions/{version}/drift',
     operationId: 'getModelDrift',
     tag: 'models',
-    summary: "Compares a version's scores from the last 24 hours with its training scores.",
+    summary: 'Compares the scores and inputs of the last 24 hours with the reference of a version.',
     description: [
-      'Covers predictions of all protocols that this scheduler served since it started; each scheduler counts its own. For all',
-      'schedulers together, query Prometheus for `model_version:celeriac_predict_psi:increase24h`. Shadows and batch',
-      'predictions are not counted.',
+      'Covers the predictions of all protocols and all schedulers. Counts of other schedulers arrive within about five',
+      'seconds. Shadow and batch predictions are not counted.',
     ].join('\n'),
     access: 'viewer',
     params: modelVersionParams,
@@ -23,10 +24,19 @@ export const modelDriftRoutes: readonly Route[] = [
       200: { description: 'Both histograms, and how far they are apart', schema: modelDriftSchema },
     },
     errors: ['NOT_FOUND_MODEL'],
-    // Where nothing is served, nothing was counted.
-    async handle({ params }, { store, clock, scores = new ScoreWatch(clock) }) {
+    async handle({ params }, { store, clock, artifacts, scores = new ScoreWatch(clock) }) {
       const model = await findModelVersion(params, store)
-      return { status: 200, body: modelDriftView(model, scores.of(model), clock.now()) }
+      const { name, version } = model
+      const [histograms, saved] = await Promise.all([
+        readInputHistograms(model, artifacts),
+        store.listDriftCounts({
+          name,
+          version,
+          oldestSlice: oldestSliceAt(clock.now()),
+          exceptWriter: scores.writerOf(model),
+        }),
+      ])
+      return { status: 200, body: modelDriftView(model, scores.of(model, histograms, saved), clock.now()) }
     },
   }),
 ]

@@ -1,5 +1,6 @@
 import type { ModelSignature } from '@celeriac/contracts'
 import type { Instant } from '@celeriac/core'
+import type { WatchedSignature } from '../drift/input-histograms.ts'
 import type { PredictQuery, PredictService } from '../predict/predict-service.ts'
 import { LargeBody } from './large-body.ts'
 import type { BodyHead, ReadBody } from './read-rows.ts'
@@ -32,7 +33,7 @@ export function openBody<Body>(
 
 /**
  * Reads a large body for the model that will probably answer. Another version with the same inputs takes the same rows;
- * for one with other inputs the body is read again. Throws what {@link RowReader.read} and `describe` throw.
+ * for one with other inputs, or with drift bins of its own, the body is read again. Throws what {@link RowReader.read} and `describe` throw.
  */
 async function readLarge(
   { format, bytes, jsonBytes }: LargeBody<unknown>,
@@ -40,14 +41,20 @@ async function readLarge(
   predictions: Pick<PredictService, 'describe'>,
   rowReader: Pick<RowReader, 'read'>,
 ): Promise<AskedRows> {
-  const read = ({ inputs }: ModelSignature): Promise<ReadBody> =>
-    rowReader.read({ format, bytes, jsonBytes, signature: { inputs } }, deadlineAt)
+  const read = ({ inputs, histograms }: WatchedSignature): Promise<ReadBody> =>
+    rowReader.read(
+      { format, bytes, jsonBytes, signature: { inputs, ...(histograms && { histograms }) } },
+      deadlineAt,
+    )
   const { signature } = await predictions.describe(address)
   const first = await read(signature)
   const rowsFor: PredictQuery['rowsFor'] = async (wanted) =>
-    haveSameInputs(wanted, signature) ? first : read(wanted)
+    haveSameInputs(wanted, signature) && canShareCounts(wanted, signature) ? first : read(wanted)
   return { head: first.head, asked: { rows: [], columns: null, rowsFor } }
 }
+
+const canShareCounts = ({ histograms }: WatchedSignature, read: WatchedSignature): boolean =>
+  histograms === undefined || histograms === read.histograms
 
 const haveSameInputs = (one: ModelSignature, other: ModelSignature): boolean =>
   one === other ||

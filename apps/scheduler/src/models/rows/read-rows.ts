@@ -9,11 +9,11 @@ import {
   v2InferBodySchema,
   type GivenRow,
   type MlflowBody,
-  type ModelSignature,
   type PredictBody,
   type V2InferBody,
 } from '@celeriac/contracts'
 import { checkInput } from '../../http/check-input.ts'
+import { InputCounter, type WatchedSignature } from '../drift/input-histograms.ts'
 import { checkedRows, type RowTexts } from '../predict/checked-rows.ts'
 import { decodeUtf8 } from '../../http/utf8.ts'
 import { parseLenientJson } from './lenient-json.ts'
@@ -30,7 +30,7 @@ export interface RowsJob {
   readonly bytes: Uint8Array
   /** Of the JSON at the start; what follows are tensors in binary. */
   readonly jsonBytes: number
-  readonly signature: Pick<ModelSignature, 'inputs'>
+  readonly signature: Pick<WatchedSignature, 'inputs' | 'histograms'>
 }
 
 /** What a body says beside its rows. */
@@ -50,6 +50,9 @@ export function readRows(job: RowsJob): ReadBody {
     head,
     texts: checked.map((row) => JSON.stringify(row)),
     cells: checked.length * (1 + job.signature.inputs.length),
+    ...(job.signature.histograms && {
+      inputCounts: new InputCounter(job.signature.histograms).count(checked),
+    }),
   }
 }
 
