@@ -6,6 +6,7 @@ import {
   spawnThread,
   type Isolation,
   type PlainTasksOptions,
+  type TaskApp,
 } from '@celeriac/tasks'
 import path from 'node:path'
 import type { WorkerConfig } from './config.ts'
@@ -43,6 +44,13 @@ const isolationOf = {
   thread: 'thread',
 } as const satisfies Record<(typeof poolNames)[number], Isolation>
 
+const isolationsInUse = ({ tasks }: TaskApp, { pool }: PlainTaskSettings): ReadonlySet<Isolation> =>
+  new Set(tasks.names().map((name) => tasks.find(name)?.options.isolation ?? isolationOf[pool]))
+
+/** Tells whether any handler runs on the worker's own event loop. */
+export const hasInlineTasks = (app: TaskApp, settings: PlainTaskSettings): boolean =>
+  isolationsInUse(app, settings).has('inline')
+
 /** What a worker needs to run the tasks of these modules. Throws CONFIG_INVALID when they cannot be loaded. */
 export async function plainTasksOf(
   settings: PlainTaskSettings,
@@ -65,7 +73,7 @@ export async function plainTasksOf(
       logger,
     })
   // Children cost memory: those of a pool that no task asks for are not started.
-  const asked = new Set(app.tasks.names().map((name) => app.tasks.find(name)?.options.isolation ?? isolation))
+  const asked = isolationsInUse(app, settings)
   return {
     app,
     queues,

@@ -16,7 +16,7 @@ import {
   type MetricsRegistry,
   type SteadyClock,
 } from '@celeriac/runtime'
-import { createTaskWorker } from '@celeriac/tasks'
+import { createTaskWorker, loadTaskApp } from '@celeriac/tasks'
 import { hostname } from 'node:os'
 import { createArtifactLogs } from './artifact-logs.ts'
 import type { WorkerConfig } from './config.ts'
@@ -25,10 +25,10 @@ import { createHealthApp } from './http-server.ts'
 import { reportMemory } from './memory-metrics.ts'
 import { operatorExecutors, type OperatorSettings } from './operator-executors.ts'
 import type { PlacementSettings } from './placement-settings.ts'
-import { noPlainTasks, plainTasksOf, type PlainTaskSettings } from './plain-tasks.ts'
+import { hasInlineTasks, noPlainTasks, plainTasksOf, type PlainTaskSettings } from './plain-tasks.ts'
 import { ownExecutorsOf } from './worker-executors.ts'
 import { placementOf } from './worker-placement.ts'
-import { queuesToServe } from './worker-queues.ts'
+import { queuesToServe, workerTopology } from './worker-queues.ts'
 
 /** The settings that a worker needs when it is given its broker. */
 export type WorkerSettings = Pick<WorkerConfig, 'queues' | 'name' | 'drainTimeoutS'> &
@@ -166,10 +166,19 @@ export async function startDistributedWorker(
 ): Promise<RunningWorker> {
   const topology = buildTopology({ prefix: config.queuePrefix, executors: ownExecutorsOf(config) })
   const name = config.name ?? newNodeName()
+  const served = queuesToServe(config, topology)
+  // Loading comes before connecting, because a large module can keep the event loop busy for seconds.
+  const app = served.plain.length === 0 ? null : await loadTaskApp(config.import)
+  const { celeryQueue } = topology
   const broker = createAmqpBroker({
     url: config.amqpUrl,
     heartbeatS: config.amqpHeartbeatS,
-    topology,
+    mayBlockEventLoop: app !== null && hasInlineTasks(app, config),
+    topology: workerTopology(topology, {
+      executors: served.executors.length > 0,
+      // The application's own declaration of the queue takes precedence.
+      celeryQueue: served.plain.includes(celeryQueue) && app?.queueDeclarations?.has(celeryQueue) !== true,
+    }),
     name,
     logger: options.logger,
   })

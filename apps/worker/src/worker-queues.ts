@@ -44,3 +44,24 @@ export function queuesToServe(
     plain: names.filter((name) => executorOf(name) === null),
   }
 }
+
+/**
+ * Narrows a topology to what a worker uses, so that it creates no queue that another program wants to declare in its own
+ * way. The names stay the same.
+ */
+export function workerTopology(
+  topology: Topology,
+  uses: { readonly executors: boolean; readonly celeryQueue: boolean },
+): Topology {
+  const { celeryQueue, deadLetter, answerExchange, eventExchange, controlExchange, controlReplyExchange } =
+    topology
+  const always = new Set([deadLetter, answerExchange, eventExchange, controlExchange, controlReplyExchange])
+  const isUsed = (name: string): boolean =>
+    name === celeryQueue ? uses.celeryQueue : uses.executors || always.has(name)
+  return {
+    ...topology,
+    exchanges: topology.exchanges.filter(({ name }) => isUsed(name)),
+    queues: topology.queues.filter(({ name }) => isUsed(name)),
+    bindings: topology.bindings.filter(({ queue }) => isUsed(queue)),
+  }
+}

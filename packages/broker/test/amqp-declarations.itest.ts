@@ -1,5 +1,10 @@
-import { expect, test } from 'vitest'
-import { delayedDeliveryBinding, delayedDeliveryTopology, delayedRoute } from '@celeriac/broker'
+import { expect, onTestFinished, test } from 'vitest'
+import {
+  buildTopology,
+  delayedDeliveryBinding,
+  delayedDeliveryTopology,
+  delayedRoute,
+} from '@celeriac/broker'
 import type { Broker, Declaration } from '@celeriac/core'
 import { message, text, useAmqpBench } from './amqp-fixture.ts'
 
@@ -157,5 +162,23 @@ test.each(['classic', 'quorum'] as const)(
     await broker.stop()
     await rabbit.remove(namesOf(levels))
     await rabbit.remove({ queues: [queue.name], exchanges: [] })
+  },
+)
+
+test.each([{ 'x-max-priority': 10 }, { 'x-queue-type': 'quorum' }])(
+  'Celery’s queue with %j and its exchange of another type are used as they are',
+  async (queueArguments) => {
+    const { rabbit, connect } = bench()
+    const topology = buildTopology({ prefix: `${rabbit.topology.prefix}${crypto.randomUUID()}.` })
+    onTestFinished(() => rabbit.remove(namesOf(topology)))
+    const { celeryQueue } = topology
+    const channel = await rabbit.connection.createChannel()
+    await channel.assertQueue(celeryQueue, { arguments: queueArguments })
+    await channel.assertExchange(celeryQueue, 'topic')
+    await channel.close()
+    const broker = await connect({ topology })
+    const messages = [message(celeryQueue, 'a'), message(topology.executorQueue('local'), 'b')]
+    expect(await broker.publish(messages)).toEqual(['confirmed', 'confirmed'])
+    await broker.stop()
   },
 )

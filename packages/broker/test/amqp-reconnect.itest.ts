@@ -1,4 +1,5 @@
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
+import { TcpProxy } from '@celeriac/testkit'
 import { createLogger } from '@celeriac/runtime'
 import type { Broker, BrokerState, Delivery, OutgoingMessage } from '@celeriac/core'
 import { message, text, useAmqpBench } from './amqp-fixture.ts'
@@ -248,4 +249,18 @@ test('a connection that the broker blocks is blocked, and sends again when it is
   proxy.sendToClients('(publishing)', Uint8Array.of(1, 0, 0, 0, 0, 0, 4, 0, 10, 0, 61, 0xce))
   expect(await published).toEqual(['confirmed'])
   await expect.poll(() => states, patient).toEqual(['blocked', 'open'])
+})
+
+test('failover URLs are tried in turn, at the start and after a lost connection', async () => {
+  const { rabbit, connect } = use()
+  const [first, second] = [await TcpProxy.before(rabbit.url), await TcpProxy.before(rabbit.url)]
+  onTestFinished(async () => void (await Promise.all([first.proxy.close(), second.proxy.close()])))
+  const publish = () => broker.publish([message(rabbit.topology.celeryQueue, 'a')])
+  first.proxy.refuse()
+  const broker = await connect({ url: `${first.url};${second.url}` })
+  expect(await publish()).toEqual(['confirmed'])
+  first.proxy.admit()
+  second.proxy.refuse()
+  second.proxy.cut()
+  await expect.poll(publish, patient).toEqual(['confirmed'])
 })

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { parseBrokerUrl } from '../src/amqp/broker-url.ts'
+import { parseBrokerUrl, parseBrokerUrls } from '../src/amqp/broker-url.ts'
 
 test.each([
   ['amqp://localhost', 'localhost', 5672, '/'],
@@ -41,4 +41,18 @@ test('the heartbeat is the given one unless the URL has one', () => {
 
 test.each(['', 'localhost', 'redis://localhost', 'http://u:s3cret@host'])('%j is refused', (url) => {
   expect(() => parseBrokerUrl(url, 10)).toThrow(expect.objectContaining({ code: 'CONFIG_INVALID' }))
+})
+
+test('semicolons separate failover URLs, but not inside a password', () => {
+  expect(parseBrokerUrls('amqp://u:a;b@one:5673/v; amqps://me:secret@two', 10)).toMatchObject([
+    { host: 'one', port: 5673, password: 'a;b', virtualHost: 'v' },
+    { host: 'two', port: 5671, password: 'secret', virtualHost: '/' },
+  ])
+  expect(() => parseBrokerUrls('amqp://one;redis://two', 10)).toThrow('amqp://')
+})
+
+test('a process that may block gets a long heartbeat over TLS, unless the URL names one', () => {
+  const addresses = parseBrokerUrls('amqp://a;amqps://b;amqps://c?heartbeat=5', 1, true)
+  expect(addresses.map(({ options }) => options.heartbeat)).toEqual([1, 60, 5])
+  expect(addresses.map(({ hasHeartbeatThread }) => hasHeartbeatThread)).toEqual([true, undefined, undefined])
 })

@@ -9,7 +9,7 @@ import { StateCell } from '../src/state-cell.ts'
 function startBusyFor(busyMs: number) {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] })
   const loop = new ConnectionLoop({
-    address: parseBrokerUrl(process.env['TEST_AMQP_URL']!, 0),
+    nextAddress: () => parseBrokerUrl(process.env['TEST_AMQP_URL']!, 0),
     name: 'busy',
     connectTimeoutMs: 10_000,
     backoff: defaultRetryPolicy,

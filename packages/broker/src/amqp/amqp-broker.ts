@@ -25,7 +25,7 @@ import {
 import type { Logger } from '@celeriac/runtime'
 import { StateCell, stoppedError } from '../state-cell.ts'
 import { fixedQueue, type Topology } from '../topology.ts'
-import { parseBrokerUrl } from './broker-url.ts'
+import { parseBrokerUrls } from './broker-url.ts'
 import { ConnectionPair } from './connection-pair.ts'
 import { Declarations } from './declarations.ts'
 import { declareAll, declareExclusiveQueue } from './declare-topology.ts'
@@ -36,7 +36,7 @@ import type { Session } from './session.ts'
 import { Subscription } from './subscription.ts'
 
 export interface AmqpBrokerOptions {
-  /** The URL has the form `amqp://user:password@host:port/vhost`, or begins with `amqps:`. */
+  /** The URL has the form `amqp://user:password@host:port/vhost`, or begins with `amqps:`. Semicolons separate failover URLs. */
   readonly url: string
   readonly topology: Topology
   /** RabbitMQ's management tools show this name. The connection that publishes adds ` (publishing)` to it. */
@@ -46,6 +46,8 @@ export interface AmqpBrokerOptions {
   readonly connectTimeoutMs?: number
   /** A dead peer is noticed after two to three of these. Default 10; 0 = never. A `heartbeat` in the URL wins. */
   readonly heartbeatS?: number
+  /** Set this in a process that runs user code on its event loop: the connections then survive while it is busy. */
+  readonly mayBlockEventLoop?: boolean
   /** A message without an outcome becomes `unknown` after this time, sent or not. Default 10,000. */
   readonly publishTimeoutMs?: number
   /** `stop` waits this long for confirms, and as long again for the broker's goodbye. @default 2,000 */
@@ -87,7 +89,7 @@ class AmqpBroker implements Broker {
         this.#declarations.onReturned(this.#connections.session, exchange, routingKey),
     })
     this.#connections = new ConnectionPair({
-      address: parseBrokerUrl(url, heartbeatS),
+      addresses: parseBrokerUrls(url, heartbeatS, options.mayBlockEventLoop),
       name,
       connectTimeoutMs,
       backoff: this.#backoff,

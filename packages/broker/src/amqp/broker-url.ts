@@ -1,5 +1,7 @@
 import { AppError } from '@celeriac/core'
+import { splitBrokerUrls } from '@celeriac/runtime/config'
 import { unescape } from 'node:querystring'
+import { supportsHeartbeatThread } from './heartbeat-thread.ts'
 
 /** Where and as whom to connect. Holds the password: never log it. */
 export interface BrokerAddress {
@@ -9,6 +11,8 @@ export interface BrokerAddress {
   readonly user: string
   readonly password: string
   readonly virtualHost: string
+  /** Heartbeats continue while the event loop is busy. */
+  readonly hasHeartbeatThread?: boolean
   /** What the query of the URL asks for. Seconds; bytes. */
   readonly options: { readonly heartbeat: number; readonly frameMax?: number; readonly channelMax?: number }
 }
@@ -44,6 +48,26 @@ export function parseBrokerUrl(text: string, heartbeatS: number): BrokerAddress 
       ...(channelMax === undefined ? {} : { channelMax }),
     },
   }
+}
+
+/** RabbitMQ's default upper limit. A connection then survives two minutes of silence. */
+const patientHeartbeatS = 60
+
+/**
+ * Reads a list of URLs separated by semicolons, Celery's notation for failover. With `mayBlockEventLoop`, each address
+ * gets a heartbeat thread, or a long heartbeat interval where it cannot have one.
+ */
+export function parseBrokerUrls(
+  text: string,
+  heartbeatS: number,
+  mayBlockEventLoop = false,
+): BrokerAddress[] {
+  return splitBrokerUrls(text).map((url) => {
+    const address = parseBrokerUrl(url, heartbeatS)
+    if (!mayBlockEventLoop) return address
+    if (supportsHeartbeatThread(address)) return { ...address, hasHeartbeatThread: true }
+    return heartbeatS === 0 ? address : parseBrokerUrl(url, patientHeartbeatS)
+  })
 }
 
 function numberOf(url: URL, name: string): number | undefined {

@@ -23,7 +23,10 @@ import { pause } from './pause.ts'
 import { NoAnswer, Session } from './session.ts'
 
 export interface ConnectionLoopOptions {
-  readonly address: BrokerAddress
+  /** Gives the address for the next attempt to connect. */
+  readonly nextAddress: () => BrokerAddress
+  /** The first connection is given up only after this many addresses were tried. @default 1 */
+  readonly addressCount?: number
   readonly name: string
   readonly connectTimeoutMs: number
   readonly backoff: RetryPolicy
@@ -53,7 +56,7 @@ export class ConnectionLoop {
   /** Idempotent. Rejects with BROKER_UNAVAILABLE. */
   start(): Promise<void> {
     this.#started ??= new Promise((resolve, reject) => {
-      this.#deadline = performance.now() + this.#options.connectTimeoutMs
+      this.#deadline = performance.now() + this.#options.connectTimeoutMs * (this.#options.addressCount ?? 1)
       this.#running = this.#run(resolve, reject)
     })
     return this.#started
@@ -72,26 +75,32 @@ export class ConnectionLoop {
   }
 
   async #run(onStarted: () => void, onRefused: (error: unknown) => void): Promise<void> {
-    const { state, logger, backoff } = this.#options
+    const { state, logger, backoff, nextAddress, addressCount = 1 } = this.#options
     const { signal } = this.#stopping
     let isFirst = true
     let fault: unknown = null
     for (let failures = 0; !signal.aborted;) {
       state.set('connecting')
+      const address = nextAddress()
       try {
-        this.#session = await this.#connect()
+        this.#session = await this.#connect(address)
       } catch (error) {
         if (signal.aborted) break
         failures++
         // The last try may have had no time left for an answer: what was answered before says more.
         if (fault === null || !(error instanceof NoAnswer)) fault = error
-        const delayMs = retryDelayMs(backoff, failures, Math.random())
-        if (isFirst && (isPermanent(error) || performance.now() + delayMs >= this.#deadline)) {
+        const delayMs = retryDelayMs(backoff, Math.ceil(failures / addressCount), Math.random())
+        const isHopeless = isPermanent(error) && failures >= addressCount
+        if (isFirst && (isHopeless || performance.now() + delayMs >= this.#deadline)) {
           state.end()
-          onRefused(this.#unavailable(fault))
+          onRefused(unavailable(address, fault))
           return
         }
-        logger.warn({ err: messageOf(error), ...detailsOf(error), attempt: failures }, 'broker not connected')
+        const { host, port } = address
+        logger.warn(
+          { err: messageOf(error), ...detailsOf(error), host, port, attempt: failures },
+          'broker not connected',
+        )
         await pause(delayMs, signal)
         continue
       }
@@ -103,8 +112,8 @@ export class ConnectionLoop {
     if (isFirst) onRefused(stoppedError())
   }
 
-  async #connect(): Promise<Session> {
-    const { address, name, connectTimeoutMs, prepare, onBlocked, state } = this.#options
+  async #connect(address: BrokerAddress): Promise<Session> {
+    const { name, connectTimeoutMs, prepare, onBlocked, state } = this.#options
     const { signal } = this.#stopping
     const timeoutMs = Math.max(1, Math.min(connectTimeoutMs, this.#deadline - performance.now()))
     const startedAt = performance.now()
@@ -133,7 +142,8 @@ export class ConnectionLoop {
   }
 
   async #serve(session: Session, onStarted: () => void): Promise<void> {
-    const { state, logger, onOpen, address } = this.#options
+    const { state, logger, onOpen } = this.#options
+    const { address } = session
     const { signal } = this.#stopping
     if (signal.aborted) {
       session.abort()
@@ -146,24 +156,23 @@ export class ConnectionLoop {
     const fault = await session.ended
     if (!signal.aborted) logger.warn({ err: messageOf(fault ?? 'closed') }, 'broker connection lost')
   }
+}
 
-  #unavailable(cause: unknown): AppError {
-    const { host, port, virtualHost } = this.#options.address
-    const where = { host, port, virtual_host: virtualHost }
-    if (isAppError(cause))
-      return new AppError(cause.code, cause.message, {
-        details: { ...where, ...cause.details },
-        cause: cause.cause,
-      })
-    const message =
-      cause instanceof ConnectionRefused
-        ? 'the message broker refused the connection'
-        : 'the message broker cannot be reached'
-    return new AppError('BROKER_UNAVAILABLE', message, {
-      details: { ...where, reason: messageOf(cause) },
-      cause,
+function unavailable({ host, port, virtualHost }: BrokerAddress, cause: unknown): AppError {
+  const where = { host, port, virtual_host: virtualHost }
+  if (isAppError(cause))
+    return new AppError(cause.code, cause.message, {
+      details: { ...where, ...cause.details },
+      cause: cause.cause,
     })
-  }
+  const message =
+    cause instanceof ConnectionRefused
+      ? 'the message broker refused the connection'
+      : 'the message broker cannot be reached'
+  return new AppError('BROKER_UNAVAILABLE', message, {
+    details: { ...where, reason: messageOf(cause) },
+    cause,
+  })
 }
 
 const detailsOf = (error: unknown): object => (isAppError(error) ? { details: error.details } : {})

@@ -10,14 +10,23 @@
  *
  * Quick heartbeats free what a dead consumer holds, and they are much of what an idle service costs the broker. The publishing
  * connection holds nothing, so it beats more slowly. It then relies on the other to notice a dead link, and is renewed with it.
+ *
+ * With failover URLs, the consuming connection tries them in turn and the publishing connection follows it, because the URLs
+ * may name unrelated brokers.
  */
 import type { BrokerState } from '@celeriac/core'
 import { StateCell } from '../state-cell.ts'
+import type { BrokerAddress } from './broker-url.ts'
 import { ConnectionLoop, type ConnectionLoopOptions } from './connection-loop.ts'
 import type { Session } from './session.ts'
 
 /** The `state` is that of both connections together. */
-export interface ConnectionPairOptions extends Omit<ConnectionLoopOptions, 'prepare' | 'onOpen'> {
+export interface ConnectionPairOptions extends Omit<
+  ConnectionLoopOptions,
+  'prepare' | 'onOpen' | 'nextAddress' | 'addressCount'
+> {
+  /** At least one. */
+  readonly addresses: readonly BrokerAddress[]
   /** Declares what consumers and messages need. */
   readonly declare: (session: Session) => Promise<void>
   readonly consume: (session: Session) => void
@@ -29,20 +38,25 @@ const shortestPublishingHeartbeatS = 5
 export class ConnectionPair {
   readonly #consuming: ConnectionLoop
   readonly #publishing: ConnectionLoop
+  readonly #hasFailover: boolean
 
   constructor(options: ConnectionPairOptions) {
-    const { name, address, state, declare, consume, publish, onBlocked } = options
+    const { name, addresses, state, declare, consume, publish, onBlocked } = options
     const [consuming, publishing] = [new StateCell(), new StateCell()]
     const follow = (): void => state.set(together(consuming.value, publishing.value))
     consuming.onChange(follow)
     publishing.onChange(follow)
-    const { heartbeat } = address.options
-    const isSlower = heartbeat > 0 && heartbeat < shortestPublishingHeartbeatS
+    this.#hasFailover = addresses.length > 1
+    const publishingAddresses = addresses.map(withSlowerHeartbeat)
+    let current = -1
+    const followsConsuming = this.#hasFailover || publishingAddresses[0] !== addresses[0]
     consuming.onChange((now) => {
-      if (isSlower && now === 'connecting') this.#publishing.session?.abort()
+      if (followsConsuming && now === 'connecting') this.#publishing.session?.abort()
     })
     this.#consuming = new ConnectionLoop({
       ...options,
+      nextAddress: () => addresses[(current = (current + 1) % addresses.length)] as BrokerAddress,
+      addressCount: addresses.length,
       state: consuming,
       prepare: declare,
       onOpen: consume,
@@ -51,13 +65,12 @@ export class ConnectionPair {
     this.#publishing = new ConnectionLoop({
       ...options,
       name: `${name} (publishing)`,
-      address: isSlower
-        ? { ...address, options: { ...address.options, heartbeat: shortestPublishingHeartbeatS } }
-        : address,
+      nextAddress: () => publishingAddresses[current] as BrokerAddress,
       state: publishing,
       prepare: async (session) => {
         // Exchanges that went with the broker are there again before anything is sent to them.
         await Promise.race([consuming.opened(), session.ended])
+        if (session.address !== publishingAddresses[current]) throw new Error('another broker is in use')
         await publish(session)
       },
       onOpen: () => {},
@@ -67,6 +80,7 @@ export class ConnectionPair {
 
   /** It is safe to call this twice. It rejects with BROKER_UNAVAILABLE. */
   async start(): Promise<void> {
+    if (this.#hasFailover) await this.#consuming.start()
     await Promise.all([this.#consuming.start(), this.#publishing.start()])
   }
 
@@ -79,6 +93,12 @@ export class ConnectionPair {
   async stop(graceMs: number): Promise<void> {
     await Promise.all([this.#publishing.stop(graceMs), this.#consuming.stop(graceMs)])
   }
+}
+
+function withSlowerHeartbeat(address: BrokerAddress): BrokerAddress {
+  const { heartbeat } = address.options
+  if (heartbeat === 0 || heartbeat >= shortestPublishingHeartbeatS) return address
+  return { ...address, options: { ...address.options, heartbeat: shortestPublishingHeartbeatS } }
 }
 
 /** The pair is only as far as the connection that is behind. */

@@ -10,6 +10,7 @@ import {
 import type { Logger } from '@celeriac/runtime'
 import { bindingKey, type Topology } from '../topology.ts'
 import { declareAll, declareExclusiveQueue } from './declare-topology.ts'
+import { replyCodeOf, replyCodes } from './faults.ts'
 import type { Session } from './session.ts'
 
 /** Returned messages cause at most one declaration of the whole topology in this time. */
@@ -91,12 +92,31 @@ export class Declarations {
     )
   }
 
+  /** Celery's queue and exchanges may exist with other arguments, and are then used as they are. Our own must match. */
+  async #declareTopology(session: Session): Promise<void> {
+    if (await ignoreConflict(declareAll(session, this.#topology))) return
+    const { exchanges, queues, bindings, celeryQueue, eventExchange, controlExchange, controlReplyExchange } =
+      this.#topology
+    const shared = new Set([celeryQueue, eventExchange, controlExchange, controlReplyExchange])
+    const isShared = ({ name }: { readonly name: string }): boolean => shared.has(name)
+    for (const exchange of exchanges.filter(isShared))
+      await ignoreConflict(declareAll(session, { exchanges: [exchange] }))
+    for (const queue of queues.filter(isShared))
+      await ignoreConflict(declareAll(session, { queues: [queue] }))
+    await declareAll(session, {
+      exchanges: exchanges.filter((exchange) => !isShared(exchange)),
+      queues: queues.filter((queue) => !isShared(queue)),
+      // The program that declared them has chosen their bindings too.
+      bindings: bindings.filter(({ exchange }) => !shared.has(exchange)),
+    })
+  }
+
   /**
    * What was added at run time was accepted once, so a refusal means that somebody has changed the broker since. That must
    * stop neither the connection nor the other parts, which are then declared one by one.
    */
   async #declare(session: Session): Promise<void> {
-    await declareAll(session, this.#topology)
+    await this.#declareTopology(session)
     const exchanges = [...this.#exchanges.values()]
     const queues = [...this.#queues.values()]
     const bindings = [...this.#bindings.values()]
@@ -111,6 +131,17 @@ export class Declarations {
       const err = await refusalIn(session, declareAll(session, declaration))
       if (err !== null) this.#logger.warn({ declaration, err }, 'declaration refused by the broker')
     }
+  }
+}
+
+/** Resolves with false if a queue or exchange exists with other arguments. */
+async function ignoreConflict(declaring: Promise<void>): Promise<boolean> {
+  try {
+    await declaring
+    return true
+  } catch (error) {
+    if (replyCodeOf(error) === replyCodes.preconditionFailed) return false
+    throw error
   }
 }
 

@@ -6,7 +6,7 @@
 import { createRequire } from 'node:module'
 import { connect as connectTcp, isIP, type Socket } from 'node:net'
 import { connect as connectTls } from 'node:tls'
-import { credentials, type ChannelModel } from 'amqplib'
+import { connect, credentials, type ChannelModel } from 'amqplib'
 import type { BrokerAddress } from './broker-url.ts'
 
 /** What this relies on in amqplib. Its version is pinned. */
@@ -14,12 +14,21 @@ interface DriverConnection {
   recvFrame?: () => unknown
   open(fields: object, done: (error: Error | null) => void): void
 }
-const inAmqplib = createRequire(createRequire(import.meta.url).resolve('amqplib'))
-const { Connection } = inAmqplib('./lib/connection.js') as {
+interface DriverClasses {
   readonly Connection: new (socket: Socket) => DriverConnection
-}
-const { ChannelModel: Model } = inAmqplib('./lib/channel_model.js') as {
   readonly ChannelModel: new (connection: DriverConnection) => ChannelModel
+}
+
+/** amqplib does not export these classes. Returns null in a bundle, where its files do not exist. */
+function loadDriverClasses(): DriverClasses | null {
+  try {
+    const inAmqplib = createRequire(createRequire(import.meta.url).resolve('amqplib'))
+    // A bundle may find another installation of amqplib than the one it contains.
+    if ((inAmqplib('./channel_api.js') as { readonly connect: unknown }).connect !== connect) return null
+    return { ...inAmqplib('./lib/connection.js'), ...inAmqplib('./lib/channel_model.js') } as DriverClasses
+  } catch {
+    return null
+  }
 }
 
 /** The broker has closed a connection before it was open. The message is what it said. */
@@ -43,6 +52,9 @@ const closeMethod = (10 << 16) | 50
 /** What RabbitMQ offers as well; amqplib takes the smaller one. */
 const defaultFrameMax = 131_072
 
+/** Bursts of small frames leave in few system calls: with Node's 16 KiB, a batch of tasks takes twenty. */
+const writableHighWaterMark = 262_144
+
 const capabilities = {
   publisher_confirms: true,
   exchange_exchange_bindings: true,
@@ -61,8 +73,10 @@ export async function openConnection(
   name: string,
   signal: AbortSignal,
 ): Promise<ChannelModel> {
+  const driver = loadDriverClasses()
+  if (driver === null) return openWithPublicApi(address, name, signal)
   const socket = await connectedSocket(address, signal)
-  const connection = new Connection(socket)
+  const connection = new driver.Connection(socket)
   const refusal = watchForRefusal(connection)
   try {
     await new Promise<void>((resolve, reject) =>
@@ -74,12 +88,23 @@ export async function openConnection(
     throw fields === null ? error : new ConnectionRefused(fields, error)
   }
   delete connection.recvFrame
-  return new Model(connection)
+  return new driver.ChannelModel(connection)
+}
+
+/** The same connection, except that a refusal may lack the broker's reason. */
+function openWithPublicApi(address: BrokerAddress, name: string, signal: AbortSignal): Promise<ChannelModel> {
+  const { isSecure, host: hostname, port, user: username, password, virtualHost, options } = address
+  const target = { protocol: isSecure ? 'amqps' : 'amqp', hostname, port, username, password }
+  const clientProperties = { product: 'celeriac', connection_name: name }
+  const socketOptions = { signal, writableHighWaterMark, noDelay: true, keepAlive: true, clientProperties }
+  return connect(
+    { ...target, vhost: encodeURIComponent(virtualHost), frameMax: defaultFrameMax, ...options },
+    socketOptions,
+  )
 }
 
 function connectedSocket({ host, port, isSecure }: BrokerAddress, signal: AbortSignal): Promise<Socket> {
-  // Bursts of small frames leave in few system calls: with Node's 16 KiB, a batch of tasks takes twenty.
-  const options = { host, port, signal, writableHighWaterMark: 262_144 }
+  const options = { host, port, signal, writableHighWaterMark }
   return new Promise((resolve, reject) => {
     const socket = isSecure
       ? connectTls({ ...options, ...(isIP(host) === 0 ? { servername: host } : {}) })

@@ -25,6 +25,10 @@ export interface PublisherOptions {
   readonly onReturned: (exchange: string, routingKey: string) => void
 }
 
+/** A timer that fires this late shows that the event loop was blocked. */
+const busyAfterMs = 500
+const graceAfterBusyMs = 2_000
+
 /**
  * Publishes through two lanes. Messages to exchanges that were declared share one. Those to any other exchange, named by
  * whoever asked for an answer, have their own: RabbitMQ closes the channel that names a missing exchange, and what is in
@@ -138,9 +142,12 @@ export class Publisher {
     if (this.#expiry === undefined) this.#armExpiry(batch)
   }
 
-  #armExpiry(first: PublishBatch): void {
-    const delayMs = Math.max(0, first.expiresAt - performance.now())
+  #armExpiry(first: PublishBatch, delayMs = Math.max(0, first.expiresAt - performance.now())): void {
+    const dueAt = performance.now() + delayMs
     this.#expiry = setTimeout(() => {
+      // After a busy event loop, confirms may be waiting unread. Giving up on them would publish the messages twice.
+      const wasBusy = performance.now() - dueAt > busyAfterMs
+      if (wasBusy) return this.#armExpiry(first, graceAfterBusyMs)
       this.#expiry = undefined
       this.#expireDue()
     }, delayMs).unref()

@@ -1,7 +1,9 @@
+import type { Socket } from 'node:net'
 import type { Channel, ChannelModel, ConfirmChannel } from 'amqplib'
 import type { BrokerAddress } from './broker-url.ts'
 import { readPlainFrames } from './frame-reader.ts'
 import { readAnyHeaders } from './header-frames.ts'
+import { startHeartbeatThread } from './heartbeat-thread.ts'
 import { openConnection } from './open-connection.ts'
 
 export interface SessionOptions {
@@ -20,6 +22,7 @@ export class NoAnswer extends Error {
 
 /** One connection to RabbitMQ from its handshake to its end; never revived. */
 export class Session {
+  readonly address: BrokerAddress
   readonly #model: ChannelModel
   readonly #socket: AbortController
   #isOpen = true
@@ -29,7 +32,8 @@ export class Session {
   /** Resolves when the connection is gone, with the reason if there is one. */
   readonly ended: Promise<Error | undefined>
 
-  private constructor(model: ChannelModel, socket: AbortController) {
+  private constructor(address: BrokerAddress, model: ChannelModel, socket: AbortController) {
+    this.address = address
     this.#model = model
     this.#socket = socket
     model.on('error', (error) => {
@@ -56,8 +60,15 @@ export class Session {
       const model = await openConnection(address, name, socket.signal)
       readAnyHeaders(model.connection)
       readPlainFrames(model.connection)
-      const session = new Session(model, socket)
+      const session = new Session(address, model, socket)
       if (socket.signal.aborted) throw new Error('the connection was given up')
+      if (address.hasHeartbeatThread === true) {
+        const negotiated = model.connection as unknown as {
+          readonly stream: Socket
+          readonly heartbeat: number
+        }
+        startHeartbeatThread(negotiated.stream, negotiated.heartbeat)
+      }
       return session
     } catch (error) {
       if (socket.signal.aborted && !signal.aborted)

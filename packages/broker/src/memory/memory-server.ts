@@ -12,6 +12,7 @@ import {
   type QueueDepth,
   type QueueSpec,
 } from '@celeriac/core'
+import { replyCodes } from '../amqp/faults.ts'
 import { queueArguments } from '../queue-arguments.ts'
 import { fixedQueue, type Topology } from '../topology.ts'
 import { MemoryQueue, type QueueEvents } from './memory-queue.ts'
@@ -211,7 +212,9 @@ const identityOf = (queue: QueueSpec): object => ({
 })
 
 const otherArguments = (what: { queue: string } | { exchange: string }): AppError =>
-  new AppError('BROKER_UNAVAILABLE', 'a queue or exchange exists with other arguments', { details: what })
+  new AppError('BROKER_UNAVAILABLE', 'a queue or exchange exists with other arguments', {
+    details: { ...what, reply_code: replyCodes.preconditionFailed },
+  })
 
 const missingQueue = (queue: string): AppError =>
   new AppError('BROKER_UNAVAILABLE', 'there is no such queue', { details: { queue } })

@@ -1,3 +1,4 @@
+import { z } from 'zod'
 import { logLevels } from '../log-levels.ts'
 import { optionalSetting, setting } from './config-schema.ts'
 import {
@@ -9,12 +10,27 @@ import {
   urlSetting,
 } from './setting-types.ts'
 
+/** Splits Celery's failover list, `amqp://a;amqp://b`. A semicolon inside a password or virtual host stays. */
+export const splitBrokerUrls = (text: string): string[] => text.split(/;\s*(?=[a-z][a-z0-9+]*:\/\/)/i)
+
+/** One AMQP URL, or a failover list of them. */
+export function brokerUrlSetting(): z.ZodType<string> {
+  const url = urlSetting(['amqp', 'amqps'])
+  return z
+    .string()
+    .trim()
+    .refine((text) => splitBrokerUrls(text).every((each) => url.safeParse(each).success), {
+      error: 'must be a URL that starts with amqp:// or amqps://',
+    })
+}
+
 /** Settings that schedulers and workers share: what must agree between the services of one installation. */
 export const serviceSettings = {
   amqpUrl: setting({
-    type: urlSetting(['amqp', 'amqps']),
+    type: brokerUrlSetting(),
     env: 'CELERIAC_AMQP_URL',
-    description: 'RabbitMQ. Without it only `celeriac standalone` runs, with its broker in memory.',
+    description:
+      'RabbitMQ; separate several URLs with semicolons for failover. Without it only `celeriac standalone` runs, with its broker in memory.',
   }),
   amqpHeartbeatS: setting({
     type: integerSetting({ min: 0, max: 60 }),

@@ -2,6 +2,7 @@ import { buildTopology, type Topology } from '@celeriac/broker'
 import type { TaskObject, TaskValue } from '@celeriac/celery'
 import { AppError, messageOf, type Broker, type Clock } from '@celeriac/core'
 import { newId, within, type Logger } from '@celeriac/runtime'
+import { declareMissing } from '../declare-missing.ts'
 import { assertKnownOptions } from '../known-options.ts'
 import { LamportClock } from './lamport-clock.ts'
 import {
@@ -126,7 +127,7 @@ export class ControlRequests {
   async #declare(): Promise<Broker> {
     const broker = await this.#options.broker()
     const { controlExchange, controlReplyExchange } = this.#topology
-    await broker.declare({
+    await declareMissing(broker, {
       exchanges: [
         { name: controlExchange, type: 'fanout', isDurable: false },
         { name: controlReplyExchange, type: 'direct', isDurable: false },

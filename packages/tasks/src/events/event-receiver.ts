@@ -2,6 +2,7 @@ import { buildTopology } from '@celeriac/broker'
 import { createSerializers, serializerNames } from '@celeriac/celery'
 import { messageOf, type Broker, type Delivery } from '@celeriac/core'
 import { newId, silentLogger, type Logger } from '@celeriac/runtime'
+import { declareMissing } from '../declare-missing.ts'
 import { encodeControlRequest } from '../control/control-message.ts'
 import { LamportClock } from '../control/lamport-clock.ts'
 import { listenPrivately } from '../control/private-queue.ts'
@@ -49,7 +50,7 @@ export async function receiveEvents(options: EventReceiverOptions): Promise<Even
   const { broker, prefix, handlers, routingKey = '#', wakeUp = true, logger = silentLogger() } = options
   const { eventExchange, controlExchange } = buildTopology({ prefix })
   const logicalClock = new LamportClock()
-  await broker.declare({
+  await declareMissing(broker, {
     exchanges: [
       { name: eventExchange, type: 'topic', isDurable: true },
       { name: controlExchange, type: 'fanout', isDurable: false },

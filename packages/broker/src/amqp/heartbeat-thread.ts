@@ -1,0 +1,81 @@
+/**
+ * Sends AMQP heartbeats from a second thread while the event loop is busy, so that RabbitMQ does not take back the
+ * deliveries of a worker whose handler computes. A process that is frozen or cut off still falls silent.
+ *
+ * Messages do not pass through the thread. It writes heartbeat frames straight to the socket's file descriptor, under a
+ * lock that the main thread holds from the start of each write until the kernel has all of it. Every write ends on a frame
+ * boundary, so a heartbeat never lands inside a frame. The lock is closed before the descriptor is.
+ */
+import type { Socket } from 'node:net'
+import { Worker } from 'node:worker_threads'
+import type { BrokerAddress } from './broker-url.ts'
+
+/** Indexes into the shared memory. */
+const [lock, writeCount, wakeUp] = [0, 1, 2]
+/** Values of the lock. */
+const [free, writing, beating, closed] = [0, 1, 2, 3]
+
+/** Plain JavaScript, so that it runs the same from sources, compiled files and bundles. */
+const threadSource = `
+const { writeSync } = require('node:fs')
+const { shared, fd, intervalMs } = require('node:worker_threads').workerData
+const frame = Buffer.from([8, 0, 0, 0, 0, 0, 0, 206])
+for (let seen = 0; Atomics.wait(shared, ${wakeUp}, 0, intervalMs) === 'timed-out'; ) {
+  const count = Atomics.load(shared, ${writeCount})
+  if (count === seen && Atomics.compareExchange(shared, ${lock}, ${free}, ${beating}) === ${free}) {
+    for (let sent = 0, tries = 0; sent < frame.length && tries < 1000; tries++) {
+      try {
+        sent += writeSync(fd, frame, sent)
+      } catch {
+        // The socket is full or broken. Only a frame that was begun has to be finished.
+        if (sent === 0) break
+      }
+    }
+    Atomics.store(shared, ${lock}, ${free})
+  }
+  seen = count
+}`
+
+/** The thread cannot write into a TLS stream, and sockets on Windows have no file descriptor. */
+export const supportsHeartbeatThread = ({ isSecure }: BrokerAddress): boolean =>
+  !isSecure && process.platform !== 'win32'
+
+/** Starts the thread for an open connection on which no write is pending. It ends with the socket. */
+export function startHeartbeatThread(socket: Socket, heartbeatS: number): void {
+  const fd = (Reflect.get(socket, '_handle') as { readonly fd?: number } | null)?.fd ?? -1
+  if (fd < 0 || heartbeatS === 0) return
+  const shared = new Int32Array(new SharedArrayBuffer(3 * Int32Array.BYTES_PER_ELEMENT))
+  const acquire = (): void => {
+    while (Atomics.compareExchange(shared, lock, free, writing) === beating);
+  }
+  const releasing =
+    (done: (error?: Error | null) => void) =>
+    (error?: Error | null): void => {
+      Atomics.add(shared, writeCount, 1)
+      Atomics.compareExchange(shared, lock, writing, free)
+      done(error)
+    }
+  const write = socket._write.bind(socket)
+  const writev = socket._writev?.bind(socket)
+  const destroy = socket._destroy.bind(socket)
+  socket._write = (chunk, encoding, done) => {
+    acquire()
+    write(chunk, encoding, releasing(done))
+  }
+  socket._writev = (chunks, done) => {
+    acquire()
+    writev?.(chunks, releasing(done))
+  }
+  socket._destroy = (error, done) => {
+    acquire()
+    Atomics.store(shared, lock, closed)
+    Atomics.store(shared, wakeUp, 1)
+    Atomics.notify(shared, wakeUp)
+    destroy(error, done)
+  }
+  const workerData = { shared, fd, intervalMs: heartbeatS * 500 }
+  new Worker(threadSource, { eval: true, workerData, execArgv: [], env: {}, name: 'amqp-heartbeat' })
+    // Without the thread the connection still has the heartbeats of the event loop.
+    .on('error', () => {})
+    .unref()
+}
