@@ -7,6 +7,9 @@ import { isTaskObject } from './task-body.ts'
  */
 export const returnsHeader = 'celeriac_returns'
 
+/** Counts how often a worker replaced the message with a copy to keep a quorum queue from dropping it. */
+export const rescuesHeader = 'x-celeriac-rescues'
+
 export const signatureHeader = 'celeriac-signature'
 
 const name = z.string().min(1).max(255)
@@ -58,6 +61,7 @@ export const protocolHeaders: ReadonlySet<string> = new Set([
   'compression',
   'meth',
   returnsHeader,
+  rescuesHeader,
   signatureHeader,
 ])
 

@@ -1,3 +1,4 @@
+import { inspect, types } from 'node:util'
 import { AppError, isAppError, messageOf } from '@celeriac/core'
 import { pythonRepr } from '../call/python-repr.ts'
 import type { TaskValue } from '../protocol/task-value.ts'
@@ -16,18 +17,52 @@ const builtins: Readonly<Record<string, string>> = {
   ReferenceError: 'ReferenceError',
 }
 
-/** Puts whatever a handler threw into the form in which errors cross the wire. */
+/** Bounds the text of very long chains of causes and of large AggregateErrors. */
+const mostErrorsShown = 20
+
+/** Puts whatever a handler threw into the form in which errors cross the wire. Never throws. */
 export function encodeException(thrown: unknown): ExceptionInfo {
-  if (thrown instanceof TaskError)
-    return { exc_type: thrown.excType, exc_message: thrown.args.map(sendable), exc_module: thrown.excModule }
-  if (thrown instanceof AppError)
-    return { exc_type: thrown.code, exc_message: [wordsOf(thrown)], exc_module: 'celeriac.errors' }
-  if (!(thrown instanceof Error))
-    return { exc_type: 'Exception', exc_message: [String(thrown)], exc_module: 'builtins' }
-  const builtin = Object.hasOwn(builtins, thrown.name) ? builtins[thrown.name] : undefined
+  try {
+    if (thrown instanceof TaskError)
+      return {
+        exc_type: thrown.excType,
+        exc_message: thrown.args.map(sendable),
+        exc_module: thrown.excModule,
+      }
+    if (thrown instanceof AppError)
+      return { exc_type: thrown.code, exc_message: [wordsOf(thrown)], exc_module: 'celeriac.errors' }
+    if (isError(thrown)) return encodeError(thrown)
+    return { exc_type: 'Exception', exc_message: [describeValue(thrown)], exc_module: 'builtins' }
+  } catch {
+    return { exc_type: 'Exception', exc_message: ['the thrown value cannot be read'], exc_module: 'builtins' }
+  }
+}
+
+/** Also recognizes errors of other realms, such as `node:vm` contexts. */
+const isError = (value: unknown): value is Error => value instanceof Error || types.isNativeError(value)
+
+const describeValue = (value: unknown): string =>
+  typeof value === 'string'
+    ? value
+    : inspect(value, { depth: 3, breakLength: Infinity, maxStringLength: 1_000 })
+
+const innerErrors = (error: Error): readonly unknown[] =>
+  'errors' in error && Array.isArray(error.errors) ? error.errors.slice(0, mostErrorsShown) : []
+
+function encodeError(error: Error): ExceptionInfo {
+  // Most subclasses do not set `name`.
+  const name = error.name === 'Error' ? error.constructor.name : error.name
+  const builtin = Object.hasOwn(builtins, name) ? builtins[name] : undefined
+  // Node's AggregateError for a failed connection has an empty message.
+  const message =
+    error.message === ''
+      ? innerErrors(error)
+          .map((inner) => describeValue(isError(inner) ? inner.message : inner))
+          .join('; ')
+      : describeValue(error.message)
   return {
-    exc_type: builtin ?? identifierOf(thrown.name),
-    exc_message: [thrown.message],
+    exc_type: builtin ?? identifierOf(name),
+    exc_message: [message],
     exc_module: builtin === undefined ? 'javascript' : 'builtins',
   }
 }
@@ -54,13 +89,31 @@ function sendable(arg: TaskValue): TaskValue {
 /** Python takes the type as a path of names; a name that cannot be one must not be looked up there. */
 const identifierOf = (name: string): string => (/^[A-Za-z_]\w*$/.test(name) ? name : 'Error')
 
-/** Gives the stack of an error and of its causes, as traceback text; a remote error keeps the traceback it came with. */
+/**
+ * Gives the stack and code of an error, its inner errors and its causes, as traceback text. A remote error keeps the
+ * traceback it came with. Never throws.
+ */
 export function tracebackOf(thrown: unknown): string | null {
-  if (!(thrown instanceof Error)) return null
-  if (thrown instanceof TaskError && thrown.traceback !== null) return thrown.traceback
-  const own = thrown.stack ?? `${thrown.name}: ${thrown.message}`
-  const cause = thrown.cause === thrown ? null : tracebackOf(thrown.cause)
-  return cause === null ? own : `${own}\nCaused by: ${cause}`
+  try {
+    return isError(thrown) ? formatError(thrown, new Set()) : null
+  } catch {
+    return null
+  }
+}
+
+function formatError(error: unknown, seen: Set<unknown>): string {
+  if (!isError(error)) return describeValue(error)
+  if (error instanceof TaskError && error.traceback !== null) return error.traceback
+  seen.add(error)
+  const lines = [error.stack ?? `${error.name}: ${error.message}`]
+  if ('code' in error && error.code !== undefined) lines.push(`    code: ${describeValue(error.code)}`)
+  const append = (label: string, other: unknown): void => {
+    if (other !== undefined && other !== null && !seen.has(other) && seen.size < mostErrorsShown)
+      lines.push(`${label}: ${formatError(other, seen)}`)
+  }
+  for (const inner of innerErrors(error)) append('Inner error', inner)
+  append('Caused by', error.cause)
+  return lines.join('\n')
 }
 
 /** Makes an error of what was received. One that is not Celery's own becomes a TaskError that keeps the names. */

@@ -66,19 +66,29 @@ const byContentType: ReadonlyMap<string, Compressor> = new Map(
 export const compressionNames: readonly string[] = [...byName.keys()]
 
 let loading: Promise<void> | undefined
+let zstdFault: string | undefined
 
 /**
  * zstd is WebAssembly, which is compiled once per process (a second time would take the first away from its users);
  * until then the other two work.
  */
 export function prepareCompression(): Promise<void> {
-  loading ??= loadZstd()
+  // A bundle may lack the WebAssembly file, which matters only to users of zstd.
+  loading ??= loadZstd().catch((error: unknown) => void (zstdFault = messageOf(error)))
   return loading
 }
 
 /** By kombu's name or its content type. @throws AppError BROKER_CONTENT_REFUSED */
 export function compressorOf(name: string): Compressor {
   const found = byName.get(name) ?? byContentType.get(name)
+  if (found === zstd && zstdFault !== undefined)
+    throw new AppError(
+      'BROKER_CONTENT_REFUSED',
+      'zstd cannot be loaded; in a bundle, mark @bokuweb/zstd-wasm as external',
+      {
+        details: { reason: zstdFault },
+      },
+    )
   if (found !== undefined) return found
   throw new AppError('BROKER_CONTENT_REFUSED', 'the compression is not supported', {
     details: { compression: name, supported: [...compressionNames] },

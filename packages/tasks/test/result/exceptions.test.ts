@@ -83,6 +83,14 @@ test.each([
   [Object.assign(new Error('odd'), { name: 'os.system' }), 'Error', 'javascript', 'odd'],
   [new AppError('STORE_UNAVAILABLE', 'away'), 'STORE_UNAVAILABLE', 'celeriac.errors', 'away'],
   ['a text', 'Exception', 'builtins', 'a text'],
+  [{ code: 'E_LIMIT', status: 429 }, 'Exception', 'builtins', "{ code: 'E_LIMIT', status: 429 }"],
+  [new (class CardError extends Error {})('declined'), 'CardError', 'javascript', 'declined'],
+  [
+    new AggregateError([new Error('no v6'), new Error('no v4')]),
+    'AggregateError',
+    'javascript',
+    'no v6; no v4',
+  ],
 ])('%s crosses as %s of %s', (thrown, type, module, message) => {
   expect(encodeException(thrown)).toEqual({ exc_type: type, exc_module: module, exc_message: [message] })
 })
@@ -128,4 +136,30 @@ test('a retry carries when it is due', () => {
     excType: 'Retry',
   })
   expect(new Retry().when).toBeNull()
+})
+
+test('the traceback shows codes, inner errors and causes that are not errors, each once', () => {
+  const inner = Object.assign(new Error('refused', { cause: { port: 25 } }), { code: 'ECONNREFUSED' })
+  const outer = new AggregateError([inner], 'no server')
+  outer.cause = new Error('loop', { cause: outer })
+  expect(
+    tracebackOf(outer)
+      ?.split('\n')
+      .filter((line) => !/^\s+at /.test(line)),
+  ).toEqual([
+    'AggregateError: no server',
+    'Inner error: Error: refused',
+    '    code: ECONNREFUSED',
+    'Caused by: { port: 25 }',
+    'Caused by: Error: loop',
+  ])
+})
+
+test('values that throw when they are read still become a failure', () => {
+  const { proxy, revoke } = Proxy.revocable({}, {})
+  revoke()
+  for (const thrown of [proxy, Object.create(null)]) {
+    expect(encodeException(thrown).exc_type).toBe('Exception')
+    expect(tracebackOf(thrown)).toBeNull()
+  }
 })
