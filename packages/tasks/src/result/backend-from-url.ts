@@ -106,9 +106,9 @@ function storeOpener(url: URL, context: BackendContext): () => ReturnType<OpenRe
 function parseUrl(text: string): URL {
   try {
     return new URL(text)
-  } catch (cause) {
-    // The text may hold a password: it is not repeated.
-    throw new AppError('CONFIG_INVALID', 'the URL of the result backend is not a URL', { cause })
+  } catch {
+    // The text may hold a password, and so may the error of URL. Neither is repeated.
+    throw new AppError('CONFIG_INVALID', 'the URL of the result backend is not a URL')
   }
 }
 

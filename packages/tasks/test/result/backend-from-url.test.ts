@@ -1,3 +1,5 @@
+import { inspect } from 'node:util'
+import { isAppError } from '@celeriac/core'
 import { AppError, type Broker } from '@celeriac/core'
 import { backendFromUrl, type ResultStoreOptions } from '@celeriac/tasks'
 import { expect, test } from 'vitest'
@@ -88,7 +90,9 @@ test('rpc:// needs a broker, and a text that is no URL is not repeated', () => {
   expect(() => backendFromUrl('user:secret@host')).toThrow(
     expect.objectContaining({ code: 'CONFIG_INVALID' }),
   )
-  expect(() => backendFromUrl('://secret')).toThrow(expect.not.stringContaining('secret'))
+  expect(() => backendFromUrl('://hunter2')).toThrow(
+    expect.toSatisfy((error) => isAppError(error) && !inspect(error, { depth: null }).includes('hunter2')),
+  )
 })
 
 test.each([
