@@ -53,11 +53,11 @@ export const hasInlineTasks = (app: TaskApp, settings: PlainTaskSettings): boole
 
 /** What a worker needs to run the tasks of these modules. Throws CONFIG_INVALID when they cannot be loaded. */
 export async function plainTasksOf(
-  settings: PlainTaskSettings,
+  settings: PlainTaskSettings & Partial<Pick<WorkerConfig, 'dataDir'>>,
   queues: readonly string[],
   logger: Logger,
 ): Promise<PlainTasksOptions> {
-  const { autoscale, maxMemoryPerTaskChildMib: memoryMib } = settings
+  const { autoscale, dataDir, maxMemoryPerTaskChildMib: memoryMib } = settings
   // Children have the same working directory, but a package must not depend on it.
   const modules = settings.import.map((name) => (name.startsWith('.') ? path.resolve(name) : name))
   const isolation = isolationOf[settings.pool]
@@ -79,6 +79,10 @@ export async function plainTasksOf(
     queues,
     isolation,
     pools: (['process', 'thread'] as const).filter((kind) => asked.has(kind)).map(childPool),
+    quarantine: {
+      createPool: () => childPool('process'),
+      directory: dataDir === undefined ? null : path.resolve(dataDir, 'redelivered'),
+    },
     ...(autoscale === null ? {} : { autoscale }),
     prefetchMultiplier: settings.prefetchMultiplier,
     timeLimit: settings.timeLimit,

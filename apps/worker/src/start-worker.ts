@@ -16,10 +16,11 @@ import {
   type MetricsRegistry,
   type SteadyClock,
 } from '@celeriac/runtime'
-import { createTaskWorker, loadTaskApp } from '@celeriac/tasks'
+import { containHandlerErrors, createTaskWorker, loadTaskApp } from '@celeriac/tasks'
 import { hostname } from 'node:os'
 import { createArtifactLogs } from './artifact-logs.ts'
 import type { WorkerConfig } from './config.ts'
+import { configFault } from './config-fault.ts'
 import { watchDisk, type DiskSettings } from './disk.ts'
 import { createHealthApp } from './http-server.ts'
 import { reportMemory } from './memory-metrics.ts'
@@ -114,9 +115,11 @@ export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
   if (operators.byQueue.size > 0) reportDisk(metrics, disk)
   reportMemory(metrics, clock)
   await disk.start()
+  const stopContaining = plain === null ? null : containHandlerErrors()
   try {
     await worker.start()
   } catch (error) {
+    stopContaining?.()
     disk.stop()
     throw error
   }
@@ -126,6 +129,7 @@ export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
     disk.stop()
     await clockWatch?.stop()
     await worker[how]()
+    stopContaining?.()
     await server?.stop()
   }
   if (parts.http !== null) {
@@ -159,11 +163,29 @@ function hasProcess(executor: LocalExecutor): boolean {
   return idle + busy > 0
 }
 
+type ConfigWithOptionalBroker = Omit<WorkerConfig, 'amqpUrl'> & { readonly amqpUrl: string | null }
+
+/** A worker without a broker takes the application's, and its prefix unless the worker has one. */
+async function resolveBroker(config: ConfigWithOptionalBroker): Promise<WorkerConfig> {
+  if (config.amqpUrl !== null) return { ...config, amqpUrl: config.amqpUrl }
+  const { broker } = await loadTaskApp(config.import)
+  if (broker !== undefined)
+    return { ...config, amqpUrl: broker.url, queuePrefix: config.queuePrefix || broker.prefix }
+  throw configFault([
+    {
+      setting: 'amqpUrl',
+      source: 'CELERIAC_AMQP_URL',
+      message: 'is required, because the application names no broker URL',
+    },
+  ])
+}
+
 /** Opens a connection to RabbitMQ and starts a worker on it; both end together. */
 export async function startDistributedWorker(
-  config: WorkerConfig,
+  given: ConfigWithOptionalBroker,
   options: Pick<WorkerParts, 'logger' | 'version' | 'onShutdown'>,
 ): Promise<RunningWorker> {
+  const config = await resolveBroker(given)
   const topology = buildTopology({ prefix: config.queuePrefix, executors: ownExecutorsOf(config) })
   const name = config.name ?? newNodeName()
   const served = queuesToServe(config, topology)

@@ -26,6 +26,7 @@ import { preparePython } from '../services/prepare-python.ts'
 import { serviceLogger } from '../services/process-logger.ts'
 import { withSettings } from '../setting-options.ts'
 import { standaloneConfigSchema } from '../services/standalone-config.ts'
+import { readWorkerSettings } from '../services/worker-settings.ts'
 import { cliVersion } from '../version.ts'
 
 type Flags = Readonly<Record<string, unknown>>
@@ -116,7 +117,7 @@ export const serviceCommands: AddCommands = (program, cli) => {
       'run a worker for operators and plain tasks on RabbitMQ; you can run several, on any machine',
     )
     .action(async (flags: Flags) => {
-      const { config, warnings, printable } = await readSettings(workerConfigSchema, flags)
+      const { config, warnings, printable } = await readWorkerSettings(flags)
       const logger = serviceLogger('worker', config.logLevel, flags['json'] === true)
       for (const warning of warnings) logger.warn({ warning }, 'configuration')
       logger.info({ config: printable }, 'worker is starting')

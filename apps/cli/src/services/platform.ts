@@ -104,8 +104,17 @@ function brokerFactory(
   logger: Logger,
 ): (name: string) => Broker {
   const { amqpUrl, amqpHeartbeatS: heartbeatS } = config
+  const mayBlockEventLoop = config.import.length > 0
   if (amqpUrl !== null)
-    return (name) => createAmqpBroker({ url: amqpUrl, heartbeatS, topology, name, logger })
+    return (name) =>
+      createAmqpBroker({
+        url: amqpUrl,
+        heartbeatS,
+        mayBlockEventLoop: mayBlockEventLoop && name === 'worker',
+        topology,
+        name,
+        logger,
+      })
   const server = createMemoryServer({ topology, clock: systemClock })
   return () => createMemoryBroker({ server, logger })
 }

@@ -2,6 +2,7 @@ import {
   choiceSetting,
   integerSetting,
   logLevels,
+  brokerUrlSetting,
   optionalSetting,
   setting,
   textSetting,
@@ -18,7 +19,7 @@ export const standaloneConfigSchema = {
   ...workerSettings,
   ...schedulerConfigSchema,
   amqpUrl: optionalSetting({
-    type: urlSetting(['amqp', 'amqps']),
+    type: brokerUrlSetting(),
     env: 'CELERIAC_AMQP_URL',
     description: 'RabbitMQ; default: an in-memory broker.',
   }),

@@ -1,4 +1,4 @@
-import { closeSync, fstatSync, openSync } from 'node:fs'
+import { closeSync, fstatSync, openSync, statSync } from 'node:fs'
 import { isatty } from 'node:tty'
 
 const standardStreams = [0, 1, 2]
@@ -9,6 +9,8 @@ const standardStreams = [0, 1, 2]
  */
 export function isUnderNohup(): boolean {
   const output = fstatSync(1)
+  // Node.js 20 stops resolving symbolic links, such as pnpm's, while the last file it examined synchronously is a pipe.
+  statSync('/')
   if (standardStreams.some(isatty) || output.isFIFO() || output.isSocket()) return false
   try {
     closeSync(openSync('/dev/tty', 'r'))

@@ -8,7 +8,6 @@
  */
 import type { Socket } from 'node:net'
 import { Worker } from 'node:worker_threads'
-import type { BrokerAddress } from './broker-url.ts'
 
 /** Indexes into the shared memory. */
 const [lock, writeCount, wakeUp] = [0, 1, 2]
@@ -37,7 +36,7 @@ for (let seen = 0; Atomics.wait(shared, ${wakeUp}, 0, intervalMs) === 'timed-out
 }`
 
 /** The thread cannot write into a TLS stream, and sockets on Windows have no file descriptor. */
-export const supportsHeartbeatThread = ({ isSecure }: BrokerAddress): boolean =>
+export const supportsHeartbeatThread = ({ isSecure }: { readonly isSecure: boolean }): boolean =>
   !isSecure && process.platform !== 'win32'
 
 /** Starts the thread for an open connection on which no write is pending. It ends with the socket. */

@@ -195,7 +195,9 @@ export class MemoryServer {
   #exchange(name: string): Exchange {
     const exchange = this.#exchanges.get(name)
     if (exchange === undefined)
-      throw new AppError('BROKER_UNAVAILABLE', 'there is no such exchange', { details: { exchange: name } })
+      throw new AppError('BROKER_UNAVAILABLE', 'there is no such exchange', {
+        details: { exchange: name, reply_code: replyCodes.notFound },
+      })
     return exchange
   }
 }

@@ -10,16 +10,16 @@ export interface Migration {
 }
 
 // The same relative place from src/ (tests) and from dist/ (production).
-const folder = new URL('../../migrations/', import.meta.url)
+const folder = (): URL => new URL('../../migrations/', import.meta.url)
 
 /** All migrations that this version of the code knows, in order. */
 export async function readMigrations(): Promise<readonly Migration[]> {
-  const files = (await readdir(folder)).filter((file) => file.endsWith('.sql')).toSorted()
+  const files = (await readdir(folder())).filter((file) => file.endsWith('.sql')).toSorted()
   return Promise.all(files.map(readMigration))
 }
 
 async function readMigration(file: string): Promise<Migration> {
-  const text = await readFile(new URL(file, folder), 'utf8')
+  const text = await readFile(new URL(file, folder()), 'utf8')
   const kind = /^-- (compatible|breaking):/.exec(text)?.[1]
   if (kind !== 'compatible' && kind !== 'breaking')
     throw new Error(`migration ${file} does not say whether it is compatible or breaking`)

@@ -2,6 +2,7 @@ import { serializerNames, type MessageCodecOptions } from '@celeriac/celery'
 import {
   AppError,
   maxTtlMs,
+  messageOf,
   type Broker,
   type Clock,
   type ExchangeSpec,
@@ -11,6 +12,7 @@ import type { Logger } from '@celeriac/runtime'
 import { z } from 'zod'
 import type { OpenResultStore } from '../result/backend-from-url.ts'
 import type { ResultBackend } from '../result/result-backend.ts'
+import { tasksPerSecond } from '../worker/plain/rate-limit.ts'
 import type { UserControlCommand } from '../worker/plain/task-app.ts'
 import { compileRoutes, type Routes } from './routes.ts'
 import type { TaskDeclarationOptions } from './task-declaration.ts'
@@ -29,7 +31,7 @@ export interface CeleriacOptions extends Pick<
   MessageCodecOptions,
   'signingKeys' | 'signing' | 'limits' | 'nonFinite'
 > {
-  /** An `amqp://…` URL is connected to on first use. A broker is started and stopped by its owner. */
+  /** An `amqp://…` URL, or several separated by semicolons, is connected to on first use. A broker is started and stopped by its owner. */
   readonly broker: string | Broker
   /**
    * This is a backend or its URL: `postgres://…`, `redis://…`, `rpc://`, `memory://` or `disabled://`. It is started on
@@ -122,7 +124,16 @@ const taskDefaults = z.strictObject({
   retryBackoff: z.union([z.number().nonnegative(), z.literal(false)]).optional(),
   retryBackoffMax: z.number().nonnegative().optional(),
   retryJitter: flag,
-  rateLimit: z.union([z.string(), z.number()]).nullish(),
+  rateLimit: z
+    .union([z.string(), z.number()])
+    .superRefine((limit, context) => {
+      try {
+        tasksPerSecond(limit)
+      } catch (error) {
+        context.addIssue(messageOf(error))
+      }
+    })
+    .nullish(),
   ignoreResult: flag,
   storeErrorsEvenIfIgnored: flag,
   trackStarted: flag,

@@ -1,12 +1,7 @@
-import {
-  delayedDeliveryBinding,
-  delayedDeliveryTopology,
-  isDelayLevel,
-  refusalOf,
-  undelayedRoutingKey,
-} from '@celeriac/broker'
+import { isDelayLevel, refusalOf } from '@celeriac/broker'
 import type { CanvasStep, PublishStep } from '@celeriac/celery'
 import { AppError, type Broker, type Clock, type OutgoingMessage, type QueueSpec } from '@celeriac/core'
+import { Destinations } from '../destinations.ts'
 import type { ResultBackend } from '../result/result-backend.ts'
 import type { TaskQueue } from './app-options.ts'
 import { queueDeclaration } from './queue-declaration.ts'
@@ -32,11 +27,12 @@ const backoffMs = { first: 50, max: 1_000 }
  */
 export class CallPublisher {
   readonly #options: CallPublisherOptions
-  readonly #delayed = new Map<string, Promise<void>>()
-  readonly #made = new Map<string, Promise<void>>()
+  readonly #destinations: Destinations
 
   constructor(options: CallPublisherOptions) {
     this.#options = options
+    const declarations = new Map(options.queues.map((queue) => [queue.name, queueDeclaration(queue)]))
+    this.#destinations = new Destinations({ ...options, declarations })
   }
 
   /**
@@ -100,8 +96,8 @@ export class CallPublisher {
     const now = clock.now()
     const giveUpAt = now + publishTimeoutMs
     let waiting = steps.map((step) => this.#options.messageOf(step, now))
-    const delayed = waiting.filter(({ exchange }) => isDelayLevel(exchange, this.#options.prefix))
-    if (delayed.length > 0) await Promise.all(delayed.map((message) => this.#prepareDelay(message)))
+    if (waiting.some(({ exchange }) => isDelayLevel(exchange, this.#options.prefix)))
+      waiting = await Promise.all(waiting.map((message) => this.#destinations.prepareMessage(message)))
     if (this.#options.tracksPending)
       await this.#storePending(
         steps.filter((_, index) => waiting[index]?.headers?.['ignore_result'] !== true),
@@ -110,7 +106,7 @@ export class CallPublisher {
       const outcomes = await broker.publish(waiting)
       if (isProven()) return
       const unroutable = waiting.filter((_, index) => outcomes[index] === 'unroutable')
-      await Promise.all(unroutable.map((message) => this.#makeQueue(message)))
+      await Promise.all(unroutable.map((message) => this.#destinations.createQueuesFor(message)))
       const fault = outcomes.find((outcome) => outcome !== 'confirmed' && outcome !== 'unroutable')
       waiting = waiting.filter((_, index) => outcomes[index] !== 'confirmed')
       if (waiting.length === 0) return
@@ -143,50 +139,6 @@ export class CallPublisher {
       })),
     )
   }
-
-  /** Makes a missing queue as Celery does (`task_create_missing_queues`), once for all who ask at the same time. */
-  #makeQueue({ exchange, routingKey }: OutgoingMessage): Promise<void> {
-    const known = this.#options.queues.find((queue) =>
-      exchange === ''
-        ? queue.name === routingKey
-        : queue.exchange?.name === exchange && keyOf(queue) === routingKey,
-    )
-    // A named exchange is somebody else's: nothing is known of what is behind it.
-    if (known === undefined && exchange !== '') return Promise.resolve()
-    return once(this.#made, routingKey, async () => {
-      await this.#options.broker.declare(queueDeclaration(known ?? { name: routingKey }))
-      this.#made.delete(routingKey)
-    })
-  }
-
-  /** What waits at the broker must find its queue afterwards, also where the worker has never heard of delays. */
-  async #prepareDelay({ routingKey }: OutgoingMessage): Promise<void> {
-    const { prefix, broker, delayQueueType, queues } = this.#options
-    const key = undelayedRoutingKey(routingKey)
-    const queue = queues.find((each) => keyOf(each) === key) ?? { name: key }
-    await once(this.#delayed, key, async () => {
-      const [depth] = await broker.depths([queue.name])
-      if (depth === undefined) await broker.declare(queueDeclaration(queue))
-      const topology = delayedDeliveryTopology({ prefix, queueType: delayQueueType })
-      const binding = delayedDeliveryBinding(queue.name, { prefix, routingKey: key })
-      await broker.declare({ ...topology, bindings: [...(topology.bindings ?? []), binding] })
-    })
-  }
-}
-
-const keyOf = ({ name, exchange, routingKey }: TaskQueue): string =>
-  exchange === undefined ? name : (routingKey ?? name)
-
-/** What failed is tried again by the next one who asks. */
-function once(done: Map<string, Promise<void>>, key: string, work: () => Promise<void>): Promise<void> {
-  const known = done.get(key)
-  if (known !== undefined) return known
-  const started = work().catch((error: unknown) => {
-    done.delete(key)
-    throw error
-  })
-  done.set(key, started)
-  return started
 }
 
 const faults = {

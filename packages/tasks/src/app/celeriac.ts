@@ -19,11 +19,12 @@ import { ControlClient } from '../control/control-client.ts'
 import { receiveEvents, type EventReceiver, type EventReceiverOptions } from '../events/event-receiver.ts'
 import { backendFromUrl } from '../result/backend-from-url.ts'
 import type { ResultBackend } from '../result/result-backend.ts'
-import { currentTaskContext } from '../worker/plain/current-task.ts'
-import { dictOf, type SignatureLike } from '../worker/plain/task-context.ts'
+import { isSharedBackend, recordRevocations } from '../result/revocation-records.ts'
+import { currentHandler } from '../worker/plain/current-task.ts'
+import { dictOf, type SignatureLike, type TaskContext } from '../worker/plain/task-context.ts'
 import type { TaskApp } from '../worker/plain/task-app.ts'
 import { checkOptions, checkTaskOptions, type CeleriacOptions } from './app-options.ts'
-import type { AnyResult, ResultAccess } from './any-result.ts'
+import type { AnyResult, ResultAccess, RevokeOptions } from './any-result.ts'
 import { AsyncResult } from './async-result.ts'
 import { OnFirstUse } from './on-first-use.ts'
 import { ownConnection } from './own-connection.ts'
@@ -45,7 +46,7 @@ type Callable = Signature<never, unknown> | SignatureLike
 
 /**
  * A Celery application declares tasks, calls its own and any other by name, composes them, and asks for results. It
- * connects on first use, and `stop` disconnects. Calls that are made inside a handler are children of its task.
+ * connects on first use, and `stop` disconnects. Calls that are made inside one of its handlers are children of that task.
  */
 export class Celeriac {
   readonly control: ControlClient
@@ -58,6 +59,7 @@ export class Celeriac {
   readonly #publisher = new OnFirstUse(() => this.#startPublisher())
   readonly #startedBackend = new OnFirstUse(() => this.#startBackend())
   #hasConnected = false
+  #isServed = false
 
   /** Connects to nothing. @throws AppError CONFIG_INVALID; its details list every problem */
   constructor(options: CeleriacOptions) {
@@ -82,7 +84,7 @@ export class Celeriac {
     })
     this.#access = {
       backend: () => this.#startedBackend.get(),
-      revoke: async (taskIds, revoke) => void (await this.control.revoke(taskIds, revoke)),
+      revoke: (taskIds, revoke) => this.#revoke(taskIds, revoke),
       resultOf: (tuple) => this.resultFrom(tuple),
     }
   }
@@ -156,8 +158,7 @@ export class Celeriac {
   async applyMany<Result>(
     calls: readonly (Signature<never, Result> | SignatureLike)[],
   ): Promise<readonly AnyResult<Result>[]> {
-    const context = currentTaskContext()
-    if (context !== null) return Promise.all(calls.map((call) => this.apply(call)))
+    if (this.#ownContext() !== null) return Promise.all(calls.map((call) => this.apply(call)))
     const publisher = await this.#publisher.get()
     const plans = calls.map((call) => this.#plan(call, {}))
     await publisher.run(plans.flatMap(({ steps }) => steps))
@@ -218,8 +219,11 @@ export class Celeriac {
   async forWorker(): Promise<TaskApp> {
     const { controlCommands = {}, resultExtended = false, inheritPriority = false } = this.#options
     const { delayQueueType = 'quorum', queues = [] } = this.#options
+    const { broker, prefix = '' } = this.#options
     const codec = await this.#codec()
+    this.#isServed = true
     return {
+      ...(typeof broker === 'string' ? { broker: { url: broker, prefix } } : {}),
       tasks: this.#tasks,
       backend: this.#backend,
       codec,
@@ -243,8 +247,27 @@ export class Celeriac {
     return this.#options.defaultQueue ?? `${this.#options.prefix ?? ''}celery`
   }
 
+  /** The context of the running handler if it belongs to this application. Any other application uses its own broker. */
+  #ownContext(): TaskContext | null {
+    const handler = currentHandler()
+    if (handler === undefined || handler.isDetached === true || !this.#isServed) return null
+    const { task, context } = handler
+    // Built-in tasks such as `celery.map` run this application's handlers.
+    return this.#tasks.find(task.name) === task || task.name.startsWith('celery.') ? context : null
+  }
+
+  async #revoke(taskIds: readonly string[], options: RevokeOptions): Promise<void> {
+    await this.control.revoke(taskIds, options)
+    if (!isSharedBackend(this.#backend)) return
+    try {
+      await recordRevocations(await this.#startedBackend.get(), taskIds, this.#clock.now())
+    } catch (err) {
+      this.#options.logger?.warn({ err }, 'a revocation was not stored; only running workers know of it')
+    }
+  }
+
   async #apply(call: Callable, options: SignatureOptions): Promise<AnyResult> {
-    const context = currentTaskContext()
+    const context = this.#ownContext()
     // The worker knows the ids that follow from the task, and remembers its children.
     if (context !== null) {
       const dict = dictOf(call)

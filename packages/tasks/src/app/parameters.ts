@@ -4,6 +4,7 @@
  */
 import { z } from 'zod'
 import { hasNone, type TaskObject, type TaskValue } from '@celeriac/celery'
+import { AppError } from '@celeriac/core'
 
 /**
  * What a task takes. A tuple: arguments by position; an element with a title, `z.number().meta({ title: 'x' })`, can also
@@ -26,8 +27,27 @@ export interface Parameters {
   readonly isTuple: boolean
 }
 
+/** @throws AppError CONFIG_INVALID for anything but a tuple or an object of zod 4 */
+export function checkedSchema(task: string, schema: TaskSchema): TaskSchema {
+  const given = schema as
+    | { readonly _zod?: { readonly def: { readonly type: string } }; readonly _def?: unknown }
+    | null
+    | undefined
+  const type = given?._zod?.def.type
+  if (type === 'tuple' || type === 'object') return schema
+  const advice =
+    type !== undefined
+      ? `is a ${type} schema; wrap it, as in z.tuple([schema]) or z.object({ name: schema })`
+      : given?._def === undefined
+        ? 'is not a zod schema; pass z.tuple([...]) or z.object({...})'
+        : "comes from zod 3; install zod 4, or import { z } from 'zod/v4'"
+  throw new AppError('CONFIG_INVALID', `the schema of the task ${task} ${advice}`, { details: { task } })
+}
+
+const isTupleSchema = (schema: TaskSchema): schema is z.ZodTuple => schema.def.type === 'tuple'
+
 export function parametersOf(schema: TaskSchema): Parameters {
-  if (schema instanceof z.ZodTuple) {
+  if (isTupleSchema(schema)) {
     const { items, rest } = schema.def
     return {
       named: items.map((item, index) => {

@@ -1,14 +1,16 @@
 import type { z } from 'zod'
-import { TaskError, type TaskObject, type TaskValue } from '@celeriac/celery'
+import { decodeJson, encodeJson, TaskError, type TaskObject, type TaskValue } from '@celeriac/celery'
 import type { RegisteredTask, TaskOptions } from '../worker/plain/registered-task.ts'
 import type { TaskContext } from '../worker/plain/task-context.ts'
 import {
   bindArguments,
+  checkedSchema,
   parametersOf,
   type BoundArguments,
   type Parameters,
   type TaskSchema,
 } from './parameters.ts'
+import { parseWireValues } from './wire-values.ts'
 
 type ErrorClass = abstract new (...args: never[]) => Error
 
@@ -23,7 +25,7 @@ export interface TaskDeclarationOptions extends Omit<TaskOptions, 'retryFor'> {
   readonly compression?: string
   /** From the call on. */
   readonly expires?: number
-  /** Calls of this program are checked against the parameters before they are sent. @default true */
+  /** Calls of this program are checked against the schema before they are sent. @default true */
   readonly typing?: boolean
   /** Monitors and logs do not see the arguments. @default false */
   readonly sensitive?: boolean
@@ -73,7 +75,7 @@ export class TaskDeclaration<
     this.options = retryFor === undefined ? options : { ...options, retryFor: testOf(retryFor) }
     this.takesFailure = declared.takesFailure ?? false
     this.#schema = schema
-    this.#parameters = parametersOf(schema)
+    this.#parameters = parametersOf(checkedSchema(name, schema))
     this.#handler = handler
   }
 
@@ -89,7 +91,7 @@ export class TaskDeclaration<
 
   /** The arguments as the handler gets them. @throws TypeError, ArgumentsError */
   read(args: readonly TaskValue[], kwargs: TaskObject): z.output<Schema> {
-    const parsed = this.#schema.safeParse(this.check(args, kwargs))
+    const parsed = parseWireValues(this.#schema, this.check(args, kwargs))
     if (parsed.success) return parsed.data as z.output<Schema>
     const { named } = this.#parameters
     throw new ArgumentsError(
@@ -99,6 +101,23 @@ export class TaskDeclaration<
         message,
       })),
     )
+  }
+
+  /** Rejects a call that the worker would reject. @throws TypeError, ArgumentsError */
+  checkCall(args: readonly TaskValue[], kwargs: TaskObject): void {
+    if (!this.#isInvalid(this.check(args, kwargs))) return
+    // The worker sees the values as they arrive: a URL, for example, has become a string by then.
+    const arrived = decodeJson(encodeJson([args, kwargs], { nonFinite: 'write' }))
+    this.read(...(arrived as [readonly TaskValue[], TaskObject]))
+  }
+
+  /** A transform or refinement that throws here may depend on the worker's environment, so the worker decides. */
+  #isInvalid(bound: BoundArguments): boolean {
+    try {
+      return !this.#schema.safeParse(bound).success
+    } catch {
+      return false
+    }
   }
 
   run(args: readonly TaskValue[], kwargs: TaskObject, context: TaskContext): Result | Promise<Result> {

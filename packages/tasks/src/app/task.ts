@@ -66,16 +66,16 @@ export class Task<Schema extends TaskSchema = TaskSchema, Result = unknown> {
 
   /**
    * Calls the task; resolves when the broker has the call.
-   * @throws TypeError with Python's text when the arguments do not fit the parameters; AppError as `applyAsync`
+   * @throws TypeError with Python's text when the arguments do not fit the parameters; ArgumentsError for invalid values; AppError as `applyAsync`
    */
   delay(...given: DelayArguments<Schema>): Promise<AsyncResult<Result>> {
     return this.applyAsync(this.#argumentsOf(given))
   }
 
-  /** @throws TypeError; AppError BROKER_UNROUTABLE, BROKER_REJECTED, BROKER_UNAVAILABLE, BROKER_MESSAGE_TOO_LARGE, CONFIG_INVALID */
+  /** @throws TypeError, ArgumentsError; AppError BROKER_UNROUTABLE, BROKER_REJECTED, BROKER_UNAVAILABLE, BROKER_MESSAGE_TOO_LARGE, CONFIG_INVALID */
   async applyAsync(call: ApplyOptions = {}): Promise<AsyncResult<Result>> {
     const { args = [], kwargs = {}, ...options } = call
-    if (this.declaration.declared.typing !== false) this.declaration.check(args, kwargs)
+    if (this.declaration.declared.typing !== false) this.declaration.checkCall(args, kwargs)
     const signature = Signature.ofNode<never, Result>(taskNode(this.name, { args, kwargs }))
     return (await this.#caller.call(signature, signatureOptionsOf(options))) as AsyncResult<Result>
   }

@@ -89,13 +89,13 @@ test('named parameters are given by name or by position, and their values keep t
   expect(await (await tasks.greet.applyAsync({ args: ['bob'] })).get({ timeout })).toBe('bob now')
 })
 
-test('arguments of wrong values fail the task, each by its name', async () => {
-  const { tasks } = await cluster()
-  const result = await tasks.greet.delay({ name: 'a name that is too long' })
-  await expect(result.get({ timeout })).rejects.toMatchObject({
-    name: 'ValidationError',
-    message: expect.stringContaining('name: '),
-  })
+test('invalid values are rejected by name, in the caller and in the worker', async () => {
+  const { client, tasks } = await cluster()
+  const kwargs = { name: 'a name that is too long' }
+  const invalid = { name: 'ValidationError', message: expect.stringContaining('name: ') }
+  await expect(tasks.greet.delay(kwargs)).rejects.toMatchObject(invalid)
+  const unchecked = await client.sendTask('tasks.greet', [], kwargs)
+  await expect(unchecked.get({ timeout })).rejects.toMatchObject(invalid)
 })
 
 test('a call that nobody checked fails in the words of Python', async () => {

@@ -19,3 +19,11 @@ test('the oldest revoked ids go first; a repeated one counts as new', () => {
   for (const id of ['a', 'b', 'c', 'a', 'd']) revoked.add(id)
   expect(['a', 'b', 'c', 'd'].map((id) => revoked.has(id))).toEqual([true, false, true, true])
 })
+
+test('by default a revoked id outlasts any delay', () => {
+  const clock = new FakeClock()
+  const revoked = new RevokedIds(clock)
+  revoked.add('reminder')
+  clock.advance(30 * 86_400_000)
+  expect(revoked.has('reminder')).toBe(true)
+})

@@ -3,7 +3,7 @@
  * - A worker stops or loses its subscription. That is no fault of the task, and the next worker has it.
  *   The same goes for a task that the signal of that stop may have ended.
  * - A worker dies. The broker delivers again up to the delivery limit of the queue, if it has one. The queue of predictions
- *   has none, so they are bounded by {@link mostLostWorkers}.
+ *   has none, so they are bounded by {@link mostLostWorkers}. Plain tasks are bounded by `plain/quarantine.ts`.
  * - A plain task rejects itself with `requeue`, {@link mostRejections} times at most and later each time. Then it has failed.
  * - The process of a task with `rejectOnWorkerLost` is lost, {@link mostLostProcesses} times at most. Then it has failed.
  * - A malformed message cannot be parked. `parkMalformed` of the broker package bounds that.

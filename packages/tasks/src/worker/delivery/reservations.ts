@@ -12,7 +12,7 @@ export class Reservations<Task extends ReceivedTask, End> {
   reserved = 0
   readonly #byKey = new Map<string, Task>()
   /** These are further calls with the key of one that is here. */
-  readonly #copies = new Set<Task>()
+  readonly #copies = new Map<string, Set<Task>>()
   /** Withdrawn tasks stay in it and are skipped. A Set would walk over all it has forgotten before it finds its first. */
   #line: (Task | undefined)[] = []
   #nextInLine = 0
@@ -25,13 +25,22 @@ export class Reservations<Task extends ReceivedTask, End> {
     return this.#byKey.get(key)
   }
 
+  /** Finds the task of this key that passes the test, also among further calls with the same key. */
+  findMatching(key: string, matches: (task: Task) => boolean): Task | undefined {
+    const first = this.#byKey.get(key)
+    if (first !== undefined && matches(first)) return first
+    for (const task of this.#copies.get(key) ?? []) if (matches(task)) return task
+    return undefined
+  }
+
   all(state?: ReceivedTask['state']): readonly Task[] {
-    const all = [...this.#byKey.values(), ...this.#copies]
+    const all = [...this.#byKey.values(), ...[...this.#copies.values()].flatMap((copies) => [...copies])]
     return state === undefined ? all : all.filter((task) => task.state === state)
   }
 
   add(task: Task): Task {
-    if (this.#byKey.has(task.key)) this.#copies.add(task)
+    if (this.#byKey.has(task.key))
+      this.#copies.set(task.key, (this.#copies.get(task.key) ?? new Set<Task>()).add(task))
     else this.#byKey.set(task.key, task)
     return task
   }
@@ -68,7 +77,10 @@ export class Reservations<Task extends ReceivedTask, End> {
   release(task: Task): void {
     this.withdraw(task)
     if (this.#byKey.get(task.key) === task) this.#byKey.delete(task.key)
-    else this.#copies.delete(task)
+    else {
+      const copies = this.#copies.get(task.key)
+      if (copies?.delete(task) === true && copies.size === 0) this.#copies.delete(task.key)
+    }
   }
 
   #restartLine(line: (Task | undefined)[]): void {

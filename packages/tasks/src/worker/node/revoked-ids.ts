@@ -8,8 +8,8 @@ export const revokedListSchema = z
   .transform((given) => (Array.isArray(given) ? given : Object.keys(given ?? {})))
 
 /**
- * The ids of revoked tasks that may yet arrive. They are bounded in number and age, as in Celery: a revocation is a
- * hint to workers, and the engine remembers for itself that it cancelled.
+ * The ids of revoked tasks that may yet arrive. By default only their number is bounded, because a task can wait
+ * for days in a delay or a backlog.
  */
 export class RevokedIds {
   readonly #clock: Clock
@@ -21,7 +21,7 @@ export class RevokedIds {
   constructor(clock: Clock, limits: { readonly maxIds?: number; readonly maxAgeMs?: number } = {}) {
     this.#clock = clock
     this.#maxIds = limits.maxIds ?? 50_000
-    this.#maxAgeMs = limits.maxAgeMs ?? 3 * 3_600_000
+    this.#maxAgeMs = limits.maxAgeMs ?? Infinity
   }
 
   get size(): number {

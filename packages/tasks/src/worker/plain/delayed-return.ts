@@ -1,18 +1,12 @@
-import {
-  delayedDeliveryBinding,
-  delayedDeliveryTopology,
-  delayedRoute,
-  isDelayLevel,
-  undelayedRoutingKey,
-} from '@celeriac/broker'
+import { delayedRoute } from '@celeriac/broker'
 import { returnsHeader } from '@celeriac/celery'
-import { isAppError, messageOf, type Declaration, type Delivery, type OutgoingMessage } from '@celeriac/core'
+import type { Delivery } from '@celeriac/core'
 import { backoffMs } from '@celeriac/runtime'
+import type { Destinations } from '../../destinations.ts'
 import { copyOf, rejectionBackoff } from '../delivery/redelivery.ts'
 import type { DeliveryReport } from '../delivery/result-publisher.ts'
 import type { WorkerNode } from '../node/worker-node.ts'
 import type { PlainTask } from './plain-task.ts'
-import type { TaskApp } from './task-app.ts'
 
 /**
  * Native delayed delivery as a worker uses it. Tasks that are not due are sent back to the broker, to wait there: they take
@@ -21,53 +15,14 @@ import type { TaskApp } from './task-app.ts'
  */
 export class DelayedReturn {
   readonly #node: WorkerNode
-  readonly #bound = new Set<string>()
   #isAvailable = false
 
   constructor(node: WorkerNode) {
     this.#node = node
   }
 
-  async declare({ delayQueueType: queueType = 'quorum' }: TaskApp): Promise<void> {
-    const { broker, topology, logger } = this.#node
-    try {
-      await broker.declare(delayedDeliveryTopology({ prefix: topology.prefix, queueType }))
-      this.#isAvailable = true
-    } catch (error) {
-      logger.warn(
-        { reason: messageOf(error) },
-        'the queues of delayed delivery cannot be declared; tasks that are not due are held in memory',
-      )
-    }
-  }
-
-  /** Makes sure that the queue exists, and that delayed messages find it. */
-  async prepareQueue(queue: string, declaration?: Declaration): Promise<void> {
-    const { broker, topology } = this.#node
-    const [existing] = await broker.depths([queue])
-    // A queue that is there may have arguments that we do not know, so it is taken as it is.
-    if (existing === undefined)
-      await broker.declare(declaration ?? { queues: [{ name: queue, type: 'classic' }] })
-    if (!this.#isAvailable || this.#bound.has(queue)) return
-    await broker.declare({ bindings: [delayedDeliveryBinding(queue, { prefix: topology.prefix })] })
-    this.#bound.add(queue)
-  }
-
-  /**
-   * Gives the message as it can be published. What waits at the broker must find its queue afterwards, also where no worker
-   * has bound it yet. Rejects with BROKER_UNAVAILABLE.
-   */
-  async prepared(message: OutgoingMessage): Promise<OutgoingMessage> {
-    if (!isDelayLevel(message.exchange, this.#node.topology.prefix)) return message
-    const queue = undelayedRoutingKey(message.routingKey)
-    try {
-      if (this.#isAvailable && !this.#bound.has(queue)) await this.prepareQueue(queue)
-    } catch (error) {
-      // A declaration that the broker refuses is refused again, but a connection that broke comes back.
-      if (!isAppError(error) || error.details['reply_code'] === undefined) throw error
-      this.#node.logger.warn({ queue, reason: error.message }, 'a queue cannot be bound to delayed delivery')
-    }
-    return this.#bound.has(queue) ? message : { ...message, exchange: '', routingKey: queue }
+  async declare(destinations: Destinations): Promise<void> {
+    this.#isAvailable = await destinations.declareDelayQueues()
   }
 
   /** Publishes a copy with the `noted` headers that arrives after the delay. It is `unroutable` where it cannot wait. */

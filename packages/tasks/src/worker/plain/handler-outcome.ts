@@ -13,7 +13,8 @@ import {
   type TaskValue,
 } from '@celeriac/celery'
 import type { RegisteredTask, TaskOptions } from './registered-task.ts'
-import { runAsCurrentTask } from './current-task.ts'
+import type { JobSignal } from '../pool/job-signal.ts'
+import { runAsCurrentTask, type RunningHandler } from './current-task.ts'
 import { Replaced, RetryRequested, type RetryOptions, type TaskContext } from './task-context.ts'
 
 export type HandlerOutcome =
@@ -42,29 +43,38 @@ export const failureOf = (thrown: unknown): TaskFailure => ({
 
 /** Whatever the handler throws becomes an outcome. It gives a promise only if the handler does, and never rejects. */
 export function runHandler(
-  task: RegisteredTask,
-  context: TaskContext,
+  handler: RunningHandler,
+  signal: JobSignal,
 ): HandlerOutcome | Promise<HandlerOutcome> {
+  const { task, context } = handler
   try {
     const { args, kwargs } = context.request
-    const value = runAsCurrentTask(context, () => task.run(args, kwargs, context))
-    return isThenable(value) ? outcomeOfPromise(value, task, context) : returned(value)
+    const value = runAsCurrentTask(handler, () => task.run(args, kwargs, context))
+    return isThenable(value) ? outcomeOfPromise(value, handler, signal) : returned(value)
   } catch (thrown) {
-    return outcomeOfThrown(thrown, task, context)
+    return outcomeOfThrown(thrown, handler)
   }
 }
 
-async function outcomeOfPromise(
+const outcomeOfPromise = (
   promise: PromiseLike<unknown>,
-  task: RegisteredTask,
-  context: TaskContext,
-): Promise<HandlerOutcome> {
-  try {
-    return returned(await promise)
-  } catch (thrown) {
-    return outcomeOfThrown(thrown, task, context)
-  }
-}
+  handler: RunningHandler,
+  signal: JobSignal,
+): Promise<HandlerOutcome> =>
+  new Promise((resolve) => {
+    const end = (outcome: HandlerOutcome): void => {
+      handler.fail = undefined
+      resolve(outcome)
+    }
+    handler.fail = (thrown) => {
+      end(outcomeOfThrown(thrown, handler))
+      signal.abort(new DOMException('the task has failed', 'AbortError'))
+    }
+    Promise.resolve(promise).then(
+      (value) => end(returned(value)),
+      (thrown: unknown) => end(outcomeOfThrown(thrown, handler)),
+    )
+  })
 
 const returned = (value: unknown): HandlerOutcome => ({
   kind: 'returned',
@@ -77,7 +87,21 @@ const isThenable = (value: unknown): value is PromiseLike<unknown> =>
   'then' in value &&
   typeof value.then === 'function'
 
-function outcomeOfThrown(thrown: unknown, task: RegisteredTask, context: TaskContext): HandlerOutcome {
+/** `retryFor` is user code too. If it throws, the task fails with its own error, and the traceback shows both. */
+function outcomeOfThrown(thrown: unknown, { task, context }: RunningHandler): HandlerOutcome {
+  try {
+    return classifyThrown(thrown, task, context)
+  } catch (second) {
+    const { exception, traceback } = failureOf(thrown)
+    const note = `While deciding whether to retry, another error occurred: ${tracebackOf(second) ?? 'unknown'}`
+    return {
+      kind: 'failed',
+      failure: { exception, traceback: traceback === null ? note : `${traceback}\n${note}` },
+    }
+  }
+}
+
+function classifyThrown(thrown: unknown, task: RegisteredTask, context: TaskContext): HandlerOutcome {
   const { request } = context
   if (thrown instanceof Replaced) return { kind: 'replaced', signature: thrown.signature }
   if (thrown instanceof Retry) {

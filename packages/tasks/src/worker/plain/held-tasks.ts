@@ -6,8 +6,28 @@ import type { RegisteredTask } from './registered-task.ts'
 
 const rememberedEnds = 1_024
 
-/** The plain tasks that a node holds. A sender may use an id twice, so not every known id is a repetition. */
-export class HeldTasks extends Reservations<PlainTask, true> {
+/** Enough to tell two calls with one id apart, without keeping their bodies in memory. */
+interface EndedCall {
+  readonly task: string
+  readonly queue: string
+  readonly argsrepr: string | null | undefined
+  readonly kwargsrepr: string | null | undefined
+}
+
+const isSameMessage = (held: PlainTask, delivery: Delivery, call: TaskCall): boolean =>
+  held.name === call.task &&
+  held.queue === delivery.queue &&
+  held.call.eta === call.eta &&
+  Buffer.compare(held.deliveries[0].body, delivery.body) === 0
+
+const isSameCall = (ended: EndedCall | undefined, { queue }: Delivery, call: TaskCall): boolean =>
+  ended?.task === call.task &&
+  ended.queue === queue &&
+  ended.argsrepr === call.argsrepr &&
+  ended.kwargsrepr === call.kwargsrepr
+
+/** The plain tasks that a node holds. Different calls may share an id, and each of them runs. */
+export class HeldTasks extends Reservations<PlainTask, EndedCall> {
   readonly #worker: string
 
   constructor(worker: string) {
@@ -18,14 +38,14 @@ export class HeldTasks extends Reservations<PlainTask, true> {
   /** Tells whether the delivery repeats a task that is here or has ended here. If so, it is taken care of. */
   isRepeated(delivery: Delivery, call: TaskCall): boolean {
     const key = attemptOf(delivery, call)
-    const held = this.find(key)
+    const held = this.findMatching(key, (each) => isSameMessage(each, delivery, call))
     // A task that is acknowledged before it runs is not protected by its message, so another message is another call.
     if (held !== undefined && (delivery.redelivered || held.task.options.acksLate !== false)) {
       held.attach(delivery)
       return true
     }
     // The same id without the mark of a redelivery is a new call of the sender.
-    if (!delivery.redelivered || !this.ends.has(key)) return false
+    if (!delivery.redelivered || !isSameCall(this.ends.get(key), delivery, call)) return false
     delivery.ack()
     return true
   }
@@ -34,7 +54,7 @@ export class HeldTasks extends Reservations<PlainTask, true> {
     return this.add(new PlainTask(call, task, delivery, this.#worker))
   }
 
-  remember({ key }: PlainTask): void {
-    this.ends.set(key, true)
+  remember({ key, queue, call: { task, argsrepr, kwargsrepr } }: PlainTask): void {
+    this.ends.set(key, { task, queue, argsrepr, kwargsrepr })
   }
 }

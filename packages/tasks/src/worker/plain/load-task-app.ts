@@ -1,3 +1,5 @@
+import { statSync } from 'node:fs'
+import { createRequire } from 'node:module'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { AppError, messageOf } from '@celeriac/core'
@@ -30,13 +32,44 @@ const isTaskApp = (value: unknown): value is HasTaskApp =>
   typeof value === 'object' && value !== null && 'forWorker' in value && typeof value.forWorker === 'function'
 
 async function load(name: string): Promise<Readonly<Record<string, unknown>>> {
-  const isPath = name.startsWith('.') || path.isAbsolute(name)
   try {
-    return (await import(isPath ? pathToFileURL(path.resolve(name)).href : name)) as Record<string, unknown>
+    return await importModule(name)
   } catch (cause) {
+    const needsLoader =
+      codeOf(cause) === 'ERR_UNKNOWN_FILE_EXTENSION' && /\.[cm]?tsx?"/.test(messageOf(cause))
+    const reason = needsLoader
+      ? `Node.js ${process.version} cannot run TypeScript; compile it, use Node.js 22.18 or newer, or install tsx and set NODE_OPTIONS="--import tsx"`
+      : messageOf(cause)
     throw new AppError('CONFIG_INVALID', 'a module of tasks cannot be loaded', {
-      details: { module: name, reason: messageOf(cause) },
+      details: { module: name, reason },
       cause,
     })
+  }
+}
+
+const codeOf = (error: unknown): unknown =>
+  error instanceof Error && 'code' in error ? error.code : undefined
+
+async function importModule(name: string): Promise<Readonly<Record<string, unknown>>> {
+  const importFile = (file: string): Promise<Record<string, unknown>> => import(pathToFileURL(file).href)
+  const isFile = statSync(name, { throwIfNoEntry: false })?.isFile() === true
+  if (name.startsWith('.') || path.isAbsolute(name) || (isFile && path.extname(name) !== ''))
+    return importFile(path.resolve(name))
+  try {
+    return (await import(name)) as Record<string, unknown>
+  } catch (error) {
+    // With pnpm or a global installation, the user's packages are visible only from the working directory.
+    if (codeOf(error) !== 'ERR_MODULE_NOT_FOUND') throw error
+    const file = resolveFromWorkingDirectory(name)
+    if (file === null) throw error
+    return importFile(file)
+  }
+}
+
+function resolveFromWorkingDirectory(name: string): string | null {
+  try {
+    return createRequire(path.resolve('index.js')).resolve(name)
+  } catch {
+    return null
   }
 }

@@ -8,7 +8,8 @@ import {
   type TaskCall,
   type TaskValue,
 } from '@celeriac/celery'
-import { AppError, type Instant, type OutgoingMessage } from '@celeriac/core'
+import { AppError, type Instant } from '@celeriac/core'
+import { chooseRelay, type CallMessage } from '../../destinations.ts'
 
 export interface OutgoingCallOptions {
   readonly codec: MessageCodec
@@ -33,7 +34,7 @@ export function outgoingCall(
   options: OutgoingCallOptions,
   now: Instant,
   unsaid: UnsaidOfCall = {},
-): OutgoingMessage {
+): CallMessage {
   const eta = dueAt(delivery, now)
   // The planned call has all of these keys already (see `newCall`), which keeps the spread fast.
   const call: TaskCall = {
@@ -52,8 +53,10 @@ export function outgoingCall(
     typeof delivery.exchange === 'string' && delivery.exchange !== ''
       ? { exchange: delivery.exchange, routingKey: delivery.routing_key ?? '' }
       : { exchange: '', routingKey: delivery.queue ?? delivery.routing_key ?? options.queueOf(planned.task) }
-  const delayed = eta === null ? null : delayedRoute(eta - now, target.routingKey, options.prefix)
-  return encodeTaskCall(
+  const relay = eta === null || target.exchange === '' ? null : chooseRelay(target, eta - now, options.prefix)
+  const delayed =
+    eta === null ? null : delayedRoute(eta - now, relay?.queue ?? target.routingKey, options.prefix)
+  const message = encodeTaskCall(
     call,
     {
       exchange: (delayed ?? target).exchange,
@@ -64,6 +67,7 @@ export function outgoingCall(
     options.codec,
     now,
   )
+  return delayed === null || relay === null ? message : { ...message, relay }
 }
 
 /** No worker reads a later one: years have four digits, in ISO 8601 and in Python. */

@@ -14,6 +14,8 @@ export class PlainTask extends ReceivedTask {
   readonly task: RegisteredTask
   readonly children: ResultTuple[] = []
   running: RunningJob | null = null
+  /** It runs in a child process because it may have killed a worker. */
+  isQuarantined = false
 
   constructor(call: TaskCall, task: RegisteredTask, delivery: Delivery, worker: string) {
     super(attemptOf(delivery, call), delivery, worker)

@@ -1,5 +1,6 @@
 import type { TaskPool } from '../pool/task-pool.ts'
 import type { ScaleRange } from './autoscaler.ts'
+import type { QuarantineOptions } from './quarantine.ts'
 import type { Isolation } from './registered-task.ts'
 import type { TaskApp } from './task-app.ts'
 
@@ -11,6 +12,8 @@ export interface PlainTasksOptions {
   readonly isolation?: Isolation
   /** Those that tasks may run in; started and stopped by the worker. @default inline alone */
   readonly pools?: readonly TaskPool[]
+  /** Where tasks run that may have killed a worker. @default they run like any other */
+  readonly quarantine?: QuarantineOptions
   /** Tasks at a time. @default the worker's concurrency */
   readonly concurrency?: number
   /** @default a fixed number of slots */

@@ -1,5 +1,7 @@
 import { decodeTaskCall, pythonRepr, type TaskCall } from '@celeriac/celery'
 import type { Delivery, JsonObject } from '@celeriac/core'
+import { Destinations } from '../../destinations.ts'
+import { hasRevocationRecord, isSharedBackend } from '../../result/revocation-records.ts'
 import type { Room } from '../delivery/paced-consumer.ts'
 import { isExpired } from '../delivery/received-task.ts'
 import { SlotConsumer } from '../delivery/slot-consumer.ts'
@@ -7,6 +9,7 @@ import { RevokedStamps } from '../node/revoked-stamps.ts'
 import type { TaskEvents } from '../node/task-events.ts'
 import type { WorkerNode } from '../node/worker-node.ts'
 import { InlinePool } from '../pool/inline-pool.ts'
+import type { TaskPool } from '../pool/task-pool.ts'
 import { Autoscaler } from './autoscaler.ts'
 import { withBuiltIns } from './built-in-tasks.ts'
 import { DelayedReturn } from './delayed-return.ts'
@@ -15,6 +18,7 @@ import { createTaskMeters, type PlainTaskMetrics } from './metrics.ts'
 import type { PlainTask } from './plain-task.ts'
 import type { PlainTasksOptions } from './plain-tasks-options.ts'
 import { PostponedTasks } from './postponed-tasks.ts'
+import { Quarantine } from './quarantine.ts'
 import { RateLimits } from './rate-limit.ts'
 import type { TaskRegistry } from './registered-task.ts'
 import { ResultWriter } from './result-writer.ts'
@@ -48,11 +52,20 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
   )
   readonly #postponed = new PostponedTasks()
   readonly #metersOf = createTaskMeters(this.options.metrics)
+  readonly #quarantine =
+    this.options.quarantine && new Quarantine(this.options.quarantine, this.options, this.options.app)
   readonly #deps: TaskRunDeps = {
     ...this.options,
     tasks: this.tasks,
     isInline: (errback) => this.tasks.find(errback.task)?.takesFailure === true,
     delays: new DelayedReturn(this.options),
+    destinations: new Destinations({
+      ...this.options,
+      prefix: this.options.topology.prefix,
+      delayQueueType: this.options.app.delayQueueType ?? 'quorum',
+      declarations: this.options.app.queueDeclarations ?? new Map(),
+    }),
+    park: async (received) => this.#quarantine?.park(received),
     writer: new ResultWriter(this.options.app.backend, this.options.patience),
     onExecuted: (received, durationMs) => {
       this.#metersOf(received.queue).executed(durationMs)
@@ -87,20 +100,21 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
   async start(): Promise<void> {
     await this.options.app.backend.start()
     await this.resize(this.concurrency)
-    await this.#deps.delays.declare(this.options.app)
+    await this.#deps.delays.declare(this.#deps.destinations)
     for (const queue of this.options.queues) await this.addQueue(queue)
   }
 
   /** Declares the queue if it is not there, and consumes it. Rejects with BROKER_UNAVAILABLE. */
   async addQueue(queue: string): Promise<void> {
     if (this.isStopping || this.subscriptions.has(queue)) return
-    await this.#deps.delays.prepareQueue(queue, this.options.app.queueDeclarations?.get(queue))
+    await this.#deps.destinations.prepareQueue(queue)
     await this.consume(queue)
   }
 
   /** Ends the pools and the backend, once the worker is drained. */
   async close(): Promise<void> {
     await Promise.all([...this.#pools.values()].map((pool) => pool.stop()))
+    await this.#quarantine?.stop()
     await this.options.app.backend.stop()
   }
 
@@ -125,8 +139,27 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
   }
 
   protected take(delivery: Delivery, call: TaskCall): void {
-    const { metrics, revoked, clock } = this.options
-    if (this.held.isRepeated(delivery, call)) return metrics.duplicates.inc()
+    if (this.held.isRepeated(delivery, call)) return this.#onRepeated(delivery, call)
+    const quarantine = this.#quarantine
+    if (delivery.deliveryCount === 0 || quarantine?.needsRescue(delivery) !== true)
+      return this.#accept(delivery, call)
+    this.track(
+      quarantine.rescue(delivery).then((isRescued) => {
+        if (isRescued) return
+        if (this.isTaking) this.#accept(delivery, call)
+        else this.giveBack(delivery)
+      }),
+    )
+  }
+
+  #onRepeated(delivery: Delivery, { task, id }: TaskCall): void {
+    this.options.metrics.duplicates.inc()
+    if (!delivery.redelivered)
+      this.options.logger.warn({ task, task_id: id }, 'a call repeats one that has not ended; it runs once')
+  }
+
+  #accept(delivery: Delivery, call: TaskCall): void {
+    const { revoked, clock } = this.options
     if (revoked.has(call.id) || this.stamps.has(call)) return this.#refuseCall(delivery, call, 'revoked')
     if (isExpired(call, clock)) return this.#refuseCall(delivery, call, 'expired')
     const task = this.tasks.find(call.task)
@@ -142,8 +175,23 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
       this.free(received)
       return this.refuse(received, 'expired')
     }
-    const mayHaveEnded = received.returns > 0 && received.task.options.deduplicate !== false
-    return mayHaveEnded ? this.#runUnlessEnded(received) : this.#run(received)
+    const isDelayed = received.call.eta !== null && isSharedBackend(this.options.app.backend)
+    return isDelayed ? this.#startUnlessRevoked(received) : this.#start(received)
+  }
+
+  async #startUnlessRevoked(received: PlainTask): Promise<void> {
+    const { app, revoked } = this.options
+    const isRevoked = (await hasRevocationRecord(app.backend, received.id)) || revoked.has(received.id)
+    if (!isRevoked) return this.#start(received)
+    this.free(received)
+    this.refuse(received, 'revoked')
+  }
+
+  #start(received: PlainTask): void | Promise<void> {
+    if (received.returns === 0) return this.#run(received, this.#poolFor(received))
+    return received.task.options.deduplicate === false
+      ? this.#runAgain(received)
+      : this.#runUnlessEnded(received)
   }
 
   protected refuse(received: PlainTask, reason: RefusalReason): void {
@@ -204,18 +252,36 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
   /** A task that was delivered before may have ended before its worker could acknowledge it. */
   async #runUnlessEnded(received: PlainTask): Promise<void> {
     const acknowledgement = await new TaskRun(received, this.#deps).repeatStoredEnd()
-    if (acknowledgement === null) return this.#run(received)
+    if (acknowledgement === null) return this.#runAgain(received)
     received.acknowledge(acknowledgement)
     if (acknowledgement === 'ack') this.options.metrics.duplicates.inc()
     this.free(received)
     this.held.release(received)
   }
 
-  #run(received: PlainTask): void | Promise<void> {
-    const { call, task } = received
-    const { isolation = 'inline', timeLimit = null, softTimeLimit = null } = this.options
+  #runAgain(received: PlainTask): void | Promise<void> {
+    const pool = this.#poolFor(received)
+    // Children do not know the built-in tasks.
+    const canKillWorker = pool.isolation !== 'process' && this.options.app.tasks.find(received.name) !== null
+    if (this.#quarantine === undefined || !canKillWorker) return this.#run(received, pool)
+    return this.#quarantine.run(received, pool, (chosen) => this.#run(received, chosen))
+  }
+
+  #poolFor({ task }: PlainTask): TaskPool {
+    const { isolation = 'inline' } = this.options
     const pool = this.#pools.get(task.options.isolation ?? isolation) ?? this.#pools.get(isolation)
     if (pool === undefined) throw new TypeError('a worker has the pool of its isolation')
+    return pool
+  }
+
+  #run(received: PlainTask, pool: TaskPool): void | Promise<void> {
+    // The worker may have been aborted while the task waited for the backend or for a child process.
+    if (this.options.patience.isAbandoned) {
+      this.free(received)
+      return new TaskRun(received, this.#deps).settle({ kind: 'killed', reason: 'handed_back' })
+    }
+    const { call, task } = received
+    const { timeLimit = null, softTimeLimit = null } = this.options
     const set = this.timeLimits.get(task.name)
     return new TaskRun(received, this.#deps).run(pool, {
       hard: call.timelimit[0] ?? set?.hard ?? task.options.timeLimit ?? timeLimit,

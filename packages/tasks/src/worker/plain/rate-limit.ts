@@ -1,13 +1,18 @@
 import { AppError, type Instant } from '@celeriac/core'
 import type { RegisteredTask } from './registered-task.ts'
 
-const secondsOf = { s: 1, m: 60, h: 3_600 } as const
+const unitPatterns = [
+  [/^(?:s|secs?|seconds?)$/, 1],
+  [/^(?:m|mins?|minutes?)$/, 60],
+  [/^(?:h|hrs?|hours?)$/, 3_600],
+  [/^(?:d|days?)$/, 86_400],
+] as const
 
-/** Reads `10/s`, `100/m`, `5/h` or a number, and gives null for no limit. @throws AppError CONFIG_INVALID */
+/** Reads `10/s`, `100/min`, `5/hour`, `2/d` or a number, and gives null for no limit. @throws AppError CONFIG_INVALID */
 export function tasksPerSecond(limit: string | number | null | undefined): number | null {
   if (limit === null || limit === undefined || limit === '' || limit === 0) return null
-  const [, count = '', unit = 's'] = /^\s*(\d+(?:\.\d+)?)\s*(?:\/\s*([smh]))?\s*$/.exec(String(limit)) ?? []
-  const rate = Number(count) / secondsOf[unit as keyof typeof secondsOf]
+  const [, count = '', unit = 's'] = /^\s*(\d+(?:\.\d+)?)\s*(?:\/\s*([a-z]+))?\s*$/.exec(String(limit)) ?? []
+  const rate = Number(count) / (unitPatterns.find(([pattern]) => pattern.test(unit))?.[1] ?? Number.NaN)
   if (count === '' || !Number.isFinite(rate))
     throw new AppError('CONFIG_INVALID', 'a rate limit is written as 10/s, 100/m or 5/h', {
       details: { limit },

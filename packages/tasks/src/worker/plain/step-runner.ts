@@ -16,6 +16,7 @@ import {
   type TaskCall,
 } from '@celeriac/celery'
 import { AppError, isAppError, type OutgoingMessage } from '@celeriac/core'
+import type { Destinations } from '../../destinations.ts'
 import type { StoredResult } from '../../result/result-backend.ts'
 import { Abandoned } from '../delivery/patience.ts'
 import type { DeliveryReport } from '../delivery/result-publisher.ts'
@@ -38,6 +39,7 @@ export interface StepDeps extends WorkerNode {
   /** Tells whether this worker calls an errback itself. */
   readonly isInline: IsInline
   readonly delays: DelayedReturn
+  readonly destinations: Destinations
   readonly writer: ResultWriter
 }
 
@@ -171,12 +173,11 @@ export class StepRunner {
 
   /** A queue that does not exist yet is made, as Celery does (`task_create_missing_queues`). */
   async #deliver(given: OutgoingMessage): Promise<DeliveryReport> {
-    const { publisher, broker, delays, patience } = this.#deps
+    const { publisher, destinations, patience } = this.#deps
     const about = { task_id: this.#call.id }
-    const message = await patience.call(() => delays.prepared(given))
+    const message = await patience.call(() => destinations.prepareMessage(given))
     const report = await publisher.deliver(message, about)
-    if (report !== 'unroutable' || message.exchange !== '') return report
-    await broker.declare({ queues: [{ name: message.routingKey, type: 'classic' }] })
+    if (report !== 'unroutable' || !(await destinations.createQueuesFor(message))) return report
     return publisher.deliver(message, about)
   }
 
@@ -245,7 +246,9 @@ export class StepRunner {
     const failed = { id: taskId, task: call.task, root_id: call.rootId, parent_id: call.parentId }
     const args = errback.immutable ? errback.args : [failed, { ...exception }, traceback, ...errback.args]
     try {
-      await runAsCurrentTask(context, () => tasks.find(errback.task)?.run(args, errback.kwargs, context))
+      const task = tasks.find(errback.task)
+      if (task !== null)
+        await runAsCurrentTask({ task, context }, () => task.run(args, errback.kwargs, context))
     } catch (err) {
       host.logger.error({ err }, 'an errback failed')
     }

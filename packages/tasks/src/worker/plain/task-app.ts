@@ -9,6 +9,8 @@ export type UserControlCommand = (given: TaskObject) => JsonValue | Promise<Json
 /** What a worker needs of an application: its tasks, and how it sends and stores. */
 export interface TaskApp {
   readonly tasks: TaskRegistry
+  /** A worker that is given no broker uses this one. The URL holds a password. */
+  readonly broker?: { readonly url: string; readonly prefix: string }
   /** Started and stopped by the worker. */
   readonly backend: ResultBackend
   readonly codec: MessageCodec

@@ -3,13 +3,16 @@ import {
   exceptionRepr,
   planApply,
   pythonRepr,
+  toTaskError,
   type ResultTuple,
   type SignatureDict,
   type SignatureOptions,
+  type TaskFailure,
   type TaskValue,
 } from '@celeriac/celery'
 import { messageOf } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
+import { isSharedBackend } from '../../result/revocation-records.ts'
 import { Abandoned } from '../delivery/patience.ts'
 import type { TaskEvents } from '../node/task-events.ts'
 import type { JobEnd, JobHost, TaskPool } from '../pool/task-pool.ts'
@@ -23,6 +26,8 @@ export interface TaskRunDeps extends StepDeps {
   readonly events: TaskEvents
   /** The handler has ended, so its slot is free. */
   readonly onExecuted: (received: PlainTask, durationMs: number) => void
+  /** Moves the message of a task that has killed its quarantine process to a dead-letter queue. */
+  readonly park: (received: PlainTask) => Promise<void>
   /** The deliveries of the task are settled. */
   readonly onEnded: (received: PlainTask, outcome: TaskOutcome) => void
 }
@@ -33,8 +38,12 @@ export interface TimeLimits {
   readonly soft: number | null
 }
 
-/** The results of other workers can be seen in these backends. */
-const sharedBackends: ReadonlySet<string> = new Set(['redis', 'postgres', 'memory'])
+const failureFields = ({ exception, traceback }: TaskFailure): object => ({
+  exc_type: exception.exc_type,
+  reason: toTaskError(exception, null).message,
+  traceback,
+})
+
 const silentSuccess: Settlement = { outcome: 'succeeded', steps: [] }
 
 /**
@@ -90,6 +99,8 @@ export class TaskRun implements JobHost {
       }
       if (end.kind === 'rejected' && settlement.acknowledgement === 'requeue')
         await this.#deps.delays.returnRejected(received)
+      if (end.kind === 'lost' && received.isQuarantined && settlement.outcome === 'failed')
+        await this.#deps.park(received)
       this.#finish(settlement, end)
     } catch (err) {
       // When the worker ends, the next one gets the task. Another run would only repeat a fault that nobody has foreseen.
@@ -103,7 +114,7 @@ export class TaskRun implements JobHost {
   /** Does what is left to do when the end of the task is stored already. Resolves with null when the task has to run. */
   async repeatStoredEnd(): Promise<'ack' | 'requeue' | null> {
     const { app, writer } = this.#deps
-    if (!sharedBackends.has(app.backend.name)) return null
+    if (!isSharedBackend(app.backend)) return null
     const { id } = this.#received
     const steps = this.#steps()
     try {
@@ -191,7 +202,7 @@ export class TaskRun implements JobHost {
     if (outcome === 'failed' && end.kind === 'refused')
       this.logger.error('a task is not registered; it is rejected')
     else if (outcome === 'failed')
-      this.logger.info({ duration_ms: durationMs, exc_type: failure?.exception.exc_type }, 'task failed')
+      this.logger.error({ duration_ms: durationMs, ...(failure && failureFields(failure)) }, 'task failed')
     else if (outcome === 'succeeded' && logger.isLevelEnabled('debug'))
       this.logger.debug({ duration_ms: durationMs }, 'task succeeded')
     onEnded(this.#received, outcome)

@@ -1,8 +1,9 @@
 /** Entry of a child process or thread of a pool: loads the modules with the tasks, then runs one handler at a time. */
 import process from 'node:process'
 import { parentPort } from 'node:worker_threads'
-import { NotRegistered, type ResultTuple } from '@celeriac/celery'
-import { AppError, messageOf } from '@celeriac/core'
+import { NotRegistered, wordsOf, type ResultTuple } from '@celeriac/celery'
+import { AppError } from '@celeriac/core'
+import { containHandlerErrors, type RunningHandler } from '../plain/current-task.ts'
 import { failureOf, runHandler, type HandlerOutcome } from '../plain/handler-outcome.ts'
 import { loadTaskApp } from '../plain/load-task-app.ts'
 import type { TaskApp } from '../plain/task-app.ts'
@@ -57,7 +58,7 @@ async function load(modules: readonly string[]): Promise<void> {
     app = await loadTaskApp(modules)
     send({ kind: 'ready' })
   } catch (error) {
-    send({ kind: 'broken', message: messageOf(error) })
+    send({ kind: 'broken', message: wordsOf(error) })
   }
 }
 
@@ -65,10 +66,12 @@ async function run({ job, request }: Extract<ToChild, { kind: 'run' }>): Promise
   const aborter = new JobSignal()
   running.set(job, aborter)
   const task = app?.tasks.find(request.task) ?? null
+  const handler: RunningHandler | null = task && { task, context: jobContext(request, hostOf(job), aborter) }
   const outcome: HandlerOutcome =
-    task === null
+    handler === null
       ? { kind: 'failed', failure: failureOf(new NotRegistered([request.task])) }
-      : await runHandler(task, jobContext(request, hostOf(job), aborter))
+      : await runHandler(handler, aborter)
+  if (handler !== null) handler.isDetached = true
   running.delete(job)
   const rssBytes = process.memoryUsage.rss()
   try {
@@ -112,6 +115,7 @@ function fieldsText(fields: object): string {
   }
 }
 
+containHandlerErrors()
 if (parentPort === null) {
   process.on('message', (text) => onFrame(decodeFrame(String(text))))
   // The worker is gone: nobody waits for what runs here.

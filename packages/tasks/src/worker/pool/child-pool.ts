@@ -156,11 +156,21 @@ export class ChildPool extends ProcessPool<Slot> implements TaskPool {
       this.#onStartFailed('a child of the pool cannot load the tasks', { reason: frame.message })
       return slot.kill()
     }
-    if (slot.assignment?.id !== frame.job) return
+    if (slot.assignment?.id !== frame.job) return this.#onLateFrame(slot, frame)
     const { host } = slot.assignment.job
     if (frame.kind === 'ask') void answer(slot, host, frame)
     else if (frame.kind === 'log') host.logger[frame.level](JSON.parse(frame.fields) as object, frame.message)
     else this.#onEnd(slot, frame)
+  }
+
+  /** Timers of a handler may outlive its task. Their requests are refused, so that none waits forever. */
+  #onLateFrame(slot: Slot, frame: FromChild): void {
+    if (frame.kind === 'log')
+      this.#options.logger[frame.level](JSON.parse(frame.fields) as object, frame.message)
+    if (frame.kind === 'ask')
+      slot.send(
+        encodeFrame({ kind: 'refusal', ask: frame.ask, message: 'the task of this context has ended' }),
+      )
   }
 
   #onEnd(slot: Slot, { outcome, rssBytes }: Extract<FromChild, { kind: 'end' }>): void {

@@ -25,7 +25,7 @@ export class InlinePool implements TaskPool {
   run({ task, request, host, onStarted }: Job): RunningJob {
     const aborter = new JobSignal()
     onStarted(process.pid)
-    const outcome = runHandler(task, jobContext(request, host, aborter))
+    const outcome = runHandler({ task, context: jobContext(request, host, aborter) }, aborter)
     const abort = (reason: 'soft_time_limit' | KillReason): void => aborter.abort(abortReason(reason))
     if (!(outcome instanceof Promise)) return { pid: process.pid, end: outcome, abort, kill: abort }
     let kill: RunningJob['kill'] = abort

@@ -20,8 +20,9 @@ export interface ChildListener {
 
 export type SpawnChild = (listener: ChildListener) => Child
 
-/** Beside this file, compiled or not. */
-const entry = new URL(`./child-main${path.extname(fileURLToPath(import.meta.url))}`, import.meta.url)
+/** Beside this file, compiled or not. It is looked up on demand, because a bundled caller has no `import.meta.url`. */
+const entry = (): URL =>
+  new URL(`./child-main${path.extname(fileURLToPath(import.meta.url))}`, import.meta.url)
 
 export interface SpawnOptions {
   /** Options of Node for the child. @default those of this process */
@@ -34,7 +35,7 @@ const wayTo = (stream: NodeJS.WriteStream): 'pipe' | 'inherit' => (isKeptAsJson(
 export const spawnProcess =
   ({ execArgv = process.execArgv, env }: SpawnOptions = {}): SpawnChild =>
   (listener) => {
-    const child = fork(fileURLToPath(entry), {
+    const child = fork(fileURLToPath(entry()), {
       execArgv: [...execArgv],
       stdio: ['ignore', wayTo(process.stdout), wayTo(process.stderr), 'ipc'],
       ...(env === undefined ? {} : { env }),
@@ -56,7 +57,7 @@ export const spawnProcess =
 export const spawnThread =
   ({ execArgv = process.execArgv, env }: SpawnOptions = {}): SpawnChild =>
   (listener) => {
-    const thread = new Worker(entry, {
+    const thread = new Worker(entry(), {
       execArgv: [...execArgv],
       ...(env === undefined ? {} : { env }),
     })
