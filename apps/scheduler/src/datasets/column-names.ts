@@ -59,7 +59,7 @@ export function problemsOfNames(names: readonly string[]): readonly string[] {
     const first = seen.get(name)
     if (name.trim() === '') problems.push(`column ${position} has no name`)
     else if (name.length > longestColumnName) problems.push(nameTooLong(position))
-    else if (name.includes('\0')) problems.push(`the name of column ${position} holds a NUL character`)
+    else if (name.includes('\0')) problems.push(`the name of column ${position} contains a NUL character`)
     else if (first === undefined) seen.set(name, position)
     else problems.push(`columns ${first} and ${position} are both named ${shownName(name)}`)
   }

@@ -77,7 +77,7 @@ export async function readTable(
     member: null,
   })
   if (options.member !== undefined && packing.member === null)
-    throw optionFault('member', 'the file is no zip archive')
+    throw optionFault('member', 'the file is not a zip archive')
   if (kind === 'parquet' || (kind === 'text' && options.format === 'parquet'))
     return readParquet(file, rename, options, packing)
   const text =

@@ -20,7 +20,7 @@ export function checkOptions(options: ReadingOptions): void {
   const { encoding, date_format: dateFormat } = options
   declaredTypes(options)
   if (options.thousands === decimalSign(options))
-    throw optionFault('thousands', 'the thousands sign is also the decimal sign')
+    throw optionFault('thousands', 'the thousands and decimal separators are the same')
   if (options.header === false && options.header_rows !== undefined)
     throw optionFault('header_rows', 'it cannot be combined with header=false')
   if (encoding !== undefined && encodingNamed(encoding) === null)

@@ -93,18 +93,16 @@ test('names the line where a quote is not closed', async () => {
 })
 
 test('names the line of a quote in the middle of a cell', async () => {
-  expect(await problemsOf('a,b\n1,2\n "y",3\n')).toEqual([
-    '3: a quote stands inside a cell that does not begin with one',
-  ])
+  expect(await problemsOf('a,b\n1,2\n "y",3\n')).toEqual(['3: there is a quote inside an unquoted cell'])
   expect(await problemsOf('a,b\n"x"y,3\n')).toEqual([
-    '2: a closing quote is followed by something else than a delimiter',
+    '2: a closing quote is followed by something other than a delimiter',
   ])
 })
 
 test.each([1, 2, 3, 65_536])(
   'names the line of a NUL byte and of bad UTF-8 (chunks of %d)',
   async (chunk) => {
-    expect(await problemsOf('a,b\n1,2\n3,\0\n', { chunk })).toEqual(['3: the file holds a NUL byte'])
+    expect(await problemsOf('a,b\n1,2\n3,\0\n', { chunk })).toEqual(['3: the file contains a NUL byte'])
     const latin1 = Buffer.concat([Buffer.from('名,b\n1,2\n'), Buffer.from([0x63, 0xe9, 0x2c, 0x31, 0x0a])])
     expect(await problemsOf(latin1, { chunk })).toEqual(['3: the file is not UTF-8 text; save it as UTF-8'])
   },
@@ -150,7 +148,7 @@ async function detailsOf(content: string): Promise<readonly unknown[]> {
 test('says which column and which value a problem is about, and what to do', async () => {
   expect(await detailsOf('size;price\n1\n2;3;4;5\n')).toEqual([
     ['price', 'nothing stands under "price"; if no delimiter is missing, give the option short_rows=fill'],
-    ['', 'the first cell too many holds "4"; a cell that contains a semicolon is written in double quotes'],
+    ['', 'the first extra cell is "4"; a cell that contains a semicolon must be in double quotes'],
   ])
   expect(await detailsOf('id,size\n1, "pipe"\n')).toEqual([
     ['size', 'remove the blanks in front of the quote, or give the option quote=none to read quotes as text'],

@@ -85,8 +85,8 @@ function zipWith(field: 'checksum' | 'size', value: number): Buffer {
 
 test.each([
   ['holds "train.csv", "test.xlsx"; name one of them with the option member', file('files/two.zip')],
-  ['the zip file is damaged or cut off', file('files/report.xlsx').subarray(0, 900)],
-  ['the gzip file is damaged or cut off', gzipSync('a\n1\n').subarray(0, -3)],
+  ['the zip file is damaged or truncated', file('files/report.xlsx').subarray(0, 900)],
+  ['the gzip file is damaged or truncated', gzipSync('a\n1\n').subarray(0, -3)],
   ['its checksum does not match', zipWith('checksum', 1)],
   ['too many bytes', zipWith('size', 2)],
   ['unpacks to more than 200 times its size', zipWith('size', 2 ** 30)],

@@ -90,7 +90,7 @@ describe('a damaged file', () => {
     const bytes = await sample('plain')
     for (const length of [4, 8, 11, 12, 100, bytes.length - 1])
       expect(await problemsOf(bytes.subarray(0, length))).toEqual([
-        'the Parquet file is cut off: its footer is missing',
+        'the Parquet file is truncated: its footer is missing',
       ])
   })
 

@@ -126,7 +126,7 @@ test.each([
   ['a\n1\n', 'types=a:money', 'is not column:type'],
   ['a\n1\n', 'skip_rows=5', 'nothing below line 5'],
   ['a\n1\n', 'date_format=dd/MM/yyyy', 'expected a year and a month'],
-  ['a\n1\n', 'decimal=,&thousands=,', 'also the decimal sign'],
+  ['a\n1\n', 'decimal=,&thousands=,', 'separators are the same'],
   ['a\n1\n', 'sheet=2', 'the file is csv'],
   ['a\n1\n', 'encoding=ansi', '"ansi" is not known'],
 ])('%j with the options "%s" is refused: %s', async (content, query, message) => {

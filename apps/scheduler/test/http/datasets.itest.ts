@@ -100,7 +100,7 @@ test.each([
     'a\n"x\n',
     [{ line: 2, message: 'a quoted cell is not closed before the end of the file' }],
   ],
-  ['a NUL', 'a\n\0\n', [{ line: 2, message: 'the file holds a NUL byte' }]],
+  ['a NUL', 'a\n\0\n', [{ line: 2, message: 'the file contains a NUL byte' }]],
   ['nothing in it', '', [{ line: null, message: 'the file is empty' }]],
 ])('a file with %s is refused with its line, and leaves nothing', async (_what, content, problems) => {
   const before = await stored()
@@ -174,7 +174,9 @@ test('Parquet is recognised by its first bytes, its schema read, and refused whe
     columns: [{ name: 'b', type: 'integer', nulls: 0 }],
   })
   const cut = await upload('', whole.subarray(0, 20), 'application/vnd.apache.parquet')
-  expect(cut.body.problems).toMatchObject([{ message: 'the Parquet file is cut off: its footer is missing' }])
+  expect(cut.body.problems).toMatchObject([
+    { message: 'the Parquet file is truncated: its footer is missing' },
+  ])
   const other = await upload('', 'a,b\n1,2\n', 'application/vnd.apache.parquet')
   expect(other.body.problems).toMatchObject([
     { message: 'the file is not Parquet: it does not begin with PAR1' },

@@ -37,14 +37,13 @@ export const serviceSettings = {
     env: 'CELERIAC_AMQP_HEARTBEAT_S',
     default: 1,
     description:
-      'Seconds between heartbeats on connections to RabbitMQ: what a service held that was frozen or cut off goes to others after two to three of them. The connection that only publishes takes 5 or more. 0 = no heartbeats; a `heartbeat` in the URL wins.',
+      'Seconds between heartbeats on RabbitMQ connections. Messages held by a frozen or disconnected service are redelivered after two to three intervals. The publishing connection uses at least 5. 0 disables heartbeats; a `heartbeat` in the URL takes precedence.',
   }),
   queuePrefix: setting({
     type: queuePrefixSetting(),
     env: 'CELERIAC_QUEUE_PREFIX',
     default: '',
-    description:
-      'Put in front of the names of all queues and exchanges, so that installations can share a broker.',
+    description: 'Prefix for all queue and exchange names, so that installations can share a broker.',
   }),
   dataDir: setting({
     type: textSetting(),
@@ -63,30 +62,31 @@ export const serviceSettings = {
     env: 'CELERIAC_MIN_FREE_DISK',
     default: 256,
     description:
-      'MiB that must be free under the artifacts: with less, a worker takes no operators and a scheduler no new work until there is space again; 0 = not watched.',
+      'Minimum free space for artifacts, in MiB. Below it, workers stop taking operators and schedulers refuse new work until space is freed; 0 disables the check.',
   }),
   algorithmsDir: optionalSetting({
     type: textSetting(),
     env: 'CELERIAC_ALGORITHMS_DIR',
-    description: 'Directories (separated as in PATH) with own algorithms, besides the built-in ones.',
+    description:
+      'Directories (separated as in PATH) with custom algorithms, in addition to the built-in ones.',
   }),
   executors: setting({
     type: listSetting(),
     env: 'CELERIAC_EXECUTORS',
     default: [],
-    description: 'Names of own executors, separated by commas, the same for all services.',
+    description: 'Names of custom executors, separated by commas, the same for all services.',
   }),
   httpHost: setting({
     type: textSetting(),
     env: 'CELERIAC_HTTP_HOST',
     default: '127.0.0.1',
-    description: 'Address that the HTTP interface listens on.',
+    description: 'Address that the HTTP server listens on.',
   }),
   logLevel: setting({
     type: choiceSetting(logLevels),
     env: 'CELERIAC_LOG_LEVEL',
     default: 'info',
-    description: 'Least severe level that is logged.',
+    description: 'Minimum log level.',
   }),
 } as const
 
@@ -96,5 +96,5 @@ export const httpPortSetting = (port: number) =>
     type: integerSetting({ min: 0, max: 65_535 }),
     env: 'CELERIAC_HTTP_PORT',
     default: port,
-    description: 'Port that the HTTP interface listens on; 0 = any free one.',
+    description: 'Port that the HTTP server listens on; 0 picks a free port.',
   })

@@ -206,13 +206,13 @@ const optionsSchema = z.strictObject({
 
 /** @throws AppError CONFIG_INVALID; its details list every problem, and no value: one may be a secret */
 export function checkOptions(options: CeleriacOptions): void {
-  check(optionsSchema, options, 'the options of the application have faults')
+  check(optionsSchema, options, 'the application options are invalid')
   if (options.routes !== undefined) compileRoutes(options.routes)
 }
 
 /** @throws AppError CONFIG_INVALID */
 export function checkTaskOptions(task: string, options: TaskDeclarationOptions): void {
-  check(taskDefaults, options, `the options of the task ${task} have faults`)
+  check(taskDefaults, options, `the options of the task ${task} are invalid`)
 }
 
 function check(schema: z.ZodType, value: unknown, message: string): void {

@@ -142,9 +142,9 @@ export class CallPublisher {
 }
 
 const faults = {
-  unroutable: ['BROKER_UNROUTABLE', 'no queue takes the call'],
+  unroutable: ['BROKER_UNROUTABLE', 'the call could not be routed to any queue'],
   rejected: ['BROKER_REJECTED', 'the broker refused the call'],
-  unknown: ['BROKER_UNAVAILABLE', 'the broker did not confirm the call; it may have been made'],
+  unknown: ['BROKER_UNAVAILABLE', 'the broker did not confirm the call; it may still have been sent'],
 } as const
 
 /** The details of an error list at most this many ids. */

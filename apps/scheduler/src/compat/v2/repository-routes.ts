@@ -47,7 +47,7 @@ const memoryRoute = (verb: 'load' | 'unload', operationId: string, summary: stri
     audit: { action: `model.${verb}`, target: ({ name }) => name },
     params: v2ModelParams,
     body: repositoryBody(v2RepositoryBodySchema),
-    answers: { 200: { description: 'They are told', schema: v2RepositoryAnswerSchema } },
+    answers: { 200: { description: 'The workers were notified', schema: v2RepositoryAnswerSchema } },
     errors: ['NOT_FOUND_MODEL', 'BROKER_UNAVAILABLE', 'PREDICT_SHED'],
     async handle({ params }, deps) {
       await memoryOf(deps)[verb](params.name)

@@ -152,14 +152,14 @@ function rowDoubts(
     )
   if (options.empty_rows === undefined && emptyRows > 0)
     doubts.push(
-      fileDoubt('empty_rows', String(emptyRows), `rows of empty cells were left out: ${emptyRows}`, {
+      fileDoubt('empty_rows', String(emptyRows), `empty rows were skipped: ${emptyRows}`, {
         empty_rows: 'keep',
       }),
     )
   const padded = surveys.find((survey) => survey.type === 'string' && survey.padded !== null)?.padded ?? null
   if (options.trim === undefined && padded !== null)
     doubts.push(
-      fileDoubt('padded_text', padded, `text keeps the blanks around it, as in ${shownName(padded)}`, {
+      fileDoubt('padded_text', padded, `text keeps its surrounding whitespace, as in ${shownName(padded)}`, {
         trim: 'true',
       }),
     )

@@ -33,7 +33,7 @@ export function raggedRow(
   return {
     line,
     message,
-    fix: `the first cell too many holds ${value}; a cell that contains a ${mark} is written in double quotes`,
+    fix: `the first extra cell is ${value}; a cell that contains a ${mark} must be in double quotes`,
   }
 }
 
@@ -41,7 +41,7 @@ export const misfit = ({ name, type }: DatasetColumn, cell: string, line: number
   line,
   message: `${shownName(cell)} does not fit the type ${type} of the column ${shownName(name)}`,
   column: name,
-  fix: `mend it, or say how it is meant with the options null_tokens, ${type === 'datetime' ? 'date_format' : 'decimal, thousands'}`,
+  fix: `fix it, or set the options null_tokens, ${type === 'datetime' ? 'date_format' : 'decimal, thousands'}`,
 })
 
 /** A problem behind which the rest of the file cannot be read. */
@@ -71,7 +71,7 @@ export const quoteInside = (line: number, position: number): CsvFault =>
   new CsvFault(
     {
       line,
-      message: 'a quote stands inside a cell that does not begin with one',
+      message: 'there is a quote inside an unquoted cell',
       fix: 'remove the blanks in front of the quote, or give the option quote=none to read quotes as text',
     },
     position,
@@ -81,8 +81,8 @@ export const textAfterQuote = (line: number, position: number): CsvFault =>
   new CsvFault(
     {
       line,
-      message: 'a closing quote is followed by something else than a delimiter',
-      fix: 'write each quote inside of the cell twice, or give the option quote=none',
+      message: 'a closing quote is followed by something other than a delimiter',
+      fix: 'write each quote inside the cell twice, or give the option quote=none',
     },
     position,
   )

@@ -48,7 +48,7 @@ export function findDialect(
       fileDoubt(
         'title_rows',
         String(skipRows + 1),
-        `line ${skipRows + 1} was taken as the header, and what stands above it left out`,
+        `line ${skipRows + 1} was taken as the header, and the lines above it were skipped`,
         { skip_rows: '0' },
       ),
     )

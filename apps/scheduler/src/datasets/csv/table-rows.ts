@@ -72,7 +72,7 @@ export class TableRows {
     if (stray >= 0)
       return {
         line,
-        message: `${shownName(cells[stray] ?? '')} stands in column ${stray + 1}, which has no name`,
+        message: `${shownName(cells[stray] ?? '')} is in column ${stray + 1}, which has no name`,
         fix: 'name the column, or give the number of lines above the header with the option skip_rows',
       }
     return { cells: positions.map((at) => cells[at] ?? ''), quoted: positions.map((at) => quoted[at]), line }

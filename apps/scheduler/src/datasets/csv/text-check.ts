@@ -39,8 +39,8 @@ const notUtf8 = {
   fix: 'or name its encoding with the option encoding: windows-1252 (Western), gbk (Chinese), shift_jis, …',
 }
 const holdsNul = {
-  message: 'the file holds a NUL byte',
-  fix: 'UTF-16 without a byte order mark needs the option encoding=utf-16le; else the file is no text',
+  message: 'the file contains a NUL byte',
+  fix: 'UTF-16 without a byte order mark needs the option encoding=utf-16le; otherwise this is not a text file',
 }
 
 /** Length without a character that is cut at the end; a sequence has at most three bytes before its last. */

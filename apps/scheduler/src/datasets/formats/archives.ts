@@ -14,7 +14,7 @@ const maxEntryHeaderBytes = 4_096
 const damaged = (format: string, error: unknown): AppError =>
   error instanceof AppError
     ? error
-    : fileMalformed(`the ${format} file is damaged or cut off: ${(error as Error).message}`)
+    : fileMalformed(`the ${format} file is damaged or truncated: ${(error as Error).message}`)
 
 export async function* gunzipped(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   try {

@@ -63,7 +63,7 @@ export async function checkParquetFile(path: string, renames: Rename['names']): 
 }
 
 const notParquet = 'the file is not Parquet: it does not begin with PAR1'
-const cutOff = 'the Parquet file is cut off: its footer is missing'
+const cutOff = 'the Parquet file is truncated: its footer is missing'
 
 async function readFooter(file: WrittenFile): Promise<ParquetFooter> {
   if (file.bytes < leastBytes) throw malformed(cutOff)

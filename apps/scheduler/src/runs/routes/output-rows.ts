@@ -12,7 +12,7 @@ export const outputRowRoutes: readonly Route[] = [
     path: '/api/v1/runs/{id}/operators/{operator}/outputs/{port}/rows',
     operationId: 'getOutputRows',
     tag: 'runs',
-    summary: 'A page of the rows of a table; go on by asking again from `next_offset`.',
+    summary: 'A page of table rows; for the next page, repeat the request with `next_offset`.',
     access: 'viewer',
     params: outputParams,
     query: tableRowsQuerySchema,

@@ -46,7 +46,7 @@ def run(ctx: Context) -> None:
 def from_parquet(ctx: Context, uri: str, files: list[str]) -> DataFrame:
     """Files of a folder may differ in their columns, and folders such as `year=2024` become columns."""
     if ctx.params["types"]:
-        raise ctx.invalid("types", "a Parquet file has types of its own; change them with algo_dc_cast")
+        raise ctx.invalid("types", "a Parquet file defines its own types; change them with algo_dc_cast")
     with parquet.opened(files[0]) as first:
         schema = first.schema_arrow
     if files == [uri]:

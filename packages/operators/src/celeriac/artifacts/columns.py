@@ -133,7 +133,7 @@ def advice_for_text(column: pa.ChunkedArray) -> str:
         if row >= 0 and pc.mean(is_written_number).as_py() >= 0.5:
             return (
                 f'row {row} holds "{cells[row].as_py()[:80]}": if that means "missing", add it to null_tokens; '
-                "name a decimal comma or thousands sign at upload (decimal, thousands), or use algo_local_cast"
+                "set the decimal or thousands separator at upload (decimal, thousands), or use algo_local_cast"
             )
     return "encode it first (algo_local_label_encode) or leave it out of x_cols"
 

@@ -21,7 +21,7 @@ def unpack(archive: Path, target: Path, *, is_zip: bool) -> None:
         total += size
         if count > MOST_ENTRIES or total > MOST_BYTES:
             raise InvalidInput(
-                f"the archive holds more than {MOST_ENTRIES} files or {MOST_BYTES >> 30} GiB; pack one model alone"
+                f"the archive holds more than {MOST_ENTRIES} files or {MOST_BYTES >> 30} GiB; pack only one model"
             )
         if content is not None:
             path = inside(target, name)

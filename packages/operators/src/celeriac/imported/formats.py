@@ -87,8 +87,8 @@ def _allowed_format(ending: str, may_run_code: bool) -> Format:
         )
     if found.runs_code and not may_run_code:
         raise InvalidInput(
-            f"loading a {found.title} file can run code, so only an admin may register it; "
-            "ask one, or save the model as ONNX or in the own format of XGBoost or LightGBM"
+            f"loading a {found.title} file can run code, so only an admin may register it; ask one, or save the "
+            "model as ONNX or in the native format of XGBoost or LightGBM"
         )
     return found
 

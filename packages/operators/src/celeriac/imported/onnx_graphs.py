@@ -74,7 +74,7 @@ def read_onnx(path: Path) -> Predictor:
     has_probabilities = width > 1 and _are_probabilities(numbers)
     if labels is None and width > 1 and not has_probabilities:
         raise InvalidInput(
-            f"the model gives {width} numbers for a row, which are no probabilities; end it with Softmax"
+            f"the model gives {width} numbers for a row, which are not probabilities; end it with Softmax"
         )
     is_by_position = has_probabilities and len(classes) != width
     served = list(range(width)) if is_by_position else classes

@@ -133,7 +133,7 @@ function retried(asked: RetryOptions, task: RegisteredTask, retries: number): Ha
   const { maxRetries: ownMaximum = defaultMaxRetries, defaultRetryDelay = defaultRetryDelayS } = task.options
   const maxRetries = asked.maxRetries === undefined ? ownMaximum : asked.maxRetries
   if (maxRetries !== null && retries >= maxRetries) {
-    const text = `Can't retry ${task.name}: it has had its ${maxRetries} retries`
+    const text = `Can't retry ${task.name}: it has used all ${maxRetries} retries`
     return { kind: 'failed', failure: failureOf(cause ?? new MaxRetriesExceededError([text])) }
   }
   const when = eta === undefined ? { countdown: countdown ?? defaultRetryDelay } : { eta }

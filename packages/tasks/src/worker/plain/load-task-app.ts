@@ -23,7 +23,7 @@ export async function loadTaskApp(modules: readonly string[]): Promise<TaskApp> 
   }
   const [only] = found
   if (found.size === 1 && only !== undefined) return only.forWorker()
-  throw new AppError('CONFIG_INVALID', 'the modules of tasks must export one application', {
+  throw new AppError('CONFIG_INVALID', 'the task modules must export one application', {
     details: { modules: [...modules], found: found.size },
   })
 }

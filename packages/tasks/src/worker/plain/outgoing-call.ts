@@ -90,7 +90,7 @@ const instantOf = (value: TaskValue): Instant =>
 
 function checked(at: Instant, option: string): Instant {
   if (at <= lastInstant) return at
-  throw new AppError('CONFIG_INVALID', 'an option of a call is no moment', { details: { option } })
+  throw new AppError('CONFIG_INVALID', 'an option of a call is not a valid time', { details: { option } })
 }
 
 /** Writes the time as Python writes an aware datetime in UTC. */
