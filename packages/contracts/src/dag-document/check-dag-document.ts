@@ -10,6 +10,7 @@ import { checkTriggerRules } from './checks/check-trigger-rules.ts'
 import { checkWiring } from './checks/check-wiring.ts'
 import { compilePlan } from './compile-plan.ts'
 import { conditionEdges, readConditions, withGuards } from './context/guards.ts'
+import { mayHoldReference } from './context/near-misses.ts'
 import { ParameterScope } from './context/parameter-scope.ts'
 import { type DagLimits, defaultDagLimits } from './limits.ts'
 import type { Problem } from './problem.ts'
@@ -63,7 +64,7 @@ export function readDagParts(source: string, options: CheckDagOptions) {
   const { algorithms, validatorOf } = options
   const scope = new ParameterScope(shape.parameters, root.value, problems)
   const context = {
-    scope: scope.hasTemplates || text.includes('${{') ? scope : null,
+    scope: scope.hasTemplates || mayHoldReference(text) ? scope : null,
     algorithms,
     executors,
     limits,

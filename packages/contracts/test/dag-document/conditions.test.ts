@@ -121,3 +121,32 @@ dag:
 `
   expect(refusal(source)).toContain('tag')
 })
+
+test.each([
+  ['evaluate.rows >', 'a value is missing after >'],
+  ['evaluate.rows > AND bar > 1', 'a value is missing after >'],
+  ['(bar >= ) or true', 'a value is missing after >='],
+  ['bar > 1 and -- later', 'a value is missing after AND'],
+  ['bar is not', 'a value is missing after NOT'],
+  ['> 1', 'a value is missing before >'],
+  ['bar > 1 && bar < 2', 'write AND instead of &&'],
+  ['bar => 1', 'write >= instead of =>'],
+  ['evaluate.auc 0.7', 'an operator is missing'],
+  ['CASE WHEN bar > 1 THEN true', 'CASE has no END'],
+  ['bar BETWEEN 1', 'BETWEEN has no AND'],
+  ['{{ params.bar }} > 1', 'has no braces'],
+  ['params.bar > 1', 'did you mean parameters?'],
+])('the condition %s is refused before anything runs', (when, message) => {
+  expect(refusal(deploying({ when }))).toContain(message)
+})
+
+test.each([
+  'bar >= -1 AND NOT (bar <> 2 OR bar != +3)',
+  "bar NOT IN (1, 2,) AND bar IS NOT NULL AND 'it''s.x' NOT LIKE 'a>' || 'b'",
+  'bar NOT BETWEEN 1e-3 AND .5 OR bar NOT NULL',
+  'CASE WHEN bar::INT ** 2 == 1_000 THEN true ELSE pi() > 3 END',
+  "run.due_date - INTERVAL 1 DAY > DATE '2024-01-01' /* > */",
+  'bar IS NOT DISTINCT FROM ${{ parameters.bar }}',
+])('the condition %s is accepted', (when) => {
+  expect(parsed(deploying({ when })).warnings).toEqual([])
+})

@@ -207,3 +207,29 @@ describe('a value stays a value', () => {
     expect(submit(withX(task(x.repeat(5_000))), { x: 'a'.repeat(10_000) }).faults).toContain('too large')
   })
 })
+
+test.each([
+  ['${{ params.x }}', x],
+  ['${{ parameter.x }}', x],
+  ['${{ inputs.x }}', x],
+  ['${{ x }}', x],
+  ['{{ parameters.x }}', x],
+  ['{{workflow.parameters.x}}', x],
+  ['{{ dag_run.conf["x"] }}', x],
+  ['${parameters.x}', x],
+  ['$(params.x)', x],
+  ['{{ ds }}', '${{ run.interval_date }}'],
+  ['{{ data_interval_end | ts }}', '${{ run.interval_end }}'],
+  ['{{ run.due_date }}', '${{ run.due_date }}'],
+])('%s gets one warning that suggests %s', (text, suggestion) => {
+  for (const operator of [task(`day ${text}`), sql(`SELECT '${text}'`)])
+    for (const declared of [1, { type: 'integer', default: 1 }])
+      expect(parsed(withX(operator, declared)).warnings).toMatchObject([{ code: 'plain_braces', suggestion }])
+})
+
+test.each(['{"x": 1}', '{{ name }}', '${x}', '$(date)', '{x}', 'a{2}', '{{1,2},{3,4}}', `$${x}`])(
+  '%s is not mistaken for a reference',
+  (text) => {
+    expect(parsed(withX(task(text, x), 1)).warnings).toEqual([])
+  },
+)

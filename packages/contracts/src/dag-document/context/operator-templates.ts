@@ -4,6 +4,7 @@ import type { AlgorithmManifest } from '../../manifest/manifest.ts'
 import type { ParamViolation } from '../../manifest/param-violations.ts'
 import type { ParamsValidator } from '../../manifest/params-validator.ts'
 import type { YamlMapping } from '../yaml/yaml-tree.ts'
+import { mayHoldReference, warnOfNearMisses } from './near-misses.ts'
 import type { ParameterScope } from './parameter-scope.ts'
 import { languageOf, ownBraces, readTemplate, shortDefault, type TemplateSite } from './read-template.ts'
 
@@ -38,17 +39,20 @@ export function findTemplates(
     if (typeof value === 'object' && value !== null)
       for (const [key, item] of Object.entries(value))
         visit(item, [...path, Array.isArray(value) ? Number(key) : key])
-    if (typeof value !== 'string' || !value.includes('${{')) return
+    if (typeof value !== 'string' || !mayHoldReference(value)) return
     const at = [...site.path, ...path]
+    const schemas = path.slice(1).reduce(below, withBranches([manifest?.params as JsonObject | undefined]))
+    // A list in this place would bring whole pieces of code as its items.
+    const language = languageOf(below(schemas, 0)) === 'text' ? languageOf(schemas) : 'code'
+    // Code has braces of its own, and takes no references.
+    if (language !== 'code') warnOfNearMisses(value, { ...site, path: at })
+    if (!value.includes('${{')) return
     if (!site.scope.hasTemplates) {
       const message =
         '${{ … }} is left as written, because it refers to nothing that the document declares; to substitute it, declare it under the top-level parameters key (parameters: {} is enough for the times of the run)'
       if (ownBraces.test(value)) site.problems.add({ code: 'plain_braces', message, path: at })
       return
     }
-    const schemas = path.slice(1).reduce(below, withBranches([manifest?.params as JsonObject | undefined]))
-    // A list in this place would bring whole pieces of code as its items.
-    const language = languageOf(below(schemas, 0)) === 'text' ? languageOf(schemas) : 'code'
     const parts = readTemplate(value, language, { ...site, path: at })
     if (parts[0] !== value) templates.push({ path, parts })
   }

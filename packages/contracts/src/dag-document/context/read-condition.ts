@@ -2,6 +2,8 @@ import { referenceName, type PlanCondition, type Reference, type Template } from
 import { show } from '../../show-value.ts'
 import type { CheckedOperator } from '../checks/operator.ts'
 import { conditionTokens, operatorNamedBy, piecesOf } from './condition-names.ts'
+import { findSyntaxError } from './condition-syntax.ts'
+import { warnOfNearMisses } from './near-misses.ts'
 import { readTemplate, type TemplateSite } from './read-template.ts'
 
 export interface Condition extends Omit<PlanCondition, 'sources'> {
@@ -15,12 +17,15 @@ export interface ConditionSite extends TemplateSite {
   readonly ids: ReadonlySet<string>
 }
 
-/** Finds what an expression reads. Whether it is one of the language is for DuckDB to say, on a worker. */
+/** Finds what an expression reads. Beyond plain syntax errors, DuckDB judges it on a worker. */
 export function readCondition(text: string, site: ConditionSite): Condition {
   const { scope, problems, path } = site
   const { expression, names, isBalanced } = quoteNames(text)
   const refuse = (message: string): void => problems.add({ code: 'invalid_value', message, path })
   if (!isBalanced) refuse('when has an unmatched quote or parenthesis')
+  const syntaxError = isBalanced ? findSyntaxError(conditionTokens(text)) : null
+  if (syntaxError !== null) refuse(`when is not a valid expression: ${syntaxError}`)
+  warnOfNearMisses(expression, site)
   const references: PlanCondition['references'][number][] = []
   const sources = new Set<CheckedOperator>()
   for (const name of names) {
@@ -59,7 +64,8 @@ function sourceOf(
   const named = operatorNamedBy(name, ids)
   if (named !== null) return operators.get(named)
   const id = name.slice(0, name.lastIndexOf('.'))
-  const nearest = problems.nearest(id, ids)
+  const nearest =
+    problems.nearest(id, ids) ?? (/^(?:params?|parameter|inputs)$/i.test(id) ? 'parameters' : undefined)
   const hint =
     nearest === undefined
       ? 'write a metric as "operator.metric", and a string in \'single quotes\''

@@ -4,6 +4,7 @@ import { show } from '../../show-value.ts'
 import type { DocumentPath } from '../document-path.ts'
 import type { ProblemList } from '../problem-list.ts'
 import type { Declaration } from './declared-parameters.ts'
+import { intendedReference } from './near-misses.ts'
 import type { ParameterScope } from './parameter-scope.ts'
 import { type SqlToken, sqlTokens } from './sql-tokens.ts'
 import { placesInText } from './text-places.ts'
@@ -85,7 +86,9 @@ function split(
     const isBraced = index % 2 === 1
     if (!ownBraces.test(piece)) {
       const message = `${show(piece)} is left as written; a reference begins with parameters. or run.`
-      if (isBraced) problems.add({ code: 'plain_braces', message, path })
+      // A near miss has had a warning with the right spelling.
+      if (isBraced && intendedReference(piece, scope) === null)
+        problems.add({ code: 'plain_braces', message, path })
       return piece
     }
     if (isBraced && piece.startsWith('$$')) return piece.slice(1)
