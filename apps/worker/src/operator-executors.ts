@@ -1,3 +1,4 @@
+import { totalmem } from 'node:os'
 import type { Topology } from '@celeriac/broker'
 import type { Clock, Executor, JsonObject } from '@celeriac/core'
 import {
@@ -61,10 +62,12 @@ export async function operatorExecutors(
     logger.info({ step }, 'making the Python environment'),
   )
   const logs = logLimitsOf(settings)
+  const machineBytes = Math.min(totalmem(), process.constrainedMemory() || Infinity)
+  const slotMemoryMib = Math.floor(machineBytes / concurrency / 1_048_576)
   const poolOf = (name: string): LocalExecutor =>
     createLocalExecutor({
       name,
-      python,
+      python: { ...python, env: { ...python.env, CELERIAC_SLOT_MEMORY_MIB: String(slotMemoryMib) } },
       host: parts.host,
       poolSize: concurrency,
       logger,

@@ -153,3 +153,36 @@ def test_unicode_spaces_in_quoted_text_stay(workspace: Workspace, before: str) -
     assert value_of(expression) == text
     result = workspace.run("algo_local_sql", {"query": f"SELECT {expression} AS v"})
     assert_table(result, pd.DataFrame({"v": [text]}))
+
+
+@pytest.fixture
+def small_slot(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Path:
+    """A slot of 128 MiB. Returns the folder that DuckDB spills below."""
+    (scratch := tmp_path / "scratch").mkdir()
+    monkeypatch.setenv("CELERIAC_SLOT_MEMORY_MIB", "128")
+    monkeypatch.setenv("CELERIAC_SCRATCH_DIR", str(scratch))
+    return scratch
+
+
+@pytest.mark.parametrize(("task", "limit"), [({}, "64.0 MiB"), ({"resources": {"memory_mib": 512}}, "256.0 MiB")])
+@pytest.mark.usefixtures("small_slot")
+def test_a_query_gets_half_of_the_memory_of_its_slot(workspace: Workspace, task: dict[str, Any], limit: str) -> None:
+    result = workspace.run("algo_local_sql", {"query": "SELECT current_setting('memory_limit') AS v"}, **task)
+    assert result.columns() == {"v": [limit]}
+
+
+def test_a_sorted_cross_join_beyond_the_memory_goes_through_the_disk(workspace: Workspace, small_slot: Path) -> None:
+    side = workspace.table({"n": list(range(1000))})
+    query = "SELECT a.n::HUGEINT AS a, b.n AS b, repeat('x', 60) AS pad FROM t1 a, t1 b ORDER BY b DESC, a"
+    result = workspace.run("algo_local_sql", {"query": query}, side)
+    table = result.table()
+    assert (result.metrics["rows"], result.sidecar()["reduced"]) == (1000 * 1000, True)
+    assert table.select(["a", "b"]).take([0, table.num_rows - 1]).to_pydict() == {"a": [0, 999], "b": [999, 0]}
+    assert table.schema.field("a").type == pa.int64()
+    assert list(small_slot.iterdir()) == []
+
+
+def test_an_error_in_a_late_row_is_reported_like_any_other(workspace: Workspace) -> None:
+    query = "SELECT if(range < 900000, '1', 'late')::INT AS v FROM range(1000000)"
+    with pytest.raises(InvalidInput, match=r"query: .*late"):
+        workspace.run("algo_local_sql", {"query": query})

@@ -63,6 +63,7 @@ class Context:
         self.outputs = Outputs(task.get("output_prefix") or "")
         self.spark_connect: dict[str, str] | None = task.get("spark")
         self.run_context: dict[str, Any] = task.get("context") or {}
+        self.reserved_memory_mib: int | None = (task.get("resources") or {}).get("memory_mib")
         self._held: dict[Any, Any] = {}
         self._releases = ExitStack()
         self._manifest = manifest
@@ -115,6 +116,10 @@ class Context:
 
     def has_input(self, port: int) -> bool:
         return self.reference(port) is not None
+
+    def is_skipped(self, port: int) -> bool:
+        """Whether the port has an edge from an operator that was skipped, such as a `when` branch that did not run."""
+        return self._inputs.get(str(port)) == []
 
     def wired_ports(self) -> list[int]:
         return [spec["index"] for spec in self._manifest["inputs"] if self.has_input(spec["index"])]
@@ -324,17 +329,18 @@ class Context:
         return self._written(port, "Deployment")
 
     def _inherited(self, names: list[str]) -> dict[str, Any]:
-        source = next((s for s in self._manifest["inputs"] if s["index"] == 0 and s["type"] == "Table"), None)
-        if source is None or not self.has_input(0):
+        source = next((s for s in self._manifest["inputs"] if not self.is_skipped(s["index"])), None)
+        if source is None or source["type"] != "Table" or not self.has_input(source["index"]):
             return {}
-        sidecar = self.table(0).sidecar
+        table = self.table(source["index"])
+        sidecar = table.sidecar
         facts = {k: sidecar[k] for k in tables.COLUMN_FACTS if sidecar.get(k) in names}
         for key in ("positive", "clustered_by", "noise_cluster", "task", "classes"):
             if facts and key in sidecar:
                 facts[key] = sidecar[key]
         if "reading" in sidecar:
             facts["reading"] = sidecar["reading"]
-        return facts | {"transforms": self.table(0).transforms}
+        return facts | {"transforms": table.transforms}
 
     def _input_sidecars(self, *kinds: str) -> list[dict[str, Any]]:
         return [

@@ -44,7 +44,7 @@ def execute(
         ctx.outputs.task = {"algo_name": algorithm.name, "params": given, "inputs": task.get("inputs") or {}}
     for port in manifest["inputs"]:
         if port["required"] and not ctx.has_input(port["index"]):
-            raise InvalidInput(f"{algorithm.name}: input {port['index']} ({port['name']}) is not wired")
+            _check_absent_input(ctx, port)
         if port["type"] in ("Table", "Transform"):
             wired = (task.get("inputs") or {}).get(str(port["index"])) or []
             ctx.outputs.inputs += [reference for reference in wired if reference.get("uri")]
@@ -63,6 +63,15 @@ def execute(
     except BaseException:
         ctx.outputs.discard()
         raise
+
+
+def _check_absent_input(ctx: Context, port: dict[str, Any]) -> None:
+    """Only `append` can do without a required input, and only if that branch was skipped."""
+    name = f"{ctx.algo_name}: input {port['index']} ({port['name']})"
+    if not ctx.is_skipped(port["index"]):
+        raise InvalidInput(f"{name} is not wired")
+    if ctx.algo_name != "algo_local_append":
+        raise InvalidInput(f"{name} comes from an operator that was skipped; join branches with algo_local_append")
 
 
 def _computed(algorithm: registry.Algorithm, ctx: Context) -> dict[str, Any]:

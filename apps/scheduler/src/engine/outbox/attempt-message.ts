@@ -73,12 +73,16 @@ function withinLimit(message: OutgoingMessage): OutgoingMessage {
   throw new AppError('BROKER_MESSAGE_TOO_LARGE', advice, { details: { bytes, limit: maxMessageBytes } })
 }
 
-/** Lists the upstream artifacts of each input port. The outputs of a failed upstream do not exist and are left out. */
+/**
+ * Lists the upstream artifacts of each input port. The outputs of a failed upstream do not exist and are left out. A
+ * skipped upstream gives an empty list, which lets an operator join branches.
+ */
 function inputsOf(run: Run, ordinal: number): Record<string, JsonObject[]> {
   const inputs: Record<string, JsonObject[]> = {}
   for (const { port, from, fromPort } of run.plan.operators[ordinal]?.inputs ?? []) {
     const artifact: ArtifactRef | undefined = run.tasks[from]?.result?.outputs[String(fromPort)]
     if (artifact !== undefined) (inputs[String(port)] ??= []).push({ uri: artifact.uri, type: artifact.type })
+    else if (run.tasks[from]?.state === 'skipped') inputs[String(port)] ??= []
   }
   return inputs
 }

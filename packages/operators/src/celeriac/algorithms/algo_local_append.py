@@ -1,4 +1,4 @@
-"""Puts the rows of up to four tables below one another."""
+"""Puts the rows of up to four tables below one another. The tables of skipped branches are left out."""
 
 from __future__ import annotations
 
@@ -12,6 +12,8 @@ from ..preparation import in_one_type, write_rows
 
 
 def run(ctx: Context) -> None:
+    if not ctx.wired_ports():
+        ctx.skip("all of its inputs were skipped")
     ctx.progress(0, 2, "appending")
     tables = {f"t{port + 1}": ctx.table(port).read() for port in ctx.wired_ports()}
     out = pa.table({name: stacked(name, list(tables.values())) for name in kept_names(ctx, tables)})

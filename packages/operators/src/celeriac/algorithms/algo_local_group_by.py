@@ -7,7 +7,8 @@ import pyarrow as pa
 from ..artifacts.columns import is_numeric, require
 from ..context import Context
 from ..preparation import write_rows
-from ..sql.engine import explained, narrowed, shared
+from ..sql.engine import connect, explained, narrowed
+from ..sql.memory import query_memory_bytes
 from ..transforms.by_column import wrong_type
 
 OF_NUMBERS = {
@@ -39,8 +40,8 @@ def run(ctx: Context) -> None:
                 raise wrong_type(name, table.field(name).type, f"a number as {function} needs it")
             made.append((f"{name}_{function}", AGGREGATES[function].format(working[name])))
     by = ", ".join(working[key] for key in keys)
-    with explained("aggregates"):
-        rows = shared().from_arrow(table.select(list(working)).rename_columns(list(working.values())))
+    with connect(query_memory_bytes(ctx.reserved_memory_mib)) as database, explained("aggregates"):
+        rows = database.from_arrow(table.select(list(working)).rename_columns(list(working.values())))
         groups = rows.aggregate(", ".join(sql for _, sql in made), by).order(by).to_arrow_table()
     out = pa.table([narrowed(column) for column in groups.columns], names=[name for name, _ in made])
     write_rows(ctx, out, keeps_transforms=False)

@@ -5,7 +5,10 @@ from __future__ import annotations
 import contextlib
 import functools
 import json
+import os
+import shutil
 import signal
+import tempfile
 import threading
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, Any
@@ -14,6 +17,7 @@ import pyarrow as pa
 
 from ..errors import InvalidInput, InvalidParams
 from ..extras import import_extra
+from .memory import query_memory_bytes
 
 if TYPE_CHECKING:
     from duckdb import DuckDBPyConnection
@@ -21,23 +25,33 @@ if TYPE_CHECKING:
 Node = dict[str, Any]
 
 SETTINGS = {
-    "enable_external_access": False,
     "autoinstall_known_extensions": False,
     "autoload_known_extensions": False,
     "allow_community_extensions": False,
     "allow_persistent_secrets": False,
     "python_enable_replacements": False,  # Otherwise a query could name Python's variables as tables.
-    "temp_directory": "",  # Queries may read the directory that DuckDB spills to, so there is none.
     "threads": 1,  # The process pool fills the cores already.
     "async_threads": 0,
 }
 
 
-def connect() -> DuckDBPyConnection:
-    """An empty database in memory whose settings cannot be changed."""
+@contextlib.contextmanager
+def connect(memory_bytes: int | None = None) -> Iterator[DuckDBPyConnection]:
+    """An empty database whose settings cannot be changed. Beyond `memory_bytes` it spills to disk."""
+    # Queries may read the directory that DuckDB spills to, so each database has its own.
+    with tempfile.TemporaryDirectory(prefix="celeriac-sql-", dir=os.environ.get("CELERIAC_SCRATCH_DIR")) as folder:
+        spilling = {"temp_directory": folder, "max_temp_directory_size": f"{shutil.disk_usage(folder).free // 2}B"}
+        with _open(spilling, memory_bytes or query_memory_bytes()) as database:
+            yield database
+
+
+def _open(settings: dict[str, str], memory_bytes: int) -> DuckDBPyConnection:
     duckdb = import_extra("duckdb")
     with _interruptible():
-        return duckdb.connect(config=SETTINGS).execute(
+        database = duckdb.connect(config=SETTINGS | settings | {"memory_limit": f"{memory_bytes}B"})
+        # External access goes off only now, because DuckDB refuses a temp_directory without it.
+        return database.execute(
+            "SET enable_external_access = false;"
             "SET TimeZone = 'UTC'; SET enable_progress_bar = false; SET error_on_division_by_zero = false;"
             "SET lock_configuration = true"
         )
@@ -46,7 +60,7 @@ def connect() -> DuckDBPyConnection:
 @functools.cache
 def shared() -> DuckDBPyConnection:
     """The connection of this process for statements that leave nothing behind. To connect costs more than most do."""
-    return connect()
+    return _open({"temp_directory": ""}, query_memory_bytes())
 
 
 @contextlib.contextmanager
@@ -85,6 +99,16 @@ def _interruptible() -> Iterator[None]:
             signal.signal(number, handler)
         if raised:
             raise raised[0] from None
+
+
+def read_batches(reader: pa.RecordBatchReader) -> Iterator[pa.RecordBatch]:
+    """The batches of a streamed result. Arrow reports DuckDB's errors as OSError, so they are converted back."""
+    duckdb = import_extra("duckdb")
+    try:
+        yield from reader
+    except OSError as problem:
+        kind = duckdb.OutOfMemoryException if str(problem).startswith("Out of Memory") else duckdb.Error
+        raise kind(str(problem)) from problem
 
 
 def syntax_tree(query: str, what: str) -> Node:

@@ -1,0 +1,24 @@
+"""How much memory DuckDB may take. Its own default, 80 % of the machine, would apply to every slot at once."""
+
+from __future__ import annotations
+
+import os
+
+from ..runner.limits import memory_left
+
+MIB = 2**20
+LEAST_BYTES = 64 * MIB
+
+
+def query_memory_bytes(reserved_mib: int | None = None) -> int:
+    """Half of the slot's memory. The other half is for the tables that go in and come out."""
+    slot = reserved_mib * MIB if reserved_mib else None
+    limits = [each for each in (slot, memory_left()) if each is not None]
+    return max(LEAST_BYTES, min(limits, default=_slot_share_bytes()) // 2)
+
+
+def _slot_share_bytes() -> int:
+    if share := os.environ.get("CELERIAC_SLOT_MEMORY_MIB"):
+        return int(share) * MIB
+    # A stock Celery worker runs one process per processor by default.
+    return os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE") // (os.cpu_count() or 1)
