@@ -5,7 +5,7 @@ import { metricsTable } from '../src/output/metrics-table.ts'
 import { problemCount, problemLines } from '../src/output/problem-lines.ts'
 import { renderTable } from '../src/output/table.ts'
 import { fit, pad, widthOf } from '../src/output/text-width.ts'
-import { operatorTable } from '../src/output/run-table.ts'
+import { failureLines, operatorTable } from '../src/output/run-table.ts'
 import { anOperator, aRun, recordedIo } from './cli-harness.ts'
 
 test('a Chinese character takes two cells', () => {
@@ -196,4 +196,10 @@ test('a problem of a data set is told with its column and what to do', () => {
     'a.csv:3: error dataset_malformed: the row has 1 cell, the header has 2',
     '    at Amount\\n(USD); nothing stands under it',
   ])
+})
+
+test('the warnings of operators are printed below a run, one line each', () => {
+  const warnings = [{ code: 'leakage', message: 'seen\nbefore' }]
+  const run = aRun({ operators: [anOperator({ id: 'evaluate', state: 'succeeded', warnings })] })
+  expect(failureLines(run, recordedIo())).toEqual(['warning evaluate: leakage: seen before'])
 })

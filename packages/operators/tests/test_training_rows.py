@@ -80,3 +80,21 @@ def test_folds_follow_the_time_column_in_any_order_of_rows(workspace: Workspace,
     first, second = (dict(zip(chart["columns"], row, strict=True)) for row in chart["rows"])
     assert (first["rows"], first["r2"]) == (15, pytest.approx(1, abs=0.01))
     assert second["r2"] < 0
+
+
+@pytest.mark.parametrize(("header", "expected"), [(",x,y", ["x"]), ("c0,c1,y", ["c0", "c1"])])
+def test_the_unnamed_first_column_of_a_csv_file_is_an_index(
+    workspace: Workspace, header: str, expected: list[str]
+) -> None:
+    workspace.dataset("7", "\n".join([header, *(f"{row},{X[row]},{Y[row]}" for row in range(ROWS))]))
+    table = workspace.run("algo_local_read_file", {"data_id": 7}).out()
+    assert features(workspace.run("algo_local_model_2c_l", {"y_col": "y"}, table)) == expected
+
+
+@pytest.mark.parametrize(("cell", "is_reported"), [("#N/A", True), ("n/a", True), ("?", True), ("B12", False)])
+def test_a_placeholder_that_turns_numbers_into_text_is_reported(
+    workspace: Workspace, cell: str, is_reported: bool
+) -> None:
+    workspace.dataset("7", "\n".join(["age,y", *(f"{20 + row},0" for row in range(300)), f"{cell},1"]))
+    warnings = workspace.run("algo_local_read_file", {"data_id": 7}).raw.get("warnings", [])
+    assert [f'because of "{cell}" in 1 of' in warning["message"] for warning in warnings] == [True] * is_reported

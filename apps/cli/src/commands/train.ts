@@ -25,6 +25,8 @@ interface TrainFlags extends RemoteFlags {
   readonly param?: readonly string[]
   readonly transform?: readonly string[]
   readonly split?: string
+  readonly groupCol?: string
+  readonly timeCol?: string
   readonly evaluate?: boolean
   readonly deploy?: string
   readonly alias?: string
@@ -51,6 +53,8 @@ export const trainCommand: AddCommands = (program, cli) => {
         .argParser(collect),
     )
     .option('--split <share>', 'rows to hold out: a fraction (0.2), or column%modulus (ID%5)')
+    .option('--group-col <column>', 'hold out whole groups, such as customers; the column is never a feature')
+    .option('--time-col <column>', 'hold out the latest rows by this column of dates or numbers')
     .option('--evaluate', 'evaluate the model even if no rows are held out')
     .option('--no-evaluate', 'skip evaluation')
     .option('--deploy <model>', 'register the model under this name')
@@ -110,6 +114,8 @@ function trainBody(flags: TrainFlags): object {
     name,
     params: Object.fromEntries((flags.param ?? []).map(paramOf)),
     split: flags.split === undefined ? undefined : splitOf(flags.split),
+    group_col: flags.groupCol,
+    time_col: flags.timeCol,
     deploy: flags.deploy === undefined ? undefined : { name: flags.deploy, ...alias },
   }
 }

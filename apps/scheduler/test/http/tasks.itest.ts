@@ -156,7 +156,12 @@ test('a task tells of its progress, its result and the version that it made', as
     event.event === 'progress' && taskNewsSchema.parse(event.data).progress.percent === percent
   const before = await eventsUntil(events, isTold(46.67))
   const table = { type: 'Model' as const, uri: 'file:///x/0' }
-  await api.engine.succeed(id, 1, { outputs: { '0': table }, metrics: { train_time_s: 2, auc: 0.5 } })
+  const warnings = [{ code: 'leakage', message: 'seen' }]
+  await api.engine.succeed(id, 1, {
+    outputs: { '0': table },
+    metrics: { train_time_s: 2, auc: 0.5 },
+    warnings,
+  })
   await api.engine.succeed(id, 2, {
     deployment: { name: 'told', alias: 'champion', model_uri: 'file:///x/1' },
     metrics: { ignored: 1 },
@@ -174,8 +179,10 @@ test('a task tells of its progress, its result and the version that it made', as
       model: { name: 'told', version: 1 },
       metrics: { train_time_s: 2, auc: 0.5 },
       outputs: [{ operator_id: 'train', port: 0, type: 'Model' }],
+      warnings: [{ operator_id: 'train', ...warnings[0] }],
     },
   })
+  expect((await api.call('GET', `/api/v1/runs/${id}`)).body.operators[1].warnings).toEqual(warnings)
   const { body: result } = await api.call('GET', `/api/v1/tasks/${id}/result`)
   expect(result).toMatchObject({ state: 'SUCCESS', result: { model: { name: 'told', version: 1 } } })
   expect((await watch(id, end.id)).status).toBe(204)

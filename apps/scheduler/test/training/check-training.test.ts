@@ -3,6 +3,7 @@ import type { DatasetColumn } from '@celeriac/core'
 import { builtinAlgorithmsDir, loadAlgorithms } from '@celeriac/runtime'
 import { describe, expect, test } from 'vitest'
 import { checkTraining } from '../../src/models/training/check-training.ts'
+import { findDataWarnings } from '../../src/models/training/data-warnings.ts'
 import { trainDocument } from '../../src/models/training/train-document.ts'
 
 const algorithms = await loadAlgorithms([builtinAlgorithmsDir()])
@@ -58,7 +59,7 @@ describe('the DAG of a training', () => {
     expect(params['train']).toMatchObject({ y_col: 'default', n_estimators: 5 })
   })
 
-  test('fits its steps on the training rows, and sends the rows that are held out through them', () => {
+  test('fits its steps on the training rows, and sends the held-out rows straight to predict', () => {
     const { edges, params } = documentOf({
       target: 'default',
       transforms: ['fill_missing', 'label_encode', { type: 'standardize', params: { ddof: 1 } }],
@@ -69,16 +70,10 @@ describe('the DAG of a training', () => {
       [
         'read.0 -> split.0',
         'split.0 -> fill_missing.0',
-        'split.1 -> fill_missing_held_out.0',
-        'fill_missing.1 -> fill_missing_held_out.1',
         'fill_missing.0 -> label_encode.0',
-        'fill_missing_held_out.0 -> label_encode_held_out.0',
-        'label_encode.1 -> label_encode_held_out.1',
         'label_encode.0 -> standardize.0',
-        'label_encode_held_out.0 -> standardize_held_out.0',
-        'standardize.1 -> standardize_held_out.1',
         'standardize.0 -> train.0',
-        'standardize_held_out.0 -> predict.0',
+        'split.1 -> predict.0',
         'train.0 -> predict.1',
         'predict.0 -> evaluate.0',
         'train.0 -> deploy.0',
@@ -200,4 +195,100 @@ describe('all problems are told at once', () => {
       ['nothing_to_encode', 'transforms.0', null],
     ])
   })
+})
+
+describe('held-out rows', () => {
+  const search = { algorithm: 'algo_local_param_search', target: 'default', split: 0.25 }
+  const tried = { algorithm: 'algo_local_model_forest', space: { max_depth: [2] } }
+  const warningsOf = (body: object, known = columns) => {
+    const checked = check(body, known)
+    return 'warnings' in checked ? checked.warnings.map(({ code, path }) => [code, path]) : checked.problems
+  }
+
+  test.each([{ group_col: 'grade' }, { params: { group_col: 'grade' } }])(
+    'are whole groups with %j',
+    (given) => {
+      const { params } = documentOf({ target: 'default', split: 0.25, ...given })
+      expect(params['split']).toMatchObject({ ext1: 0.75, group_col: 'grade' })
+      expect(params['read']).toMatchObject({ columns: ['ID', 'age', 'income', 'default', 'grade'] })
+      expect(params['train']).toMatchObject({ x_cols: ['ID', 'age', 'income'] })
+    },
+  )
+
+  test('follow the folds of a search', () => {
+    expect(documentOf({ ...search, params: { ...tried, group_col: 'grade' } }).params).toMatchObject({
+      split: { group_col: 'grade' },
+      train: { group_col: 'grade' },
+    })
+    expect(documentOf({ ...search, params: tried, time_col: 'ID' }).params).toMatchObject({
+      split: { time_col: 'ID' },
+      train: { time_col: 'ID', x_cols: ['age', 'income', 'grade'] },
+    })
+    const inOrder = { ...search, split: { stratify: 'default' }, params: { ...tried, splitting: 'time' } }
+    expect(documentOf(inOrder).params['split']).toMatchObject({ shuffle: false, stratify: null })
+    expect(warningsOf(inOrder)).toEqual([['ignored_key', 'split.stratify']])
+  })
+
+  test('never have their group column as a feature', () => {
+    const body = { target: 'default', split: 0.2, group_col: 'ID', features: ['ID', 'age'] }
+    expect(documentOf(body).params['train']).toMatchObject({ x_cols: ['age'] })
+    expect(warningsOf(body)).toEqual([['columns_left_out', 'features']])
+  })
+
+  test('by the remainder of another column than the group are warned of', () => {
+    const body = { target: 'default', split: { column: 'ID', modulus: 5 } }
+    expect(warningsOf({ ...body, group_col: 'grade' })).toEqual([['leakage', 'split']])
+    expect(warningsOf({ ...body, group_col: 'ID' })).toEqual([])
+  })
+
+  test.each([
+    [{ split: { column: 'grade', modulus: 5 } }, ['invalid_value', 'split.column', null]],
+    [{ split: { column: 'income', modulus: 5 } }, ['invalid_value', 'split.column', null]],
+    [{ time_col: 'grade' }, ['invalid_value', 'time_col', null]],
+    [{ time_col: 'age' }, ['invalid_value', 'time_col', null]],
+    [{ group_col: 'grde' }, ['unknown_column', 'group_col', 'grade']],
+    [{ group_col: 'default' }, ['contradiction', 'group_col', null]],
+    [{ group_col: 'grade', time_col: 'ID' }, ['contradiction', 'time_col', null]],
+  ])('that cannot be chosen by %j are refused at once', (given, problem) => {
+    expect(problemsOf({ target: 'default', split: 0.2, ...given })).toEqual([problem])
+  })
+})
+
+test.each(['__index_level_0__', 'Unnamed: 0', 'c0'])(
+  'the index %s is a feature only if it is named',
+  (name) => {
+    const known = [{ name, type: 'integer', nulls: 0 } as const, ...columns.slice(2)]
+    expect(check({ target: 'default', transforms: [] }, known)).toMatchObject({
+      training: { params: { x_cols: ['income', 'grade'] } },
+      warnings: [{ code: 'columns_left_out', message: expect.stringContaining(name) }],
+    })
+    expect(check({ target: 'default', features: [name] }, known)).toMatchObject({
+      training: { params: { x_cols: [name] } },
+      warnings: [],
+    })
+  },
+)
+
+test('rows without a label are counted, and filtered out in front of a trainer on Spark', () => {
+  expect(findDataWarnings({ target: 'age', params: {} }, { columns })).toMatchObject([
+    { code: 'rows_without_label', message: expect.stringMatching(/: 3$/) },
+  ])
+  expect(documentOf({ target: 'age' }).ids).toEqual(['read', 'train'])
+  expect(documentOf({ algorithm: 'algo_dc_model_gbdt', target: 'age' }).ids).toEqual([
+    'read',
+    'labelled',
+    'train',
+  ])
+})
+
+test('a feature that one stray cell turned into text is warned of', () => {
+  const doubt = { code: 'stray_text', column: 'grade', line: 9, value: '#N/A', message: '', choices: [[]] }
+  const dataset = { columns, reading: { doubts: [doubt] } as never }
+  expect(findDataWarnings({ target: 'default', params: {} }, dataset)).toMatchObject([
+    {
+      code: 'numbers_read_as_text',
+      message: expect.stringMatching(/"grade" .* "#N\/A" in line 9; .*null_tokens/),
+    },
+  ])
+  expect(findDataWarnings({ target: 'default', params: { x_cols: ['age'] } }, dataset)).toEqual([])
 })

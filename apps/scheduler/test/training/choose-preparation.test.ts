@@ -143,3 +143,13 @@ test('a request that leaves nothing to learn from is refused', async () => {
     'no column is left to learn from: unused (no values)',
   )
 })
+
+test('a search gets its group column unprepared, and no trainer gets the time column', async () => {
+  const params = { algorithm: 'algo_local_model_2c_l', space: { C: [1] } }
+  const grouped = await prepare({ algorithm: 'algo_local_param_search', params, group_col: 'city' })
+  expect(grouped.params).toMatchObject({ one_hot: { columns: ['street'] }, train: { group_col: 'city' } })
+  expect(grouped.params['features']).toBeUndefined()
+  const timed = await prepare({ time_col: 'joined' })
+  expect(timed.steps).not.toContain('date_parts')
+  expect(timed.params).toMatchObject({ split: { time_col: 'joined' }, features: { exclude: ['joined'] } })
+})

@@ -1,6 +1,6 @@
 /** What a person chooses to train, and the request that it becomes. Whoever chooses nothing gets a sensible model. */
 import type { AlgorithmManifest } from '@celeriac/contracts'
-import type { DatasetView, TrainBody } from '@celeriac/contracts/http'
+import { findIndexColumns, type DatasetView, type TrainBody } from '@celeriac/contracts/http'
 import { paramValues, type ParamTexts } from './params.ts'
 
 export type Column = DatasetView['columns'][number]
@@ -16,6 +16,8 @@ export interface TrainingChoice {
   readonly prepare: 'auto' | Readonly<Partial<Record<Preparation, boolean>>>
   /** Percent of the rows that are held out, as it was typed. */
   readonly test: string
+  /** Holds out whole groups or the latest rows by this column. Absent or null: rows are drawn at random. */
+  readonly holdOut?: { readonly by: 'group_col' | 'time_col'; readonly column: string } | null
   /** Name to ask it by; empty: none. Null: that of the data set, so that whoever just presses Train has a model to ask. */
   readonly model: string | null
   readonly serves: boolean
@@ -37,7 +39,9 @@ export function usualFeatures(
   target: string | null,
   supervised: boolean,
 ): readonly string[] {
+  const indexes = findIndexColumns(columns)
   return columns
+    .filter(({ name }) => !indexes.includes(name))
     .filter(({ name, type }) => {
       const isUsable = supervised ? true : type !== 'string' && type !== 'boolean'
       return name !== target && type !== 'date' && type !== 'datetime' && !isRowNumber(name) && isUsable
@@ -59,6 +63,17 @@ export function usualPreparations(
   }
 }
 
+/** The group column is never a feature, and the time column only if it was picked by hand. */
+export function chosenFeatures(
+  { features, target, holdOut }: TrainingChoice,
+  columns: readonly Column[],
+  supervised: boolean,
+): readonly string[] {
+  if (features !== null && holdOut?.by !== 'group_col') return features
+  const names = features ?? usualFeatures(columns, supervised ? target : null, supervised)
+  return names.filter((name) => name !== holdOut?.column)
+}
+
 export function trainBody(
   choice: TrainingChoice,
   dataset: DatasetView,
@@ -66,11 +81,11 @@ export function trainBody(
 ): Partial<TrainBody> {
   const supervised = isSupervised(manifest)
   const target = supervised ? choice.target : null
-  const features = choice.features ?? usualFeatures(dataset.columns, target, supervised)
-  const { prepare } = choice
+  const features = chosenFeatures(choice, dataset.columns, supervised)
+  const { prepare, holdOut = null } = choice
   const usual = usualPreparations(dataset.columns, features, choice.algorithm)
   const type = dataset.columns.find(({ name }) => name === target)?.type
-  const isLabel = type === 'string' || type === 'boolean'
+  const isLabel = (type === 'string' || type === 'boolean') && holdOut?.by !== 'time_col'
   const test = Number(choice.test) / 100
   const model = (choice.model ?? dataset.name).trim()
   return {
@@ -82,6 +97,7 @@ export function trainBody(
     transforms: prepare === 'auto' ? prepare : preparations.filter((each) => prepare[each] ?? usual[each]),
     // Rare labels are in both parts, or the measures say nothing about them.
     ...(test !== 0 && { split: { test, seed: 0, ...(isLabel && target !== null && { stratify: target }) } }),
+    ...(holdOut !== null && { [holdOut.by]: holdOut.column }),
     ...(model !== '' && { deploy: { name: model, ...(choice.serves && { alias: 'champion' }) } }),
   }
 }

@@ -81,3 +81,19 @@ it('asks clusters for no target, and learns from numbers alone', () => {
     params: {},
   })
 })
+
+it('holds out groups or the latest rows, and learns from neither column', () => {
+  const grouped = {
+    ...choice,
+    features: ['age', 'city'],
+    holdOut: { by: 'group_col', column: 'city' },
+  } as const
+  expect(trainBody(grouped, dataset, trees)).toMatchObject({ group_col: 'city', features: ['age'] })
+  const timed = trainBody({ ...choice, holdOut: { by: 'time_col', column: 'age' } }, dataset, trees)
+  expect([timed.time_col, timed.features, timed.split]).toEqual(['age', ['city'], { test: 0.2, seed: 0 }])
+})
+
+it('does not offer the index of pandas as a feature', () => {
+  const indexed = { ...dataset, columns: [column('__index_level_0__', 'integer'), ...dataset.columns] }
+  expect(trainBody(choice, indexed, trees).features).toEqual(['age', 'city'])
+})

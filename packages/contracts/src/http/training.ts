@@ -79,6 +79,16 @@ export const trainBodySchema = named(
       .describe(
         'Holds rows out for the evaluation: a fraction, or the remainder of a column. Default: none.',
       ),
+    group_col: columnNameSchema
+      .optional()
+      .describe(
+        'Rows with the same value, such as those of one customer, are held out together, also in the folds of a parameter search. The column is never a feature.',
+      ),
+    time_col: columnNameSchema
+      .optional()
+      .describe(
+        'A column of dates or numbers. The latest rows are held out, also in the folds of a parameter search. The column is not a feature unless `features` names it.',
+      ),
     evaluate: z
       .union([z.boolean(), z.strictObject({ params: jsonObjectSchema })])
       .optional()

@@ -7,13 +7,15 @@ from collections.abc import Sequence
 
 from .context import Context
 
-# The scheduler has the same pattern in column-kinds.ts.
+# `celeriac train` and the console apply the same rule: see index-columns.ts in the contracts package.
 INDEX_NAME = re.compile(r"__index_level_\d+__|Unnamed: 0(\.\d+)*")
 
 
 def without_index(ctx: Context, names: Sequence[str]) -> list[str]:
     """The default features without any index column, which is reported."""
-    if found := [name for name in names if INDEX_NAME.fullmatch(name)]:
+    # An empty first header cell is read as c0. In a file without a header, c0 has numbered neighbours.
+    is_c0_unnamed = not any(re.fullmatch(r"c[1-9]\d*(\W.*|_.*)?", name) for name in ctx.table(0).schema.names)
+    if found := [name for name in names if INDEX_NAME.fullmatch(name) or (name == "c0" and is_c0_unnamed)]:
         ctx.warn(
             "columns_left_out",
             f"Not used as a feature: {', '.join(found)} (a row index written by pandas). Name it in x_cols to use it.",

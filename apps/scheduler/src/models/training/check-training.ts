@@ -1,6 +1,7 @@
 /** A training request against what is installed and what the data set has. Pure; finds all problems at once. */
 import type { DatasetColumn, JsonObject } from '@celeriac/core'
 import {
+  findIndexColumns,
   nearestName,
   type AlgorithmCatalog,
   type AlgorithmManifest,
@@ -8,9 +9,11 @@ import {
   type TrainBody,
 } from '@celeriac/contracts'
 import { isNumeric } from './column-kinds.ts'
+import { checkHoldOutTypes, readHoldOut, type HoldOut } from './hold-out.ts'
 import { namedTransforms, transformOf, withEncodedFeatures } from './named-transforms.ts'
 import {
   isSupervisedTrainer,
+  namesIn,
   textOf,
   type Learnt,
   type Training,
@@ -34,6 +37,8 @@ export function checkTraining(
   const warnings: ProblemView[] = []
   const report: Report = (code, path, message, suggestion) =>
     void problems.push(problemOf('error', { code, path, message, suggestion: suggestion ?? null }))
+  const warn: Report = (code, path, message) =>
+    void warnings.push(problemOf('warning', { code, path, message, suggestion: null }))
 
   const trainer = findTrainer(body.algorithm, algorithms, report)
   if (columns === null)
@@ -42,15 +47,17 @@ export function checkTraining(
       'dataset',
       `data set ${body.dataset} does not exist; upload it with POST /api/v1/datasets?id=${body.dataset}`,
     )
-  const split = splitOf(body)
-  const { target, features, params } = learnt(body, trainer, columns, split, report)
+  const holdOut = readHoldOut(body, trainer, { report, warn })
+  const { split } = holdOut
+  const { target, features, params } = learnt(body, trainer, columns, holdOut, { report, warn })
   const transforms: TrainingTransform[] = []
   for (const given of namedTransforms(body))
     transforms.push(
       transformOf(given, { earlier: transforms, target, features, columns, params }, algorithms, report),
     )
   if (columns !== null) {
-    checkColumns({ body, split, target, features, params, transforms }, columns, trainer, report)
+    checkColumns({ ...holdOut, body, target, features, params, transforms }, columns, trainer, report)
+    checkHoldOutTypes(holdOut, columns, report)
   }
   if (trainer !== null) checkParams(trainer, params, (name) => pathOfParam(name, body), report)
   for (const [index, { algorithm, params: given }] of transforms.entries()) {
@@ -69,8 +76,6 @@ export function checkTraining(
         suggestion: '"split": 0.2',
       }),
     )
-  if (split !== null && 'column' in split && split.remainder >= split.modulus)
-    report('invalid_value', 'split.remainder', `must be less than the modulus ${split.modulus}`)
   if (problems.length > 0 || trainer === null || columns === null) return { problems }
   const training: Training = {
     trainer,
@@ -81,6 +86,8 @@ export function checkTraining(
     transforms,
     withheld: [],
     split,
+    dropsUnlabelled:
+      trainer.executor !== 'local' && columns.some(({ name, nulls }) => name === target && nulls !== 0),
     evaluation,
     deploy: body.deploy,
     name: body.name ?? body.deploy?.name ?? trainer.algo_name.replace(/^algo_(local_)?/, ''),
@@ -110,20 +117,14 @@ function findTrainer(name: string, algorithms: AlgorithmCatalog, report: Report)
   return null
 }
 
-function splitOf({ split }: TrainBody): TrainingSplit | null {
-  if (split === undefined) return null
-  return typeof split === 'number' ? { test: split, seed: 0 } : split
-}
-
 /** Target and features, which the trainer may have been given as parameters as well. */
 function learnt(
   body: TrainBody,
   trainer: AlgorithmManifest | null,
   columns: readonly DatasetColumn[] | null,
-  split: TrainingSplit | null,
-  report: Report,
+  { split, group, time, params: given }: HoldOut,
+  { report, warn }: { readonly report: Report; readonly warn: Report },
 ): Learnt {
-  const given = body.params as JsonObject
   const isSupervised = trainer === null || isSupervisedTrainer(trainer)
   const target = body.target ?? textOf(given['y_col'])
   if (body.target !== undefined && given['y_col'] !== undefined && given['y_col'] !== body.target)
@@ -143,15 +144,26 @@ function learnt(
     body.features ?? (Array.isArray(listed) ? listed.filter((one) => typeof one === 'string') : null)
   if (target !== null && named !== null && named.includes(target))
     report('contradiction', 'features', `the target ${JSON.stringify(target)} is among the features`)
-  // A column that only tells the parts apart (a row number) must not be learnt from.
-  const splitColumn = split !== null && 'column' in split ? split.column : null
+  if (target !== null && target === group)
+    report('contradiction', 'group_col', 'the target cannot be the group column')
+  if (group !== null && named?.includes(group) === true)
+    warn('columns_left_out', 'features', `not used as features: ${group} (the group column)`)
+  const indexes = named === null ? findIndexColumns(columns ?? []).filter((name) => name !== target) : []
+  if (indexes.length > 0) {
+    const leftOut = indexes.map((name) => `${name} (a row index written by pandas)`).join(', ')
+    const advice = 'name the columns to learn from in features (--feature)'
+    warn('columns_left_out', 'features', `not used as features: ${leftOut}; to choose otherwise, ${advice}`)
+  }
+  // A column that only tells the parts apart must not be learnt from.
+  const apart = namesIn([split !== null && 'column' in split ? split.column : null, group, time, ...indexes])
+  const others = new Set([...apart, target, given['weight_col']])
   const features =
-    named !== null || splitColumn === null || columns === null
-      ? named
+    named !== null || apart.length === 0 || columns === null
+      ? (named?.filter((name) => name !== group) ?? null)
       : columns
-          .filter(({ name }) => name !== target && name !== splitColumn && name !== given['weight_col'])
-          .filter((column) => isSupervised || isNumeric(column))
+          .filter((column) => !others.has(column.name) && (isSupervised || isNumeric(column)))
           .map(({ name }) => name)
+  if (features?.length === 0) report('no_features', 'features', 'no column is left to learn from')
   return {
     target: isSupervised ? target : null,
     features,

@@ -10,6 +10,7 @@ import {
   type Sample,
   withKinds,
 } from './column-kinds.ts'
+import { splitColumns } from './hold-out.ts'
 import { needsOf } from './trainer-needs.ts'
 import { labelsOf, namesIn, type Training, type TrainingTransform } from './training.ts'
 import { listOf } from './training-columns.ts'
@@ -103,7 +104,7 @@ function prepared(
 ): Training {
   const { split, evaluation } = training
   const learnt = new Set([...features.map(({ name }) => name), ...labelsOf(training)])
-  const parting = split === null ? [] : namesIn('column' in split ? split.column : split.stratify)
+  const parting = [...splitColumns(split), ...namesIn(training.params['time_col'])]
   const mentioned = new Set([...parting, ...Object.values(evaluation?.params ?? {}).flatMap(namesIn)])
   const read = columns.map(({ name }) => name).filter((name) => learnt.has(name) || mentioned.has(name))
   const withheld = read.filter((name) => !learnt.has(name))
@@ -133,7 +134,7 @@ function stepsFor(
   const takesNumbers = takes === 'scaled' || takes === 'numbers'
   const steps: TrainingTransform[] = []
   const add = (type: TrainTransform, params: JsonObject): void =>
-    void steps.push({ type, algorithm: `algo_local_${type}`, params, heldOutParams: {} })
+    void steps.push({ type, algorithm: `algo_local_${type}`, params })
 
   if (dates.length > 0) {
     const hasTime = features.some(({ type }) => type === 'datetime')

@@ -38,7 +38,7 @@ export function transformOf(
     ...(Object.hasOwn(known, 'y_col') && { y_col: target }),
     ...(params as JsonObject),
   }
-  const step = (all: JsonObject): TrainingTransform => ({ type, algorithm, params: all, heldOutParams: all })
+  const step = (all: JsonObject): TrainingTransform => ({ type, algorithm, params: all })
   const kept = labelsOf(about)
   const types = encoded[type]
   if (types === undefined) {

@@ -13,6 +13,7 @@ import { datasetPreviews } from '../../datasets/dataset-previews.ts'
 import { checkTraining } from './check-training.ts'
 import { choosePreparation } from './choose-preparation.ts'
 import type { Sample } from './column-kinds.ts'
+import { findDataWarnings } from './data-warnings.ts'
 import { taskStatus } from './task-status.ts'
 import { stagesOf } from './task-view.ts'
 import { trainDocument, trainSource } from './train-document.ts'
@@ -38,7 +39,8 @@ export async function submitTraining(
       : await choosePreparation({ body, training: checked.training, dataset }, () => sampleOf(dataset))
   if ('problems' in chosen) throw trainingInvalid(chosen.problems)
   const document = trainDocument(chosen.training, deps.algorithms)
-  const warnings = [...checked.warnings, ...chosen.warnings]
+  const aboutData = dataset === undefined ? [] : findDataWarnings(checked.training, dataset)
+  const warnings = [...checked.warnings, ...chosen.warnings, ...aboutData]
   const task = await submitDocument({ document, warnings, model: null, idempotencyKey, submittedBy }, deps)
   return { ...task, dag_source: trainSource(chosen.training, deps.algorithms) }
 }

@@ -14,8 +14,8 @@ const at = (port: number, source: Source): Step['inputs'][number] => ({ port, ..
 
 /**
  * The DAG of a training: read → [split] → [steps] → train → [predict → evaluate] → [deploy]. Rows are held out before the
- * steps are fitted, so that nothing of them gets into the model; they go through the fitted steps afterwards, as rows of
- * requests do. The model is deployed when it was evaluated.
+ * steps are fitted, so that nothing of them gets into the model; `predict` applies the fitted steps to them.
+ * The model is deployed when it was evaluated.
  */
 export function trainDocument(training: Training, algorithms: Pick<AlgorithmCatalog, 'get'>): DagDocument {
   return documentOf(`train-${training.name}`, stepsOf(training), algorithms)
@@ -33,6 +33,8 @@ function stepsOf({
   transforms,
   withheld,
   split,
+  target,
+  dropsUnlabelled,
   evaluation,
   deploy,
 }: Training): Step[] {
@@ -43,16 +45,18 @@ function stepsOf({
   }
   const reading = { data_id: dataset, ...(columns === null ? {} : { columns: [...columns] }) }
   let table = add('read', 'algo_local_read_file', reading, [])
+  if (dropsUnlabelled) {
+    const conditions = [{ column: target, op: 'present' }]
+    table = add('labelled', 'algo_local_filter', { conditions }, [at(0, table)])
+  }
   let held: Source | null = null
   if (split !== null) {
     table = add('split', 'algo_local_split_data', splitParams(split), [at(0, table)])
     held = { from: 'split', fromPort: 1 }
   }
-  for (const [index, { type, algorithm, params: given, heldOutParams }] of transforms.entries()) {
+  for (const [index, { type, algorithm, params: given }] of transforms.entries()) {
     const id = transforms.findIndex((other) => other.type === type) === index ? type : `${type}_${index + 1}`
     table = add(id, algorithm, given, [at(0, table)])
-    if (held !== null && evaluation !== null)
-      held = add(`${id}_held_out`, algorithm, heldOutParams, [at(0, held), at(1, { from: id, fromPort: 1 })])
   }
   const features =
     withheld.length === 0
@@ -86,12 +90,13 @@ const isClusterEvaluator = (name: string): boolean => name === 'algo_local_clust
 function splitParams(split: TrainingSplit): JsonObject {
   if ('column' in split)
     return { split_type: 3, ext1: split.column, ext2: split.modulus, remainder: split.remainder }
-  const { test, seed, stratify } = split
+  const { test, seed, stratify, group, time } = split
   return {
     split_type: 1,
     // 1 - 0.2 is 0.8, and not 0.7999999999999999.
     ext1: Number((1 - test).toFixed(12)),
-    seed,
+    ...(time === undefined ? { seed } : time === null ? { shuffle: false } : { time_col: time }),
+    ...(group === undefined ? {} : { group_col: group }),
     ...(stratify === undefined ? {} : { stratify }),
   }
 }

@@ -1,6 +1,7 @@
 /** The columns that a training names, and what of the data set it needs. */
 import type { DatasetColumn, JsonObject, JsonValue } from '@celeriac/core'
 import { nearestName, type AlgorithmManifest, type TrainBody } from '@celeriac/contracts'
+import { splitColumns } from './hold-out.ts'
 import { namedTransforms } from './named-transforms.ts'
 import { textOf, type Learnt, type TrainingSplit, type TrainingTransform } from './training.ts'
 import type { Report } from './training-problems.ts'
@@ -8,12 +9,14 @@ import type { Report } from './training-problems.ts'
 interface Columns extends Learnt {
   readonly body: TrainBody
   readonly split: TrainingSplit | null
+  readonly group: string | null
+  readonly time: string | null
   readonly transforms: readonly TrainingTransform[]
 }
 
 /** Every column that the request names must be one of the data set, or be made by a step. */
 export function checkColumns(
-  { body, split, target, params, transforms }: Columns,
+  { body, split, group, time, target, params, transforms }: Columns,
   columns: readonly DatasetColumn[],
   trainer: AlgorithmManifest | null,
   report: Report,
@@ -31,8 +34,14 @@ export function checkColumns(
   for (const [index, name] of (body.features ?? []).entries()) check(name, `features.${index}`, true)
   if (split !== null && 'column' in split) check(split.column, 'split.column', false)
   if (split !== null && 'test' in split) check(split.stratify, 'split.stratify', false)
+  check(group, body.group_col === undefined ? 'params.group_col' : 'group_col', false)
+  check(time, body.time_col === undefined ? 'params.time_col' : 'time_col', false)
   for (const { name, value } of columnParams(trainer, params)) {
-    if (name === 'y_col' || (name === 'x_cols' && body.features !== undefined)) continue
+    if (
+      ['y_col', 'group_col', 'time_col'].includes(name) ||
+      (name === 'x_cols' && body.features !== undefined)
+    )
+      continue
     for (const column of [value].flat()) check(column, `params.${name}`, true)
   }
   for (const [index, { params: own }] of transforms.entries())
@@ -79,6 +88,6 @@ export function columnsToRead(
     return null
   const { split, target, features, params, trainer } = about
   const others = columnParams(trainer, params).flatMap(({ value }) => [value].flat())
-  const parts = split === null ? [] : ['column' in split ? split.column : split.stratify]
+  const parts = splitColumns(split)
   return [...new Set([...features, target, ...others, ...parts])].filter((name) => typeof name === 'string')
 }

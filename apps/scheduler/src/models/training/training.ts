@@ -15,6 +15,8 @@ export interface Training {
   /** Columns that are read, for the split for example, and taken out in front of the trainer. */
   readonly withheld: readonly string[]
   readonly split: TrainingSplit | null
+  /** Whether a step of its own drops the rows without a label. Local trainers do that themselves. */
+  readonly dropsUnlabelled: boolean
   /** Null: nothing is evaluated. */
   readonly evaluation: { readonly evaluator: string; readonly params: JsonObject } | null
   readonly deploy: TrainBody['deploy']
@@ -26,11 +28,15 @@ export interface TrainingTransform {
   readonly type: TrainTransform
   readonly algorithm: string
   readonly params: JsonObject
-  /** Those of the operator that applies the fitted step to the rows held out. */
-  readonly heldOutParams: JsonObject
 }
 
-export type TrainingSplit = Extract<Exclude<TrainBody['split'], undefined>, object>
+export type TrainingSplit =
+  | Extract<TrainBody['split'], { column: string }>
+  | (Extract<TrainBody['split'], { test: number }> & {
+      readonly group?: string
+      /** Present if the latest rows are held out; null if the rows are already in the order of time. */
+      readonly time?: string | null
+    })
 
 /** What is learnt from what, and the parameters that say so to the trainer. */
 export interface Learnt {
@@ -49,6 +55,6 @@ export const textOf = (value: JsonValue | undefined): string | null =>
 /** The names in a parameter that holds one or a list of them. */
 export const namesIn = (value: unknown): string[] => [value].flat().filter((name) => typeof name === 'string')
 
-/** Target and weight: the trainer needs them as they are, and they are no features. */
+/** Target, weight and group: the trainer needs them as they are, and they are no features. */
 export const labelsOf = ({ target, params }: Pick<Learnt, 'target' | 'params'>): string[] =>
-  namesIn([target, params['weight_col']])
+  namesIn([target, params['weight_col'], params['group_col']])

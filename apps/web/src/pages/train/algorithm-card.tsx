@@ -2,7 +2,7 @@ import { useTranslation } from 'react-i18next'
 import { isOnSpark } from '../../api/algorithm-names.ts'
 import { useAlgorithmName, useAlgorithms } from '../../api/algorithms.ts'
 import { ParamsFields } from '../../learn/params-fields.tsx'
-import { isSupervised, preparations, usualFeatures, usualPreparations } from '../../learn/training.ts'
+import { chosenFeatures, isSupervised, preparations, usualPreparations } from '../../learn/training.ts'
 import { Checkbox, Select } from '../../ui/fields.tsx'
 import { Card } from '../../ui/page.tsx'
 import type { ColumnsPartProps } from './target-card.tsx'
@@ -17,7 +17,7 @@ export function AlgorithmCard({ choice, change, faults, dataset, manifest }: Col
     .filter(({ category, hidden }) => category === 'train' && !hidden)
     .filter((each) => !isOnSpark(each))
   const supervised = isSupervised(manifest)
-  const features = choice.features ?? usualFeatures(dataset.columns, choice.target, supervised)
+  const features = chosenFeatures(choice, dataset.columns, supervised)
   const { prepare } = choice
   const usual = usualPreparations(dataset.columns, features, choice.algorithm)
   return (

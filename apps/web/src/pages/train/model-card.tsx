@@ -1,6 +1,6 @@
 import type { DatasetView } from '@celeriac/contracts/http'
 import { useTranslation } from 'react-i18next'
-import { Checkbox, TextField } from '../../ui/fields.tsx'
+import { Checkbox, Select, TextField } from '../../ui/fields.tsx'
 import { Card } from '../../ui/page.tsx'
 import type { PartProps } from './target-card.tsx'
 import styles from './train.module.css'
@@ -33,6 +33,7 @@ export function ModelCard({
           onChange={(name) => change({ model: name })}
         />
       </div>
+      <HoldOutChoice choice={choice} change={change} faults={faults} dataset={dataset} />
       <Checkbox
         label={t('train.serves')}
         isSelected={choice.serves}
@@ -40,5 +41,44 @@ export function ModelCard({
         onChange={(serves) => change({ serves })}
       />
     </Card>
+  )
+}
+
+function HoldOutChoice({ choice, change, faults, dataset }: PartProps & { readonly dataset: DatasetView }) {
+  const { t } = useTranslation('models')
+  const { holdOut = null } = choice
+  const others = dataset.columns.filter(({ name }) => name !== choice.target)
+  const candidates = {
+    group_col: others,
+    time_col: others.filter(({ type }) => type !== 'string' && type !== 'boolean'),
+  }
+  const ways = (['group_col', 'time_col'] as const).filter((by) => candidates[by].length > 0)
+  const choose = (by: (typeof ways)[number] | 'random'): void => {
+    if (by === 'random') return change({ holdOut: null })
+    const date = candidates[by].find(({ type }) => by === 'time_col' && type.startsWith('date'))
+    change({ holdOut: { by, column: (date ?? candidates[by][0])?.name ?? '' } })
+  }
+  return (
+    <div className={styles['two']}>
+      <Select
+        label={t('train.holdOut')}
+        hint={t('train.holdOutHint')}
+        value={holdOut?.by ?? 'random'}
+        choices={(['random', ...ways] as const).map((value) => ({
+          value,
+          label: t(`train.holdOutBy.${value}`),
+        }))}
+        onChange={choose}
+      />
+      {holdOut !== null && (
+        <Select
+          label={t(`train.holdOutColumn.${holdOut.by}`)}
+          value={holdOut.column}
+          fault={faults.at(holdOut.by)}
+          choices={candidates[holdOut.by].map(({ name }) => ({ value: name, label: name }))}
+          onChange={(column) => change({ holdOut: { ...holdOut, column } })}
+        />
+      )}
+    </div>
   )
 }

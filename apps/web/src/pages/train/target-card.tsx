@@ -3,7 +3,7 @@ import type { DatasetView } from '@celeriac/contracts/http'
 import { useTranslation } from 'react-i18next'
 import { ColumnChoice } from '../../learn/column-choice.tsx'
 import type { FieldFaults } from '../../learn/field-faults.ts'
-import { isSupervised, usualFeatures, type TrainingChoice } from '../../learn/training.ts'
+import { chosenFeatures, isSupervised, type TrainingChoice } from '../../learn/training.ts'
 import { Select } from '../../ui/fields.tsx'
 import { Card } from '../../ui/page.tsx'
 import styles from './train.module.css'
@@ -46,7 +46,7 @@ export function TargetCard({ choice, change, faults, dataset: { columns }, manif
       <ColumnChoice
         label={t('train.features')}
         columns={columns.filter(({ name }) => name !== target)}
-        value={choice.features ?? usualFeatures(columns, target, supervised)}
+        value={chosenFeatures(choice, columns, supervised)}
         fault={faults.at('features')}
         onChange={(features) => change({ features })}
       />

@@ -35,7 +35,17 @@ const initial: TrainingChoice = {
   serves: false,
   params: {},
 }
-const fields = ['dataset', 'target', 'algorithm', 'features', 'transforms', 'split', 'deploy.name']
+const fields = [
+  'dataset',
+  'target',
+  'algorithm',
+  'features',
+  'transforms',
+  'split',
+  'group_col',
+  'time_col',
+  'deploy.name',
+]
 
 export function TrainForm({ dataset: id, onDataset, onStarted }: TrainFormProps) {
   const { t } = useTranslation('models')
@@ -78,7 +88,7 @@ export function TrainForm({ dataset: id, onDataset, onStarted }: TrainFormProps)
           value={id}
           fault={faults.at('dataset')}
           onChange={(next) => {
-            change({ target: null, features: null, prepare: 'auto' })
+            change({ target: null, features: null, prepare: 'auto', holdOut: null })
             onDataset(next)
           }}
         />

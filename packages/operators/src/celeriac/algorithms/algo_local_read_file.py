@@ -15,6 +15,7 @@ from ..dataset_reading import as_uploaded, read_decided, reading_fact
 from ..errors import ArtifactNotFound, InputFileMissing, InvalidInput, InvalidParams, did_you_mean
 from ..permissions import readable
 from ..reading import CsvOptions, read_csv
+from ..stray_text import warn_of_stray_text
 
 PARQUET_MAGIC = b"PAR1"
 UPLOAD_ONLY = {b"\x1f\x8b": "packed with gzip", b"PK\x03\x04": "a zip archive or an xlsx workbook", b'{"': "JSON"}
@@ -38,6 +39,7 @@ def run(ctx: Context) -> None:
     if columns is not None:
         require(table, columns)
         table = table.select(columns)
+    warn_of_stray_text(ctx, table)
     ctx.write_table(0, table, facts=facts)
     ctx.metric("rows", table.num_rows)
     ctx.metric("columns", table.num_columns)
