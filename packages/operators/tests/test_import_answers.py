@@ -9,19 +9,22 @@ from typing import Any
 import numpy as np
 import pandas as pd
 import pytest
+from scipy import sparse
+from sklearn.calibration import CalibratedClassifierCV
 from sklearn.cluster import KMeans
 from sklearn.compose import make_column_transformer
-from sklearn.ensemble import HistGradientBoostingRegressor, IsolationForest
+from sklearn.ensemble import HistGradientBoostingRegressor, IsolationForest, VotingClassifier
 from sklearn.feature_extraction.text import TfidfVectorizer
+from sklearn.frozen import FrozenEstimator
 from sklearn.impute import SimpleImputer
 from sklearn.linear_model import LogisticRegression, Ridge
 from sklearn.model_selection import FixedThresholdClassifier, GridSearchCV
 from sklearn.pipeline import make_pipeline
-from sklearn.preprocessing import OneHotEncoder, StandardScaler
+from sklearn.preprocessing import FunctionTransformer, OneHotEncoder, StandardScaler
 from sklearn.svm import SVC
 
 from celeriac.artifacts.deployments import Deployment
-from celeriac.errors import InvalidInput
+from celeriac.errors import InvalidInput, InvalidParams
 from celeriac.extras import import_extra
 from uploads import CODES, IS_WIDE, MIXED, MODELS, SPECIES, PetalArea, X, imported
 from workspace import Workspace
@@ -96,6 +99,8 @@ def test_a_sample_names_the_columns_and_is_the_reference_of_drift(workspace: Wor
     deployment = imported(workspace, model, sample, expected_col="score", classes=["thin", "wide"], positive="thin")
     assert_answers(deployment, X, np.array(["thin", "wide"])[model.predict(X.to_numpy())])
     assert deployment.model.sidecar["score_histogram"]["rows"] == 150
+    assert deployment.model.sidecar["score_histogram"]["source"] == "sample"
+    assert [histogram["name"] for histogram in deployment.model.sidecar["input_histograms"]] == list(X)
 
 
 @pytest.mark.parametrize(("objective", "ending"), [("binary:logistic", "json"), ("multi:softmax", "ubj")])
@@ -148,3 +153,78 @@ def test_a_data_set_is_scored_in_a_batch(workspace: Workspace, count: int) -> No
     params = {"data_id": data_id, "deployment": imported(workspace, model).model.uri}
     scored = workspace.run("algo_local_model_batch_predict", params).columns()
     assert scored["predict_result"] == model.predict(X)[:count].tolist()
+
+
+STORES = pd.DataFrame({"store": CODES + 101, "visits": np.arange(150) % 7})
+
+
+@pytest.mark.parametrize("how", [{"sample": STORES}, {"inputs": ["store:integer"]}, {}])
+def test_an_input_that_a_pipeline_turns_into_text_is_an_integer(workspace: Workspace, how: dict[str, Any]) -> None:
+    as_text = FunctionTransformer(pd.DataFrame.astype, kw_args={"dtype": str})
+    encoder = make_pipeline(as_text, OneHotEncoder(handle_unknown="ignore"))
+    columns = make_column_transformer((encoder, ["store"]), remainder="passthrough")
+    pipeline = make_pipeline(columns, LogisticRegression()).fit(STORES, IS_WIDE)
+    deployment = imported(workspace, pipeline, **how)
+    assert [spec.get("integer") for spec in deployment.signature] == [True, None]
+    assert_answers(deployment, STORES, pipeline.predict(STORES), pipeline.predict_proba(STORES))
+    assert deployment.predict([[103, 0.5], [None, 1]])[0] == deployment.predict([[103, 0.5]])[0]
+    with pytest.raises(InvalidParams, match=r"rows\[0\].store: expected integer, got 1.5"):
+        deployment.predict([[1.5, 1]])
+    params = {"data_id": workspace.dataset("stores", STORES.to_csv(index=False)), "deployment": deployment.model.uri}
+    scored = workspace.run("algo_local_model_batch_predict", params).columns()
+    assert scored["predict_probability"] == pytest.approx(pipeline.predict_proba(STORES)[:, 1])
+
+
+@pytest.mark.parametrize(
+    "wrap",
+    [
+        lambda pipeline: CalibratedClassifierCV(pipeline, cv=2),
+        lambda pipeline: CalibratedClassifierCV(FrozenEstimator(pipeline), cv=2),
+        FixedThresholdClassifier,
+        lambda pipeline: VotingClassifier([("a", pipeline), ("b", pipeline)], voting="soft"),
+    ],
+)
+def test_a_wrapped_pipeline_needs_no_sample(workspace: Workspace, wrap: Any) -> None:
+    columns = make_column_transformer((OneHotEncoder(handle_unknown="ignore"), ["species"]), ("passthrough", [2]))
+    model = wrap(make_pipeline(columns, LogisticRegression()).fit(MIXED, IS_WIDE)).fit(MIXED, IS_WIDE)
+    deployment = imported(workspace, model)
+    assert [spec[:2] for spec in inputs_of(deployment)] == [("petal_length", "number"), ("species", "string")]
+    assert_answers(deployment, MIXED, model.predict(MIXED), model.predict_proba(MIXED))
+
+
+@pytest.mark.parametrize("has_flag", [False, True])
+def test_lightgbm_with_an_ordered_category(workspace: Workspace, has_flag: bool) -> None:
+    ordered = pd.CategoricalDtype(["virginica", "setosa", "versicolor"], ordered=True)
+    rows = MIXED.astype({"species": ordered}).assign(side=pd.Categorical(["a", "b"] * 75))
+    if has_flag:  # Its values could be the codes of the species.
+        rows.insert(0, "flag", np.arange(150) // 4 % 2)
+    model = import_extra("lightgbm").LGBMRegressor(n_estimators=5, verbose=-1, n_jobs=1).fit(rows, CODES == 1)
+    sample = rows[:5].astype({"species": object, "side": object}) if has_flag else None
+    for saved in model.booster_.model_to_string().encode(), model:
+        assert_answers(imported(workspace, saved, sample), rows, model.predict(rows))
+        if has_flag:
+            with pytest.raises(InvalidInput, match="does not say which columns its categories belong to"):
+                imported(workspace, saved)
+
+
+@pytest.mark.parametrize("is_binary", [False, True])
+def test_xgboost_that_was_trained_on_a_sparse_matrix(workspace: Workspace, is_binary: bool) -> None:
+    random = np.random.default_rng(0)
+    values = (random.random((400, 4)) < 0.4) * (1.0 if is_binary else random.random((400, 4)) + 0.5)
+    target, rows = values[:, 0] + values[:, 1] > values[:, 2] + 0.7, pd.DataFrame(values).add_prefix("x")
+    classifier = import_extra("xgboost").XGBClassifier(n_estimators=10, n_jobs=1)
+    model = classifier.fit(sparse.csr_matrix(values), target.astype(int))
+    saved, chances = model.get_booster().save_raw("json"), model.predict_proba(sparse.csr_matrix(values))
+    for sample in None, rows:
+        with pytest.raises(InvalidInput, match=r"trained on a sparse matrix.*--zeros missing"):
+            imported(workspace, saved, sample)
+    for deployment in (
+        imported(workspace, model, zeros="missing"),
+        imported(workspace, saved, rows.assign(score=chances[:, 1]), expected_col="score"),
+    ):
+        assert_answers(deployment, rows, chances.argmax(axis=1), chances)
+    for dense_rows, has_sample in (rows, True), (rows + random.normal(size=rows.shape), False):
+        with_gaps = dense_rows.mask(random.random(rows.shape) < 0.1)
+        dense = classifier.fit(with_gaps, target.astype(int))
+        deployment = imported(workspace, dense, with_gaps if has_sample else None)
+        assert_answers(deployment, rows, dense.predict(rows), dense.predict_proba(rows))

@@ -222,13 +222,13 @@ def test_a_broken_description_leaves_the_model_to_python(workspace: Workspace, m
     assert deployed.sidecar()["scorer"] == {"file": None, "reason": "AttributeError: coef_"}
 
 
-def test_the_scores_of_the_training_rows_are_kept(workspace: Workspace) -> None:
+def test_the_reference_scores_are_kept(workspace: Workspace) -> None:
     deployed = workspace.run("algo_local_model_deploy", {}, trained(workspace).out())
     histogram = deployed.sidecar()["score_histogram"]
     assert histogram == deployed.raw["deployment"]["score_histogram"]
-    assert (histogram["score"], histogram["rows"], len(histogram["edges"])) == ("predict_probability", 60, 11)
+    assert (histogram["score"], histogram["rows"], len(histogram["edges"])) == ("predict_probability", 60, 3)
     assert histogram["edges"] == sorted(histogram["edges"])
-    assert histogram["shares"] == pytest.approx([0.1] * 10)
+    assert histogram["shares"] == pytest.approx([0.5, 0.5], abs=0.1)
 
 
 def test_each_cluster_has_its_share(workspace: Workspace) -> None:

@@ -21,6 +21,7 @@ interface RegisterFlags extends RemoteFlags {
   readonly input?: readonly string[]
   readonly class?: readonly string[]
   readonly positive?: string
+  readonly zeros?: string
   readonly allowOtherVersion?: boolean
   readonly idempotencyKey?: string
 }
@@ -35,11 +36,12 @@ export function addRegisterCommand(models: Command, cli: Cli): void {
     .option('--tolerance <number>', 'maximum difference from an expected value (default: 0.00001)')
     .option(
       '--input <name[:type]>',
-      'input column and its type (number, string, boolean or datetime); repeatable',
+      'input column and its type (number, integer, string, boolean or datetime); repeatable',
       collect,
     )
     .option('--class <name>', 'class name; repeat in the order of the probabilities', collect)
     .option('--positive <class>', 'class that predict_probability refers to (default: the second of two)')
+    .option('--zeros <value|missing>', 'missing: for an XGBoost model that was trained on a sparse matrix')
     .option('--allow-other-version', 'accept a model saved by a different version of its library')
     .option('--alias <alias>', 'alias to move to the new version (default: candidate)')
     .option('--description <text>', 'stored with the version')
@@ -73,6 +75,7 @@ const queryOf = (flags: RegisterFlags) => ({
   input: flags.input,
   class: flags.class,
   positive: flags.positive,
+  zeros: flags.zeros,
   allow_other_version: flags.allowOtherVersion,
 })
 

@@ -24,7 +24,7 @@ const histograms = [
     rows: 400,
     categories: ['Oslo'],
     rare: ['Bern'],
-    null_tokens: ['NA'],
+    null_tokens: ['NA'], trim: true,
     shares: [0.9, 0.1, 0],
   },
 ]
@@ -109,7 +109,7 @@ test('scores and inputs add up over schedulers, survive their stop and are never
     saveDriftCounts: (entry) =>
       isDown ? Promise.reject(new Error('down')) : registry.store.saveDriftCounts(entry),
   })
-  await first.predict((row) => ({ age: row % 2 ? 30 : 50, city: row < 90 ? 'Oslo' : 'Bern' }))
+  await first.predict((row) => ({ age: row % 2 ? 30 : 50, city: row < 90 ? 'Oslo' : ' Bern ' }))
   await first.saver.runOnce()
   isDown = false
   await first.saver.runOnce()

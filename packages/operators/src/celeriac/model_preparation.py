@@ -72,8 +72,11 @@ class Plan(NamedTuple):
 class Preparation:
     """The part of a model's preparation that a table still needs. Warns of anything doubtful."""
 
-    def __init__(self, ctx: Context, model: ModelArtifact, *, enabled: bool = True) -> None:
-        table, warn = ctx.table(0), partial(ctx.warn, "preparation_differs")
+    def __init__(
+        self, ctx: Context, model: ModelArtifact, *, enabled: bool = True, scored: TableArtifact | None = None
+    ) -> None:
+        """`scored` replaces input 0 with an output of `predict`, which has already given the warnings."""
+        table, warn = (scored, print) if scored else (ctx.table(0), partial(ctx.warn, "preparation_differs"))
         self._model, self._present = model, set(table.schema.names)
         self._pending: list[Transform] = []
         self._finished: set[str] = set()

@@ -17,6 +17,7 @@ const histogramSchema = z
     categories: categoriesSchema,
     rare: categoriesSchema,
     null_tokens: z.array(z.string()).optional(),
+    trim: z.boolean().optional(),
   })
   .refine(
     ({ shares, cuts, categories = [] }) => shares.length === (cuts ? cuts.length + 1 : categories.length) + 2,
@@ -49,6 +50,7 @@ interface Lookup {
   /** Null for categories. */
   readonly edges: readonly number[] | null
   readonly places: ReadonlyMap<Cell, number>
+  readonly trim: boolean
   readonly nullPlace: number
   /** For values that `places` lacks. */
   readonly restPlace: number
@@ -62,7 +64,7 @@ export class InputCounter {
 
   constructor(histograms: readonly InputHistogram[]) {
     for (const histogram of histograms) {
-      const { cuts, categories = [], rare, null_tokens: tokens = [], shares } = histogram
+      const { cuts, categories = [], rare, null_tokens: tokens = [], trim = false, shares } = histogram
       const [other, nullPlace, unknown] = [shares.length - 2, shares.length - 1, shares.length]
       // Later entries win: a token that the training kept as a category is not a null.
       const places = new Map<Cell, number>([
@@ -75,6 +77,7 @@ export class InputCounter {
         start: this.width,
         edges,
         places,
+        trim,
         nullPlace,
         restPlace: rare === undefined ? other : unknown,
       })
@@ -87,13 +90,13 @@ export class InputCounter {
     const lookups = this.#lookups
     for (const row of rows)
       for (let column = 0; column < lookups.length; column++) {
-        const { start, edges, places, nullPlace, restPlace } = lookups[column] as Lookup
+        const { start, edges, places, trim, nullPlace, restPlace } = lookups[column] as Lookup
         const cell = row[column] ?? null
         const place =
           cell === null
             ? nullPlace
             : edges === null
-              ? (places.get(cell) ?? restPlace)
+              ? (places.get(trim ? String(cell).trim() : cell) ?? restPlace)
               : binOf(edges, cell as number)
         const at = offset + start + place
         counts[at] = (counts[at] ?? 0) + 1

@@ -15,10 +15,11 @@ from ..artifacts.strict_json import dumps
 from ..artifacts.tables import TableArtifact
 from ..artifacts.transforms import apply_chain, read_transform, write_transform
 from ..context import Context
+from ..drift.reference import build_input_reference, build_score_reference
 from ..errors import InvalidInput, OperatorError
 from ..extras import import_extra
 from ..model_preparation import read_raw_table, reading_steps
-from ..score_histogram import Sampler, score_histogram
+from ..score_histogram import Sampler
 from ..serving_check.report import announce, build_report
 from ..serving_check.scores import largest_difference, read_answers
 from ..serving_check.steps import find_unserved_steps
@@ -57,7 +58,8 @@ def deploy(ctx: Context, model: ModelArtifact, sampler: Sampler) -> None:
         "model": model.uri,
         "transforms": chain_uris,
         "tolerance": ctx.params["tolerance"],
-        "score_histogram": score_histogram(model, sampler),
+        "score_histogram": build_score_reference(ctx, model, sampler),
+        "input_histograms": build_input_reference(model, chain, read_raw_table(model), accepted["inputs"], sampler),
     }
     verify(model, chain, sample)
     answers: list[dict[str, Any]] = []
@@ -84,6 +86,7 @@ def check_serving(
 def description(ctx: Context, uri: str, lineage: dict[str, Any]) -> dict[str, Any]:
     """What the scheduler registers. A signature too long for a message is left out; the sidecar has it."""
     out = {"alias": ctx.params["alias"], "model_uri": uri, **lineage}
+    out["watched_inputs"] = len(out.pop("input_histograms"))
     for name in ("params", "signature", "classes"):
         if len(dumps(out)) > MESSAGE_BYTES:
             out[name] = None

@@ -9,20 +9,25 @@ from __future__ import annotations
 import json
 import platform
 import shutil
+from dataclasses import replace
 from typing import Any
 
+import numpy as np
 import pyarrow as pa
 
 from ..artifacts import storage, uris
 from ..artifacts.deployments import SAMPLE_CELLS, output_signature, write_deployment
 from ..context import Context
+from ..drift.input_histograms import build_input_histograms
 from ..errors import InvalidInput, did_you_mean
 from ..imported.formats import read_model
 from ..imported.inputs import Inputs, find_inputs, given_column, trial_row, typed_rows
+from ..imported.integer_inputs import find_integer_inputs
 from ..imported.model import ImportedModel
-from ..imported.predictor import Predictor
+from ..imported.predictor import Predictor, type_of
 from ..imported.sample_check import nullable_inputs, require_expected, sample_scores
-from ..score_histogram import ROWS, score_histogram
+from ..imported.sparse_training import require_dense_training
+from ..score_histogram import ROWS, build_score_histogram, score_rows
 from ..training import label_text
 from .algo_local_model_deploy import description, verify
 
@@ -40,9 +45,15 @@ def run(ctx: Context) -> None:
     ctx.progress(1, 3, "checking", at_once=True)
     sample, expected = read_sample(ctx, predictor)
     inputs = find_inputs(predictor, [given_column(text) for text in ctx.params["inputs"] or []], sample)
+    if predictor.retype is not None:
+        types = {column.name: column.type for column in inputs.columns}
+        predictor = predictor.with_types([types[name] for name in inputs.features])
     imported = {"file": f"imported.{ending}", "may_run_code": may_run_code}
     model = ImportedModel(upload, model_facts(ctx, predictor, inputs) | {"imported": imported}, predictor)
     rows = trial_row(inputs.columns) if sample is None else typed_rows(sample, inputs.columns)
+    inputs = with_integers(model, inputs, rows, is_made_up=sample is None)
+    model.sidecar |= model_facts(ctx, predictor, inputs)
+    imported["zeros"] = choose_zeros(ctx, model, None if sample is None else rows, expected)
     scores = sample_scores(model, rows, is_made_up=sample is None)
     if expected is not None:
         require_expected(model, scores, expected, ctx.params["tolerance"])
@@ -97,6 +108,42 @@ def read_sample(ctx: Context, predictor: Predictor) -> tuple[pa.Table | None, pa
     return sample.drop_columns(name), sample.column(name)
 
 
+def with_integers(model: ImportedModel, inputs: Inputs, rows: pa.Table, *, is_made_up: bool) -> Inputs:
+    """The inputs, with the type `integer` where the model tells 1 from 1.0."""
+    if is_made_up and (known := model.estimator.integer_categories):
+        rows, values = rows.take([0] * len(known)), pa.array(known, pa.float64())
+        rows = pa.table({name: values if name in inputs.maybe_integers else rows[name] for name in rows.column_names})
+    found = find_integer_inputs(model, rows, inputs.maybe_integers)
+    return inputs._replace(columns=[replace(c, type="integer") if c.name in found else c for c in inputs.columns])
+
+
+def choose_zeros(ctx: Context, model: ImportedModel, sample: pa.Table | None, expected: pa.ChunkedArray | None) -> str:
+    """Whether the model reads a zero as a `value` or as `missing`. Expected answers settle it where they differ."""
+    booster, given = model.estimator.booster, ctx.params["zeros"]
+    if booster is None and given == "missing":
+        raise ctx.invalid("zeros", "is only for an XGBoost model that reads the inputs directly")
+    if booster is None or given is not None or any(column.categories for column in model.estimator.columns):
+        return given or "value"
+
+    def gives_expected(zeros: str) -> bool:
+        probe = ImportedModel(model.uri, model.sidecar | {"imported": {"zeros": zeros}}, model.estimator)
+        try:
+            require_expected(probe, sample_scores(probe, sample, is_made_up=False), expected, ctx.params["tolerance"])
+        except InvalidInput:
+            return False
+        return True
+
+    if expected is not None:
+        # If neither reading gives the expected answers, the check that follows says so.
+        matching = [zeros for zeros in ("value", "missing") if gives_expected(zeros)]
+        if len(matching) < 2:
+            return next(iter(matching), "value")
+    if sample is not None:
+        sample_scores(model, sample, is_made_up=False)  # Names the row if the sample is not numeric.
+    require_dense_training(ctx, booster, None if sample is None else model.matrix(sample).to_numpy(np.float64))
+    return "value"
+
+
 def model_facts(ctx: Context, predictor: Predictor, inputs: Inputs) -> dict[str, Any]:
     classes = class_names(predictor, ctx.params["classes"])
     types = {column.name: column.type for column in inputs.columns}
@@ -137,12 +184,20 @@ def positive_class(classes: list[Any], given: str | None) -> Any:
 def lineage(ctx: Context, model: ImportedModel, inputs: Inputs, rows: pa.Table) -> dict[str, Any]:
     predictor, nullable = model.estimator, nullable_inputs(model, rows)
     has_scores = model.is_regression or predictor.has_probabilities
-    has_histogram = has_scores and ctx.has_input(0) and rows.num_rows >= LEAST_HISTOGRAM_ROWS
+    has_reference = ctx.has_input(0) and rows.num_rows >= LEAST_HISTOGRAM_ROWS
+    specs = [
+        {"name": c.name, "type": c.type, "nullable": c.name in nullable}
+        | ({"type": "number", "integer": True} if c.type == "integer" else {})
+        for c in inputs.columns
+    ]
+    # A sample need not have every category, so only the model's own list can tell which ones are unknown.
+    known = {c.name: c.categories for c in inputs.columns if c.categories and type_of(c.categories[0]) == c.type}
+    scores = build_score_histogram(model, score_rows(model, rows), "sample") if has_reference and has_scores else None
     return {
         "name": ctx.params["name"],
         "description": ctx.params["description"],
         "signature": {
-            "inputs": [{"name": c.name, "type": c.type, "nullable": c.name in nullable} for c in inputs.columns],
+            "inputs": specs,
             "outputs": output_signature(model, has_probabilities=predictor.has_probabilities),
         },
         "classes": model.sidecar["classes"],
@@ -156,5 +211,6 @@ def lineage(ctx: Context, model: ImportedModel, inputs: Inputs, rows: pa.Table) 
             **({"trained_with": predictor.other_version} if predictor.other_version else {}),
         },
         "tolerance": ctx.params["tolerance"],
-        "score_histogram": score_histogram(model, lambda *_: rows) if has_histogram else None,
+        "score_histogram": scores,
+        "input_histograms": build_input_histograms(rows, specs, known, known.get) if has_reference else [],
     }

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import json
 import re
+from collections.abc import Sequence
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -15,7 +17,7 @@ from scipy.special import softmax
 from ..artifacts.models import Scores
 from ..errors import InvalidInput
 from ..extras import import_extra
-from .predictor import Column, Predictor, by_probabilities, column_of, numbered, one_per_row
+from .predictor import Column, Predictor, by_probabilities, column_of, numbered, one_per_row, type_of
 
 # The version is the last key of the file. A loaded booster reports the version of the library instead.
 _JSON_VERSION = re.compile(rb'"version"\s*:\s*\[\s*(\d+)\s*,\s*(\d+)')
@@ -72,7 +74,8 @@ def xgboost_predictor(booster: Any) -> Predictor:
         return _scores(softmax(raw, axis=1) if is_margin else raw, count)
 
     is_named = bool(booster.feature_names)
-    return _predictor(xgboost, f"XGBoost {objective}", count, columns=columns, is_named=is_named, predict=predict)
+    facts = {"columns": columns, "is_named": is_named, "predict": predict, "booster": booster}
+    return _predictor(xgboost, f"XGBoost {objective}", count, **facts)
 
 
 def _xgboost_categories(booster: Any) -> dict[int, list[Any]]:
@@ -84,7 +87,7 @@ def _xgboost_categories(booster: Any) -> dict[int, list[Any]]:
     return {index: values.to_pylist() for index, (_, values) in enumerate(pairs) if values is not None}
 
 
-def lightgbm_predictor(booster: Any) -> Predictor:
+def lightgbm_predictor(booster: Any, types: Sequence[str] | None = None) -> Predictor:
     lightgbm = import_extra("lightgbm")
     head = booster.model_to_string(num_iteration=1)
     objective = next(iter(re.findall(r"^objective=(\S+)", head, re.MULTILINE)), "custom")
@@ -92,29 +95,52 @@ def lightgbm_predictor(booster: Any) -> Predictor:
     count = {"binary": 2, "multiclass": outputs, "multiclassova": outputs}.get(objective, 0)
     names = booster.feature_name()
     is_named = names != numbered(len(names), "Column_")
-    categories = _lightgbm_categories(booster, head)
+    categories = _lightgbm_categories(booster, head, types)
     columns = [
-        column_of(name, categories.get(at)) for at, name in enumerate(names if is_named else numbered(len(names)))
+        column_of(name, (categories or {}).get(at)) for at, name in enumerate(names if is_named else numbered(len(names)))
     ]
 
     def predict(frame: pd.DataFrame) -> Scores:
         return _scores(booster.predict(_codes(frame, columns)), count)
 
-    return _predictor(lightgbm, f"LightGBM {objective}", count, columns=columns, is_named=is_named, predict=predict)
+    retype = partial(lightgbm_predictor, booster) if categories is None else None
+    facts = {"columns": columns, "is_named": is_named, "predict": predict, "retype": retype}
+    return _predictor(lightgbm, f"LightGBM {objective}", count, **facts)
 
 
-def _lightgbm_categories(booster: Any, text: str) -> dict[int, list[Any]]:
-    """The file lists the categories of each pandas column, and elsewhere the positions of categorical features."""
-    if not booster.pandas_categorical:
-        return {}
+def _lightgbm_categories(booster: Any, text: str, types: Sequence[str] | None) -> dict[int, list[Any]] | None:
+    """The categories by position, or None if it takes the types of the inputs to place them.
+
+    The file lists the categories of each pandas column in order, but not which columns those are. Ordered categories
+    are not among the categorical features, so a column is recognized by its values, which must all be valid codes.
+    """
+    lists = booster.pandas_categorical or []
+    ranges = "".join(re.findall(r"^feature_infos=(.*)", text, re.MULTILINE)).split()
     listed = "".join(re.findall(r"^\[categorical_feature: ([\d,]*)\]", text, re.MULTILINE))
-    positions = sorted(map(int, re.findall(r"\d+", listed)))
-    if len(positions) != len(booster.pandas_categorical):
-        raise InvalidInput(
-            "the LightGBM model does not say which columns its categories belong to; "
-            "train it with every pandas category column, and no other, in categorical_feature"
-        )
-    return dict(zip(positions, booster.pandas_categorical, strict=True))
+
+    def fits(position: int, categories: list[Any]) -> bool:
+        values = [] if ranges[position] == "none" else map(float, ranges[position].strip("[]").split(":"))
+        has_type = types is None or not categories or types[position].replace("integer", "number") == type_of(categories[0])
+        return has_type and all(value.is_integer() and -1 <= value < len(categories) for value in values)
+
+    def place(order: list[list[Any]], positions: Sequence[int]) -> list[int | None]:
+        remaining = iter(positions)
+        return [next((at for at in remaining if fits(at, categories)), None) for categories in order]
+
+    declared = sorted(map(int, re.findall(r"\d+", listed)))
+    if len(declared) == len(lists) and place(lists, declared) == declared:
+        return dict(zip(declared, lists, strict=True))
+    every = range(len(ranges))
+    earliest, latest = place(lists, every), place(lists[::-1], every[::-1])[::-1]
+    if None not in earliest and earliest == latest:
+        return dict(zip(earliest, lists, strict=True))
+    if types is None:
+        return None
+    raise InvalidInput(
+        "the LightGBM model does not say which columns its categories belong to; show which inputs are text "
+        "(--sample or --input NAME:string), or train it with every pandas category column, and no other, in "
+        "categorical_feature"
+    )
 
 
 def with_categories(frame: pd.DataFrame, columns: list[Column]) -> pd.DataFrame:

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import warnings
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -20,7 +21,7 @@ from ..artifacts.models import Scores
 from ..errors import InvalidInput
 from ..extras import import_extra
 from .boosters import lightgbm_predictor, with_categories, xgboost_predictor
-from .pipeline_columns import first_step, input_columns, is_vectorizer, steps_of
+from .pipeline_columns import find_integer_categories, first_step, input_columns, is_vectorizer, steps_of
 from .predictor import Column, Predictor, numbered, one_per_row, reason_of
 
 
@@ -58,7 +59,7 @@ def _other_version(caught: list[warnings.WarningMessage]) -> str | None:
     return next((warning.original_sklearn_version for warning in found), None)
 
 
-def _predictor(estimator: Any) -> Predictor:
+def _predictor(estimator: Any, types: Sequence[str] | None = None) -> Predictor:
     if type(estimator).__name__ == "Booster":
         return xgboost_predictor(estimator) if hasattr(estimator, "save_config") else lightgbm_predictor(estimator)
     last = steps_of(estimator)[-1]
@@ -68,7 +69,8 @@ def _predictor(estimator: Any) -> Predictor:
         )
     if type(last).__module__.startswith("sklearn."):
         check_is_fitted(last, msg="its %(name)s was never fitted")
-    columns, is_named, prepare = _inputs(estimator)
+    booster = _first_booster(estimator, types)
+    columns, is_named, prepare = _inputs(estimator, booster)
     task, classes = _task(estimator, last)
     has_probabilities = bool(classes) and hasattr(estimator, "predict_proba")
 
@@ -88,7 +90,20 @@ def _predictor(estimator: Any) -> Predictor:
         predict=predict,
         classes=classes,
         has_probabilities=has_probabilities,
+        booster=booster and booster.booster,
+        integer_categories=find_integer_categories(estimator),
+        retype=partial(_predictor, estimator) if booster and booster.retype else None,
     )
+
+
+def _first_booster(estimator: Any, types: Sequence[str] | None) -> Predictor | None:
+    """The XGBoost or LightGBM model that reads the inputs directly, if there is one."""
+    first = first_step(estimator)
+    if not hasattr(first, "n_features_in_"):
+        return None
+    if hasattr(first, "booster_"):
+        return lightgbm_predictor(first.booster_, types)
+    return xgboost_predictor(first.get_booster()) if hasattr(first, "get_booster") else None
 
 
 def _task(estimator: Any, last: Any) -> tuple[str, list[Any]]:
@@ -101,7 +116,7 @@ def _task(estimator: Any, last: Any) -> tuple[str, list[Any]]:
     return ("clustering" if hasattr(last, "fit_predict") else "regression"), []
 
 
-def _inputs(estimator: Any) -> tuple[list[Column], bool, Callable[[pd.DataFrame], Any]]:
+def _inputs(estimator: Any, booster: Predictor | None) -> tuple[list[Column], bool, Callable[[pd.DataFrame], Any]]:
     """The columns, whether the model knows their names, and how a frame of them becomes what it was fitted on."""
     first = first_step(estimator)
     if is_vectorizer(first):
@@ -109,9 +124,7 @@ def _inputs(estimator: Any) -> tuple[list[Column], bool, Callable[[pd.DataFrame]
     if not hasattr(first, "n_features_in_"):
         # A transformer of the user need not record its columns.
         return [], False, lambda frame: frame
-    if hasattr(first, "booster_") or hasattr(first, "get_booster"):
-        is_lightgbm = hasattr(first, "booster_")
-        booster = lightgbm_predictor(first.booster_) if is_lightgbm else xgboost_predictor(first.get_booster())
+    if booster is not None:
         return booster.columns, booster.is_named, lambda frame: with_categories(frame, booster.columns)
     is_named = hasattr(first, "feature_names_in_")
     names = list(first.feature_names_in_) if is_named else numbered(first.n_features_in_)

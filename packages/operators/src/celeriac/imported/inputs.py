@@ -13,12 +13,13 @@ from ..artifacts.deployments import arrow_type, signature_type
 from ..errors import InvalidInput, did_you_mean
 from .predictor import Column, Predictor
 
-_TRIAL_VALUES = {"number": 1.0, "string": "a", "boolean": True, "datetime": datetime.datetime(2000, 1, 1)}
+_TRIAL_VALUES = {"number": 1.0, "integer": 1, "string": "a", "boolean": True, "datetime": datetime.datetime(2000, 1, 1)}
 
 
 class Inputs(NamedTuple):
     columns: list[Column]  # What a request brings, each with its type.
     features: list[str]  # Those of them that the model reads, in its order.
+    maybe_integers: list[str]  # Numbers that were integers in the training, for all that is known.
 
 
 def given_column(text: str) -> Column:
@@ -46,7 +47,17 @@ def find_inputs(predictor: Predictor, given: list[Column], sample: pa.Table | No
             raise InvalidInput(f'the model has no input "{column.name}"{hint}')
     own = {name: replace(column, name=name) for name, column in zip(features, predictor.columns, strict=True)}
     types = {each.name: each.type for each in (*sampled, *own.values(), *predictor.declared, *given) if each.type}
-    return Inputs([replace(own.get(name, Column(name)), type=types.get(name, "number")) for name in names], features)
+    # Only a type that the user gave rules out fractions. Other integers are candidates for `find_integer_inputs`.
+    fixed = {column.name for column in given if column.type}
+    whole = {each.name for each in predictor.declared if each.type == "integer"}
+    types |= dict.fromkeys(whole - fixed, "number")
+    if sample is not None:
+        whole |= {field.name for field in sample.schema if pa.types.is_integer(field.type)}
+    elif predictor.integer_categories:
+        whole |= set(features) - types.keys()
+    columns = [replace(own.get(name, Column(name)), type=types.get(name, "number")) for name in names]
+    candidates = [c.name for c in columns if c.type == "number" and c.name in whole and c.name not in fixed]
+    return Inputs(columns, features, candidates)
 
 
 def _spelt_as(columns: list[Column], known: list[Column]) -> list[str]:

@@ -15,7 +15,8 @@ from .predictor import Column
 
 _FILE_KEYS = {"xgboost": "data", "lightgbm": "data", "onnx": "data", "sklearn": "pickled_model"}
 _TYPES = {
-    **dict.fromkeys(("double", "float", "long", "integer"), "number"),
+    **dict.fromkeys(("double", "float"), "number"),
+    **dict.fromkeys(("long", "integer"), "integer"),
     **{name: name for name in ("string", "boolean", "datetime")},
 }
 

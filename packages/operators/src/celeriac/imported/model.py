@@ -25,7 +25,7 @@ class RowRefused(InvalidInput):
 
 
 class ImportedModel(ModelArtifact):
-    """The sidecar's `imported` is {"file", "may_run_code"}, and its `features` are in the model's own order."""
+    """The sidecar's `imported` is {"file", "may_run_code", "zeros"}, and its `features` are in the model's own order."""
 
     def __init__(self, uri: str, sidecar: dict[str, Any], predictor: Predictor | None = None) -> None:
         super().__init__(uri, sidecar)
@@ -40,7 +40,8 @@ class ImportedModel(ModelArtifact):
         if self._estimator is None:
             uri = uris.join(self.uri, self.file)
             try:
-                self._estimator, _ = read_model(uri, may_run_code=self.sidecar["imported"]["may_run_code"])
+                predictor, _ = read_model(uri, may_run_code=self.sidecar["imported"]["may_run_code"])
+                self._estimator = predictor.with_types([feature["dtype"] for feature in self.sidecar["features"]])
             except FileNotFoundError as problem:
                 raise ArtifactNotFound(f"{uri} does not exist", uri=uri) from problem
             except InvalidInput as problem:
@@ -51,7 +52,14 @@ class ImportedModel(ModelArtifact):
     def matrix(self, table: pa.Table) -> pd.DataFrame:
         """The rows as pandas would have read them for the training: whatever is missing is NaN."""
         own_names = [column.name for column in self.estimator.columns] or self.features
-        return pd.DataFrame({own: _values(table[name]) for own, name in zip(own_names, self.features, strict=True)})
+        zeros_are_missing = self.sidecar["imported"].get("zeros") == "missing"
+        columns = {}
+        for own, feature in zip(own_names, self.sidecar["features"], strict=True):
+            values = _values(table[feature["name"]])
+            if zeros_are_missing:
+                values = np.where(values == 0, np.nan, values)
+            columns[own] = _integers(values, feature["name"]) if feature["dtype"] == "integer" else values
+        return pd.DataFrame(columns)
 
     def score(self, features: pd.DataFrame, threshold: float | None = None) -> Scores:
         """Raises RowRefused for the first row that the library does not take."""
@@ -95,3 +103,13 @@ def _values(column: pa.ChunkedArray) -> np.ndarray:
     if column.null_count and values.dtype == object:
         return np.where(column.is_null().to_numpy(), np.nan, values)
     return values
+
+
+def _integers(values: np.ndarray, name: str) -> np.ndarray:
+    """Raises RowRefused for a fraction. A missing value must not turn the other rows of its batch into floats."""
+    missing = np.isnan(values)
+    wrong = np.flatnonzero(~missing & ((values != np.floor(values)) | (np.abs(values) >= 2**53)))
+    if len(wrong):
+        raise RowRefused(int(wrong[0]), f'the input "{name}" takes integers below 2^53, not {values[wrong[0]]}')
+    whole = np.where(missing, 0, values).astype(np.int64)
+    return np.where(missing, np.nan, whole.astype(object)) if missing.any() else whole

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from typing import Any
 
@@ -19,7 +20,36 @@ def steps_of(estimator: Any) -> list[Any]:
 
 
 def first_step(estimator: Any) -> Any:
-    return steps_of(estimator)[0]
+    first = steps_of(estimator)[0]
+    members = _members(first)
+    return first_step(members[0]) if len(members) == 1 else first
+
+
+def _members(step: Any) -> list[Any]:
+    """The fitted estimators to which a wrapper or an ensemble hands its input unchanged."""
+    kind = type(step).__name__
+    if kind == "CalibratedClassifierCV":
+        return [step.calibrated_classifiers_[0].estimator]
+    if kind == "FrozenEstimator":
+        return [step.estimator]
+    if kind == "TransformedTargetRegressor":
+        return [step.regressor_]
+    if kind in ("FixedThresholdClassifier", "TunedThresholdClassifierCV"):
+        return [getattr(step, "estimator_", step.estimator)]
+    if kind.startswith(("Voting", "Stacking", "OneVsRest")):
+        return list(getattr(step, "estimators_", []))
+    return [member for _, member in step.transformer_list if member != "drop"] if kind == "FeatureUnion" else []
+
+
+def find_integer_categories(estimator: Any) -> list[int]:
+    """Whole numbers that encoders anywhere in the estimator know as text, such as "7". A few of each column."""
+    found: list[int] = []
+    for step in steps_of(estimator):
+        for inner in (*_members(step), *(branch for _, branch, _ in getattr(step, "transformers_", []))):
+            found += find_integer_categories(inner)
+        for known in getattr(step, "categories_", ()):
+            found += [int(text) for text in known[:3] if isinstance(text, str) and re.fullmatch(r"-?[0-9]{1,15}", text)]
+    return found
 
 
 def is_vectorizer(step: Any) -> bool:
@@ -29,8 +59,9 @@ def is_vectorizer(step: Any) -> bool:
 def input_columns(estimator: Any, names: list[str], *, keep_dropped: bool) -> list[Column]:
     known = {column.name: column for column in _encoded(estimator, names)}
     first = first_step(estimator)
-    if hasattr(first, "transformers_") and not keep_dropped:
-        read = {name for _, chosen in _branches(first, names) for name in chosen}
+    readers = [first_step(member) for member in _members(first)] or [first]
+    if not keep_dropped and not getattr(first, "passthrough", False) and all(hasattr(r, "transformers_") for r in readers):
+        read = {name for reader in readers for _, chosen in _branches(reader, names) for name in chosen}
         names = [name for name in names if name in read]
     return [known.get(name, Column(name)) for name in names]
 
@@ -40,7 +71,10 @@ def _encoded(estimator: Any, names: list[str]) -> Iterator[Column]:
     for step in steps_of(estimator):
         # Histogram boosting encodes categories with a ColumnTransformer of its own.
         step = getattr(step, "_preprocessor", None) or step
-        if hasattr(step, "transformers_"):
+        if members := _members(step):
+            for member in members:
+                yield from _encoded(member, names)
+        elif hasattr(step, "transformers_"):
             for branch, chosen in _branches(step, names):
                 yield from _encoded(branch, chosen)
         elif is_vectorizer(step):

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 import numpy as np
@@ -38,6 +38,16 @@ class Predictor:
     other_version: str | None = None  # The version that saved the file, if `version` may read it differently.
     declared: list[Column] = field(default_factory=list)  # The signature that was packed beside the model.
     example: pd.DataFrame | None = None
+    booster: Any = None  # The XGBoost booster, if it reads the inputs directly.
+    integer_categories: Sequence[int] = ()  # Whole numbers that an encoder has learnt as text.
+    # Builds the predictor again from the type of each input, for a file that cannot be read without them.
+    retype: Callable[[Sequence[str]], Predictor] | None = None
+
+    def with_types(self, types: Sequence[str]) -> Predictor:
+        if self.retype is None:
+            return self
+        typed = self.retype(types)
+        return replace(self, columns=typed.columns, predict=typed.predict, retype=None)
 
 
 def numbered(count: int, prefix: str = "x") -> list[str]:

@@ -1,0 +1,1 @@
+"""The reference distributions that served scores and inputs are compared with."""

@@ -1,0 +1,80 @@
+"""Chooses the drift reference of a trained model when it is deployed."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any
+
+import pyarrow as pa
+import pyarrow.compute as pc
+
+from ..artifacts.models import ModelArtifact
+from ..artifacts.tables import TableArtifact
+from ..context import Context
+from ..errors import ArtifactNotFound, InvalidInput, InvalidParams
+from ..score_histogram import ROWS, Sampler, build_score_histogram, score_rows
+from ..transforms import Transform
+from ..unknown_categories import encoded_categories, feature_categories
+from ..validation.upstream import preparing_steps
+from .held_out import score_held_out
+from .input_histograms import MAX_CATEGORIES, MAX_INPUTS, build_input_histograms, comparable_values
+from .out_of_fold import build_out_of_fold_histogram, can_refit
+
+MIN_ROWS = 30
+ENOUGH_HELD_OUT_ROWS = 100
+
+
+def build_score_reference(ctx: Context, model: ModelArtifact, sampler: Sampler) -> dict[str, Any] | None:
+    """The histogram of held-out scores, else of out-of-fold scores. Prints the reason if there is neither."""
+    try:
+        training = TableArtifact(model.sidecar["fitted_on"])
+    except (ArtifactNotFound, KeyError):
+        return None
+    held = score_held_out(ctx, model, training, sampler)
+    held_rows = 0 if held is None else len(held)
+    problem = "the model cannot be trained again here"
+    if held_rows < ENOUGH_HELD_OUT_ROWS:
+        try:
+            if model.is_clustering:
+                # Cluster numbers differ from fit to fit, and there is no label that the model could have memorized.
+                scores = score_rows(model, sampler(training, model.features, [], ROWS))
+                return build_score_histogram(model, scores, "training")
+            if training.rows < MIN_ROWS:
+                problem = f"the training table has fewer than {MIN_ROWS} rows"
+            elif can_refit(ctx, model, training):
+                print("drift: no held-out evaluation of enough rows is wired, so out-of-fold scores are computed")
+                return build_out_of_fold_histogram(ctx, model, training)
+        except (ArtifactNotFound, InvalidInput, InvalidParams, ValueError) as error:
+            problem = f"the training rows could not be scored out of fold ({error})"
+    if held is not None and held_rows >= MIN_ROWS:
+        return build_score_histogram(model, held, "held_out")
+    print(f"drift: scores will not be watched, because {problem}; wire an evaluation of held-out rows to input 1")
+    return None
+
+
+def build_input_reference(
+    model: ModelArtifact, chain: list[Transform], raw: TableArtifact, inputs: list[dict[str, Any]], sampler: Sampler
+) -> list[dict[str, Any]]:
+    """The histograms of the inputs in the raw training table, from before any resampling."""
+    types = {spec["name"]: spec["type"] for spec in inputs[:MAX_INPUTS]}
+    for step in reversed(preparing_steps(raw)):
+        if step.role != "resampling":
+            break
+        raw = step.source
+    if raw.rows < MIN_ROWS:
+        return []
+
+    def known_values(name: str) -> Sequence[Any] | None:
+        is_complete = rows.num_rows == raw.rows
+        if not is_complete and raw.content is None:
+            return None  # A table of Spark may be too large to read here.
+        distinct = pc.unique(comparable_values((rows if is_complete else raw.read([name])).column(name), types[name]))
+        return distinct.to_pylist() if len(distinct) <= MAX_CATEGORIES else None
+
+    categorical = {*feature_categories(model), *(name for step in chain for name in encoded_categories(step))}
+    try:
+        rows = sampler(raw, list(types), [], ROWS)
+        return build_input_histograms(rows, inputs, categorical, known_values, raw.sidecar.get("reading"))
+    except (InvalidInput, pa.ArrowInvalid, pa.ArrowNotImplementedError) as error:
+        print(f"drift: inputs will not be watched, because the raw table does not fit the signature ({error})")
+        return []
