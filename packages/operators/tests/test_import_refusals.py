@@ -41,7 +41,7 @@ WRONG_FILES = {
     "cannot be read as ONNX": ONNX[:300],
     "Unsupported model IR version: 99": b"\x08\x63" + ONNX[2:],
     "cannot be read as joblib or pickle": pickle.dumps(RIDGE)[:100],
-    "cannot be read as LightGBM (it is cut off)": b"tree\nversion=v4\n",
+    "cannot be read as LightGBM (it is truncated)": b"tree\nversion=v4\n",
     "cannot be read as XGBoost": b'{"learner": {}}',
     "holds a StandardScaler, which cannot predict": StandardScaler(),
     "give it real rows (--sample)": MODELS / "columns.onnx",

@@ -128,7 +128,7 @@ def test_describe(workspace: Workspace, method: str) -> None:
         ("filter", {}, "give an expression or conditions"),
         ("filter", {"expression": "n + 1"}, "must be a condition"),
         ("filter", where(("text", "=", 1)), "cannot be compared with 1"),
-        ("join", {"keys": ["n"]}, "give them one type .algo_local_cast"),
+        ("join", {"keys": ["n"]}, "convert them to the same type .algo_local_cast"),
         ("append", {}, 't2 has no column "text"'),
         ("append", {"unmatched": "drop"}, '"n" is int64 and string'),
         ("group_by", {"keys": ["n"], "aggregates": {"text": ["mean"]}}, "not a number as mean needs"),

@@ -68,7 +68,8 @@ def paired_keys(ctx: Context, left: pa.Table, right: pa.Table) -> dict[str, str]
         if first != second:
             cast = ctx.algo_name.replace("_join", "_cast")
             raise InvalidInput(
-                f'the left key "{a}" is {first}, the right key "{b}" is {second}; give them one type ({cast})',
+                f'the left key "{a}" is {first}, the right key "{b}" is {second}; convert them to the same '
+                f"type ({cast})",
                 column=a,
             )
     return keys

@@ -169,7 +169,9 @@ def verify(model: ModelArtifact, chain: list[Transform], sample: pa.Table, toler
         if same and alone.probabilities is not None and together.probabilities is not None:
             same = np.allclose(alone.probabilities[0], together.probabilities[index], rtol=0, atol=tolerance)
         if not same:
-            raise OperatorError(f"sample row {index} has another answer alone than among others; refusing to deploy")
+            raise OperatorError(
+                f"sample row {index} gets a different prediction on its own than in a batch; refusing to deploy"
+            )
 
 
 def library_versions(model: ModelArtifact) -> dict[str, str]:

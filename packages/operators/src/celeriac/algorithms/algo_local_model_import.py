@@ -164,7 +164,7 @@ def class_names(predictor: Predictor, given: list[str] | None) -> list[Any]:
     if given is None and not predictor.needs_class_names:
         return predictor.classes
     if count == 0:
-        raise InvalidInput(f"classes were given, but the model is one of {predictor.task}")
+        raise InvalidInput(f"classes were given, but the model's task is {predictor.task}")
     if given is None or len(given) != count or len(set(given)) != count:
         raise InvalidInput(
             f"the model has {count} classes; name each once, in the order of its probabilities (--class)"

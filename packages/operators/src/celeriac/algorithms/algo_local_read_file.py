@@ -101,7 +101,7 @@ def csv_options(ctx: Context, rename: dict[str, str]) -> CsvOptions:
 
 def from_parquet(ctx: Context, uri: str, rename: dict[str, str]) -> pa.Table:
     if ctx.params["types"]:
-        raise InvalidParams("algo_local_read_file: types: a Parquet file has types of its own")
+        raise InvalidParams("algo_local_read_file: types: a Parquet file defines its own types")
     try:
         with open_parquet(uri) as file:
             schema = file.schema_arrow

@@ -28,7 +28,7 @@ def read_xgboost(path: Path) -> Predictor:
     xgboost = import_extra("xgboost")
     content = bytearray(path.read_bytes())
     if not content.rstrip().endswith(b"}"):
-        raise ValueError("it is cut off")
+        raise ValueError("it is truncated")
     saved: tuple[int, ...] = ()
     if found := _JSON_VERSION.search(content[-200:]):
         saved = tuple(map(int, found.groups()))
@@ -42,7 +42,7 @@ def read_lightgbm(path: Path) -> Predictor:
     text = path.read_text(encoding="utf-8")
     # LightGBM ends the whole process when a tree is incomplete.
     if "\nend of trees" not in text:
-        raise ValueError("it is cut off")
+        raise ValueError("it is truncated")
     saved = tuple(map(int, re.findall(r"^version=v(\d+)", text[:100], re.MULTILINE)))
     return _saved_with(lightgbm_predictor(lightgbm.Booster(model_str=text)), saved)
 
@@ -97,7 +97,8 @@ def lightgbm_predictor(booster: Any, types: Sequence[str] | None = None) -> Pred
     is_named = names != numbered(len(names), "Column_")
     categories = _lightgbm_categories(booster, head, types)
     columns = [
-        column_of(name, (categories or {}).get(at)) for at, name in enumerate(names if is_named else numbered(len(names)))
+        column_of(name, (categories or {}).get(at))
+        for at, name in enumerate(names if is_named else numbered(len(names)))
     ]
 
     def predict(frame: pd.DataFrame) -> Scores:
@@ -120,7 +121,9 @@ def _lightgbm_categories(booster: Any, text: str, types: Sequence[str] | None) -
 
     def fits(position: int, categories: list[Any]) -> bool:
         values = [] if ranges[position] == "none" else map(float, ranges[position].strip("[]").split(":"))
-        has_type = types is None or not categories or types[position].replace("integer", "number") == type_of(categories[0])
+        has_type = (
+            types is None or not categories or types[position].replace("integer", "number") == type_of(categories[0])
+        )
         return has_type and all(value.is_integer() and -1 <= value < len(categories) for value in values)
 
     def place(order: list[list[Any]], positions: Sequence[int]) -> list[int | None]:

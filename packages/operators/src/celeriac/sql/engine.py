@@ -121,7 +121,7 @@ def syntax_tree(query: str, what: str) -> Node:
     try:
         parsed = json.loads(text)
     except RecursionError as problem:
-        raise InvalidParams(f"{what}: it is nested too deeply; make several steps of it") from problem
+        raise InvalidParams(f"{what}: it is nested too deeply; split it into several steps") from problem
     if parsed.get("error_type") == "parser":
         line = query[: int(parsed.get("position", 0))].count("\n") + 1
         raise InvalidParams(f"{what}: {_one_line(parsed['error_message'])} (line {line})")
