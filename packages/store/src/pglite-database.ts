@@ -4,10 +4,13 @@ import { closeToOthers, makeOwnDirectory } from '@celeriac/runtime'
 import { drizzle } from 'drizzle-orm/pglite'
 import { lockDataDir, type DataDirLock } from './data-dir-lock.ts'
 import type { Database, Queryable, RunScript, Statement } from './database.ts'
+import { vacuumDueTables } from './embedded-vacuum.ts'
 import { OwnerOnlyFs } from './owner-only-fs.ts'
 
 /** Data in the memory of this process, gone with it. */
 export const memoryDataDir = 'memory://'
+
+const vacuumEveryMs = 15_000
 
 /**
  * PostgreSQL inside this process (PGlite): one connection, so calls follow one another. A commit survives the end of the
@@ -18,6 +21,8 @@ export class PgliteDatabase implements Database {
   #lock: DataDirLock | null = null
   #client: PGlite | null = null
   #builder: Queryable | null = null
+  #vacuumTimer: NodeJS.Timeout | undefined
+  #vacuuming: Promise<void> | null = null
 
   /** @param dataDir a folder, made when it does not exist, or {@link memoryDataDir} */
   constructor(dataDir: string) {
@@ -36,12 +41,22 @@ export class PgliteDatabase implements Database {
       throw error
     }
     this.#builder = drizzle(this.#client)
+    this.#vacuumTimer = setInterval(() => this.#vacuum(), vacuumEveryMs).unref()
+  }
+
+  /** After a failure, such as a full disk, the tables are still due at the next interval. */
+  #vacuum(): void {
+    this.#vacuuming ??= vacuumDueTables(this.#opened(), () => this.#client !== null)
+      .catch(() => undefined)
+      .finally(() => (this.#vacuuming = null))
   }
 
   async close(): Promise<void> {
     const client = this.#client
     this.#client = null
     this.#builder = null
+    clearInterval(this.#vacuumTimer)
+    await this.#vacuuming
     await client?.close()
     await this.#unlock()
   }

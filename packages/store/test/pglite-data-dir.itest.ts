@@ -1,7 +1,7 @@
 import { chmod, mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterEach, beforeEach, expect, test } from 'vitest'
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { createPgliteStore, migrate, migrationStatus } from '@celeriac/store'
 import { copyEmbeddedDatabase } from '@celeriac/testkit'
 import { lockDataDir } from '../src/data-dir-lock.ts'
@@ -27,6 +27,32 @@ test('data survives a restart, and a stopped store leaves no lock', async () => 
   await second.start()
   expect(await second.claimPartition({ partition: 0, owner: 'b' })).toEqual({ epoch: epoch + 1 })
   await second.stop()
+})
+
+test('the database vacuums and analyzes itself, so the space of deleted rows is reused', async () => {
+  vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
+  onTestFinished(() => void vi.useRealTimers())
+  await copyEmbeddedDatabase(join(folder, 'database'))
+  const database = new PgliteDatabase(join(folder, 'database'))
+  await database.open()
+  const sql = (text: string) => database.call({ name: '', text })
+  const state = () => sql("select reltuples, pg_relation_size(oid)::int as bytes from pg_class where relname = 'churn'")
+  const untilAnalyzed = async (reltuples: number) => {
+    const poll = () => (vi.advanceTimersByTime(15_000), state())
+    await expect.poll(poll).toMatchObject([{ reltuples }])
+  }
+  try {
+    await sql('create table churn as select generate_series(1, 5000) as n')
+    await untilAnalyzed(5_000)
+    const full = await state()
+    await sql('delete from churn where n <= 4000')
+    await untilAnalyzed(1_000)
+    await sql('insert into churn select generate_series(1, 4000)')
+    await untilAnalyzed(5_000)
+    expect(await state()).toEqual(full)
+  } finally {
+    await database.close()
+  }
 })
 
 test('a data directory in use is refused to a second store; a stale lock is not', async () => {
