@@ -2,11 +2,12 @@ import { fileUrlOf, isBelow, pathOf } from '@celeriac/runtime'
 import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { chmod, mkdir, readFile, rm, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { join, relative } from 'node:path'
 import { promisify } from 'node:util'
 import { CliFault, usageFault } from '../cli-fault.ts'
 import { cliVersion } from '../version.ts'
 import { copyArtifacts } from './artifact-copy.ts'
+import { checksumsName, verifyChecksums, writeChecksums } from './checksums.ts'
 import type { DatabaseCopy } from './database-copy.ts'
 import { copyTree, isEmpty, sizeOfTrees, unlessGone } from './file-tree.ts'
 import { backupSchema, type Backup } from './manifest.ts'
@@ -55,19 +56,22 @@ export async function makeBackup(
     await database.dump(dump)
     onStep('copying new files')
     await copyArtifacts(source, artifacts, onFile)
+    onStep('computing checksums')
+    await writeChecksums(folder, [dump, artifacts].map((part) => relative(folder, part)))
     await flush(folder)
     const backup: Backup = {
       format: 1,
       version: cliVersion,
       created_at: createdAt,
       database: database.kind,
+      ...(database.describeClient && { dumped_by: await database.describeClient() }),
       artifact_url: artifactUrl,
       ...(await sizeOfTrees([dump, artifacts])),
     }
     await writeFile(manifest, `${JSON.stringify(backup, null, 2)}\n`, { flush: true })
     return backup
   } catch (error) {
-    for (const part of [manifest, dump, artifacts]) await rm(part, { recursive: true, force: true })
+    for (const part of [manifest, dump, artifacts, join(folder, checksumsName)]) await rm(part, { recursive: true, force: true })
     throw error
   }
 }
@@ -81,10 +85,7 @@ export async function restoreBackup(
   const { dump, artifacts } = partsOf(folder)
   onStep('checking the backup')
   const backup = await readBackup(folder)
-  if (backup.database !== database.kind)
-    throw new CliFault('config', `the backup's database is ${backup.database}, this one ${database.kind}`, {
-      hint: `next: ${backup.database === 'embedded' ? 'unset' : 'set'} CELERIAC_DATABASE_URL`,
-    })
+  requireSameKind(backup, database)
   if (backup.artifact_url !== artifactUrl)
     throw new CliFault('config', 'the database stores absolute file paths, so the files cannot move', {
       hint: `next: set CELERIAC_ARTIFACT_URL=${backup.artifact_url}; that path may be a link`,
@@ -99,6 +100,34 @@ export async function restoreBackup(
   onStep('loading the database')
   await database.load(dump)
   return backup
+}
+
+/** Proves that a backup can be restored. It changes neither the backup nor the installation. */
+export async function verifyBackup(folder: string, { database }: Installation, { onStep }: BackupProgress): Promise<Backup> {
+  const { dump, artifacts } = partsOf(folder)
+  onStep('checking the files')
+  const backup = await readBackup(folder)
+  requireSameKind(backup, database)
+  if (!(await verifyChecksums(folder))) onStep('the backup has no checksums, so only the number and size of its files were checked')
+  onStep('restoring into a temporary database')
+  const { migrations, rows, uris } = await database.tryLoad(dump)
+  if (migrations === 0) throw new CliFault('invalid', `the database in ${folder} holds no installation`)
+  const missing = uris.filter(
+    (uri) => isBelow(backup.artifact_url, uri) && !existsSync(join(artifacts, relative(pathOf(backup.artifact_url), pathOf(uri)))),
+  )
+  if (missing.length > 0)
+    throw new CliFault('invalid', `the backup lacks the files of ${missing.length} data sets or model versions, such as ${missing[0]}`, {
+      hint: 'next: check that the artifact store has them, and back up again',
+    })
+  onStep(`restored ${rows.toLocaleString('en')} rows`)
+  return { ...backup, verified: true }
+}
+
+function requireSameKind(backup: Backup, database: DatabaseCopy): void {
+  if (backup.database !== database.kind)
+    throw new CliFault('config', `the backup's database is ${backup.database}, this one ${database.kind}`, {
+      hint: `next: ${backup.database === 'embedded' ? 'unset' : 'set'} CELERIAC_DATABASE_URL`,
+    })
 }
 
 async function readBackup(folder: string): Promise<Backup> {

@@ -1,10 +1,11 @@
-import { lockDataDir, migrationStatus } from '@celeriac/store'
-import { execFile } from 'node:child_process'
-import { rename, rm } from 'node:fs/promises'
-import { promisify } from 'node:util'
+import { messageOf } from '@celeriac/core'
+import { lockDataDir, migrationStatus, readDatabaseContents, withScratchDatabase, type DatabaseContents } from '@celeriac/store'
+import { mkdtemp, rename, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { CliFault } from '../cli-fault.ts'
-import { processEnv } from '../config.ts'
 import { copyTree, isEmpty } from './file-tree.ts'
+import { clientVersion, dumpDatabase, loadDatabase } from './postgres-client.ts'
 
 /** A database of either kind, as backup and restore need it. */
 export interface DatabaseCopy {
@@ -13,13 +14,28 @@ export interface DatabaseCopy {
   dump(to: string): Promise<void>
   /** Loads all of the dump or nothing of it. */
   load(from: string): Promise<void>
+  /** Loads the dump into a temporary database, and reads that. */
+  tryLoad(from: string): Promise<DatabaseContents>
+  /** The name and version of the program that dumps. */
+  describeClient?(): Promise<string>
 }
 
 export const postgresCopy = (url: string): DatabaseCopy => ({
   kind: 'postgresql',
   holdsData: async () => (await migrationStatus({ url })).applied.length > 0,
-  dump: (to) => runClient('pg_dump', url, ['--format=custom', `--file=${to}`]),
-  load: (from) => runClient('pg_restore', url, ['--single-transaction', '--no-owner', '--no-acl', from]),
+  dump: (to) => dumpDatabase(url, to),
+  load: (from) => loadDatabase(url, from),
+  tryLoad: (from) =>
+    withScratchDatabase(url, async (scratch) => {
+      await loadDatabase(scratch, from)
+      return readDatabaseContents({ url: scratch })
+    }).catch((error: unknown) => {
+      if (!/permission denied to create database/.test(messageOf((error as Error).cause ?? error))) throw error
+      throw new CliFault('config', 'verifying needs a temporary database, which this database user may not create', {
+        hint: 'next: grant the user CREATEDB, or set CELERIAC_DATABASE_URL to another user or server',
+      })
+    }),
+  describeClient: () => clientVersion('pg_dump'),
 })
 
 export const embeddedCopy = (folder: string): DatabaseCopy => ({
@@ -33,6 +49,17 @@ export const embeddedCopy = (folder: string): DatabaseCopy => ({
       await copyTree(from, draft)
       await rename(draft, folder)
     }),
+  tryLoad: async (from) => {
+    // Opening a database writes to it, and the backup must stay as it is.
+    const scratch = await mkdtemp(join(tmpdir(), 'celeriac-verify-'))
+    try {
+      const dataDir = join(scratch, 'pglite')
+      await copyTree(from, dataDir)
+      return await readDatabaseContents({ dataDir })
+    } finally {
+      await rm(scratch, { recursive: true, force: true })
+    }
+  },
 })
 
 async function whileLocked(folder: string, work: () => Promise<void>): Promise<void> {
@@ -46,33 +73,5 @@ async function whileLocked(folder: string, work: () => Promise<void>): Promise<v
     await work()
   } finally {
     await lock.release()
-  }
-}
-
-/** The password goes by the environment, because every user of a machine can read the arguments of a process. */
-export function libpqAddress(databaseUrl: string): { readonly url: string; readonly password: string } {
-  const url = new URL(databaseUrl)
-  const query = url.searchParams
-  const password = query.get('password') ?? decodeURIComponent(url.password)
-  url.password = ''
-  // libpq refuses the words that only the driver for Node.js knows.
-  if (query.get('sslmode') === 'no-verify') query.set('sslmode', 'require')
-  for (const name of ['password', 'uselibpqcompat']) query.delete(name)
-  // libpq does not read a plus as a blank.
-  url.search = url.search.replaceAll('+', '%20')
-  return { url: url.href, password }
-}
-
-async function runClient(program: string, databaseUrl: string, args: readonly string[]): Promise<void> {
-  const { url, password } = libpqAddress(databaseUrl)
-  const env = { ...processEnv(), ...(password === '' ? {} : { PGPASSWORD: password }) }
-  try {
-    await promisify(execFile)(program, ['--no-password', `--dbname=${url}`, ...args], { env })
-  } catch (error) {
-    const { code, stderr } = error as { readonly code?: unknown; readonly stderr?: string }
-    if (code !== 'ENOENT') throw new CliFault('unavailable', stderr?.trim() || `${program} failed`)
-    throw new CliFault('unavailable', `${program} is not installed`, {
-      hint: "next: install PostgreSQL's client, at least as new as the server (apt install postgresql-client)",
-    })
   }
 }

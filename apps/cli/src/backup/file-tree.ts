@@ -91,7 +91,7 @@ export async function unlessGone<T>(work: Promise<T>): Promise<T | null> {
 }
 
 /** Links are followed, because a part of the artifact store may have been moved to another disk. */
-async function* walk(root: string, path: string, takes?: CopyOptions['takes']): AsyncGenerator<Entry> {
+export async function* walk(root: string, path: string, takes?: CopyOptions['takes']): AsyncGenerator<Entry> {
   const stats = await unlessGone(stat(join(root, path)))
   if (stats?.isFile() === true) yield { path, stats }
   if (stats?.isDirectory() !== true || (await takes?.(path)) === false) return

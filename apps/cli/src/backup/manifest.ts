@@ -6,9 +6,11 @@ export const backupSchema = z.object({
   version: z.string().describe('Version of Celeriac that made the backup.'),
   created_at: z.string().describe('When the database dump began.'),
   database: z.enum(['postgresql', 'embedded']),
+  dumped_by: z.string().optional().describe('The pg_dump that made the dump. Restore with a client at least as new.'),
   artifact_url: z.string().describe('Artifact root. Artifacts can only be restored to this location.'),
   files: z.number().int().describe('Number of files, including the database files.'),
   bytes: z.number().int(),
+  verified: z.boolean().optional().describe('True in the output of `--verify`. It is not stored.'),
 })
 
 export type Backup = z.infer<typeof backupSchema>

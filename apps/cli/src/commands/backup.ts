@@ -1,4 +1,5 @@
 import { artifactLayout, artifactRootUrl, serviceSettings } from '@celeriac/runtime'
+import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import type { BackupProgress } from '../backup/backup.ts'
 import type { Backup } from '../backup/manifest.ts'
@@ -23,9 +24,16 @@ export const backupCommands: AddCommands = (program, { io }) => {
   withSettings(withJson(program.command('backup')), settings)
     .description('back up the database and files to a folder; with PostgreSQL, runs can continue meanwhile')
     .argument('<folder>', 'a new or empty folder')
+    .option('--verify', 'test the backup by restoring it into a temporary database; if the folder already holds a backup, only test that one')
     .action(async (folder: string, flags: Flags) => {
-      const backup = await carryOut('makeBackup', folder, flags, io)
-      printResult(io, flags, backup, () => `backed up ${sizeText(backup)} to ${folder}`)
+      const lines: string[] = []
+      const verify = flags['verify'] === true
+      const isMade = verify && existsSync(join(folder, 'backup.json'))
+      let backup = await carryOut(isMade ? 'verifyBackup' : 'makeBackup', folder, flags, io)
+      if (!isMade) lines.push(`backed up ${sizeText(backup)} to ${folder}`)
+      if (verify && !isMade) backup = await carryOut('verifyBackup', folder, flags, io)
+      if (verify) lines.push(`verified: the backup of ${backup.created_at} in ${folder} can be restored`)
+      printResult(io, flags, backup, () => lines.join('\n'))
     })
 
   withSettings(withJson(program.command('restore')), settings)
@@ -42,7 +50,7 @@ export const backupCommands: AddCommands = (program, { io }) => {
 }
 
 async function carryOut(
-  action: 'makeBackup' | 'restoreBackup',
+  action: 'makeBackup' | 'restoreBackup' | 'verifyBackup',
   folder: string,
   flags: Flags,
   io: Io,

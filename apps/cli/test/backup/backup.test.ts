@@ -16,7 +16,8 @@ import { tmpdir } from 'node:os'
 import { dirname, join, relative } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { makeBackup, restoreBackup } from '../../src/backup/backup.ts'
-import { embeddedCopy, libpqAddress } from '../../src/backup/database-copy.ts'
+import { embeddedCopy } from '../../src/backup/database-copy.ts'
+import { libpqAddress } from '../../src/backup/postgres-client.ts'
 
 const quiet = { onStep: () => {}, onFile: () => {} }
 

@@ -22,7 +22,7 @@ export const migrate = (target: MigrationTarget): Promise<readonly string[]> =>
 export const migrationStatus = (target: MigrationTarget): Promise<MigrationStatus> =>
   withDatabase(target, readMigrationStatus)
 
-async function withDatabase<T>(
+export async function withDatabase<T>(
   target: MigrationTarget,
   work: (database: Database) => Promise<T>,
 ): Promise<T> {

@@ -1,0 +1,44 @@
+/** Database access for `celeriac backup --verify`. */
+import { newId } from '@celeriac/runtime'
+import { withDatabase, type MigrationTarget } from './migration/migrate-target.ts'
+import { readMigrationStatus } from './migration/migrate.ts'
+
+export interface DatabaseContents {
+  readonly migrations: number
+  readonly rows: number
+  /** The files of all data sets and model versions. */
+  readonly uris: readonly string[]
+}
+
+/** Scans every table, so it fails on a damaged one. */
+export const readDatabaseContents = (target: MigrationTarget): Promise<DatabaseContents> =>
+  withDatabase(target, async (database) => {
+    const { applied } = await readMigrationStatus(database)
+    return database.script(async (run) => {
+      const tables = await run<{ name: string }>('select relid::regclass::text as name from pg_stat_user_tables')
+      const uris: string[] = []
+      let rows = 0
+      for (const { name } of tables) {
+        const [counted] = await run<{ rows: string }>(`select count(*)::text as rows from ${name}`)
+        rows += Number(counted?.rows)
+        if (name !== 'datasets' && name !== 'model_versions') continue
+        for (const { uri } of await run<{ uri: string }>(`select distinct uri from ${name}`)) uris.push(uri)
+      }
+      return { migrations: applied.length, rows, uris }
+    })
+  })
+
+/** Runs `work` with the URL of a new, empty database on the same server, and drops that database afterwards. */
+export async function withScratchDatabase<T>(url: string, work: (url: string) => Promise<T>): Promise<T> {
+  const name = `celeriac_verify_${newId().replaceAll('-', '')}`
+  const execute = (text: string): Promise<unknown> =>
+    withDatabase({ url }, (database) => database.call({ name: '', text }))
+  const scratch = new URL(url)
+  scratch.pathname = `/${name}`
+  await execute(`create database ${name} template template0`)
+  try {
+    return await work(scratch.href)
+  } finally {
+    await execute(`drop database ${name} with (force)`)
+  }
+}
