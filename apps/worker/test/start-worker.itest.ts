@@ -10,13 +10,14 @@ import {
   artifactLayout,
   builtinAlgorithmsDir,
   createMetrics,
+  ensureStoreId,
   fileUrlOf,
   pathOf,
   readLogPage,
   silentLogger,
   systemClock,
 } from '@celeriac/runtime'
-import { createMessageCodec, encodeTaskCall, MemoryBackend, type TaskCall } from '@celeriac/tasks'
+import { createMessageCodec, encodeControlRequest, encodeTaskCall, MemoryBackend, type TaskCall } from '@celeriac/tasks'
 import { execFileSync } from 'node:child_process'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -251,4 +252,28 @@ test('an operator sees the GPUs that it has reserved, in a process that no later
   await expect.poll(seen, { timeout: 60_000 }).toHaveLength(2)
   expect(seen().map(([name]) => name)).toEqual(['sees 2,5', 'sees '])
   expect(new Set(seen().map(([, pid]) => pid)).size).toBe(2)
+})
+
+test('a worker that does not see the announced artifact store takes no work and says why, until it does', async () => {
+  const { broker, topology, worker, heard, send, anAttempt } = await setup({ concurrency: 1 })
+  const attempt = anAttempt('algo_local_test_sleep', { seconds: 0 })
+  const root = attempt.artifactRoot
+  const announce = (id: string) =>
+    broker.publish([encodeControlRequest(topology.controlExchange, { method: 'artifact_store', arguments: { root, id }, clock: 0 })])
+  const readiness = async () => (await fetch(`${worker.url}/readyz`)).json()
+  const notReady = (cause: string) => ({ ready: false, checks: { artifacts: expect.stringContaining(`${root} (${cause})`) } })
+  const queues = [topology.executorQueue('local'), topology.executorQueue('predict')]
+
+  await announce('elsewhere')
+  await expect.poll(readiness).toMatchObject(notReady('it is not mounted here'))
+  await expect.poll(() => broker.depths(queues)).toMatchObject([{ consumers: 0 }, { consumers: 0 }])
+  await send(attempt)
+  const id = await ensureStoreId(root)
+  await announce('elsewhere')
+  await expect.poll(readiness).toMatchObject(notReady('this path holds another store'))
+  expect(heard).toEqual([])
+
+  await announce(id)
+  await expect.poll(readiness).toMatchObject({ ready: true })
+  await expect.poll(() => heard.length).toBeGreaterThan(0)
 })

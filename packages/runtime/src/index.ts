@@ -1,6 +1,7 @@
 export * from './artifacts/artifact-layout.ts'
 export * from './artifacts/artifact-root.ts'
 export * from './artifacts/job-folder.ts'
+export * from './artifacts/store-id.ts'
 export * from './cached-reading.ts'
 export * from './clock-watch.ts'
 export * from './clock.ts'

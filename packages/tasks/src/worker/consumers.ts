@@ -25,7 +25,9 @@ export class Consumers {
   readonly #all: readonly (PredictWorker | OperatorWorker | PlainWorker)[]
   readonly #withSlots: readonly (OperatorWorker | PlainWorker)[]
   readonly #concurrency: number
+  readonly #predict: PredictWorker | undefined
   #pausedFor: string | undefined
+  #blockedFor: string | undefined
 
   constructor(node: WorkerNode, options: TaskWorkerOptions) {
     const { executors, plain, predict, concurrency } = options
@@ -60,7 +62,8 @@ export class Consumers {
         metrics: plainMetrics,
       })
     this.#withSlots = this.plain ? [...this.operators, this.plain] : this.operators
-    this.#all = predict ? [new PredictWorker({ ...node, ...predict }), ...this.#withSlots] : this.#withSlots
+    this.#predict = predict && new PredictWorker({ ...node, ...predict })
+    this.#all = this.#predict ? [this.#predict, ...this.#withSlots] : this.#withSlots
     this.executorQueues = [...executors.keys(), ...(predict ? [predict.queue] : [])]
     this.#concurrency = concurrency
     registry.onExpose(() => {
@@ -94,12 +97,18 @@ export class Consumers {
 
   /** Why no operators are taken, or undefined while they are. */
   get pausedFor(): string | undefined {
-    return this.operators.length === 0 ? undefined : this.#pausedFor
+    return this.#blockedFor ?? (this.operators.length === 0 ? undefined : this.#pausedFor)
   }
 
   setPaused(reason: string | undefined): void {
     this.#pausedFor = reason
-    for (const operators of this.operators) operators.setPaused(reason !== undefined)
+    for (const operators of this.operators) operators.setPaused(this.pausedFor !== undefined)
+  }
+
+  setBlocked(reason: string | undefined): void {
+    this.#blockedFor = reason
+    this.#predict?.setPaused(reason !== undefined)
+    this.setPaused(this.#pausedFor)
   }
 
   held(state?: ReceivedTask['state']): readonly ReceivedTask[] {

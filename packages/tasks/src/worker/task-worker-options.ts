@@ -2,6 +2,7 @@ import type { Topology } from '@celeriac/broker'
 import type { Broker, Clock, Executor } from '@celeriac/core'
 import type { Logger, MetricsRegistry } from '@celeriac/runtime'
 import type { PlacementOptions } from './operators/assignment-queue.ts'
+import type { ControlCommand } from './node/remote-control.ts'
 import type { LogSink } from './operators/log-sink.ts'
 import type { PlainTasksOptions } from './plain/plain-tasks-options.ts'
 import type { PredictOptions } from './predict/predict-runtime.ts'
@@ -24,6 +25,8 @@ export interface TaskWorkerOptions {
   readonly plain?: PlainTasksOptions
   /** It is called when remote control tells the worker to stop. @default it stops taking tasks as `stop` does */
   readonly onShutdown?: () => void
+  /** Additional remote control commands, by name. */
+  readonly commands?: Readonly<Record<string, ControlCommand>>
   /** It must be unique in the fleet, as Celery's node names are: `celeriac-1@host`. */
   readonly nodeName: string
   readonly logger: Logger
@@ -52,6 +55,8 @@ export interface TaskWorker {
    */
   pauseOperators(reason?: string): void
   resumeOperators(): void
+  /** Like `pauseOperators`, but independent of it, and for predictions too. Pass undefined to resume. */
+  setBlocked(reason: string | undefined): void
   /** Whether the broker has the consumers of all queues of plain tasks. */
   readonly isConsuming: boolean
   /** Resolves when all queues are consumed. Rejects with EXECUTOR_UNAVAILABLE or BROKER_UNAVAILABLE. */

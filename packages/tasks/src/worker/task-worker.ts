@@ -72,6 +72,11 @@ class Worker implements TaskWorker {
     this.#consumers.setPaused(undefined)
   }
 
+  setBlocked(reason: string | undefined): void {
+    this.#consumers.setBlocked(reason)
+    if (this.state === 'running') void this.#heartbeat.tell('worker-heartbeat')
+  }
+
   start(): Promise<void> {
     if (this.state !== 'new') return Promise.reject(new AppError('INTERNAL_ERROR', 'a worker starts once'))
     this.state = 'starting'
@@ -99,7 +104,7 @@ class Worker implements TaskWorker {
     try {
       await Promise.all(this.#executors().map((executor) => executor.start()))
       const hasPeers = await this.#mingle.hasPeers()
-      this.#stopControl = await listenToControl(this.#node, commands, this.#greetings)
+      this.#stopControl = await listenToControl(this.#node, new Map([...commands, ...Object.entries(this.#options.commands ?? {})]), this.#greetings)
       if (hasPeers) await this.#mingle.catchUp()
       await this.#greetings.start()
       await this.#consumers.start()

@@ -47,6 +47,8 @@ export interface WorkerRegistryDeps {
   readonly name: string
   /** Is told of each heartbeat that lists attempts, before anybody else can ask. It must not throw. */
   readonly onLeases?: (event: WorkerEvent) => void
+  /** Called when a worker starts or is first heard of. It must not throw. */
+  readonly onJoined?: (worker: WorkerInfo) => void
 }
 
 interface KnownWorker {
@@ -155,7 +157,10 @@ export class WorkerRegistry {
       if (event.type === 'worker-offline') this.#workers.delete(event.hostname)
       else {
         // The receiver's clock counts: a worker's own may be off.
-        this.#workers.set(event.hostname, knownWorker(event, this.#deps.clock.now()))
+        const worker = knownWorker(event, this.#deps.clock.now())
+        const isNew = event.type === 'worker-online' || !this.#workers.has(event.hostname)
+        this.#workers.set(event.hostname, worker)
+        if (isNew) this.#deps.onJoined?.(worker.info)
         if (event.leases !== undefined) this.#deps.onLeases?.(event)
       }
     } catch (error) {

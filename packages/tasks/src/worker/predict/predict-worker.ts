@@ -59,6 +59,11 @@ export class PredictWorker extends TaskConsumer<PredictMessage, ConsumerOptions 
     await this.drained()
   }
 
+  setPaused(isPaused: boolean): void {
+    this.isPaused = isPaused
+    void this.adjusted()
+  }
+
   protected room(): Room {
     return { kind: 'steady', prefetch: this.options.prefetch }
   }

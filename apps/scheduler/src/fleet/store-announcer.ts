@@ -1,0 +1,69 @@
+import type { Topology } from '@celeriac/broker'
+import type { Broker, Clock } from '@celeriac/core'
+import { artifactStoreCommand, ensureStoreId, every, type ArtifactLayout, type Logger, type Service } from '@celeriac/runtime'
+import { encodeControlRequest } from '@celeriac/tasks'
+import type { WorkerInfo } from '../engine/leases/worker-registry.ts'
+
+export interface StoreAnnouncerDeps {
+  readonly broker: Broker
+  readonly topology: Topology
+  readonly artifacts: Pick<ArtifactLayout, 'root'>
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly liveWorkers: () => readonly WorkerInfo[]
+}
+
+type Recipient = Pick<WorkerInfo, 'name' | 'software'>
+
+const repeatMs = 30_000
+const namesPerMessage = 500
+
+/** Sends the root and id of the artifact store to workers, so that each can check that it sees the same storage. */
+export class StoreAnnouncer implements Service {
+  readonly name = 'store-announcer'
+  readonly #deps: StoreAnnouncerDeps
+  readonly #pending = new Set<string>()
+  #sending: Promise<void> = Promise.resolve()
+  #stopRepeating?: () => void
+
+  constructor(deps: StoreAnnouncerDeps) {
+    this.#deps = deps
+  }
+
+  async start(): Promise<void> {
+    const { clock, liveWorkers } = this.#deps
+    this.#stopRepeating = every(repeatMs, clock, () => liveWorkers().forEach((worker) => this.announceTo(worker)))
+    await (this.#sending = this.#sending.then(() => this.#send()))
+  }
+
+  async stop(): Promise<void> {
+    this.#stopRepeating?.()
+  }
+
+  /** Workers that join while a message is being sent share the next one. */
+  announceTo({ name, software }: Recipient): void {
+    // A stock Celery worker logs an error for a command that it does not know.
+    if (software?.startsWith('celeriac') !== true) return
+    if (this.#pending.size === 0) this.#sending = this.#sending.then(() => this.#send())
+    this.#pending.add(name)
+  }
+
+  async #send(): Promise<void> {
+    const { broker, topology, artifacts, logger } = this.#deps
+    const names = [...this.#pending]
+    this.#pending.clear()
+    try {
+      const command = {
+        method: artifactStoreCommand,
+        arguments: { root: artifacts.root, id: await ensureStoreId(artifacts.root) },
+        clock: 0,
+      }
+      while (names.length > 0) {
+        const target = { destination: names.splice(0, namesPerMessage) }
+        await broker.publish([encodeControlRequest(topology.controlExchange, { ...command, target })])
+      }
+    } catch (err) {
+      logger.warn({ err }, 'could not announce the artifact store to workers')
+    }
+  }
+}
