@@ -2,6 +2,7 @@ import { createAmqpBroker, buildTopology, measureBroker, type Topology } from '@
 import type { Broker } from '@celeriac/core'
 import type { LocalExecutor } from '@celeriac/executors'
 import {
+  artifactRootUrl,
   ClockWatch,
   createMetrics,
   createSteadyClock,
@@ -27,6 +28,7 @@ import { reportMemory } from './memory-metrics.ts'
 import { operatorExecutors, type OperatorSettings } from './operator-executors.ts'
 import type { PlacementSettings } from './placement-settings.ts'
 import { hasInlineTasks, noPlainTasks, plainTasksOf, type PlainTaskSettings } from './plain-tasks.ts'
+import { StoreGuard } from './store-guard.ts'
 import { ownExecutorsOf } from './worker-executors.ts'
 import { placementOf } from './worker-placement.ts'
 import { queuesToServe, workerTopology } from './worker-queues.ts'
@@ -91,7 +93,22 @@ export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
     host: placement?.host,
   })
   const plain = served.plain.length === 0 ? null : await plainTasksOf(settings, served.plain, logger)
+  const { artifactUrl = null, dataDir = '.' } = settings
+  const ownRoot = artifactRootUrl({ artifactUrl, dataDir })
+  // Plain tasks do not use the artifact store.
+  const storeGuard: StoreGuard | null =
+    operators.byQueue.size === 0 && operators.predict === null
+      ? null
+      : new StoreGuard({
+          broker,
+          topology,
+          clock,
+          logger,
+          ownRoot,
+          onChange: (why) => worker.setBlocked(why),
+        })
   const worker = createTaskWorker({
+    ...(storeGuard === null ? {} : { commands: storeGuard.commands }),
     broker,
     topology,
     executors: operators.byQueue,
@@ -114,6 +131,7 @@ export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
   const disk = watchDisk(settings, worker, { clock, logger })
   if (operators.byQueue.size > 0) reportDisk(metrics, disk)
   reportMemory(metrics, clock)
+  await storeGuard?.holdIfUnsure()
   await disk.start()
   const stopContaining = plain === null ? null : containHandlerErrors()
   try {
@@ -121,14 +139,17 @@ export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
   } catch (error) {
     stopContaining?.()
     disk.stop()
+    storeGuard?.stop()
     throw error
   }
+  storeGuard?.start()
   await clockWatch?.start()
   let server: HttpServer | null = null
   const end = async (how: 'stop' | 'abort'): Promise<void> => {
     disk.stop()
     await clockWatch?.stop()
     await worker[how]()
+    storeGuard?.stop()
     stopContaining?.()
     await server?.stop()
   }
@@ -142,6 +163,7 @@ export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
         ...(pool === null ? {} : { executor: hasProcess(pool) ? 'ok' : 'no Python process' }),
         ...(plain === null ? {} : { tasks: worker.isConsuming ? 'ok' : 'a queue has no consumer' }),
         ...(operators.byQueue.size === 0 ? {} : { disk: diskReport(disk.state) }),
+        ...(storeGuard?.problem === undefined ? {} : { artifacts: storeGuard.problem }),
         worker: worker.state === 'running' ? 'ok' : worker.state,
       }),
     })

@@ -67,7 +67,8 @@ export class StoreGuard {
     const { root, id } = this.#announced
     this.#isChecking = true
     const cause = await readStoreId(root).then(
-      (seen) => (seen === id ? null : seen === null ? 'it is not mounted here' : 'this path holds another store'),
+      (seen) =>
+        seen === id ? null : seen === null ? 'it is not mounted here' : 'this path holds another store',
       messageOf,
     )
     this.#isChecking = false

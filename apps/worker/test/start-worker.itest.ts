@@ -17,7 +17,13 @@ import {
   silentLogger,
   systemClock,
 } from '@celeriac/runtime'
-import { createMessageCodec, encodeControlRequest, encodeTaskCall, MemoryBackend, type TaskCall } from '@celeriac/tasks'
+import {
+  createMessageCodec,
+  encodeControlRequest,
+  encodeTaskCall,
+  MemoryBackend,
+  type TaskCall,
+} from '@celeriac/tasks'
 import { execFileSync } from 'node:child_process'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -259,9 +265,18 @@ test('a worker that does not see the announced artifact store takes no work and 
   const attempt = anAttempt('algo_local_test_sleep', { seconds: 0 })
   const root = attempt.artifactRoot
   const announce = (id: string) =>
-    broker.publish([encodeControlRequest(topology.controlExchange, { method: 'artifact_store', arguments: { root, id }, clock: 0 })])
+    broker.publish([
+      encodeControlRequest(topology.controlExchange, {
+        method: 'artifact_store',
+        arguments: { root, id },
+        clock: 0,
+      }),
+    ])
   const readiness = async () => (await fetch(`${worker.url}/readyz`)).json()
-  const notReady = (cause: string) => ({ ready: false, checks: { artifacts: expect.stringContaining(`${root} (${cause})`) } })
+  const notReady = (cause: string) => ({
+    ready: false,
+    checks: { artifacts: expect.stringContaining(`${root} (${cause})`) },
+  })
   const queues = [topology.executorQueue('local'), topology.executorQueue('predict')]
 
   await announce('elsewhere')

@@ -15,7 +15,9 @@ export const readDatabaseContents = (target: MigrationTarget): Promise<DatabaseC
   withDatabase(target, async (database) => {
     const { applied } = await readMigrationStatus(database)
     return database.script(async (run) => {
-      const tables = await run<{ name: string }>('select relid::regclass::text as name from pg_stat_user_tables')
+      const tables = await run<{ name: string }>(
+        'select relid::regclass::text as name from pg_stat_user_tables',
+      )
       const uris: string[] = []
       let rows = 0
       for (const { name } of tables) {

@@ -36,7 +36,8 @@ test('the database vacuums and analyzes itself, so the space of deleted rows is 
   const database = new PgliteDatabase(join(folder, 'database'))
   await database.open()
   const sql = (text: string) => database.call({ name: '', text })
-  const state = () => sql("select reltuples, pg_relation_size(oid)::int as bytes from pg_class where relname = 'churn'")
+  const state = () =>
+    sql("select reltuples, pg_relation_size(oid)::int as bytes from pg_class where relname = 'churn'")
   const untilAnalyzed = async (reltuples: number) => {
     const poll = () => (vi.advanceTimersByTime(15_000), state())
     await expect.poll(poll).toMatchObject([{ reltuples }])

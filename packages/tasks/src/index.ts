@@ -120,7 +120,7 @@ export {
   type ConsumerOptions,
   type RevokeCommandOptions,
 } from './control/control-client.ts'
-export type { ControlTarget } from './control/control-message.ts'
+export { encodeControlRequest, type ControlTarget } from './control/control-message.ts'
 export { ControlRequests, type Replies, type RequestOptions } from './control/control-requests.ts'
 export * from './control/inspect-replies.ts'
 export type { Inspect } from './control/inspect.ts'

@@ -57,7 +57,10 @@ export async function makeBackup(
     onStep('copying new files')
     await copyArtifacts(source, artifacts, onFile)
     onStep('computing checksums')
-    await writeChecksums(folder, [dump, artifacts].map((part) => relative(folder, part)))
+    await writeChecksums(
+      folder,
+      [dump, artifacts].map((part) => relative(folder, part)),
+    )
     await flush(folder)
     const backup: Backup = {
       format: 1,
@@ -71,7 +74,8 @@ export async function makeBackup(
     await writeFile(manifest, `${JSON.stringify(backup, null, 2)}\n`, { flush: true })
     return backup
   } catch (error) {
-    for (const part of [manifest, dump, artifacts, join(folder, checksumsName)]) await rm(part, { recursive: true, force: true })
+    for (const part of [manifest, dump, artifacts, join(folder, checksumsName)])
+      await rm(part, { recursive: true, force: true })
     throw error
   }
 }
@@ -103,22 +107,33 @@ export async function restoreBackup(
 }
 
 /** Proves that a backup can be restored. It changes neither the backup nor the installation. */
-export async function verifyBackup(folder: string, { database }: Installation, { onStep }: BackupProgress): Promise<Backup> {
+export async function verifyBackup(
+  folder: string,
+  { database }: Installation,
+  { onStep }: BackupProgress,
+): Promise<Backup> {
   const { dump, artifacts } = partsOf(folder)
   onStep('checking the files')
   const backup = await readBackup(folder)
   requireSameKind(backup, database)
-  if (!(await verifyChecksums(folder))) onStep('the backup has no checksums, so only the number and size of its files were checked')
+  if (!(await verifyChecksums(folder)))
+    onStep('the backup has no checksums, so only the number and size of its files were checked')
   onStep('restoring into a temporary database')
   const { migrations, rows, uris } = await database.tryLoad(dump)
   if (migrations === 0) throw new CliFault('invalid', `the database in ${folder} holds no installation`)
   const missing = uris.filter(
-    (uri) => isBelow(backup.artifact_url, uri) && !existsSync(join(artifacts, relative(pathOf(backup.artifact_url), pathOf(uri)))),
+    (uri) =>
+      isBelow(backup.artifact_url, uri) &&
+      !existsSync(join(artifacts, relative(pathOf(backup.artifact_url), pathOf(uri)))),
   )
   if (missing.length > 0)
-    throw new CliFault('invalid', `the backup lacks the files of ${missing.length} data sets or model versions, such as ${missing[0]}`, {
-      hint: 'next: check that the artifact store has them, and back up again',
-    })
+    throw new CliFault(
+      'invalid',
+      `the backup lacks the files of ${missing.length} data sets or model versions, such as ${missing[0]}`,
+      {
+        hint: 'next: check that the artifact store has them, and back up again',
+      },
+    )
   onStep(`restored ${rows.toLocaleString('en')} rows`)
   return { ...backup, verified: true }
 }

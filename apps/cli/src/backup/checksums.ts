@@ -13,7 +13,8 @@ export const checksumsName = 'SHA256SUMS'
 export async function writeChecksums(folder: string, parts: readonly string[]): Promise<void> {
   async function* paths(): AsyncGenerator<string> {
     for (const part of parts)
-      for await (const { path, stats } of walk(folder, part)) if (stats.isFile() && !/[\r\n\\]/.test(path)) yield path
+      for await (const { path, stats } of walk(folder, part))
+        if (stats.isFile() && !/[\r\n\\]/.test(path)) yield path
   }
   const lineOf = async (path: string): Promise<string> => `${await hashFile(join(folder, path))}  ${path}\n`
   await writeFile(join(folder, checksumsName), Readable.from(paths()).map(lineOf, { concurrency: 8 }))
@@ -28,7 +29,10 @@ export async function verifyChecksums(folder: string): Promise<boolean> {
       const path = join(folder, line.slice(66))
       const actual = await unlessGone(hashFile(path))
       if (actual !== line.slice(0, 64))
-        throw new CliFault('invalid', `${path} ${actual === null ? 'is missing' : 'has changed since the backup'}`)
+        throw new CliFault(
+          'invalid',
+          `${path} ${actual === null ? 'is missing' : 'has changed since the backup'}`,
+        )
     }
     return true
   } finally {

@@ -1,5 +1,11 @@
 import { messageOf } from '@celeriac/core'
-import { lockDataDir, migrationStatus, readDatabaseContents, withScratchDatabase, type DatabaseContents } from '@celeriac/store'
+import {
+  lockDataDir,
+  migrationStatus,
+  readDatabaseContents,
+  withScratchDatabase,
+  type DatabaseContents,
+} from '@celeriac/store'
 import { mkdtemp, rename, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -30,10 +36,15 @@ export const postgresCopy = (url: string): DatabaseCopy => ({
       await loadDatabase(scratch, from)
       return readDatabaseContents({ url: scratch })
     }).catch((error: unknown) => {
-      if (!/permission denied to create database/.test(messageOf((error as Error).cause ?? error))) throw error
-      throw new CliFault('config', 'verifying needs a temporary database, which this database user may not create', {
-        hint: 'next: grant the user CREATEDB, or set CELERIAC_DATABASE_URL to another user or server',
-      })
+      if (!/permission denied to create database/.test(messageOf((error as Error).cause ?? error)))
+        throw error
+      throw new CliFault(
+        'config',
+        'verifying needs a temporary database, which this database user may not create',
+        {
+          hint: 'next: grant the user CREATEDB, or set CELERIAC_DATABASE_URL to another user or server',
+        },
+      )
     }),
   describeClient: () => clientVersion('pg_dump'),
 })

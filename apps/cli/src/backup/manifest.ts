@@ -6,7 +6,10 @@ export const backupSchema = z.object({
   version: z.string().describe('Version of Celeriac that made the backup.'),
   created_at: z.string().describe('When the database dump began.'),
   database: z.enum(['postgresql', 'embedded']),
-  dumped_by: z.string().optional().describe('The pg_dump that made the dump. Restore with a client at least as new.'),
+  dumped_by: z
+    .string()
+    .optional()
+    .describe('The pg_dump that made the dump. Restore with a client at least as new.'),
   artifact_url: z.string().describe('Artifact root. Artifacts can only be restored to this location.'),
   files: z.number().int().describe('Number of files, including the database files.'),
   bytes: z.number().int(),

@@ -49,7 +49,8 @@ export async function dumpDatabase(databaseUrl: string, to: string): Promise<voi
   })
 }
 
-export const clientVersion = async (program: string): Promise<string> => (await run(program, ['--version'])).trim()
+export const clientVersion = async (program: string): Promise<string> =>
+  (await run(program, ['--version'])).trim()
 
 /** Loads the dump in one transaction, also with a client that is newer than the server. */
 export async function loadDatabase(databaseUrl: string, from: string): Promise<void> {
@@ -65,7 +66,10 @@ export async function loadDatabase(databaseUrl: string, from: string): Promise<v
 /** The script has its own BEGIN and COMMIT, so nothing is loaded if it breaks off. */
 async function loadThroughPsql(from: string, args: readonly string[], env: NodeJS.ProcessEnv): Promise<void> {
   await clientVersion('psql')
-  const script = spawn('pg_restore', [...restoreFlags, '--file=-', from], { env, stdio: ['ignore', 'pipe', 'pipe'] })
+  const script = spawn('pg_restore', [...restoreFlags, '--file=-', from], {
+    env,
+    stdio: ['ignore', 'pipe', 'pipe'],
+  })
   const psql = spawn('psql', [...args, '--no-psqlrc', '--quiet', '--set=ON_ERROR_STOP=1', '--file=-'], {
     env,
     stdio: ['pipe', 'ignore', 'pipe'],
@@ -81,7 +85,8 @@ async function loadThroughPsql(from: string, args: readonly string[], env: NodeJ
 }
 
 async function* dropNewerSetting(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
-  const filtered = (bytes: Buffer): Buffer => Buffer.from(bytes.toString('latin1').replace(newerSetting, ''), 'latin1')
+  const filtered = (bytes: Buffer): Buffer =>
+    Buffer.from(bytes.toString('latin1').replace(newerSetting, ''), 'latin1')
   let preamble: Buffer | null = Buffer.alloc(0)
   for await (const chunk of chunks) {
     if (preamble === null) yield chunk
@@ -93,14 +98,23 @@ async function* dropNewerSetting(chunks: AsyncIterable<Buffer>): AsyncGenerator<
   if (preamble !== null) yield filtered(preamble)
 }
 
-async function run(program: string, args: readonly string[], env: NodeJS.ProcessEnv = processEnv()): Promise<string> {
+async function run(
+  program: string,
+  args: readonly string[],
+  env: NodeJS.ProcessEnv = processEnv(),
+): Promise<string> {
   try {
     return (await promisify(execFile)(program, args, { env })).stdout
   } catch (error) {
     const { code, stderr } = error as { readonly code?: unknown; readonly stderr?: string }
-    const hint = "next: install PostgreSQL's client (apt install postgresql-client), at least as new as the server and as the pg_dump that made the backup"
+    const hint =
+      "next: install PostgreSQL's client (apt install postgresql-client), at least as new as the server and as the pg_dump that made the backup"
     if (code === 'ENOENT') throw new CliFault('unavailable', `${program} is not installed`, { hint })
     const message = stderr?.trim() || `${program} failed`
-    throw new CliFault('unavailable', message, /unsupported version|version mismatch/.test(message) ? { hint } : {})
+    throw new CliFault(
+      'unavailable',
+      message,
+      /unsupported version|version mismatch/.test(message) ? { hint } : {},
+    )
   }
 }

@@ -24,7 +24,10 @@ export const backupCommands: AddCommands = (program, { io }) => {
   withSettings(withJson(program.command('backup')), settings)
     .description('back up the database and files to a folder; with PostgreSQL, runs can continue meanwhile')
     .argument('<folder>', 'a new or empty folder')
-    .option('--verify', 'test the backup by restoring it into a temporary database; if the folder already holds a backup, only test that one')
+    .option(
+      '--verify',
+      'test the backup by restoring it into a temporary database; if the folder already holds a backup, only test that one',
+    )
     .action(async (folder: string, flags: Flags) => {
       const lines: string[] = []
       const verify = flags['verify'] === true

@@ -18,8 +18,9 @@ async function setup() {
   await writeFile(at('files/data.csv'), 'a\n1\n')
   const artifactUrl = fileUrlOf(at('files'))
   const onPostgres = async (isMigrated = true) => {
-    const { url, sql, drop } = await createTestDatabase({ isMigrated })
-    onTestFinished(drop)
+    const created = await createTestDatabase({ isMigrated })
+    const { url, sql } = created
+    onTestFinished(() => created.drop())
     return { database: postgresCopy(url), artifactUrl, sql }
   }
   /** Puts a shell script in front of the real pg_restore, which it can call as $REAL. */
@@ -51,7 +52,10 @@ test('a backup does not verify if it lacks the file of a data set', async () => 
     [`${artifactUrl}/data.csv`],
   )
   await makeBackup(at('whole'), source, quiet)
-  expect(await verifyBackup(at('whole'), source, quiet)).toMatchObject({ verified: true, dumped_by: expect.stringContaining('pg_dump') })
+  expect(await verifyBackup(at('whole'), source, quiet)).toMatchObject({
+    verified: true,
+    dumped_by: expect.stringContaining('pg_dump'),
+  })
   await rm(at('files/data.csv'))
   await makeBackup(at('lacking'), source, quiet)
   await expect(verifyBackup(at('lacking'), source, quiet)).rejects.toThrow(`such as ${artifactUrl}/data.csv`)
@@ -74,6 +78,8 @@ test('a backup that the installed pg_restore cannot read is refused, with both c
   const { at, onPostgres, wrapPgRestore } = await setup()
   await wrapPgRestore(`[ "$1" = --version ] && exec echo 'pg_restore (PostgreSQL) 9.6'
     echo 'unsupported version (1.16) in file header' >&2; exit 1`)
-  await expect(makeBackup(at('copy'), await onPostgres(), quiet)).rejects.toThrow(/9\.6 cannot read the dump of pg_dump/)
+  await expect(makeBackup(at('copy'), await onPostgres(), quiet)).rejects.toThrow(
+    /9\.6 cannot read the dump of pg_dump/,
+  )
   expect(await readdir(at('copy'))).toEqual([])
 })

@@ -1,6 +1,13 @@
 import type { Topology } from '@celeriac/broker'
 import type { Broker, Clock } from '@celeriac/core'
-import { artifactStoreCommand, ensureStoreId, every, type ArtifactLayout, type Logger, type Service } from '@celeriac/runtime'
+import {
+  artifactStoreCommand,
+  ensureStoreId,
+  every,
+  type ArtifactLayout,
+  type Logger,
+  type Service,
+} from '@celeriac/runtime'
 import { encodeControlRequest } from '@celeriac/tasks'
 import type { WorkerInfo } from '../engine/leases/worker-registry.ts'
 
@@ -32,7 +39,9 @@ export class StoreAnnouncer implements Service {
 
   async start(): Promise<void> {
     const { clock, liveWorkers } = this.#deps
-    this.#stopRepeating = every(repeatMs, clock, () => liveWorkers().forEach((worker) => this.announceTo(worker)))
+    this.#stopRepeating = every(repeatMs, clock, () =>
+      liveWorkers().forEach((worker) => this.announceTo(worker)),
+    )
     await (this.#sending = this.#sending.then(() => this.#send()))
   }
 

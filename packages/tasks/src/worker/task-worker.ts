@@ -104,7 +104,11 @@ class Worker implements TaskWorker {
     try {
       await Promise.all(this.#executors().map((executor) => executor.start()))
       const hasPeers = await this.#mingle.hasPeers()
-      this.#stopControl = await listenToControl(this.#node, new Map([...commands, ...Object.entries(this.#options.commands ?? {})]), this.#greetings)
+      this.#stopControl = await listenToControl(
+        this.#node,
+        new Map([...commands, ...Object.entries(this.#options.commands ?? {})]),
+        this.#greetings,
+      )
       if (hasPeers) await this.#mingle.catchUp()
       await this.#greetings.start()
       await this.#consumers.start()

@@ -53,7 +53,10 @@ export function attemptMessage(run: Run, ordinal: number, deps: EngineDeps): Out
       ...(operator.resources && { resources: operator.resources }),
       ...(operator.platform === undefined ? {} : { platform: operator.platform }),
       // The version of the head stays the same from the start of a run, or of a rerun, until it is cancelled or ends.
-      ...(operator.executor === 'dc' ? { workKey: `${run.head.version}.${state.retries}` } : {}),
+      // The creation time tells the run from one with the same id that a restore forgot.
+      ...(operator.executor === 'dc'
+        ? { workKey: `${run.head.version}.${state.retries}.${run.head.createdAt}` }
+        : {}),
     },
     { replyTo, origin },
   )
