@@ -45,6 +45,7 @@ import {
   runPlanSchema,
   runSchema,
   backfillSchema,
+  removedDatasetSchema,
   schedulePageSchema,
   scheduleSchema,
   submittedRunSchema,
@@ -154,7 +155,7 @@ export const jsonOutputs = {
   'datasets add': document(datasetSchema),
   'datasets list': document(datasetPageSchema),
   'datasets show': document(datasetSchema),
-  'datasets remove': document(datasetSchema, 'The removed data set.'),
+  'datasets remove': document(removedDatasetSchema, 'The removed data set.'),
   'datasets provide': document(datasetSchema),
   'datasets generate': document(
     generatedSchema,

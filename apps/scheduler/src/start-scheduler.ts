@@ -46,6 +46,7 @@ import { httpMeter } from './http/metrics.ts'
 import { LiveFeed } from './live/live-feed.ts'
 import { LivePublisher } from './live/live-publisher.ts'
 import { reportPools } from './pools/metrics.ts'
+import { DeclarationRecorder } from './engine/placement/declaration-recorder.ts'
 import { PoolCatalog } from './pools/pool-catalog.ts'
 import { reportPlatform } from './platform-metrics.ts'
 import { createPredictions } from './models/predict/start-predictions.ts'
@@ -228,6 +229,12 @@ export async function startScheduler(parts: SchedulerParts): Promise<RunningSche
     { name: 'documents', start: async () => {}, stop: () => documents.stop() },
     admission,
     pools,
+    new DeclarationRecorder({
+      store,
+      clock,
+      offers: engine.offers,
+      logger: logger.child({ component: 'engine' }),
+    }),
     { name: 'engine', start: () => engine.start(), stop: () => engine.stop() },
     new Beat({
       ...parts,

@@ -95,7 +95,7 @@ type AttemptEvent = Extract<EngineEvent, { ordinal: number }>
 
 function decideAttempt(draft: RunDraft, event: AttemptEvent, ctx: AdvanceContext): IgnoredWhy | null {
   const task = draft.task(event.ordinal)
-  if (event.type === 'published') return onPublished(draft, task, event.attempt)
+  if (event.type === 'published') return onPublished(draft, task, event.attempt, ctx)
   if (event.type === 'retry_due') return onRetryDue(draft, task, event.attempt)
   // Every other event counts only for the attempt that is in flight.
   const why = staleness(task, event.attempt)
@@ -172,7 +172,7 @@ function onCancelDeadline(draft: RunDraft): IgnoredWhy | null {
  */
 function onRerunRequested(
   draft: RunDraft,
-  { from, only, version }: Extract<EngineEvent, { type: 'rerun_requested' }>,
+  { from, only, version, isQueued = false }: Extract<EngineEvent, { type: 'rerun_requested' }>,
 ): IgnoredWhy | null {
   if (!isFinalRunState(draft.head.state)) return 'not_final'
   // A request that is delivered again after its rerun has ended must not start another one.
@@ -197,20 +197,28 @@ function onRerunRequested(
     if (!(only && from !== 'failed')) pile.push(...draft.operator(ordinal).downstream)
   }
   if (chosen.size === 0) return 'nothing_to_do'
-  draft.restartRun()
+  if (isQueued) draft.requeueRun()
+  else draft.restartRun()
   for (const ordinal of chosen) {
     const task = draft.task(ordinal)
     draft.archive(task)
     draft.put({ ...newOperatorTask(ordinal), attempt: task.attempt, attemptId: task.attemptId })
   }
-  for (const ordinal of chosen) draft.decideTask(ordinal)
+  if (!isQueued) for (const ordinal of chosen) draft.decideTask(ordinal)
   return null
 }
 
-function onPublished(draft: RunDraft, task: OperatorTask, attempt: number): IgnoredWhy | null {
+function onPublished(
+  draft: RunDraft,
+  task: OperatorTask,
+  attempt: number,
+  ctx: AdvanceContext,
+): IgnoredWhy | null {
   if (task.attempt !== attempt) return 'stale_attempt'
   if (task.state !== 'ready') return 'duplicate'
-  draft.move(task, { state: 'queued' })
+  // The time limit of a plain task counts from `readyAt`, and must not include the time that its pool held it.
+  const readyAt = draft.operator(task.ordinal).task === undefined ? task.readyAt : ctx.now
+  draft.move(task, { state: 'queued', readyAt })
   return null
 }
 

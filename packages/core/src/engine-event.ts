@@ -14,6 +14,8 @@ export type EngineEvent =
       readonly only: boolean
       /** The version of the head that was to be run again: another one means that this is a repetition. */
       readonly version?: number
+      /** The run goes back to `queued`, and starts when the limits of active runs admit it. */
+      readonly isQueued?: boolean
     }
   /** The broker confirmed the task message. */
   | { readonly type: 'published'; readonly ordinal: number; readonly attempt: number }

@@ -1,4 +1,5 @@
 import type { JsonObject, JsonValue } from './json.ts'
+import type { RunOrigin } from './run-origin.ts'
 
 export const parameterTypes = ['string', 'integer', 'number', 'boolean', 'date', 'datetime', 'list'] as const
 export type ParameterType = (typeof parameterTypes)[number]
@@ -46,9 +47,12 @@ export const referenceName = ({ scope, name }: Reference): string => `${scope}.$
 /** Returns undefined if the run has no such value. */
 export function referredValue(
   { scope, name }: Reference,
-  { id, context }: { readonly id: string; readonly context?: RunContext },
+  { id, context, trigger, isDraft }: RunOrigin & { readonly id: string; readonly context?: RunContext },
 ): JsonValue | undefined {
   if (scope === 'run' && name === 'id') return id
+  if (scope === 'run' && name === 'trigger') return trigger ?? 'hand'
+  if (scope === 'run' && name === 'is_backfill') return trigger === 'backfill'
+  if (scope === 'run' && name === 'is_draft') return isDraft === true
   const values: JsonObject | undefined = scope === 'run' ? context : context?.parameters
   return values !== undefined && Object.hasOwn(values, name) ? values[name] : undefined
 }

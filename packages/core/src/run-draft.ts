@@ -168,6 +168,10 @@ export class RunDraft {
     this.#moveRun('running', { startedAt: this.#ctx.now, finishedAt: null, cancelDeadlineAt: null })
   }
 
+  requeueRun(): void {
+    this.#moveRun('queued', { startedAt: null, finishedAt: null, cancelDeadlineAt: null })
+  }
+
   startCancelling(deadlineAt: Instant): void {
     this.#moveRun('cancelling', { cancelDeadlineAt: deadlineAt })
   }

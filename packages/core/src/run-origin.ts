@@ -15,5 +15,16 @@ export interface RunOrigin {
 }
 
 /** Why a model version was registered without its alias, and is not served by default. */
-export const holdReasons = ['backfill', 'draft', 'older_due_time'] as const
+export const holdReasons = ['backfill', 'draft', 'older_due_time', 'serving_mismatch'] as const
 export type HoldReason = (typeof holdReasons)[number]
+
+/** The values that a document can read besides the times of its run. */
+export const runFactTypes = {
+  id: 'string',
+  trigger: 'string',
+  is_backfill: 'boolean',
+  is_draft: 'boolean',
+} as const
+
+export const isRunFact = (name: string): name is keyof typeof runFactTypes =>
+  Object.hasOwn(runFactTypes, name)

@@ -3,6 +3,7 @@ import type { Instant, JsonObject, JsonValue } from './json.ts'
 import type { DagPlan } from './plan.ts'
 import type { PoolChoice } from './pool-choice.ts'
 import type { RunContext } from './run-context.ts'
+import type { RunOrigin } from './run-origin.ts'
 import type { Reuse, RunSelection } from './reuse.ts'
 import { isFinalTaskState, type OperatorTaskState, type RunState } from './states.ts'
 import { countStates, type UpstreamCounts } from './trigger-rules.ts'
@@ -108,7 +109,7 @@ export interface SettledTask extends Pick<OperatorTask, 'ordinal' | 'attempt'> {
 }
 
 /** The head of a run: all but its operator tasks. */
-export interface RunHead extends PoolChoice {
+export interface RunHead extends PoolChoice, RunOrigin {
   readonly id: string
   readonly dagId: string
   readonly dagVersion: number

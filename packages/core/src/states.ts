@@ -76,14 +76,14 @@ export type FinalRunState = (typeof finalRunStates)[number]
 export const openRunStates = ['queued', 'running', 'cancelling'] as const
 export type OpenRunState = (typeof openRunStates)[number]
 
-/** Allowed transitions of a run. Final → `running` happens on rerun only. */
+/** Allowed transitions of a run. Only a rerun leaves a final state. */
 export const runTransitions: Readonly<Record<RunState, readonly RunState[]>> = {
   queued: ['running', 'cancelled', 'succeeded'],
   running: ['cancelling', 'succeeded', 'failed', 'cancelled'],
   cancelling: ['cancelled'],
-  succeeded: ['running'],
-  failed: ['running'],
-  cancelled: ['running'],
+  succeeded: ['queued', 'running'],
+  failed: ['queued', 'running'],
+  cancelled: ['queued', 'running'],
 }
 
 const finalTaskSet: ReadonlySet<string> = new Set(finalOperatorTaskStates)

@@ -101,7 +101,10 @@ export class Users {
     const { version } = run
     // It may have arrived although nobody said so.
     this.#world.watch.rerunsAsked.set(runId, 1)
-    const ask = (): Promise<boolean> => this.#tell({ event: 'run.rerun', run_id: runId, from, only, version })
+    // Half of the reruns go back to the queue, as they do under a limit of active runs.
+    const queued = run.head.partition % 2 === 0
+    const ask = (): Promise<boolean> =>
+      this.#tell({ event: 'run.rerun', run_id: runId, from, only, version, queued })
     await this.#insist(ask)
     this.rerunOf.set(runId, version)
     this.#world.tell(() => `users rerun ${runId} from ${from}`)

@@ -1,8 +1,6 @@
-import { backfillSchema, reprocessKinds, runSchema, type BackfillView } from '@celeriac/contracts/http'
+import { backfillSchema, reprocessKinds } from '@celeriac/contracts/http'
 import { Option } from 'commander'
-import { CliFault } from '../cli-fault.ts'
 import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
-import type { ApiClient } from '../client/api-client.ts'
 import { connect } from '../client/connect.ts'
 import { backfillSummary, backfillTable } from '../output/backfill-lines.ts'
 import { paramOption, type ParamFlags } from './param-option.ts'
@@ -19,6 +17,8 @@ interface BackfillFlags
   readonly maxActive?: number
   readonly plan?: boolean
   readonly cancel?: boolean
+  readonly cache?: boolean
+  readonly moveAliases?: boolean
 }
 
 /** A thousand runs of a large DAG take longer to store than an ordinary request may. */
@@ -41,6 +41,8 @@ export const backfillCommands: AddCommands = (program, { io }) => {
       wholeNumber,
     )
     .addOption(new Option('--reprocess <which>', 'which finished runs to repeat').choices(reprocessKinds))
+    .option('--no-cache', 'recompute every operator, and replace what the cache holds')
+    .option('--move-aliases', 'let deployments move their aliases (default: what is served stays as it is)')
     .addOption(paramOption())
     .option('--schedule <name>', 'schedule to take times and parameters from, if the DAG has several')
     .option('--cron <expression>', 'cron expression to use instead of a schedule')
@@ -57,12 +59,11 @@ export const backfillCommands: AddCommands = (program, { io }) => {
     .action(async (dag: string, flags: BackfillFlags) => {
       const body = bodyOf(flags)
       const client = await connect(flags)
-      const ask = (): Promise<BackfillView> =>
-        client.post(`/api/v1/dags/${encodeURIComponent(dag)}/backfill`, backfillSchema, { body, timeoutMs })
-      const cancelled = flags.cancel === true ? await cancelOpen(await ask(), client) : null
-      const view = await ask()
+      const path = `/api/v1/dags/${encodeURIComponent(dag)}/backfill`
+      const view = await client.post(path, backfillSchema, { body, timeoutMs })
+      const { cancelled } = view
       printResult(io, flags, view, () =>
-        cancelled === null
+        cancelled === undefined
           ? [backfillTable(view, io), ...backfillSummary(view)].join('\n').trimStart()
           : `runs cancelled: ${cancelled}; --reprocess failed runs them again`,
       )
@@ -79,21 +80,8 @@ const bodyOf = (flags: BackfillFlags): object => ({
   reprocess: flags.reprocess,
   limit: flags.limit,
   max_active: flags.maxActive,
-  dry_run: flags.plan === true || flags.cancel === true,
+  dry_run: flags.plan === true,
+  cancel: flags.cancel,
+  cache: flags.cache === false ? false : undefined,
+  move_aliases: flags.moveAliases,
 })
-
-/** The latest go first: to cancel an active run would make room for one that waits. */
-async function cancelOpen({ items }: BackfillView, client: ApiClient): Promise<number> {
-  let count = 0
-  for (const { run_id: id, state, is_backfill: isBackfill } of items.toReversed()) {
-    if (id === null || !isBackfill || (state !== 'queued' && state !== 'running')) continue
-    try {
-      await client.post(`/api/v1/runs/${id}/cancel`, runSchema)
-      count += 1
-    } catch (fault) {
-      // It has ended by itself meanwhile.
-      if (!(fault instanceof CliFault) || fault.code?.startsWith('CONFLICT_') !== true) throw fault
-    }
-  }
-  return count
-}

@@ -1,4 +1,9 @@
-import { datasetPageSchema, datasetSchema, type DatasetView } from '@celeriac/contracts/http'
+import {
+  datasetPageSchema,
+  datasetSchema,
+  removedDatasetSchema,
+  type DatasetView,
+} from '@celeriac/contracts/http'
 import { datasetSourceFormats } from '@celeriac/core'
 import { Option } from 'commander'
 import { createWriteStream } from 'node:fs'
@@ -85,7 +90,11 @@ export const datasetCommands: AddCommands = (program, { io }) => {
     .description('remove a data set; its file is kept while another data set or a run uses it')
     .argument('<id>', 'id of the data set', wholeNumber)
     .action(async (id: number, flags: RemoteFlags) => {
-      const dataset = await (await connect(flags)).delete(`/api/v1/datasets/${id}`, datasetSchema)
+      const dataset = await (await connect(flags)).delete(`/api/v1/datasets/${id}`, removedDatasetSchema)
+      for (const name of flags.json === true ? [] : (dataset.failing_schedules ?? []))
+        io.err(
+          `warning: schedule ${name} reads this data set, and will fail until you add it again with --id ${id}`,
+        )
       printResult(io, flags, dataset, () => `removed data set ${dataset.id}, ${dataset.name}`)
     })
 

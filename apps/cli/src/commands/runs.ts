@@ -13,6 +13,7 @@ import type { ApiClient } from '../client/api-client.ts'
 import { connect } from '../client/connect.ts'
 import { runArgument, runIdOf } from '../client/run-reference.ts'
 import { aboutFile } from '../cli-fault.ts'
+import { heldVersionLines } from '../output/backfill-lines.ts'
 import { metricsTable } from '../output/metrics-table.ts'
 import { planTable } from '../output/plan-table.ts'
 import { problemLines } from '../output/problem-lines.ts'
@@ -84,6 +85,10 @@ export const runCommands: AddCommands = (program, cli) => {
         for (const line of problemLines(submitted.warnings, file, io)) io.err(line)
         const schedule = documentScheduleLine(submitted.schedule)
         if (schedule !== null) io.err(schedule)
+        for (const name of submitted.changed_schedules ?? [])
+          io.err(
+            `schedule ${name} now runs v${submitted.dag_version}; use --draft to try a document without publishing it`,
+          )
       }
       await showSubmittedRun(client, submitted, cli, flags)
     })
@@ -130,7 +135,15 @@ export async function showSubmittedRun(
   flags: RemoteFlags & { readonly watch?: boolean },
 ): Promise<void> {
   const { io } = cli
-  if (flags.json !== true) io.out(`run ${submitted.id} of ${submitted.dag_name} v${submitted.dag_version}`)
+  const { reuse } = submitted
+  if (flags.json !== true)
+    io.out(
+      `run ${submitted.id} of ${submitted.dag_name} v${submitted.dag_version}${submitted.is_draft ? ' (draft)' : ''}`,
+    )
+  if (flags.json !== true && reuse !== undefined)
+    io.out(
+      `outputs are taken from run ${reuse.run_id}${reuse.due_at === null ? '' : `, due ${reuse.due_at}`}`,
+    )
   if (flags.watch === true) await follow(client, submitted.id, cli, flags)
   else printResult(io, flags, submitted, () => `follow it with: celeriac status ${submitted.id} --watch`)
 }
@@ -162,5 +175,6 @@ function printRun(run: RunView, cli: Cli): void {
 function printEnd(run: RunView, { io }: Cli): void {
   const metrics = metricsTable(run, io)
   if (metrics !== '') io.out(`\n${metrics}`)
+  for (const line of heldVersionLines(run)) io.out(line)
   for (const line of failureLines(run, io)) io.out(line)
 }

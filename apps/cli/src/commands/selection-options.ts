@@ -3,7 +3,8 @@ import { Option, type Command } from 'commander'
 import type { ApiClient } from '../client/api-client.ts'
 import { runIdOf } from '../client/run-reference.ts'
 
-export interface SelectionFlags extends SelectionRequest {
+export interface SelectionFlags extends Omit<SelectionRequest, 'move_aliases'> {
+  readonly moveAliases?: boolean
   readonly plan?: boolean
 }
 
@@ -18,17 +19,27 @@ export const withSelection = (command: Command): Command =>
         .argParser(collect)
         .conflicts(['from', 'to']),
     )
-    .option('--reuse <run>', 'run to take upstream outputs from (default: the newest compatible run)')
+    .option(
+      '--reuse <run>',
+      'run to take upstream outputs from (default: the compatible run that was due last)',
+    )
     .option('--no-cache', 'recompute everything and overwrite the cached outputs')
+    .option('--draft', 'a trial run: schedules and aliases stay as they are, and nobody is notified')
+    .option('--move-aliases', 'move aliases even in a draft, or with outputs for an older due time')
     .addOption(
       new Option('--plan', 'dry run: show what would run and what would be reused').conflicts('watch'),
     )
 
 /** What was not asked for is left out, so that the request also suits a server without these fields. */
-export const selectionOf = async (client: ApiClient, { from, to, only, reuse, cache }: SelectionFlags) => ({
+export const selectionOf = async (
+  client: ApiClient,
+  { from, to, only, reuse, cache, draft, moveAliases }: SelectionFlags,
+) => ({
   ...(from && { from }),
   ...(to && { to }),
   ...(only && { only }),
   ...(reuse !== undefined && { reuse: await runIdOf(client, reuse) }),
   ...(cache === false && { cache }),
+  ...(draft === true && { draft }),
+  ...(moveAliases === true && { move_aliases: true }),
 })

@@ -1,5 +1,6 @@
 import type { DocumentScheduleView, FiringView, ScheduleView } from '@celeriac/contracts'
 import type { Io } from '../io.ts'
+import { legible } from './legible.ts'
 import { renderTable } from './table.ts'
 
 /** An instant in a time zone: `2026-11-22 02:00:00`. One that this machine does not know is shown in UTC. */
@@ -43,6 +44,12 @@ const nextText = (schedule: ScheduleView): string => {
   return schedule.next_due_at === null ? 'ended' : zonedTime(schedule.next_due_at, zoneOf(schedule))
 }
 
+const failureColumn = (io: Io) => ({
+  title: 'last firing',
+  value: ({ failure }: ScheduleView) => (failure ? 'failed' : ''),
+  paint: (cell: string) => io.paint('red', cell),
+})
+
 /** '' when there are none. */
 export const scheduleTable = (schedules: readonly ScheduleView[], io: Io): string =>
   renderTable<ScheduleView>(
@@ -57,6 +64,7 @@ export const scheduleTable = (schedules: readonly ScheduleView[], io: Io): strin
         paint: (cell, { enabled }) => (enabled ? cell : io.paint('dim', cell)),
       },
       { title: 'zone', value: zoneOf },
+      ...(schedules.some(({ failure }) => failure) ? [failureColumn(io)] : []),
     ],
     schedules,
     io,
@@ -90,6 +98,15 @@ export function scheduleLines(schedule: ScheduleView): readonly string[] {
       'last due',
       schedule.last_due_at === null ? 'never' : `${zonedTime(schedule.last_due_at, zone)} ${zone}`,
     ],
+    ...(schedule.failure
+      ? [
+          [
+            'failed',
+            legible(`${zonedTime(schedule.failure.due_at, zone)} ${zone}: ${schedule.failure.message}`),
+          ] as const,
+        ]
+      : []),
+    ...(schedule.warnings ?? []).map((warning) => ['warning', warning] as const),
     ['overlap', schedule.overlap],
     ['catch-up', schedule.catch_up === 'all' ? `all, ${schedule.catch_up_limit} at most` : schedule.catch_up],
     ['ends', schedule.end_at === null ? 'never' : `${zonedTime(schedule.end_at, zone)} ${zone}`],

@@ -14,6 +14,7 @@ import {
 } from '@celeriac/contracts'
 import { createHash } from 'node:crypto'
 import { fieldProblem } from '../http/check-input.ts'
+import { poolUsesOf, type PoolUse } from '../pools/unknown-pools.ts'
 import { problemView } from './problem-view.ts'
 import { readSentDocument, type SentDocument } from './sent-document.ts'
 
@@ -69,15 +70,17 @@ export function checkDocument(
   }
 }
 
-/** The verdict alone. Throws VALIDATION_BODY_INVALID. */
+/** The verdict, and the pools that the caller still has to look up. Throws VALIDATION_BODY_INVALID. */
 export function validateDocument(
   sent: SentDocument,
   givenName: string | undefined,
   rules: DocumentRules,
-): ValidationView {
+): ValidationView & { readonly poolUses?: readonly PoolUse[] } {
   try {
     const { source, name, parsed } = parse(sent, givenName, rules)
+    const poolUses = poolUsesOf(parsed.plan)
     return {
+      ...(poolUses.length > 0 && { poolUses }),
       valid: true,
       name: name ?? nameByHash(hashOf(source)),
       operator_count: parsed.plan.operators.length,

@@ -1,5 +1,7 @@
 import type { DatasetUse, ProblemView } from '@celeriac/contracts'
 import type { DagPlan, JsonObject, NewDag, RegisteredDag, Store } from '@celeriac/core'
+import { checkPools, poolUsesOf } from '../pools/unknown-pools.ts'
+import { checkNextFirings, followsNewest } from '../schedules/dag-schedules.ts'
 import { settingsAt } from '../schedules/schedule-times.ts'
 import { documentChecks, type DocumentCheckDeps } from './document-work.ts'
 import { sentText, type SentDocument } from './sent-document.ts'
@@ -8,9 +10,11 @@ export interface RegisteredDocument extends RegisteredDag {
   readonly operatorCount: number
   readonly datasetUses: readonly DatasetUse[]
   readonly warnings: readonly ProblemView[]
+  /** Names of the schedules that start this version from now on, in place of another. */
+  readonly changedSchedules: readonly string[]
 }
 
-type RegisterOptions = Pick<NewDag, 'isMade' | 'idempotencyKey'> & {
+type RegisterOptions = Pick<NewDag, 'isMade' | 'isDraft' | 'idempotencyKey'> & {
   readonly baseVersion?: number | undefined
 }
 
@@ -25,7 +29,7 @@ export async function registerDocument(
   document: SentDocument | string,
   name: string | undefined,
   deps: DocumentCheckDeps & { readonly store: Store },
-  { isMade = false, idempotencyKey = null, baseVersion }: RegisterOptions = {},
+  { isMade = false, isDraft = false, idempotencyKey = null, baseVersion }: RegisterOptions = {},
 ): Promise<RegisteredDocument> {
   const { store } = deps
   const sent = typeof document === 'string' ? sentText(document) : document
@@ -41,8 +45,22 @@ export async function registerDocument(
     plan: JSON.parse(planJson) as DagPlan,
     schedule: settings,
     isMade,
+    isDraft,
     idempotencyKey,
     ...(baseVersion === undefined ? {} : { baseVersion }),
   })
-  return { ...registered, operatorCount, datasetUses, warnings }
+  const { version, isNew, replacedVersion } = registered
+  const isChange = !isDraft && (isNew || replacedVersion !== undefined)
+  const following = isChange ? (await store.listDagSchedules(version)).filter(followsNewest) : []
+  return {
+    ...registered,
+    operatorCount,
+    datasetUses,
+    warnings: [
+      ...warnings,
+      ...(await checkPools(poolUsesOf(version.plan), store)),
+      ...(await checkNextFirings(following, deps)),
+    ],
+    changedSchedules: replacedVersion === undefined ? [] : following.map((each) => each.name),
+  }
 }

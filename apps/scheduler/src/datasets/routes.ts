@@ -5,6 +5,7 @@ import {
   datasetPreviewSchema,
   datasetSchema,
   pageQuerySchema,
+  removedDatasetSchema,
   uploadQuerySchema,
 } from '@celeriac/contracts'
 import { datasetPreviews } from './dataset-previews.ts'
@@ -14,6 +15,7 @@ import { uploadTypes } from './upload-parts.ts'
 import { datasetParams } from '../http/path-params.ts'
 import { defineRoute, type BodyReader, type Route } from '../http/route.ts'
 import { given, pageView } from '../http/page-view.ts'
+import { findSchedulesReading } from '../schedules/dag-schedules.ts'
 import { datasetView } from './views.ts'
 
 /** The handler reads the body itself, as a stream. */
@@ -119,10 +121,12 @@ export const datasetRoutes: readonly Route[] = [
     access: 'editor',
     audit: { action: 'dataset.delete', target: ({ id }) => id },
     params: datasetParams,
-    answers: { 200: { description: 'The data set as it was', schema: datasetSchema } },
+    answers: { 200: { description: 'The data set as it was', schema: removedDatasetSchema } },
     errors: ['NOT_FOUND_DATASET'],
     async handle({ params }, deps) {
-      return { status: 200, body: datasetView(await removeDataset(params.id, deps)) }
+      const failing = await findSchedulesReading(params.id, deps)
+      const removed = datasetView(await removeDataset(params.id, deps))
+      return { status: 200, body: { ...removed, ...(failing.length > 0 && { failing_schedules: failing }) } }
     },
   }),
 ]

@@ -39,7 +39,9 @@ export function explainPlacement(subject: Subject): Told | null {
   if (facts.offers === undefined || facts.broker !== 'open' || !facts.canHear) return null
   const offers = facts.offers.serving(operator.executor)
   const holder = offers.find(({ attempts }) => attempts.has(task.attemptId ?? ''))
-  const demand = facts.offers.isDeclared(operator.executor) ? operator.resources : undefined
+  const demand = facts.offers.isDeclared(operator.executor, operator.resources)
+    ? operator.resources
+    : undefined
   if (demand === undefined) return holder === undefined ? null : waitsForData(subject, holder)
   const able = offers.filter(({ capacity }) => timesItFits(demand, capacity) > 0)
   if (able.length === 0) return fitsNowhere(demand, subject, offers)

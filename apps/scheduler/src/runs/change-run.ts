@@ -9,6 +9,7 @@
 import {
   AppError,
   isFinalRunState,
+  mustWaitForAdmission,
   type Broker,
   type Clock,
   type RunHead,
@@ -17,6 +18,7 @@ import {
 } from '@celeriac/core'
 import type { Topology } from '@celeriac/broker'
 import type { Logger } from '@celeriac/runtime'
+import type { Admission } from './admission.ts'
 import { runMessage, type RunEvent } from './run-message.ts'
 
 export interface ChangeRunDeps {
@@ -48,7 +50,7 @@ export async function requestCancel(runId: string, deps: ChangeRunDeps): Promise
 /** Throws NOT_FOUND_RUN, NOT_FOUND_OPERATOR, CONFLICT_RUN_ACTIVE, CONFLICT_RUN_FINISHED, BROKER_UNAVAILABLE. */
 export async function requestRerun(
   request: { readonly runId: string; readonly from: string; readonly only: boolean },
-  deps: ChangeRunDeps,
+  deps: ChangeRunDeps & { readonly admission: Pick<Admission, 'gate' | 'kick'> },
 ): Promise<void> {
   const { runId, from, only } = request
   const run = await deps.store.findRun(runId)
@@ -60,12 +62,16 @@ export async function requestRerun(
   requireSomethingToRerun(run, from)
   const isTakenUp = (now: RunHead): boolean => now.version !== run.version
   const { version } = run.head
+  const limits = await deps.store.findAdmission({ runId, maxActiveRuns: null })
+  if (limits === null) throw runNotFound(runId)
+  const queued = mustWaitForAdmission(limits, deps.admission.gate())
   await tellEngine(
-    { event: 'run.rerun', run_id: runId, from, only, version },
+    { event: 'run.rerun', run_id: runId, from, only, version, ...(queued && { queued }) },
     run.head.partition,
     isTakenUp,
     deps,
   )
+  if (queued) deps.admission.kick()
 }
 
 function requireSomethingToRerun(run: RunRecord, from: string): void {

@@ -7,16 +7,18 @@ import type {
   JsonObject,
   NewRun,
   RunHead,
+  RunOrigin,
   RunTimes,
   Store,
 } from '@celeriac/core'
-import { runTimes, type AlgorithmCatalog } from '@celeriac/contracts'
+import type { AlgorithmCatalog } from '@celeriac/contracts'
 import type { Topology } from '@celeriac/broker'
 import type { Logger } from '@celeriac/runtime'
 import type { Admission } from './admission.ts'
 import { announceRun } from './announce-run.ts'
 import type { DocumentChecks } from '../dags/document-work.ts'
 import { pinDatasets } from '../dags/dataset-pins.ts'
+import { presentTimes } from '../schedules/dag-schedules.ts'
 import { contextOf, inputsOfPlan, isSameValues, type RunInputs } from './run-inputs.ts'
 
 export interface SubmissionDeps {
@@ -31,7 +33,7 @@ export interface SubmissionDeps {
   readonly admission: Pick<Admission, 'gate' | 'kick'>
 }
 
-export interface Submission extends PoolChoice {
+export interface Submission extends PoolChoice, Omit<RunOrigin, 'trigger'> {
   /** Given when files for the run were stored under its id beforehand. */
   readonly runId?: string
   readonly dag: DagVersionRecord
@@ -40,6 +42,7 @@ export interface Submission extends PoolChoice {
   /** What the run stands for, if not the moment of its submission. */
   readonly times?: RunTimes | undefined
   readonly backfillLimit?: number
+  readonly backfillId?: string
   readonly part?: Pick<NewRun, 'selection' | 'settled'>
   /** Given when they are inherited from the run that outputs are taken from. */
   readonly inputs?: Pick<RunHead, 'context' | 'datasets'>
@@ -70,6 +73,9 @@ export async function submitRun(
     datasets,
     context,
     backfillLimit: submission.backfillLimit,
+    backfillId: submission.backfillId,
+    ...(submission.isDraft && { isDraft: true }),
+    ...(submission.movesAliases !== undefined && { movesAliases: submission.movesAliases }),
     idempotencyKey,
     submittedBy,
     pool: submission.pool,
@@ -96,15 +102,18 @@ export async function submitRun(
 export async function inputsOf(
   id: string,
   {
-    dag: { plan },
+    dag,
     parameters = {},
     times,
-  }: Pick<Submission, 'parameters' | 'times'> & { readonly dag: Pick<DagVersionRecord, 'plan'> },
+  }: Pick<Submission, 'parameters' | 'times'> & {
+    readonly dag: Pick<DagVersionRecord, 'name' | 'plan'> & { readonly dagId: string | null }
+  },
   deps: SubmissionDeps,
 ): Promise<RunInputs> {
+  const { plan } = dag
   if (plan.parameters === undefined && times === undefined && Object.keys(parameters).length === 0)
     return { datasets: await pinDatasets(plan, deps) }
-  return inputsOfPlan(plan, deps)(id, parameters, times ?? runTimes(await deps.store.readClock()))
+  return inputsOfPlan(plan, deps)(id, parameters, times ?? (await presentTimes(dag, deps.store)))
 }
 
 /** Defaults are worked out for the times of the run that exists. Those of another version say nothing about it. */
@@ -125,7 +134,9 @@ function requireSameRequest(head: RunHead, submission: Submission): void {
   const isSameDag = head.dagId === dag.dagId && (!isVersionExplicit || head.dagVersion === dag.version)
   const isSamePart = isDeepStrictEqual(head.selection, submission.part?.selection)
   const isSameTurn = head.pool === submission.pool && head.priority === submission.priority
-  if (isSameDag && isSameTurn && isSamePart && asksForSameValues(head, submission)) return
+  const isSameEffect =
+    head.isDraft === submission.isDraft && (head.movesAliases === true) === (submission.movesAliases === true)
+  if (isSameDag && isSameTurn && isSameEffect && isSamePart && asksForSameValues(head, submission)) return
   throw new AppError('CONFLICT_IDEMPOTENCY_KEY', 'the idempotency key was used for a different request', {
     details: { idempotency_key: idempotencyKey, run_id: head.id },
   })

@@ -40,6 +40,8 @@ export function runView(run: RunRecord, attempts: readonly AttemptRecord[]): Run
   return {
     ...runSummaryView(run),
     ...(run.head.context && { context: run.head.context }),
+    trigger: run.head.trigger ?? 'hand',
+    ...(run.head.isDraft && { is_draft: true }),
     pool: run.head.pool ?? run.plan.pool,
     priority: run.head.priority ?? run.plan.priority,
     operators: run.plan.operators.flatMap((operator) => {

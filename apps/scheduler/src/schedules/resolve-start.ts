@@ -83,9 +83,9 @@ export function valuesOf({ target, ownerDagId }: ScheduleRecord, plan: DagPlan):
   return (target.kind === 'dag' ? target.parameters : undefined) ?? {}
 }
 
-/** A firing keeps one sentence, so it has to name the value that is wrong. */
+/** A firing keeps one sentence, so it has to name the value or the data set at fault. */
 function refusalOf({ code, message, details }: AppError): string {
-  if (code !== 'VALIDATION_PARAMETERS_INVALID') return message
+  if (code !== 'VALIDATION_PARAMETERS_INVALID' && code !== 'VALIDATION_DATASET_MISSING') return message
   const [first] = details['problems'] as readonly { readonly message: string }[]
   return first?.message ?? message
 }

@@ -1,5 +1,6 @@
 import {
   documentScheduleSchema,
+  timeZoneWarning,
   type DocumentScheduleView,
   type FiringView,
   type ScheduleTargetView,
@@ -16,7 +17,7 @@ import type {
 import { inputOf } from './change-settings.ts'
 import { isoOf, isoOrNull } from '../http/instant.ts'
 
-export const scheduleView = (schedule: ScheduleRecord): ScheduleView => ({
+export const scheduleView = (schedule: ScheduleRecord, failed?: FiringRecord): ScheduleView => ({
   name: schedule.name,
   when: { ...schedule.spec },
   target: targetView(schedule.target),
@@ -27,7 +28,16 @@ export const scheduleView = (schedule: ScheduleRecord): ScheduleView => ({
   last_due_at: isoOrNull(schedule.lastDueAt),
   created_at: isoOf(schedule.createdAt),
   updated_at: isoOf(schedule.updatedAt),
+  ...(failed && {
+    failure: { due_at: isoOf(failed.dueAt), code: failed.reason ?? '', message: failed.message ?? '' },
+  }),
+  ...zoneWarnings(schedule),
 })
+
+function zoneWarnings({ spec: { timezone } }: ScheduleRecord): Pick<ScheduleView, 'warnings'> {
+  const warning = typeof timezone === 'string' ? timeZoneWarning(timezone) : null
+  return warning ? { warnings: [warning] } : {}
+}
 
 export const documentScheduleView = ({ kind, schedule }: DocumentScheduleChange): DocumentScheduleView => ({
   name: schedule.name,

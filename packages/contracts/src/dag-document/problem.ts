@@ -47,6 +47,10 @@ export const problemCodes = {
   ),
   unusable_notification: warning('A part of notify cannot be read, or names a target that does not exist.'),
   fixed_time_zone: warning('The time zone of the schedule, such as EST, has no daylight saving time.'),
+  unknown_pool: warning('The document names a pool that is not defined, so no limit applies to it.'),
+  failing_schedule: warning(
+    'A schedule of the DAG cannot start this version, for lack of a data set or a value.',
+  ),
   malformed_canvas: warning(
     'Canvas data is not in the format that the console writes; the run is not affected.',
   ),

@@ -61,11 +61,9 @@ export function readPools(
   const byOperator = new Map<string, PoolChoice>()
   for (const [id, { node }] of details) {
     if (node.kind !== 'mapping' || !(node.entries.has('pool') || node.entries.has('priority'))) continue
-    const objection =
-      node.entries.get('task')?.node.value == null ? null : 'pools do not apply to plain tasks'
     byOperator.set(
       id,
-      read(node, ['dag', 'operator_details', id], () => objection),
+      read(node, ['dag', 'operator_details', id], () => null),
     )
   }
   return { ofDag: { ...below, ...top }, byOperator }

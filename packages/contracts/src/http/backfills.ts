@@ -14,7 +14,7 @@ const boundSchema = z
     message: 'expected a year from 1971 to 9998',
   })
 
-export const reprocessKinds = ['none', 'failed', 'all'] as const
+export const reprocessKinds = ['none', 'failed', 'unknown', 'all'] as const
 
 export const backfillBodySchema = named(
   'BackfillBody',
@@ -32,7 +32,9 @@ export const backfillBodySchema = named(
     reprocess: z
       .enum(reprocessKinds)
       .default('none')
-      .describe('Which finished runs to repeat. `failed` includes cancelled runs.'),
+      .describe(
+        'Which finished runs to repeat. `failed` includes cancelled runs. `unknown`: those whose run retention may have deleted.',
+      ),
     limit: z
       .int()
       .min(1)
@@ -46,6 +48,22 @@ export const backfillBodySchema = named(
       .default(4)
       .describe('Maximum number of active backfill runs of the DAG.'),
     dry_run: z.boolean().default(false).describe('True: only the plan is returned.'),
+    cache: z
+      .boolean()
+      .optional()
+      .describe('False: operators run whatever the cache holds, and replace its entries.'),
+    move_aliases: z
+      .boolean()
+      .optional()
+      .describe(
+        'True: deployments move their aliases. By default a backfill does not change what is served.',
+      ),
+    cancel: z
+      .boolean()
+      .optional()
+      .describe(
+        'True: starts nothing, and cancels every open backfill run in the range that has the given `parameters`.',
+      ),
   }),
 )
 export type BackfillBody = z.output<typeof backfillBodySchema>
@@ -58,6 +76,11 @@ export const backfillSchema = named(
     pool: z.string(),
     max_active: z.int(),
     dry_run: z.boolean(),
+    cancelled: z.int().optional().describe('With `cancel`: how many runs were cancelled.'),
+    holds_aliases: z
+      .boolean()
+      .optional()
+      .describe('True: the DAG deploys models, and these runs leave the aliases alone.'),
     items: z.array(
       z.object({
         due_at: instantSchema,
@@ -70,6 +93,10 @@ export const backfillSchema = named(
         run_id: z.string().nullable().describe('Its latest run, if there is one.'),
         state: z.enum(runStates).nullable(),
         is_backfill: z.boolean().describe('Whether a backfill created that run.'),
+        is_unknown: z
+          .boolean()
+          .optional()
+          .describe('True: it has no run, but retention may have deleted one.'),
       }),
     ),
   }),

@@ -106,3 +106,13 @@ export const datasetNameOf = (fileName: string): string =>
     .replace(/(\.(csv|tsv|xlsx|jsonl|ndjson|parquet|pq))?(\.(gz|zip))?$/i, '')
     .replaceAll(/\p{Cc}/gu, '')
     .slice(0, 200)
+
+export const removedDatasetSchema = named(
+  'RemovedDataset',
+  datasetSchema.extend({
+    failing_schedules: z
+      .array(z.string())
+      .optional()
+      .describe('Enabled schedules that read it, and will fail from now on.'),
+  }),
+)

@@ -10,17 +10,31 @@ const operatorIds = z
 
 const aboutCache = 'False: operators ignore the cache and overwrite its entries.'
 
-/** The fields by which a request chooses a part of a DAG. */
+const aboutDraft =
+  'True: a trial run. It does not change the newest version, the schedules or any alias, and notifies nobody.'
+const aboutAliases =
+  'True: deployments move their aliases even in a draft, or in a run for an older due time.'
+
+/** The fields by which a request chooses a part of a DAG, and says what the run may change. */
 export const selectionFields = {
   from: operatorIds.describe('Run these operators and everything downstream.'),
   to: operatorIds.describe('Run these operators and everything upstream.'),
   only: operatorIds.describe('Run only these operators.'),
   reuse: textSchema(36)
     .optional()
-    .describe('Id of the run to take upstream outputs from. Default: the newest compatible run of the DAG.'),
+    .describe(
+      'Id of the run to take upstream outputs from. Default: the compatible run with the latest due time.',
+    ),
   cache: z.boolean().optional().describe(aboutCache),
+  draft: z.boolean().optional().describe(aboutDraft),
+  move_aliases: z.boolean().optional().describe(aboutAliases),
 }
-export const selectionQueryFields = { ...selectionFields, cache: flagSchema.optional().describe(aboutCache) }
+export const selectionQueryFields = {
+  ...selectionFields,
+  cache: flagSchema.optional().describe(aboutCache),
+  draft: flagSchema.optional().describe(aboutDraft),
+  move_aliases: flagSchema.optional().describe(aboutAliases),
+}
 export type SelectionRequest = z.output<z.ZodObject<typeof selectionFields>>
 
 export const runPlanSchema = named(

@@ -1,4 +1,4 @@
-import { operatorTaskStates, runStates } from '@celeriac/core'
+import { holdReasons, operatorTaskStates, runStates, runTriggers } from '@celeriac/core'
 import { z } from 'zod'
 import { operatorWarningSchema } from '../operator-warning.ts'
 import { remoteJobSchema } from '../remote-job.ts'
@@ -78,6 +78,15 @@ export const submittedRunSchema = named(
     operator_count: z.number().int(),
     warnings: z.array(problemSchema),
     schedule: documentScheduleField,
+    is_draft: z.boolean().optional().describe('Present for a trial run.'),
+    changed_schedules: z
+      .array(z.string())
+      .optional()
+      .describe('Schedules that start this version from now on, in place of another.'),
+    reuse: z
+      .object({ run_id: z.string(), due_at: instantSchema.nullable() })
+      .optional()
+      .describe('The run that a partial run takes outputs from, and the due time that it inherits.'),
   }),
 )
 export type SubmittedRunView = z.output<typeof submittedRunSchema>
@@ -166,6 +175,20 @@ export const runSchema = named(
     ...runFields,
     submitted_by: submitterField,
     context: runContextField,
+    trigger: z.enum(runTriggers).optional().describe('What started the run.'),
+    is_draft: z.boolean().optional().describe('Present for a trial run.'),
+    held_versions: z
+      .array(
+        z.object({
+          operator_id: z.string(),
+          model: z.string(),
+          version: z.int(),
+          alias: z.string().nullable().describe('The alias that was not moved.'),
+          reason: z.enum(holdReasons),
+        }),
+      )
+      .optional()
+      .describe('Model versions that the run registered without changing what is served.'),
     operators: z.array(operatorTaskSchema),
     pool: z.string().optional().describe('Its scheduling pool, if its submission or document names one.'),
     priority: z.number().int().optional().describe('Its head start in seconds, if it has one.'),

@@ -135,6 +135,14 @@ export const scheduleSchema = named(
       .nullable()
       .describe('Null if the schedule has ended. Has no meaning for a disabled schedule.'),
     last_due_at: instantSchema.nullable(),
+    failure: z
+      .object({ due_at: instantSchema, code: z.string(), message: z.string() })
+      .optional()
+      .describe('Present when schedules are read, if the latest firing could not start anything.'),
+    warnings: z
+      .array(z.string())
+      .optional()
+      .describe('Present if there is something to check, such as a time zone without daylight saving.'),
     created_at: instantSchema,
     updated_at: instantSchema,
   }),

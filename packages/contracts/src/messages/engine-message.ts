@@ -22,6 +22,8 @@ export const engineMessageSchema = z.discriminatedUnion('event', [
     only: z.boolean().default(false),
     /** Version of the run's head when the rerun was asked for: makes a repeated delivery harmless. */
     version: z.number().int().nonnegative().optional(),
+    /** The run has to be admitted again before it starts. */
+    queued: z.boolean().optional(),
   }),
   /** Sent once a second to partitions that have no known owner here: who receives it is the active consumer. */
   z.object({

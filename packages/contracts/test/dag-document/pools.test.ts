@@ -27,11 +27,10 @@ test.each([
   expect(parsed(document(top)).plan).toEqual(parsed(document('')).plan)
 })
 
-test('a second pool below dag and the pool of a plain task are ignored, with a warning', () => {
+test('a second pool below dag is ignored with a warning, and a plain task keeps its pool', () => {
   const { plan, warnings } = parsed(document('pool: a,', 'pool: b,', 'task: tasks.add, pool: c'))
-  expect([plan.pool, plan.operators[0]?.pool]).toEqual(['a', undefined])
+  expect([plan.pool, plan.operators[0]?.pool]).toEqual(['a', 'c'])
   expect(warnings.map(({ message }) => message)).toEqual([
     'pool is ignored: the one at the top of the document takes precedence',
-    'pool is ignored: pools do not apply to plain tasks',
   ])
 })

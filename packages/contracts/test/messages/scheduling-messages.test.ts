@@ -93,7 +93,13 @@ test('what pools, placement, run context and cache add is written as in the gold
   expect(written).toEqual(golden('scheduling'))
 })
 
-test('and it is read from them whole', () => {
+test('a rerun that has to wait for admission is written and read as in the golden message', () => {
+  const rerun = { event: 'run.rerun', run_id: 'r1', from: 'o', only: true, version: 4, queued: true } as const
+  expect(asGolden({ 'run.rerun': encodeEngineMessage(rerun, 'q') })).toEqual(golden('queued-rerun'))
+  expect(decodeEngineMessage(deliveryOf(golden('queued-rerun')['run.rerun']!))).toEqual(rerun)
+})
+
+test('what pools, placement, run context and cache add is read whole', () => {
   expect(operatorAttemptOf(decodeTaskMessage(read('assignment')))).toEqual(attempt)
   expect(assignmentTermsOf(read('assignment'))).toEqual(terms)
   expect(decodeEngineMessage(read('run.created'))).toEqual(created)

@@ -329,6 +329,7 @@ export const schemaExamples: Readonly<Record<string, unknown>> = {
     preview: { columns: ['age', 'balance'], rows: [[31, 1_200.5]] },
   },
   Dataset: dataset,
+  RemovedDataset: { ...dataset, failing_schedules: ['nightly'] },
   DatasetPage: { items: [dataset], next_cursor: null },
   Algorithm: algorithm,
   AlgorithmList: { items: [algorithm], port_coercions: portCoercions },

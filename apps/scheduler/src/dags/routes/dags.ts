@@ -8,6 +8,7 @@ import {
   registeredDagSchema,
   validationSchema,
 } from '@celeriac/contracts'
+import { checkPools } from '../../pools/unknown-pools.ts'
 import { documentChecks } from '../document-work.ts'
 import { registerDocument } from '../register-document.ts'
 import { documentBody, uncheckedDocumentBody } from '../document-body.ts'
@@ -72,7 +73,9 @@ export const dagRoutes: readonly Route[] = [
     },
     errors: ['LIMIT_DOCUMENTS'],
     async handle({ body }, deps) {
-      return { status: 200, body: await documentChecks(deps).do('validate', body) }
+      const { poolUses = [], ...verdict } = await documentChecks(deps).do('validate', body)
+      const problems = [...verdict.problems, ...(await checkPools(poolUses, deps.store))]
+      return { status: 200, body: { ...verdict, problems } }
     },
   }),
   defineRoute({

@@ -80,6 +80,7 @@ export class BatchDraft {
 
   apply(cache: RunCache, cached: CachedRun, event: EngineEvent, ctx: AdvanceContext): EventDisposition {
     const { run } = cached
+    if (event.type === 'run_created' && cached.isRequeued === true) return 'ignored'
     const result = advance(run, event, ctx)
     if (result.kind !== 'applied') return result.kind
     const runId = run.head.id
@@ -93,9 +94,11 @@ export class BatchDraft {
       if (before !== undefined && operator !== undefined)
         this.moves.push({ runId, operator, before, after, at: ctx.now })
     }
-    if (event.type === 'rerun_requested') cached.acceptedAt = ctx.now
+    const isStart = event.type === 'run_created' || event.type === 'rerun_requested'
+    if (isStart && run.head.version > 1) cached.acceptedAt = ctx.now
     applyAdvance(run, result)
-    if (event.type === 'run_created' || event.type === 'rerun_requested') this.started.push(run.head)
+    if (isStart) cached.isRequeued = run.head.state === 'queued'
+    if (isStart && !cached.isRequeued) this.started.push(run.head)
     for (const fact of result.facts) this.#addFact(cached, fact)
     for (const effect of result.effects) this.effects.push({ runId, effect })
     return 'applied'

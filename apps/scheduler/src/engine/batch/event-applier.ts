@@ -92,7 +92,8 @@ export class EventApplier {
       if (event !== null) this.#advance(draft, cached, event)
       this.#forgetIfFinal(draft, cached)
       // A run that still waits for its admission does so in the database.
-      if (known === undefined && !isCreation && cached.run.head.state === 'queued') runs.forget(runId)
+      const isWaiting = cached.run.head.state === 'queued' && cached.isRequeued !== true
+      if (known === undefined && !isCreation && isWaiting) runs.forget(runId)
     }
     if (!isCreation && setAside.has(runId)) throw brokenRun(runId)
   }

@@ -149,8 +149,8 @@ export function endsAttempt(body: Uint8Array): boolean {
 function runEvent(run: Run, message: Extract<EngineMessage, { run_id: string }>): EngineEvent | null {
   if (message.event === 'run.created') return { type: 'run_created' }
   if (message.event === 'run.cancel') return { type: 'cancel_requested' }
-  const { from, only, version } = message
-  const asked = version === undefined ? {} : { version }
+  const { from, only, version, queued } = message
+  const asked = { ...(version !== undefined && { version }), ...(queued === true && { isQueued: true }) }
   if (from === 'failed') return { type: 'rerun_requested', from, only: false, ...asked }
   const operator = run.plan.operators.find(({ id }) => id === from)
   return operator === undefined ? null : { type: 'rerun_requested', from: operator.ordinal, only, ...asked }

@@ -4,6 +4,7 @@ import {
   type Amounts,
   type Clock,
   type Instant,
+  type ResourceDeclaration,
   type Resources,
   type Site,
 } from '@celeriac/core'
@@ -11,6 +12,8 @@ import {
 const missedBeats = 4
 /** While the only worker that declares resources restarts, its operators must not go to workers that lack them. */
 const declaredForMs = 600_000
+
+const hasGpusOrLabels = ({ gpu, labels }: Resources): boolean => gpu > 0 || Object.keys(labels).length > 0
 
 /** What a worker said last about its room. */
 export interface Offer extends Site {
@@ -27,7 +30,7 @@ export interface Offer extends Site {
 export class Offers {
   readonly #clock: Clock
   readonly #byWorker = new Map<string, Offer>()
-  readonly #declaredAt = new Map<string, Instant>()
+  readonly #declarations = new Map<string, ResourceDeclaration>()
 
   constructor(clock: Clock) {
     this.#clock = clock
@@ -44,19 +47,36 @@ export class Offers {
       for (const known of this.#byWorker.keys()) if (this.of(known) === undefined) this.forget(known)
     const { host, zone, capacity, room, slots } = offer
     // A worker that is paused or drains offers no slots, but its resources still count.
-    if (capacity !== undefined)
-      for (const executor of Object.keys(ofAllExecutors ?? slots)) this.#declaredAt.set(executor, now)
+    const declared = capacity === undefined ? null : resourcesOfJson(capacity)
+    if (declared !== null)
+      for (const executor of Object.keys(ofAllExecutors ?? slots))
+        this.remember({ executor, declaredAt: now, hasGpusOrLabels: hasGpusOrLabels(declared) })
     this.#byWorker.set(worker, {
       worker,
       host,
       zone,
-      capacity: capacity === undefined ? null : resourcesOfJson(capacity),
+      capacity: declared,
       room: room === undefined ? noResources : resourcesOfJson(room),
       slots: new Map(Object.entries(slots)),
       attempts: new Set(offer.attempts),
       declined: new Set(offer.declined),
       heardAt: now,
       lapsesAt: now + missedBeats * freq * 1_000,
+    })
+  }
+
+  get declarations(): ResourceDeclaration[] {
+    return [...this.#declarations.values()]
+  }
+
+  /** Adds a declaration that was heard just now, or was stored before this scheduler started. */
+  remember(declaration: ResourceDeclaration): void {
+    const { executor } = declaration
+    const known = this.#declarations.get(executor) ?? declaration
+    this.#declarations.set(executor, {
+      executor,
+      declaredAt: Math.max(known.declaredAt, declaration.declaredAt),
+      hasGpusOrLabels: known.hasGpusOrLabels || declaration.hasGpusOrLabels,
     })
   }
 
@@ -76,8 +96,14 @@ export class Offers {
     return [...this.#byWorker.values()].filter(({ slots, lapsesAt }) => lapsesAt > now && slots.has(executor))
   }
 
-  /** Whether resources count on the executor. Where no worker declares any, operators run whatever they ask for. */
-  isDeclared(executor: string): boolean {
-    return this.#clock.now() < (this.#declaredAt.get(executor) ?? -Infinity) + declaredForMs
+  /**
+   * Whether a demand counts on the executor. Where no worker declares resources, operators run whatever they ask for. But
+   * once a worker has declared GPUs or labels, a demand for either waits however long that worker is down.
+   */
+  isDeclared(executor: string, demand: Resources = noResources): boolean {
+    const declaration = this.#declarations.get(executor)
+    if (declaration === undefined) return false
+    if (declaration.hasGpusOrLabels && hasGpusOrLabels(demand)) return true
+    return this.#clock.now() < declaration.declaredAt + declaredForMs
   }
 }

@@ -63,7 +63,7 @@ export class Placement {
   /** Tells how many operators like this one the fleet runs at once, or null if only slots limit that. */
   laneOf(operator: PlanOperator): { readonly key: string; readonly slots: number } | null {
     const { resources, executor } = operator
-    if (resources === undefined || !this.offers.isDeclared(executor)) return null
+    if (resources === undefined || !this.offers.isDeclared(executor, resources)) return null
     let slots = 0
     for (const offer of this.offers.serving(executor))
       slots += Math.min(timesItFits(resources, offer.capacity), offer.slots.get(executor)?.all ?? 0)
@@ -103,7 +103,7 @@ export class Placement {
   }
 
   #countsResources({ resources, executor }: PlanOperator): boolean {
-    return resources !== undefined && (this.offers.isDeclared(executor) || this.#isNew)
+    return resources !== undefined && (this.offers.isDeclared(executor, resources) || this.#isNew)
   }
 
   get #isNew(): boolean {

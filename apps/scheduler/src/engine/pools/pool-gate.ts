@@ -9,7 +9,7 @@
  * that disagree for a moment send a little too much or too little, and the workers' slots remain the hard limit.
  */
 import { decodePoolReport, encodePoolReport, type SlotCounts } from '@celeriac/contracts'
-import { chooseDispatch, messageOf, poolDefaults } from '@celeriac/core'
+import { chooseDispatch, messageOf, plainTaskExecutor, poolDefaults, sumOf } from '@celeriac/core'
 import type { Delivery, ExecutorStanding, Instant, Pool, PoolChoice } from '@celeriac/core'
 import { Loop } from '@celeriac/runtime'
 import type { EngineDeps } from '../engine-deps.ts'
@@ -106,7 +106,10 @@ export class PoolGate {
     const { cache, clock, logger, poolSources } = this.#deps
     const poolOf = (name: string): Pool => poolSources?.defined().get(name) ?? poolDefaults(name)
     const slotsOf = (executor: string): number =>
-      (this.#slots[executor]?.busy ?? 0) + (this.#slots[executor]?.free ?? 0)
+      // Only the limits of their pools hold plain tasks back.
+      executor === plainTaskExecutor
+        ? sumOf([...(poolSources?.defined().values() ?? [])], ({ maxRunning }) => maxRunning ?? 0)
+        : (this.#slots[executor]?.busy ?? 0) + (this.#slots[executor]?.free ?? 0)
     this.#sharing = new SlotSharing({
       ...this.#deps,
       poolOf,

@@ -12,11 +12,13 @@ import { PoolLine, type Ticket } from './pool-line.ts'
 export class PoolLedger implements CacheWatcher {
   readonly pace: Pace
   readonly #clock: Clock
+  readonly #isLimited: (pool: string) => boolean
   readonly #lines = new Map<string, PoolLine>()
   readonly #tickets = new Map<string, Map<number, Ticket>>()
   #revision = 0
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, isLimited: (pool: string) => boolean) {
+    this.#isLimited = isLimited
     this.#clock = clock
     this.pace = new Pace(clock)
   }
@@ -35,15 +37,16 @@ export class PoolLedger implements CacheWatcher {
     return this.#tickets.get(runId)?.get(ordinal)
   }
 
-  /** Puts a task into its line. A plain task gets no ticket, because its time limit runs from when it is ready. */
+  /** Puts a task into its line. Plain tasks take no slots of ours, so they get a ticket only in a pool with a limit. */
   issue(
     { run, acceptedAt }: CachedRun,
     { ordinal, attempt }: Pick<OperatorTask, 'ordinal' | 'attempt'>,
     phase: Ticket['phase'],
   ): void {
     const operator = run.plan.operators[ordinal]
-    if (operator === undefined || operator.task !== undefined) return
+    if (operator === undefined) return
     const pool = poolNameOf(run, operator)
+    if (operator.task !== undefined && !this.#isLimited(pool)) return
     // Resources separate the lines even while no worker declares any, because one may do so later.
     const key = `${pool}/${laneKey(operator)}`
     const line = this.#lines.get(key) ?? new PoolLine(pool, operator, this.lines())

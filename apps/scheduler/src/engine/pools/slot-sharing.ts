@@ -47,7 +47,7 @@ export class SlotSharing {
 
   constructor(deps: SlotSharingDeps) {
     this.#deps = deps
-    this.ledger = new PoolLedger(deps.clock)
+    this.ledger = new PoolLedger(deps.clock, (pool) => deps.poolOf(pool).maxRunning !== null)
   }
 
   /** Where the pools stood after the last decision. */

@@ -18,6 +18,8 @@ export interface CachedRun {
   storedVersion: number
   /** When the run was asked for, or asked for again. */
   acceptedAt: Instant
+  /** A rerun has put it back into the queue. It must not start until it has been admitted and loaded again. */
+  isRequeued?: boolean
 }
 
 /** A run with the tasks that a batch changed. Later changes replace head and tasks, and never alter these objects. */

@@ -90,16 +90,17 @@ export class Runs {
     if (errors.length > 0) throw errors[0]
   }
 
-  /** Sets the timers that stored changes ask for, and drops the runs that have ended. */
+  /** Sets the timers that stored changes ask for, and drops the runs that have ended or wait for admission again. */
   committed(changed: readonly ChangedRun[]): void {
     for (const run of changed)
       for (const task of run.tasks) this.#wakes.add(run.head.id, [wakeOfTask(run, task)])
     for (const { head } of changed) {
       // Its partition may have been given up during the commit.
-      const current = this.#state.cache.get(head.id)?.run.head
-      if (current === undefined) continue
+      const cached = this.#state.cache.get(head.id)
+      if (cached === undefined) continue
+      const current = cached.run.head
       this.#wakes.add(head.id, [wakeOfRun(current)])
-      if (isFinalRunState(current.state)) this.forget(head.id)
+      if (isFinalRunState(current.state) || cached.isRequeued === true) this.forget(head.id)
     }
   }
 

@@ -14,7 +14,7 @@ import { builtinAlgorithmsDir } from '@celeriac/runtime'
 
 export interface RunSetting {
   readonly plan: DagPlan
-  readonly head: Pick<RunHead, 'id' | 'context' | 'datasets'>
+  readonly head: Pick<RunHead, 'id' | 'context' | 'datasets' | 'trigger' | 'isDraft'>
 }
 
 type Definition = ReadonlyMap<string, unknown>

@@ -29,12 +29,14 @@ export interface PlanRequest {
 
 export interface RunPlan {
   readonly sourceId: string | null
+  /** The outputs come from a backfill that was not allowed to move aliases. */
+  readonly isSourceHeld?: boolean
   readonly given: Omit<RunSetting['head'], 'id'>
   readonly settled: readonly SettledTask[]
 }
 
 export interface PlanDeps {
-  readonly store: Pick<Store, 'findRun' | 'listRuns'>
+  readonly store: Pick<Store, 'findRun' | 'listLatestDueRunIds'>
   readonly algorithms: AlgorithmCatalog
   readonly artifacts: ArtifactLayout
 }
@@ -69,7 +71,7 @@ async function* sourcesOf(
     if (named === null) throw runNotFound(reuse)
     yield named
   } else if (dagId !== null)
-    for (const { id } of (await store.listRuns({ dagId, limit: runsSearched })).items) {
+    for (const id of await store.listLatestDueRunIds({ dagId, limit: runsSearched })) {
       const run = await store.findRun(id)
       if (run !== null) yield run
     }
@@ -96,7 +98,8 @@ async function planAfter(
     )
     return takenTask(operator.ordinal, task, source.id, changes)
   })
-  return { sourceId: source.id, given, settled }
+  const { movesAliases = source.head.trigger !== 'backfill' } = source.head
+  return { sourceId: source.id, isSourceHeld: !movesAliases, given, settled }
 }
 
 /** Outputs that may be out of date are taken only from a run that the user has named. */

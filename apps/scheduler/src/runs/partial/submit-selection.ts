@@ -10,14 +10,15 @@ import { takeOutputs } from './take-outputs.ts'
 type Deps = SubmissionDeps & PlanDeps
 
 export interface SelectedRun {
-  readonly dag: { readonly dagId: string | null; readonly plan: DagPlan }
+  readonly dag: { readonly dagId: string | null; readonly name: string; readonly plan: DagPlan }
   readonly parameters?: JsonObject | undefined
+  readonly isDraft?: true
 }
 
 /** The run inherits the times of its source, and the values that are not given. */
 export const planSelection = (
   runId: string,
-  { dag, parameters }: SelectedRun,
+  { dag, parameters, isDraft }: SelectedRun,
   selection: RunSelection,
   deps: Deps,
 ): Promise<RunPlan> =>
@@ -26,11 +27,18 @@ export const planSelection = (
       dagId: dag.dagId,
       plan: dag.plan,
       selection,
-      givenAfter(source) {
-        if (source?.head.context === undefined) return inputsOf(runId, { dag, parameters }, deps)
+      async givenAfter(source) {
+        const origin = isDraft && { isDraft }
+        if (source?.head.context === undefined)
+          return { ...origin, ...(await inputsOf(runId, { dag, parameters }, deps)) }
         const { parameters: _values, ...times } = source.head.context
         const inherited = inheritedValues(source.head.context, source.plan, dag.plan)
-        return inputsOf(runId, { dag, times, parameters: { ...inherited, ...parameters } }, deps)
+        const inputs = await inputsOf(
+          runId,
+          { dag, times, parameters: { ...inherited, ...parameters } },
+          deps,
+        )
+        return { ...origin, ...inputs }
       },
     },
     deps,
@@ -59,9 +67,9 @@ export async function submitSelection(
   submission: Submission,
   selection: RunSelection,
   deps: Deps,
-): ReturnType<typeof submitRun> {
+): Promise<Awaited<ReturnType<typeof submitRun>> & { readonly sourceId?: string }> {
   const runId = deps.newId()
-  const { sourceId, given, settled } = await planSelection(runId, submission, selection, deps)
+  const { sourceId, isSourceHeld, given, settled } = await planSelection(runId, submission, selection, deps)
   if (sourceId === null) return submitRun({ ...submission, runId, part: { selection, settled } }, deps)
   const discard = (): Promise<void> =>
     rm(pathOf(deps.artifacts.runPrefix(runId)), { recursive: true, force: true })
@@ -72,9 +80,10 @@ export async function submitSelection(
     const taken = await takeOutputs({ runId, sourceId, plan: submission.dag.plan, settled }, deps.artifacts)
     mayExist = true
     const part = { selection, settled: taken }
-    const submitted = await submitRun({ ...submission, runId, part, inputs: given }, deps)
+    const inherited = isSourceHeld === true && { movesAliases: false }
+    const submitted = await submitRun({ ...inherited, ...submission, runId, part, inputs: given }, deps)
     mayExist = submitted.head.id === runId
-    return submitted
+    return submitted.isNew ? { ...submitted, sourceId } : submitted
   } catch (error) {
     // After any other failure the database may have stored the run.
     if (isAppError(error) && ['LIMIT_OPEN_RUNS', 'CONFLICT_IDEMPOTENCY_KEY'].includes(error.code))

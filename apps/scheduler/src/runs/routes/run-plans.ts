@@ -40,8 +40,11 @@ export const runPlanRoutes: readonly Route[] = [
     errors: ['VALIDATION_DAG_INVALID', 'LIMIT_DOCUMENTS', ...errors],
     async handle({ query, body }, deps) {
       const { name, planJson } = await documentChecks(deps).do('check', body, query.name)
-      const known = await deps.store.findDagVersion({ idOrName: name })
-      const dag = { dagId: known?.dagId ?? null, plan: JSON.parse(planJson) as DagPlan }
+      // A DAG that has only drafts has no newest version.
+      const known =
+        (await deps.store.findDagVersion({ idOrName: name })) ??
+        (await deps.store.findDagVersion({ idOrName: name, version: 1 }))
+      const dag = { dagId: known?.dagId ?? null, name, plan: JSON.parse(planJson) as DagPlan }
       return planned({ dag, parameters: query.parameters }, query, deps)
     },
   }),
@@ -66,6 +69,11 @@ export const runPlanRoutes: readonly Route[] = [
 
 async function planned(run: SelectedRun, request: SelectionRequest, deps: ApiDeps): Promise<RouteAnswer> {
   const selection = selectionOf(request) ?? {}
-  const plan = await planSelection(deps.newId(), run, selection, deps)
+  const plan = await planSelection(
+    deps.newId(),
+    { ...run, ...(request.draft === true && { isDraft: true }) },
+    selection,
+    deps,
+  )
   return { status: 200, body: runPlanView(run.dag.plan, selection, plan) }
 }

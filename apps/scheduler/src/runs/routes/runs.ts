@@ -11,7 +11,7 @@ import {
   type ProblemView,
   type SelectionRequest,
 } from '@celeriac/contracts'
-import type { RunSummary } from '@celeriac/core'
+import type { HeldVersion, RunSummary } from '@celeriac/core'
 import type { z } from 'zod'
 import { nameOf } from '../../accounts/caller.ts'
 import { registerDocument } from '../../dags/register-document.ts'
@@ -69,10 +69,16 @@ export const runRoutes: readonly Route[] = [
       const idempotencyKey = idempotencyKeyOf(headers)
       const { pool, priority } = query
       await requirePool(pool, deps.store)
-      const { version, warnings, schedule } = await registerDocument(body, query.name, deps, {
-        idempotencyKey,
-        baseVersion: query.base_version,
-      })
+      const { version, warnings, schedule, changedSchedules } = await registerDocument(
+        body,
+        query.name,
+        deps,
+        {
+          isDraft: query.draft === true,
+          idempotencyKey,
+          baseVersion: query.base_version,
+        },
+      )
       const submittedBy = nameOf(caller)
       const submission = {
         dag: version,
@@ -83,7 +89,11 @@ export const runRoutes: readonly Route[] = [
         pool,
         priority,
       }
-      const told = { warnings, schedule: schedule ? documentScheduleView(schedule) : null }
+      const told = {
+        warnings,
+        schedule: schedule ? documentScheduleView(schedule) : null,
+        ...(changedSchedules.length > 0 && { changed_schedules: changedSchedules }),
+      }
       return submit(submission, query, told, deps)
     },
   }),
@@ -198,19 +208,32 @@ export async function readRun(runId: string, { store }: Pick<ApiDeps, 'store'>) 
   requireRunId(runId)
   const [run, attempts] = await Promise.all([store.findRun(runId), store.listAttempts(runId)])
   if (run === null) throw runNotFound(runId)
-  return runView(run, attempts)
+  const hasDeployed = run.tasks.some(({ result }) => result?.deployment !== undefined)
+  const held = hasDeployed ? await store.listHeldVersions(runId) : []
+  return { ...runView(run, attempts), ...(held.length > 0 && { held_versions: held.map(heldVersionView) }) }
 }
 
+const heldVersionView = ({ operatorId, ...version }: HeldVersion) => ({ operator_id: operatorId, ...version })
+
 async function submit(
-  submission: Submission,
+  asked: Submission,
   request: SelectionRequest,
-  told: { readonly warnings: readonly ProblemView[]; readonly schedule?: DocumentScheduleView | null },
+  told: {
+    readonly warnings: readonly ProblemView[]
+    readonly schedule?: DocumentScheduleView | null
+    readonly changed_schedules?: readonly string[]
+  },
   deps: ApiDeps,
 ): Promise<RouteAnswer> {
   const selection = selectionOf(request)
-  const { head, isNew } = await (selection
-    ? submitSelection(submission, selection, deps)
-    : submitRun(submission, deps))
+  const submission: Submission = {
+    ...asked,
+    ...(request.draft === true && { isDraft: true }),
+    ...(request.move_aliases === true && { movesAliases: true }),
+  }
+  const { head, isNew, sourceId } = selection
+    ? await submitSelection(submission, selection, deps)
+    : { ...(await submitRun(submission, deps)), sourceId: undefined }
   return {
     status: 202,
     headers: { location: `/api/v1/runs/${head.id}` },
@@ -218,6 +241,8 @@ async function submit(
       ...runHeadView(head, submission.dag.name),
       is_new: isNew,
       operator_count: submission.dag.plan.operators.length,
+      ...(head.isDraft && { is_draft: true }),
+      ...(sourceId !== undefined && { reuse: { run_id: sourceId, due_at: head.context?.due_at ?? null } }),
       ...told,
     },
   }

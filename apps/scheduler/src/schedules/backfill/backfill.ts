@@ -4,7 +4,7 @@
  */
 import type { BackfillBody, BackfillView } from '@celeriac/contracts'
 import {
-  backfillPoolName,
+  backfillPoolChoice,
   isAppError,
   type DagVersionRecord,
   type Instant,
@@ -17,6 +17,7 @@ import { contextOf, inputsOfPlan } from '../../runs/run-inputs.ts'
 import { submitRun } from '../../runs/submit-run.ts'
 import { valuesOf } from '../resolve-start.ts'
 import { firingId } from '../schedule-times.ts'
+import { cancelBackfill } from './cancel-backfill.ts'
 import { chooseTimes } from './choose-times.ts'
 import { dueRange } from './due-range.ts'
 import { nextRunId, planBackfill, type BackfillStep } from './plan-backfill.ts'
@@ -27,21 +28,46 @@ export interface BackfillRequest extends BackfillBody {
 }
 
 export async function backfill(request: BackfillRequest, deps: ApiDeps): Promise<BackfillView> {
+  if (request.cancel === true && !request.dry_run) return cancel(request, deps)
   const { dag, steps } = await plan(request, deps)
-  const done = request.dry_run ? steps : await carryOut(steps, dag, request, deps)
+  return backfillView(dag, request.dry_run ? steps : await carryOut(steps, dag, request, deps), request, deps)
+}
+
+async function cancel(request: BackfillRequest, deps: ApiDeps): Promise<BackfillView> {
+  const newest = await findDag({ idOrName: request.idOrName }, deps)
+  const cancelled = await cancelBackfill(newest, request, deps)
+  // The DAG may have changed so much that the range cannot be planned any more.
+  const { dag, steps } = await plan(request, deps).catch((error: unknown) => {
+    if (!isAppError(error) || error.retryable) throw error
+    return { dag: newest, steps: [] }
+  })
+  return { ...backfillView(dag, steps, { ...request, dry_run: true }, deps), cancelled }
+}
+
+function backfillView(
+  dag: DagVersionRecord,
+  steps: readonly BackfillStep[],
+  request: BackfillRequest,
+  { algorithms }: ApiDeps,
+): BackfillView {
+  const deploys = dag.plan.operators.some(({ algoName }) =>
+    algorithms.get(algoName)?.outputs.some(({ type }) => type === 'Deployment'),
+  )
   return {
     dag_name: dag.name,
     dag_version: dag.version,
-    pool: backfillPoolName,
+    pool: backfillPoolChoice(dag.plan).pool,
+    ...(deploys && request.move_aliases !== true && { holds_aliases: true }),
     max_active: request.max_active,
     dry_run: request.dry_run,
-    items: done.map(({ context, action, latest }) => ({
+    items: steps.map(({ context, action, latest, isUnknown }) => ({
       due_at: context.due_at,
       interval_start: context.interval_start,
       action,
       run_id: latest?.id ?? null,
       state: latest?.state ?? null,
       is_backfill: latest?.isBackfill ?? false,
+      ...(isUnknown && { is_unknown: true }),
     })),
   }
 }
@@ -64,7 +90,8 @@ async function plan(
     intervalStart,
     firingId: schedule && firingId(schedule.id, Date.parse(dueAt)),
   }))
-  const steps = planBackfill(wanted, await store.listDueRuns({ dagId: dag.dagId, due }), request)
+  const existing = await store.listDueRuns({ dagId: dag.dagId, due })
+  const steps = planBackfill(wanted, existing, request, await store.findDeletedDueSpan(dag.dagId))
   // A plan tells of a value that an algorithm refuses, or of a missing data set, as the real request would.
   const first = steps.find(({ action }) => action === 'run')
   if (first !== undefined)
@@ -89,7 +116,7 @@ const halved = ({ maxOpenRuns, maxOpenRunsPerDag }: SubmissionGate): SubmissionG
 async function carryOut(
   steps: readonly BackfillStep[],
   dag: DagVersionRecord,
-  { max_active: backfillLimit, submittedBy }: BackfillRequest,
+  { max_active: backfillLimit, submittedBy, cache, move_aliases: movesAliases }: BackfillRequest,
   deps: ApiDeps,
 ): Promise<BackfillStep[]> {
   const shared = {
@@ -97,8 +124,11 @@ async function carryOut(
     idempotencyKey: null,
     isVersionExplicit: false,
     submittedBy,
-    pool: backfillPoolName,
+    ...backfillPoolChoice(dag.plan),
     backfillLimit,
+    backfillId: deps.newId(),
+    ...(movesAliases === true && { movesAliases }),
+    ...(cache === false && { part: { selection: { cache } } }),
   }
   // One look of the admission at the end serves all of them.
   const admission = { gate: () => halved(deps.admission.gate()), kick: () => undefined }

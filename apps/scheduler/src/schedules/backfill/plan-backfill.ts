@@ -1,5 +1,5 @@
 import type { BackfillBody, BackfillView } from '@celeriac/contracts'
-import { isFinalRunState, type DueRun, type RunContext } from '@celeriac/core'
+import { isFinalRunState, type DueRun, type DueSpan, type RunContext } from '@celeriac/core'
 import { derivedId } from '@celeriac/runtime'
 import { isSameValues } from '../../runs/run-inputs.ts'
 
@@ -8,6 +8,8 @@ export interface BackfillStep {
   readonly action: BackfillView['items'][number]['action']
   /** The latest run of this due time with these values. */
   readonly latest: Pick<DueRun, 'id' | 'state' | 'isBackfill'> | undefined
+  /** It has no run, but retention may have deleted one. */
+  readonly isUnknown?: true
 }
 
 /** Decides for each due time whether it gets a run. `existing` is in the order in which the runs were made. */
@@ -15,17 +17,26 @@ export function planBackfill(
   wanted: readonly RunContext[],
   existing: readonly DueRun[],
   { reprocess, limit }: Pick<BackfillBody, 'reprocess' | 'limit'>,
+  deleted: DueSpan | null = null,
 ): BackfillStep[] {
   const byDueTime = new Map(wanted.map((context): [string, DueRun[]] => [context.due_at, []]))
   for (const run of existing) byDueTime.get(run.dueAt)?.push(run)
   const isDone = ({ state }: DueRun): boolean =>
-    reprocess === 'none' || !isFinalRunState(state) || (reprocess === 'failed' && state === 'succeeded')
+    reprocess === 'none' ||
+    reprocess === 'unknown' ||
+    !isFinalRunState(state) ||
+    (reprocess === 'failed' && state === 'succeeded')
   let left = limit
   return wanted.map((context) => {
     const latest = byDueTime
       .get(context.due_at)
       ?.findLast((run) => isSameValues(run.parameters, context.parameters))
     if (latest !== undefined && isDone(latest)) return { context, action: 'keep', latest }
+    const { due_at: dueAt } = context
+    const isUnknown =
+      latest === undefined && deleted !== null && dueAt >= deleted.firstDueAt && dueAt <= deleted.lastDueAt
+    if (isUnknown && reprocess !== 'unknown' && reprocess !== 'all')
+      return { context, action: 'keep', latest, isUnknown }
     left -= 1
     return { context, action: left < 0 ? 'leave' : 'run', latest }
   })

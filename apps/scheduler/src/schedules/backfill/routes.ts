@@ -9,6 +9,7 @@ import { backfill } from './backfill.ts'
 /** For the audit log: how many runs were made, and for which due times. */
 function madeBy(answer: unknown): JsonObject {
   const { data } = backfillSchema.safeParse(answer)
+  if (data?.cancelled !== undefined) return { cancelled: data.cancelled }
   const made = data?.dry_run === false ? data.items.filter(({ action }) => action === 'run') : []
   return { runs: made.length, from: made[0]?.due_at ?? null, to: made.at(-1)?.due_at ?? null }
 }
@@ -19,8 +20,9 @@ export const backfillRoutes: readonly Route[] = [
     path: '/api/v1/dags/{id}/backfill',
     operationId: 'backfillDag',
     tag: 'runs',
-    summary: 'Runs a DAG for past due times that have no run, in the pool `backfill`.',
-    description: 'Safe to repeat. The due times are those of its schedule, or of `when`.',
+    summary: 'Runs a DAG for past due times that have no run, or cancels such runs.',
+    description:
+      'Safe to repeat. The due times are those of its schedule, or of `when`. Runs use the pool of the DAG, or else `backfill`.',
     access: 'editor',
     audit: { action: 'dag.backfill', target: ({ id }) => id, details: madeBy },
     params: dagParams,

@@ -45,7 +45,12 @@ export const scheduleRoutes: readonly Route[] = [
     answers: { 200: { description: 'A page of schedules', schema: schedulePageSchema } },
     errors: [],
     async handle({ query }, { store }) {
-      return { status: 200, body: pageView(await store.listSchedules(given(query)), scheduleView) }
+      const page = await store.listSchedules(given(query))
+      const failed = await store.findFailedFirings(page.items.map(({ id }) => id))
+      return {
+        status: 200,
+        body: pageView(page, (schedule) => scheduleView(schedule, failed.get(schedule.id))),
+      }
     },
   }),
   defineRoute({
@@ -93,7 +98,9 @@ export const scheduleRoutes: readonly Route[] = [
     answers: { 200: described('The schedule') },
     errors: ['NOT_FOUND_SCHEDULE'],
     async handle({ params }, { store }) {
-      return { status: 200, body: scheduleView(await findSchedule(params.name, store)) }
+      const schedule = await findSchedule(params.name, store)
+      const failed = await store.findFailedFirings([schedule.id])
+      return { status: 200, body: scheduleView(schedule, failed.get(schedule.id)) }
     },
   }),
   defineRoute({

@@ -1,3 +1,4 @@
+import { isRunFact } from '@celeriac/core'
 import { isRunTime } from './declared-parameters.ts'
 import { type SqlToken, sqlTokens } from './sql-tokens.ts'
 
@@ -28,7 +29,8 @@ export function piecesOf(tokens: readonly SqlToken[]): Piece[] {
 
 /** The operator whose metric a name is. Ids and metrics may both hold dots, so the longest id that fits is meant. */
 export function operatorNamedBy(name: string, ids: Ids): string | null {
-  if (name === 'run.id' || (name.startsWith('run.') && isRunTime(name.slice('run.'.length)))) return null
+  const runValue = name.startsWith('run.') ? name.slice('run.'.length) : ''
+  if (isRunFact(runValue) || isRunTime(runValue)) return null
   for (let dot = name.lastIndexOf('.', 200); dot > 0; dot = name.lastIndexOf('.', dot - 1))
     if (ids.has(name.slice(0, dot))) return name.slice(0, dot)
   return null

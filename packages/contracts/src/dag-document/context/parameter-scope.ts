@@ -1,4 +1,4 @@
-import { referenceName, runTimeTypes } from '@celeriac/core'
+import { isRunFact, referenceName, runFactTypes, runTimeTypes } from '@celeriac/core'
 import type { DagPlan, JsonObject, JsonValue, Parameter, Reference } from '@celeriac/core'
 import { maxValueCharacters, readValue } from '../../parameters/parameter-value.ts'
 import { show } from '../../show-value.ts'
@@ -18,7 +18,7 @@ const tooMuch: DeclarationFault = {
   fault: `a document has at most ${maxParameters} parameters, with defaults of ${maxValueCharacters} characters in all`,
   path: [],
 }
-const runNames = ['id', ...Object.keys(runTimeTypes)]
+const runNames = Object.keys({ ...runFactTypes, ...runTimeTypes })
 
 /**
  * The values that a document may refer to, and which of them it does refer to. Documents may hold anything under a key
@@ -63,7 +63,7 @@ export class ParameterScope {
 
   /** Returns null if the reference leads to nothing, or to a faulty declaration. */
   find({ scope, name }: Reference): Declaration | null {
-    if (scope === 'run' && name === 'id') return { name, type: 'string' }
+    if (scope === 'run' && isRunFact(name)) return { name, type: runFactTypes[name] }
     if (scope === 'run') return isRunTime(name) ? { name, type: runTimeTypes[name] } : null
     const found = this.#declared.get(name)
     return found === undefined || 'fault' in found ? null : found
