@@ -26,6 +26,23 @@ test('tokens and white space count as missing', () => {
   expect([0, -1, 2].map((value) => run([number], value).number)).toEqual([NaN, NaN, 2])
 })
 
+test('a number is rounded to float32 before it is compared with an edge learnt from float32', () => {
+  const bin: RowStep = { op: 'bin', at: 0, to: 1, edges: [Math.fround(0.7)] }
+  expect(run([bin], 0.7).made).toBe(1)
+  expect(run([{ op: 'round_float32', at: 0 }, bin], 0.7).made).toBe(0)
+  expect(run([{ op: 'round_float32', at: 0 }], null).number).toBeNaN()
+})
+
+test('text is trimmed as Arrow trims it', () => {
+  const texts = [' a b\t', '\u3000\u0085', '\ufeffa', null]
+  expect(texts.map((text) => run([{ op: 'trim_text', at: 0 }], 0, text).text)).toEqual([
+    'a b',
+    '',
+    '\ufeffa',
+    null,
+  ])
+})
+
 test('what is missing is marked before it is filled in', () => {
   const steps: RowStep[] = [
     { op: 'mark_number', at: 0, to: 1 },
