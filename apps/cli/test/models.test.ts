@@ -64,6 +64,21 @@ test('a version is shown with its lineage and how it is served', async () => {
     expect(out).toContain(line)
 })
 
+test('a version that failed its serving check says so when it is shown, listed or promoted', async () => {
+  const message = 'operator "log" (algo_local_sql) changes "age"'
+  const finding = { operator_id: 'log', algo_name: 'algo_local_sql', effect: 'rewrites', columns: ['age'] }
+  const findings = [{ ...finding, max_difference: 0.5, is_mismatch: true, message }]
+  const wrong = { ...version, serving_check: { status: 'mismatch', rows: 50, max_difference: 0.5, findings } }
+  respond = () => ({ body: wrong })
+  expect((await server.run('models', 'show', 'm')).out).toContain(
+    `check       mismatch, raw rows get other scores than in the DAG\n            ${message}`,
+  )
+  respond = () => ({ body: { items: [wrong], next_cursor: null } })
+  expect((await server.run('models')).out).toContain('native (mismatch)')
+  respond = () => ({ body: { ...state, warnings: [message] } })
+  expect((await server.run('models', 'promote', 'm')).err).toContain(`warning ${message}`)
+})
+
 test('the list tells aliases and what is archived', async () => {
   const archived = { ...version, version: 1, aliases: [], alias: null, archived_at: version.created_at }
   respond = () => ({ body: { items: [version, archived], next_cursor: null } })

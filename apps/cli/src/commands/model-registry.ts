@@ -13,6 +13,7 @@ import type { ApiClient } from '../client/api-client.ts'
 import { connect } from '../client/connect.ts'
 import { asFileName, writeWhole } from '../client/download-file.ts'
 import { driftLines } from '../output/drift-lines.ts'
+import { oneLine } from '../output/legible.ts'
 import { changeTable, modelLines, stateLines } from '../output/model-tables.ts'
 import { withPage, type PageFlags } from './page-options.ts'
 import { wholeNumber } from './runs.ts'
@@ -54,6 +55,7 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
   const { io } = cli
   const printState = (state: ModelStateView, flags: RemoteFlags): void => {
     printResult(io, flags, state, () => stateLines(state))
+    for (const warning of state.warnings ?? []) io.err(`${io.paint('yellow', 'warning')} ${oneLine(warning)}`)
   }
 
   withVersion(withServer(models.command('show')), 'the newest')

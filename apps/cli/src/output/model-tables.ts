@@ -1,6 +1,7 @@
 import type { ModelChangeView, ModelRouteView, ModelStateView, ModelView } from '@celeriac/contracts'
 import type { Io } from '../io.ts'
 import { localTime } from './duration.ts'
+import { oneLine } from './legible.ts'
 import { renderTable } from './table.ts'
 
 /** `native`, `python`; '' when that was not found out. */
@@ -20,7 +21,11 @@ export const modelTable = (models: readonly ModelView[], io: Io): string =>
         value: ({ aliases, archived_at }) => (archived_at === null ? aliases.join(', ') : '(archived)'),
         shrinksTo: 8,
       },
-      { title: 'served by', value: runtimeOf },
+      {
+        title: 'served by',
+        value: (model) =>
+          runtimeOf(model) + (model.serving_check?.status === 'mismatch' ? ' (mismatch)' : ''),
+      },
       { title: 'run', value: (model) => model.run_id, isOptional: true },
       { title: 'by', value: (model) => model.created_by ?? '', shrinksTo: 6, isOptional: true },
       { title: 'deployed', value: (model) => localTime(model.created_at), shrinksTo: 10 },
@@ -48,9 +53,20 @@ export function modelLines(model: ModelView): readonly string[] {
     ['libraries', pairs(deployment['library_versions'])],
     ['inputs', inputsOf(model.signature)],
     ['served by', servingText(model)],
+    ...servingCheckFacts(model),
     ['files', model.uri],
   ]
   return facts.filter(([, value]) => value !== '').map(([title, value]) => `${title.padEnd(10)}  ${value}`)
+}
+
+function servingCheckFacts({ serving_check: check }: ModelView): (readonly [string, string])[] {
+  if (check === undefined) return []
+  const summary = {
+    passed: `passed, ${check.rows} raw rows get the scores of the DAG`,
+    warning: 'warning, not every step is served',
+    mismatch: 'mismatch, raw rows get other scores than in the DAG',
+  }[check.status]
+  return [['check', summary], ...check.findings.map(({ message }) => ['', oneLine(message)] as const)]
 }
 
 function servingText(model: ModelView): string {
@@ -72,7 +88,10 @@ function inputsOf(signature: unknown): string {
   if (!Array.isArray(inputs)) return ''
   const shown = inputs
     .slice(0, mostInputs)
-    .map((input: Readonly<Record<string, unknown>>) => `${textOf(input['name'])} (${input['integer'] === true ? 'integer' : textOf(input['type'])})`)
+    .map(
+      (input: Readonly<Record<string, unknown>>) =>
+        `${textOf(input['name'])} (${input['integer'] === true ? 'integer' : textOf(input['type'])})`,
+    )
   return [...shown, ...(inputs.length > mostInputs ? [`${inputs.length - mostInputs} more`] : [])].join(', ')
 }
 

@@ -7,12 +7,19 @@ import {
   type ModelSummary,
   type ModelVersionRecord,
 } from '@celeriac/core'
-import type { ModelChangeView, ModelRouteView, ModelStateView, ModelView } from '@celeriac/contracts'
+import {
+  modelSchema,
+  type ModelChangeView,
+  type ModelRouteView,
+  type ModelStateView,
+  type ModelView,
+} from '@celeriac/contracts'
 import { isoOf } from '../http/instant.ts'
 
 /** `deployment` is what the deploying operator said; what most want to know is lifted out for reading. */
 export function modelView(model: ModelVersionRecord): ModelView {
   const { metrics, signature, serving } = model.deployment
+  const check = modelSchema.shape.serving_check.safeParse(model.deployment['serving_check']).data
   return {
     name: model.name,
     version: model.version,
@@ -25,6 +32,7 @@ export function modelView(model: ModelVersionRecord): ModelView {
     metrics: objectOf(metrics) ?? {},
     signature: signature ?? null,
     serving: objectOf(serving),
+    ...(check !== undefined && { serving_check: check }),
     deployment: model.deployment,
     created_at: isoOf(model.createdAt),
     created_by: model.createdBy,

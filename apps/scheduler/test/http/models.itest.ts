@@ -34,6 +34,26 @@ const at = (name: string, path = '') => `/api/v1/models/${encodeURIComponent(nam
 const send = (method: string, path: string, body?: unknown) =>
   api.call(method, path, body === undefined ? {} : { type: 'application/json', body: JSON.stringify(body) })
 
+test('a version that failed its serving check does not displace a sound one, and promoting it warns', async () => {
+  const finding = { operator_id: 'log', algo_name: 'algo_local_sql', effect: 'rewrites', columns: ['age'] }
+  const findings = [{ ...finding, max_difference: 0.5, is_mismatch: true, message: 'log changes age' }]
+  const check = { status: 'mismatch', rows: 50, max_difference: 0.5, findings }
+  const held = { alias: 'candidate', reason: 'serving_mismatch' }
+  await deploy({ name: 'checked', alias: 'candidate' })
+  await deploy({ name: 'checked', alias: null, held, serving_check: check })
+  expect((await send('GET', at('checked', '/versions/2'))).body).toMatchObject({
+    aliases: [],
+    serving_check: check,
+  })
+  expect((await send('GET', at('checked', '/route'))).body.primary.version).toBe(1)
+  const warnings = ['version 2 failed its serving check: log changes age']
+  const canary = { version: 2, percent: 5 }
+  expect((await send('PUT', at('checked', '/traffic'), { canary })).body.warnings).toEqual(warnings)
+  expect((await send('PUT', at('checked', '/aliases/blue'), { version: 2 })).body.warnings).toEqual(warnings)
+  expect((await send('POST', at('checked', '/promote'), { version: 2 })).body.warnings).toEqual(warnings)
+  expect((await send('POST', at('checked', '/promote'), { version: 1 })).body).not.toHaveProperty('warnings')
+})
+
 test('a version that a run deploys as champion is in the changes, made by who submitted the run; it keeps its lineage', async () => {
   const lineage = {
     algorithm: 'algo_local_model_gbdt',

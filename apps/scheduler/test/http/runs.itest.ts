@@ -151,6 +151,15 @@ test('a run keeps the data set that it was pinned to', async () => {
   })
 })
 
+test('a pin says that the upload trimmed its cells, so that a model can do the same', async () => {
+  await api.call('POST', '/api/v1/datasets?id=78&name=padded&trim=true', {
+    type: 'text/csv',
+    body: 'a,b\n1, x\n',
+  })
+  const head = await api.store.findRunHead((await submit(readDocument(78))).body.id)
+  expect(head?.datasets).toMatchObject({ '78': { reading: { trim: true } } })
+})
+
 test('an idempotency key answers with the run that it made first', async () => {
   const headers = { 'idempotency-key': 'key-1' }
   const source = chainDocument(['k1', 'k2'])

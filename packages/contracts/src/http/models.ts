@@ -11,6 +11,7 @@ import {
   textSchema,
 } from './common.ts'
 import { named } from './schema-registry.ts'
+import { servingCheckSchema } from './serving-check.ts'
 
 export const modelSchema = named(
   'ModelVersion',
@@ -33,6 +34,9 @@ export const modelSchema = named(
       .describe(
         'How it is served, as determined at deployment: `runtime`, the `reason` if it is Python, and `max_difference` between the two on `rows` rows. Null if it was not determined.',
       ),
+    serving_check: servingCheckSchema
+      .optional()
+      .describe('Whether raw rows get the same scores as in the DAG. Absent if the version was not checked.'),
     deployment: jsonObjectSchema.describe(
       'What the deploying operator reported: all of the above, parameters, data hash, library versions.',
     ),
@@ -79,7 +83,15 @@ const modelStateSchema = z.object({
 })
 
 /** A model as a change has left it. */
-export const modelStateAnswerSchema = named('ModelState', modelStateSchema)
+export const modelStateAnswerSchema = named(
+  'ModelState',
+  modelStateSchema.extend({
+    warnings: z
+      .array(z.string())
+      .optional()
+      .describe('Present if the change gave an alias or traffic to a version that failed its serving check.'),
+  }),
+)
 export type ModelStateView = z.output<typeof modelStateAnswerSchema>
 
 export const modelRouteSchema = named(

@@ -49,6 +49,7 @@ export const modelChangeRoutes: readonly Route[] = [
       return changed(
         deps,
         deps.store.setModelAlias({ ...params, version, actor: nameOf(caller), kind: 'alias_set' }),
+        version,
       )
     },
   }),
@@ -85,7 +86,7 @@ export const modelChangeRoutes: readonly Route[] = [
       const wanted = body.version === undefined ? { alias: body.alias ?? candidateAlias } : body
       const version = await versionOf(name, wanted, deps.store)
       const change = { name, alias: championAlias, version, actor: nameOf(caller), kind: 'promoted' } as const
-      return changed(deps, deps.store.setModelAlias(change))
+      return changed(deps, deps.store.setModelAlias(change), version)
     },
   }),
   defineRoute({
@@ -120,7 +121,11 @@ export const modelChangeRoutes: readonly Route[] = [
     async handle({ params: { name }, body, caller }, deps) {
       const canary = await shareOf(name, body.canary, deps.store)
       const shadow = await shareOf(name, body.shadow, deps.store)
-      return changed(deps, deps.store.setModelTraffic({ name, canary, shadow, actor: nameOf(caller) }))
+      return changed(
+        deps,
+        deps.store.setModelTraffic({ name, canary, shadow, actor: nameOf(caller) }),
+        canary?.version,
+      )
     },
   }),
   ...(['archive', 'restore'] as const).map((verb) =>
@@ -172,11 +177,20 @@ export const modelChangeRoutes: readonly Route[] = [
   }),
 ]
 
-/** Tells who serves the model that it has changed, once it has. */
-async function changed({ modelChanged }: Pick<ApiDeps, 'modelChanged'>, change: Promise<ModelSummary>) {
+/** Announces a finished change to the gateways. Warns if the version `favoured` is known to answer wrongly. */
+async function changed(
+  { modelChanged, store }: Pick<ApiDeps, 'modelChanged' | 'store'>,
+  change: Promise<ModelSummary>,
+  favoured?: number,
+) {
   const summary = await change
   modelChanged?.(summary.name)
-  return { status: 200, body: modelStateView(summary) }
+  const found =
+    favoured === undefined ? null : await store.findModelVersion({ name: summary.name, version: favoured })
+  const warnings = (found === null ? [] : (modelView(found).serving_check?.findings ?? []))
+    .filter((finding) => finding.is_mismatch)
+    .map(({ message }) => `version ${favoured} failed its serving check: ${message}`)
+  return { status: 200, body: { ...modelStateView(summary), ...(warnings.length > 0 && { warnings }) } }
 }
 
 async function versionOf(

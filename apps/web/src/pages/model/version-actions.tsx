@@ -6,6 +6,7 @@ import { at, call, post } from '../../api/client.ts'
 import { ActButton } from '../../learn/act-button.tsx'
 import { DownloadLink } from '../../learn/link-button.tsx'
 import { TextField } from '../../ui/fields.tsx'
+import { ServingFindings } from './serving-findings.tsx'
 
 const changes = '/api/v1/models'
 
@@ -28,7 +29,9 @@ export function VersionActions({ model }: { readonly model: ModelView }) {
         whyNot={aliases.includes('champion') ? t('promote.isChampion') : whenArchived}
         act={() => post(at`/api/v1/models/${name}/promote`, { version })}
         changes={changes}
-      />
+      >
+        <ServingFindings model={model} />
+      </ActButton>
       <ActButton
         label={t('alias.button')}
         icon={TagIcon}
@@ -40,6 +43,7 @@ export function VersionActions({ model }: { readonly model: ModelView }) {
         changes={changes}
         onOpen={() => setAlias('')}
       >
+        <ServingFindings model={model} />
         <TextField
           label={t('alias.name')}
           hint={t('alias.hint')}

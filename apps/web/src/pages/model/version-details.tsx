@@ -8,6 +8,7 @@ import { Card, Row, Stack } from '../../ui/page.tsx'
 import { Tabs } from '../../ui/tabs.tsx'
 import { Drift } from './drift.tsx'
 import { Origin } from './origin.tsx'
+import { ServingFindings } from './serving-findings.tsx'
 import { VersionActions } from './version-actions.tsx'
 
 export function VersionDetails({ model }: { readonly model: ModelView }) {
@@ -15,6 +16,7 @@ export function VersionDetails({ model }: { readonly model: ModelView }) {
   const [view, setView] = useSearchState<'quality' | 'drift' | 'origin'>('view', 'quality')
   return (
     <Card title={t('version', model)}>
+      <ServingFindings model={model} />
       <Row>
         <VersionActions model={model} />
       </Row>
