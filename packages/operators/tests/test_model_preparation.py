@@ -131,7 +131,20 @@ def test_clusters_are_evaluated_in_the_prepared_features(workspace: Workspace) -
     pipeline = Pipeline(workspace, STEPS[:2], name="kmeans", x_cols=["a", "b"], random_state=0)
     raw, prepared = pipeline.predict(pipeline.raw).out(), pipeline.predict(pipeline.through(0, 1)).out()
     expected = pipeline.run("cluster_eval", {}, prepared, pipeline.model).metrics
-    assert pipeline.run("cluster_eval", {}, raw, pipeline.model).metrics == expected
+    evaluated = pipeline.run("cluster_eval", {}, raw, pipeline.model)
+    assert (evaluated.metrics, evaluated.raw.get("warnings")) == (expected, None)
+    unscaled = pipeline.run("cluster_eval", {}, pipeline.through(0), pipeline.model)
+    assert [warning["code"] for warning in unscaled.raw["warnings"]] == ["preparation_differs"]
+
+
+@pytest.mark.parametrize(("value", "is_reported"), [("ln(a)", True), ("a", False)])
+def test_sql_that_rewrote_only_the_training_rows_is_reported(
+    workspace: Workspace, value: str, is_reported: bool
+) -> None:
+    pipeline = Pipeline(workspace, [("sql", {"query": f"SELECT * REPLACE ({value} AS a) FROM t1"}), *STEPS])
+    messages = [warning["message"] for warning in pipeline.predict(pipeline.raw).raw.get("warnings", [])]
+    assert ['changed column "a" in the training rows' in message for message in messages] == [True] * is_reported
+    assert "warnings" not in pipeline.predict(pipeline.through(0)).raw
 
 
 def test_permutation_importance_takes_raw_rows(workspace: Workspace) -> None:

@@ -11,6 +11,7 @@ from ..artifacts.models import ModelArtifact
 from ..cluster_metrics import agreement, charts, cross_table, measure, measure_with_noise
 from ..context import Context
 from ..errors import InvalidInput
+from ..model_preparation import Preparation
 from ..partial_reads import READ_ROWS, read_features, row_batches
 
 
@@ -43,6 +44,13 @@ def wired_model(ctx: Context) -> ModelArtifact | None:
     model = ctx.model(1) if ctx.has_input(1) else None
     if model is not None and not model.is_clustering:
         raise InvalidInput("input 1 (model) is not a cluster model")
+    has_features = model is not None and set(model.features).issubset(ctx.table(0).schema.names)
+    if model is not None and has_features and Preparation(ctx, model).features.steps:
+        ctx.warn(
+            "preparation_differs",
+            "these rows have not been through the model's preparation, so distances are measured in other units. "
+            "Wire them through predict first",
+        )
     return model
 
 

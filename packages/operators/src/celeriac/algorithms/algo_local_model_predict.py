@@ -75,6 +75,8 @@ def plan_output(ctx: Context, model: ModelArtifact, preparation: Preparation) ->
     a cluster model, in which its distances are measured. `keep_cols` may also name a column that a transform makes.
     """
     check_features(ctx, model, preparation.features)
+    if steps := preparation.features.steps:
+        print(f"applying the model's preparation: {', '.join(step.transform.kind for step in steps)}")
     shape, wanted = ctx.table(0).schema.empty_table(), ctx.params["keep_cols"]
     present, target = set(shape.column_names), model.sidecar.get("target")
     names = [name for name in wanted or [] if name not in present and name != target]
