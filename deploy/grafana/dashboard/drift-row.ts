@@ -9,7 +9,7 @@ export const driftRow: Row = {
     {
       title: 'PSI',
       description:
-        'How far the scores of the last 24 hours, of all schedulers, are from those of the training rows: below 0.1 stable, from 0.25 on shifted.',
+        'How far the scores of the last 24 hours, of all schedulers, are from the reference scores: below 0.1 stable, from 0.25 on shifted.',
       unit: 'short',
       queries: [{ expr: 'model_version:celeriac_predict_psi:increase24h', legend: '{{model}} {{version}}' }],
     },
@@ -24,7 +24,7 @@ export const driftRow: Row = {
     },
     {
       title: 'Scores expected',
-      description: 'Shares of the same bins on the rows that the version was trained on.',
+      description: 'Shares of the same bins in the reference scores.',
       unit: 'percentunit',
       shape: 'bars',
       queries: [
@@ -46,7 +46,7 @@ export const driftRow: Row = {
     {
       title: 'PSI by scheduler',
       description:
-        'As each of the chosen ones sees it. One that differs gets other requests, or has just started.',
+        'As each scheduler reports it. The counts of other schedulers are included up to five minutes late.',
       unit: 'short',
       queries: [{ expr: `celeriac_predict_psi{${chosen}}`, legend: '{{instance}} {{model}} {{version}}' }],
     },

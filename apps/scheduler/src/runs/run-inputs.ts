@@ -16,6 +16,7 @@ import {
   type Store,
 } from '@celeriac/core'
 import { pinDatasets, type DatasetPins } from '../dags/dataset-pins.ts'
+import { listModelPinKeys } from '../dags/model-pins.ts'
 import { fieldProblem } from '../http/check-input.ts'
 
 /** What is fixed about a run when it is created. */
@@ -37,7 +38,8 @@ export function inputsOfPlan(
     const context = contextOf(plan, given, times)
     const bound =
       plan.parameters === undefined ? plan : faultless(bindPlan(plan, { id, context }, deps.algorithms)).plan
-    const key = bound === plan ? '' : JSON.stringify(datasetUsesOf(bound, deps.algorithms))
+    const key =
+      bound === plan ? '' : JSON.stringify([datasetUsesOf(bound, deps.algorithms), listModelPinKeys(bound)])
     const pins = known.get(key) ?? pinDatasets(bound, deps)
     known.set(key, pins)
     return { context, datasets: await pins }

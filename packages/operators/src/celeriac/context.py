@@ -150,7 +150,17 @@ class Context:
         return frame
 
     def model(self, port: int) -> ModelArtifact:
-        return self._open(port, "Model", ModelArtifact)
+        return self._open(port, "Model", self._read_model)
+
+    def _read_model(self, uri: str) -> ModelArtifact:
+        model = ModelArtifact(uri)
+        if "imported" not in model.sidecar:
+            return model
+        if self.algo_name != "algo_local_model_predict":
+            raise InvalidInput(f"{self.algo_name} cannot use an imported model; only algo_local_model_predict can")
+        from .imported.model import ImportedModel
+
+        return ImportedModel(uri, model.sidecar)
 
     def transform(self, port: int) -> Transform:
         return self._open(port, "Transform", transforms.read_transform)

@@ -94,6 +94,9 @@ export function exerciseModelDeletion(use: () => StoreUnderTest): void {
     await store.createRun(scoring)
     await expect(remove(name, 1)).rejects.toMatchObject(inUse({ runs: [scoring.id] }))
     await endRun(use().sql, scoring.id)
+    const { head } = await aRun(store, { datasets: { [`model:${name}/1`]: { uri } } })
+    await expect(remove(name, 1)).rejects.toMatchObject(inUse({ runs: [head.id] }))
+    await endRun(use().sql, head.id)
     expect(await remove(name, 1)).toMatchObject({ version: 1 })
   })
 

@@ -9,10 +9,11 @@ import { Chart } from '../../ui/chart.tsx'
 import { useFormats } from '../../ui/format.tsx'
 import { Loaded } from '../../ui/loaded.tsx'
 import { Facts, Stack } from '../../ui/page.tsx'
+import { Table } from '../../ui/table.tsx'
 
 const tones = { stable: 'good', moderate: 'warn', shifted: 'bad', unknown: 'idle' } as const
 
-/** Whether scores still spread as those of the training did. */
+/** Compares served scores and inputs with the version's reference. */
 export function Drift({ model: { name, version } }: { readonly model: ModelView }) {
   const drift = useRead<ModelDriftView>(
     at`/api/v1/models/${name}/versions/${version}/drift`,
@@ -35,15 +36,53 @@ function DriftView({ drift }: { readonly drift: ModelDriftView }) {
           ? t(`drift.${drift.verdict}Meaning`)
           : t(`drift.${drift.reason}`, { scores: drift.scores, least: drift.least_scores })}
       </p>
+      {drift.reference === 'training' && drift.score !== 'cluster' && <p>{t('drift.inSample')}</p>}
       <Facts
         facts={[
           ['PSI', drift.psi === null ? '–' : number(drift.psi)],
           [t('drift.scores'), number(drift.scores)],
           [t('drift.of'), drift.score ?? '–'],
+          [t('drift.reference'), drift.reference ? t(`drift.${drift.reference}`) : '–'],
           [t('drift.rows'), drift.expected_rows === null ? '–' : number(drift.expected_rows)],
         ]}
       />
       {drift.bins.length > 0 && <Chart label={t('drift.label')} option={option} height={240} />}
+      {drift.inputs !== undefined && drift.inputs.length > 0 && <InputTable inputs={drift.inputs} />}
     </Stack>
+  )
+}
+
+function InputTable({ inputs }: { readonly inputs: NonNullable<ModelDriftView['inputs']> }) {
+  const { t } = useTranslation('models')
+  const { number, percent } = useFormats()
+  const formatCount = (count: number | null, rows: number): string => {
+    if (count === null) return '–'
+    return count === 0 ? '0' : `${number(count)} (${percent(count / rows)})`
+  }
+  return (
+    <Table
+      label={t('drift.inputs')}
+      rows={inputs}
+      keyOf={({ name }) => name}
+      columns={[
+        { title: t('drift.input'), cell: ({ name }) => name },
+        {
+          title: t('drift.verdict'),
+          cell: ({ verdict }) => <Tag tone={tones[verdict]}>{t(`drift.${verdict}`)}</Tag>,
+        },
+        { title: 'PSI', cell: ({ psi }) => (psi === null ? '–' : number(psi, 2)), align: 'end' },
+        { title: t('drift.nulls'), cell: ({ nulls, rows }) => formatCount(nulls, rows), align: 'end' },
+        {
+          title: t('drift.expectedNulls'),
+          cell: (input) => percent(input.expected_null_share),
+          align: 'end',
+        },
+        {
+          title: t('drift.unknownCategories'),
+          cell: ({ unknown, rows }) => formatCount(unknown, rows),
+          align: 'end',
+        },
+      ]}
+    />
   )
 }

@@ -9,6 +9,7 @@ import pandas as pd
 import pyarrow as pa
 
 from ..artifacts import uris
+from ..artifacts.deployments import arrow_type
 from ..artifacts.models import ModelArtifact, Scores
 from ..errors import ArtifactNotFound, InvalidInput, OperatorError
 from .formats import read_model
@@ -25,7 +26,7 @@ class RowRefused(InvalidInput):
 
 
 class ImportedModel(ModelArtifact):
-    """The sidecar's `imported` is {"file", "may_run_code", "zeros"}, and its `features` are in the model's own order."""
+    """The sidecar has `imported` ({"file", "may_run_code", "zeros"}), and `features` in the order of the model."""
 
     def __init__(self, uri: str, sidecar: dict[str, Any], predictor: Predictor | None = None) -> None:
         super().__init__(uri, sidecar)
@@ -55,7 +56,7 @@ class ImportedModel(ModelArtifact):
         zeros_are_missing = self.sidecar["imported"].get("zeros") == "missing"
         columns = {}
         for own, feature in zip(own_names, self.sidecar["features"], strict=True):
-            values = _values(table[feature["name"]])
+            values = _values(_as_input(table[feature["name"]], feature))
             if zeros_are_missing:
                 values = np.where(values == 0, np.nan, values)
             columns[own] = _integers(values, feature["name"]) if feature["dtype"] == "integer" else values
@@ -63,6 +64,8 @@ class ImportedModel(ModelArtifact):
 
     def score(self, features: pd.DataFrame, threshold: float | None = None) -> Scores:
         """Raises RowRefused for the first row that the library does not take."""
+        if threshold is not None:
+            raise InvalidInput("an imported model applies its own threshold; leave out the parameter threshold")
         found = self._attempt(features)
         if isinstance(found, Scores):
             return found
@@ -96,6 +99,17 @@ class ImportedModel(ModelArtifact):
         positions = {label: index for index, label in enumerate(self.estimator.classes)}
         names = np.array(self.classes, dtype=object if isinstance(self.classes[0], str) else None)
         return names[[positions[label] for label in given.tolist()]]
+
+
+def _as_input(column: pa.ChunkedArray, feature: dict[str, Any]) -> pa.ChunkedArray:
+    """Requests already have the types of the signature, but a table in a DAG may not."""
+    if column.type == (wanted := arrow_type(feature["dtype"])):
+        return column
+    try:
+        return column.cast(wanted, safe=False)
+    except (pa.ArrowInvalid, pa.ArrowNotImplementedError):
+        name = feature["name"]
+        raise InvalidInput(f'column "{name}" is not a {feature["dtype"]}; cast it first', column=name) from None
 
 
 def _values(column: pa.ChunkedArray) -> np.ndarray:

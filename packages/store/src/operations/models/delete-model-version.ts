@@ -71,15 +71,17 @@ async function requireUnused(
 }
 
 /**
- * Runs that are not final and have made the version, or whose document names its artifact. Open runs share few DAG
- * versions, so each plan is looked through once. Index: `runs_open`, whose predicate is repeated.
+ * Runs that are not final and have made the version, have pinned it, or whose document names its artifact. Open runs
+ * share few DAG versions, so each plan is looked through once. Index: `runs_open`, whose predicate is repeated.
  */
 async function openRunsOf(db: Queryable, { runId, uri }: ModelVersionRecord): Promise<readonly string[]> {
   const rows = await rowsOf<{ readonly id: string }>(
     db,
     sql`
       with open_runs as materialized (
-        select id, dag_id, dag_version from runs where state in ('queued', 'running', 'cancelling')
+        select id, dag_id, dag_version,
+          jsonb_path_exists(datasets, '$.*.uri ? (@ == $uri)', jsonb_build_object('uri', ${uri}::text)) as is_pinned
+        from runs where state in ('queued', 'running', 'cancelling')
       ), scoring as materialized (
         select o.dag_id, o.dag_version
         from (select distinct dag_id, dag_version from open_runs) o
@@ -91,7 +93,8 @@ async function openRunsOf(db: Queryable, { runId, uri }: ModelVersionRecord): Pr
         )
       )
       select o.id from open_runs o
-      where o.id = ${runId}::uuid or (o.dag_id, o.dag_version) in (select dag_id, dag_version from scoring)
+      where o.id = ${runId}::uuid or o.is_pinned
+        or (o.dag_id, o.dag_version) in (select dag_id, dag_version from scoring)
       order by o.id limit ${mostRunsNamed}`,
   )
   return rows.map(({ id }) => id)

@@ -1,0 +1,39 @@
+/**
+ * Resolves the models that a plan loads when a run is created. They are stored and sent along with the run's data set
+ * pins, so every attempt and every rerun uses the same version, wherever its alias has moved since.
+ */
+import type { DagPlan, JsonObject, ModelRegistry } from '@celeriac/core'
+
+type Registry = Pick<ModelRegistry, 'findModelVersion' | 'findModelRoute'>
+
+const loadAlgorithm = 'algo_local_load_model'
+const prefix = 'model:'
+
+/** The keys of the pins that these operators need, such as `model:credit@champion`. */
+export const listModelPinKeys = ({ operators }: Pick<DagPlan, 'operators'>): readonly string[] =>
+  operators.flatMap(({ algoName, params: { model } }) =>
+    algoName === loadAlgorithm && typeof model === 'string' ? [prefix + model] : [],
+  )
+
+/**
+ * A model that cannot be loaded is pinned as a `problem`, which fails its operator and not the submission: the operator
+ * may be skipped, or the DAG may handle its failure, as when there is no champion yet.
+ */
+export async function pinModels(plan: DagPlan, registry: Registry): Promise<Record<string, JsonObject>> {
+  const pins: Record<string, JsonObject> = {}
+  for (const key of new Set(listModelPinKeys(plan)))
+    pins[key] = await pinModel(key.slice(prefix.length), registry)
+  return pins
+}
+
+async function pinModel(reference: string, registry: Registry): Promise<JsonObject> {
+  const [, name = reference, alias, version] = /^(.+?)(?:@([^@/]+)|\/(\d{1,9}))$/.exec(reference) ?? []
+  const named = alias === undefined ? { version: Number(version) } : { alias }
+  const found =
+    name === reference
+      ? (await registry.findModelRoute(name))?.primary
+      : await registry.findModelVersion({ name, ...named })
+  if (!found) return { problem: 'did not exist' }
+  if (found.archivedAt !== null) return { problem: 'was archived' }
+  return { name: found.name, version: found.version, uri: found.uri }
+}
