@@ -56,7 +56,7 @@ export const datasetCommands: AddCommands = (program, { io }) => {
 
   withServer(datasets.command('list'))
     .description('list data sets, newest first')
-    .option('-n, --limit <count>', 'how many', wholeNumber, 50)
+    .option('-n, --limit <count>', 'maximum number to list', wholeNumber, 50)
     .action(async (flags: RemoteFlags & { readonly limit: number }) => {
       const client = await connect(flags)
       const query = { limit: flags.limit }

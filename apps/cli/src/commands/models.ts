@@ -24,7 +24,7 @@ export const modelCommands: AddCommands = (program, cli) => {
   const listing = (command: Command): Command =>
     withServer(command)
       .option('--name <name>', 'only this model')
-      .option('-n, --limit <count>', 'how many', wholeNumber, 20)
+      .option('-n, --limit <count>', 'maximum number to list', wholeNumber, 20)
       .action(async (flags: RemoteFlags & { readonly name?: string; readonly limit: number }) => {
         const client = await connect(flags)
         const query = { name: flags.name, limit: flags.limit }

@@ -70,7 +70,7 @@ export const outputCommands: AddCommands = (program, { io }) => {
   withPort(withServer(outputs.command('rows')))
     .description('show a range of rows from a table')
     .option('--offset <count>', 'how many rows to skip', wholeNumber, 0)
-    .option('-n, --limit <count>', 'how many', wholeNumber, 50)
+    .option('-n, --limit <count>', 'maximum number to list', wholeNumber, 50)
     .action(async (given: string, operatorId: string, { port, offset, limit, ...flags }: RowFlags) => {
       const client = await connect(flags)
       const path = pathOf(await runIdOf(client, given), operatorId, port)

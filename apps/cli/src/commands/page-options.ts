@@ -10,5 +10,5 @@ export interface PageFlags extends RemoteFlags {
 /** Options of commands that list something page by page. */
 export const withPage = (command: Command): Command =>
   command
-    .option('-n, --limit <count>', 'how many', wholeNumber, 50)
+    .option('-n, --limit <count>', 'maximum number to list', wholeNumber, 50)
     .option('--cursor <cursor>', 'continue from this cursor (next_cursor in --json output)')

@@ -100,7 +100,7 @@ export const runCommands: AddCommands = (program, cli) => {
     .option('--submitted-by <who>', 'only runs that this user, token or schedule submitted')
     .option('--from <time>', 'only runs accepted at or after this time, such as 2026-01-31T00:00:00Z')
     .option('--until <time>', 'only runs accepted before this time')
-    .option('-n, --limit <count>', 'how many', wholeNumber, 20)
+    .option('-n, --limit <count>', 'maximum number to list', wholeNumber, 20)
     .option('--cursor <cursor>', 'continue from this cursor (next_cursor in --json output)')
     .action(async (flags: ListFlags) => {
       const client = await connect(flags)

@@ -34,7 +34,7 @@ export const datasetRoutes: readonly Route[] = [
     operationId: 'uploadDataset',
     tag: 'datasets',
     summary:
-      'Uploads a table: CSV, TSV, xlsx, JSON lines or Parquet, also in gzip or zip. The answer says how it was read.',
+      'Uploads a table: CSV, TSV, xlsx, JSON lines or Parquet, optionally compressed with gzip or zip. The response says how it was read.',
     access: 'editor',
     audit: { action: 'dataset.upload', target: (_params, { id }) => id },
     query: uploadQuerySchema,
@@ -117,11 +117,11 @@ export const datasetRoutes: readonly Route[] = [
     path: '/api/v1/datasets/{id}',
     operationId: 'deleteDataset',
     tag: 'datasets',
-    summary: 'Removes a data set; its file stays only as long as another data set or a run has it.',
+    summary: 'Removes a data set. Its file is kept while another data set or a run uses it.',
     access: 'editor',
     audit: { action: 'dataset.delete', target: ({ id }) => id },
     params: datasetParams,
-    answers: { 200: { description: 'The data set as it was', schema: removedDatasetSchema } },
+    answers: { 200: { description: 'The removed data set', schema: removedDatasetSchema } },
     errors: ['NOT_FOUND_DATASET'],
     async handle({ params }, deps) {
       const failing = await findSchedulesReading(params.id, deps)

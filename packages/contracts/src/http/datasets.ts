@@ -41,13 +41,13 @@ export const datasetPageSchema = pageSchema('DatasetPage', datasetSchema)
 
 const binsField = z
   .array(z.object({ from: z.number(), to: z.number(), count: z.number().int() }))
-  .describe('Equal parts of the range, the last one with its end. Empty where all values are the same.')
+  .describe('Equal-width bins; the last one includes its upper bound. Empty if all values are the same.')
 
 export const datasetPreviewSchema = named(
   'DatasetPreview',
   z.object({
-    sampled_rows: z.number().int().describe('The statistics are of so many rows, from the first on.'),
-    is_whole: z.boolean().describe('True: those are all rows.'),
+    sampled_rows: z.number().int().describe('Number of leading rows that the statistics cover.'),
+    is_whole: z.boolean().describe('True if the statistics cover all rows.'),
     columns: z.array(
       z.object({
         name: z.string(),
@@ -56,7 +56,7 @@ export const datasetPreviewSchema = named(
         distinct: z.number().int().describe('Different values.'),
         top: z
           .array(z.object({ value: z.string(), count: z.number().int() }))
-          .describe('The most frequent values, the first the most.'),
+          .describe('The most frequent values, most frequent first.'),
         numbers: z
           .object({
             min: z.number(),
@@ -67,7 +67,7 @@ export const datasetPreviewSchema = named(
             histogram: binsField,
           })
           .nullable()
-          .describe('Of columns of numbers that have any.'),
+          .describe('Only for numeric columns that have values.'),
       }),
     ),
     rows: z
@@ -77,7 +77,7 @@ export const datasetPreviewSchema = named(
 )
 export type DatasetPreviewView = z.output<typeof datasetPreviewSchema>
 export const datasetPreviewQuerySchema = z.strictObject({
-  rows: countSchema(0, 1_000).default(50).describe('How many of the first rows.'),
+  rows: countSchema(0, 1_000).default(50).describe('Number of leading rows to return.'),
 })
 
 const repeated = z.union([z.string(), z.array(z.string())]).transform((value) => [value].flat())
@@ -85,7 +85,7 @@ const repeated = z.union([z.string(), z.array(z.string())]).transform((value) =>
 export const uploadQuerySchema = z.strictObject({
   id: countSchema(1)
     .optional()
-    .describe('Pins the id under which DAGs name the data set (`data_id`); the next free one when left out.'),
+    .describe('Pins the id under which DAGs name the data set (`data_id`); the next free one by default.'),
   name: textSchema(200).optional().describe("Default: the file's name, else `dataset-<id>`."),
   rename: repeated
     .optional()
@@ -93,11 +93,11 @@ export const uploadQuerySchema = z.strictObject({
   format: z
     .enum(datasetSourceFormats)
     .optional()
-    .describe('Counts only where the first bytes of the file do not tell.'),
+    .describe('Used only if the format cannot be detected from the first bytes.'),
   ...readingOptionsSchema.shape,
   replace: flagSchema
     .default(false)
-    .describe('True: takes the place of the data set with this id. Runs created before keep what they read.'),
+    .describe('True: replace the data set with this id. Existing runs keep the old data.'),
 })
 
 /** The name that a data set gets from its file: `exports/sales.csv.gz` gives `sales`. */

@@ -76,7 +76,7 @@ class ImportedModel(ModelArtifact):
             low, high = (middle, high) if is_taken else (low, middle)
         # The rows may be those of several callers, and the first error may quote values of them all.
         alone = self._attempt(features.iloc[low:high])
-        raise RowRefused(low, alone if isinstance(alone, str) else "it fails in a batch, but not alone")
+        raise RowRefused(low, alone if isinstance(alone, str) else "it fails only in a batch")
 
     def no_scores(self) -> Scores:
         probabilities = np.empty((0, len(self.classes))) if self.estimator.has_probabilities else None
