@@ -34,6 +34,7 @@ import { Intake } from './runs/intake.ts'
 import type { RunLimits } from './runs/run-limits.ts'
 import { StoreProbe } from './runs/store-probe.ts'
 import { explainView } from './explain/engine-view.ts'
+import { StoreAnnouncer } from './fleet/store-announcer.ts'
 import { Housekeeper } from './housekeeping/housekeeper.ts'
 import { retentionMetricTable } from './housekeeping/retention-metrics.ts'
 import type { RetentionPolicy } from './housekeeping/retention-policy.ts'
@@ -130,6 +131,13 @@ export async function startScheduler(parts: SchedulerParts): Promise<RunningSche
     clock,
     name,
     onLeases: (event) => engine.workerHeard(event),
+    onJoined: (worker) => announcer.announceTo(worker),
+  })
+  const announcer: StoreAnnouncer = new StoreAnnouncer({
+    ...parts,
+    broker,
+    logger,
+    liveWorkers: () => workers.live(),
   })
   const pools = new PoolCatalog({ store, clock, logger: logger.child({ component: 'pools' }) })
   const engine = new Engine({
@@ -217,6 +225,7 @@ export async function startScheduler(parts: SchedulerParts): Promise<RunningSche
   let server: HttpServer | null = null
   const services: Service[] = [
     new ClockWatch({ clock, logger: logger.child({ component: 'clock' }), metrics }),
+    announcer,
     { name: 'workers', start: () => workers.start(), stop: async () => {} },
     { name: 'undelivered', start: () => undelivered.start(), stop: () => undelivered.stop() },
     predictions,

@@ -4,8 +4,9 @@ import { nameTooLong } from './limits.ts'
 import { shownName } from './shown-name.ts'
 
 /** What Python counts as blank, and the byte order mark, which files that were put together have in the middle. */
-const blanks = '[\\s\\u001c-\\u001f\\u0085\\ufeff]+'
-const outerBlanks = new RegExp(`^${blanks}|${blanks}$`, 'gu')
+const blank = '[\\s\\u001c-\\u001f\\u0085\\ufeff]'
+/** Without the lookbehind, a long run of blanks inside a name would take quadratic time. */
+const outerBlanks = new RegExp(`^${blank}+|(?<!${blank})${blank}+$`, 'gu')
 
 /**
  * The names in the first line of a CSV file, as operators read them: without the blanks around them. The first column may
