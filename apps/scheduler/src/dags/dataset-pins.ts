@@ -4,8 +4,9 @@
  */
 import { AppError, type DagPlan, type DatasetRecord, type JsonObject, type Store } from '@celeriac/core'
 import { datasetUsesOf, type AlgorithmCatalog, type DatasetUse, type ProblemView } from '@celeriac/contracts'
+import { pinModels } from './model-pins.ts'
 
-/** Data set id, as the parameter says it → how an operator reads it. */
+/** Data set id, as the parameter says it → how an operator reads it. Also holds the pins of `pinModels`. */
 export type DatasetPins = Readonly<Record<string, JsonObject>>
 
 /** Throws VALIDATION_DATASET_MISSING with every operator that reads a data set which does not exist. */
@@ -14,10 +15,10 @@ export async function pinDatasets(
   deps: { readonly store: Store; readonly algorithms: AlgorithmCatalog },
 ): Promise<DatasetPins> {
   const uses = datasetUsesOf(plan, deps.algorithms)
-  if (uses.length === 0) return {}
+  const pins = await pinModels(plan, deps.store)
+  if (uses.length === 0) return pins
   const ids = new Set(uses.map((use) => idOf(use.datasetId)).filter((id) => id !== null))
   const found = new Map((await deps.store.findDatasets([...ids])).map((dataset) => [dataset.id, dataset]))
-  const pins: Record<string, JsonObject> = {}
   const missing: DatasetUse[] = []
   for (const use of uses) {
     const dataset = found.get(idOf(use.datasetId) ?? -1)

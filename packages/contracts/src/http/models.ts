@@ -200,9 +200,17 @@ export const importModelQuerySchema = z
       .describe('Maximum difference from an expected value. Default: 0.00001.'),
     input: repeatedNames
       .optional()
-      .describe('`name` or `name:type` (number, string, boolean, datetime), repeated for each input.'),
+      .describe(
+        '`name` or `name:type` (number, integer, string, boolean, datetime), repeated for each input.',
+      ),
     class: repeatedNames.optional().describe('Name of a class, repeated in the order of the probabilities.'),
     positive: columnNameSchema.optional().describe('The class whose probability is `predict_probability`.'),
+    zeros: z
+      .enum(['value', 'missing'])
+      .optional()
+      .describe(
+        'How an XGBoost model reads zeros: `missing` if it was trained on a sparse matrix. Default: detected.',
+      ),
     allow_other_version: flagSchema
       .optional()
       .describe('True: accept a model saved by a different version of its library.'),

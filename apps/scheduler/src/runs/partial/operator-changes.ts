@@ -11,6 +11,7 @@ import {
   type RunHead,
 } from '@celeriac/core'
 import { builtinAlgorithmsDir } from '@celeriac/runtime'
+import { listModelPinKeys } from '../../dags/model-pins.ts'
 
 export interface RunSetting {
   readonly plan: DagPlan
@@ -43,6 +44,7 @@ export function definitionOf(
   for (const [name, value] of Object.entries(operator.params)) fields.set(`params.${name}`, value)
   for (const { datasetId } of datasetUsesOf({ operators: [operator] }, algorithms))
     fields.set(`dataset.${datasetId}`, head.datasets[datasetId])
+  for (const key of listModelPinKeys({ operators: [operator] })) fields.set(key, head.datasets[key])
   for (const reference of operator.condition?.references ?? [])
     fields.set(referenceName(reference), referredValue(reference, head))
   // The user's code may read any value from `ctx.parameters`, which the document does not show.

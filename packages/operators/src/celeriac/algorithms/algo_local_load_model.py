@@ -1,0 +1,29 @@
+"""Outputs the registered model version that the scheduler resolved when it created the run."""
+
+from __future__ import annotations
+
+from ..artifacts.tables import read_sidecar
+from ..context import Context
+from ..errors import InvalidInput
+from .algo_local_model_batch_predict import is_below
+
+
+def run(ctx: Context) -> None:
+    reference = ctx.params["model"]
+    pin = ctx.datasets.get(f"model:{reference}")
+    if pin is None:
+        raise ctx.invalid("model", "must be known when the run is created; use a constant or a parameter of the DAG")
+    if "problem" in pin:
+        raise InvalidInput(
+            f'the model "{reference}" {pin["problem"]} when this run was created; '
+            "check the name with `celeriac models list`, then start a new run"
+        )
+    deployment = read_sidecar(pin["uri"])
+    # An imported version has no other model artifact than its deployment.
+    uri = pin["uri"] if "imported" in deployment else deployment["model"]
+    if ctx.artifact_root is not None and not is_below(ctx.artifact_root, uri):
+        raise InvalidInput(f'the files of the model "{reference}" are not below the artifact root')
+    read_sidecar(uri)
+    ctx.pass_on(0, {"uri": uri})
+    ctx.metric("model_version", pin["version"])
+    print(f"{reference} is {pin['name']} version {pin['version']}")
