@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Callable
 from typing import Any
 
 import numpy as np
 import pytest
 
+from celeriac import registry
 from workspace import Reference, Result, Workspace
 
 ROWS = 120
@@ -216,3 +218,18 @@ def test_the_warning_survives_cache_hits(workspace: Workspace) -> None:
     results = [run("first"), run("second"), run("third", bins=5)]
     assert [result.raw["reuse"]["kind"] for result in results] == ["miss", "hit", "miss"]
     assert [codes(result) for result in results] == [["leakage"]] * 3
+
+
+def test_custom_steps_carry_the_lineage_and_add_to_it(workspace: Workspace, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("CELERIAC_ALGORITHMS_DIR", str(workspace.root))
+    manifest = registry.find("algo_local_pass_through").manifest | {
+        "algo_name": "algo_local_mine",
+        "category": "feature",
+    }
+    manifest["params"] = {"type": "object", "properties": {"y_col": {"type": ["string", "null"], "default": None}}}
+    (workspace.root / "algo_local_mine.json").write_text(json.dumps(manifest))
+    (workspace.root / "algo_local_mine.py").write_text("def run(ctx):\n    ctx.write_table(0, ctx.frame(0)[1:])\n")
+    p = Pipeline(workspace)
+    assert codes(p.evaluate(*p.split(p.step("mine", {}, p.raw)))) == []
+    assert codes(p.evaluate(*p.split(p.step("mine", {}, p.step("binning", BINS, p.raw))))) == ["leakage"]
+    assert codes(p.evaluate(*p.split(p.step("mine", {"y_col": "y"}, p.raw)))) == ["leakage"]

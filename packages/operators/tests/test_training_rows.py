@@ -98,3 +98,20 @@ def test_a_placeholder_that_turns_numbers_into_text_is_reported(
     workspace.dataset("7", "\n".join(["age,y", *(f"{20 + row},0" for row in range(300)), f"{cell},1"]))
     warnings = workspace.run("algo_local_read_file", {"data_id": 7}).raw.get("warnings", [])
     assert [f'because of "{cell}" in 1 of' in warning["message"] for warning in warnings] == [True] * is_reported
+
+
+@pytest.mark.parametrize(("trainer", "params"), [("model_2c_l", {"y_col": "y"}), ("param_search", SEARCH)])
+def test_the_group_column_of_a_split_is_neither_encoded_nor_learnt_by_default(
+    workspace: Workspace, trainer: str, params: dict[str, Any]
+) -> None:
+    table = workspace.table({"shop": [f"s{row // 6}" for row in range(ROWS)], "size": ["l"] * ROWS, "x": X, "y": Y})
+    training = workspace.run("algo_local_split_data", {"group_col": "shop"}, table).out()
+    encoded = workspace.run("algo_local_one_hot", {}, training).out()
+    assert [name[:4] for name in features(workspace.run(f"algo_local_{trainer}", params, encoded))] == ["x", "size"]
+
+
+def test_a_search_reports_a_group_column_that_was_encoded_upstream(workspace: Workspace) -> None:
+    table = workspace.table({"shop": [f"s{row // 6}" for row in range(ROWS)], "x": X, "y": Y})
+    encoded = workspace.run("algo_local_one_hot", {}, table).out()
+    [warning] = workspace.run("algo_local_param_search", SEARCH | {"group_col": "shop"}, encoded).raw["warnings"]
+    assert 'made features of the group column "shop"' in warning["message"]

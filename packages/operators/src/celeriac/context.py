@@ -353,11 +353,13 @@ class Context:
         return facts | {"transforms": table.transforms}
 
     def _input_sidecars(self, *kinds: str) -> list[dict[str, Any]]:
-        return [
-            self.table(port).sidecar if kind == "Table" else tables.read_sidecar(self.reference(port)["uri"])
-            for port, kind in ((spec["index"], spec["type"]) for spec in self._manifest["inputs"])
-            if kind in kinds and self.has_input(port)
-        ]
+        sidecars = []
+        for spec in self._manifest["inputs"]:
+            port, kind = spec["index"], spec["type"]
+            uris = [each["uri"] for each in self._inputs.get(str(port)) or [] if each.get("uri") and kind in kinds]
+            is_one_table = kind == "Table" and len(uris) == 1
+            sidecars += [self.table(port).sidecar] if is_one_table else map(tables.read_sidecar, uris)
+        return [sidecar for sidecar in sidecars if sidecar.get("type") in kinds]
 
     def _steps(self, *kinds: str) -> list[lineage.Step]:
         return [step for sidecar in self._input_sidecars(*kinds) for step in lineage.steps_of(sidecar)]
@@ -372,7 +374,7 @@ class Context:
     def _table_lineage(self, names: list[str]) -> dict[str, Any]:
         # A custom feature step may learn from the labels without writing a transform.
         is_supervised = self._manifest.get("category") == "feature" and self.params.get("y_col") is not None
-        if is_supervised and not self._fitted and len(self.wired_ports()) == 1:
+        if is_supervised and not self._fitted and sum(map(len, self._inputs.values())) == 1:
             self._record_fit(is_model=False)
         steps = lineage.merge_steps([*self._steps("Table", "Transform", "Model"), *self._fitted])
         return lineage.table_lineage(self.operator_id, self._input_sidecars("Table"), names, steps)

@@ -12,12 +12,13 @@ from .errors import InvalidInput
 
 
 def chosen_columns(ctx: Context, table: pa.Table, suits: Callable[[pa.DataType], bool], what: str) -> list[str]:
-    """The parameter `columns`, or else all columns whose type suits, without `exclude` and the label."""
+    """The parameter `columns`, or else all columns whose type suits, without `exclude`, the label and the group."""
     given, excluded, label = ctx.params["columns"] or [], ctx.params["exclude"] or [], ctx.params.get("y_col")
     require(table, [*given, *excluded, *([label] if label else [])])
     if label in given:
         raise ctx.invalid("columns", f'contains the label column "{label}"')
-    names = given or [field.name for field in table.schema if suits(field.type)]
+    group = ctx.table(0).sidecar.get("group_column")
+    names = given or [field.name for field in table.schema if suits(field.type) and field.name != group]
     names = [name for name in names if name != label and name not in excluded]
     if not names:
         raise InvalidInput(f"the table has no {what} columns to work on; name them, or convert some (algo_local_cast)")

@@ -16,8 +16,8 @@ import pyarrow as pa
 from .artifacts.columns import is_numeric, labels, logical_type, matrix, numbers, numeric_names, require
 from .artifacts.features import Describe, Feature, plain_feature
 from .context import Context
+from .default_features import default_features
 from .errors import InvalidInput
-from .index_columns import without_index
 from .labelled_rows import leave_out_unlabelled
 from .partial_reads import read_features
 
@@ -78,7 +78,7 @@ def training_set(
 def unlabelled_set(ctx: Context) -> TrainingSet:
     """Reads the columns x_cols of input 0, or else its numeric ones. Raises InvalidInput."""
     source = ctx.table(0)
-    names = ctx.params["x_cols"] or without_index(ctx, numeric_names(source.schema.empty_table()))
+    names = ctx.params["x_cols"] or default_features(ctx, numeric_names(source.schema.empty_table()))
     if not names:
         raise InvalidInput("the table has no numeric columns to learn from")
     if source.rows == 0:
@@ -93,7 +93,7 @@ def feature_names(ctx: Context, table: pa.Table, rows: int, candidates: Sequence
         raise InvalidInput("the table has no rows to train on")
     require(table, [target], "label column")
     others = [name for name in candidates or table.column_names if name not in (target, weight)]
-    names = ctx.params["x_cols"] or without_index(ctx, others)
+    names = ctx.params["x_cols"] or default_features(ctx, others)
     if target in names:
         raise ctx.invalid("x_cols", f'contains the label column "{target}"')
     if not names:

@@ -36,7 +36,10 @@ def fit(ctx: Context, table: pa.Table) -> OneHot:
 
 def fit_values(ctx: Context, table: pa.Table, distinct: Callable[[str, int], list[Any]]) -> OneHot:
     """Reads only the schema of `table`; `distinct(name, most)` gives up to `most` values of a column."""
-    names = ctx.params["columns"] or [field.name for field in table.schema if is_text(field.type)]
+    group = ctx.table(0).sidecar.get("group_column")
+    names = ctx.params["columns"] or [
+        field.name for field in table.schema if is_text(field.type) and field.name != group
+    ]
     if not names:
         raise InvalidInput("the table has no text columns to encode; name the columns")
     require(table, names)

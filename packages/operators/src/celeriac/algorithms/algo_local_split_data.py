@@ -41,12 +41,16 @@ def run(ctx: Context) -> None:
 
 
 def split_facts(ctx: Context) -> dict[str, Any]:
-    """Records a random draw in the lineage, because the parts of two different draws overlap."""
+    """Records a random draw in the lineage, because the parts of two different draws overlap.
+
+    The group column is marked, so that later operators do not take it as a feature by default.
+    """
     params = ctx.params
+    facts = {} if params.get("group_col") is None else {"group_column": params["group_col"]}
     if params["split_type"] != RATIO or not params["shuffle"] or params.get("time_col") is not None:
-        return {}
+        return facts
     draw = {"seed": params["seed"], "by": params["stratify"], "group": params.get("group_col")}
-    return {"lineage": {"draw": {"of": rows_of(ctx.table(0).sidecar)["within"][0], **draw}}}
+    return facts | {"lineage": {"draw": {"of": rows_of(ctx.table(0).sidecar)["within"][0], **draw}}}
 
 
 def deciding_column(ctx: Context, source: TableArtifact) -> pa.Table:

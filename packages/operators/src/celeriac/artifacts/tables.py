@@ -21,8 +21,8 @@ from .parquet_writer import HashedFile, write_parquet
 
 TABLE_FILE = "table.parquet"
 SIDECAR_FILE = "sidecar.json"
-# What a scored or clustered table tells about its own columns; kept as long as the column is.
-COLUMN_FACTS = ("score_column", "prediction_column", "cluster_column")
+# What a scored, clustered or split table tells about its own columns; kept as long as the column is.
+COLUMN_FACTS = ("score_column", "prediction_column", "cluster_column", "group_column")
 
 
 class DamagedCopy(OSError):

@@ -9,8 +9,8 @@ from ..artifacts.columns import is_numeric, numeric_names, require
 from ..artifacts.models import ModelArtifact
 from ..artifacts.tables import TableArtifact
 from ..context import Context, Reporter
+from ..default_features import default_features
 from ..errors import did_you_mean
-from ..index_columns import without_index
 from ..training import guessed_task
 from .scratch import Reference, Scratch
 
@@ -38,7 +38,7 @@ class Trainer:
         if features == [group]:
             raise ctx.invalid("x_cols", f'has only the group column "{group}", which is never a feature')
         present = ctx.table(0).schema.names
-        self._indexes = set() if features else set(present) - set(without_index(ctx, present))
+        self._identifying = set() if features else set(present) - set(default_features(ctx, present))
         self._fixed = columns | ctx.params["params"]
         self.has_classes = self._settle_task() == "classification"
 
@@ -82,7 +82,7 @@ class Trainer:
             own["group_col"],
             time if time in present and not is_numeric(table.schema.field(time).type) else None,
         ]
-        others = (own["y_col"], own["weight_col"], *left_out, *self._indexes)
+        others = (own["y_col"], own["weight_col"], *left_out, *self._identifying)
         if "y_col" not in self._known:
             return numeric_names(table.schema.empty_table(), without=others)
         return [name for name in present if name not in others] if set(left_out) & set(present) else None

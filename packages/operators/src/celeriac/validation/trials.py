@@ -10,7 +10,7 @@ import numpy as np
 
 from ..artifacts import reports
 from ..artifacts.lineage import rows_of
-from ..artifacts.tables import TableArtifact
+from ..artifacts.tables import TableArtifact, read_sidecar
 from ..context import Context
 from ..errors import InvalidInput, InvalidParams, OperatorError
 from ..labelled_rows import count_unlabelled, with_label
@@ -105,9 +105,10 @@ def _prepare_folds(ctx: Context, trainer: Trainer, on_fold: Callable[[Fold], Non
         ctx.metric("steps_not_refitted", len(shared))
     for code, message in find_in_folds(rows_of(base.sidecar), shared_lineage(base, steps)):
         ctx.warn(code, message)
+    _warn_of_encoded_group(ctx)
     count_unlabelled(ctx, ctx.table(0))
     masks, scratch = fold_masks(ctx, base, has_classes=trainer.has_classes), ctx.hold(scratch_of)
-    facts = {key: base.sidecar[key] for key in ("transforms", "reading") if key in base.sidecar}
+    facts = {key: base.sidecar[key] for key in ("transforms", "reading", "group_column") if key in base.sidecar}
 
     def prepare(number: int) -> Fold:
         parts = [scratch.table(base.read(base.schema.names).filter(mask), facts) for mask in masks[number - 1]]
@@ -117,6 +118,17 @@ def _prepare_folds(ctx: Context, trainer: Trainer, on_fold: Callable[[Fold], Non
             raise type(error)(f"preparing fold {number} (see refit_steps): {error}") from error
 
     return parallel_map(prepare, range(1, len(masks) + 1), usable_jobs(ctx.params["n_jobs"]), on_fold)
+
+
+def _warn_of_encoded_group(ctx: Context) -> None:
+    """The group column itself is kept from the trainer, but columns that a transform has made of it are not."""
+    table, group = ctx.table(0), ctx.params["group_col"]
+    if group is None or group in table.schema.names:
+        return
+    for sidecar in map(read_sidecar, table.transforms):
+        if group in sidecar["columns"]:
+            operator = sidecar["created_by"]["operator_id"]
+            ctx.warn("leakage", f'Operator "{operator}" made features of the group column "{group}". Exclude it there.')
 
 
 def _try(ctx: Context, trainer: Trainer, candidate: dict[str, Any], fold: Fold) -> Outcome:
