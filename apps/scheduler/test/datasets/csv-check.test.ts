@@ -1,5 +1,7 @@
 import { AppError } from '@celeriac/core'
 import { expect, test } from 'vitest'
+import { formOf } from '../../src/datasets/cells/cell-form.ts'
+import { namesOfHeader } from '../../src/datasets/column-names.ts'
 import { checkCsv, type CheckedCsv } from '../../src/datasets/csv/csv-check.ts'
 import { parseRename } from '../../src/datasets/rename.ts'
 import { uploaded } from './uploaded.ts'
@@ -239,4 +241,9 @@ test('a long cell that begins as a number does not cost the square of its length
   expect((await check(`a\n1\n${'1'.repeat(300_000)}x\n`)).columns).toEqual([
     { name: 'a', type: 'string', nulls: 0 },
   ])
+})
+
+test('millions of digits or blanks neither overflow the stack nor take quadratic time', () => {
+  expect(formOf(`${'1'.repeat(15_000_000)}x`)).toBe('text')
+  expect(namesOfHeader([` a${' '.repeat(2_000_000)}b `])[0]).toHaveLength(2_000_002)
 })

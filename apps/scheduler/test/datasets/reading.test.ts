@@ -108,7 +108,7 @@ test.each([
   expect([table.stored, table.doubts.map(({ code }) => code)]).toEqual([stored, codes])
 })
 
-test.each([merged, 'name,size,mass\n,cm,kg\nA,1,2\n'])(
+test.each([merged, 'id,name,price\n,,$\n1,A,2\n', 'name,size,mass\n,cm,kg\nA,1,2\n'])(
   'the two-row header of %j raises a doubt that names the option',
   async (content) => {
     const { doubts } = await uploaded(content)

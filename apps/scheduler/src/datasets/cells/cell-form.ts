@@ -9,11 +9,11 @@ export type CellForm = 'integer' | 'long' | 'number' | 'boolean' | 'date' | 'dat
 export const defaultNullTokens = ['', 'NA', 'N/A', 'NaN', 'nan', 'null', 'NULL', 'None', '\\N'] as const
 
 // A leading zero makes a code of a number. No pattern has two ways to match the same digits, because a long cell that
-// is no number would then cost the square of its length.
+// is no number would then cost the square of its length. `\d{19,}` would overflow the stack on millions of digits.
 const usualDecimal = /^-?(?:0|[1-9]\d{0,17})\.\d+$/
 const integer = /^-?(?:0|[1-9]\d{0,17})$/
 const long = /^-?[1-9]\d{18}$/
-const number = /^[+-]?(?!0\d|\d{19,}$)(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?$/
+const number = /^[+-]?(?!0\d|\d{19}\d*$)(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?$/
 const infinity = /^[+-]?inf(?:inity)?$/i
 const boolean = /^(?:true|false)$/i
 const moment =

@@ -77,6 +77,6 @@ export function cellReader(notation: Notation, declared: ColumnType | undefined)
   return (text) => {
     const plain = read(text)?.replace(/^(?:\+|(-))?0*(?=\d)/, '$1')
     if (plain === undefined) return null
-    return declared === 'integer' ? plain.replace(/\.0*$/, '') : plain.replace(/^-?\d{19,}$/, '$&.0')
+    return declared === 'integer' ? plain.replace(/\.0*$/, '') : plain.replace(/^-?\d{19}\d*$/, '$&.0')
   }
 }

@@ -96,8 +96,10 @@ function findSecondHeader(
     return !tokens.has(top) && values.length > 0 && values.every(isNumber) ? [top] : []
   })
   const isLabel = (cell: string): boolean =>
-    (/\p{L}/u.test(cell) && formOf(cell) === 'text') || (hasMergedCells && /^(?:19|20)\d\d$/.test(cell))
-  const isHeader = tops.length >= (hasMergedCells ? 1 : 2) && tops.every(isLabel)
+    (/[\p{L}\p{Sc}%°]/u.test(cell) && formOf(cell) === 'text') ||
+    (hasMergedCells && /^(?:19|20)\d\d$/.test(cell))
+  const isSparse = columns.filter(([top]) => top === '').length * 2 >= columns.length
+  const isHeader = tops.length >= (hasMergedCells || isSparse ? 1 : 2) && tops.every(isLabel)
   return isHeader ? (tops[0]?.slice(0, 80) ?? null) : null
 }
 
