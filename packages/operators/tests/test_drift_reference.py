@@ -30,7 +30,12 @@ def measure_psi(deployed: Result, rows: pa.Table) -> float:
 
 @pytest.mark.parametrize(
     ("evaluated", "source", "rows"),
-    [("held out", "held_out", 210), ("training", "out_of_fold", 490), ("all", "out_of_fold", 490), (None, "out_of_fold", 490)],
+    [
+        ("held out", "held_out", 210),
+        ("training", "out_of_fold", 490),
+        ("all", "out_of_fold", 490),
+        (None, "out_of_fold", 490),
+    ],
 )
 def test_an_overfitted_model_is_stable_on_new_rows(
     workspace: Workspace, evaluated: str | None, source: str, rows: int

@@ -12,7 +12,6 @@ import json
 from collections.abc import Callable, Collection, Sequence
 from typing import Any
 
-import numpy as np
 import pyarrow as pa
 import pyarrow.compute as pc
 

@@ -56,6 +56,9 @@ def build_out_of_fold_histogram(ctx: Context, model: ModelArtifact, training: Ta
 
 def _score_folds(ctx: Context, model: ModelArtifact, training: TableArtifact) -> Iterator[FoldScores]:
     steps = preparing_steps(training)
+    # Other steps learn too little from a row to change its score, so the folds can share them.
+    while steps and steps[0].role != "resampling" and steps[0].params.get("y_col") is None:
+        steps.pop(0)
     base = steps[0].source if steps else training
     rows, facts = base.read(), {key: base.sidecar[key] for key in ("transforms", "reading") if key in base.sidecar}
     scored = 0

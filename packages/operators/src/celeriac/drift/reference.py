@@ -39,8 +39,8 @@ def build_score_reference(ctx: Context, model: ModelArtifact, sampler: Sampler) 
                 # Cluster numbers differ from fit to fit, and there is no label that the model could have memorized.
                 scores = score_rows(model, sampler(training, model.features, [], ROWS))
                 return build_score_histogram(model, scores, "training")
-            if training.rows < MIN_ROWS:
-                problem = f"the training table has fewer than {MIN_ROWS} rows"
+            if training.rows < (least := max(MIN_ROWS, len(model.features))):
+                problem = f"the training table has fewer than {least} rows"
             elif can_refit(ctx, model, training):
                 print("drift: no held-out evaluation of enough rows is wired, so out-of-fold scores are computed")
                 return build_out_of_fold_histogram(ctx, model, training)

@@ -60,7 +60,11 @@ def input_columns(estimator: Any, names: list[str], *, keep_dropped: bool) -> li
     known = {column.name: column for column in _encoded(estimator, names)}
     first = first_step(estimator)
     readers = [first_step(member) for member in _members(first)] or [first]
-    if not keep_dropped and not getattr(first, "passthrough", False) and all(hasattr(r, "transformers_") for r in readers):
+    if (
+        not keep_dropped
+        and not getattr(first, "passthrough", False)
+        and all(hasattr(r, "transformers_") for r in readers)
+    ):
         read = {name for reader in readers for _, chosen in _branches(reader, names) for name in chosen}
         names = [name for name in names if name in read]
     return [known.get(name, Column(name)) for name in names]
