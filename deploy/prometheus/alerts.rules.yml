@@ -108,6 +108,14 @@ groups:
           description: One failing operator fails its run, however many others succeed.
           runbook_url: docs/operations/runbooks/CeleriacRunsFailing.md
 
+      - alert: CeleriacScheduleFailing
+        expr: sum(increase(celeriac_schedule_firings_total{outcome="failed"}[1h])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: A schedule could not start its run or task within the last hour
+          description: No run exists for that due time. celeriac schedules list shows which schedule failed.
+          runbook_url: docs/operations/runbooks/CeleriacScheduleFailing.md
+
       - alert: CeleriacQueueWithoutConsumer
         # Workers with a full disk stop consuming too. CeleriacDiskFull names that cause.
         expr: |

@@ -14,7 +14,7 @@ import pg from 'pg'
 import { ApiClient } from '../support/api-client.ts'
 import { until } from '../support/until.ts'
 import { openOldDirectory } from './data-directory.ts'
-import { endSchedules, makeSchedules, resubmitDocuments } from './schedules.ts'
+import { endSchedules, makeSchedules, resubmitDocuments, runDraft } from './schedules.ts'
 import { runWithScheduling } from './scheduling.ts'
 import { command, oldVersion, Service, thisVersion, type Version } from './version.ts'
 
@@ -121,7 +121,8 @@ async function work(old: Version, env: Readonly<Record<string, string>>): Promis
   await submit(oldScheduler, 1)
   await submit(newScheduler, 1)
   await resubmitDocuments(apiOf(oldScheduler), apiOf(newScheduler))
-  log('documents resubmitted to both')
+  submitted.push(await runDraft(apiOf(oldScheduler), apiOf(newScheduler)))
+  log('documents resubmitted to both, and a draft run')
 
   log('the new scheduler is killed: its partitions go back to the old one')
   await newScheduler.stop('SIGKILL')

@@ -58,6 +58,22 @@ export async function resubmitDocuments(old: ApiClient, now: ApiClient): Promise
   await expectNightly([old, now], 2, 2)
 }
 
+/** A draft takes a number that the old version must not give again, and is the newest version to neither. */
+export async function runDraft(old: ApiClient, now: ApiClient): Promise<string> {
+  const { id } = await now.json<{ id: string }>(
+    'POST',
+    '/api/v1/runs?draft=true',
+    documentOf(nightly, 4),
+    'application/yaml',
+  )
+  await now.waitFor(id, ['succeeded'])
+  await expectNightly([old, now], 2, 2)
+  await register(old, 5)
+  await expectNightly([old, now], 5, 5)
+  await register(now, 2)
+  return id
+}
+
 interface Firing {
   readonly due_at: string
   readonly state: string

@@ -43,6 +43,23 @@ const aFiring = (fields: Partial<FiringView> = {}): FiringView => ({
   ...fields,
 })
 
+test('a schedule whose last firing failed is marked in the list, and show gives the cause', async () => {
+  const failure = {
+    due_at: '2026-10-24T00:00:00.000Z',
+    code: 'NOT_FOUND_DAG',
+    message: 'there is no DAG credit',
+  }
+  const stub = await serve(({ url }) => ({
+    body: url.includes('nightly')
+      ? aSchedule({ failure })
+      : { items: [aSchedule({ failure })], next_cursor: null },
+  }))
+  expect((await stub.run('schedules', 'list')).out).toMatch(/last firing\n.* failed/)
+  expect((await stub.run('schedules', 'show', 'nightly')).out).toContain(
+    'failed    2026-10-24 02:00:00 Europe/Berlin: there is no DAG credit',
+  )
+})
+
 test('the list shows due times in the time zone of each schedule', async () => {
   const stub = await serve(() => ({
     body: {

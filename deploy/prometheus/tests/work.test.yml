@@ -373,6 +373,32 @@ tests:
     alert_rule_test:
       - { alertname: CeleriacRunsFailing, eval_time: 20m }
 
+  - name: 'CeleriacScheduleFailing fires: one firing fails'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_schedule_firings_total{outcome="failed"}'
+        values: '0x10 1x20'
+    alert_rule_test:
+      - alertname: CeleriacScheduleFailing
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations:
+              summary: A schedule could not start its run or task within the last hour
+              description: No run exists for that due time. celeriac schedules list shows which schedule failed.
+              runbook_url: docs/operations/runbooks/CeleriacScheduleFailing.md
+
+  - name: 'CeleriacScheduleFailing is quiet: every firing starts'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_schedule_firings_total{outcome="failed"}'
+        values: '0x30'
+      - series: 'celeriac_schedule_firings_total{outcome="started"}'
+        values: '0+1x30'
+    alert_rule_test:
+      - alertname: CeleriacScheduleFailing
+        eval_time: 25m
+
   - name: 'CeleriacWorkWaitingLong fires: one operator never starts'
     interval: 1m
     input_series:

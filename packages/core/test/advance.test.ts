@@ -171,6 +171,18 @@ test('a rerun of what failed keeps the successes, counts attempts on and ends in
   expect(harness.run.head.state).toBe('succeeded')
 })
 
+test('a queued rerun dispatches nothing until the run is taken up again', () => {
+  const harness = new RunHarness(diamond).start()
+  harness.succeed('a')
+  harness.fail('b')
+  harness.succeed('c')
+  const result = harness.send({ type: 'rerun_requested', from: 'failed', only: false, isQueued: true })
+  expect(result).toMatchObject({ effects: [], head: { state: 'queued', startedAt: null, finishedAt: null } })
+  expect(harness.states()).toEqual({ a: 'succeeded', b: 'pending', c: 'succeeded', d: 'pending' })
+  harness.send({ type: 'run_created' })
+  expect(harness.task('b')).toMatchObject({ state: 'ready', attempt: 2 })
+})
+
 test('a run that is run again starts anew: the time since its end is none in which it ran', () => {
   const harness = new RunHarness(diamond).start()
   harness.fail('a')

@@ -36,6 +36,22 @@ test('a database of d37ee63 keeps its runs and schedules, and goes on with them'
   }
 
   const { store } = harness
+  const scheduled = await database.sql<{ id: string }>(
+    `select id from runs where submitted_by like 'schedule:%'`,
+  )
+  for (const { id } of runs) {
+    const { trigger, isDraft, movesAliases } = (await store.findRunHead(id))!
+    const expected = scheduled.some((run) => run.id === id) ? 'schedule' : undefined
+    expect([trigger, isDraft, movesAliases]).toEqual([expected, undefined, undefined])
+  }
+  // The admission that the old version gave does not count for a rerun.
+  const { id: rerunId } = runs[0]!
+  const from = (await store.findRun(rerunId))!.plan.operators[0]!.id
+  await harness.tell({ event: 'run.rerun', run_id: rerunId, from, only: false, queued: true })
+  expect((await harness.waitFor(rerunId, 'queued')).isAdmitted).toBe(false)
+  await store.admitRuns({ maxActiveRuns: null, limit: 10, countOpenTo: 0 })
+  expect((await harness.waitFor(rerunId, 'succeeded')).tasks.map(({ attempt }) => attempt)).toEqual([2, 2])
+
   const beats = await BeatHarness.create(database)
   onTestFinished(() => beats.close())
   const often = (await store.findSchedule('often'))!

@@ -24,7 +24,7 @@ export function PartialRunDialog({ run, operatorId, part, onClose }: PartialRunD
   const { t } = useTranslation('runs')
   const navigate = useNavigate()
   const dag = at`/api/v1/dags/${run.dag_id}`
-  const request = { [part]: operatorId, reuse: run.id }
+  const request = { [part]: operatorId, reuse: run.id, draft: run.is_draft }
   const plan = useQuery<RunPlanView, ApiError>({
     queryKey: [`${dag}/run-plans`, request],
     queryFn: () => post<RunPlanView>(`${dag}/run-plans`, request),

@@ -47,7 +47,12 @@ export function RunActions({ run }: { readonly run: RunView }) {
         whyNot={whyNot}
         isDisabled={anew.isPending}
         onPress={() =>
-          anew.start({ dag: run.dag_id, version: run.dag_version, values: run.context?.parameters })
+          anew.start({
+            dag: run.dag_id,
+            version: run.dag_version,
+            values: run.context?.parameters,
+            isDraft: run.is_draft,
+          })
         }
       >
         {t('act.anew')}

@@ -41,6 +41,13 @@ export function RunFacts({ run, choose }: RunFactsProps) {
         <code>{run.id}</code>
         <CopyButton text={run.id} label={t('fact.copyId')} />
       </span>
+      {run.is_draft === true && <span>{t('origin.draft')}</span>}
+      {run.trigger === 'backfill' && <span>{t('origin.backfill')}</span>}
+      {run.held_versions?.map(({ model, version, reason }) => (
+        <span key={`${model}/${version}`}>
+          {t('origin.held', { model, version, reason: t(`origin.reasons.${reason}`) })}
+        </span>
+      ))}
       {run.context !== undefined && <RunContext {...run.context} />}
       {!isFinalRun(run.state) && run.state !== 'running' && <WhyRun run={run.id} />}
       <FirstFailure run={run} choose={choose} />

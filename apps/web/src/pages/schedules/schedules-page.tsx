@@ -73,7 +73,17 @@ export function SchedulesPage() {
                 <span className={styles['off']}>{t('disabled')}</span>
               ),
           },
-          { title: t('lastDue'), cell: ({ last_due_at: due }) => <When at={due} /> },
+          {
+            title: t('lastDue'),
+            cell: ({ last_due_at: due, failure }) => (
+              <>
+                <When at={due} />
+                {failure && (
+                  <p className={styles['fault']}>{t('lastFailed', { message: failure.message })}</p>
+                )}
+              </>
+            ),
+          },
           {
             title: common('column.actions'),
             cell: (schedule) => (

@@ -12,6 +12,7 @@ export interface RunWish {
   readonly version: number | null
   /** What the form begins with in place of the defaults. */
   readonly values?: RunValues | undefined
+  readonly isDraft?: boolean | undefined
   readonly onCancel?: () => void
 }
 
@@ -29,20 +30,32 @@ export function useStartRun(): RunStarter {
   const navigate = useNavigate()
   const [asked, setAsked] = useState<{ readonly dag: DagView; readonly wish: RunWish } | null>(null)
   const submit = useChange(
-    ({ dag, parameters }: { readonly dag: DagView; readonly parameters: RunValues }) =>
-      post<SubmittedRunView>(at`/api/v1/dags/${dag.id}/runs`, { version: dag.version, parameters }),
+    ({
+      dag,
+      parameters,
+      wish,
+    }: {
+      readonly dag: DagView
+      readonly parameters: RunValues
+      readonly wish: RunWish
+    }) =>
+      post<SubmittedRunView>(at`/api/v1/dags/${dag.id}/runs`, {
+        version: dag.version,
+        parameters,
+        draft: wish.isDraft,
+      }),
     '/api/v1/runs',
     '/api/v1/dags',
   )
-  const send = (dag: DagView, parameters: RunValues): void =>
+  const send = (dag: DagView, wish: RunWish, parameters: RunValues): void =>
     submit.mutate(
-      { dag, parameters },
+      { dag, parameters, wish },
       { onSuccess: ({ id }) => void navigate({ to: '/runs/$run', params: { run: id } }) },
     )
   const open = useChange(async (wish: RunWish) => {
     submit.reset()
     const dag = await get<DagView>(dagPath(wish.dag, wish.version))
-    if ((dag.parameters ?? []).length === 0) send(dag, {})
+    if ((dag.parameters ?? []).length === 0) send(dag, wish, {})
     else setAsked({ dag, wish })
   })
   const forgetError = (): void => {
@@ -62,7 +75,7 @@ export function useStartRun(): RunStarter {
         given={asked.wish.values ?? {}}
         isSent={isSent}
         error={submit.error}
-        onStart={(values) => send(asked.dag, values)}
+        onStart={(values) => send(asked.dag, asked.wish, values)}
         onClose={() => {
           setAsked(null)
           forgetError()
