@@ -55,6 +55,9 @@ const coveredElsewhere: readonly ProblemCode[] = [
   'fixed_time_zone',
   'malformed_canvas',
   'plain_braces',
+  // These two need the server, and are tested in apps/scheduler/test/starts.
+  'unknown_pool',
+  'failing_schedule',
 ]
 
 test('every problem code is shown by a broken document', () => {
