@@ -37,6 +37,13 @@ async function counting(end: number): Promise<AsyncResult<number>> {
   return result
 }
 
+test('a scheduler leaves the creation of Celery’s queue to its consumers', async () => {
+  const { items } = await platform.api.json('GET', '/api/v1/queues')
+  const queues = items.map(({ queue }) => queue)
+  expect(queues).toContain(`${prefix}celeriac.local`)
+  expect(queues).not.toContain(`${prefix}celery`)
+})
+
 test('one worker serves plain tasks beside operators, from the queues it was told', async () => {
   const worker = await startWorker(
     '-Q',

@@ -29,6 +29,7 @@ async function receivedTasks(): Promise<readonly string[]> {
   onTestFinished(() => connection.close())
   const channel = await connection.createChannel()
   const ids: string[] = []
+  await channel.assertQueue(platform.topology.celeryQueue)
   await channel.consume(platform.topology.celeryQueue, (message) => {
     if (message === null) return
     expect(message.properties.headers).toMatchObject({ task: 'tasks.add', argsrepr: '(1, 2)' })

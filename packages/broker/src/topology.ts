@@ -164,6 +164,17 @@ export function buildTopology({ prefix = '', executors = [] }: TopologyOptions =
   return topology
 }
 
+/**
+ * Leaves Celery's default queue to its consumers, which may want priorities or a quorum queue. A scheduler creates it only
+ * when it has a task to send there.
+ */
+export const withoutCeleryQueue = (topology: Topology): Topology => ({
+  ...topology,
+  exchanges: topology.exchanges.filter(({ name }) => name !== topology.celeryQueue),
+  queues: topology.queues.filter(({ name }) => name !== topology.celeryQueue),
+  bindings: topology.bindings.filter(({ queue }) => queue !== topology.celeryQueue),
+})
+
 /** Refuses names that no queue can have, that are built in, or whose queue or exchange is something else already. */
 function refuseUnusableNames(ownExecutors: readonly string[], { prefix, queues, exchanges }: Topology): void {
   const taken = [...queues, ...exchanges].map(({ name }) => name)

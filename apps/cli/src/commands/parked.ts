@@ -1,6 +1,7 @@
 import {
   buildTopology,
   createAmqpBroker,
+  withoutCeleryQueue,
   withParked,
   type HeldMessage,
   type ParkedMessage,
@@ -103,7 +104,7 @@ async function withHeld<T>(flags: ListFlags, work: (held: readonly HeldMessage[]
   const topology = buildTopology({ prefix: config.queuePrefix })
   const broker = createAmqpBroker({
     url: config.amqpUrl,
-    topology,
+    topology: withoutCeleryQueue(topology),
     name: 'celeriac parked',
     logger: silentLogger(),
   })

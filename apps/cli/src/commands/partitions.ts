@@ -1,4 +1,4 @@
-import { buildTopology, createAmqpBroker } from '@celeriac/broker'
+import { buildTopology, createAmqpBroker, withoutCeleryQueue } from '@celeriac/broker'
 import { maxPartitionCount } from '@celeriac/core'
 import { silentLogger, systemClock } from '@celeriac/runtime'
 import { schedulerConfigSchema } from '@celeriac/scheduler/config'
@@ -45,7 +45,7 @@ async function carryOut(count: number | null, flags: Flags): Promise<Report> {
   const topology = buildTopology({ prefix: config.queuePrefix })
   const broker = createAmqpBroker({
     url: config.amqpUrl,
-    topology,
+    topology: withoutCeleryQueue(topology),
     name: 'celeriac partitions',
     logger: silentLogger(),
   })

@@ -71,7 +71,7 @@ export const serviceCommands: AddCommands = (program, cli) => {
       for (const warning of warnings) logger.warn({ warning }, 'configuration')
       logger.info({ config: printable }, 'scheduler is starting')
       closeNewFiles(config)
-      const { buildTopology, createAmqpBroker } = await import('@celeriac/broker')
+      const { buildTopology, createAmqpBroker, withoutCeleryQueue } = await import('@celeriac/broker')
       const { createPgStore, storeMeter } = await import('@celeriac/store')
       const { schedulerService } = await import('../services/scheduler-service.ts')
       const topology = buildTopology({ prefix: config.queuePrefix, executors: config.executors })
@@ -80,7 +80,7 @@ export const serviceCommands: AddCommands = (program, cli) => {
       const broker = createAmqpBroker({
         url: config.amqpUrl,
         heartbeatS: config.amqpHeartbeatS,
-        topology,
+        topology: withoutCeleryQueue(topology),
         name: 'scheduler',
         logger,
       })

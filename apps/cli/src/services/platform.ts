@@ -8,6 +8,7 @@ import {
   createAmqpBroker,
   createMemoryBroker,
   createMemoryServer,
+  withoutCeleryQueue,
   type Topology,
 } from '@celeriac/broker'
 import type { Broker, Store } from '@celeriac/core'
@@ -111,7 +112,8 @@ function brokerFactory(
         url: amqpUrl,
         heartbeatS,
         mayBlockEventLoop: mayBlockEventLoop && name === 'worker',
-        topology,
+        // The worker creates Celery's queue if it consumes it, as its application declares it.
+        topology: withoutCeleryQueue(topology),
         name,
         logger,
       })
