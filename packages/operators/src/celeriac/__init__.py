@@ -1,3 +1,3 @@
 """Celeriac's operators: algorithms, artifact I/O and the process-pool runner."""
 
-__version__ = "0.1.0"
+__version__ = "0.2.0"
