@@ -40,7 +40,8 @@ test('settings of plain tasks are read as users of Celery write them', () => {
     timeLimit: 60,
   })
   expect(read({ autoscale: '10' }).autoscale).toEqual({ max: 10, min: 1 })
-  for (const autoscale of ['3,10', '0', 'many', '1,1,1']) expect(() => read({ autoscale })).toThrow('the configuration is invalid')
+  for (const autoscale of ['3,10', '0', 'many', '1,1,1'])
+    expect(() => read({ autoscale })).toThrow('the configuration is invalid')
   expect(() => read({ pool: 'prefork' })).toThrow('the configuration is invalid')
 })
 

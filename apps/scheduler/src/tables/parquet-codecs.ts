@@ -3,8 +3,6 @@ import { brotliDecompressSync, gunzipSync } from 'node:zlib'
 
 type Decompress = NonNullable<Compressors['ZSTD']>
 
-const extraCodecs = 'hyparquet-compressors'
-
 /** The Parquet reader has Snappy built in and Node.js has gzip and Brotli. The other codecs are loaded when needed. */
 export async function loadCodecs({ row_groups: groups }: FileMetaData): Promise<Compressors> {
   const codecs: Compressors = {
@@ -16,7 +14,7 @@ export async function loadCodecs({ row_groups: groups }: FileMetaData): Promise<
       columns.some(({ meta_data }) => /^(?:ZSTD|LZ4)/.test(meta_data?.codec ?? '')),
     )
   ) {
-    const { compressors } = (await import(extraCodecs)) as { compressors: Required<Compressors> }
+    const { compressors } = await import('hyparquet-compressors')
     const { ZSTD, LZ4, LZ4_RAW } = compressors
     Object.assign(codecs, { ZSTD, LZ4, LZ4_RAW })
   }

@@ -24,7 +24,8 @@ const histograms = [
     rows: 400,
     categories: ['Oslo'],
     rare: ['Bern'],
-    null_tokens: ['NA'], trim: true,
+    null_tokens: ['NA'],
+    trim: true,
     shares: [0.9, 0.1, 0],
   },
 ]

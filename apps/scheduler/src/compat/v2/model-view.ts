@@ -14,7 +14,11 @@ export const v2ModelView = (
   name: model.name,
   versions: versions.map(String),
   platform: platformOf(model),
-  inputs: signature.inputs.map(({ name, type, integer }) => ({ name, datatype: integer === true ? 'INT64' : datatypeOf(type), shape: [-1] })),
+  inputs: signature.inputs.map(({ name, type, integer }) => ({
+    name,
+    datatype: integer === true ? 'INT64' : datatypeOf(type),
+    shape: [-1],
+  })),
   outputs: outputTypesOf(signature, model.deployment).map((output) => ({ ...output })),
 })
 
