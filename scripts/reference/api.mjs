@@ -67,7 +67,8 @@ ${Object.entries(document.components.schemas)
   .join('\n')}`
 }
 
-const titleOf = (tag) => (tag === 'dags' ? 'DAGs' : tag[0].toUpperCase() + tag.slice(1))
+const titles = { dags: 'DAGs', articles: 'Iris example' }
+const titleOf = (tag) => titles[tag] ?? tag[0].toUpperCase() + tag.slice(1)
 
 function operationText(operation, document) {
   const { method, path, summary, description, operationId, parameters, requestBody } = operation

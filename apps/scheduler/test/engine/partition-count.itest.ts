@@ -45,7 +45,11 @@ test('runs go on, and can be cancelled and run again, while the number grows and
   const runs = await Promise.all([early, added, late].map((id) => harness.waitFor(id, 'succeeded')))
   expect(runs.map(({ head }) => head.partition)).toEqual([partitionOf(early), 9, runHash(late) % 2])
   expect(executor.attempts).toHaveLength(7)
-  await requestRerun({ runId: doomed, from: 'failed', only: false }, installation)
+  const admission = {
+    gate: () => ({ maxOpenRuns: null, maxOpenRunsPerDag: null, isAdmitted: true }),
+    kick() {},
+  }
+  await requestRerun({ runId: doomed, from: 'failed', only: false }, { ...installation, admission })
   await harness.waitFor(doomed, 'succeeded')
 })
 

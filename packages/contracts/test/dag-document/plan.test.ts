@@ -131,7 +131,7 @@ test('a port with "multiple" takes several edges, in the order of operator_rels'
 test('a model that was not fitted on a table does not stand for one', () => {
   const registry = {
     ...catalog.get('algo_local_model_2c_l')!,
-    algo_name: 'algo_local_load_model',
+    algo_name: 'algo_local_fetch_model',
     inputs: [],
     params: { type: 'object', additionalProperties: false, properties: {} } as const,
   }
@@ -140,7 +140,7 @@ test('a model that was not fitted on a table does not stand for one', () => {
   operator_list: [load, split]
   operator_rels: {load: [{target: split}]}
   operator_details:
-    load: {algo_name: algo_local_load_model}
+    load: {algo_name: algo_local_fetch_model}
     split: {algo_name: algo_local_split_data}
 `
   expect(findings(source, { algorithms })).toEqual([
