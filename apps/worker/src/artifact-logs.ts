@@ -12,6 +12,7 @@ export function createArtifactLogs(logger: Logger): LogSink {
     let isReported = false
     const writer = createLogWriter({
       path: pathOf(artifactLayout(attempt.artifactRoot).logUri(attempt)),
+      attemptId: attempt.attemptId,
       onError: (err) => {
         // A full disk fails every write, and an operator may print without end.
         if (!isReported)

@@ -35,6 +35,8 @@ test('lines can be read where the API looks for them, once the log is closed', a
   const file = pathOf(artifactLayout(attempt.artifactRoot).logUri(attempt))
   const page = await readLogPage(file, { offset: 0 })
   expect(page.lines.map(({ text }) => text)).toEqual(['一', 'two', 'three'])
+  expect((await readLogPage(file, { offset: 0, attemptId: attempt.attemptId })).lines).toHaveLength(3)
+  expect((await readLogPage(file, { offset: 0, attemptId: 'a-2' })).lines).toEqual([])
 })
 
 test('an artifact root that is no directory of this machine costs the log, not the attempt', async () => {

@@ -20,8 +20,15 @@ async function startRun(ids: string[]): Promise<string> {
   return body.id as string
 }
 
-async function writeLog(runId: string, operatorId: string, texts: string[], attempt = 1): Promise<void> {
+async function writeLog(
+  runId: string,
+  operatorId: string,
+  texts: string[],
+  attempt = 1,
+  attemptId?: string,
+): Promise<void> {
   const writer = createLogWriter({
+    attemptId,
     path: pathOf(api.deps.artifacts.logUri({ runId, operatorId, attempt })),
     onError: (error) => {
       throw error
@@ -73,6 +80,27 @@ test('logs of an earlier attempt stay readable; of a later one there are none', 
   })
   const later = await logs(runId, '?attempt=3')
   expect([later.status, later.body.code]).toEqual([404, 'NOT_FOUND_OUTPUT'])
+})
+
+test('a log leaves out the lines of an attempt that a restore forgot', async () => {
+  const runId = await startRun(['a'])
+  const texts = async (query: string) =>
+    (await logs(runId, query)).body.lines.map(({ text }: { text: string }) => text)
+  // More than one page of them.
+  await writeLog(
+    runId,
+    'a',
+    Array.from({ length: 300 }, () => 'x'.repeat(1_000)),
+    1,
+    'forgotten',
+  )
+  for (const query of ['', '?before=end']) expect(await texts(query)).toHaveLength(0)
+  const { attemptId } = (await api.deps.store.findRun(runId))!.tasks[0]!
+  await writeLog(runId, 'a', ['new'], 1, attemptId!)
+  for (const query of ['', '?limit=1', '?before=end']) expect(await texts(query)).toEqual(['new'])
+  await api.engine.fail(runId, 0, 'no')
+  await api.call('POST', `/api/v1/runs/${runId}/rerun`)
+  expect(await texts('?attempt=1')).toEqual(['new'])
 })
 
 test('a log of an operator that never started is empty', async () => {

@@ -21,6 +21,8 @@ export interface LogWriter {
 
 export interface LogWriterOptions {
   readonly path: string
+  /** Marks each line. After a database restore, a new attempt can share its file with one that the restore forgot. */
+  readonly attemptId?: string | undefined
   /** Default 4 MiB of text. */
   readonly maxBufferedCharacters?: number
   readonly onError?: (error: unknown) => void
@@ -28,6 +30,7 @@ export interface LogWriterOptions {
 
 export function createLogWriter(options: LogWriterOptions): LogWriter {
   const { path, maxBufferedCharacters = 4 * 1024 * 1024, onError } = options
+  const tag = options.attemptId === undefined ? undefined : attemptTag(options.attemptId)
   let buffer: string[] = []
   let buffered = 0
   let dropped = 0
@@ -36,7 +39,7 @@ export function createLogWriter(options: LogWriterOptions): LogWriter {
   let writing: Promise<void> | null = null
 
   const takeBuffer = (): string => {
-    if (dropped > 0) buffer.push(encodeLine(droppedNotice(dropped)))
+    if (dropped > 0) buffer.push(encodeLine(droppedNotice(dropped), tag))
     const text = buffer.join('')
     buffer = []
     buffered = 0
@@ -68,7 +71,7 @@ export function createLogWriter(options: LogWriterOptions): LogWriter {
     append: (lines) => {
       if (isClosed) return
       for (const line of lines) {
-        const encoded = encodeLine(line)
+        const encoded = encodeLine(line, tag)
         if (line.stream !== 'system' && buffered + encoded.length > maxBufferedCharacters) {
           dropped += 1
           continue
@@ -86,8 +89,11 @@ export function createLogWriter(options: LogWriterOptions): LogWriter {
   }
 }
 
-const encodeLine = (line: LogLine): string =>
-  `${JSON.stringify({ at: line.at, stream: line.stream, text: line.text })}\n`
+/** The random end of an attempt id is enough to tell attempts apart, and keeps the lines short. */
+export const attemptTag = (attemptId: string): string => attemptId.slice(-8)
+
+const encodeLine = (line: LogLine, tag: string | undefined): string =>
+  `${JSON.stringify({ at: line.at, stream: line.stream, text: line.text, tag })}\n`
 
 const droppedNotice = (count: number): LogLine => ({
   at: Date.now(),

@@ -1,5 +1,6 @@
 import { type FileHandle, open } from 'node:fs/promises'
 import type { LogLine } from '@celeriac/core'
+import { attemptTag } from './log-writer.ts'
 
 export interface LogPage {
   readonly lines: readonly LogLine[]
@@ -20,7 +21,7 @@ export interface LogTail extends LogPage {
  */
 export async function readLogTail(
   path: string,
-  query: { readonly before: number | null; readonly maxLines: number; readonly maxBytes?: number },
+  query: Omit<LogPageQuery, 'offset'> & { readonly before: number | null; readonly maxLines: number },
 ): Promise<LogTail> {
   const { before, maxLines, maxBytes = 256 * 1024 } = query
   let file: FileHandle
@@ -46,7 +47,7 @@ export async function readLogTail(
       count += 1
     }
     return {
-      ...splitLines(chunk.subarray(first, end), maxLines),
+      ...splitLines(chunk.subarray(first, end), maxLines, query.attemptId),
       firstOffset: count === 0 && start > 0 ? start : start + first,
       nextOffset: start + end,
       eof: wanted === size,
@@ -63,6 +64,8 @@ export interface LogPageQuery {
   readonly maxLines?: number
   /** Bytes read at once, and so the longest line that is shown. Default 256 KiB. */
   readonly maxBytes?: number
+  /** Leaves out lines that are marked as another attempt's. */
+  readonly attemptId?: string | undefined
 }
 
 const newline = 0x0a
@@ -72,6 +75,14 @@ const newline = 0x0a
  * way) is left for the next call. A missing file is an empty one: an attempt without output has none.
  */
 export async function readLogPage(path: string, query: LogPageQuery): Promise<LogPage> {
+  // Clients take an empty page for the end, so skip pages that hold only another attempt's lines.
+  let page = await readOnePage(path, query)
+  while (page.lines.length === 0 && !page.eof)
+    page = await readOnePage(path, { ...query, offset: page.nextOffset })
+  return page
+}
+
+async function readOnePage(path: string, query: LogPageQuery): Promise<LogPage> {
   const { offset, maxLines = 1_000, maxBytes = 256 * 1024 } = query
   let file: FileHandle
   try {
@@ -84,7 +95,7 @@ export async function readLogPage(path: string, query: LogPageQuery): Promise<Lo
     const start = await startOfLine(file, offset, maxBytes)
     if (start === null) return { lines: [], nextOffset: offset, eof: true }
     const chunk = await readChunk(file, start, maxBytes)
-    const page = splitLines(chunk, maxLines)
+    const page = splitLines(chunk, maxLines, query.attemptId)
     if (page.bytes > 0) {
       const nextOffset = start + page.bytes
       const isMoreHere = chunk.includes(newline, page.bytes)
@@ -122,13 +133,19 @@ async function afterNewline(file: FileHandle, from: number, chunkBytes: number):
 const startOfLine = async (file: FileHandle, offset: number, chunkBytes: number): Promise<number | null> =>
   offset <= 0 ? 0 : await afterNewline(file, offset - 1, chunkBytes)
 
-function splitLines(chunk: Buffer, maxLines: number): { lines: LogLine[]; bytes: number } {
+function splitLines(
+  chunk: Buffer,
+  maxLines: number,
+  attemptId: string | undefined,
+): { lines: LogLine[]; bytes: number } {
+  const ownTag = attemptId === undefined ? undefined : attemptTag(attemptId)
   const lines: LogLine[] = []
   let bytes = 0
   while (lines.length < maxLines) {
     const end = chunk.indexOf(newline, bytes)
     if (end < 0) break
-    lines.push(decodeLine(chunk.toString('utf8', bytes, end)))
+    const line = decodeLine(chunk.toString('utf8', bytes, end), ownTag)
+    if (line !== null) lines.push(line)
     bytes = end + 1
   }
   return { lines, bytes }
@@ -144,11 +161,12 @@ async function skipLongLine(file: FileHandle, start: number, maxBytes: number): 
 
 const streams: ReadonlySet<unknown> = new Set(['stdout', 'stderr', 'system'])
 
-/** Lines that someone else wrote into the file are shown as they are. */
-function decodeLine(text: string): LogLine {
+/** Lines that someone else wrote into the file are shown as they are. Returns null for another attempt's line. */
+function decodeLine(text: string, ownTag: string | undefined): LogLine | null {
   try {
-    const line = JSON.parse(text) as Partial<LogLine> | null
+    const line = JSON.parse(text) as Partial<LogLine & { tag: string }> | null
     if (typeof line?.at === 'number' && streams.has(line.stream) && typeof line.text === 'string') {
+      if (ownTag !== undefined && (line.tag ?? ownTag) !== ownTag) return null
       return { at: line.at, stream: line.stream as LogLine['stream'], text: line.text }
     }
   } catch {

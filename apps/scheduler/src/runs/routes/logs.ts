@@ -51,12 +51,19 @@ export async function readLogs(
   if (attempt === 0)
     return { attempt, lines: [], next_offset: query.offset, complete: isFinalTaskState(task.state) }
   const uri = deps.artifacts.logUri({ runId: params.id, operatorId: operator.id, attempt })
+  const owner =
+    attempt === task.attempt
+      ? task
+      : (await deps.store.listAttempts(params.id)).find(
+          (earlier) => earlier.ordinal === task.ordinal && earlier.attempt === attempt,
+        )
+  const wanted = { maxLines: query.limit, attemptId: owner?.attemptId ?? undefined }
   const { before } = query
   const tail =
     before === undefined
       ? null
-      : await readLogTail(pathOf(uri), { before: before === 'end' ? null : before, maxLines: query.limit })
-  const page = tail ?? (await readLogPage(pathOf(uri), { offset: query.offset, maxLines: query.limit }))
+      : await readLogTail(pathOf(uri), { before: before === 'end' ? null : before, ...wanted })
+  const page = tail ?? (await readLogPage(pathOf(uri), { offset: query.offset, ...wanted }))
   return {
     attempt,
     lines: page.lines.map(({ at, stream, text }) => ({ at: isoOf(at), stream, text })),
