@@ -91,6 +91,19 @@ test('a draft of a new DAG creates no schedule, and can be continued', async () 
   expect(await register(documentOf('fresh'))).toMatchObject({ version: 1, schedule: { change: 'created' } })
 })
 
+test('a partial run takes outputs and values from a draft only if it is a draft or names one', async () => {
+  await register(documentOf('mixed', { parameters: { region: 'eu' } }))
+  const real = await site.waitFor((await run('mixed')).id, 'succeeded')
+  let draft = real.id
+  for (let count = 0; count < 21; count++)
+    draft = (await run('mixed', { draft: true, parameters: { region: 'test' } })).id
+  await finish([draft])
+  const plan = (more: object) => site.call('POST', 'dags/mixed/run-plans', { from: 'mixed', ...more })
+  expect(await plan({})).toMatchObject({ reuse: real.id, context: { parameters: { region: 'eu' } } })
+  for (const more of [{ draft: true }, { reuse: draft }])
+    expect((await plan(more)).context.parameters).toEqual({ region: 'test' })
+})
+
 test.each([
   ['default', { ...daily, parameters: { region: 'us' } }],
   ['cron', { schedule: '0 3 * * *' }],

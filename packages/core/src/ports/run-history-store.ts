@@ -19,7 +19,11 @@ export interface DueSpan {
 /** Queries about earlier runs, for partial runs and backfills. */
 export interface RunHistoryStore {
   /** Runs of the DAG, the latest due time first. A run without a due time is ordered by when it was accepted. */
-  listLatestDueRunIds(query: { readonly dagId: string; readonly limit: number }): Promise<readonly string[]>
+  listLatestDueRunIds(query: {
+    readonly dagId: string
+    readonly limit: number
+    readonly includeDrafts?: boolean
+  }): Promise<readonly string[]>
   /** The queued and running backfill runs of the DAG, the latest due time first. */
   listOpenBackfillRuns(
     dagId: string,

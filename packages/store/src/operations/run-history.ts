@@ -9,14 +9,15 @@ const latestDue: Statement = {
     select id from (
       (
         select id, (context ->> 'due_at')::timestamptz as due_at, created_at from runs
-        where dag_id = $1 and context is not null order by context ->> 'due_at' desc limit $2
+        where dag_id = $1 and context is not null and ($3 or not is_draft)
+        order by context ->> 'due_at' desc limit $2
       )
       union all
       (
         select id, created_at, created_at from (
-          select id, created_at, context is null as is_undated from runs
+          select id, created_at, context is null as is_undated, is_draft from runs
           where dag_id between $1 and $1 order by dag_id desc, created_at desc, id desc limit 2000
-        ) recent where is_undated limit $2
+        ) recent where is_undated and ($3 or not is_draft) limit $2
       )
     ) found
     order by due_at desc, created_at desc, id desc limit $2`,
@@ -52,9 +53,11 @@ const heldVersions: Statement = {
 
 export async function listLatestDueRunIds(
   database: Database,
-  { dagId, limit }: Parameters<RunHistoryStore['listLatestDueRunIds']>[0],
+  { dagId, limit, includeDrafts = false }: Parameters<RunHistoryStore['listLatestDueRunIds']>[0],
 ): Promise<readonly string[]> {
-  return (await database.call<{ readonly id: string }>(latestDue, [dagId, limit])).map(({ id }) => id)
+  return (await database.call<{ readonly id: string }>(latestDue, [dagId, limit, includeDrafts])).map(
+    ({ id }) => id,
+  )
 }
 
 export function listOpenBackfillRuns(

@@ -23,6 +23,8 @@ export interface PlanRequest {
   readonly dagId: string | null
   readonly plan: DagPlan
   readonly selection: RunSelection
+  /** Only a draft takes outputs from a draft that it does not name, or trial values would reach production. */
+  readonly isDraft: boolean
   /** The context and the data sets that the run has if it takes outputs from `source`. */
   readonly givenAfter: (source: RunRecord | null) => Promise<Omit<RunSetting['head'], 'id'>>
 }
@@ -58,12 +60,13 @@ export async function planRun(request: PlanRequest, deps: PlanDeps): Promise<Run
   }
   throw new AppError(
     'CONFLICT_OUTPUTS_UNAVAILABLE',
-    firstObstacle ?? 'the DAG has no run to take outputs from; run the whole DAG, or name a run to reuse',
+    firstObstacle ??
+      `the DAG has no run to take outputs from${request.isDraft ? '' : ' (drafts do not count)'}; run the whole DAG, or name a run to reuse`,
   )
 }
 
 async function* sourcesOf(
-  { dagId, selection: { reuse } }: PlanRequest,
+  { dagId, selection: { reuse }, isDraft }: PlanRequest,
   { store }: PlanDeps,
 ): AsyncGenerator<RunRecord> {
   if (reuse !== undefined) {
@@ -71,7 +74,11 @@ async function* sourcesOf(
     if (named === null) throw runNotFound(reuse)
     yield named
   } else if (dagId !== null)
-    for (const id of await store.listLatestDueRunIds({ dagId, limit: runsSearched })) {
+    for (const id of await store.listLatestDueRunIds({
+      dagId,
+      limit: runsSearched,
+      includeDrafts: isDraft,
+    })) {
       const run = await store.findRun(id)
       if (run !== null) yield run
     }

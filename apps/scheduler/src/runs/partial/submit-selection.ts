@@ -27,6 +27,7 @@ export const planSelection = (
       dagId: dag.dagId,
       plan: dag.plan,
       selection,
+      isDraft: isDraft === true,
       async givenAfter(source) {
         const origin = isDraft && { isDraft }
         if (source?.head.context === undefined)
