@@ -5,15 +5,15 @@ export const computeRow: Row = {
   title: 'Compute platforms',
   panels: [
     {
-      title: 'Platforms reached',
+      title: 'Platform availability',
       description:
-        'Share of the workers whose last probe the platform answered. Empty without the executor dc.',
+        'Share of workers whose last probe reached the platform. Empty if no worker runs the dc executor.',
       unit: 'percentunit',
       queries: [{ expr: 'avg by (platform) (celeriac_dc_platform_up)', legend: '{{platform}}' }],
     },
     {
       title: 'Jobs',
-      description: 'By platform and state. A pending job was accepted and has not begun.',
+      description: 'Jobs by platform and state. A pending job has been accepted but has not started.',
       unit: 'short',
       shape: 'stacked',
       queries: [{ expr: 'sum by (platform, state) (celeriac_dc_jobs)', legend: '{{platform}} {{state}}' }],
@@ -32,13 +32,13 @@ export const computeRow: Row = {
     },
     {
       title: 'Time to submit, p95',
-      description: 'Until the platform has accepted a job and its code.',
+      description: 'Time until the platform accepts a job and its code.',
       unit: 's',
       queries: [{ expr: quantile(0.95, 'dc_submit_duration_seconds', 'platform'), legend: '{{platform}}' }],
     },
     {
-      title: 'Jobs ended',
-      description: 'Per second, by outcome. A job that is handed back goes on under another worker.',
+      title: 'Jobs finished',
+      description: 'Jobs per second, by outcome. A job that is handed back continues under another worker.',
       unit: 'ops',
       queries: [
         { expr: rate('dc_jobs_ended_total', 'platform, outcome'), legend: '{{platform}} {{outcome}}' },
@@ -46,7 +46,7 @@ export const computeRow: Row = {
     },
     {
       title: 'Jobs adopted',
-      description: 'Per second. Each was taken over from a worker that stopped or died.',
+      description: 'Jobs per second taken over from a worker that stopped or died.',
       unit: 'ops',
       queries: [{ expr: rate('dc_jobs_adopted_total', 'platform'), legend: '{{platform}}' }],
     },

@@ -11,7 +11,7 @@ import { operatorsRow, queuesRow, retentionRow, runsRow, tasksRow } from './work
 const instance: Variable = {
   name: 'instance',
   label: 'Instance',
-  description: 'For the panels that show processes one by one; the others show the whole installation.',
+  description: 'Filters the per-process panels. The others show the whole installation.',
   query: 'label_values(up{job=~"celeriac-.*"}, instance)',
   isMulti: true,
 }
@@ -42,8 +42,7 @@ export const dashboards: readonly DashboardSpec[] = [
   {
     uid: 'celeriac-serving',
     title: 'Celeriac: serving',
-    description:
-      'Predictions: how many, how fast, by which version, and whether their scores are as expected.',
+    description: 'Prediction throughput, latency, versions and drift.',
     variables: [
       instance,
       {

@@ -9,13 +9,13 @@ export const driftRow: Row = {
     {
       title: 'PSI',
       description:
-        'How far the scores of the last 24 hours, of all schedulers, are from the reference scores: below 0.1 stable, from 0.25 on shifted.',
+        'Drift of the scores served in the last 24 hours from the reference. Below 0.1 is stable, and 0.25 or more is shifted.',
       unit: 'short',
       queries: [{ expr: 'model_version:celeriac_predict_psi:increase24h', legend: '{{model}} {{version}}' }],
     },
     {
       title: 'Scores served',
-      description: 'Shares of the chosen version in the last 24 hours, from the lowest bin to the highest.',
+      description: 'Score distribution of the selected version over the last 24 hours, lowest bin first.',
       unit: 'percentunit',
       shape: 'bars',
       queries: [
@@ -24,7 +24,7 @@ export const driftRow: Row = {
     },
     {
       title: 'Scores expected',
-      description: 'Shares of the same bins in the reference scores.',
+      description: 'Reference score distribution, in the same bins.',
       unit: 'percentunit',
       shape: 'bars',
       queries: [
@@ -33,7 +33,8 @@ export const driftRow: Row = {
     },
     {
       title: 'Scores by bin',
-      description: 'Of the chosen version, per second, averaged over half an hour: when they began to move.',
+      description:
+        'Scores per second for the selected version, averaged over 30 minutes. Shows when a shift began.',
       unit: 'ops',
       shape: 'stacked',
       queries: [
@@ -46,7 +47,7 @@ export const driftRow: Row = {
     {
       title: 'PSI by scheduler',
       description:
-        'As each scheduler reports it. The counts of other schedulers are included up to five minutes late.',
+        'PSI as each scheduler reports it. Counts from other schedulers arrive up to five minutes late.',
       unit: 'short',
       queries: [{ expr: `celeriac_predict_psi{${chosen}}`, legend: '{{instance}} {{model}} {{version}}' }],
     },

@@ -6,33 +6,35 @@ export const fleetRow: Row = {
   panels: [
     {
       title: 'Workers',
-      description: 'lost: fell silent without a farewell, forgotten after 10 minutes.',
+      description:
+        'Workers by state. A lost worker went silent without shutting down, and is forgotten after 10 minutes.',
       unit: 'short',
       queries: [{ expr: 'state:celeriac_workers:max', legend: '{{state}}' }],
     },
     {
       title: 'Slots',
-      description: 'Of the whole fleet, by executor.',
+      description: 'Slots across all workers, by executor.',
       unit: 'short',
       shape: 'stacked',
       queries: [{ expr: 'executor_state:celeriac_fleet_slots:max', legend: '{{executor}} {{state}}' }],
     },
     {
       title: 'Python processes',
-      description: 'Of the chosen workers, by state.',
+      description: 'Python processes of the selected workers, by state.',
       unit: 'short',
       shape: 'stacked',
       queries: [{ expr: `sum by (state) (celeriac_executor_processes{${chosen}})`, legend: '{{state}}' }],
     },
     {
-      title: 'Memory of workers',
-      description: 'Each worker with its Python processes and all that they started.',
+      title: 'Worker memory',
+      description: 'Memory used by each worker and all its child processes.',
       unit: 'bytes',
       queries: [{ expr: `celeriac_worker_memory_bytes{${chosen}}`, legend: '{{instance}}' }],
     },
     {
-      title: 'Memory left behind by algorithms',
-      description: 'The most in one Python process, for the five largest. Stairs are a leak.',
+      title: 'Memory retained by algorithms',
+      description:
+        'The five algorithms that retain the most memory in one Python process. A staircase pattern indicates a leak.',
       unit: 'bytes',
       queries: [
         {
@@ -43,26 +45,26 @@ export const fleetRow: Row = {
     },
     {
       title: 'Free disk by process',
-      description: 'Under the artifacts, as each scheduler and worker sees it.',
+      description: 'Free space in the artifact store, as seen by each scheduler and worker.',
       unit: 'bytes',
       queries: [{ expr: `celeriac_disk_free_bytes{${chosen}}`, legend: '{{instance}}' }],
     },
     {
       title: 'Python processes replaced',
       description:
-        'Per second. recycled after its share of attempts is normal; died and start_failed are not.',
+        'Replacements per second, by reason. "recycled" is normal; "died" and "start_failed" are not.',
       unit: 'ops',
       queries: [{ expr: rate('executor_process_restarts_total', 'reason', chosen), legend: '{{reason}}' }],
     },
     {
       title: 'Waiting for a Python process',
-      description: 'Attempts and predictions that a worker holds and has no process for.',
+      description: 'Attempts and predictions that are waiting in a worker for a free Python process.',
       unit: 'short',
       queries: [{ expr: `sum by (instance) (celeriac_executor_waiting{${chosen}})`, legend: '{{instance}}' }],
     },
     {
       title: 'Deliveries',
-      description: 'Messages per second that workers took from executor queues, by what was done with them.',
+      description: 'Messages per second that workers took from executor queues, by outcome.',
       unit: 'ops',
       queries: [{ expr: rate('broker_deliveries_total', 'disposition', chosen), legend: '{{disposition}}' }],
     },
@@ -71,12 +73,12 @@ export const fleetRow: Row = {
 
 /** Of each scheduler and worker: what Node measures about itself. */
 export const processesRow: Row = {
-  title: 'Node processes',
+  title: 'Node.js processes',
   panels: [
     {
       title: 'Memory',
       description:
-        'Resident memory of the Node process. Python processes are not in it: see Memory of workers.',
+        'Resident memory of the Node.js process. Worker memory also includes the Python processes.',
       unit: 'bytes',
       queries: [
         { expr: `process_resident_memory_bytes{job=~"celeriac-.*", ${chosen}}`, legend: '{{instance}}' },
@@ -84,7 +86,7 @@ export const processesRow: Row = {
     },
     {
       title: 'CPU',
-      description: 'Cores in use by the Node process. Its own work is done by one.',
+      description: 'Cores used by the Node.js process. Its event loop can use only one.',
       unit: 'short',
       queries: [
         {
@@ -95,7 +97,7 @@ export const processesRow: Row = {
     },
     {
       title: 'Event loop delay, p99',
-      description: 'How long Node keeps what is due waiting. Above 0.1 s the process is overloaded.',
+      description: 'How late Node.js runs its callbacks. Above 0.1 s, the process is overloaded.',
       unit: 's',
       queries: [
         { expr: `nodejs_eventloop_lag_p99_seconds{job=~"celeriac-.*", ${chosen}}`, legend: '{{instance}}' },
@@ -104,7 +106,7 @@ export const processesRow: Row = {
     {
       title: 'Clock offset',
       description:
-        'By how much the clock of the machine is ahead of (or behind) the time by which limits and retries are measured. Other than about 0 after somebody set it.',
+        'Difference between the system clock and the clock used for timeouts and retries. Near 0 unless the system clock jumped.',
       unit: 's',
       isSigned: true,
       queries: [{ expr: `celeriac_clock_offset_seconds{${chosen}}`, legend: '{{instance}}' }],

@@ -4,11 +4,12 @@ const gib = 2 ** 30
 
 /** The first line. Each number has an alert, and all are green when all is well. */
 export const healthRow: Row = {
-  title: 'Is all well?',
+  title: 'Health',
   panels: [
     {
       title: 'Failed runs, 30 min',
-      description: 'Share of the runs that ended, without cancelled ones. A dash: none ended.',
+      description:
+        'Share of finished runs that failed, excluding cancelled runs. A dash means that none finished.',
       unit: 'percentunit',
       shape: 'number',
       thresholds: [0.05, 0.2],
@@ -16,7 +17,7 @@ export const healthRow: Row = {
     },
     {
       title: 'Queues without a consumer',
-      description: 'Queues in which messages wait and that nobody consumes.',
+      description: 'Queues that have waiting messages but no consumer.',
       unit: 'short',
       shape: 'number',
       thresholds: [1, 1],
@@ -29,15 +30,15 @@ export const healthRow: Row = {
     },
     {
       title: 'Oldest waiting operator',
-      description: 'How long it has been ready without being started.',
+      description: 'The longest time that a ready operator has been waiting to start.',
       unit: 's',
       shape: 'number',
       thresholds: [300, 900],
       queries: [{ expr: 'max(celeriac_oldest_waiting_seconds)', legend: 'waited' }],
     },
     {
-      title: 'Database time',
-      description: 'One in twenty commits of the engine takes longer. A dash: none in five minutes.',
+      title: 'Commit latency, p95',
+      description: '95th percentile of engine commit time. A dash means no commits in the last five minutes.',
       unit: 's',
       shape: 'number',
       thresholds: [0.1, 0.5],
@@ -49,8 +50,8 @@ export const healthRow: Row = {
       ],
     },
     {
-      title: 'Fullest worker',
-      description: 'Memory of a worker with all its processes, as a share of its limit.',
+      title: 'Highest worker memory use',
+      description: 'The highest share of its memory limit that any worker uses, including child processes.',
       unit: 'percentunit',
       shape: 'number',
       thresholds: [0.7, 0.85],
@@ -58,7 +59,7 @@ export const healthRow: Row = {
     },
     {
       title: 'Free disk',
-      description: 'Space for artifacts above the minimum, where it is least. At 0 work stops.',
+      description: 'The lowest free artifact space above the required minimum. Work stops at 0.',
       unit: 'bytes',
       shape: 'number',
       thresholds: [5 * gib, gib],

@@ -6,7 +6,7 @@ export const overviewRow: Row = {
   panels: [
     {
       title: 'Unfinished runs',
-      description: 'Accepted and not in a final state.',
+      description: 'Runs that have been accepted and have not finished.',
       unit: 'short',
       shape: 'number',
       queries: [{ expr: 'sum(state:celeriac_dag_runs:max)', legend: 'runs' }],
@@ -20,14 +20,15 @@ export const overviewRow: Row = {
     },
     {
       title: 'Operators waiting for a worker',
-      description: 'Ready or in a queue. Waiting for upstream operators is not counted.',
+      description: 'Operators that are ready or queued. Excludes those waiting for upstream operators.',
       unit: 'short',
       shape: 'number',
       queries: [{ expr: 'sum(state:celeriac_operator_tasks:max{state=~"ready|queued"})', legend: 'waiting' }],
     },
     {
       title: 'Failed operators, 30 min',
-      description: 'Share of the operators that came to an end of their own. A dash: none did.',
+      description:
+        'Share of operators that failed, out of those that succeeded or failed. A dash means that there were none.',
       unit: 'percentunit',
       shape: 'number',
       thresholds: [0.05, 0.2],
@@ -35,7 +36,7 @@ export const overviewRow: Row = {
     },
     {
       title: 'Workers alive',
-      description: 'By their heartbeats, stock Celery workers included.',
+      description: 'Workers that are sending heartbeats, including stock Celery workers.',
       unit: 'short',
       shape: 'number',
       thresholds: [2, 1],
@@ -43,7 +44,7 @@ export const overviewRow: Row = {
     },
     {
       title: 'Slots in use',
-      description: 'Of all slots of the fleet. At 100 % operators wait.',
+      description: 'Share of all worker slots that are busy. At 100%, operators have to wait.',
       unit: 'percentunit',
       shape: 'number',
       thresholds: [0.9, 1],
@@ -56,7 +57,7 @@ export const overviewRow: Row = {
     },
     {
       title: 'Partitions owned',
-      description: 'Below 100 % some runs stand still.',
+      description: 'Share of partitions that have an owner. Below 100%, some runs are stalled.',
       unit: 'percentunit',
       shape: 'number',
       thresholds: [1, 0.8],

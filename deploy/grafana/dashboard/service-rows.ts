@@ -6,14 +6,15 @@ export const engineRow: Row = {
   panels: [
     {
       title: 'Lag',
-      description: 'Age of the oldest event that a scheduler has received and not committed. 0: none.',
+      description:
+        'Age of the oldest event that a scheduler has received but not committed, or 0 if there is none.',
       unit: 's',
       queries: [{ expr: `celeriac_scheduler_lag_seconds{${chosen}}`, legend: '{{instance}}' }],
     },
     {
       title: 'Backlog and outbox',
       description:
-        'Events received and not taken up; operators that are ready and whose message is not confirmed.',
+        'Events waiting to be processed, and ready operators whose messages the broker has not confirmed.',
       unit: 'short',
       queries: [
         { expr: `celeriac_scheduler_backlog_events{${chosen}}`, legend: '{{instance}} backlog' },
@@ -22,7 +23,7 @@ export const engineRow: Row = {
     },
     {
       title: 'Partitions and runs per scheduler',
-      description: 'Partitions that each owns, and the unfinished runs that it keeps in memory.',
+      description: 'Partitions that each scheduler owns, and unfinished runs that it holds in memory.',
       unit: 'short',
       queries: [
         {
@@ -35,14 +36,14 @@ export const engineRow: Row = {
     {
       title: 'Events',
       description:
-        'Per second, by what became of them. Ignored ones are duplicates or late, which is normal; illegal is not.',
+        'Events per second, by outcome. Ignored events are late or duplicates, which is normal. Illegal events are not.',
       unit: 'ops',
       shape: 'stacked',
       queries: [{ expr: rate('engine_events_total', 'disposition', chosen), legend: '{{disposition}}' }],
     },
     {
-      title: 'Time of a batch',
-      description: 'To advance and commit a batch of events.',
+      title: 'Batch duration',
+      description: 'Time to process and commit a batch of events.',
       unit: 's',
       queries: [
         {
@@ -57,7 +58,7 @@ export const engineRow: Row = {
     },
     {
       title: 'Events per batch',
-      description: 'On average. Under load it grows, which is what keeps the database up with the queue.',
+      description: 'Average batch size. Batches grow under load so that the database can keep up.',
       unit: 'short',
       queries: [
         {
@@ -68,15 +69,15 @@ export const engineRow: Row = {
     },
     {
       title: 'Leases',
-      description: 'Running attempts whose workers tell this scheduler each second that they are alive.',
+      description: 'Running attempts whose workers renew a lease with this scheduler every second.',
       unit: 'short',
       shape: 'stacked',
       queries: [{ expr: `celeriac_scheduler_leases{${chosen}}`, legend: '{{instance}}' }],
     },
     {
-      title: 'Leases expired and partitions given up',
+      title: 'Expired leases and released partitions',
       description:
-        'In the last 15 minutes. A lease expires when its worker is silent for 4 s; a scheduler without an answer from the database steps down.',
+        'Counts for the last 15 minutes. A lease expires after 4 s without a heartbeat. A scheduler releases its partitions if it cannot reach the database.',
       unit: 'short',
       queries: [
         {
@@ -90,15 +91,14 @@ export const engineRow: Row = {
       ],
     },
     {
-      title: 'Lost messages sent again',
-      description: 'Attempts in 15 minutes whose message was neither in a queue nor with a worker.',
+      title: 'Lost messages resent',
+      description: 'Attempts resent in the last 15 minutes because no queue or worker had their message.',
       unit: 'short',
       queries: [{ expr: 'sum(increase(celeriac_scheduler_messages_lost_total[15m]))', legend: 'attempts' }],
     },
     {
       title: 'Runs set aside',
-      description:
-        'Runs that can neither be loaded nor stored; the log of the scheduler names them. 0 is normal.',
+      description: 'Runs that cannot be loaded or stored, normally 0. The scheduler log names them.',
       unit: 'short',
       queries: [{ expr: `celeriac_scheduler_runs_set_aside{${chosen}}`, legend: '{{instance}}' }],
     },
@@ -110,7 +110,7 @@ export const httpRow: Row = {
   panels: [
     {
       title: 'Requests',
-      description: 'Per second, by status.',
+      description: 'Requests per second, by status.',
       unit: 'reqps',
       shape: 'stacked',
       queries: [
@@ -119,8 +119,7 @@ export const httpRow: Row = {
     },
     {
       title: 'Slowest routes, p95',
-      description:
-        'The eight routes whose slowest twentieth takes longest, without event streams, which stay open.',
+      description: 'The eight routes with the highest p95 latency, excluding event streams.',
       unit: 's',
       queries: [
         {
@@ -131,7 +130,7 @@ export const httpRow: Row = {
     },
     {
       title: 'Predictions',
-      description: 'Time from request to answer, in all protocols.',
+      description: 'Prediction response time, across all protocols.',
       unit: 's',
       queries: [
         {
@@ -145,9 +144,9 @@ export const httpRow: Row = {
       ],
     },
     {
-      title: 'Predictions answered',
+      title: 'Predictions by status',
       description:
-        'Per second, by status. 503 is shed, also when no worker serves them; 504 past its deadline.',
+        'Responses per second, by status. 503 means overload or no worker, and 504 means a missed deadline.',
       unit: 'reqps',
       shape: 'stacked',
       queries: [
@@ -158,8 +157,8 @@ export const httpRow: Row = {
       ],
     },
     {
-      title: 'Answers with 5xx',
-      description: 'Share of the requests, predictions and the rest apart.',
+      title: '5xx error rate',
+      description: 'Share of responses with a 5xx status, for predictions and for other requests.',
       unit: 'percentunit',
       queries: [
         { expr: 'celeriac:http_errors:ratio_rate5m', legend: 'API' },
@@ -168,7 +167,7 @@ export const httpRow: Row = {
     },
     {
       title: 'Requests by route',
-      description: 'Per second, the last five minutes.',
+      description: 'Requests per second, averaged over five minutes.',
       unit: 'reqps',
       queries: [{ expr: 'sum by (route) (route_status:celeriac_http_requests:rate5m)', legend: '{{route}}' }],
     },
@@ -180,14 +179,15 @@ export const dependenciesRow: Row = {
   panels: [
     {
       title: 'Broker connections',
-      description: 'Of schedulers and workers, by state. blocked: RabbitMQ has a memory or disk alarm.',
+      description:
+        'Scheduler and worker connections, by state. "blocked" means that RabbitMQ has a memory or disk alarm.',
       unit: 'short',
       shape: 'stacked',
       queries: [{ expr: `sum by (state) (celeriac_broker_state{${chosen}})`, legend: '{{state}}' }],
     },
     {
       title: 'Reconnects',
-      description: 'Connections to RabbitMQ made again, in the last 15 minutes.',
+      description: 'Reconnects to RabbitMQ in the last 15 minutes.',
       unit: 'short',
       queries: [
         {
@@ -198,13 +198,13 @@ export const dependenciesRow: Row = {
     },
     {
       title: 'Publisher confirms, p95',
-      description: 'Until RabbitMQ has stored a batch of messages.',
+      description: 'Time until RabbitMQ confirms a batch of messages.',
       unit: 's',
       queries: [{ expr: 'job:celeriac_publish_confirm_duration_seconds:p95_rate5m', legend: '{{job}}' }],
     },
     {
       title: 'Slowest database operations, p95',
-      description: 'The eight that take longest.',
+      description: 'The eight database operations with the highest p95 latency.',
       unit: 's',
       queries: [
         {
@@ -215,7 +215,8 @@ export const dependenciesRow: Row = {
     },
     {
       title: 'Database operations',
-      description: 'Per second. error: the database was not reached or failed.',
+      description:
+        'Operations per second. "error" means that the database was unreachable or the operation failed.',
       unit: 'ops',
       queries: [
         { expr: rate('store_operation_duration_seconds_count', 'outcome', chosen), legend: '{{outcome}}' },

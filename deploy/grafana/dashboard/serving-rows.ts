@@ -6,7 +6,7 @@ export const servingOverviewRow: Row = {
   panels: [
     {
       title: 'Predictions',
-      description: 'Requests per second that were answered, in all protocols.',
+      description: 'Requests answered per second, across all protocols.',
       unit: 'reqps',
       shape: 'number',
       queries: [
@@ -18,8 +18,7 @@ export const servingOverviewRow: Row = {
     },
     {
       title: 'p99',
-      description:
-        'One answer in a hundred took longer, in the last five minutes. Requests have 5 s by default.',
+      description: '99th percentile of response time over five minutes. The default deadline is 5 s.',
       unit: 's',
       shape: 'number',
       thresholds: [0.5, 2.5],
@@ -27,7 +26,7 @@ export const servingOverviewRow: Row = {
     },
     {
       title: 'Failed',
-      description: 'Share of the requests that were answered with 5xx, in the last five minutes.',
+      description: 'Share of requests that got a 5xx response in the last five minutes.',
       unit: 'percentunit',
       shape: 'number',
       thresholds: [0.01, 0.05],
@@ -35,8 +34,7 @@ export const servingOverviewRow: Row = {
     },
     {
       title: 'Refused',
-      description:
-        'Share of the requests that were refused because there was too much to do: a part of those that failed.',
+      description: 'Share of requests refused because of overload. These also count as failed.',
       unit: 'percentunit',
       shape: 'number',
       thresholds: [0.001, 0.01],
@@ -52,7 +50,7 @@ export const servingOverviewRow: Row = {
     },
     {
       title: 'Largest PSI',
-      description: 'Of all versions that were served in the last 24 hours. A dash: too few scores to say.',
+      description: 'The highest PSI among versions served in the last 24 hours. A dash means too few scores.',
       unit: 'short',
       shape: 'number',
       thresholds: [0.1, 0.25],
@@ -62,19 +60,19 @@ export const servingOverviewRow: Row = {
 }
 
 export const requestsRow: Row = {
-  title: 'Requests, as the schedulers see them',
+  title: 'Requests at the schedulers',
   panels: [
     {
       title: 'Requests by outcome',
       description:
-        'Per second: ok, or the code of the error. Those refused before their body was read are not in it: see Refused by reason.',
+        'Requests per second, by "ok" or error code. Those refused before their body was read appear under Refused by reason.',
       unit: 'reqps',
       shape: 'stacked',
       queries: [{ expr: rate('gateway_predictions_total', 'code', chosen), legend: '{{code}}' }],
     },
     {
-      title: 'Time to the answer',
-      description: 'From a checked request to its predictions.',
+      title: 'Response time',
+      description: 'Time from validating a request to returning its predictions.',
       unit: 's',
       queries: [0.5, 0.95, 0.99].map((q) => ({
         expr: quantile(q, 'gateway_prediction_duration_seconds', '', chosen),
@@ -84,7 +82,7 @@ export const requestsRow: Row = {
     {
       title: 'Refused by reason',
       description:
-        'Per second. full: the limit of the model; deadline: would have been late; no_worker: nobody serves predictions.',
+        'Refusals per second. "full": the model is at its limit. "deadline": the response would be late. "no_worker": no worker serves predictions.',
       unit: 'reqps',
       shape: 'stacked',
       queries: [{ expr: rate('gateway_predictions_shed_total', 'reason', chosen), legend: '{{reason}}' }],
@@ -92,7 +90,7 @@ export const requestsRow: Row = {
     {
       title: 'HTTP requests by protocol',
       description:
-        'Per second and status: predict is native JSON, infer the Open Inference Protocol, invocations MLflow.',
+        'Requests per second, by status. "predict" is native JSON, "infer" is the Open Inference Protocol, and "invocations" is MLflow.',
       unit: 'reqps',
       queries: [
         {
@@ -103,8 +101,7 @@ export const requestsRow: Row = {
     },
     {
       title: 'In flight',
-      description:
-        'Predictions that callers wait for, of each model, and how many may wait. At the limit requests are refused.',
+      description: 'Pending predictions per model, and the limit at which further requests are refused.',
       unit: 'short',
       queries: [
         { expr: `sum by (model) (celeriac_predict_in_flight{${chosen}})`, legend: '{{model}}' },
@@ -112,7 +109,7 @@ export const requestsRow: Row = {
       ],
     },
     {
-      title: 'Rows of a message',
+      title: 'Rows per message',
       description:
         'Rows that a scheduler sends to a worker at a time: requests that arrive together share a message.',
       unit: 'short',
@@ -129,7 +126,8 @@ export const predictWorkersRow: Row = {
   panels: [
     {
       title: 'Rows scored',
-      description: 'Per second. native: in the process of the worker; python: in its Python processes.',
+      description:
+        'Rows per second, by runtime. "native" runs in the worker process, and "python" in its Python processes.',
       unit: 'ops',
       shape: 'stacked',
       queries: [{ expr: rate('serving_inferences_total', 'runtime', chosen), legend: '{{runtime}}' }],
@@ -153,8 +151,8 @@ export const predictWorkersRow: Row = {
       })),
     },
     {
-      title: 'Rows of a batch',
-      description: 'On average. In Python it grows under load, which is what keeps it up.',
+      title: 'Rows per batch',
+      description: 'Average batch size. Python batches grow under load to increase throughput.',
       unit: 'short',
       queries: [
         {
@@ -165,7 +163,7 @@ export const predictWorkersRow: Row = {
     },
     {
       title: 'Waiting for Python',
-      description: 'Rows that wait for a Python process of their worker.',
+      description: 'Rows that are waiting for a free Python process.',
       unit: 'short',
       queries: [
         { expr: `sum by (instance) (celeriac_serving_queued_rows{${chosen}})`, legend: '{{instance}}' },
@@ -174,14 +172,14 @@ export const predictWorkersRow: Row = {
     {
       title: 'Calls by outcome',
       description:
-        'Calls per second that workers took. invalid: rows that do not fit; deadline: too late when it was their turn.',
+        'Calls per second, by outcome. "invalid": the rows do not fit the model. "deadline": the call expired while waiting.',
       unit: 'ops',
       shape: 'stacked',
       queries: [{ expr: rate('serving_requests_total', 'outcome', chosen), legend: '{{outcome}}' }],
     },
     {
       title: 'Models in memory',
-      description: 'Of each worker. python: summed over its Python processes.',
+      description: 'Loaded models per worker. "python" is the sum over its Python processes.',
       unit: 'short',
       queries: [
         {
@@ -191,8 +189,9 @@ export const predictWorkersRow: Row = {
       ],
     },
     {
-      title: 'Memory of the models',
-      description: 'About. Beyond CELERIAC_PREDICT_MEMORY_MIB the least recently used leave.',
+      title: 'Model memory',
+      description:
+        'Estimated memory of loaded models. Above CELERIAC_PREDICT_MEMORY_MIB, the least recently used are evicted.',
       unit: 'bytes',
       queries: [
         {
@@ -202,9 +201,9 @@ export const predictWorkersRow: Row = {
       ],
     },
     {
-      title: 'Loads, evictions and repeats',
+      title: 'Loads, evictions and retries',
       description:
-        'In the last 15 minutes. Loads and evictions in turn: the memory is too small. process_died: a Python process ended.',
+        'Counts for the last 15 minutes. Alternating loads and evictions mean too little memory. "process_died": a Python process crashed.',
       unit: 'short',
       queries: [
         {
@@ -217,7 +216,7 @@ export const predictWorkersRow: Row = {
         },
         {
           expr: `sum by (reason) (increase(celeriac_serving_batch_retries_total{${chosen}}[15m]))`,
-          legend: 'again: {{reason}}',
+          legend: 'retried: {{reason}}',
         },
       ],
     },
@@ -229,7 +228,7 @@ export const trafficRow: Row = {
   panels: [
     {
       title: 'Requests by version',
-      description: 'Per second that were answered, by the version that did.',
+      description: 'Successful requests per second, by model version.',
       unit: 'reqps',
       shape: 'stacked',
       queries: [
@@ -240,8 +239,9 @@ export const trafficRow: Row = {
       ],
     },
     {
-      title: 'Sides of the traffic',
-      description: 'Answers per second of primary and canary, and of versions that callers named (pinned).',
+      title: 'Traffic split',
+      description:
+        'Responses per second from the primary version, the canary, and versions that callers pinned.',
       unit: 'reqps',
       shape: 'stacked',
       queries: [
@@ -249,8 +249,8 @@ export const trafficRow: Row = {
       ],
     },
     {
-      title: 'Time to the answer by side, p95',
-      description: 'Whether a canary is slower than what it is to replace.',
+      title: 'Response time by route, p95',
+      description: 'Shows whether the canary is slower than the primary version.',
       unit: 's',
       queries: [
         { expr: quantile(0.95, 'gateway_prediction_duration_seconds', 'route', chosen), legend: '{{route}}' },
@@ -259,15 +259,15 @@ export const trafficRow: Row = {
     {
       title: 'Shadow',
       description:
-        'Requests per second that a shadow was asked as well, by whether it answered the same. dropped: there was no capacity to spare.',
+        'Shadow requests per second, by whether the answers matched. "dropped" means that there was no spare capacity.',
       unit: 'reqps',
       shape: 'stacked',
       queries: [{ expr: rate('gateway_shadow_predictions_total', 'outcome', chosen), legend: '{{outcome}}' }],
     },
     {
-      title: 'Routes read anew',
+      title: 'Route reloads',
       description:
-        'In the last 15 minutes. event: aliases or traffic were changed; revision: the news of it did not arrive.',
+        'Reloads in the last 15 minutes. "event": aliases or traffic changed. "revision": a change was found after its event was missed.',
       unit: 'short',
       queries: [
         {
@@ -278,7 +278,7 @@ export const trafficRow: Row = {
     },
     {
       title: 'Errors by version',
-      description: 'Per second, of the versions that are known; a fault of the caller counts as well.',
+      description: 'Errors per second for known versions, including client errors.',
       unit: 'reqps',
       queries: [
         {

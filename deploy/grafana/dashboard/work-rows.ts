@@ -11,7 +11,7 @@ export const runsRow: Row = {
   panels: [
     {
       title: 'Unfinished runs by state',
-      description: 'From the database.',
+      description: 'Unfinished runs, as counted in the database.',
       unit: 'short',
       shape: 'stacked',
       queries: [{ expr: 'state:celeriac_dag_runs:max', legend: '{{state}}' }],
@@ -23,8 +23,8 @@ export const runsRow: Row = {
       queries: [{ expr: rate('dag_runs_finished_total', 'outcome'), legend: '{{outcome}}' }],
     },
     {
-      title: 'Duration of runs',
-      description: 'From accepted to finished.',
+      title: 'Run duration',
+      description: 'Time from accepting a run to finishing it.',
       unit: 's',
       queries: [
         { expr: quantile(0.5, 'dag_run_duration_seconds'), legend: 'p50' },
@@ -33,20 +33,20 @@ export const runsRow: Row = {
     },
     {
       title: 'Runs waiting for a limit',
-      description: 'Queued runs that wait until fewer are active, in their DAG or in all. Meant to be so.',
+      description: 'Runs queued behind a per-DAG or overall limit on active runs. This is normal.',
       unit: 'short',
       queries: [{ expr: 'max(celeriac_dag_runs_waiting)', legend: 'waiting' }],
     },
     {
       title: 'Notifications',
-      description: 'Tries to deliver one, per second. failed: given up.',
+      description: 'Delivery attempts per second. "failed" means that the notification will not be retried.',
       unit: 'ops',
       queries: [{ expr: rate('notification_attempts_total', 'outcome'), legend: '{{outcome}}' }],
     },
     {
       title: 'Requests refused',
       description:
-        'Per second: 429 as too many runs are open, 503 and 507 as the database, the broker or disk space is missing.',
+        'Refusals per second. 429: too many open runs. 503: the database or broker is unavailable. 507: the disk is full.',
       unit: 'reqps',
       queries: [
         { expr: `${refused('429')} or vector(0)`, legend: '429' },
@@ -61,7 +61,8 @@ export const operatorsRow: Row = {
   panels: [
     {
       title: 'Operators by state',
-      description: 'Of unfinished runs. pending waits for upstream operators; queued lies with the broker.',
+      description:
+        'Operators of unfinished runs. "pending" ones wait for upstream operators, and "queued" ones are in the broker.',
       unit: 'short',
       shape: 'stacked',
       queries: [{ expr: 'state:celeriac_operator_tasks:max', legend: '{{state}}' }],
@@ -75,8 +76,7 @@ export const operatorsRow: Row = {
     },
     {
       title: 'Retries and failures',
-      description:
-        'Attempts per second that failed and are tried again, by error code; and operators that failed for good.',
+      description: 'Retries per second by error code, and operators that failed permanently.',
       unit: 'ops',
       queries: [
         { expr: `${rate('task_retries_total', 'reason')} > 0`, legend: 'retried: {{reason}}' },
@@ -94,13 +94,13 @@ export const operatorsRow: Row = {
     },
     {
       title: 'Duration by algorithm, p95',
-      description: 'One attempt in twenty takes longer.',
+      description: '95th percentile of attempt duration.',
       unit: 's',
       queries: [{ expr: 'algorithm:celeriac_task_run_duration_seconds:p95_rate5m', legend: '{{algorithm}}' }],
     },
     {
       title: 'Attempts by outcome',
-      description: 'As the workers saw them, per second.',
+      description: 'Attempts per second, as reported by workers.',
       unit: 'ops',
       queries: [{ expr: rate('attempts_finished_total', 'outcome'), legend: '{{outcome}}' }],
     },
@@ -112,19 +112,20 @@ export const queuesRow: Row = {
   panels: [
     {
       title: 'Messages waiting',
-      description: 'Ready messages per queue, without those that a worker holds.',
+      description: 'Ready messages per queue, excluding those delivered to a worker.',
       unit: 'short',
       queries: [{ expr: 'queue:celeriac_queue_messages:max', legend: '{{queue}}' }],
     },
     {
       title: 'Consumers',
-      description: 'Per queue. An event queue has one at a time; others stand by.',
+      description:
+        'Consumers per queue. An event queue has one active consumer, and the others are on standby.',
       unit: 'short',
       queries: [{ expr: 'queue:celeriac_queue_consumers:max', legend: '{{queue}}' }],
     },
     {
       title: 'Slots by pool',
-      description: 'Operators that each pool runs, beside its fair share.',
+      description: 'Operators running in each pool, compared with its fair share.',
       unit: 'short',
       queries: [
         {
@@ -150,7 +151,7 @@ export const queuesRow: Row = {
     },
     {
       title: 'Wait for a worker',
-      description: 'From ready to the start of the attempt.',
+      description: 'Time from an operator becoming ready to the start of its attempt.',
       unit: 's',
       queries: [
         { expr: quantile(0.5, 'task_queue_wait_seconds', 'executor'), legend: '{{executor}} p50' },
@@ -165,14 +166,15 @@ export const tasksRow: Row = {
   title: 'Schedules and plain tasks',
   panels: [
     {
-      title: 'Due times of schedules',
-      description: 'Per second, by what became of them.',
+      title: 'Schedule firings',
+      description: 'Due times per second, by outcome.',
       unit: 'ops',
       queries: [{ expr: rate('schedule_firings_total', 'outcome'), legend: '{{outcome}}' }],
     },
     {
       title: 'Schedules overdue',
-      description: 'Age of the oldest due time that nobody has fired: of the scheduler that looked last.',
+      description:
+        'Age of the oldest due time that has not fired, according to the scheduler that checked last.',
       unit: 's',
       queries: [{ expr: 'min(celeriac_schedule_overdue_seconds)', legend: 'overdue' }],
     },
@@ -191,8 +193,9 @@ export const retentionRow: Row = {
   title: 'Retention',
   panels: [
     {
-      title: 'Last pass that deleted all that was due',
-      description: 'How long ago, by any scheduler. An hour or so is normal, a day is not.',
+      title: 'Last successful pass',
+      description:
+        'Time since any scheduler completed a retention pass. About an hour is normal; a day is not.',
       unit: 's',
       queries: [
         {
@@ -205,7 +208,7 @@ export const retentionRow: Row = {
     {
       title: 'Passes',
       description:
-        'Of the last day, by outcome. failed: something was left, and is tried again in ten minutes.',
+        'Retention passes in the last day, by outcome. A failed pass is retried after ten minutes.',
       unit: 'short',
       queries: [
         {
@@ -216,7 +219,7 @@ export const retentionRow: Row = {
     },
     {
       title: 'Deleted',
-      description: 'Per second, by kind. files: removals of the files of one run.',
+      description: 'Deletions per second, by kind. "files" counts one for each run whose files were deleted.',
       unit: 'ops',
       queries: [{ expr: rate('retention_removed_total', 'kind'), legend: '{{kind}}' }],
     },
