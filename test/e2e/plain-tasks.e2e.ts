@@ -112,7 +112,7 @@ test('modules that cannot be loaded and faulty settings end the command with wha
   const run = (...args: readonly string[]) => runCommand(['worker', ...args], platform.env)
   expect(await run('--import', './there-is-no-such-module.js')).toMatchObject({
     code: 78,
-    stderr: expect.stringContaining('a module of tasks cannot be loaded'),
+    stderr: expect.stringContaining('the task module cannot be loaded'),
   })
   expect(await run('--import', tasks, '--autoscale', '1,4')).toMatchObject({
     code: 78,

@@ -212,7 +212,7 @@ test('plain tasks of an imported module run beside operators', async () => {
 test('a module that cannot be loaded is a fault of the configuration', async () => {
   await expect(setup({ import: ['./there-is-no-such-module.js'] })).rejects.toMatchObject({
     code: 'CONFIG_INVALID',
-    message: 'a module of tasks cannot be loaded',
+    message: 'the task module cannot be loaded',
   })
 })
 

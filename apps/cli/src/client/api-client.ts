@@ -198,7 +198,7 @@ function faultOfAnswer(status: number, body: unknown): CliFault {
     details,
     ...(status === 401 && code !== 'AUTH_CREDENTIALS'
       ? {
-          hint: 'pass a token with --token or CELERIAC_API_TOKEN, set CELERIAC_DATA_DIR (for a server on this machine), or log in with `celeriac login`',
+          hint: 'for a server on this machine, run this in the folder where you started it or set CELERIAC_DATA_DIR; otherwise pass a token with --token or CELERIAC_API_TOKEN, or log in with `celeriac login`',
         }
       : {}),
   })

@@ -27,7 +27,12 @@ export function argsOf(
   if (args !== undefined && listed !== undefined)
     throw usageFault('pass arguments either after the task name or with --args, not both')
   return {
-    args: parsed(args ?? listed ?? '[]', listSchema, '--args', 'a JSON array'),
+    args: parsed(
+      args ?? listed ?? '[]',
+      listSchema,
+      '--args',
+      "a JSON array such as '[2, 3]' (use --kwargs for named arguments)",
+    ),
     kwargs: parsed(kwargs, objectSchema, '--kwargs', 'a JSON object'),
   }
 }

@@ -80,7 +80,7 @@ function datasetsMissing(missing: readonly DatasetUse[]): AppError {
     operator_id: operatorId,
     parameter: param,
   }))
-  return new AppError('VALIDATION_DATASET_MISSING', 'the DAG names data sets that do not exist', {
+  return new AppError('VALIDATION_DATASET_MISSING', 'the DAG reads data sets that do not exist', {
     details: {
       problems: problems.map((problem) => ({ ...problem })),
       missing: missing.map((use) => ({ operator_id: use.operatorId, dataset_id: use.datasetId })),

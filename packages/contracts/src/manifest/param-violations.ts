@@ -134,7 +134,7 @@ function simpleViolation(error: ErrorObject, params: JsonObject): ParamViolation
 function unknownParam(path: ParamViolation['path'], name: string, schema: JsonObject): ParamViolation {
   const known = Object.keys((schema.properties ?? {}) as JsonObject)
   const suggestion = nearestName(name, known)
-  const hint = suggestion === undefined ? `known are ${listOf(known)}` : `did you mean ${suggestion}?`
+  const hint = suggestion === undefined ? `expected one of ${listOf(known)}` : `did you mean ${suggestion}?`
   return {
     kind: 'unknown',
     path: [...path, name],

@@ -70,7 +70,7 @@ def training_set(
     weights = row_weights(table, weight)
     if task == "auto":
         task = guessed_task(table, target)
-        print(f"{task}, by the values of the label column")
+        print(f"{task}, inferred from the label column")
     y = target_values(table, target) if task == "regression" else class_values(table, target)
     return TrainingSet(*read_features(source, names, describe), y, weights, task)
 

@@ -40,7 +40,7 @@ async function load(name: string): Promise<Readonly<Record<string, unknown>>> {
     const reason = needsLoader
       ? `Node.js ${process.version} cannot run TypeScript; compile it, use Node.js 22.18 or newer, or install tsx and set NODE_OPTIONS="--import tsx"`
       : messageOf(cause)
-    throw new AppError('CONFIG_INVALID', 'a module of tasks cannot be loaded', {
+    throw new AppError('CONFIG_INVALID', 'the task module cannot be loaded', {
       details: { module: name, reason },
       cause,
     })

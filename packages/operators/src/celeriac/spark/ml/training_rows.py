@@ -49,7 +49,7 @@ def training_rows(ctx: Context, task: str = "classification", *, for_trees: bool
     counts = None if task == "regression" else label_counts(frame, target, weight=weight)
     if task == "auto":
         task = training.guessed_task(pa.table({target: counts["label"]}), target)
-        print(f"{task}, by the values of the label column")
+        print(f"{task}, inferred from the label column")
     if task == "regression":
         _check_regression(ctx, frame)
         label, fit_weight, classes, positive, total = number(target), weight, None, None, None
