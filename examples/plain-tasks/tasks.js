@@ -1,6 +1,6 @@
-// Plain tasks beside operators, served by one worker:
+// Start a worker for these tasks and for DAG operators:
 //   celeriac worker --import examples/plain-tasks/tasks.js -Q celery,celeriac.local -c 8
-// and called from anywhere: `celeriac call tasks.add '[2, 3]'`, `app.sendTask('tasks.add', [2, 3])`, or from Python
+// Call them with `celeriac call tasks.add '[2, 3]'`, `app.sendTask('tasks.add', [2, 3])`, or from Python
 // `celery.send_task('tasks.add', (2, 3))`.
 import { setTimeout } from 'node:timers/promises'
 import { Celeriac } from 'celeriac'
@@ -24,7 +24,7 @@ export const fetchPage = app.task(
     const response = await fetch(url, { signal })
     return { status: response.status, bytes: (await response.arrayBuffer()).byteLength }
   },
-  // A server that is away for a moment: 2 s, 4 s, 8 s … until it is back, half an hour at most.
+  // Retry network errors after 2 s, 4 s, 8 s and so on, up to ten times.
   { retryFor: [TypeError], retryBackoff: 2, retryBackoffMax: 300, maxRetries: 10, softTimeLimit: 30 },
 )
 
@@ -40,7 +40,7 @@ export const countTo = app.task(
   },
 )
 
-// Computes without ever yielding: it needs a process of its own, which the time limit can kill.
+// CPU-bound, so it runs in a child process that the time limit can kill.
 export const fibonacci = app.task('tasks.fibonacci', z.tuple([z.int().min(0)]), ([n]) => fib(n), {
   isolation: 'process',
   timeLimit: 60,
