@@ -42,7 +42,7 @@ def build_score_reference(ctx: Context, model: ModelArtifact, sampler: Sampler) 
             if training.rows < (least := max(MIN_ROWS, len(model.features))):
                 problem = f"the training table has fewer than {least} rows"
             elif can_refit(ctx, model, training):
-                print("drift: no held-out evaluation of enough rows is wired, so out-of-fold scores are computed")
+                print("drift: too few held-out rows were evaluated, so the reference uses out-of-fold scores")
                 return build_out_of_fold_histogram(ctx, model, training)
         except (ArtifactNotFound, InvalidInput, InvalidParams, ValueError) as error:
             problem = f"the training rows could not be scored out of fold ({error})"
