@@ -147,6 +147,18 @@ def test_sql_that_rewrote_only_the_training_rows_is_reported(
     assert "warnings" not in pipeline.predict(pipeline.through(0)).raw
 
 
+@pytest.mark.parametrize(
+    ("columns", "is_reported"), [("*", True), ("* REPLACE (b * 2 AS b)", True), ("* REPLACE (ln(a) AS a)", False)]
+)
+def test_another_query_stands_in_for_the_training_query_only_if_it_changes_the_same_column(
+    workspace: Workspace, columns: str, is_reported: bool
+) -> None:
+    pipeline = Pipeline(workspace, [("sql", {"query": "SELECT * REPLACE (ln(a) AS a) FROM t1"}), *STEPS])
+    table = pipeline.run("sql", {"query": f"SELECT {columns} FROM t1 WHERE id > 5"}, pipeline.raw).out()
+    messages = [warning["message"] for warning in pipeline.predict(table).raw.get("warnings", [])]
+    assert ['changed column "a" in the training rows' in message for message in messages] == [True] * is_reported
+
+
 def test_permutation_importance_takes_raw_rows(workspace: Workspace) -> None:
     pipeline = Pipeline(workspace)
     raw, prepared = (

@@ -143,8 +143,8 @@ def test_every_way_of_scoring_agrees_or_deploy_says_why(
     assert [whole[row] for row in scored["id"]] == expected
 
 
-def train_on_plans(workspace: Workspace, name: str) -> Reference:
-    table = workspace.table({"plan": ["basic", "gold", "gold", "basic"] * 15, "y": [0, 1, 1, 0] * 15})
+def train_on_plans(workspace: Workspace, name: str, plans: tuple[str, str] = ("basic", "gold")) -> Reference:
+    table = workspace.table({"plan": [*plans, *plans[::-1]] * 15, "y": [0, 1, 1, 0] * 15})
     if name == "hist_gbdt":
         return workspace.run("algo_local_model_hist_gbdt", {"y_col": "y", "n_estimators": 3}, table).out()
     params = {"columns": ["plan"]} | ({"y_col": "y"} if name in ("binning", "target_encode") else {})
@@ -170,3 +170,32 @@ def test_a_batch_keeps_na_as_a_category_of_an_imported_model(workspace: Workspac
     uri = imported(workspace, pipeline).model.uri
     scored = batch(workspace, uri, workspace.dataset("regions.csv", "region\nNA\nEU\nAS\n"))
     assert scores_of(scored) == pytest.approx(pipeline.predict_proba(frame[:3])[:, 1].tolist())
+
+
+@pytest.mark.parametrize("name", ["one_hot", "hist_gbdt", "imported"])
+def test_predict_warns_if_the_read_step_took_a_category_for_a_missing_value(workspace: Workspace, name: str) -> None:
+    frame = pd.DataFrame({"plan": ["NA", "EU"] * 30, "y": [1, 0] * 30})
+    if name == "imported":
+        encoder = make_column_transformer((OneHotEncoder(handle_unknown="ignore"), ["plan"]))
+        pipeline = make_pipeline(encoder, LogisticRegression()).fit(frame[["plan"]], frame.y)
+        model = {"type": "Model", "uri": imported(workspace, pipeline).model.uri}
+    else:
+        model = train_on_plans(workspace, name, ("NA", "EU"))
+    data_id = workspace.dataset("plans.csv", "id,plan\n1,NA\n2,EU\n")
+    lost, kept = (
+        workspace.run("algo_local_model_predict", {}, workspace.run("algo_local_read_file", params).out(), model)
+        for params in ({"data_id": data_id}, {"data_id": data_id, "null_tokens": [""]})
+    )
+    assert [warning["code"] for warning in lost.raw["warnings"]] == ["category_read_as_missing"]
+    assert "'NA' as a category of \"plan\"" in lost.raw["warnings"][0]["message"]
+    assert "warnings" not in kept.raw
+
+
+def test_a_token_that_fills_missing_values_is_not_a_lost_category(workspace: Workspace) -> None:
+    data_id = workspace.dataset("plans.csv", "plan,y\n" + "None,1\ngold,0\n" * 10)
+    raw = workspace.run("algo_local_read_file", {"data_id": data_id}).out()
+    params = {"columns": ["plan"], "strategy": "constant", "fill_value": "None"}
+    filled = workspace.run("algo_local_fill_missing", params, raw)
+    encoded = workspace.run("algo_local_one_hot", {"columns": ["plan"]}, filled.out()).out()
+    model = workspace.run("algo_local_model_2c_l", {"y_col": "y"}, encoded).out()
+    assert "warnings" not in workspace.run("algo_local_model_predict", {}, raw, model).raw

@@ -104,6 +104,23 @@ def test_sql_that_rewrites_a_feature_is_named_and_gets_no_alias(workspace: Works
     assert [warning["code"] for warning in deployed.raw["warnings"]] == ["serving_mismatch", "alias_withheld"]
 
 
+@pytest.mark.parametrize(
+    ("first", "second", "expected"),
+    [
+        ("* EXCLUDE (income), income AS kept", "kept / 1000 AS income", ("mismatch", None, "rewrites")),
+        ("* REPLACE (CAST(income AS TEXT) AS income)", "ln(income::DOUBLE) AS income", ("mismatch", None, "rewrites")),
+        ("* EXCLUDE (income), income AS kept", "kept AS income", ("warning", "champion", "makes")),
+    ],
+)
+def test_a_feature_that_comes_back_under_its_raw_name_is_compared_with_the_raw_column(
+    workspace: Workspace, first: str, second: str, expected: tuple[Any, ...]
+) -> None:
+    table = workspace.run("algo_local_sql", {"query": f"SELECT {first} FROM t1"}, workspace.table(RAW)).out()
+    table = sql(workspace, f"SELECT id, flag, y, {second} FROM t1", table)
+    status, alias, findings = outcome(deploy(workspace, table))
+    assert (status, alias, findings[0]) == (*expected[:2], ("query", expected[2], ["income"]))
+
+
 def test_the_reported_difference_is_the_one_that_callers_would_see(workspace: Workspace) -> None:
     table = sql(workspace, "SELECT * REPLACE (ln(income) AS income) FROM t1 WHERE id % 5 = 0")
     deployed = deploy(workspace, table, on_mismatch="warn")
@@ -149,7 +166,10 @@ def test_a_transform_before_sql_is_named(
     workspace: Workspace, name: str, params: dict[str, Any], features: str, expected: tuple[Any, ...]
 ) -> None:
     table = workspace.run(f"algo_local_{name}", params, workspace.table(RAW), operator_id="first").out()
-    assert outcome(deploy(workspace, sql(workspace, "SELECT * FROM t1 WHERE id > 3", table), features)) == expected
+    deployed = deploy(workspace, sql(workspace, "SELECT * FROM t1 WHERE id > 3", table), features)
+    assert outcome(deployed) == expected
+    for finding in deployed.raw["deployment"]["serving_check"]["findings"]:
+        assert finding["message"].endswith("Move it after that step")
 
 
 def test_joined_and_computed_features_must_come_with_the_request(workspace: Workspace) -> None:

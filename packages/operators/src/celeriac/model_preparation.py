@@ -25,7 +25,7 @@ from .artifacts.transforms import read_transform
 from .context import Context
 from .dataset_reading import serving_steps
 from .errors import ArtifactNotFound
-from .serving_check.steps import ROW_SELECTORS, find_unserved_steps
+from .serving_check.steps import ROW_SELECTORS, find_unserved_steps, find_untouched
 from .transforms import FillMissing, Rename, Transform
 from .transforms.as_trained import AsTrained
 from .transforms.base import Need
@@ -165,40 +165,39 @@ def _find_pending(table: TableArtifact, model: ModelArtifact, warn: Warn) -> tup
                 "repeat a transform that comes before SQL, a join or a custom step; move it after that step"
             )
     shared = {ancestor.table.uri for ancestor in theirs}
-    if skipped := _list_foreign_steps(
-        theirs, {ancestor.table.uri for ancestor in ours}, _list_foreign_steps(ours, shared)
-    ):
-        _warn_of_rewrites(model, chain, skipped, warn)
+    if skipped := _list_foreign_steps(theirs, {ancestor.table.uri for ancestor in ours}):
+        _warn_of_rewrites(model, chain, skipped, _list_foreign_steps(ours, shared), warn)
     finished = {n for a in ours if a.table.uri not in shared for n in a.table.sidecar.get(PREPARED_COLUMNS, [])}
     pending, changed = _subtract(uris, chain, seen, stand_ins, warn)
     reading = [_restrict(step, _keys(step) - changed) for step in _find_reading_steps(table, model, chain)]
     return [*reading, *pending], finished.intersection(table.schema.names)
 
 
-def _list_foreign_steps(
-    ancestors: list[Ancestor], shared: set[str], matched: Iterable[dict[str, Any]] = ()
-) -> list[dict[str, Any]]:
-    """The operators, such as SQL, that may have changed values without a transform and only on this branch.
-
-    An operator is left out if `matched` has one of the same algorithm, which is taken to do the same.
-    """
-    known = ROW_SELECTORS | {maker["algo_name"] for maker in matched}
-    makers = [
-        each.table.sidecar["created_by"]
+def _list_foreign_steps(ancestors: list[Ancestor], shared: set[str]) -> list[Ancestor]:
+    """The operators, such as SQL, that may have changed values without a transform and only on this branch."""
+    return [
+        each
         for each in ancestors
         if each.sources
         and each.table.uri not in shared
         and len(each.table.transforms) <= len(each.sources[0].transforms)
+        and each.table.sidecar["created_by"]["algo_name"] not in ROW_SELECTORS
     ]
-    return [maker for maker in makers if maker["algo_name"] not in known]
 
 
-def _warn_of_rewrites(model: ModelArtifact, chain: list[Transform], skipped: list[dict[str, Any]], warn: Warn) -> None:
-    operators = {maker["operator_id"] for maker in skipped}
+def _warn_of_rewrites(
+    model: ModelArtifact, chain: list[Transform], skipped: list[Ancestor], own: list[Ancestor], warn: Warn
+) -> None:
+    """A step in `own` is taken to do the same as a skipped one if it has that algorithm and changes that column."""
+    operators = {each.table.sidecar["created_by"]["operator_id"] for each in skipped}
     for step in find_unserved_steps(model, chain):
-        if step.effect == "rewrites" and step.operator_id in operators:
+        columns = step.columns if step.effect == "rewrites" and step.operator_id in operators else []
+        for twin in own:
+            if columns and twin.table.sidecar["created_by"]["algo_name"] == step.algo_name:
+                columns = find_untouched(twin, columns)
+        if columns:
             warn(
-                f'"{step.operator_id}" changed {_list(step.columns)} in the training rows, and the model cannot repeat '
+                f'"{step.operator_id}" changed {_list(columns)} in the training rows, and the model cannot repeat '
                 "that here. Move it before the split, or use algo_local_derive"
             )
 

@@ -10,8 +10,9 @@ import pyarrow as pa
 import pyarrow.compute as pc
 
 from .artifacts.models import ModelArtifact
+from .artifacts.tables import TableArtifact
 from .context import Context
-from .transforms import Transform
+from .transforms import FillMissing, Transform
 from .transforms.label_encode import indexes_in
 
 SHOWN = 3
@@ -29,6 +30,27 @@ def feature_categories(model: ModelArtifact) -> dict[str, list[Any]]:
         own = zip(model.features, model.estimator.columns, strict=False)
         return {name: list(column.categories) for name, column in own if len(column.categories)}
     return {each["name"]: each["categories"] for each in model.sidecar["features"] if "categories" in each}
+
+
+def warn_of_lost_categories(ctx: Context, table: TableArtifact, model: ModelArtifact, steps: list[Transform]) -> None:
+    """Warns if a column has missing values that may have been a category of the model, such as NA, in the file."""
+    reading = table.sidecar.get("reading")
+    if reading is None:
+        return
+    tokens, lost = set(reading["null_tokens"]) - {""}, {}
+    filled = {(s["name"], s["value"]) for step in steps if isinstance(step, FillMissing) for s in step.state["columns"]}
+    for known in (feature_categories(model), *map(encoded_categories, steps)):
+        for name in (known.keys() & reading["kept"] & set(table.schema.names)).difference(reading["verbatim"]):
+            found = tokens.intersection(known[name]).difference(reading["kept"][name])
+            found = {token for token in found if (name, token) not in filled}
+            if found and (count := table.read([name]).column(0).null_count):
+                lost[name] = (sorted(found), count)
+    for name, (found, count) in sorted(lost.items())[:SHOWN]:
+        ctx.warn(
+            "category_read_as_missing",
+            f'the model knows {_quote(found)} as a category of "{name}", but the read step takes it for a missing '
+            f"value ({count} of {table.rows} rows are missing). Set null_tokens on the read step without it",
+        )
 
 
 class UnknownCategories:

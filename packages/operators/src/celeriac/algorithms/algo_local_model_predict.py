@@ -15,7 +15,7 @@ from ..errors import InvalidInput, did_you_mean
 from ..model_preparation import PREPARED_COLUMNS, Plan, Preparation
 from ..partial_reads import row_batches
 from ..training import label_text
-from ..unknown_categories import UnknownCategories
+from ..unknown_categories import UnknownCategories, warn_of_lost_categories
 
 CLUSTER_COLUMN = "cluster"
 POINTS_COLUMN = "predict_points"
@@ -55,6 +55,7 @@ def scored_table(ctx: Context) -> tuple[pa.Table, dict[str, Any]]:
         raise
     pa.default_memory_pool().release_unused()
     unknown.report(ctx, source.rows)
+    warn_of_lost_categories(ctx, source, model, [step.transform for step in features.steps])
     made = {name for plan in extras for name in plan.outputs}
     table = source.read(
         list(dict.fromkeys([*(n for n in kept if n not in made), *(n for p in extras for n in p.inputs)]))

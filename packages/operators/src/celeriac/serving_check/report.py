@@ -65,14 +65,20 @@ def _describe(step: UnservedStep, tolerance: float) -> dict[str, Any]:
     outcome = "may get other scores than in the DAG"
     if is_mismatch and difference is not None:
         outcome = f"score up to {difference:.3g} differently than in the DAG"
+    cause = "a served model cannot repeat that"
     advice = "Use algo_local_derive or another transform, placed after any SQL, join or custom step"
+    if step.is_transform:
+        cause = "a served model does not repeat a transform that comes before SQL, a join or another such step"
+        advice = "Move it after that step"
+    elif step.effect == "fills":
+        advice = "Use algo_local_fill_missing with a statistic or a constant"
     text = {
-        "rewrites": f"changes {names}, and a served model cannot repeat that: raw rows {outcome}. {advice}",
-        "makes": f"makes {names}, and a served model cannot repeat that: requests must bring these values. {advice}",
-        "fills": f"fills missing values of {names} in a way that a served model cannot repeat: such rows are refused "
-        "or get other scores. Use algo_local_fill_missing with a statistic or a constant",
+        "rewrites": f"changes {names}, and {cause}: raw rows {outcome}. {advice}",
+        "makes": f"makes {names}, and {cause}: requests must bring these values. {advice}",
+        "fills": f"fills missing values of {names}, and {cause}: such rows are refused or get other scores. {advice}",
         "unchecked": f"is not repeated by a served model, and its table is too large to check that it leaves {names} "
         "unchanged. If it changes them, requests must bring the changed values",
     }[step.effect]
     message = f'operator "{step.operator_id}" ({step.algo_name}) {text}'
-    return step._asdict() | {"columns": shown, "is_mismatch": is_mismatch, "message": message}
+    finding = {key: value for key, value in step._asdict().items() if key != "is_transform"}
+    return finding | {"columns": shown, "is_mismatch": is_mismatch, "message": message}

@@ -8,7 +8,7 @@ from typing import Literal, NamedTuple
 import numpy as np
 import pyarrow as pa
 
-from ..artifacts.ancestry import load_ancestor
+from ..artifacts.ancestry import Ancestor, load_ancestor
 from ..artifacts.columns import with_columns
 from ..artifacts.models import ModelArtifact
 from ..artifacts.tables import TableArtifact
@@ -48,6 +48,7 @@ class UnservedStep(NamedTuple):
     effect: Effect
     columns: list[str]
     max_difference: float | None = None  # Between the scores of raw and prepared rows, where those can be paired.
+    is_transform: bool = False  # Serving could repeat it, but a later operator ends the chain.
 
 
 class _Place(NamedTuple):
@@ -99,7 +100,8 @@ def _check_operator(
         is_served = place.is_served and keeps_chain and (source is first or (is_stacked and bool(table.transforms)))
         upstream.append(_Place(source, [name for name in left if name in present], is_served))
         left = left if is_stacked else [name for name in left if name not in present]
-    return [UnservedStep(maker["operator_id"], maker["algo_name"], *effect) for effect in effects], upstream
+    is_cut_off = bool(added) and not place.is_served
+    return [UnservedStep(maker["operator_id"], maker["algo_name"], *effect, is_cut_off) for effect in effects], upstream
 
 
 def _forward_filled(transform: Transform, needed: list[str]) -> list[str]:
@@ -112,15 +114,18 @@ def _compare(
 ) -> Iterator[tuple[Effect, list[str], float | None]]:
     """What an operator did to the needed columns. `rest` is the part of the chain that serving applies after it."""
     table, needed = place.table, set(place.needed)
-    kinds = [
-        {field.name: family(field.type) for field in each.schema if not pa.types.is_nested(field.type)}
-        for each in (table, *sources)
-    ]
+    kinds = [_column_kinds(each) for each in (table, *sources)]
     owners = {name: [i for i, own in enumerate(kinds[1:]) if own.get(name) == kind] for name, kind in kinds[0].items()}
     # Of several inputs, the one with the most needed columns holds the rows that a request stands for.
     main = max(range(len(sources)), key=lambda index: sum(index in owners.get(name, []) for name in needed))
     if made := [name for name in place.needed if main not in owners.get(name, [])]:
-        yield "makes", made, None
+        # Requests are accepted if the table that was read has such a column, even though a step in between lacks it.
+        origin = _find_origin(sources[main])
+        if change := _find_rewrite(table, origin, made, is_joined=len(sources) > 1):
+            yield _measure(model, rest, place, origin, change)
+            made = [name for name in made if name not in change.columns]
+        if made:
+            yield "makes", made, None
     kept = [name for name in place.needed if owners.get(name)]
     if not kept or table.rows == 0:
         return
@@ -137,6 +142,39 @@ def _compare(
             others = [name for name in own if name not in needed]
             if change := find_change(output, source, names, others, is_joined=len(inputs) > 1):
                 yield _measure(model, rest, place, source.table, change)
+
+
+def find_untouched(step: Ancestor, names: list[str]) -> list[str]:
+    """The columns among `names` that an operator neither made nor changed, as far as a comparison can tell."""
+    kinds, untouched = _column_kinds(step.table), set(names).difference(step.table.schema.names)
+    for source in step.sources:
+        if not (_is_too_large(step.table) or _is_too_large(source)):
+            own = _column_kinds(source)
+            passed = {name for name in names if name in own and own[name] == kinds.get(name)}
+            change = _find_rewrite(step.table, source, names, is_joined=len(step.sources) > 1)
+            untouched |= passed.difference(change.columns if change else [])
+    return [name for name in names if name in untouched]
+
+
+def _find_rewrite(table: TableArtifact, source: TableArtifact, names: list[str], *, is_joined: bool) -> Change | None:
+    """Compares those of `names` that both tables have with the same kind of values."""
+    shared = dict(_column_kinds(table).items() & _column_kinds(source).items())
+    compared, wanted = [name for name in names if name in shared], set(names)
+    if not compared or table.rows == 0 or _is_too_large(table) or _is_too_large(source):
+        return None
+    others = [name for name in table.schema.names if name in shared and name not in wanted]
+    return find_change(HashedTable(table), HashedTable(source), compared, others, is_joined=is_joined)
+
+
+def _find_origin(table: TableArtifact) -> TableArtifact:
+    """The table that was read, following the first input of each operator."""
+    while sources := load_ancestor(table).sources:
+        table = sources[0]
+    return table
+
+
+def _column_kinds(table: TableArtifact) -> dict[str, str]:
+    return {field.name: family(field.type) for field in table.schema if not pa.types.is_nested(field.type)}
 
 
 def _is_too_large(table: TableArtifact) -> bool:
