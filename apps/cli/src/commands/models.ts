@@ -48,7 +48,7 @@ export const modelCommands: AddCommands = (program, cli) => {
     .description('score rows with a deployed model')
     .argument('<name>', 'name of the model')
     .requiredOption('--row <json>', 'a row as a JSON object; repeatable; - reads a list from stdin', collect)
-    .option('--version <number>', 'version of the model (default: the newest)', wholeNumber)
+    .option('--version <number>', 'version of the model (default: the one that serves)', wholeNumber)
     .option('--alias <alias>', 'alias of the version, such as champion')
     .option('--timeout <seconds>', 'give up after this time')
     .action(async (name: string, flags: PredictFlags) => {

@@ -40,6 +40,12 @@ export function modelView(model: ModelVersionRecord): ModelView {
   }
 }
 
+/** One warning for each finding of the serving check by which this version is known to answer wrongly. */
+export const describeMismatches = (model: ModelVersionRecord): string[] =>
+  (modelView(model).serving_check?.findings ?? [])
+    .filter((finding) => finding.is_mismatch)
+    .map(({ message }) => `version ${model.version} failed its serving check: ${message}`)
+
 function objectOf(value: JsonValue | undefined): Record<string, unknown> | null {
   const isObject = typeof value === 'object' && value !== null && !Array.isArray(value)
   return isObject ? { ...(value as JsonObject) } : null

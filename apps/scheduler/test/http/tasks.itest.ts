@@ -269,6 +269,22 @@ describe('a batch prediction', () => {
     expect(newest.body.model.version).toBe(2)
   })
 
+  test('warns if the version failed its serving check', async () => {
+    const finding = { operator_id: 'log', algo_name: 'algo_local_sql', effect: 'rewrites', columns: ['x'] }
+    const findings = [{ ...finding, max_difference: 0.5, is_mismatch: true, message: 'log changes x' }]
+    const check = { status: 'mismatch', rows: 50, max_difference: 0.5, findings }
+    const id = await trainNow()
+    await api.engine.succeed(id, 0)
+    await api.engine.succeed(id, 1, {
+      deployment: { ...deployment, name: 'skewed', serving_check: check } as never,
+    })
+    const { status, body } = await post('/api/v1/models/skewed/batch-predict', { dataset: 7 })
+    expect([status, body.warnings]).toMatchObject([
+      202,
+      [{ code: 'serving_mismatch', message: 'version 1 failed its serving check: log changes x' }],
+    ])
+  })
+
   test('with a model of the longest name has a DAG as well', async () => {
     const name = '模'.repeat(200)
     const id = await trainNow()

@@ -17,7 +17,7 @@ import { nameOf } from '../../accounts/caller.ts'
 import type { ApiDeps } from '../../api/api-deps.ts'
 import { jsonBody } from '../../http/body-readers.ts'
 import { defineRoute, type Route } from '../../http/route.ts'
-import { modelStateView, modelView } from '../views.ts'
+import { describeMismatches, modelStateView, modelView } from '../views.ts'
 import { findModelVersion } from './models.ts'
 import {
   modelAliasParams,
@@ -187,9 +187,7 @@ async function changed(
   modelChanged?.(summary.name)
   const found =
     favoured === undefined ? null : await store.findModelVersion({ name: summary.name, version: favoured })
-  const warnings = (found === null ? [] : (modelView(found).serving_check?.findings ?? []))
-    .filter((finding) => finding.is_mismatch)
-    .map(({ message }) => `version ${favoured} failed its serving check: ${message}`)
+  const warnings = found === null ? [] : describeMismatches(found)
   return { status: 200, body: { ...modelStateView(summary), ...(warnings.length > 0 && { warnings }) } }
 }
 

@@ -9,6 +9,7 @@ import {
   type SubmittedTaskView,
 } from '@celeriac/contracts'
 import type { SubmissionDeps } from '../../runs/submit-run.ts'
+import { describeMismatches } from '../views.ts'
 import { submitDocument, trainingInvalid, type Requester } from './submit-training.ts'
 import { problemOf } from './training-problems.ts'
 import { documentOf } from './training-steps.ts'
@@ -34,7 +35,10 @@ export async function submitBatchPredict(
   if (problems.length > 0) throw trainingInvalid(problems)
   const document = batchPredictDocument(version, body, deps.algorithms)
   const model = { name: version.name, version: version.version }
-  return submitDocument({ document, warnings: [], model, ...requester }, deps)
+  const warnings = describeMismatches(version).map((message) =>
+    problemOf('warning', { code: 'serving_mismatch', path: 'version', message, suggestion: null }),
+  )
+  return submitDocument({ document, warnings, model, ...requester }, deps)
 }
 
 async function findVersion(
