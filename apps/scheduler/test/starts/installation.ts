@@ -114,6 +114,7 @@ export class Installation {
     return this.#executors
       .flatMap(({ attempts }) => attempts)
       .filter((each) => each.runId === runId && each.operatorId === operatorId)
+      .toSorted((a, b) => a.attempt - b.attempt)
   }
 
   /** Calls the API, and throws unless the call succeeds. A string is sent as it is, with the given type. */
