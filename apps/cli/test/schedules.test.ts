@@ -43,6 +43,12 @@ const aFiring = (fields: Partial<FiringView> = {}): FiringView => ({
   ...fields,
 })
 
+test("a document's schedule shows the name of its DAG, not the id", async () => {
+  const target = { dag: '01a1fbea-62f6-77a2-963c-306fba21c35a', version: null }
+  const stub = await serve(() => ({ body: aSchedule({ origin: 'document', target }) }))
+  expect((await stub.run('schedules', 'show', 'nightly')).out).toContain('starts    dag nightly\n')
+})
+
 test('a schedule whose last firing failed is marked in the list, and show gives the cause', async () => {
   const failure = {
     due_at: '2026-10-24T00:00:00.000Z',

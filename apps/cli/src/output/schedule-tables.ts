@@ -30,10 +30,15 @@ export function whenText({ when }: Pick<ScheduleView, 'when'>): string {
 }
 
 /** `dag credit`, `dag credit v3`, `task tasks.add`. */
-export function targetText({ target }: Pick<ScheduleView, 'target'>): string {
+export function targetText({
+  name,
+  origin,
+  target,
+}: Pick<ScheduleView, 'name' | 'origin' | 'target'>): string {
   if ('task' in target) return `task ${text(target['task'])}`
   const version = text(target['version'])
-  return `dag ${text(target['dag'])}${version === '' ? '' : ` v${version}`}`
+  // A document's schedule refers to its DAG by id, and has the DAG's name.
+  return `dag ${origin === 'document' ? name : text(target['dag'])}${version === '' ? '' : ` v${version}`}`
 }
 
 const text = (value: unknown): string =>

@@ -18,5 +18,6 @@ export function whenText(when: When): string {
 export const zoneOf = (when: When): string | null =>
   typeof when['cron'] === 'string' ? textOf(when['timezone'], 'UTC') : null
 
-export const targetText = ({ target }: Pick<ScheduleView, 'target'>): string =>
-  textOf(target['dag'] ?? target['task'])
+/** A document's schedule refers to its DAG by id, and has the DAG's name. */
+export const targetText = ({ name, origin, target }: ScheduleView): string =>
+  origin === 'document' ? name : textOf(target['dag'] ?? target['task'])
