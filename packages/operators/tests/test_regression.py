@@ -87,7 +87,7 @@ class TestLinear:
         [
             ({"y": ["x"] * 120}, 'label column "y" is string; a regression learns numbers'),
             ({"y": [True] * 120}, 'label column "y" is boolean; a regression learns numbers'),
-            ({"y": [None, *Y[1:].tolist()]}, 'label column "y" has 1 missing or infinite values, the first in row 0'),
+            ({"y": [float("nan")] * 120}, 'label column "y" is missing in every row; choose another y_col'),
             ({"y": [1.0, float("inf"), *Y[2:].tolist()]}, "the first in row 1 (infinite)"),
         ],
     )

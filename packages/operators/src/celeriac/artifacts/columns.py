@@ -111,8 +111,9 @@ def matrix(table: pa.Table, names: Sequence[str], what: str = "feature") -> np.n
         name, column_bad = names[index], bad[:, index]
         row = int(np.argmax(column_bad))
         if column_bad.all() and table.column(name).null_count == table.num_rows:
+            advice = "choose another y_col" if what == "label column" else "leave it out of x_cols"
             raise InvalidInput(
-                f'{what} "{name}"{_also(rows_per_column)} is missing in every row; leave it out of x_cols', column=name
+                f'{what} "{name}"{_also(rows_per_column)} is missing in every row; {advice}', column=name
             )
         kind = "missing" if np.isnan(out[row, index]) else "infinite"
         raise InvalidInput(

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import importlib.util
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
@@ -31,7 +32,9 @@ def can_refit(ctx: Context, model: ModelArtifact, training: TableArtifact) -> bo
     """Custom trainers are not run again, because they may have side effects."""
     names = (ctx.algo_name, model.sidecar["algorithm"])
     is_local = all(name.startswith("algo_local_") and registry.is_builtin(name) for name in names)
-    return is_local and training.rows * len(training.schema.names) <= MAX_CELLS
+    # A Python that only deploys and scores, such as a cluster's, may lack the library that trains.
+    can_train = importlib.util.find_spec("sklearn") is not None
+    return is_local and can_train and training.rows * len(training.schema.names) <= MAX_CELLS
 
 
 def build_out_of_fold_histogram(ctx: Context, model: ModelArtifact, training: TableArtifact) -> dict[str, Any]:
