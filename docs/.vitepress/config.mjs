@@ -63,6 +63,13 @@ function adaptMarkdown(markdown) {
       : markdown.utils.escapeHtml(tokens[index].content)
 }
 
+/** Pages outside this folder cannot resolve Vue at build time. Their server bundle runs inside it, where Node.js can. */
+const externalVue = {
+  name: 'external-vue',
+  enforce: 'pre',
+  resolveId: (id, _importer, { ssr }) => (ssr && /^vue($|\/)/.test(id) ? { id, external: true } : null),
+}
+
 export default defineConfig({
   title: 'Celeriac',
   description: 'A task queue and pipeline engine that speaks Celery’s wire protocol',
@@ -81,10 +88,7 @@ export default defineConfig({
     search: { provider: 'local' },
     outline: [2, 3],
   },
-  // The pages are outside this folder, where Vue is not installed.
-  vite: {
-    resolve: { alias: [{ find: /^vue(?=\/server-renderer$)/, replacement: join(docs, 'node_modules/vue') }] },
-  },
+  vite: { plugins: [externalVue] },
   buildEnd({ outDir }) {
     for (const file of linkedFiles) cpSync(join(root, file), join(outDir, `${file}.txt`))
   },
