@@ -38,9 +38,7 @@ test('two that need the Python environment at once make one, and the demo runs i
   const setUp = () => projects.run(project, celeriac(project), ['setup', '--json'])
   const [first, second] = await Promise.all([setUp(), setUp()])
   expect(JSON.parse(first.stdout)).toEqual(JSON.parse(second.stdout))
-  const told = [first.stderr, second.stderr].filter((text) =>
-    text.includes('creating the Python environment'),
-  )
+  const told = [first.stderr, second.stderr].filter((text) => /^creating the Python environment/m.test(text))
   expect(told).toHaveLength(1)
   const environments = await readdir(join(projects.cache, 'celeriac'))
   expect(environments.filter((name) => !name.endsWith('.lock'))).toHaveLength(1)
