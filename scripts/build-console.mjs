@@ -9,6 +9,7 @@ const folder = join(root, 'apps', 'web')
 const sources = [
   ...['src', 'public', 'index.html', 'vite.config.ts', 'package.json'].map((name) => join(folder, name)),
   join(root, 'packages', 'contracts', 'src'),
+  join(root, 'packages', 'dag', 'src'),
 ]
 const built = join(folder, 'dist', 'index.html')
 

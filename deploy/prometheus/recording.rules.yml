@@ -90,7 +90,7 @@ groups:
             (sum by (model, version) (model_version_bin:celeriac_predict_scores:increase24h) > 0)
       - record: model_version_bin:celeriac_predict_expected_share:max
         expr: max by (model, version, bin) (celeriac_predict_expected_share)
-      # Population stability index: sum of (served - expected) * ln(served / expected), as apps/scheduler/src/models/drift/psi.ts
+      # Population stability index: sum of (served - expected) * ln(served / expected), as packages/serving/src/drift/psi.ts
       # has it: no share counts as less than 0.0001, and fewer than 50 scores for each bin say nothing.
       - record: model_version:celeriac_predict_psi:increase24h
         expr: |

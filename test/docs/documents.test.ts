@@ -1,7 +1,7 @@
+import { parseDagDocument } from '@celeriac/dag'
+import { builtinAlgorithmsDir, loadAlgorithms } from '@celeriac/runtime'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { parseDagDocument } from '@celeriac/contracts'
-import { builtinAlgorithmsDir, loadAlgorithms } from '@celeriac/runtime'
 import { expect, test } from 'vitest'
 
 const root = join(import.meta.dirname, '..', '..')

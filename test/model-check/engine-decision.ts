@@ -1,6 +1,6 @@
-/** The pure middle of the engine: what apps/scheduler/src/engine/batch and runs/recovery.ts do with one event. */
+/** The pure middle of the engine: what packages/engine/src/batch and runs/recovery.ts do with one event. */
 import { advance, applyAdvance, assembleRun, type Effect, type EngineEvent } from '@celeriac/core'
-import { recoveryEvents } from '../../apps/scheduler/src/engine/runs/recovery.ts'
+import { recoveryEvents } from '../../packages/engine/src/runs/recovery.ts'
 import { chainOf, currentTask, type EventMessage, type Lease, type Rows } from './state.ts'
 import type { Rules } from './step.ts'
 

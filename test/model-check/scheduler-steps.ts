@@ -1,5 +1,5 @@
 /**
- * The schedulers: apps/scheduler/src/engine/batch/batch-loop.ts and outbox.ts, one event per batch. Between each two steps anything
+ * The schedulers: packages/engine/src/batch/batch-loop.ts and outbox.ts, one event per batch. Between each two steps anything
  * else may happen, a crash included.
  */
 import type { Effect, EngineEvent } from '@celeriac/core'

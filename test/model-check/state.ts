@@ -40,7 +40,7 @@ export type EventMessage =
 /** How a process sees its connection. `dropped`: the broker has closed it, the process does not know yet. */
 export type Link = 'up' | 'dropped' | 'off'
 
-/** apps/scheduler/src/engine/batch/batch-loop.ts: one batch on its way, of one event. */
+/** packages/engine/src/batch/batch-loop.ts: one batch on its way, of one event. */
 export interface Batch {
   readonly stage: 'decided' | 'committed' | 'published'
   /** What it answers for; null for an event of the scheduler's own. */

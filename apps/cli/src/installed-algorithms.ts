@@ -1,4 +1,4 @@
-import type { AlgorithmCatalog } from '@celeriac/contracts'
+import type { AlgorithmCatalog } from '@celeriac/dag'
 import type { ManifestFault } from '@celeriac/runtime'
 import { delimiter } from 'node:path'
 

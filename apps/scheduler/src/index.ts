@@ -3,11 +3,18 @@ export { schedulerConfigSchema } from './config.ts'
 export { retentionPolicyOf } from './housekeeping/retention-policy.ts'
 export { openApiDocument } from './api/openapi.ts'
 export { routes } from './api/route-table.ts'
-export { Engine } from './engine/engine.ts'
-export type { EngineDeps } from './engine/engine-deps.ts'
-export { createEngineMetrics, type EngineMetrics } from './engine/metrics.ts'
 export { schedulerMetrics } from './metrics.ts'
-export { runLimitsOf, type RunLimits } from './runs/run-limits.ts'
 export { startScheduler, type RunningScheduler, type SchedulerParts } from './start-scheduler.ts'
-export { tarArchive, type TarEntry } from './models/registry/tar-archive.ts'
-export { changePartitionCount, hearSchedulers, partitionStandings } from './engine/partitions/change-count.ts'
+
+// These names were released here.
+export {
+  Engine,
+  type EngineDeps,
+  createEngineMetrics,
+  type EngineMetrics,
+  changePartitionCount,
+  hearSchedulers,
+  partitionStandings,
+} from '@celeriac/engine'
+export { runLimitsOf, type RunLimits } from '@celeriac/workflows'
+export { tarArchive, type TarEntry } from '@celeriac/artifacts'

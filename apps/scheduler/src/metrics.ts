@@ -1,22 +1,19 @@
 import { brokerMetricTable } from '@celeriac/broker'
+import { engineMetricTable } from '@celeriac/engine'
 import {
   clockMetricTable,
   diskMetricTable,
   serviceMetricTable,
   type MetricDefinition,
 } from '@celeriac/runtime'
+import { limitMetricTable, waitingMetricTable, gatewayMetricTable, scoreMetricTable } from '@celeriac/serving'
 import { storeMetricTable } from '@celeriac/store'
+import { beatMetricTable, poolMetricTable } from '@celeriac/workflows'
 import { accountMetricTable } from './accounts/metrics.ts'
-import { beatMetricTable } from './schedules/metrics.ts'
-import { engineMetricTable } from './engine/metrics.ts'
 import { retentionMetricTable } from './housekeeping/retention-metrics.ts'
 import { notificationMetricTable } from './notifications/metrics.ts'
 import { httpMetricTable } from './http/metrics.ts'
 import { platformMetricTable } from './platform-metrics.ts'
-import { poolMetricTable } from './pools/metrics.ts'
-import { limitMetricTable, waitingMetricTable } from './models/predict/limit-metrics.ts'
-import { gatewayMetricTable } from './models/predict/metrics.ts'
-import { scoreMetricTable } from './models/drift/score-metrics.ts'
 
 /** All that a scheduler reports, beside Node's process metrics. */
 export const schedulerMetrics: readonly MetricDefinition[] = [

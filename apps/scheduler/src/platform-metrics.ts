@@ -1,8 +1,7 @@
-import type { Topology } from '@celeriac/broker'
+import { type Topology, queueNames } from '@celeriac/broker'
 import { openRunStates, operatorTaskStates, type Broker, type Clock, type Store } from '@celeriac/core'
+import type { FleetCounts } from '@celeriac/engine'
 import { CachedReading, type MetricsOf, type MetricsRegistry, type MetricTable } from '@celeriac/runtime'
-import type { FleetCounts } from './engine/leases/worker-registry.ts'
-import { queueNames } from './fleet/queue-names.ts'
 
 /**
  * Metrics of the installation as a whole. Every scheduler reports the same, so queries take the `max` over them. What

@@ -1,6 +1,5 @@
-import type { ModelHealth } from './models/predict/model-health.ts'
-import type { Intake } from './runs/intake.ts'
-import type { StoreProbe } from './runs/store-probe.ts'
+import type { ModelHealth } from '@celeriac/serving'
+import type { Intake, StoreProbe } from '@celeriac/workflows'
 
 export interface Readiness {
   readonly ready: boolean

@@ -1,39 +1,47 @@
-import { hostname } from 'node:os'
+import { pathOf, type ArtifactLayout } from '@celeriac/artifacts'
 import { measureBroker, type Topology } from '@celeriac/broker'
-import type { AlgorithmCatalog } from '@celeriac/contracts'
 import type { Broker, Role, Store } from '@celeriac/core'
+import type { AlgorithmCatalog } from '@celeriac/dag'
+import {
+  Engine,
+  createEngineMetrics,
+  reportEngine,
+  UndeliveredConsumer,
+  WorkerRegistry,
+  explainView,
+  DeclarationRecorder,
+} from '@celeriac/engine'
 import {
   ClockWatch,
   DiskGuard,
   newId,
-  pathOf,
   reportBuild,
   reportDisk,
   startHttpServer,
   startServices,
   systemClock,
-  type ArtifactLayout,
   type HttpServer,
   type Logger,
   type MetricsRegistry,
   type Service,
   type SteadyClock,
 } from '@celeriac/runtime'
+import { createPredictions, ModelMemory, parseModelSetting, PredictionCounts } from '@celeriac/serving'
+import {
+  Beat,
+  createBeatMetrics,
+  Admission,
+  DocumentDesk,
+  Intake,
+  type RunLimits,
+  StoreProbe,
+  reportPools,
+  PoolCatalog,
+} from '@celeriac/workflows'
+import { hostname } from 'node:os'
 import { Accounts } from './accounts/accounts.ts'
 import { accountMetricTable } from './accounts/metrics.ts'
 import { OldTokens } from './accounts/old-tokens.ts'
-import { Beat } from './schedules/beat.ts'
-import { createBeatMetrics } from './schedules/metrics.ts'
-import { Engine } from './engine/engine.ts'
-import { createEngineMetrics, reportEngine } from './engine/metrics.ts'
-import { UndeliveredConsumer } from './engine/outbox/undelivered-consumer.ts'
-import { WorkerRegistry } from './engine/leases/worker-registry.ts'
-import { Admission } from './runs/admission.ts'
-import { DocumentDesk } from './dags/document-desk.ts'
-import { Intake } from './runs/intake.ts'
-import type { RunLimits } from './runs/run-limits.ts'
-import { StoreProbe } from './runs/store-probe.ts'
-import { explainView } from './explain/engine-view.ts'
 import { StoreAnnouncer } from './fleet/store-announcer.ts'
 import { Housekeeper } from './housekeeping/housekeeper.ts'
 import { retentionMetricTable } from './housekeeping/retention-metrics.ts'
@@ -46,14 +54,7 @@ import { createApi } from './api/api.ts'
 import { httpMeter } from './http/metrics.ts'
 import { LiveFeed } from './live/live-feed.ts'
 import { LivePublisher } from './live/live-publisher.ts'
-import { reportPools } from './pools/metrics.ts'
-import { DeclarationRecorder } from './engine/placement/declaration-recorder.ts'
-import { PoolCatalog } from './pools/pool-catalog.ts'
 import { reportPlatform } from './platform-metrics.ts'
-import { createPredictions } from './models/predict/start-predictions.ts'
-import { ModelMemory } from './compat/v2/model-memory.ts'
-import { parseModelSetting } from './compat/mlflow/model-setting.ts'
-import { PredictionCounts } from './compat/v2/prediction-counts.ts'
 import { readinessOf } from './readiness.ts'
 
 export interface SchedulerParts {

@@ -1,10 +1,9 @@
 import { AppError, type BrokerState, type Store } from '@celeriac/core'
 import type { DiskState } from '@celeriac/runtime'
 import { FakeClock } from '@celeriac/testkit'
+import { Intake, StoreProbe } from '@celeriac/workflows'
 import { expect, test } from 'vitest'
 import { readinessOf } from '../src/readiness.ts'
-import { Intake } from '../src/runs/intake.ts'
-import { StoreProbe } from '../src/runs/store-probe.ts'
 
 const ask = (
   ping: Store['ping'],

@@ -1,5 +1,6 @@
+import { fileUrlOf, readStoreId } from '@celeriac/artifacts'
 import { buildTopology } from '@celeriac/broker'
-import { fileUrlOf, readStoreId, silentLogger } from '@celeriac/runtime'
+import { silentLogger } from '@celeriac/runtime'
 import { FakeClock } from '@celeriac/testkit'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

@@ -1,5 +1,6 @@
+import { artifactLayout, createLogWriter, pathOf, type LogWriter } from '@celeriac/artifacts'
 import type { OperatorAttempt } from '@celeriac/core'
-import { artifactLayout, createLogWriter, pathOf, type Logger, type LogWriter } from '@celeriac/runtime'
+import type { Logger } from '@celeriac/runtime'
 import { logFields, type LogSink } from '@celeriac/tasks'
 
 /**

@@ -1,5 +1,6 @@
+import { artifactRootUrl, pathOf } from '@celeriac/artifacts'
 import type { Clock } from '@celeriac/core'
-import { artifactRootUrl, DiskGuard, diskReport, pathOf, type Logger } from '@celeriac/runtime'
+import { DiskGuard, diskReport, type Logger } from '@celeriac/runtime'
 import type { TaskWorker } from '@celeriac/tasks'
 import type { WorkerConfig } from './config.ts'
 

@@ -7,7 +7,7 @@ import {
   milliCpuOf,
   mostGpus,
   mostLabels,
-} from '@celeriac/contracts'
+} from '@celeriac/dag'
 import { listSetting, optionalSetting, setting, textSetting, type ConfigOf } from '@celeriac/runtime'
 import { z } from 'zod'
 

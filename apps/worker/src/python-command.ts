@@ -1,4 +1,5 @@
-import { builtinAlgorithmsDir, fileUrlOf, isBelow } from '@celeriac/runtime'
+import { builtinAlgorithmsDir } from '@celeriac/runtime'
+import { fileUrlOf, isBelow } from '@celeriac/artifacts'
 import type { PythonCommand } from '@celeriac/executors'
 import path from 'node:path'
 import { inheritedEnvironment } from './config.ts'

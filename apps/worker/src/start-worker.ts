@@ -1,8 +1,8 @@
+import { artifactRootUrl } from '@celeriac/artifacts'
 import { createAmqpBroker, buildTopology, measureBroker, type Topology } from '@celeriac/broker'
 import type { Broker } from '@celeriac/core'
 import type { LocalExecutor } from '@celeriac/executors'
 import {
-  artifactRootUrl,
   ClockWatch,
   createMetrics,
   createSteadyClock,

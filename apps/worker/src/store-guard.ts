@@ -1,6 +1,7 @@
+import { artifactStoreCommand, readStoreId } from '@celeriac/artifacts'
 import type { Topology } from '@celeriac/broker'
 import { messageOf, type Broker, type Clock, type JsonObject } from '@celeriac/core'
-import { artifactStoreCommand, every, readStoreId, type Logger } from '@celeriac/runtime'
+import { every, type Logger } from '@celeriac/runtime'
 
 export interface StoreGuardDeps {
   readonly broker: Pick<Broker, 'depths'>

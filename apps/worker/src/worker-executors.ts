@@ -1,6 +1,6 @@
 import type { Topology } from '@celeriac/broker'
-import { nearestName } from '@celeriac/contracts'
 import type { Executor } from '@celeriac/core'
+import { nearestName } from '@celeriac/dag/names'
 import { loadExecutor, reportServing, type ExecutorContext, type LogLimits } from '@celeriac/executors'
 import type { WorkerConfig } from './config.ts'
 import { configFault } from './config-fault.ts'

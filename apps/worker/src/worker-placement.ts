@@ -1,4 +1,4 @@
-import { memoryMibOf, milliCpuOf } from '@celeriac/contracts'
+import { memoryMibOf, milliCpuOf } from '@celeriac/dag'
 import { messageOf, type JsonObject } from '@celeriac/core'
 import type { TaskWorkerOptions } from '@celeriac/tasks'
 import { access, constants, mkdir, stat } from 'node:fs/promises'

@@ -1,5 +1,6 @@
 import type { OperatorAttempt } from '@celeriac/core'
-import { artifactLayout, createLogger, fileUrlOf, pathOf, readLogPage, silentLogger } from '@celeriac/runtime'
+import { artifactLayout, fileUrlOf, pathOf, readLogPage } from '@celeriac/artifacts'
+import { createLogger, silentLogger } from '@celeriac/runtime'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'

@@ -1,4 +1,4 @@
-import { fileUrlOf } from '@celeriac/runtime'
+import { fileUrlOf } from '@celeriac/artifacts'
 import { expect, test } from 'vitest'
 import { pythonCommand } from '../src/python-command.ts'
 

@@ -6,17 +6,8 @@ import {
   type TaskEvent,
 } from '@celeriac/contracts'
 import { noResources, type OperatorAttempt } from '@celeriac/core'
-import {
-  artifactLayout,
-  builtinAlgorithmsDir,
-  createMetrics,
-  ensureStoreId,
-  fileUrlOf,
-  pathOf,
-  readLogPage,
-  silentLogger,
-  systemClock,
-} from '@celeriac/runtime'
+import { artifactLayout, ensureStoreId, fileUrlOf, pathOf, readLogPage } from '@celeriac/artifacts'
+import { builtinAlgorithmsDir, createMetrics, silentLogger, systemClock } from '@celeriac/runtime'
 import {
   createMessageCodec,
   encodeControlRequest,

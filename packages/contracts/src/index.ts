@@ -27,51 +27,81 @@ export * from './messages/task-message.ts'
 export * from './messages/versions.ts'
 export * from './messages/worker-event.ts'
 export * from './http/index.ts'
-export { portCoercions } from './dag-document/checks/port-fit.ts'
-export { columnsAfter } from './dag-document/columns/column-trail.ts'
-export { type OperatorTrails, readTrails } from './dag-document/columns/read-trails.ts'
-export { dagNameFault } from './dag-document/dag-name.ts'
-export { bindParameters, bindPlan, type BindingFault } from './parameters/bind-parameters.ts'
-export { runTimes, timetableOf, type Timetable } from './schedule/run-times.ts'
-export { datasetUsesOf, type DatasetUse } from './dag-document/dataset-ids.ts'
-export { dumpDagDocument } from './dag-document/dump-dag-document.ts'
-export { parseDurationMs } from './dag-document/duration.ts'
-export { deadlineRule, parseDeadlineMs } from './dag-document/read-notify.ts'
-export { type DagLimits, defaultDagLimits } from './dag-document/limits.ts'
+export * from './predict/check-rows.ts'
+export * from './predict/model-signature.ts'
+export * from './predict/predict-answer.ts'
+export * from './predict/predict-call.ts'
+export * from './messages/placement.ts'
+
+// These names were released here, and `celeriac/contracts` is the public entry for DAG documents too.
 export {
+  portCoercions,
+  columnsAfter,
+  type OperatorTrails,
+  readTrails,
+  dagNameFault,
+  bindParameters,
+  bindPlan,
+  type BindingFault,
+  runTimes,
+  timetableOf,
+  type Timetable,
+  datasetUsesOf,
+  type DatasetUse,
+  dumpDagDocument,
+  parseDurationMs,
+  deadlineRule,
+  parseDeadlineMs,
+  type DagLimits,
+  defaultDagLimits,
   type DagDocument,
   type DagParseResult,
   parseDagDocument,
   type ParseDagOptions,
-} from './dag-document/parse-dag-document.ts'
-export {
   type Problem,
   type ProblemCode,
   problemCodes,
   type ProblemSeverity,
   unreadableText,
-} from './dag-document/problem.ts'
-export * from './manifest/algorithm-catalog.ts'
-export {
+  type AlgorithmCatalog,
+  createAlgorithmCatalog,
   checkManifest,
   type ManifestCheck,
   type ManifestCheckOptions,
   type ManifestProblem,
-} from './manifest/check-manifest.ts'
-export { baseOfManifest, extendManifest } from './manifest/extend-manifest.ts'
-export * from './manifest/manifest.ts'
-export { type ParamViolation } from './manifest/param-violations.ts'
-export { paramsValidatorOf, type ParamsValidator } from './manifest/params-validator.ts'
-export * from './predict/check-rows.ts'
-export * from './predict/model-signature.ts'
-export * from './predict/predict-answer.ts'
-export * from './predict/predict-call.ts'
-export { nearestName } from './nearest-name.ts'
-export { decodeText, type DecodedText } from './text-encoding.ts'
-export type { DocumentSchedule, ScheduleSettingsInput } from './schedule/document-schedule.ts'
-export { timeZoneWarning } from './schedule/time-zone-name.ts'
-export { dueTimesOf } from './schedule/due-times.ts'
-export { catchUpKinds, scheduleDefaults } from './schedule/schedule-settings.ts'
-export { scheduleSpecSchema, storedScheduleSpecSchema, type ScheduleSpec } from './schedule/schedule-spec.ts'
-export * from './messages/placement.ts'
-export * from './quantities.ts'
+  baseOfManifest,
+  extendManifest,
+  portTypes,
+  type PortType,
+  algorithmCategories,
+  type AlgorithmCategory,
+  manifestSchema,
+  type InputPort,
+  type OutputPort,
+  type ParamSpec,
+  type ParamsSchema,
+  type AlgorithmManifest,
+  type ParamViolation,
+  paramsValidatorOf,
+  type ParamsValidator,
+  decodeText,
+  type DecodedText,
+  type DocumentSchedule,
+  type ScheduleSettingsInput,
+  timeZoneWarning,
+  dueTimesOf,
+  catchUpKinds,
+  scheduleDefaults,
+  scheduleSpecSchema,
+  storedScheduleSpecSchema,
+  type ScheduleSpec,
+  cpuForm,
+  memoryForm,
+  labelForm,
+  mostLabels,
+  mostGpus,
+  isLabelText,
+  milliCpuOf,
+  memoryMibOf,
+} from '@celeriac/dag'
+export { nearestName } from '@celeriac/dag/names'

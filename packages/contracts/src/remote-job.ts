@@ -1,6 +1,8 @@
 import { remoteJobStates } from '@celeriac/core'
 import { z } from 'zod'
 
+export { platformNameSchema } from '@celeriac/dag/names'
+
 /** The job of an attempt on a compute platform, as part of its progress. */
 export const remoteJobSchema = z.object({
   platform: z.string().max(64),
@@ -12,8 +14,4 @@ export const remoteJobSchema = z.object({
     .max(2_000)
     .regex(/^https?:\/\//)
     .nullable(),
-})
-
-export const platformNameSchema = z.string().regex(/^[a-z][a-z0-9_-]{0,31}$/, {
-  error: 'must be up to 32 lower-case letters, digits, dashes or underscores, the first a letter',
 })

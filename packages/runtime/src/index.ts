@@ -1,7 +1,3 @@
-export * from './artifacts/artifact-layout.ts'
-export * from './artifacts/artifact-root.ts'
-export * from './artifacts/job-folder.ts'
-export * from './artifacts/store-id.ts'
 export * from './cached-reading.ts'
 export * from './clock-watch.ts'
 export * from './clock.ts'
@@ -15,9 +11,7 @@ export * from './load-algorithms.ts'
 export type { ManifestFault } from './read-manifest.ts'
 export * from './log-levels.ts'
 export * from './logger.ts'
-export * from './logs/log-writer.ts'
-export * from './logs/process-output.ts'
-export * from './logs/read-log-page.ts'
+export * from './process-output.ts'
 export * from './loop.ts'
 export * from './metrics.ts'
 export * from './owner-only.ts'
@@ -27,3 +21,29 @@ export * from './recent-map.ts'
 export * from './scratch-folder.ts'
 export * from './steady-clock.ts'
 export * from './waiting.ts'
+export { isOutage } from './outage.ts'
+
+// These names were released here.
+export {
+  type AttemptKey,
+  type ArtifactLayout,
+  artifactLayout,
+  fileUrlOf,
+  pathOf,
+  isBelow,
+  artifactRootUrl,
+  type JobFile,
+  JobFolder,
+  artifactStoreCommand,
+  readStoreId,
+  ensureStoreId,
+  type LogWriter,
+  type LogWriterOptions,
+  createLogWriter,
+  attemptTag,
+  type LogPage,
+  type LogTail,
+  readLogTail,
+  type LogPageQuery,
+  readLogPage,
+} from '@celeriac/artifacts'

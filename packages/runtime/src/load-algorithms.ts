@@ -1,7 +1,7 @@
+import { AppError, messageOf } from '@celeriac/core'
+import { type AlgorithmCatalog, type AlgorithmManifest, createAlgorithmCatalog } from '@celeriac/dag'
 import { readdir } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
-import { type AlgorithmCatalog, type AlgorithmManifest, createAlgorithmCatalog } from '@celeriac/contracts'
-import { AppError, messageOf } from '@celeriac/core'
 import { type ManifestFault, readManifest } from './read-manifest.ts'
 
 /** Directory of the built-in algorithms: the sources of the Python package beside this one. */

@@ -1,5 +1,4 @@
-import { readFile } from 'node:fs/promises'
-import { basename, dirname, join } from 'node:path'
+import { type JsonObject, messageOf } from '@celeriac/core'
 import {
   type AlgorithmManifest,
   baseOfManifest,
@@ -7,8 +6,9 @@ import {
   decodeText,
   extendManifest,
   type ManifestCheckOptions,
-} from '@celeriac/contracts'
-import { type JsonObject, messageOf } from '@celeriac/core'
+} from '@celeriac/dag'
+import { readFile } from 'node:fs/promises'
+import { basename, dirname, join } from 'node:path'
 
 /** Why a manifest cannot be used. */
 export interface ManifestFault extends JsonObject {

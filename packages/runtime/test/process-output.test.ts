@@ -1,7 +1,7 @@
 import { Writable } from 'node:stream'
 import { expect, test } from 'vitest'
 import { createLogger } from '../src/logger.ts'
-import { gatheredLines, keepAsJson } from '../src/logs/process-output.ts'
+import { gatheredLines, keepAsJson } from '../src/process-output.ts'
 
 function setup() {
   const writes: string[] = []

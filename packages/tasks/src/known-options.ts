@@ -1,5 +1,5 @@
-import { nearestName } from '@celeriac/contracts'
 import { AppError } from '@celeriac/core'
+import { nearestName } from '@celeriac/dag/names'
 
 /**
  * Refuses an option that there is not: to wait without the limit that was meant, or to reach all workers instead of one,

@@ -4,8 +4,9 @@ import pg from 'pg'
 import { buildTopology, createAmqpBroker, type Topology } from '@celeriac/broker'
 import { encodeEngineMessage } from '@celeriac/contracts'
 import { defaultRetryPolicy, partitionOf, type Broker, type DagPlan, type Store } from '@celeriac/core'
-import { artifactLayout, createMetrics, newId, silentLogger, systemClock } from '@celeriac/runtime'
-import { createEngineMetrics, Engine, type EngineDeps } from '@celeriac/scheduler'
+import { artifactLayout } from '@celeriac/artifacts'
+import { createMetrics, newId, silentLogger, systemClock } from '@celeriac/runtime'
+import { createEngineMetrics, Engine, type EngineDeps } from '@celeriac/engine'
 import { createPgStore, migrate } from '@celeriac/store'
 
 /** An engine on RabbitMQ and a database of its own, made for one measurement. */

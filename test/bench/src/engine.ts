@@ -7,13 +7,13 @@
  * - large_dag: a document of 5,000 operators: validate and submit, and the memory of the process;
  * - takeover is not here: see test/chaos.
  */
+import { parseDagDocument } from '@celeriac/dag'
+import { builtinAlgorithmsDir, loadAlgorithms, newId } from '@celeriac/runtime'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { cpus, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { parseArgs } from 'node:util'
-import { parseDagDocument } from '@celeriac/contracts'
-import { builtinAlgorithmsDir, loadAlgorithms, newId } from '@celeriac/runtime'
 import { runBarePattern } from './bare-pattern.ts'
 import { planOf, startEngineUnderTest, type EngineUnderTest } from './engine-under-test.ts'
 import { forkWorker, type StopWorker } from './fork-worker.ts'

@@ -1,5 +1,5 @@
 import { isFinalRunState, type RunRecord, type Store } from '@celeriac/core'
-import { runMessage, type RunEvent } from '../../../apps/scheduler/src/runs/run-message.ts'
+import { runMessage, type RunEvent } from '@celeriac/engine'
 import { sequelOf } from './reuse.ts'
 import { SimProcess } from './sim-process.ts'
 import type { PlannedRun, Workload } from './workload.ts'

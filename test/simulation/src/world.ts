@@ -1,7 +1,7 @@
 /** All that one seed is made of: servers, machines, the network between them, and the watch over it. */
 import { buildTopology, createMemoryServer, type Topology } from '@celeriac/broker'
 import type { Pool, Store } from '@celeriac/core'
-import type { EngineMetrics } from '../../../apps/scheduler/src/engine/metrics.ts'
+import type { EngineMetrics } from '@celeriac/engine'
 import { EventLoop } from './event-loop.ts'
 import { Executions } from './executions.ts'
 import { Watch } from './invariants/watch.ts'

@@ -1,4 +1,4 @@
-import { fileUrlOf, isBelow, pathOf } from '@celeriac/runtime'
+import { fileUrlOf, isBelow, pathOf } from '@celeriac/artifacts'
 import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { chmod, mkdir, readFile, rm, writeFile } from 'node:fs/promises'

@@ -1,4 +1,4 @@
-import type { TarEntry } from '@celeriac/scheduler'
+import type { TarEntry } from '@celeriac/artifacts'
 import { constants, createReadStream } from 'node:fs'
 import { access, readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'

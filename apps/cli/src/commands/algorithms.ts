@@ -1,4 +1,4 @@
-import type { AlgorithmManifest, ParamSpec } from '@celeriac/contracts'
+import type { AlgorithmManifest, ParamSpec } from '@celeriac/dag'
 import { serviceSettings } from '@celeriac/runtime/config'
 import { printResult, withJson, type AddCommands } from '../cli.ts'
 import { readSettings } from '../config.ts'

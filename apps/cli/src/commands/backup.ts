@@ -1,4 +1,5 @@
-import { artifactLayout, artifactRootUrl, serviceSettings } from '@celeriac/runtime'
+import { artifactLayout, artifactRootUrl } from '@celeriac/artifacts'
+import { serviceSettings } from '@celeriac/runtime'
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import type { BackupProgress } from '../backup/backup.ts'

@@ -1,4 +1,4 @@
-import { artifactRootUrl } from '@celeriac/runtime'
+import { artifactRootUrl } from '@celeriac/artifacts'
 import type { Finding } from '@celeriac/worker'
 import { workerConfigSchema } from '@celeriac/worker/config'
 import { Help } from 'commander'

@@ -1,5 +1,4 @@
 import {
-  catchUpKinds,
   firingPageSchema,
   firingSchema,
   schedulePageSchema,
@@ -7,6 +6,7 @@ import {
   type ScheduleView,
 } from '@celeriac/contracts/http'
 import { overlapPolicies } from '@celeriac/core'
+import { catchUpKinds } from '@celeriac/dag'
 import { Option, type Command } from 'commander'
 import { printJson, printResult, withServer, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'

@@ -1,4 +1,5 @@
-import type { Problem, ProblemView } from '@celeriac/contracts'
+import type { ProblemView } from '@celeriac/contracts'
+import type { Problem } from '@celeriac/dag'
 import { serviceSettings } from '@celeriac/runtime/config'
 import { printJson, withJson, type AddCommands } from '../cli.ts'
 import { readSettings } from '../config.ts'

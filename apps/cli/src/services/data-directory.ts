@@ -6,7 +6,8 @@
  * left open is closed at the start: first the folder itself, which keeps everybody out at once, then all that is in it.
  * Of a large artifact store that takes longer than a start should: it goes on beside the services.
  */
-import { closeToOthers, isBelow, fileUrlOf, type Logger, type Service } from '@celeriac/runtime'
+import { isBelow, fileUrlOf } from '@celeriac/artifacts'
+import { closeToOthers, type Logger, type Service } from '@celeriac/runtime'
 import { existsSync } from 'node:fs'
 import { chmod, readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'

@@ -1,6 +1,15 @@
-import { artifactLayout, artifactRootUrl, type Service } from '@celeriac/runtime'
-import { adminToken, retentionPolicyOf, runLimitsOf, startScheduler } from '@celeriac/scheduler'
-import type { AdminToken, RunningScheduler, SchedulerParts, schedulerConfigSchema } from '@celeriac/scheduler'
+import { artifactLayout, artifactRootUrl } from '@celeriac/artifacts'
+import type { Service } from '@celeriac/runtime'
+import {
+  adminToken,
+  retentionPolicyOf,
+  startScheduler,
+  type AdminToken,
+  type RunningScheduler,
+  type SchedulerParts,
+  type schedulerConfigSchema,
+} from '@celeriac/scheduler'
+import { runLimitsOf } from '@celeriac/workflows'
 import { noteServer } from '../client/admin-token-file.ts'
 import { cliVersion } from '../version.ts'
 import type { StandaloneConfig } from './standalone-config.ts'

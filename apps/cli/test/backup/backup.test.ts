@@ -1,4 +1,4 @@
-import { fileUrlOf } from '@celeriac/runtime'
+import { fileUrlOf } from '@celeriac/artifacts'
 import { lockDataDir } from '@celeriac/store'
 import {
   appendFile,

@@ -1,4 +1,4 @@
-import { fileUrlOf } from '@celeriac/runtime'
+import { fileUrlOf } from '@celeriac/artifacts'
 import { copyEmbeddedDatabase, createTestDatabase } from '@celeriac/testkit'
 import { execFileSync } from 'node:child_process'
 import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'

@@ -1,8 +1,15 @@
-import type { AuditEntryView, CallerView, LoginView, TokenView, UserView } from '@celeriac/contracts'
+import {
+  type AuditEntryView,
+  type CallerView,
+  type LoginView,
+  type TokenView,
+  type UserView,
+  isoOf,
+  isoOrNull,
+} from '@celeriac/contracts'
 import type { AuditEntry, TokenRecord, UserRecord } from '@celeriac/core'
 import type { Login } from './accounts.ts'
 import type { Caller } from './caller.ts'
-import { isoOf, isoOrNull } from '../http/instant.ts'
 
 export const userView = (user: UserRecord): UserView => ({
   id: user.id,

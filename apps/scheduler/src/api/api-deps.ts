@@ -1,23 +1,23 @@
-import type { AlgorithmCatalog } from '@celeriac/contracts'
-import type { Broker, ExecutorStanding, Store } from '@celeriac/core'
-import type { ArtifactLayout } from '@celeriac/runtime'
+import type { ArtifactLayout } from '@celeriac/artifacts'
 import type { Topology } from '@celeriac/broker'
+import type { Broker, ExecutorStanding, Store } from '@celeriac/core'
+import type { AlgorithmCatalog } from '@celeriac/dag'
+import type { WorkerInfo, ExplainView } from '@celeriac/engine'
+import type {
+  ModelHealth,
+  ModelAddress,
+  PredictService,
+  ScoreWatch,
+  ModelMemory,
+  PredictionCounts,
+} from '@celeriac/serving'
+import type { Admission, DocumentChecks, Intake } from '@celeriac/workflows'
 import type { Accounts } from '../accounts/accounts.ts'
-import type { WorkerInfo } from '../engine/leases/worker-registry.ts'
 import type { Retention } from '../housekeeping/retention.ts'
 import type { Notifier } from '../notifications/notifier.ts'
-import type { ExplainView } from '../explain/gather-facts.ts'
 import type { LiveFeed } from '../live/live-feed.ts'
-import type { ModelHealth } from '../models/predict/model-health.ts'
-import type { ModelAddress, PredictService } from '../models/predict/predict-service.ts'
-import type { ScoreWatch } from '../models/drift/score-watch.ts'
-import type { ModelMemory } from '../compat/v2/model-memory.ts'
-import type { PredictionCounts } from '../compat/v2/prediction-counts.ts'
 import type { TransportDeps } from '../http/transport.ts'
 import type { Readiness } from '../readiness.ts'
-import type { Admission } from '../runs/admission.ts'
-import type { DocumentChecks } from '../dags/document-work.ts'
-import type { Intake } from '../runs/intake.ts'
 
 /** Prometheus text and its content type. */
 export interface MetricsSource {

@@ -3,7 +3,7 @@ import { ConsoleFiles } from '../console/console-files.ts'
 import express, { type ErrorRequestHandler } from 'express'
 import type { IncomingMessage, RequestListener } from 'node:http'
 import type { ApiDeps } from './api-deps.ts'
-import { defaultHttpTimes } from '../http/transport.ts'
+import { defaultHttpTimes, hasArrived } from '@celeriac/runtime/http'
 import type { Caller } from '../accounts/caller.ts'
 import {
   errorSender,
@@ -16,7 +16,6 @@ import {
 import { createGate, createGlance } from '../accounts/gate.ts'
 import { formOfPath } from '../compat/error-forms.ts'
 import { clientAddress } from '../http/client-address.ts'
-import { hasArrived } from '../http/body-readers.ts'
 import { createCors } from '../http/cors.ts'
 import { directRoutes, RouteMatch } from '../http/direct-routes.ts'
 import { OverloadQueue } from '../http/overload-queue.ts'

@@ -1,9 +1,10 @@
-import { errorCodes, isRole, scopeFor, type ErrorCode } from '@celeriac/core'
 import { httpSchemas } from '@celeriac/contracts'
+import { errorCodes, isRole, scopeFor, type ErrorCode } from '@celeriac/core'
+import type { BodyContent } from '@celeriac/runtime/http'
 import { z } from 'zod'
 import { problemForm } from '../http/error-form.ts'
 import { bodyExamples, schemaExamples } from './examples/index.ts'
-import { routeTags, type AnswerSpec, type BodyContent, type Route } from '../http/route.ts'
+import { routeTags, type AnswerSpec, type Route } from '../http/route.ts'
 
 type Json = Record<string, unknown>
 

@@ -1,8 +1,6 @@
 import { dagDocumentSchema, documentBodySchema } from '@celeriac/contracts'
-import type { SentDocument } from './sent-document.ts'
-import { inTime } from '../http/arriving-body.ts'
-import { readBytes, requireType } from '../http/body-readers.ts'
-import type { BodyContent, BodyReader } from '../http/route.ts'
+import { inTime, readBytes, requireType, type BodyContent, type BodyReader } from '@celeriac/runtime/http'
+import type { SentDocument } from '@celeriac/workflows'
 
 /** The document limit of the parser (8 MiB), with room for the escapes of a JSON string around it. */
 export const maxDocumentBytes = 16 * 1_048_576

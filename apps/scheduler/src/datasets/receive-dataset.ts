@@ -4,19 +4,14 @@
  * Order: note → file (durable, under its content's hash) → row. A crash in between leaves a file that no data set names,
  * which retention finds by the note. A row never names a file that is not whole.
  */
+import { type ArtifactLayout, receiveFile } from '@celeriac/artifacts'
 import { datasetNameOf } from '@celeriac/contracts'
 import { AppError, type DatasetRecord, type Store } from '@celeriac/core'
-import type { ArtifactLayout } from '@celeriac/runtime'
+import { defaultHttpTimes, type HttpTimes, arrivingChunks, inTime } from '@celeriac/runtime/http'
+import { Staging, readTable, type TableOptions, checkOptions, parseRename } from '@celeriac/tabular'
+import type { Intake } from '@celeriac/workflows'
 import type { IncomingMessage } from 'node:http'
-import { defaultHttpTimes, type HttpTimes } from '../http/transport.ts'
-import { arrivingChunks, inTime } from '../http/arriving-body.ts'
-import type { Intake } from '../runs/intake.ts'
-import { receiveFile } from './dataset-files.ts'
-import { Staging } from './formats/staging.ts'
-import { readTable, type TableOptions } from './read-table.ts'
-import { checkOptions } from './reading-options.ts'
 import { requireFileOf } from './remove-dataset.ts'
-import { parseRename } from './rename.ts'
 import { openUpload, parquetTypes, type UploadedFile } from './upload-parts.ts'
 
 export interface UploadQuery extends TableOptions {

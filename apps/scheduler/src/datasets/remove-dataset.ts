@@ -7,11 +7,10 @@
  * two sees the other. What a process that dies here has put aside has the name of an unfinished upload, which
  * housekeeping collects.
  */
+import { isBelow, pathOf, type ArtifactLayout, datasetsDirectory, incomingPrefix } from '@celeriac/artifacts'
 import { AppError, type DatasetRecord, type Store } from '@celeriac/core'
-import { isBelow, pathOf, type ArtifactLayout } from '@celeriac/runtime'
 import { access, rename, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { datasetsDirectory, incomingPrefix } from './dataset-files.ts'
 
 export interface RemoveDeps {
   readonly store: Pick<Store, 'deleteDataset' | 'isDatasetFileUsed'>

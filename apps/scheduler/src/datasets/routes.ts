@@ -1,4 +1,3 @@
-import { AppError } from '@celeriac/core'
 import {
   datasetPageSchema,
   datasetPreviewQuerySchema,
@@ -7,15 +6,17 @@ import {
   pageQuerySchema,
   removedDatasetSchema,
   uploadQuerySchema,
+  given,
+  pageView,
 } from '@celeriac/contracts'
-import { datasetPreviews } from './dataset-previews.ts'
+import { AppError } from '@celeriac/core'
+import type { BodyReader } from '@celeriac/runtime/http'
+import { datasetPreviews, findSchedulesReading } from '@celeriac/workflows'
 import { receiveDataset } from './receive-dataset.ts'
 import { removeDataset } from './remove-dataset.ts'
 import { uploadTypes } from './upload-parts.ts'
 import { datasetParams } from '../http/path-params.ts'
-import { defineRoute, type BodyReader, type Route } from '../http/route.ts'
-import { given, pageView } from '../http/page-view.ts'
-import { findSchedulesReading } from '../schedules/dag-schedules.ts'
+import { defineRoute, type Route } from '../http/route.ts'
 import { datasetView } from './views.ts'
 
 /** The handler reads the body itself, as a stream. */

@@ -6,8 +6,8 @@ import { AppError } from '@celeriac/core'
 import busboy from 'busboy'
 import type { IncomingMessage } from 'node:http'
 import { PassThrough, type Readable } from 'node:stream'
-import { mediaTypeOf, requireType } from '../http/body-readers.ts'
-import { fieldProblem, invalidInput } from '../http/check-input.ts'
+import { mediaTypeOf, requireType } from '@celeriac/runtime/http'
+import { fieldProblem, invalidInput } from '@celeriac/contracts'
 
 export interface UploadedFile {
   readonly stream: Readable

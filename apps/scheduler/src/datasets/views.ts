@@ -1,6 +1,5 @@
+import { type DatasetReadingView, type DatasetView, isoOf } from '@celeriac/contracts'
 import type { DatasetReading, DatasetRecord } from '@celeriac/core'
-import type { DatasetReadingView, DatasetView } from '@celeriac/contracts'
-import { isoOf } from '../http/instant.ts'
 
 export const datasetView = (dataset: DatasetRecord): DatasetView => ({
   id: dataset.id,

@@ -1,6 +1,6 @@
+import { queueNames } from '@celeriac/broker'
 import { queueListSchema, workerListSchema } from '@celeriac/contracts'
 import { defineRoute, type Route } from '../http/route.ts'
-import { queueNames } from './queue-names.ts'
 import { workerView } from './views.ts'
 
 export const fleetRoutes: readonly Route[] = [

@@ -1,15 +1,9 @@
+import { artifactStoreCommand, ensureStoreId, type ArtifactLayout } from '@celeriac/artifacts'
 import type { Topology } from '@celeriac/broker'
 import type { Broker, Clock } from '@celeriac/core'
-import {
-  artifactStoreCommand,
-  ensureStoreId,
-  every,
-  type ArtifactLayout,
-  type Logger,
-  type Service,
-} from '@celeriac/runtime'
+import type { WorkerInfo } from '@celeriac/engine'
+import { every, type Logger, type Service } from '@celeriac/runtime'
 import { encodeControlRequest } from '@celeriac/tasks'
-import type { WorkerInfo } from '../engine/leases/worker-registry.ts'
 
 export interface StoreAnnouncerDeps {
   readonly broker: Broker

@@ -1,6 +1,5 @@
-import type { WorkerOffer, WorkerView } from '@celeriac/contracts'
-import type { WorkerInfo } from '../engine/leases/worker-registry.ts'
-import { isoOf } from '../http/instant.ts'
+import { type WorkerOffer, type WorkerView, isoOf } from '@celeriac/contracts'
+import type { WorkerInfo } from '@celeriac/engine'
 
 const offerView = ({ host, zone, capacity, room }: WorkerOffer): WorkerView['offer'] => ({
   host,

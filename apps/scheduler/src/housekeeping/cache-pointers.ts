@@ -2,9 +2,9 @@
  * The cache is a folder of small files, each of which holds the URI of an attempt. Workers write them, and they are of
  * no use once retention has removed that attempt.
  */
+import { isBelow, pathOf, type ArtifactLayout } from '@celeriac/artifacts'
 import { access, opendir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { isBelow, pathOf, type ArtifactLayout } from '@celeriac/runtime'
 
 const pointerName = /^[0-9a-f]{64}(\.[0-9a-f]{16})?$/
 

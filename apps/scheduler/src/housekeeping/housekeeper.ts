@@ -1,15 +1,8 @@
+import { JobFolder, pathOf, type ArtifactLayout, type AttemptKey } from '@celeriac/artifacts'
+import { isInFlightTaskState, type Clock, type Store } from '@celeriac/core'
+import { Loop, type Logger, type Service } from '@celeriac/runtime'
 import { mkdir, rm, stat, utimes, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { isInFlightTaskState, type Clock, type Store } from '@celeriac/core'
-import {
-  JobFolder,
-  Loop,
-  pathOf,
-  type ArtifactLayout,
-  type AttemptKey,
-  type Logger,
-  type Service,
-} from '@celeriac/runtime'
 import { removeDeadCachePointers } from './cache-pointers.ts'
 import { findLeftovers, type Leftover } from './leftovers.ts'
 

@@ -4,12 +4,17 @@
  * (`datasets/.incoming-<id>`). Directories are read entry by entry, one at a time: the store may be a slow one with
  * millions of them, and nobody waits for the result.
  */
+import {
+  pathOf,
+  type ArtifactLayout,
+  type AttemptKey,
+  datasetsDirectory,
+  incomingPrefix,
+} from '@celeriac/artifacts'
+import type { Instant } from '@celeriac/core'
 import type { Dirent } from 'node:fs'
 import { lstat, opendir } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { Instant } from '@celeriac/core'
-import { pathOf, type ArtifactLayout, type AttemptKey } from '@celeriac/runtime'
-import { datasetsDirectory, incomingPrefix } from '../datasets/dataset-files.ts'
 
 export interface Leftover {
   readonly path: string

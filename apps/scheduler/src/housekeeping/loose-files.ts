@@ -3,12 +3,12 @@
  * replaced or deleted. They are found by notes in the database and never by looking, because the store may be shared.
  * Files of data sets are named after their content, so another installation may use the same one: they go only on request.
  */
-import { access } from 'node:fs/promises'
+import { type ArtifactLayout, datasetsDirectory } from '@celeriac/artifacts'
 import type { LooseFile, Store } from '@celeriac/core'
-import { newId, type ArtifactLayout } from '@celeriac/runtime'
-import { datasetsDirectory } from '../datasets/dataset-files.ts'
+import { newId } from '@celeriac/runtime'
+import { discardUpload } from '@celeriac/workflows'
+import { access } from 'node:fs/promises'
 import { removeUnusedFile } from '../datasets/remove-dataset.ts'
-import { discardUpload } from '../models/registry/model-upload.ts'
 
 /** No request takes this long from a file to the row that names it. */
 export const looseForMs = 86_400_000

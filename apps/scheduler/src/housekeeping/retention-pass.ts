@@ -7,6 +7,7 @@
  * again. Between the deletion of a run and that of its files stands a record in the database: whoever dies there leaves
  * the record, and whoever dies between the files and the record finds nothing to remove the next time.
  */
+import type { ArtifactLayout } from '@celeriac/artifacts'
 import {
   isAppError,
   type ArchivedVersion,
@@ -19,8 +20,7 @@ import {
   type RetentionLimits,
   type Store,
 } from '@celeriac/core'
-import type { ArtifactLayout, Logger } from '@celeriac/runtime'
-import { isOutage } from '../outage.ts'
+import { type Logger, isOutage } from '@celeriac/runtime'
 import { hasUploads, looseForMs, removeLooseFile } from './loose-files.ts'
 import type { RetentionPolicy } from './retention-policy.ts'
 import { hasRunFiles, removeRunFiles, type RunFilesDeps } from './run-files.ts'

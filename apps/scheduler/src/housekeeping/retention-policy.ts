@@ -1,5 +1,5 @@
-import { parseDurationMs } from '@celeriac/contracts'
 import type { Instant, RetentionLimits } from '@celeriac/core'
+import { parseDurationMs } from '@celeriac/dag'
 import { setting } from '@celeriac/runtime'
 import { z } from 'zod'
 

@@ -1,3 +1,4 @@
+import type { ArtifactLayout } from '@celeriac/artifacts'
 import {
   AppError,
   type ExpiredCounts,
@@ -7,7 +8,7 @@ import {
   type RetentionState,
   type Store,
 } from '@celeriac/core'
-import { Loop, type ArtifactLayout, type Logger, type Service, type SteadyClock } from '@celeriac/runtime'
+import { Loop, type Logger, type Service, type SteadyClock } from '@celeriac/runtime'
 import { countRemoved, type RetentionMetrics } from './retention-metrics.ts'
 import { defaultBatches, RetentionPass, type RetentionBatches } from './retention-pass.ts'
 import { limitsAt, type RetentionPolicy } from './retention-policy.ts'

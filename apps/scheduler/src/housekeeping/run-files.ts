@@ -2,8 +2,7 @@
  * Removes files of runs that the policy has given up, and measures them. What is removed is named by the database, never
  * found by looking: the artifact store may be shared with another installation.
  */
-import { lstat, readdir, rm, stat } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
+import { pathOf, type ArtifactLayout } from '@celeriac/artifacts'
 import {
   isFinalRunState,
   type FileRemoval,
@@ -11,7 +10,8 @@ import {
   type RunRecord,
   type Store,
 } from '@celeriac/core'
-import { pathOf, type ArtifactLayout } from '@celeriac/runtime'
+import { lstat, readdir, rm, stat } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
 
 export interface RunFilesDeps {
   readonly store: Pick<Store, 'findRun' | 'findRunHead'>

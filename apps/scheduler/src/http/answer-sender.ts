@@ -1,8 +1,8 @@
 /** Answers on their way out: of handlers, and of whatever was thrown on the way. For Express's responses and Node's own. */
-import type { AppError, JsonObject } from '@celeriac/core'
-import { isAppError } from '@celeriac/core'
+import { type AppError, type JsonObject, isAppError } from '@celeriac/core'
+import { defaultHttpTimes } from '@celeriac/runtime/http'
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { defaultHttpTimes, type TransportDeps } from './transport.ts'
+import type { TransportDeps } from './transport.ts'
 import { drainBody } from './drain-body.ts'
 import { problemForm, type ErrorForm } from './error-form.ts'
 import { sendStream } from './event-stream.ts'

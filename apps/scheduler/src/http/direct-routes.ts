@@ -1,6 +1,6 @@
+import { checkInput } from '@celeriac/contracts'
 import type { IncomingMessage } from 'node:http'
 import { parse } from 'node:querystring'
-import { checkInput } from './check-input.ts'
 import type { GivenUrl, Route } from './route.ts'
 
 type Values = Readonly<Record<string, unknown>>

@@ -1,6 +1,6 @@
+import { fieldProblem, invalidInput } from '@celeriac/contracts'
 import type { IncomingHttpHeaders } from 'node:http'
 import { z } from 'zod'
-import { fieldProblem, invalidInput } from './check-input.ts'
 import type { HeaderSpec } from './route.ts'
 
 const idempotencyKeySchema = z.string().regex(/^[\x21-\x7e]{1,200}$/)

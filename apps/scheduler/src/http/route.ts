@@ -1,10 +1,10 @@
 import type { AppError, ErrorCode, JsonObject, Role } from '@celeriac/core'
+import type { BodyReader } from '@celeriac/runtime/http'
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import type { z } from 'zod'
 import type { Caller } from '../accounts/caller.ts'
 import type { AuditAction } from '../accounts/audit-trail.ts'
 import type { ApiDeps } from '../api/api-deps.ts'
-import type { HttpTimes } from './transport.ts'
 import type { ErrorForm } from './error-form.ts'
 
 /**
@@ -12,17 +12,6 @@ import type { ErrorForm } from './error-form.ts'
  * answers this machine without a token, others as viewers. There is no default: a route that does not say does not compile.
  */
 export type Access = 'public' | 'loopback' | Role
-
-/** What a body of one media type holds. `any`: every sequence of bytes is looked at; `file`: a form with one file. */
-export type BodyContent = z.ZodType | 'any' | 'file'
-
-/** How a route takes its body: the accepted types for the OpenAPI document, and the reading itself. */
-export interface BodyReader<B> {
-  readonly content: Readonly<Record<string, BodyContent>>
-  readonly required: boolean
-  /** Throws VALIDATION_BODY_INVALID, VALIDATION_BODY_TOO_LARGE, VALIDATION_BODY_TIMEOUT or VALIDATION_CONTENT_TYPE. */
-  read(request: IncomingMessage, times: HttpTimes): Promise<B>
-}
 
 export interface RouteInput<P, Q, B> {
   readonly params: P

@@ -8,7 +8,7 @@
  * Watch first, read the run then, so that nothing falls between; and compare after a moment, because the owner may have
  * committed something before it heard of the watcher.
  */
-import type { Topology } from '@celeriac/broker'
+import { type Topology, listenToBroadcasts } from '@celeriac/broker'
 import {
   decodeRunChanges,
   decodeRunsWatched,
@@ -18,7 +18,6 @@ import {
 } from '@celeriac/contracts'
 import { AppError, messageOf, type Broker, type Clock, type Delivery } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
-import { listenToBroadcasts } from '../listen-to-broadcasts.ts'
 import { ChangeInbox } from './change-inbox.ts'
 
 /** Each watcher holds a connection, and as much as a run has operators. */

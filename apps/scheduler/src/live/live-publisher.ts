@@ -19,8 +19,8 @@ import {
   type OperatorTask,
   type RunHead,
 } from '@celeriac/core'
+import type { ChangedRun } from '@celeriac/engine'
 import type { Logger } from '@celeriac/runtime'
-import type { ChangedRun } from '../engine/runs/run-cache.ts'
 import { operatorChangeOf, runChangeOf } from './changes.ts'
 import { packRunChanges } from './pack-run-changes.ts'
 

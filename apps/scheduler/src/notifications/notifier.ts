@@ -4,12 +4,11 @@
  *
  * Each target has a lane of its own, so a receiver that hangs holds up nobody else.
  */
-import { setMaxListeners } from 'node:events'
-import { isDeepStrictEqual } from 'node:util'
 import type { NotificationTargetView } from '@celeriac/contracts'
 import { AppError, type NotificationRecord, type NotificationStore } from '@celeriac/core'
-import { Loop, newId, type Service } from '@celeriac/runtime'
-import { isOutage } from '../outage.ts'
+import { Loop, newId, type Service, isOutage } from '@celeriac/runtime'
+import { setMaxListeners } from 'node:events'
+import { isDeepStrictEqual } from 'node:util'
 import type { SendDeps } from './channels/celery-task.ts'
 import type { NotificationMetrics } from './metrics.ts'
 import { noticeOf, testNotice } from './notice.ts'

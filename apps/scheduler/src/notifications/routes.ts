@@ -7,10 +7,12 @@ import {
   notificationTargetParamsSchema,
   notificationTestSchema,
   type NotificationView,
+  isoOf,
+  isoOrNull,
+  given,
+  pageView,
 } from '@celeriac/contracts'
 import { AppError, type NotificationRecord } from '@celeriac/core'
-import { isoOf, isoOrNull } from '../http/instant.ts'
-import { given, pageView } from '../http/page-view.ts'
 import { defineRoute, type Route } from '../http/route.ts'
 
 export const notificationRoutes: readonly Route[] = [

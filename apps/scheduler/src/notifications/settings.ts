@@ -1,5 +1,5 @@
-import { deadlineRule, parseDeadlineMs } from '@celeriac/contracts'
 import type { NotificationEvent, NotificationRules } from '@celeriac/core'
+import { deadlineRule, parseDeadlineMs } from '@celeriac/dag'
 import { optionalSetting, urlSetting, type ConfigOf } from '@celeriac/runtime'
 import { z } from 'zod'
 import { targetsSetting } from './targets.ts'

@@ -8,13 +8,12 @@ import {
   type PoolView,
 } from '@celeriac/contracts'
 import { poolDefaults, type JsonObject, type PoolChange } from '@celeriac/core'
+import { changeOf, poolView, poolViews } from '@celeriac/engine'
+import { jsonBody } from '@celeriac/runtime/http'
+import { readFairSchedulerFile, poolNotFound } from '@celeriac/workflows'
 import { z } from 'zod'
 import type { ApiDeps } from '../api/api-deps.ts'
-import { jsonBody } from '../http/body-readers.ts'
 import { defineRoute, type Route } from '../http/route.ts'
-import { readFairSchedulerFile } from './fair-scheduler-file.ts'
-import { poolNotFound } from './require-pool.ts'
-import { changeOf, poolView, poolViews } from './views.ts'
 
 const path = '/api/v1/pools'
 const poolParams = z.object({ pool: poolNameSchema.describe('Name of the pool.') })

@@ -1,7 +1,7 @@
+import { pathOf } from '@celeriac/artifacts'
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { pathOf } from '@celeriac/runtime'
 import { startApi, type Harness } from '../http/api-harness.ts'
 import { removeDataset, requireFileOf } from '../../src/datasets/remove-dataset.ts'
 

@@ -1,4 +1,4 @@
-import { artifactLayout, fileUrlOf } from '@celeriac/runtime'
+import { artifactLayout, fileUrlOf } from '@celeriac/artifacts'
 import { open, readdir } from 'node:fs/promises'
 import { request, type ClientRequest } from 'node:http'
 import { join } from 'node:path'

@@ -1,3 +1,4 @@
+import { artifactLayout } from '@celeriac/artifacts'
 import {
   buildTopology,
   createAmqpBroker,
@@ -19,7 +20,14 @@ import {
   type Store,
 } from '@celeriac/core'
 import {
-  artifactLayout,
+  createEngineMetrics,
+  Engine,
+  UndeliveredConsumer,
+  WorkerRegistry,
+  runMessage,
+  type RunEvent,
+} from '@celeriac/engine'
+import {
   createMetrics,
   newId,
   silentLogger,
@@ -38,10 +46,6 @@ import {
   type TestRabbit,
 } from '@celeriac/testkit'
 import { expect } from 'vitest'
-import { createEngineMetrics, Engine } from '../../src/index.ts'
-import { UndeliveredConsumer } from '../../src/engine/outbox/undelivered-consumer.ts'
-import { WorkerRegistry } from '../../src/engine/leases/worker-registry.ts'
-import { runMessage, type RunEvent } from '../../src/runs/run-message.ts'
 
 export const topology = buildTopology()
 

@@ -1,10 +1,10 @@
 import { partitionOf, runHash } from '@celeriac/core'
+import { changePartitionCount, hearSchedulers } from '@celeriac/engine'
 import { silentLogger, systemClock } from '@celeriac/runtime'
 import { FakeClock, succeeded } from '@celeriac/testkit'
+import { requestCancel, requestRerun } from '@celeriac/workflows'
 import { expect, onTestFinished, test } from 'vitest'
-import { changePartitionCount, hearSchedulers } from '../../src/engine/partitions/change-count.ts'
-import { encodeSchedulerBeat, peerTtlMs } from '../../src/engine/partitions/peers.ts'
-import { requestCancel, requestRerun } from '../../src/runs/change-run.ts'
+import { encodeSchedulerBeat, peerTtlMs } from '../../../../packages/engine/src/partitions/peers.ts'
 import { EngineHarness, planOf } from './engine-harness.ts'
 
 const patient = { timeout: 60_000, interval: 20 }

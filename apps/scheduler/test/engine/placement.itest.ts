@@ -1,12 +1,10 @@
 import { workerQueue } from '@celeriac/broker'
 import { noResources, type AttemptOutcome, type Resources } from '@celeriac/core'
+import { explainView, explainTask, gatherFacts } from '@celeriac/engine'
 import { silentLogger, systemClock } from '@celeriac/runtime'
 import { createTaskWorker, type TaskWorkerOptions } from '@celeriac/tasks'
 import { ScriptedExecutor, succeeded, type Script } from '@celeriac/testkit'
 import { expect, onTestFinished, test } from 'vitest'
-import { explainView } from '../../src/explain/engine-view.ts'
-import { explainTask } from '../../src/explain/explain-task.ts'
-import { gatherFacts } from '../../src/explain/gather-facts.ts'
 import { EngineHarness, planOf } from './engine-harness.ts'
 
 const patience = { timeout: 60_000, interval: 20 }

@@ -1,5 +1,6 @@
+import { artifactLayout, fileUrlOf, pathOf } from '@celeriac/artifacts'
 import { newOperatorTask, type OperatorTask, type OperatorTaskRecord } from '@celeriac/core'
-import { artifactLayout, fileUrlOf, pathOf, silentLogger } from '@celeriac/runtime'
+import { silentLogger } from '@celeriac/runtime'
 import { chainPlan, FakeClock } from '@celeriac/testkit'
 import { mkdir, mkdtemp, readdir, rm, symlink, utimes, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

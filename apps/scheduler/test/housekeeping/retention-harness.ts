@@ -1,12 +1,6 @@
+import { artifactLayout, fileUrlOf, pathOf } from '@celeriac/artifacts'
 import { AppError, partitionOf, type Store } from '@celeriac/core'
-import {
-  artifactLayout,
-  createMetrics,
-  createSteadyClock,
-  fileUrlOf,
-  pathOf,
-  silentLogger,
-} from '@celeriac/runtime'
+import { createMetrics, createSteadyClock, silentLogger } from '@celeriac/runtime'
 import { createPgStore } from '@celeriac/store'
 import { chainPlan, createTestDatabase, type TestDatabase } from '@celeriac/testkit'
 import { randomUUID } from 'node:crypto'

@@ -1,5 +1,6 @@
 import { partitionCount, type RunHead, type Store } from '@celeriac/core'
-import { artifactLayout, createMetrics, createSteadyClock, fileUrlOf, silentLogger } from '@celeriac/runtime'
+import { artifactLayout, fileUrlOf } from '@celeriac/artifacts'
+import { createMetrics, createSteadyClock, silentLogger } from '@celeriac/runtime'
 import { createPgStore } from '@celeriac/store'
 import { createTestDatabase, fillHistory, type TestDatabase } from '@celeriac/testkit'
 import { randomUUID } from 'node:crypto'

@@ -1,5 +1,6 @@
-import { createMetrics, createSteadyClock, pathOf } from '@celeriac/runtime'
+import { pathOf } from '@celeriac/artifacts'
 import { AppError, type Store } from '@celeriac/core'
+import { createMetrics, createSteadyClock } from '@celeriac/runtime'
 import { FakeClock } from '@celeriac/testkit'
 import { lstat, rename, rm, symlink } from 'node:fs/promises'
 import { join } from 'node:path'

@@ -1,3 +1,4 @@
+import { artifactLayout, fileUrlOf } from '@celeriac/artifacts'
 import { buildTopology, createMemoryBroker } from '@celeriac/broker'
 import { decodeEngineMessage, type EngineMessage } from '@celeriac/contracts'
 import {
@@ -14,12 +15,10 @@ import {
   type TaskResult,
 } from '@celeriac/core'
 import {
-  artifactLayout,
   builtinAlgorithmsDir,
   createLogger,
   createMetrics,
   createSteadyClock,
-  fileUrlOf,
   loadAlgorithms,
   newId,
   startHttpServer,

@@ -3,7 +3,7 @@ import { AppError } from '@celeriac/core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { originsSetting } from '../../src/http/cors.ts'
 import { startApi, token, type Harness } from './api-harness.ts'
-import { fakePredictions } from './fake-predictions.ts'
+import { fakePredictions } from '../../../../packages/serving/test/http/fake-predictions.ts'
 
 const page = 'http://localhost:3000'
 const overload = new AppError('PREDICT_SHED', 'too many wait')

@@ -1,5 +1,4 @@
 /** Every operation of the OpenAPI document, with and without a token, and with bodies that do not fit. */
-import { afterAll, beforeAll, expect, test } from 'vitest'
 import {
   isRole,
   lowerRole,
@@ -11,13 +10,14 @@ import {
   type Role,
   type TokenScope,
 } from '@celeriac/core'
+import { afterAll, beforeAll, expect, test } from 'vitest'
 import { newToken } from '../../src/accounts/token-text.ts'
 import { tokenOf } from './a-token.ts'
 import { problemForm } from '../../src/http/error-form.ts'
 import type { Route } from '../../src/http/route.ts'
 import { routes } from '../../src/api/route-table.ts'
 import { chainDocument, startApi, token, type Answer, type CallOptions } from './api-harness.ts'
-import { fakePredictions } from './fake-predictions.ts'
+import { fakePredictions } from '../../../../packages/serving/test/http/fake-predictions.ts'
 import { makeWorld, routeCases, type World } from './route-cases.ts'
 
 let world: World

@@ -1,12 +1,12 @@
 /** What somebody sends who means harm and has a token, or none: nothing of it may be a defect, or reach what it must not. */
+import { isRole, lowerRole, type Role } from '@celeriac/core'
 import { request, type IncomingHttpHeaders } from 'node:http'
 import { gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { isRole, lowerRole, type Role } from '@celeriac/core'
 import { routes } from '../../src/api/route-table.ts'
 import { tokenOf } from './a-token.ts'
 import { startApi, token, type Harness } from './api-harness.ts'
-import { fakePredictions } from './fake-predictions.ts'
+import { fakePredictions } from '../../../../packages/serving/test/http/fake-predictions.ts'
 
 let api: Harness
 beforeAll(async () => {

@@ -1,5 +1,5 @@
+import { pathOf } from '@celeriac/artifacts'
 import { tokenScopes, type Role, type TokenScope } from '@celeriac/core'
-import { pathOf } from '@celeriac/runtime'
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'

@@ -1,4 +1,4 @@
-import { pathOf } from '@celeriac/runtime'
+import { pathOf } from '@celeriac/artifacts'
 import { execFileSync } from 'node:child_process'
 import { mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

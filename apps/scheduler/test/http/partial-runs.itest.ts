@@ -1,14 +1,18 @@
+import { pathOf } from '@celeriac/artifacts'
+import type { RunPlanView, RunView } from '@celeriac/contracts'
+import { runTimes } from '@celeriac/dag'
+import { chainPlan } from '@celeriac/testkit'
+import { submitSelection } from '@celeriac/workflows'
 import { randomUUID } from 'node:crypto'
 import { mkdir, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { runTimes, type RunPlanView, type RunView } from '@celeriac/contracts'
-import { pathOf } from '@celeriac/runtime'
-import { chainPlan } from '@celeriac/testkit'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { removeDeadCachePointers } from '../../src/housekeeping/cache-pointers.ts'
 import { removeLooseFile } from '../../src/housekeeping/loose-files.ts'
-import { changesBetween, definitionOf } from '../../src/runs/partial/operator-changes.ts'
-import { submitSelection } from '../../src/runs/partial/submit-selection.ts'
+import {
+  changesBetween,
+  definitionOf,
+} from '../../../../packages/workflows/src/runs/partial/operator-changes.ts'
 import { startApi, type Answer, type Harness } from './api-harness.ts'
 
 let api: Harness

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { problemForm } from '../../src/http/error-form.ts'
 import { routes } from '../../src/api/route-table.ts'
 import { chainDocument, startApi, token, type Harness } from './api-harness.ts'
-import { fakePredictions } from './fake-predictions.ts'
+import { fakePredictions } from '../../../../packages/serving/test/http/fake-predictions.ts'
 import { raw } from './raw-request.ts'
 
 let api: Harness

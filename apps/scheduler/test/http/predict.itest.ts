@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { startApi, token, type Harness } from './api-harness.ts'
-import { fakePredictions } from './fake-predictions.ts'
+import { fakePredictions } from '../../../../packages/serving/test/http/fake-predictions.ts'
 import { openRaw, readRaw } from './raw-request.ts'
 
 let api: Harness

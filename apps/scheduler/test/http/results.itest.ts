@@ -1,4 +1,4 @@
-import { createLogWriter, pathOf } from '@celeriac/runtime'
+import { createLogWriter, pathOf } from '@celeriac/artifacts'
 import { mkdir, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'

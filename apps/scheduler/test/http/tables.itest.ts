@@ -1,4 +1,4 @@
-import { pathOf } from '@celeriac/runtime'
+import { pathOf } from '@celeriac/artifacts'
 import { creditDocument } from '@celeriac/testkit'
 import { parquetReadObjects } from 'hyparquet'
 import { cp, writeFile } from 'node:fs/promises'
@@ -13,7 +13,7 @@ beforeAll(async () => {
 })
 afterAll(() => api.close())
 
-const samples = join(import.meta.dirname, '../datasets/parquet')
+const samples = join(import.meta.dirname, '../../../../packages/tabular/test/datasets/parquet')
 const parts = ['data/part-0.parquet', 'data/part-1.parquet', 'data/part-2.parquet']
 const numbers = Array.from({ length: 20 }, (_, n) => n)
 const yaml = (body: string) => ({ type: 'application/yaml', body })

@@ -1,8 +1,8 @@
 /** Training and tasks over HTTP, with the test as engine and worker. */
+import { pathOf } from '@celeriac/artifacts'
 import { taskEventSchema, taskNewsSchema, type TaskEventView } from '@celeriac/contracts'
 import { createPgliteStores } from '@celeriac/store'
 import { copyEmbeddedDatabase, eventsUntil, receivedEvents, type ReceivedEvent } from '@celeriac/testkit'
-import { pathOf } from '@celeriac/runtime'
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

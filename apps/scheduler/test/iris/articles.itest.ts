@@ -1,10 +1,11 @@
 /** The articles' system over HTTP, shape for shape; the worker is played. What it computes: `test/e2e/iris.slow.ts`. */
+import { pathOf } from '@celeriac/artifacts'
 import { AppError } from '@celeriac/core'
-import { newId, pathOf } from '@celeriac/runtime'
+import { newId } from '@celeriac/runtime'
 import { cp, mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { fakePredictions } from '../http/fake-predictions.ts'
+import { fakePredictions } from '../../../../packages/serving/test/http/fake-predictions.ts'
 import { startApi, token as adminToken, type Harness } from '../http/api-harness.ts'
 
 const password = 'long enough'

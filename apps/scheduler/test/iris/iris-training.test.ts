@@ -1,5 +1,5 @@
-import { parseDagDocument, dumpDagDocument } from '@celeriac/contracts'
 import type { IrisRow, OperatorTask, OperatorTaskState, RunState } from '@celeriac/core'
+import { parseDagDocument, dumpDagDocument } from '@celeriac/dag'
 import { builtinAlgorithmsDir, loadAlgorithms } from '@celeriac/runtime'
 import { expect, test } from 'vitest'
 import { distinctRows, irisCsv, irisIdOf } from '../../src/compat/articles/iris-rows.ts'

@@ -1,4 +1,4 @@
-import { createAlgorithmCatalog, parseDagDocument } from '@celeriac/contracts'
+import { createAlgorithmCatalog, parseDagDocument } from '@celeriac/dag'
 import { expect, test } from 'vitest'
 import { signedHeaders } from '../../src/notifications/channels/webhook.ts'
 import { mostAttempts, outcomeOf } from '../../src/notifications/outcome.ts'

@@ -1,10 +1,10 @@
 import { noResources, sumOf, type AttemptOutcome, type DagPlan, type PoolChoice } from '@celeriac/core'
+import type { Engine } from '@celeriac/engine'
 import { createMetrics, silentLogger } from '@celeriac/runtime'
 import { createTaskWorker } from '@celeriac/tasks'
 import { ScriptedExecutor, succeeded, type Script } from '@celeriac/testkit'
 import { expect, onTestFinished, test } from 'vitest'
 import { aPool } from '../../../../packages/core/test/pool-model.ts'
-import type { Engine } from '../../src/index.ts'
 import { EngineHarness, planOf } from '../engine/engine-harness.ts'
 
 const patience = { timeout: 60_000, interval: 20 }

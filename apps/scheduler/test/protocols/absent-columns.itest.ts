@@ -2,7 +2,7 @@
 import type { Store } from '@celeriac/core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { startApi, type Harness } from '../http/api-harness.ts'
-import { signatureOf } from '../http/fake-predictions.ts'
+import { signatureOf } from '../../../../packages/serving/test/http/fake-predictions.ts'
 import { oneModelGateway } from './one-model-gateway.ts'
 
 let api: Harness

@@ -3,7 +3,7 @@ import { AppError, type Store } from '@celeriac/core'
 import { deflateSync, gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { startApi, token, type Harness } from '../http/api-harness.ts'
-import { scoreOf, SumModel } from './sum-model.ts'
+import { scoreOf, SumModel } from '../../../../packages/serving/test/protocols/sum-model.ts'
 
 /** Without a registry: no version of any model is listed. */
 const emptyStore = {

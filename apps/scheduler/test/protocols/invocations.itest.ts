@@ -2,7 +2,7 @@
 import type { Store } from '@celeriac/core'
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { startApi, type Harness } from '../http/api-harness.ts'
-import { scoreOf, SumModel } from './sum-model.ts'
+import { scoreOf, SumModel } from '../../../../packages/serving/test/protocols/sum-model.ts'
 
 const service = new SumModel()
 let api: Harness

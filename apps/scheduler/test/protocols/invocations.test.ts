@@ -1,11 +1,8 @@
 import { mlflowBodySchema, modelSignatureSchema } from '@celeriac/contracts'
 import { isAppError } from '@celeriac/core'
+import { parseLenientJson, csvRows, invocationRows, parseModelSetting } from '@celeriac/serving'
 import { expect, test } from 'vitest'
 import { errorText } from '../../src/compat/error-forms.ts'
-import { parseLenientJson } from '../../src/models/rows/lenient-json.ts'
-import { csvRows } from '../../src/models/rows/csv-rows.ts'
-import { invocationRows } from '../../src/models/rows/invocation-rows.ts'
-import { parseModelSetting } from '../../src/compat/mlflow/model-setting.ts'
 
 const rowsOf = (body: unknown) => invocationRows(mlflowBodySchema.parse(body))
 const reasonOf = (work: () => unknown): string => {

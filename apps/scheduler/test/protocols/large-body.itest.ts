@@ -1,8 +1,8 @@
 /** Bodies whose reading would hold up everybody else are read by whoever does that beside the event loop. */
 import type { Store } from '@celeriac/core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { readRows, type BodyFormat } from '../../src/models/rows/read-rows.ts'
-import { fakePredictions, signatureOf } from '../http/fake-predictions.ts'
+import { readRows, type BodyFormat } from '../../../../packages/serving/src/rows/read-rows.ts'
+import { fakePredictions, signatureOf } from '../../../../packages/serving/test/http/fake-predictions.ts'
 import { startApi, type Harness } from '../http/api-harness.ts'
 
 const signature = signatureOf('age')

@@ -1,12 +1,11 @@
 /** Bodies that are small beside what a careless reader makes of them. Each of these took minutes, or all the memory. */
 import { modelSignatureSchema } from '@celeriac/contracts'
 import { isAppError } from '@celeriac/core'
+import { csvRows, invocationRows } from '@celeriac/serving'
 import { expect, test } from 'vitest'
 import { errorText } from '../../src/compat/error-forms.ts'
-import { csvRows } from '../../src/models/rows/csv-rows.ts'
-import { invocationRows } from '../../src/models/rows/invocation-rows.ts'
-import { Problems } from '../../src/models/rows/problems.ts'
-import { rowsOfTensors } from '../../src/models/rows/rows-of-tensors.ts'
+import { Problems } from '../../../../packages/serving/src/rows/problems.ts'
+import { rowsOfTensors } from '../../../../packages/serving/src/rows/rows-of-tensors.ts'
 
 const reasonOf = (work: () => unknown): string => {
   try {

@@ -1,9 +1,12 @@
-import { createMetrics, systemClock } from '@celeriac/runtime'
 import type { ModelSignature } from '@celeriac/contracts'
 import type { ModelRoute } from '@celeriac/core'
-import { createGatewayMetrics } from '../../src/models/predict/metrics.ts'
-import { PredictGateway, type PredictGatewayDeps } from '../../src/models/predict/predict-gateway.ts'
-import { aModelVersion } from '../http/fake-predictions.ts'
+import { createMetrics, systemClock } from '@celeriac/runtime'
+import { createGatewayMetrics } from '../../../../packages/serving/src/gateway/metrics.ts'
+import {
+  PredictGateway,
+  type PredictGatewayDeps,
+} from '../../../../packages/serving/src/gateway/predict-gateway.ts'
+import { aModelVersion } from '../../../../packages/serving/test/http/fake-predictions.ts'
 
 /** The gateway itself, in front of one model whose worker answers 1 to each row. */
 export function oneModelGateway(

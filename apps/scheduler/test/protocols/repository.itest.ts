@@ -1,11 +1,10 @@
 /** The repository and statistics of the Open Inference Protocol over HTTP. */
 import { modelChangedSchema } from '@celeriac/contracts'
 import { AppError } from '@celeriac/core'
+import { ModelMemory, PredictionCounts } from '@celeriac/serving'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { ModelMemory } from '../../src/compat/v2/model-memory.ts'
-import { PredictionCounts } from '../../src/compat/v2/prediction-counts.ts'
 import { chainDocument, startApi, type Harness } from '../http/api-harness.ts'
-import { SumModel } from './sum-model.ts'
+import { SumModel } from '../../../../packages/serving/test/protocols/sum-model.ts'
 
 const service = new SumModel()
 const clock = { now: () => 1_000, after: () => () => undefined }

@@ -3,8 +3,8 @@ import { isAppError } from '@celeriac/core'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { errorText } from '../../src/compat/error-forms.ts'
-import { Problems } from '../../src/models/rows/problems.ts'
-import { readTensors } from '../../src/models/rows/tensors.ts'
+import { Problems } from '../../../../packages/serving/src/rows/problems.ts'
+import { readTensors } from '../../../../packages/serving/src/rows/tensors.ts'
 
 /** The values of one input; its problems as one text. */
 function read(input: Partial<V2Input>, binary: Uint8Array = new Uint8Array()): readonly unknown[] | string {

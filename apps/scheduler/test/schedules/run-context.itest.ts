@@ -1,13 +1,17 @@
 /** Parameters and due times from requests, schedules and backfills to the messages of operators, on PostgreSQL. */
 import { decodeTaskMessage, operatorAttemptOf, type BackfillView } from '@celeriac/contracts'
 import { assembleRun, type Delivery, type SubmissionGate } from '@celeriac/core'
+import type { EngineDeps } from '@celeriac/engine'
 import { newId } from '@celeriac/runtime'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { documentWith } from '../../../../packages/contracts/test/dag-document/documents.ts'
-import type { EngineDeps } from '../../src/engine/engine-deps.ts'
-import { attemptMessage } from '../../src/engine/outbox/attempt-message.ts'
+import { documentWith } from '../../../../packages/dag/test/document/documents.ts'
+import { attemptMessage } from '../../../../packages/engine/src/outbox/attempt-message.ts'
 import { startApi, type Answer, type Harness } from '../http/api-harness.ts'
-import { BeatHarness, passUntilIdle, topology } from './beat-harness.ts'
+import {
+  BeatHarness,
+  passUntilIdle,
+  topology,
+} from '../../../../packages/workflows/test/schedules/beat-harness.ts'
 
 let beats: BeatHarness
 let api: Harness

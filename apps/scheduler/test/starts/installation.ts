@@ -1,11 +1,10 @@
+import { artifactLayout, fileUrlOf } from '@celeriac/artifacts'
 import { buildTopology, createMemoryBroker, createMemoryServer } from '@celeriac/broker'
 import type { Store } from '@celeriac/core'
 import {
-  artifactLayout,
   builtinAlgorithmsDir,
   createMetrics,
   createSteadyClock,
-  fileUrlOf,
   loadAlgorithms,
   silentLogger,
   systemClock,

@@ -4,8 +4,8 @@
  */
 import { isFinalRunState, type Store } from '@celeriac/core'
 import { newId, silentLogger, systemClock } from '@celeriac/runtime'
+import { Admission } from '@celeriac/workflows'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { Admission } from '../../src/runs/admission.ts'
 import { EngineHarness, planOf, topology } from '../engine/engine-harness.ts'
 
 let harness: EngineHarness

@@ -3,10 +3,9 @@ import { createMemoryBroker, buildTopology } from '@celeriac/broker'
 import { systemClock } from '@celeriac/runtime'
 import { createPgStore } from '@celeriac/store'
 import { createTestDatabase, TcpProxy } from '@celeriac/testkit'
+import { Intake, StoreProbe } from '@celeriac/workflows'
 import { expect, onTestFinished, test } from 'vitest'
 import { readinessOf } from '../../src/readiness.ts'
-import { Intake } from '../../src/runs/intake.ts'
-import { StoreProbe } from '../../src/runs/store-probe.ts'
 import { chainDocument, startApi } from '../http/api-harness.ts'
 
 async function setup() {

@@ -2,11 +2,11 @@
  * What a released version has written is migrated and goes on: runs that have ended, run and wait, and schedules that are
  * due. `released` has the rows of a scheduler that was killed, by commit, of the tables that runs and schedules are in.
  */
-import { readFile } from 'node:fs/promises'
 import { migrate } from '@celeriac/store'
 import { createTestDatabase, type TestDatabase } from '@celeriac/testkit'
+import { readFile } from 'node:fs/promises'
 import { expect, onTestFinished, test } from 'vitest'
-import { BeatHarness } from '../schedules/beat-harness.ts'
+import { BeatHarness } from '../../../../packages/workflows/test/schedules/beat-harness.ts'
 import { EngineHarness } from '../engine/engine-harness.ts'
 import { migrateTo } from './old-scheduler.ts'
 

@@ -1,4 +1,4 @@
-import type { AlgorithmManifest } from '@celeriac/contracts'
+import type { AlgorithmManifest } from '@celeriac/dag'
 
 export const isOnSpark = ({ algo_name: name }: AlgorithmManifest): boolean => name.startsWith('algo_dc_')
 

@@ -1,4 +1,4 @@
-import type { AlgorithmManifest } from '@celeriac/contracts'
+import type { AlgorithmManifest } from '@celeriac/dag'
 import { useMemo } from 'react'
 import { useTranslation } from 'react-i18next'
 import { chineseName, englishName } from './algorithm-names.ts'

@@ -1,4 +1,4 @@
-import type { AlgorithmManifest } from '@celeriac/contracts'
+import type { AlgorithmManifest } from '@celeriac/dag'
 import { X } from 'lucide-react'
 import { useTranslation } from 'react-i18next'
 import { disconnect } from '../document/commands/index.ts'

@@ -1,5 +1,4 @@
-import type { AlgorithmCategory, AlgorithmManifest, PortType } from '@celeriac/contracts'
-import { portCoercions } from '@celeriac/contracts/dag-document'
+import { type AlgorithmCategory, type AlgorithmManifest, type PortType, portCoercions } from '@celeriac/dag'
 import { isOnSpark } from '../api/algorithm-names.ts'
 import type { Algorithms } from '../api/algorithms.ts'
 

@@ -1,5 +1,5 @@
-import type { AlgorithmManifest } from '@celeriac/contracts/dag-document'
 import type { JsonObject } from '@celeriac/core'
+import type { AlgorithmManifest } from '@celeriac/dag'
 import type { TextCalls } from './text-service.ts'
 
 /**

@@ -1,5 +1,5 @@
-import { type AlgorithmManifest, dependencyKeys, shortEdgePorts } from '@celeriac/contracts/dag-document'
 import type { JsonObject, JsonValue } from '@celeriac/core'
+import { type AlgorithmManifest, dependencyKeys, shortEdgePorts } from '@celeriac/dag'
 import { listIn, numberIn, objectIn, textIn } from './json.ts'
 
 export type Manifests = ReadonlyMap<string, AlgorithmManifest>

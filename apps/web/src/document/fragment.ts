@@ -1,5 +1,5 @@
-import { dumpDagDocument } from '@celeriac/contracts/dag-document'
 import type { JsonObject, JsonValue } from '@celeriac/core'
+import { dumpDagDocument } from '@celeriac/dag'
 import { withDependencies } from './commands/connect.ts'
 import { withConditionIds } from './commands/rename-operator.ts'
 import { type DagDocument, targetOf, withTarget } from './document.ts'

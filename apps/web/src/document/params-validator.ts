@@ -1,5 +1,5 @@
-import { type AlgorithmManifest, type ParamsValidator, violationsOf } from '@celeriac/contracts/dag-document'
 import type { JsonObject, JsonValue } from '@celeriac/core'
+import { type AlgorithmManifest, type ParamsValidator, violationsOf } from '@celeriac/dag'
 import { dereference, type OutputUnit, type Schema, validate } from '@cfworker/json-schema'
 import { isObject, objectIn } from './json.ts'
 

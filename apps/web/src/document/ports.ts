@@ -1,4 +1,4 @@
-import { type AlgorithmManifest, portFit } from '@celeriac/contracts/dag-document'
+import { type AlgorithmManifest, portFit } from '@celeriac/dag'
 import type { DagDocument, Edge, Manifests } from './document.ts'
 
 /** An end of an edge. `port` null: the edge is to say only what comes first. */

@@ -4,7 +4,7 @@ import {
   createAlgorithmCatalog,
   type ParamsValidator,
   type Problem,
-} from '@celeriac/contracts/dag-document'
+} from '@celeriac/dag'
 import { paramsValidatorOf } from './params-validator.ts'
 
 /**

@@ -1,4 +1,4 @@
-import type { Problem } from '@celeriac/contracts/dag-document'
+import type { Problem } from '@celeriac/dag'
 import { applyChanges, changesBetween } from './changes.ts'
 import {
   type DagDocument,

@@ -1,11 +1,5 @@
-import {
-  defaultDagLimits,
-  dumpDagDocument,
-  type Problem,
-  ProblemList,
-  readYaml,
-} from '@celeriac/contracts/dag-document'
 import type { JsonObject } from '@celeriac/core'
+import { defaultDagLimits, dumpDagDocument, type Problem, ProblemList, readYaml } from '@celeriac/dag'
 import { type Event, EVENT_ID, parseEvents } from 'js-yaml'
 import { isEqual, isObject } from './json.ts'
 import { applyEdits, type TextEdit } from './text-edits.ts'

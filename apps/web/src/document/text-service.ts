@@ -1,6 +1,6 @@
 import type { JsonObject } from '@celeriac/core'
+import type { AlgorithmManifest, Problem } from '@celeriac/dag'
 import { applyChanges, changesBetween, type DataChange } from './changes.ts'
-import type { AlgorithmManifest, Problem } from '@celeriac/contracts/dag-document'
 import { createChecker } from './problems.ts'
 import { applyEdits, type TextEdit } from './text-edits.ts'
 import { changeText, readText, type TextDocument } from './text-document.ts'

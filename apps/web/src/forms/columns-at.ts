@@ -1,5 +1,5 @@
-import { columnsAfter, trailTo, type ColumnGraph, type PortColumn } from '@celeriac/contracts/dag-document'
 import type { DatasetView } from '@celeriac/contracts/http'
+import { columnsAfter, trailTo, type ColumnGraph, type PortColumn } from '@celeriac/dag'
 import type { Algorithms } from '../api/algorithms.ts'
 import type { DagDocument } from '../document/document.ts'
 

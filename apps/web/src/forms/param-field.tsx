@@ -1,4 +1,4 @@
-import type { AlgorithmManifest, ParamSpec } from '@celeriac/contracts'
+import type { AlgorithmManifest, ParamSpec } from '@celeriac/dag'
 import type { DatasetView } from '@celeriac/contracts/http'
 import type { JsonValue } from '@celeriac/core'
 import { useTranslation } from 'react-i18next'

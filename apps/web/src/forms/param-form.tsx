@@ -1,4 +1,4 @@
-import type { AlgorithmManifest } from '@celeriac/contracts'
+import type { AlgorithmManifest } from '@celeriac/dag'
 import type { DatasetView } from '@celeriac/contracts/http'
 import type { JsonObject, JsonValue } from '@celeriac/core'
 import { useState } from 'react'

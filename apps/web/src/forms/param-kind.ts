@@ -1,5 +1,5 @@
-import type { AlgorithmManifest, ParamSpec } from '@celeriac/contracts'
 import type { JsonObject, JsonValue } from '@celeriac/core'
+import type { AlgorithmManifest, ParamSpec } from '@celeriac/dag'
 
 /** The kinds of fields that parameters are entered in. */
 export type ParamKind =

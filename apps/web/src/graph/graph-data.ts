@@ -1,4 +1,4 @@
-import type { AlgorithmManifest, PortType } from '@celeriac/contracts'
+import type { AlgorithmManifest, PortType } from '@celeriac/dag'
 import { isOnSpark } from '../api/algorithm-names.ts'
 import type { Edge, Operator, Point } from '../document/document.ts'
 

@@ -1,4 +1,4 @@
-import type { PortType } from '@celeriac/contracts'
+import type { PortType } from '@celeriac/dag'
 import { Handle, Position, useConnection } from '@xyflow/react'
 import { createContext, useContext } from 'react'
 import { portShare, type GraphPort } from './graph-data.ts'

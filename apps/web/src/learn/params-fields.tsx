@@ -1,4 +1,4 @@
-import type { AlgorithmManifest } from '@celeriac/contracts'
+import type { AlgorithmManifest } from '@celeriac/dag'
 import { useTranslation } from 'react-i18next'
 import { Select, TextField } from '../ui/fields.tsx'
 import styles from './params-fields.module.css'

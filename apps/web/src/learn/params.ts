@@ -1,5 +1,5 @@
 /** Parameters of an algorithm as fields of a form, made from its manifest. */
-import type { AlgorithmManifest } from '@celeriac/contracts'
+import type { AlgorithmManifest } from '@celeriac/dag'
 
 interface ParamSchema {
   readonly type?: string | readonly string[]

@@ -1,6 +1,6 @@
 /** What a person chooses to train, and the request that it becomes. Whoever chooses nothing gets a sensible model. */
-import type { AlgorithmManifest } from '@celeriac/contracts'
 import { findIndexColumns, type DatasetView, type TrainBody } from '@celeriac/contracts/http'
+import type { AlgorithmManifest } from '@celeriac/dag'
 import { paramValues, type ParamTexts } from './params.ts'
 
 export type Column = DatasetView['columns'][number]

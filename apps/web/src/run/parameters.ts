@@ -1,6 +1,6 @@
-import type { AlgorithmManifest } from '@celeriac/contracts'
 import type { OperatorTaskView } from '@celeriac/contracts/http'
 import type { JsonObject, JsonValue } from '@celeriac/core'
+import type { AlgorithmManifest } from '@celeriac/dag'
 
 /** What became of a parameter that today's libraries know otherwise. */
 export interface Mapping {

@@ -1,6 +1,6 @@
-import type { AlgorithmManifest } from '@celeriac/contracts'
 import type { DagView, RunView } from '@celeriac/contracts/http'
 import type { JsonObject } from '@celeriac/core'
+import type { AlgorithmManifest } from '@celeriac/dag'
 import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
 import { useAlgorithmName, useAlgorithms } from '../api/algorithms.ts'

@@ -1,6 +1,6 @@
 /** The palette and the forms with the manifests that are shipped, however many there are. */
 import { expect, test } from 'vitest'
-import { catalog } from '../../../../packages/contracts/test/dag-document/documents.ts'
+import { catalog } from '../../../../packages/dag/test/document/documents.ts'
 import { categories, findEntries, idOfEntry } from '../../src/canvas/palette-entries.ts'
 import { kindOf } from '../../src/forms/param-kind.ts'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { catalog } from '../../../../packages/contracts/test/dag-document/documents.ts'
+import { catalog } from '../../../../packages/dag/test/document/documents.ts'
 import { englishName } from '../../src/api/algorithm-names.ts'
 import { findEntries, idOfEntry } from '../../src/canvas/palette-entries.ts'
 

@@ -1,8 +1,8 @@
-import { type ParamsValidator, paramsValidatorOf as serversValidatorOf } from '@celeriac/contracts'
+import { type ParamsValidator, paramsValidatorOf as serversValidatorOf } from '@celeriac/dag'
 import type { JsonObject, JsonValue } from '@celeriac/core'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { catalog } from '../../../../packages/contracts/test/dag-document/documents.ts'
+import { catalog } from '../../../../packages/dag/test/document/documents.ts'
 import { paramsValidatorOf } from '../../src/document/params-validator.ts'
 
 /** Values that the schema speaks of, and those that it does not expect. */

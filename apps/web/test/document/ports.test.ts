@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { catalog } from '../../../../packages/contracts/test/dag-document/documents.ts'
+import { catalog } from '../../../../packages/dag/test/document/documents.ts'
 import { addOperator, connect } from '../../src/document/commands/index.ts'
 import { firstFit, fitsWith, type PortEnd } from '../../src/document/ports.ts'
 import { canonical, documentOf } from './documents.ts'

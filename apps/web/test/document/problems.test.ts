@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { catalog, parse } from '../../../../packages/contracts/test/dag-document/documents.ts'
+import { catalog, parse } from '../../../../packages/dag/test/document/documents.ts'
 import { createChecker } from '../../src/document/problems.ts'
 import { canonical } from './documents.ts'
 

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { parse } from '../../../../packages/contracts/test/dag-document/documents.ts'
+import { parse } from '../../../../packages/dag/test/document/documents.ts'
 import { readDocument } from '../../src/document/document.ts'
 import { changeText } from '../../src/document/text-document.ts'
 import { applyEdits, reverseEdits, type TextEdit } from '../../src/document/text-edits.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { catalog } from '../../../../packages/contracts/test/dag-document/documents.ts'
+import { catalog } from '../../../../packages/dag/test/document/documents.ts'
 import { connect, disconnect, pasteFragment, renameOperator } from '../../src/document/commands/index.ts'
 import { type DagDocument, emptyDocumentWith, readDocument } from '../../src/document/document.ts'
 import { copyFragment } from '../../src/document/fragment.ts'

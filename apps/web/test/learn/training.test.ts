@@ -1,5 +1,5 @@
-import type { AlgorithmManifest } from '@celeriac/contracts'
 import type { DatasetView } from '@celeriac/contracts/http'
+import type { AlgorithmManifest } from '@celeriac/dag'
 import { expect, it } from 'vitest'
 import { trainBody, usualTarget, type TrainingChoice } from '../../src/learn/training.ts'
 

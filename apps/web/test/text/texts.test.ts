@@ -1,5 +1,5 @@
-import { problemCodes } from '@celeriac/contracts'
 import { isErrorCode } from '@celeriac/core'
+import { problemCodes } from '@celeriac/dag'
 import { afterAll, expect, test } from 'vitest'
 import { texts as english } from '../../src/text/en/index.ts'
 import { errorText, problemText } from '../../src/text/server-text.ts'

@@ -1,5 +1,5 @@
+import { portTypes } from '@celeriac/dag'
 import { z } from 'zod'
-import { portTypes } from '../manifest/manifest.ts'
 import { flagSchema, jsonObjectSchema } from './common.ts'
 import { named } from './schema-registry.ts'
 

@@ -1,6 +1,6 @@
 import { runStates } from '@celeriac/core'
+import { scheduleSpecSchema } from '@celeriac/dag'
 import { z } from 'zod'
-import { scheduleSpecSchema } from '../schedule/schedule-spec.ts'
 import { instantSchema } from './common.ts'
 import { givenParametersSchema } from './run-context.ts'
 import { scheduleNameSchema } from './schedules.ts'

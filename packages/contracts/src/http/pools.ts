@@ -1,6 +1,6 @@
 import { poolModes } from '@celeriac/core'
+import { maxPriority, poolNamePattern, poolNameRule, priorityRule } from '@celeriac/dag/names'
 import { z } from 'zod'
-import { maxPriority, poolNamePattern, poolNameRule, priorityRule } from '../pool-choice.ts'
 import { named } from './schema-registry.ts'
 
 const most = 1_000_000

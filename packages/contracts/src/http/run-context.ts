@@ -1,6 +1,6 @@
 import { parameterTypes } from '@celeriac/core'
+import { fromJson, givenParametersSchema } from '@celeriac/dag'
 import { z } from 'zod'
-import { fromJson, givenParametersSchema } from '../parameters/parameter-value.ts'
 import { instantSchema, jsonObjectSchema } from './common.ts'
 
 export { givenParametersSchema }

@@ -1,12 +1,11 @@
 import { firingCauses, firingStates } from '@celeriac/core'
+import { scheduleSpecSchema, scheduleSettingFields, scheduleSettingsWithDefaults } from '@celeriac/dag'
 import { z } from 'zod'
-import { scheduleSpecSchema } from '../schedule/schedule-spec.ts'
-import { scheduleSettingFields, scheduleSettingsWithDefaults } from '../schedule/schedule-settings.ts'
 import { instantSchema, jsonObjectSchema, pageSchema, textSchema } from './common.ts'
 import { givenParametersSchema } from './run-context.ts'
 import { named } from './schema-registry.ts'
 
-export { catchUpKinds } from '../schedule/schedule-settings.ts'
+export { catchUpKinds } from '@celeriac/dag'
 
 /** Arguments of a scheduled task, both kinds together, as JSON. Larger things are passed by reference. 64 KiB. */
 export const maxScheduledArgumentBytes = 65_536

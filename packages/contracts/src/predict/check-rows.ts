@@ -1,5 +1,5 @@
-import { nearestName } from '../nearest-name.ts'
-import { show } from '../show-value.ts'
+import { show } from '@celeriac/dag'
+import { nearestName } from '@celeriac/dag/names'
 import type { Cell, ModelSignature, SignatureColumn } from './model-signature.ts'
 
 /** A value that does not fit, in the words of every protocol: where, what is wanted, what came. */

@@ -1,5 +1,5 @@
+import { pathOf } from '@celeriac/artifacts'
 import { messageOf } from '@celeriac/core'
-import { pathOf } from '@celeriac/runtime'
 import type { PythonCommand } from '../local/runner-parent.ts'
 import { ADVICE, checkDriver, type DriverCheck } from './check-driver.ts'
 import { failed, passed, type Finding } from './check-probe.ts'

@@ -1,6 +1,6 @@
+import { JobFolder } from '@celeriac/artifacts'
 import { taskProgressSchema } from '@celeriac/contracts'
 import { AppError, type OperatorAttempt, type TaskProgress } from '@celeriac/core'
-import { JobFolder } from '@celeriac/runtime'
 import { z } from 'zod'
 import { errorSchema } from '../local/frames.ts'
 import { failedInPython } from '../local/outcome.ts'

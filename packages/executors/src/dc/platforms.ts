@@ -1,4 +1,4 @@
-import { platformNameSchema } from '@celeriac/contracts/remote-job'
+import { platformNameSchema } from '@celeriac/dag/names'
 import { z } from 'zod'
 
 const text = z.string().trim().min(1)

@@ -1,6 +1,6 @@
 import { modelSignatureSchema, type Cell, type Prediction } from '@celeriac/contracts'
 import { AppError, type JsonObject } from '@celeriac/core'
-import { pathOf } from '@celeriac/runtime'
+import { pathOf } from '@celeriac/artifacts'
 import { readFile, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { setImmediate } from 'node:timers/promises'

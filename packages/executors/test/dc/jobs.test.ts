@@ -1,6 +1,6 @@
+import { pathOf } from '@celeriac/artifacts'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { pathOf } from '@celeriac/runtime'
 import { expect, test } from 'vitest'
 import { result, setup } from './scripted-cluster.ts'
 

@@ -1,4 +1,5 @@
-import { builtinAlgorithmsDir, fileUrlOf, silentLogger } from '@celeriac/runtime'
+import { fileUrlOf } from '@celeriac/artifacts'
+import { builtinAlgorithmsDir, silentLogger } from '@celeriac/runtime'
 import { exerciseExecutor, operatorAttempts } from '@celeriac/testkit'
 import { execFileSync } from 'node:child_process'
 import { mkdtemp, rm } from 'node:fs/promises'

@@ -1,5 +1,6 @@
 import type { AttemptOutcome, JsonObject, OperatorAttempt } from '@celeriac/core'
-import { builtinAlgorithmsDir, fileUrlOf, silentLogger } from '@celeriac/runtime'
+import { builtinAlgorithmsDir, silentLogger } from '@celeriac/runtime'
+import { fileUrlOf } from '@celeriac/artifacts'
 import { execFileSync, spawn } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

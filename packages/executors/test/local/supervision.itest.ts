@@ -2,11 +2,11 @@ import type { JsonObject } from '@celeriac/core'
 import {
   builtinAlgorithmsDir,
   createMetrics,
-  fileUrlOf,
   processTree,
   silentLogger,
   treeMemoryBytes,
 } from '@celeriac/runtime'
+import { fileUrlOf } from '@celeriac/artifacts'
 import { FakeClock } from '@celeriac/testkit'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

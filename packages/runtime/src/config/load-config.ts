@@ -1,5 +1,5 @@
-import { nearestName } from '@celeriac/contracts/nearest-name'
 import { AppError, type JsonObject, type JsonValue } from '@celeriac/core'
+import { nearestName } from '@celeriac/dag/names'
 import { type ConfigOf, type ConfigSchema, fileKeyOf, flagOf, type Setting } from './config-schema.ts'
 import { hidePasswords } from './redaction.ts'
 import { environmentNames } from './environment-names.ts'

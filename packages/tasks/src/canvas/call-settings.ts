@@ -3,8 +3,8 @@
  * looked at: a client of another version may know more of them.
  */
 import { isTaskObject, type SignatureDict, type SignatureOptions, type TaskValue } from '@celeriac/celery'
-import { nearestName } from '@celeriac/contracts'
 import { AppError } from '@celeriac/core'
+import { nearestName } from '@celeriac/dag/names'
 
 interface Kind {
   readonly expected: string

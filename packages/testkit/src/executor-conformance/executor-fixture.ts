@@ -1,3 +1,4 @@
+import { artifactLayout } from '@celeriac/artifacts'
 import type {
   AttemptHandle,
   AttemptListener,
@@ -7,7 +8,7 @@ import type {
   OperatorAttempt,
   TaskProgress,
 } from '@celeriac/core'
-import { artifactLayout, newId } from '@celeriac/runtime'
+import { newId } from '@celeriac/runtime'
 
 /** An executor that was not started yet, and what it is to be tried with. */
 export interface ExecutorUnderTest {

@@ -1,9 +1,9 @@
-import { setTimeout as sleep } from 'node:timers/promises'
 import { createAmqpBroker } from '@celeriac/broker'
 import { poolDefaults, type Broker, type Executor, type Pool } from '@celeriac/core'
+import { Engine } from '@celeriac/engine'
 import { silentLogger } from '@celeriac/runtime'
-import { Engine } from '@celeriac/scheduler'
 import { createTaskWorker } from '@celeriac/tasks'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { startEngineUnderTest } from '../engine-under-test.ts'
 
 export const slots = 8

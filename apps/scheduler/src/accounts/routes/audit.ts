@@ -1,7 +1,6 @@
-import { auditPageSchema, pageQuerySchema } from '@celeriac/contracts'
+import { auditPageSchema, pageQuerySchema, given, pageView } from '@celeriac/contracts'
 import { defineRoute, type Route } from '../../http/route.ts'
 import { auditView } from '../views.ts'
-import { given, pageView } from '../../http/page-view.ts'
 
 export const auditRoutes: readonly Route[] = [
   defineRoute({

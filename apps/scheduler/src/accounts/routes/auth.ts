@@ -8,8 +8,8 @@ import {
   userSchema,
 } from '@celeriac/contracts'
 import { AppError } from '@celeriac/core'
+import { jsonBody } from '@celeriac/runtime/http'
 import type { Caller } from '../caller.ts'
-import { jsonBody } from '../../http/body-readers.ts'
 import { defineRoute, type Route } from '../../http/route.ts'
 import { callerView, loginView, userView } from '../views.ts'
 

@@ -4,11 +4,12 @@ import {
   tokenPageSchema,
   tokenSchema,
   tokensQuerySchema,
+  given,
+  pageView,
 } from '@celeriac/contracts'
-import { jsonBody } from '../../http/body-readers.ts'
+import { jsonBody } from '@celeriac/runtime/http'
 import { defineRoute, type Route } from '../../http/route.ts'
 import { tokenView } from '../views.ts'
-import { given, pageView } from '../../http/page-view.ts'
 import { known } from './auth.ts'
 import { tokenParams } from '../../http/path-params.ts'
 

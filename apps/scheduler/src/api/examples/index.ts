@@ -1,6 +1,6 @@
 /** Examples of the OpenAPI document. A test checks each against its schema, and that none is missing. */
 
-import { portCoercions } from '@celeriac/contracts'
+import { portCoercions } from '@celeriac/dag'
 import { consoleExamples } from './console.ts'
 import { accountExamples } from './account.ts'
 import { inferenceExamples } from './inference.ts'

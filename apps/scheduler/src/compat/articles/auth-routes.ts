@@ -4,12 +4,12 @@ import {
   articlesRegisterBodySchema,
   articlesTokenSchema,
   articlesUserSchema,
+  isoOf,
 } from '@celeriac/contracts'
+import { jsonBody } from '@celeriac/runtime/http'
 import { articlesLoginView, articlesUserView } from './account-views.ts'
 import { articlesForm } from './articles-form.ts'
-import { jsonBody } from '../../http/body-readers.ts'
 import { defineRoute, type Route } from '../../http/route.ts'
-import { isoOf } from '../../http/instant.ts'
 import { known } from '../../accounts/routes/auth.ts'
 
 const path = '/api/auth'

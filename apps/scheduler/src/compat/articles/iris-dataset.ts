@@ -1,7 +1,6 @@
-import { createHash } from 'node:crypto'
+import { type ArtifactLayout, receiveFile } from '@celeriac/artifacts'
 import type { IrisRow, Store } from '@celeriac/core'
-import type { ArtifactLayout } from '@celeriac/runtime'
-import { receiveFile } from '../../datasets/dataset-files.ts'
+import { createHash } from 'node:crypto'
 import { irisCsv, irisMeasures } from './iris-rows.ts'
 
 export interface IrisDatasetDeps {

@@ -4,13 +4,14 @@ import {
   irisPatchSchema,
   irisSchema,
   type IrisPatch,
+  fieldProblem,
+  invalidInput,
 } from '@celeriac/contracts'
+import { jsonBody } from '@celeriac/runtime/http'
 import { z } from 'zod'
 import { articlesForm } from './articles-form.ts'
 import { irisChange, irisIdOf, irisNotFound, irisView, maxIrisRows, newIris } from './iris-rows.ts'
 import type { ApiDeps } from '../../api/api-deps.ts'
-import { jsonBody } from '../../http/body-readers.ts'
-import { fieldProblem, invalidInput } from '../../http/check-input.ts'
 import { defineRoute, type Route, type RouteAnswer } from '../../http/route.ts'
 
 const form = { tag: 'articles', errorForm: articlesForm } as const

@@ -1,6 +1,6 @@
+import type { ArtifactLayout } from '@celeriac/artifacts'
 import type { IrisTrainingView, IrisTrainState } from '@celeriac/contracts'
 import { AppError, type OperatorTask, type RunRecord } from '@celeriac/core'
-import type { ArtifactLayout } from '@celeriac/runtime'
 import { readClusters } from './read-clusters.ts'
 import { clusterPort, clusterStep, irisModel } from './iris-training.ts'
 

@@ -1,10 +1,7 @@
-import type { AlgorithmCatalog, DagDocument } from '@celeriac/contracts'
-import { dumpDagDocument } from '@celeriac/contracts'
+import { fieldProblem, invalidInput } from '@celeriac/contracts'
 import { championAlias } from '@celeriac/core'
-import { fieldProblem, invalidInput } from '../../http/check-input.ts'
-import { registerDocument } from '../../dags/register-document.ts'
-import { submitRun, type SubmissionDeps } from '../../runs/submit-run.ts'
-import { documentOf } from '../../models/training/training-steps.ts'
+import { type AlgorithmCatalog, type DagDocument, dumpDagDocument } from '@celeriac/dag'
+import { registerDocument, submitRun, type SubmissionDeps, documentOf } from '@celeriac/workflows'
 import { irisDataset, type IrisDatasetDeps } from './iris-dataset.ts'
 import { distinctRows, irisMeasures } from './iris-rows.ts'
 

@@ -4,18 +4,25 @@ import {
   predictQuerySchema,
   type MlflowMethod,
   type Prediction,
+  fieldProblem,
+  invalidInput,
 } from '@celeriac/contracts'
+import {
+  csvRows,
+  invocationBody,
+  type Invocation,
+  invocationRows,
+  type LargeBody,
+  openBody,
+  type AskedRows,
+  classNamesOf,
+  probabilitiesOf,
+  type ModelAddress,
+  type PredictAnswer,
+} from '@celeriac/serving'
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { mlflowErrorForm, scoringErrors } from '../error-forms.ts'
-import { csvRows } from '../../models/rows/csv-rows.ts'
-import { invocationBody, type Invocation } from './invocation-body.ts'
-import { invocationRows } from '../../models/rows/invocation-rows.ts'
-import type { LargeBody } from '../../models/rows/large-body.ts'
-import { openBody, type AskedRows } from '../../models/rows/read-large.ts'
-import { classNamesOf, probabilitiesOf } from '../v2/model-classes.ts'
-import type { ModelAddress, PredictAnswer } from '../../models/predict/predict-service.ts'
 import type { ApiDeps } from '../../api/api-deps.ts'
-import { fieldProblem, invalidInput } from '../../http/check-input.ts'
 import { defineRoute, type Route, type RouteAnswer } from '../../http/route.ts'
 import { modelParams } from '../../http/path-params.ts'
 import { predictHeaderSpec } from '../../models/routes/predict-header-spec.ts'

@@ -1,7 +1,7 @@
 import { textSchema, v2VersionSchema } from '@celeriac/contracts'
 import { AppError } from '@celeriac/core'
+import type { ModelAddress } from '@celeriac/serving'
 import { z } from 'zod'
-import type { ModelAddress } from '../../models/predict/predict-service.ts'
 import { v2ErrorForm } from '../error-forms.ts'
 
 export const v2Route = { tag: 'inference', errorForm: v2ErrorForm } as const

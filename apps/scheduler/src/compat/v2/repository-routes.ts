@@ -5,15 +5,14 @@ import {
   v2RepositoryBodySchema,
   v2StatisticsSchema,
   type V2Index,
+  checkInput,
 } from '@celeriac/contracts'
 import { AppError, type ModelVersionRecord } from '@celeriac/core'
+import type { BodyReader } from '@celeriac/runtime/http'
+import { parseLenientJson, readProtocolBody, v2StatisticsView } from '@celeriac/serving'
 import type { z } from 'zod'
-import { parseLenientJson } from '../../models/rows/lenient-json.ts'
-import { readProtocolBody } from '../../models/rows/protocol-body.ts'
-import { v2StatisticsView } from './model-view.ts'
 import type { ApiDeps } from '../../api/api-deps.ts'
-import { checkInput } from '../../http/check-input.ts'
-import { defineRoute, type BodyReader, type Route } from '../../http/route.ts'
+import { defineRoute, type Route } from '../../http/route.ts'
 import { addressOf, v2ModelParams, v2Route, withAndWithoutVersion } from './paths.ts'
 import { predictionsOf } from '../../models/routes/predict.ts'
 

@@ -6,10 +6,8 @@ import {
   v2ReadySchema,
   v2ServerSchema,
 } from '@celeriac/contracts'
+import { infer, inferBody, v2ModelView } from '@celeriac/serving'
 import { scoringErrors } from '../error-forms.ts'
-import { infer } from './infer.ts'
-import { inferBody } from './infer-body.ts'
-import { v2ModelView } from './model-view.ts'
 import { defineRoute, type Route } from '../../http/route.ts'
 import { addressOf, v2Route, withAndWithoutVersion } from './paths.ts'
 import { predictHeaderSpec } from '../../models/routes/predict-header-spec.ts'

@@ -1,4 +1,5 @@
-import { algorithmListSchema, algorithmsQuerySchema, portCoercions } from '@celeriac/contracts'
+import { algorithmListSchema, algorithmsQuerySchema } from '@celeriac/contracts'
+import { portCoercions } from '@celeriac/dag'
 import { defineRoute, type Route } from '../../http/route.ts'
 
 export const algorithmRoutes: readonly Route[] = [

@@ -1,13 +1,11 @@
 import {
-  columnsAfter,
   operatorColumnsQuerySchema,
   operatorColumnsSchema,
   type OperatorColumnsView,
-  type OperatorTrails,
 } from '@celeriac/contracts'
 import type { Store } from '@celeriac/core'
-import { idOf } from '../dataset-pins.ts'
-import { documentChecks } from '../document-work.ts'
+import { columnsAfter, type OperatorTrails } from '@celeriac/dag'
+import { idOf, documentChecks } from '@celeriac/workflows'
 import { uncheckedDocumentBody } from '../document-body.ts'
 import { defineRoute, type Route } from '../../http/route.ts'
 

@@ -1,4 +1,3 @@
-import { AppError } from '@celeriac/core'
 import {
   dagPageSchema,
   dagSchema,
@@ -7,16 +6,22 @@ import {
   pageQuerySchema,
   registeredDagSchema,
   validationSchema,
+  given,
+  pageView,
 } from '@celeriac/contracts'
-import { checkPools } from '../../pools/unknown-pools.ts'
-import { documentChecks } from '../document-work.ts'
-import { registerDocument } from '../register-document.ts'
+import {
+  checkPools,
+  documentChecks,
+  findDag,
+  registerDocument,
+  dagSummaryView,
+  dagView,
+  listedDagView,
+  documentScheduleView,
+  scheduleChanged,
+} from '@celeriac/workflows'
 import { documentBody, uncheckedDocumentBody } from '../document-body.ts'
-import type { ApiDeps } from '../../api/api-deps.ts'
 import { defineRoute, type Route } from '../../http/route.ts'
-import { dagSummaryView, dagView, listedDagView } from '../views.ts'
-import { documentScheduleView, scheduleChanged } from '../../schedules/views.ts'
-import { given, pageView } from '../../http/page-view.ts'
 import { dagNameQuery, dagParams, dagVersionParams } from '../../http/path-params.ts'
 
 const location = 'The DAG version'
@@ -139,15 +144,3 @@ export const dagRoutes: readonly Route[] = [
     },
   }),
 ]
-
-/** Throws NOT_FOUND_DAG. */
-export async function findDag(
-  query: { readonly idOrName: string; readonly version?: number },
-  { store }: Pick<ApiDeps, 'store'>,
-) {
-  const dag = await store.findDagVersion(query)
-  if (dag !== null) return dag
-  throw new AppError('NOT_FOUND_DAG', 'there is no such DAG or DAG version', {
-    details: { dag: query.idOrName, version: query.version ?? null },
-  })
-}

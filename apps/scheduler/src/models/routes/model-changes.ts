@@ -1,11 +1,4 @@
 import {
-  candidateAlias,
-  championAlias,
-  type ModelSummary,
-  type Store,
-  type TrafficShare,
-} from '@celeriac/core'
-import {
   modelSchema,
   modelStateAnswerSchema,
   modelTrafficBodySchema,
@@ -13,11 +6,18 @@ import {
   setAliasBodySchema,
   type WantedShare,
 } from '@celeriac/contracts'
+import {
+  candidateAlias,
+  championAlias,
+  type ModelSummary,
+  type Store,
+  type TrafficShare,
+} from '@celeriac/core'
+import { jsonBody } from '@celeriac/runtime/http'
+import { describeMismatches, modelStateView, modelView } from '@celeriac/workflows'
 import { nameOf } from '../../accounts/caller.ts'
 import type { ApiDeps } from '../../api/api-deps.ts'
-import { jsonBody } from '../../http/body-readers.ts'
 import { defineRoute, type Route } from '../../http/route.ts'
-import { describeMismatches, modelStateView, modelView } from '../views.ts'
 import { findModelVersion } from './models.ts'
 import {
   modelAliasParams,

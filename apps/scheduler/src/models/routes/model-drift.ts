@@ -1,9 +1,6 @@
 import { modelDriftSchema } from '@celeriac/contracts'
-import { readInputHistograms } from '../drift/input-histograms.ts'
-import { ScoreWatch } from '../drift/score-watch.ts'
-import { oldestSliceAt } from '../drift/score-window.ts'
+import { readInputHistograms, ScoreWatch, oldestSliceAt, modelDriftView } from '@celeriac/serving'
 import { defineRoute, type Route } from '../../http/route.ts'
-import { modelDriftView } from '../drift/views.ts'
 import { findModelVersion } from './models.ts'
 import { modelVersionParams } from '../../http/path-params.ts'
 

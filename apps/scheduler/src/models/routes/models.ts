@@ -1,10 +1,4 @@
-import {
-  AppError,
-  type ModelRoute,
-  type ModelSummary,
-  type ModelVersionRecord,
-  type Store,
-} from '@celeriac/core'
+import { deploymentArchive, findDeploymentFiles } from '@celeriac/artifacts'
 import {
   modelChangePageSchema,
   modelPageSchema,
@@ -13,11 +7,18 @@ import {
   modelSchema,
   pageQuerySchema,
   textSchema,
+  given,
+  pageView,
 } from '@celeriac/contracts'
-import { deploymentArchive, findDeploymentFiles } from '../registry/deployment-archive.ts'
+import {
+  AppError,
+  type ModelRoute,
+  type ModelSummary,
+  type ModelVersionRecord,
+  type Store,
+} from '@celeriac/core'
+import { modelChangeView, modelRouteView, modelView } from '@celeriac/workflows'
 import { defineRoute, type Route } from '../../http/route.ts'
-import { modelChangeView, modelRouteView, modelView } from '../views.ts'
-import { given, pageView } from '../../http/page-view.ts'
 import { modelParams, modelVersionParams } from '../../http/path-params.ts'
 
 export const modelRoutes: readonly Route[] = [

@@ -1,7 +1,6 @@
-import { defaultPredictTimeoutS, predictTimeoutSchema } from '@celeriac/contracts'
+import { defaultPredictTimeoutS, predictTimeoutSchema, fieldProblem, invalidInput } from '@celeriac/contracts'
 import type { IncomingHttpHeaders } from 'node:http'
 import { z } from 'zod'
-import { fieldProblem, invalidInput } from '../../http/check-input.ts'
 
 /** The query of routes that take nothing else: what they do not know means nothing. */
 export const timeoutQuery = z.object({

@@ -1,4 +1,3 @@
-import { AppError, leadingAlias } from '@celeriac/core'
 import {
   defaultPredictTimeoutS,
   maxPredictTimeoutS,
@@ -6,13 +5,13 @@ import {
   predictQuerySchema,
   predictTimeoutSchema,
   textSchema,
+  fieldProblem,
+  invalidInput,
 } from '@celeriac/contracts'
+import { AppError, leadingAlias } from '@celeriac/core'
+import { type PredictAnswer, predictBody, openBody } from '@celeriac/serving'
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
-import type { PredictAnswer } from '../predict/predict-service.ts'
-import { predictBody } from '../rows/predict-body.ts'
-import { openBody } from '../rows/read-large.ts'
 import type { ApiDeps } from '../../api/api-deps.ts'
-import { fieldProblem, invalidInput } from '../../http/check-input.ts'
 import { LongJson } from '../../http/json-in-turns.ts'
 import { defineRoute, type GivenUrl, type Route } from '../../http/route.ts'
 import { modelParams } from '../../http/path-params.ts'

@@ -1,4 +1,3 @@
-import { AppError, type PlanOperator, type RunRecord } from '@celeriac/core'
 import {
   isEndTaskState,
   taskEventData,
@@ -8,16 +7,13 @@ import {
   taskSchema,
   type TaskView,
 } from '@celeriac/contracts'
+import { AppError, type PlanOperator, type RunRecord } from '@celeriac/core'
+import { requestCancel, plainTaskView, taskEvents, runTaskView, runView } from '@celeriac/workflows'
 import { z } from 'zod'
 import { hasSeenEnd, parseEventId, runEvents } from '../../live/run-events.ts'
-import { requestCancel } from '../../runs/change-run.ts'
-import { plainTaskView } from '../training/plain-task-view.ts'
-import { taskEvents } from '../training/task-events.ts'
-import { runTaskView } from '../training/task-view.ts'
 import type { ApiDeps } from '../../api/api-deps.ts'
 import { eventStreamText } from '../../http/event-stream.ts'
 import { defineRoute, type Route } from '../../http/route.ts'
-import { runView } from '../../runs/views.ts'
 import { readLogs } from '../../runs/routes/logs.ts'
 import { isRunId } from '../../runs/routes/operator-task.ts'
 import { taskParams } from '../../http/path-params.ts'

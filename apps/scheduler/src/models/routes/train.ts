@@ -1,7 +1,7 @@
 import { submittedTaskSchema, trainBodySchema, type SubmittedTaskView } from '@celeriac/contracts'
+import { jsonBody } from '@celeriac/runtime/http'
+import { submitTraining } from '@celeriac/workflows'
 import { nameOf } from '../../accounts/caller.ts'
-import { submitTraining } from '../training/submit-training.ts'
-import { jsonBody } from '../../http/body-readers.ts'
 import { defineRoute, type Route, type RouteAnswer } from '../../http/route.ts'
 import { idempotencyHeader, idempotencyKeyOf } from '../../http/idempotency-key.ts'
 

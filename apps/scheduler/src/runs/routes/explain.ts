@@ -3,17 +3,20 @@ import {
   operatorExplanationSchema,
   runExplanationSchema,
   type OperatorExplanationView,
+  isoOf,
 } from '@celeriac/contracts'
 import { AppError, isFinalRunState, isFinalTaskState } from '@celeriac/core'
-import { explainRun } from '../../explain/explain-run.ts'
-import { explainTask } from '../../explain/explain-task.ts'
-import type { Reason, TaskExplanation } from '../../explain/explanation.ts'
-import type { Facts } from '../../explain/facts.ts'
-import { gatherFacts } from '../../explain/gather-facts.ts'
-import { runNotFound } from '../change-run.ts'
+import {
+  explainRun,
+  explainTask,
+  type Reason,
+  type TaskExplanation,
+  type Facts,
+  gatherFacts,
+} from '@celeriac/engine'
+import { runNotFound } from '@celeriac/workflows'
 import type { ApiDeps } from '../../api/api-deps.ts'
 import { defineRoute, type Route } from '../../http/route.ts'
-import { isoOf } from '../../http/instant.ts'
 import { requireRunId } from './operator-task.ts'
 import { operatorParams, runParams } from '../../http/path-params.ts'
 

@@ -1,9 +1,8 @@
+import { pathOf, readLogPage, readLogTail } from '@celeriac/artifacts'
+import { logPageSchema, logsQuerySchema, type LogPageView, isoOf } from '@celeriac/contracts'
 import { AppError, isFinalTaskState } from '@celeriac/core'
-import { logPageSchema, logsQuerySchema, type LogPageView } from '@celeriac/contracts'
-import { pathOf, readLogPage, readLogTail } from '@celeriac/runtime'
 import type { ApiDeps } from '../../api/api-deps.ts'
 import { defineRoute, type Route } from '../../http/route.ts'
-import { isoOf } from '../../http/instant.ts'
 import { findOperatorTask } from './operator-task.ts'
 import { operatorParams } from '../../http/path-params.ts'
 

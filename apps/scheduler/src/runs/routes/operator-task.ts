@@ -1,5 +1,5 @@
 import { AppError, type ArtifactRef, type JsonObject, type OperatorTaskRecord } from '@celeriac/core'
-import { runNotFound } from '../change-run.ts'
+import { runNotFound } from '@celeriac/workflows'
 import type { ApiDeps } from '../../api/api-deps.ts'
 
 const uuidPattern = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/

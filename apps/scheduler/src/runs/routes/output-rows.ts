@@ -1,7 +1,6 @@
 import { tableRowsQuerySchema, tableRowsSchema } from '@celeriac/contracts'
 import { AppError } from '@celeriac/core'
-import { decoders, isDecoderLimit } from '../../decoding/decoder.ts'
-import { tableParts } from '../../tables/table-parts.ts'
+import { decoders, isDecoderLimit, tableParts } from '@celeriac/tabular'
 import { defineRoute, type Route } from '../../http/route.ts'
 import { findTable } from './operator-task.ts'
 import { outputParams } from '../../http/path-params.ts'

@@ -1,10 +1,9 @@
 import { runEventData } from '@celeriac/contracts'
+import { runNotFound, runView } from '@celeriac/workflows'
 import { z } from 'zod'
 import { hasSeenEnd, parseEventId, runEvents } from '../../live/run-events.ts'
-import { runNotFound } from '../change-run.ts'
 import { eventStreamText } from '../../http/event-stream.ts'
 import { defineRoute, type Route } from '../../http/route.ts'
-import { runView } from '../views.ts'
 import { requireRunId } from './operator-task.ts'
 import { runParams } from '../../http/path-params.ts'
 

@@ -6,15 +6,19 @@ import {
   type SelectionRequest,
 } from '@celeriac/contracts'
 import type { DagPlan } from '@celeriac/core'
+import { jsonBody } from '@celeriac/runtime/http'
+import {
+  documentChecks,
+  findDag,
+  planSelection,
+  type SelectedRun,
+  runPlanView,
+  selectionOf,
+} from '@celeriac/workflows'
 import type { ApiDeps } from '../../api/api-deps.ts'
 import { documentBody } from '../../dags/document-body.ts'
-import { documentChecks } from '../../dags/document-work.ts'
-import { findDag } from '../../dags/routes/dags.ts'
-import { jsonBody } from '../../http/body-readers.ts'
 import { dagNameQuery, dagParams } from '../../http/path-params.ts'
 import { defineRoute, type Route, type RouteAnswer } from '../../http/route.ts'
-import { planSelection, type SelectedRun } from '../partial/submit-selection.ts'
-import { runPlanView, selectionOf } from '../partial/views.ts'
 
 export const selectionErrors = [
   'NOT_FOUND_OPERATOR',

@@ -10,25 +10,32 @@ import {
   type DocumentScheduleView,
   type ProblemView,
   type SelectionRequest,
+  given,
+  pageView,
 } from '@celeriac/contracts'
 import type { HeldVersion, RunSummary } from '@celeriac/core'
+import { jsonBody } from '@celeriac/runtime/http'
+import {
+  registerDocument,
+  requirePool,
+  runNotFound,
+  submitSelection,
+  selectionOf,
+  submitRun,
+  type Submission,
+  runHeadView,
+  runSummaryView,
+  runView,
+  documentScheduleView,
+  scheduleChanged,
+  findDag,
+} from '@celeriac/workflows'
 import type { z } from 'zod'
 import { nameOf } from '../../accounts/caller.ts'
-import { registerDocument } from '../../dags/register-document.ts'
-import { requirePool } from '../../pools/require-pool.ts'
-import { runNotFound } from '../change-run.ts'
-import { submitSelection } from '../partial/submit-selection.ts'
-import { selectionOf } from '../partial/views.ts'
 import { selectionErrors } from './run-plans.ts'
-import { submitRun, type Submission } from '../submit-run.ts'
 import type { ApiDeps } from '../../api/api-deps.ts'
-import { jsonBody } from '../../http/body-readers.ts'
 import { documentBody } from '../../dags/document-body.ts'
 import { defineRoute, type Route, type RouteAnswer } from '../../http/route.ts'
-import { given, pageView } from '../../http/page-view.ts'
-import { runHeadView, runSummaryView, runView } from '../views.ts'
-import { documentScheduleView, scheduleChanged } from '../../schedules/views.ts'
-import { findDag } from '../../dags/routes/dags.ts'
 import { idempotencyHeader, idempotencyKeyOf } from '../../http/idempotency-key.ts'
 import { requireRunId } from './operator-task.ts'
 import { dagNameQuery, dagParams, runParams } from '../../http/path-params.ts'

@@ -1,10 +1,10 @@
 import { backfillBodySchema, backfillSchema } from '@celeriac/contracts'
 import type { JsonObject } from '@celeriac/core'
+import { jsonBody } from '@celeriac/runtime/http'
+import { backfill } from '@celeriac/workflows'
 import { nameOf } from '../../accounts/caller.ts'
-import { jsonBody } from '../../http/body-readers.ts'
 import { dagParams } from '../../http/path-params.ts'
 import { defineRoute, type Route } from '../../http/route.ts'
-import { backfill } from './backfill.ts'
 
 /** For the audit log: how many runs were made, and for which due times. */
 function madeBy(answer: unknown): JsonObject {

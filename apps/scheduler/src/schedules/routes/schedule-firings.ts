@@ -1,12 +1,15 @@
+import { firingPageSchema, firingSchema, pageQuerySchema, given, pageView } from '@celeriac/contracts'
 import { AppError, isErrorCode } from '@celeriac/core'
-import { firingPageSchema, firingSchema, pageQuerySchema } from '@celeriac/contracts'
-import { gated, resolveStart } from '../resolve-start.ts'
-import { announceRun } from '../../runs/announce-run.ts'
+import {
+  gated,
+  resolveStart,
+  announceRun,
+  firingView,
+  findSchedule,
+  scheduleNotFound,
+} from '@celeriac/workflows'
 import { defineRoute, type Route } from '../../http/route.ts'
-import { given, pageView } from '../../http/page-view.ts'
-import { firingView } from '../views.ts'
 import { scheduleParams } from '../../http/path-params.ts'
-import { findSchedule, scheduleNotFound } from './schedules.ts'
 
 export const scheduleFiringRoutes: readonly Route[] = [
   defineRoute({

@@ -1,11 +1,4 @@
 import {
-  AppError,
-  type Instant,
-  type ScheduleRecord,
-  type ScheduleSettings,
-  type Store,
-} from '@celeriac/core'
-import {
   createScheduleBodySchema,
   pageQuerySchema,
   patchScheduleBodySchema,
@@ -14,19 +7,33 @@ import {
   schedulePageSchema,
   schedulePreviewSchema,
   scheduleSchema,
-  storedScheduleSpecSchema,
-  type AlgorithmCatalog,
   type PatchScheduleBody,
   type ScheduleTargetView,
+  isoOf,
+  given,
+  pageView,
 } from '@celeriac/contracts'
-import { checkValues } from '../../runs/run-inputs.ts'
-import { changedSettings, inputOf } from '../change-settings.ts'
-import { dueAfter, settingsAt } from '../schedule-times.ts'
-import { jsonBody } from '../../http/body-readers.ts'
+import {
+  AppError,
+  type Instant,
+  type ScheduleRecord,
+  type ScheduleSettings,
+  type Store,
+} from '@celeriac/core'
+import { storedScheduleSpecSchema, type AlgorithmCatalog } from '@celeriac/dag'
+import { jsonBody } from '@celeriac/runtime/http'
+import {
+  checkValues,
+  changedSettings,
+  inputOf,
+  dueAfter,
+  settingsAt,
+  scheduleView,
+  targetOf,
+  findSchedule,
+  scheduleNotFound,
+} from '@celeriac/workflows'
 import { defineRoute, type Route } from '../../http/route.ts'
-import { isoOf } from '../../http/instant.ts'
-import { given, pageView } from '../../http/page-view.ts'
-import { scheduleView, targetOf } from '../views.ts'
 import { scheduleParams } from '../../http/path-params.ts'
 
 const described = (description: string) => ({ description, schema: scheduleSchema })
@@ -183,16 +190,6 @@ export const scheduleRoutes: readonly Route[] = [
     },
   }),
 ]
-
-export const scheduleNotFound = (name: string): AppError =>
-  new AppError('NOT_FOUND_SCHEDULE', 'there is no such schedule', { details: { schedule: name } })
-
-/** Throws NOT_FOUND_SCHEDULE. */
-export async function findSchedule(name: string, store: Store): Promise<ScheduleRecord> {
-  const schedule = await store.findSchedule(name)
-  if (schedule === null) throw scheduleNotFound(name)
-  return schedule
-}
 
 type Change = Pick<Parameters<Store['updateSchedule']>[0], 'settings' | 'target'>
 

@@ -1,5 +1,5 @@
-import { dependencyKeys } from '@celeriac/contracts/dag-document'
 import type { JsonObject, JsonValue } from '@celeriac/core'
+import { dependencyKeys } from '@celeriac/dag'
 import { type DagDocument, type Edge, isSameEdge, readEdge } from '../document.ts'
 import { isList, listIn, withKey } from '../json.ts'
 import { changeDag } from './change-dag.ts'

@@ -1,4 +1,4 @@
-import { operatorIdFault } from '@celeriac/contracts/dag-document'
+import { operatorIdFault } from '@celeriac/dag'
 import type { DagDocument } from '../document.ts'
 
 /** `algo_local_model_gbdt` → `gbdt`, `reports.tell` → `tell`. */

@@ -1,5 +1,5 @@
-import { operatorIdFault, renameInCondition } from '@celeriac/contracts/dag-document'
 import type { JsonObject, JsonValue } from '@celeriac/core'
+import { operatorIdFault, renameInCondition } from '@celeriac/dag'
 import { type DagDocument, targetOf, withTarget } from '../document.ts'
 import { isObject, listIn, withKey } from '../json.ts'
 import { changeDag } from './change-dag.ts'

@@ -1,5 +1,5 @@
-import { scalarValue } from '@celeriac/contracts/dag-document'
 import type { JsonValue } from '@celeriac/core'
+import { scalarValue } from '@celeriac/dag'
 import {
   type AliasEvent,
   CHOMPING_MODE,

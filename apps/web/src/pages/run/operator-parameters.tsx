@@ -1,5 +1,5 @@
-import type { AlgorithmManifest } from '@celeriac/contracts'
 import type { OperatorTaskView } from '@celeriac/contracts/http'
+import type { AlgorithmManifest } from '@celeriac/dag'
 import { useTranslation } from 'react-i18next'
 import type { Operator } from '../../document/document.ts'
 import { parametersOf, valueText, type Mapping, type Parameter } from '../../run/parameters.ts'

@@ -1,5 +1,5 @@
-import type { AlgorithmManifest } from '@celeriac/contracts'
 import type { DatasetView } from '@celeriac/contracts/http'
+import type { AlgorithmManifest } from '@celeriac/dag'
 import { useTranslation } from 'react-i18next'
 import { ColumnChoice } from '../../learn/column-choice.tsx'
 import type { FieldFaults } from '../../learn/field-faults.ts'

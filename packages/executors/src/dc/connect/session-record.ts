@@ -1,5 +1,5 @@
+import { JobFolder } from '@celeriac/artifacts'
 import type { OperatorAttempt } from '@celeriac/core'
-import { JobFolder } from '@celeriac/runtime'
 import { randomUUID } from 'node:crypto'
 
 /** All that another process needs to interrupt the work of an attempt on a Spark Connect server. */

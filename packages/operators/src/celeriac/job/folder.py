@@ -1,6 +1,6 @@
 """The folder `<attempt>.job` in the artifact store, through which a job and its workers talk.
 
-The other side is `packages/runtime/src/artifacts/job-folder.ts`.
+The other side is `packages/artifacts/src/job-folder.ts`.
 """
 
 from __future__ import annotations

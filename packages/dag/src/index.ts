@@ -1,0 +1,78 @@
+export {
+  checkDagDocument,
+  type CheckDagOptions,
+  type DagDocument,
+  type DagParseResult,
+} from './document/check-dag-document.ts'
+export { portCoercions, portFit, type PortFit } from './document/checks/port-fit.ts'
+export { shortEdgePorts } from './document/checks/short-edge.ts'
+export { type ColumnGraph, columnsAfter, type Trail, trailTo } from './document/columns/column-trail.ts'
+export type { PortColumn } from './document/columns/port-columns.ts'
+export { type OperatorTrails, readTrails } from './document/columns/read-trails.ts'
+export { renameInCondition } from './document/context/condition-names.ts'
+export { dagNameFault } from './document/dag-name.ts'
+export { type DatasetUse, datasetUsesOf } from './document/dataset-ids.ts'
+export { dependencyKeys } from './document/document-keys.ts'
+export { dumpCompactDagDocument, dumpDagDocument } from './document/dump-dag-document.ts'
+export { parseDurationMs } from './document/duration.ts'
+export { type DagLimits, defaultDagLimits } from './document/limits.ts'
+export { operatorIdFault } from './document/operator-id.ts'
+export { parseDagDocument, type ParseDagOptions } from './document/parse-dag-document.ts'
+export { ProblemList } from './document/problem-list.ts'
+export {
+  type Problem,
+  type ProblemCode,
+  problemCodes,
+  type ProblemSeverity,
+  unreadableText,
+} from './document/problem.ts'
+export { deadlineRule, parseDeadlineMs } from './document/read-notify.ts'
+export { readYaml } from './document/yaml/read-yaml.ts'
+export { scalarValue } from './document/yaml/scalars.ts'
+export { type AlgorithmCatalog, createAlgorithmCatalog } from './manifest/algorithm-catalog.ts'
+export {
+  checkManifest,
+  type ManifestCheck,
+  type ManifestCheckOptions,
+  type ManifestProblem,
+} from './manifest/check-manifest.ts'
+export { baseOfManifest, extendManifest } from './manifest/extend-manifest.ts'
+export {
+  algorithmCategories,
+  type AlgorithmCategory,
+  type AlgorithmManifest,
+  type InputPort,
+  manifestSchema,
+  type OutputPort,
+  type ParamSpec,
+  type ParamsSchema,
+  type PortType,
+  portTypes,
+} from './manifest/manifest.ts'
+export { type ParamViolation, violationsOf } from './manifest/param-violations.ts'
+export { type ParamsValidator, paramsValidatorOf } from './manifest/params-validator.ts'
+export { type BindingFault, bindParameters, bindPlan } from './parameters/bind-parameters.ts'
+export { fromJson, givenParametersSchema } from './parameters/parameter-value.ts'
+export {
+  cpuForm,
+  isLabelText,
+  labelForm,
+  memoryForm,
+  memoryMibOf,
+  milliCpuOf,
+  mostGpus,
+  mostLabels,
+} from './quantities.ts'
+export type { DocumentSchedule, ScheduleSettingsInput } from './schedule/document-schedule.ts'
+export { dueTimesOf } from './schedule/due-times.ts'
+export { runTimes, type Timetable, timetableOf } from './schedule/run-times.ts'
+export {
+  catchUpKinds,
+  scheduleDefaults,
+  scheduleSettingFields,
+  scheduleSettingsWithDefaults,
+} from './schedule/schedule-settings.ts'
+export { type ScheduleSpec, scheduleSpecSchema, storedScheduleSpecSchema } from './schedule/schedule-spec.ts'
+export { timeZoneWarning } from './schedule/time-zone-name.ts'
+export { show } from './show-value.ts'
+export { type DecodedText, decodeText } from './text-encoding.ts'

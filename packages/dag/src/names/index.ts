@@ -1,0 +1,3 @@
+export { nearestName } from './nearest-name.ts'
+export { platformNameSchema } from './platform-name.ts'
+export { maxPriority, poolNamePattern, poolNameRule, priorityRule } from './pool-choice.ts'

@@ -1,0 +1,135 @@
+import {
+  filledOperator,
+  placeholdersOf,
+  placementFault,
+  referenceName,
+  referredValue,
+  type DagPlan,
+  type JsonObject,
+  type JsonValue,
+  type Parameter,
+  type PlanOperator,
+  type RunContext,
+  type RunTimes,
+} from '@celeriac/core'
+import { formatPath } from '../document/document-path.ts'
+import { defaultDagLimits } from '../document/limits.ts'
+import type { ProblemCode } from '../document/problem.ts'
+import type { AlgorithmCatalog } from '../manifest/algorithm-catalog.ts'
+import { paramsValidatorOf } from '../manifest/params-validator.ts'
+import { nearestName } from '../names/nearest-name.ts'
+import { show } from '../show-value.ts'
+import { maxValueCharacters, readValue } from './parameter-value.ts'
+
+/** Values are checked on the thread that serves requests, so what they add to a whole plan is bounded too. */
+const maxAddedCharacters = 8 * 1_024 * 1_024
+const maxFaults = 50
+
+export interface BindingFault {
+  readonly code: ProblemCode
+  readonly path: string
+  readonly message: string
+}
+
+/** The values of a run: those that are given, and defaults for the others. */
+export function bindParameters(
+  declared: readonly Parameter[],
+  given: JsonObject,
+  times: RunTimes,
+): { readonly context: RunContext; readonly faults: readonly BindingFault[] } {
+  const names = new Set(declared.map(({ name }) => name))
+  const faults = Object.keys(given)
+    .filter((name) => !names.has(name))
+    .slice(0, maxFaults)
+    .map((name) => unknownName(name, [...names]))
+  const parameters: Record<string, JsonValue> = {}
+  for (const parameter of declared) {
+    const { name, type, defaultFrom } = parameter
+    const path = `parameters.${name}`
+    const usual = defaultFrom === undefined ? parameter.default : times[defaultFrom]
+    const value = Object.hasOwn(given, name) ? given[name] : usual
+    if (value !== undefined) {
+      const read = readValue(parameter, value)
+      if ('value' in read) parameters[name] = read.value
+      else faults.push({ code: 'invalid_value', path, message: `${name} ${read.fault}` })
+    } else if (parameter.isRequired) {
+      const message = `${name} (${type}) has no default; give it a value, for example with --param ${name}=VALUE`
+      faults.push({ code: 'missing_parameter', path, message })
+    }
+  }
+  if (JSON.stringify(parameters).length > maxValueCharacters)
+    faults.push(tooLarge(`the values have more than ${maxValueCharacters} characters`))
+  return { context: { ...times, parameters }, faults }
+}
+
+function unknownName(name: string, known: readonly string[]): BindingFault {
+  const nearest = nearestName(name, known)
+  const hint =
+    nearest === undefined ? `it has ${known.slice(0, 20).join(', ') || 'none'}` : `did you mean ${nearest}?`
+  return {
+    code: 'unknown_parameter',
+    path: formatPath(['parameters', name]),
+    message: `the DAG has no parameter ${show(name)}; ${hint}`,
+  }
+}
+
+const tooLarge = (what: string): BindingFault => ({
+  code: 'params_too_large',
+  path: 'parameters',
+  message: `${what}; put data into a data set`,
+})
+
+type Head = { readonly id: string; readonly context: RunContext }
+
+/** Fills the values in, and checks each operator that got one against the manifest of its algorithm. */
+export function bindPlan(
+  plan: DagPlan,
+  head: Head,
+  algorithms: AlgorithmCatalog,
+): { readonly plan: DagPlan; readonly faults: readonly BindingFault[] } {
+  const misplaced = firstMisplaced(plan, head)
+  if (misplaced !== null) return { plan, faults: [misplaced] }
+  const operators = plan.operators.map((operator) => filledOperator(operator, head))
+  const faults: BindingFault[] = []
+  for (const operator of operators)
+    if (faults.length < maxFaults) faults.push(...violations(operator, algorithms))
+  return { plan: { ...plan, operators }, faults }
+}
+
+/** Sizes are added up before anything is written, because one value may be referred to thousands of times. */
+function firstMisplaced(plan: DagPlan, head: Head): BindingFault | null {
+  let total = 0
+  for (const { id, templates = [] } of plan.operators) {
+    const limit = Math.min(total + defaultDagLimits.paramsCharacters, maxAddedCharacters)
+    for (const placeholder of templates.flatMap(placeholdersOf)) {
+      const value = referredValue(placeholder, head) ?? null
+      total += JSON.stringify(value).length
+      if (total > limit) return tooLarge(`with these values operator ${id} is too large`)
+      const fault = placementFault(placeholder, value)
+      if (fault === null) continue
+      const message = `in operator ${id}, ${placeholder.name} ${fault}; got ${show(value)}`
+      return { code: 'invalid_value', path: referenceName(placeholder), message }
+    }
+  }
+  return null
+}
+
+function violations(
+  { id, algoName, params, templates }: PlanOperator,
+  algorithms: AlgorithmCatalog,
+): BindingFault[] {
+  const manifest = algorithms.get(algoName)
+  if (templates === undefined || manifest === undefined) return []
+  return paramsValidatorOf(manifest)
+    .apply(params)
+    .violations.slice(0, maxFaults)
+    .map(({ path, message }) => {
+      const own = templates.filter((template) => template.path[1] === path[0])
+      const names = new Set((own.length > 0 ? own : templates).flatMap(placeholdersOf).map(referenceName))
+      return {
+        code: 'invalid_value',
+        path: formatPath(['dag', 'operator_details', id, 'params', ...path]),
+        message: `with this value of ${[...names].join(', ')}, operator ${id} cannot run: ${message}`,
+      }
+    })
+}

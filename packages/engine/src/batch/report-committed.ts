@@ -1,0 +1,56 @@
+import { JobFolder } from '@celeriac/artifacts'
+import { isFinalRunState } from '@celeriac/core'
+import type { EngineDeps } from '../engine-deps.ts'
+import type { ChangedRun } from '../runs/run-cache.ts'
+import type { BatchDraft, TaskMove } from './batch-draft.ts'
+import { logRuns } from './run-log.ts'
+
+/**
+ * Counts, logs and tells what a batch did. It is called after the commit, because what was not stored did not happen. It
+ * never throws, because the messages that the batch owes are still to be sent.
+ */
+export function reportCommitted(draft: BatchDraft, changed: readonly ChangedRun[], deps: EngineDeps): void {
+  const tellListeners = (): void => {
+    deps.onCommitted?.(changed)
+    if (draft.deployedModels.length > 0) deps.onDeployed?.(draft.deployedModels)
+  }
+  for (const report of [countAndLog, tellListeners]) {
+    try {
+      report(draft, deps)
+    } catch (error) {
+      deps.logger.error({ err: error }, 'a listener of committed batches threw')
+    }
+  }
+  for (const move of draft.moves) if (leavesJob(move)) void stopJobs(move, deps)
+}
+
+function countAndLog(draft: BatchDraft, { metrics, logger }: EngineDeps): void {
+  for (const move of draft.moves) metrics.task(move)
+  for (const { head, acceptedAt } of draft.changedHeads())
+    if (isFinalRunState(head.state)) metrics.runFinished(head, acceptedAt)
+  logRuns(draft, logger)
+}
+
+const abandoned: ReadonlySet<string> = new Set(['cancelled', 'failed', 'retry_wait'])
+
+/** True when the engine no longer waits for what a job on a compute platform may still be doing. */
+const leavesJob = ({ operator, before, after }: TaskMove): boolean =>
+  operator.executor === 'dc' && after.state !== before.state && abandoned.has(after.state)
+
+/**
+ * A revocation reaches only workers, and a job outlives its worker. So the job is told through the artifact store.
+ * Never rejects: a job that is not told runs to its end, and nobody reads its outputs.
+ */
+async function stopJobs(
+  { runId, operator, after: { attempt, state } }: TaskMove,
+  { artifacts, logger }: EngineDeps,
+): Promise<void> {
+  if (!artifacts.root.startsWith('file:')) return
+  try {
+    const outputPrefix = artifacts.attemptPrefix({ runId, operatorId: operator.id, attempt })
+    for (const folder of await new JobFolder({ attempt, outputPrefix }).history())
+      await folder.askToStop(state === 'cancelled' ? 'its run was cancelled' : 'its attempt has failed')
+  } catch (err) {
+    logger.warn({ err, run_id: runId, operator_id: operator.id, attempt }, 'a job could not be asked to stop')
+  }
+}

@@ -1,0 +1,36 @@
+import type { ArtifactLayout } from '@celeriac/artifacts'
+import type { Topology } from '@celeriac/broker'
+import type { Broker, Clock, Pool, Store } from '@celeriac/core'
+import type { Logger } from '@celeriac/runtime'
+import type { ChangedRun } from './runs/run-cache.ts'
+import type { EngineMetrics } from './metrics.ts'
+import type { FleetCounts, WorkerRegistry } from './leases/worker-registry.ts'
+
+/** What the engine is built on. All of it is owned, started and stopped by the composition root. */
+export interface EngineDeps {
+  readonly store: Store
+  readonly broker: Broker
+  readonly topology: Topology
+  readonly artifacts: ArtifactLayout
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly metrics: EngineMetrics
+  /** The name of this scheduler, which no other live one has. */
+  readonly name: string
+  readonly random: () => number
+  /** What heartbeats say about the workers. Without it the engine assumes that it hears all of them. */
+  readonly workers?: Pick<WorkerRegistry, 'live' | 'isListening' | 'leaseOf'>
+  /** No queued run is taken up while memory holds this many operator tasks. The default is 200,000. */
+  readonly maxLoadedTasks?: number
+  /** The pools that are defined and the slots that they share. Without it pools have defaults and no slots are known. */
+  readonly poolSources?: {
+    readonly defined: () => ReadonlyMap<string, Pool>
+    readonly slots: () => FleetCounts['slots']
+  }
+  /** The pause between two looks for lost messages. The default is 4,000. */
+  readonly lossSweepMs?: number
+  /** Is told what each batch has stored, before anything is published. It must return at once. */
+  readonly onCommitted?: (runs: Iterable<ChangedRun>) => void
+  /** Is told which models a batch has registered versions of. It must return at once. */
+  readonly onDeployed?: (models: readonly string[]) => void
+}

@@ -1,0 +1,143 @@
+import { isFinalRunState, wakeOfRun, wakeOfTask, type EngineEvent, type RunHead } from '@celeriac/core'
+import { isOutage } from '@celeriac/runtime'
+import type { EngineState } from '../engine-state.ts'
+import { LeaseWatch } from '../leases/lease-watch.ts'
+import { LossWatch } from '../lost/loss-watch.ts'
+import { Backpressure } from './backpressure.ts'
+import { recoveryEvents, wakesOfRun } from './recovery.ts'
+import type { CachedRun, ChangedRun } from './run-cache.ts'
+import { WakeTimer } from './wake-timer.ts'
+
+/** A takeover reads this many runs at a time, which uses most of the pool's connections but not all. */
+const loadsAtATime = 6
+
+/** Brings runs into memory and drops them from it, and keeps their timers and leases while they are there. */
+export class Runs {
+  readonly leases: LeaseWatch
+  readonly losses: LossWatch
+  readonly backpressure: Backpressure
+  readonly #state: EngineState
+  readonly #wakes: WakeTimer
+
+  constructor(state: EngineState) {
+    const { clock, inbox, workers } = state
+    this.#state = state
+    this.#wakes = new WakeTimer(clock, ({ runId, event }) => inbox.send(runId, event))
+    this.backpressure = new Backpressure(state)
+    this.losses = new LossWatch(state, (attemptId) => !this.leases.isLost(attemptId))
+    this.leases = new LeaseWatch({
+      ...state,
+      canHear: () => workers?.isListening ?? true,
+      onEvent: (runId, event) => inbox.send(runId, event),
+      onStray: (runId, attemptId) => inbox.add({ kind: 'stray', runId, attemptId }),
+    })
+  }
+
+  stop(): void {
+    this.#wakes.stop()
+    this.leases.stop()
+    this.losses.stop()
+  }
+
+  /** Starts the queued runs that a scan has found. `isAll` says that the database has no more of them. */
+  takeUp(queued: readonly Pick<RunHead, 'id' | 'partition'>[], isAll: boolean): void {
+    const { cache, setAside, inbox } = this.#state
+    if (isAll) this.backpressure.noneLeft()
+    // mutation point: no-scan
+    for (const { id, partition } of queued)
+      if (cache.get(id) === undefined && !setAside.has(id)) inbox.send(id, { type: 'run_created' }, partition)
+  }
+
+  /**
+   * Loads a run and sends it the events that it is owed, such as unsent messages and missed deadlines. Returns null if no
+   * owned partition has the run, if it waits for its admission, or if it is corrupt and so is set aside. Throws if the
+   * database is not reached. With `evenWaiting`, a run that waits for its admission is loaded but not started.
+   */
+  async load(runId: string, partition: number, { evenWaiting = false } = {}): Promise<CachedRun | null> {
+    const { store, database, cache, ownership, setAside, inbox } = this.#state
+    if (setAside.has(runId)) return null
+    try {
+      const record = await database.whileThere(() => store.findRun(runId))
+      if (record?.head.partition !== partition || !ownership.owns(partition)) return null
+      const isWaiting = record.head.state === 'queued' && !record.isAdmitted
+      if (isWaiting && !evenWaiting) return null
+      const cached = cache.add(record)
+      const events = isWaiting ? [] : this.#owed(cached)
+      // mutation point: no-wakes-at-takeover
+      this.#wakes.add(runId, wakesOfRun(cached.run))
+      this.leases.loaded(cached)
+      for (const event of events) inbox.send(runId, event)
+      return cached
+    } catch (error) {
+      if (isOutage(error)) throw error
+      this.forget(runId)
+      setAside.add(runId, error, partition)
+      return null
+    }
+  }
+
+  /** Loads many runs, a few at a time, and stops at the first that finds the database away. */
+  async loadAll(runIds: readonly string[], partition: number): Promise<void> {
+    const waiting = runIds.values()
+    const errors: unknown[] = []
+    const loadNext = async (): Promise<void> => {
+      for (const runId of waiting)
+        if (errors.length === 0)
+          await this.load(runId, partition).catch((error: unknown) => errors.push(error))
+    }
+    // Every load is awaited, because a late one would put a run of a partition that was given up into memory.
+    await Promise.all(Array.from({ length: loadsAtATime }, loadNext))
+    if (errors.length > 0) throw errors[0]
+  }
+
+  /** Sets the timers that stored changes ask for, and drops the runs that have ended or wait for admission again. */
+  committed(changed: readonly ChangedRun[]): void {
+    for (const run of changed)
+      for (const task of run.tasks) this.#wakes.add(run.head.id, [wakeOfTask(run, task)])
+    for (const { head } of changed) {
+      // Its partition may have been given up during the commit.
+      const cached = this.#state.cache.get(head.id)
+      if (cached === undefined) continue
+      const current = cached.run.head
+      this.#wakes.add(head.id, [wakeOfRun(current)])
+      if (isFinalRunState(current.state) || cached.isRequeued === true) this.forget(head.id)
+    }
+  }
+
+  /** The run itself is at fault, so the others of its partition go on without it. */
+  setAside(runId: string, error: unknown): void {
+    const partition = this.#state.cache.get(runId)?.run.head.partition
+    this.forget(runId)
+    // A run that is not in memory has been set aside already, or has gone with its partition.
+    if (partition !== undefined) this.#state.setAside.add(runId, error, partition)
+  }
+
+  /** The event makes the run load. A run that has started ignores the event itself. */
+  retrySetAside(): void {
+    const { setAside, inbox } = this.#state
+    for (const runId of setAside.takeDue())
+      inbox.send(runId, { type: 'run_created' }, setAside.partitionOf(runId))
+  }
+
+  forget(runId: string): void {
+    this.#state.cache.remove(runId)
+  }
+
+  forgetPartition(partition: number): void {
+    for (const runId of this.#state.cache.ofPartition(partition)) this.forget(runId)
+    this.#state.setAside.forget(partition)
+    this.leases.forget(partition)
+    this.losses.forget(partition)
+  }
+
+  #owed({ run }: CachedRun): EngineEvent[] {
+    const { setAside, workers, broker } = this.#state
+    const events = recoveryEvents(run, broker.isDurable)
+    if (!setAside.isTried(run.head.id) || isFinalRunState(run.head.state)) return events
+    // What workers said while the run was set aside was dropped, so attempts that no worker lists are sent again.
+    for (const { ordinal, attempt, attemptId, state, isLeased } of run.tasks)
+      if ((state === 'queued' || state === 'running') && !isLeased && !workers?.leaseOf(attemptId ?? ''))
+        events.push({ type: 'message_lost', ordinal, attempt, from: state })
+    return events
+  }
+}

@@ -1,0 +1,110 @@
+import { type ArtifactLayout, readSidecar } from '@celeriac/artifacts'
+import type { Cell, CheckedRow, ModelSignature } from '@celeriac/contracts'
+import type { ModelVersionRecord } from '@celeriac/core'
+import { z } from 'zod'
+import { binOf } from './score-reference.ts'
+
+const categoriesSchema = z.array(z.union([z.string(), z.number(), z.boolean()])).optional()
+
+/** Written at deployment; `drift/input_histograms.py` describes the fields. */
+const histogramSchema = z
+  .object({
+    name: z.string(),
+    rows: z.number(),
+    shares: z.array(z.number()),
+    cuts: z.array(z.number()).optional(),
+    categories: categoriesSchema,
+    rare: categoriesSchema,
+    null_tokens: z.array(z.string()).optional(),
+    trim: z.boolean().optional(),
+  })
+  .refine(
+    ({ shares, cuts, categories = [] }) => shares.length === (cuts ? cuts.length + 1 : categories.length) + 2,
+  )
+export type InputHistogram = z.output<typeof histogramSchema>
+
+/** The histograms are those of the first inputs, in the same order. */
+export interface WatchedSignature extends ModelSignature {
+  readonly histograms?: readonly InputHistogram[]
+}
+
+export const hasInputHistograms = ({ deployment }: ModelVersionRecord): boolean =>
+  Number(deployment['watched_inputs']) > 0
+
+/** The histograms are too large for the registry, so they are in the sidecar. Empty if it cannot be read. */
+export async function readInputHistograms(
+  model: ModelVersionRecord,
+  artifacts: Pick<ArtifactLayout, 'root'>,
+): Promise<readonly InputHistogram[]> {
+  if (!hasInputHistograms(model)) return []
+  const sidecar = await readSidecar(model.uri, artifacts).catch(() => null)
+  return z.array(histogramSchema).safeParse(sidecar?.['input_histograms']).data ?? []
+}
+
+/** Each input has one counter per share (its bins, other values, nulls), then one for unknown categories. */
+export const countersOf = ({ shares }: InputHistogram): number => shares.length + 1
+
+interface Lookup {
+  readonly start: number
+  /** Null for categories. */
+  readonly edges: readonly number[] | null
+  readonly places: ReadonlyMap<Cell, number>
+  readonly trim: boolean
+  readonly nullPlace: number
+  /** For values that `places` lacks. */
+  readonly restPlace: number
+}
+
+/** Counts the cells of served rows. It runs for every prediction: one binary search or map look-up per cell. */
+export class InputCounter {
+  /** Number of counters of all inputs together. */
+  readonly width: number = 0
+  readonly #lookups: Lookup[] = []
+
+  constructor(histograms: readonly InputHistogram[]) {
+    for (const histogram of histograms) {
+      const { cuts, categories = [], rare, null_tokens: tokens = [], trim = false, shares } = histogram
+      const [other, nullPlace, unknown] = [shares.length - 2, shares.length - 1, shares.length]
+      // Later entries win: a token that the training kept as a category is not a null.
+      const places = new Map<Cell, number>([
+        ...tokens.map((token) => [token, nullPlace] as const),
+        ...(rare ?? []).map((value) => [value, other] as const),
+        ...categories.map((value, place) => [value, place] as const),
+      ])
+      const edges = cuts === undefined ? null : [-Infinity, ...cuts, Infinity]
+      this.#lookups.push({
+        start: this.width,
+        edges,
+        places,
+        trim,
+        nullPlace,
+        restPlace: rare === undefined ? other : unknown,
+      })
+      this.width += countersOf(histogram)
+    }
+  }
+
+  /** Adds to the counters from `offset` on. */
+  add(rows: readonly CheckedRow[], counts: Float64Array, offset = 0): void {
+    const lookups = this.#lookups
+    for (const row of rows)
+      for (let column = 0; column < lookups.length; column++) {
+        const { start, edges, places, trim, nullPlace, restPlace } = lookups[column] as Lookup
+        const cell = row[column] ?? null
+        const place =
+          cell === null
+            ? nullPlace
+            : edges === null
+              ? (places.get(trim ? String(cell).trim() : cell) ?? restPlace)
+              : binOf(edges, cell as number)
+        const at = offset + start + place
+        counts[at] = (counts[at] ?? 0) + 1
+      }
+  }
+
+  count(rows: readonly CheckedRow[]): Float64Array {
+    const counts = new Float64Array(this.width)
+    this.add(rows, counts)
+    return counts
+  }
+}

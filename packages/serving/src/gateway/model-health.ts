@@ -1,0 +1,98 @@
+import { isBelow, pathOf, type ArtifactLayout, readSidecar, findDeploymentFiles } from '@celeriac/artifacts'
+import { AppError, type ModelVersionRecord } from '@celeriac/core'
+import { access, stat } from 'node:fs/promises'
+import { join } from 'node:path'
+import { noWorker } from './call-errors.ts'
+import type { WorkerPresence } from './worker-presence.ts'
+
+type Version = Pick<ModelVersionRecord, 'name' | 'version' | 'uri'>
+
+interface Check {
+  readonly model: Version
+  readonly changedAt: number
+  readonly fault: string | null
+  /** The call that last checked it in full: 0 if none has, and -1 if its folder has changed since. */
+  readonly turn: number
+}
+
+const checkedPerCall = 32
+const notStored = 'its files are not in the artifact store'
+
+/** Whether predictions can be had, before anybody asks for one: somebody must score, and find the files of the model. */
+export class ModelHealth {
+  readonly #workers: Pick<WorkerPresence, 'isServed'>
+  readonly #artifacts: Pick<ArtifactLayout, 'root'>
+  #checks: ReadonlyMap<string, Check> = new Map()
+  #turn = 0
+
+  constructor(deps: {
+    readonly workers: Pick<WorkerPresence, 'isServed'>
+    readonly artifacts: Pick<ArtifactLayout, 'root'>
+  }) {
+    this.#workers = deps.workers
+    this.#artifacts = deps.artifacts
+  }
+
+  /** Whether a worker takes predictions. */
+  async isServed(): Promise<boolean> {
+    return this.#workers.isServed()
+  }
+
+  /** Throws PREDICT_SHED when no worker takes predictions, TASK_ARTIFACT_NOT_FOUND when it would not find the model. */
+  async require(model: Version): Promise<void> {
+    const { name, version, uri } = model
+    const fault = await this.faultOf(model)
+    if (fault !== null)
+      throw new AppError('TASK_ARTIFACT_NOT_FOUND', `the model cannot be loaded: ${fault}`, {
+        details: { name, version, uri },
+      })
+    if (!(await this.isServed())) throw noWorker()
+  }
+
+  /** What keeps workers from loading a version; null when all of its files are there. */
+  async faultOf(model: Version): Promise<string | null> {
+    try {
+      const files = await findDeploymentFiles(model, this.#artifacts)
+      await access(join(pathOf(model.uri), '..', '_committed.json'))
+      // Deployments of earlier releases do not list them.
+      const { files: listed = [] } = await readSidecar(model.uri, this.#artifacts)
+      const found = new Set<unknown>(files.map(({ name }) => name))
+      const missing = (listed as readonly unknown[]).filter((name) => !found.has(name))
+      return missing.length === 0 ? null : `${missing.join(', ')} is missing`
+    } catch {
+      return notStored
+    }
+  }
+
+  /**
+   * The faults of many versions by URI, without reading every sidecar. Each folder's time of change is looked up. Then a
+   * bounded number of versions is checked in full: changed ones, those never checked, then those checked longest ago.
+   */
+  async findFaults(models: readonly Version[]): Promise<ReadonlyMap<string, string>> {
+    const faults = new Map<string, string>()
+    const checks = new Map<string, Check>()
+    const turn = ++this.#turn
+    const changes = await Promise.all(models.map(({ uri }) => this.#changedAt(uri)))
+    for (const [index, model] of models.entries()) {
+      const [changedAt = null, known] = [changes[index], this.#checks.get(model.uri)]
+      if (changedAt === null) faults.set(model.uri, notStored)
+      else if (known?.changedAt === changedAt) checks.set(model.uri, known)
+      else checks.set(model.uri, { model, changedAt, fault: null, turn: known === undefined ? 0 : -1 })
+    }
+    const due = [...checks.values()].toSorted((a, b) => a.turn - b.turn).slice(0, checkedPerCall)
+    await Promise.all(
+      due.map(async (check) => Object.assign(check, { fault: await this.faultOf(check.model), turn })),
+    )
+    this.#checks = checks
+    for (const [uri, { fault }] of checks) if (fault !== null) faults.set(uri, fault)
+    return faults
+  }
+
+  async #changedAt(uri: string): Promise<number | null> {
+    try {
+      return isBelow(this.#artifacts.root, uri) ? (await stat(pathOf(uri))).mtimeMs : null
+    } catch {
+      return null
+    }
+  }
+}

@@ -1,0 +1,34 @@
+/** Entry point of a decoder process. Its argument is the memory limit in MiB. */
+import { isAppError, messageOf } from '@celeriac/core'
+import type { ThreadAnswer } from '@celeriac/runtime/threads'
+import { Worker } from 'node:worker_threads'
+import { decoderJobs, type DecoderJobs } from './decoder-jobs.ts'
+import type { DecoderAnswer } from './decoder.ts'
+
+const mib = 1_048_576
+
+// Decoding blocks the main thread, so another thread watches the memory and the parent.
+const watch = `setInterval(() => {
+  if (process.memoryUsage.rss() > ${Number(process.argv[2]) * mib} || process.ppid !== ${process.ppid})
+    process.kill(process.pid, 'SIGKILL')
+}, 25)`
+new Worker(watch, { eval: true, execArgv: [], name: 'memory-watch' }).unref()
+
+// Ctrl-C and systemd signal the whole process group. The parent still needs the current answer while it drains.
+for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => undefined)
+
+async function runJob(name: keyof DecoderJobs, args: never[]): Promise<ThreadAnswer<unknown>> {
+  try {
+    const job: (...args: never[]) => unknown = await decoderJobs[name]()
+    return { result: await job(...args) }
+  } catch (error) {
+    if (!isAppError(error)) return { defect: messageOf(error) }
+    return { refusal: { code: error.code, message: error.message, details: error.details } }
+  }
+}
+
+process.on('message', ({ name, args }: { name: keyof DecoderJobs; args: never[] }) => {
+  void runJob(name, args).then((answer) =>
+    process.send?.({ ...answer, residentMib: process.memoryUsage.rss() / mib } satisfies DecoderAnswer),
+  )
+})

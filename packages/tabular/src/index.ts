@@ -1,0 +1,8 @@
+export { decoders, isDecoderLimit } from './decoding/decoder.ts'
+export { Staging } from './formats/staging.ts'
+export { readTable, type TableOptions } from './read-table.ts'
+export { checkOptions } from './reading-options.ts'
+export { parseRename } from './rename.ts'
+export { joinParquet } from './tables/join-parquet.ts'
+export { forSpreadsheets } from './tables/spreadsheet-csv.ts'
+export { tableParts } from './tables/table-parts.ts'

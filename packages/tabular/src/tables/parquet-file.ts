@@ -1,0 +1,166 @@
+/** Reads rows of a Parquet file within a budget. It blocks while it decodes, so only decoder processes use it. */
+import { messageOf } from '@celeriac/core'
+import {
+  asyncBufferFromFile,
+  parquetMetadataAsync,
+  parquetRead,
+  parquetSchema,
+  type AsyncBuffer,
+  type Compressors,
+  type FileMetaData,
+  type ParquetParsers,
+  type SchemaTree,
+} from 'hyparquet'
+import { DEFAULT_PARSERS } from 'hyparquet/src/convert.js'
+import { closeSync, openSync } from 'node:fs'
+import { fileMalformed } from '../line-problem.ts'
+import { shownName } from '../shown-name.ts'
+import { cutText } from './cut-text.ts'
+import { loadCodecs } from './parquet-codecs.ts'
+import { readChunkValues, type OpenFile } from './parquet-pages.ts'
+
+export interface ParquetFile {
+  readonly path: string
+  readonly buffer: AsyncBuffer
+  readonly metadata: FileMetaData
+  readonly schema: SchemaTree
+  readonly compressors: Compressors
+}
+
+export interface RowRequest<Cell> {
+  readonly columns: readonly SchemaTree[]
+  readonly start: number
+  readonly end: number
+  /** Longer cells are cut. */
+  readonly maxCellLength: number
+  /** Fewer rows are returned when all cells together are longer, but at least one. */
+  readonly maxCharacters: number
+  readonly parsers?: Partial<ParquetParsers>
+  readonly toCell: (value: unknown) => Cell
+}
+
+export async function openParquet(path: string): Promise<ParquetFile> {
+  const buffer = await asyncBufferFromFile(path)
+  const metadata = await parquetMetadataAsync(buffer, { geoparquet: false })
+  // Some writers leave the total at zero.
+  metadata.num_rows = metadata.row_groups.reduce((sum, group) => sum + group.num_rows, 0n)
+  for (const element of metadata.schema) {
+    // The library rejects these two types, and only scales decimals that have the legacy annotation.
+    if (element.converted_type === 'BSON' || element.converted_type === 'INTERVAL')
+      delete element.converted_type
+    if (element.logical_type?.type === 'DECIMAL')
+      Object.assign(element, { converted_type: 'DECIMAL', scale: element.logical_type.scale })
+  }
+  return { path, buffer, metadata, schema: parquetSchema(metadata), compressors: await loadCodecs(metadata) }
+}
+
+export const isFlat = ({ children, element }: SchemaTree): boolean =>
+  children.length === 0 && element.repetition_type !== 'REPEATED'
+
+/** Decodes one column at a time. Throws VALIDATION_DATASET_MALFORMED with the name of a damaged column. */
+export async function readParquetRows<Cell>(
+  parquet: ParquetFile,
+  request: RowRequest<Cell>,
+): Promise<(Cell | string)[][]> {
+  const { columns, start, end, maxCellLength, maxCharacters, toCell } = request
+  const rows = Array.from({ length: Math.max(0, end - start) }, () => ({
+    cells: [] as (Cell | string)[],
+    length: 0,
+  }))
+  const parsers = { ...DEFAULT_PARSERS, stringFromBytes: textDecoder(maxCellLength), ...request.parsers }
+  const chunkIndexes = new Map(
+    parquet.metadata.row_groups[0]?.columns.map(({ meta_data }, index) => [
+      meta_data?.path_in_schema[0],
+      index,
+    ]),
+  )
+  const file = { fd: openSync(parquet.path, 'r'), bytes: parquet.buffer.byteLength }
+  let characters = 0
+  for (const column of rows.length > 0 ? columns : []) {
+    const { name } = column.element
+    const range = [start, start + rows.length] as const
+    try {
+      const values = isFlat(column)
+        ? readFlat(parquet, { file, column, parsers, chunkIndex: chunkIndexes.get(name) ?? -1 }, range)
+        : await readNested(parquet, name, parsers, range)
+      let index = 0
+      for (const value of values) {
+        const row = rows[index++]
+        if (row === undefined) break
+        const cell = toCell(value)
+        const text = typeof cell === 'string' ? cell : JSON.stringify(cell)
+        const length = Math.min(text.length, maxCellLength) + 1
+        row.cells.push(text.length > maxCellLength ? cutText(text, maxCellLength) : cell)
+        row.length += length
+        characters += length
+        while (characters > maxCharacters && rows.length > 1) characters -= rows.pop()?.length ?? 0
+      }
+      if (index < rows.length) throw new Error('it has fewer values than the file has rows')
+    } catch (error) {
+      closeSync(file.fd)
+      throw fileMalformed(
+        `column ${shownName(name)} of the Parquet file cannot be decoded: ${messageOf(error)}`,
+      )
+    }
+  }
+  closeSync(file.fd)
+  return rows.map(({ cells }) => cells)
+}
+
+interface FlatColumn {
+  readonly file: OpenFile
+  readonly column: SchemaTree
+  readonly chunkIndex: number
+  readonly parsers: ParquetParsers
+}
+
+function* readFlat(
+  { metadata, schema, compressors }: ParquetFile,
+  { file, column, chunkIndex, parsers }: FlatColumn,
+  [start, end]: readonly [number, number],
+): Generator {
+  const { element, path: pathInSchema } = column
+  let first = 0
+  for (const group of metadata.row_groups) {
+    const range = [Math.max(0, start - first), Math.min(Number(group.num_rows), end - first)] as const
+    if (range[0] < range[1]) {
+      const chunk = group.columns[chunkIndex]?.meta_data
+      if (chunk === undefined) throw new Error('a row group does not have it')
+      const { type, codec } = chunk
+      const decoder = {
+        pathInSchema,
+        element,
+        schemaPath: [schema, column],
+        type,
+        codec,
+        compressors,
+        parsers,
+      }
+      for (const value of readChunkValues(file, chunk, decoder, range))
+        // The library multiplies decimals by an inexact power of ten.
+        yield typeof value === 'number' && element.converted_type === 'DECIMAL'
+          ? Number(value.toFixed(element.scale))
+          : value
+    }
+    first += Number(group.num_rows)
+    if (first >= end) return
+  }
+}
+
+async function readNested(
+  { buffer: file, metadata, compressors }: ParquetFile,
+  name: string,
+  parsers: ParquetParsers,
+  [rowStart, rowEnd]: readonly [number, number],
+): Promise<unknown[]> {
+  let values: unknown[] = []
+  const onComplete = (rows: unknown[][]): void => void (values = rows.map(([value]) => value))
+  await parquetRead({ file, metadata, compressors, parsers, rowStart, rowEnd, columns: [name], onComplete })
+  return values
+}
+
+/** Decodes just enough of a long value to fill a cell. UTF-8 needs at most three bytes per UTF-16 unit. */
+function textDecoder(maxLength: number): ParquetParsers['stringFromBytes'] {
+  const decoder = new TextDecoder()
+  return (bytes?: Uint8Array) => bytes && decoder.decode(bytes.subarray(0, 3 * (maxLength + 2)))
+}

@@ -1,0 +1,23 @@
+import { type ArtifactLayout, artifactFile, type ArtifactFile, readSidecar } from '@celeriac/artifacts'
+
+export interface TablePart extends ArtifactFile {
+  readonly path: string
+}
+
+/**
+ * The Parquet files of a table, in the order of their rows. A local operator writes one; Spark writes several, which the
+ * sidecar lists. Rejects when one is gone or lies outside the artifact store.
+ */
+export async function tableParts(
+  uri: string,
+  artifacts: Pick<ArtifactLayout, 'root'>,
+): Promise<readonly TablePart[]> {
+  const { files } = await readSidecar(uri, artifacts).catch(() => ({ files: [] }))
+  const listed = (Array.isArray(files) ? files : []).filter(
+    (name): name is string => typeof name === 'string' && name.endsWith('.parquet'),
+  )
+  const parts: TablePart[] = []
+  for (const name of listed.length > 0 ? listed : ['table.parquet'])
+    parts.push(await artifactFile(uri, name, artifacts))
+  return parts
+}

@@ -1,0 +1,137 @@
+import { type ProblemView, type ValidationView, fieldProblem } from '@celeriac/contracts'
+import { AppError, isAppError } from '@celeriac/core'
+import {
+  dagNameFault,
+  datasetUsesOf,
+  parseDagDocument,
+  readTrails,
+  type AlgorithmCatalog,
+  type DatasetUse,
+  type DocumentSchedule,
+  type OperatorTrails,
+  type ProblemCode,
+} from '@celeriac/dag'
+import { createHash } from 'node:crypto'
+import { poolUsesOf, type PoolUse } from '../pools/unknown-pools.ts'
+import { problemView } from './problem-view.ts'
+import { readSentDocument, type SentDocument } from './sent-document.ts'
+
+/** What a verdict depends on, besides the document. */
+export interface DocumentRules {
+  readonly algorithms: AlgorithmCatalog
+  /** Executors that operators may name. */
+  readonly executors: readonly string[]
+  readonly notifyTargets?: readonly string[] | undefined
+}
+
+/**
+ * A document without errors. Document and plan are JSON texts: those of a large document take so long to take apart and
+ * put together that nobody else would be served meanwhile, and the database takes texts.
+ */
+export interface CheckedDocument {
+  readonly name: string
+  readonly source: string
+  readonly documentJson: string
+  readonly planJson: string
+  readonly operatorCount: number
+  readonly contentHash: string
+  readonly maxActiveRuns: number | null
+  readonly datasetUses: readonly DatasetUse[]
+  /** When the DAG runs by itself. */
+  readonly schedule: DocumentSchedule | null
+  readonly warnings: readonly ProblemView[]
+}
+
+/**
+ * Parses and validates a DAG document. The DAG's name is the first of: `givenName` (the caller's), that of the request's
+ * body, the document's own, `dag-<first 12 digits of the source's SHA-256>`. Throws VALIDATION_DAG_INVALID with every
+ * problem, VALIDATION_BODY_INVALID for what is no text.
+ */
+export function checkDocument(
+  sent: SentDocument,
+  givenName: string | undefined,
+  rules: DocumentRules,
+): CheckedDocument {
+  const { source, name, parsed } = parse(sent, givenName, rules)
+  const contentHash = hashOf(source)
+  return {
+    name: name ?? nameByHash(contentHash),
+    source,
+    documentJson: JSON.stringify(parsed.document),
+    planJson: JSON.stringify(parsed.plan),
+    operatorCount: parsed.plan.operators.length,
+    contentHash,
+    maxActiveRuns: parsed.maxActiveRuns,
+    datasetUses: datasetUsesOf(parsed.plan, rules.algorithms),
+    schedule: parsed.schedule,
+    warnings: parsed.warnings.map(problemView),
+  }
+}
+
+/** The verdict, and the pools that the caller still has to look up. Throws VALIDATION_BODY_INVALID. */
+export function validateDocument(
+  sent: SentDocument,
+  givenName: string | undefined,
+  rules: DocumentRules,
+): ValidationView & { readonly poolUses?: readonly PoolUse[] } {
+  try {
+    const { source, name, parsed } = parse(sent, givenName, rules)
+    const poolUses = poolUsesOf(parsed.plan)
+    return {
+      ...(poolUses.length > 0 && { poolUses }),
+      valid: true,
+      name: name ?? nameByHash(hashOf(source)),
+      operator_count: parsed.plan.operators.length,
+      problems: parsed.warnings.map(problemView),
+    }
+  } catch (error) {
+    if (!isAppError(error) || error.code !== 'VALIDATION_DAG_INVALID') throw error
+    const problems = error.details['problems'] as unknown as ProblemView[]
+    return { valid: false, name: null, operator_count: 0, problems }
+  }
+}
+
+/** Where the tables of the named operator come from. Throws VALIDATION_DAG_INVALID, NOT_FOUND_OPERATOR. */
+export function traceOperator(
+  sent: SentDocument,
+  givenName: string | undefined,
+  rules: DocumentRules,
+): OperatorTrails {
+  const operatorId = givenName ?? ''
+  const found = readTrails(readSentDocument(sent).source, operatorId, rules)
+  if (found === null)
+    throw new AppError('NOT_FOUND_OPERATOR', 'the document has no such operator', {
+      details: { operator_id: operatorId },
+    })
+  if ('problems' in found) throw invalidDag(found.problems.map(problemView))
+  return found
+}
+
+function parse(sent: SentDocument, givenName: string | undefined, rules: DocumentRules) {
+  const { source, name: nameOfBody } = readSentDocument(sent)
+  const parsed = parseDagDocument(source, rules)
+  if (!parsed.ok) throw invalidDag(parsed.problems.map(problemView))
+  const name = givenName ?? nameOfBody ?? parsed.name
+  // That of the document was checked with it.
+  const fault = name === null ? null : dagNameFault(name)
+  if (fault !== null) throw invalidDag([nameProblem('invalid_value', `the name ${fault}`)])
+  if (parsed.schedule !== null && name === null)
+    throw invalidDag([nameProblem('missing_key', namelessSchedule)])
+  return { source, name, parsed }
+}
+
+const hashOf = (source: string): string => createHash('sha256').update(source).digest('hex')
+const nameByHash = (contentHash: string): string => `dag-${contentHash.slice(0, 12)}`
+
+const invalidDag = (problems: readonly ProblemView[]): AppError =>
+  new AppError('VALIDATION_DAG_INVALID', 'the DAG document has problems', {
+    details: { problems: problems.map((problem) => ({ ...problem })) },
+  })
+
+/** Each change of a document without a name makes another DAG: schedules of all of them would go on. */
+const namelessSchedule = 'a document with a schedule needs a name: the schedule has the name of the DAG'
+
+const nameProblem = (code: ProblemCode, message: string): ProblemView => ({
+  ...fieldProblem('name', message),
+  code,
+})

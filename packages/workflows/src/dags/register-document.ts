@@ -1,0 +1,86 @@
+import type { ProblemView } from '@celeriac/contracts'
+import {
+  AppError,
+  type DagPlan,
+  type JsonObject,
+  type NewDag,
+  type RegisteredDag,
+  type Store,
+} from '@celeriac/core'
+import type { DatasetUse } from '@celeriac/dag'
+import { checkPools, poolUsesOf } from '../pools/unknown-pools.ts'
+import { checkNextFirings, followsNewest } from '../schedules/dag-schedules.ts'
+import { settingsAt } from '../schedules/schedule-times.ts'
+import { documentChecks, type DocumentCheckDeps } from './document-work.ts'
+import { sentText, type SentDocument } from './sent-document.ts'
+
+export interface RegisteredDocument extends RegisteredDag {
+  readonly operatorCount: number
+  readonly datasetUses: readonly DatasetUse[]
+  readonly warnings: readonly ProblemView[]
+  /** Names of the schedules that start this version from now on, in place of another. */
+  readonly changedSchedules: readonly string[]
+}
+
+type RegisterOptions = Pick<NewDag, 'isMade' | 'isDraft' | 'idempotencyKey'> & {
+  readonly baseVersion?: number | undefined
+}
+
+/**
+ * Checks a document, as it was sent or as a text that was made here, and registers it, with its schedule. The one that is
+ * submitted last counts, also when it equals an older version; with the idempotency key of a run that exists, the
+ * submission is a repetition and changes nothing.
+ * Throws VALIDATION_DAG_INVALID with every problem, CONFLICT_SCHEDULE_EXISTS, CONFLICT_DAG_CHANGED, LIMIT_DOCUMENTS; of a document that was made
+ * here, without a schedule, CONFLICT_DAG_SETTINGS.
+ */
+export async function registerDocument(
+  document: SentDocument | string,
+  name: string | undefined,
+  deps: DocumentCheckDeps & { readonly store: Store },
+  { isMade = false, isDraft = false, idempotencyKey = null, baseVersion }: RegisterOptions = {},
+): Promise<RegisteredDocument> {
+  const { store } = deps
+  const sent = typeof document === 'string' ? sentText(document) : document
+  const { schedule, warnings, documentJson, planJson, operatorCount, datasetUses, ...dag } =
+    await documentChecks(deps).do('check', sent, name)
+  const settings =
+    schedule === null
+      ? null
+      : settingsAt(await store.readClock(), schedule.spec, { ...schedule.settings, enabled: true })
+  const registered = await store.registerDag({
+    ...dag,
+    document: JSON.parse(documentJson) as JsonObject,
+    plan: JSON.parse(planJson) as DagPlan,
+    schedule: settings,
+    isMade,
+    isDraft,
+    idempotencyKey,
+    ...(baseVersion === undefined ? {} : { baseVersion }),
+  })
+  const { version, isNew, replacedVersion } = registered
+  const isChange = !isDraft && (isNew || replacedVersion !== undefined)
+  const following = isChange ? (await store.listDagSchedules(version)).filter(followsNewest) : []
+  return {
+    ...registered,
+    operatorCount,
+    datasetUses,
+    warnings: [
+      ...warnings,
+      ...(await checkPools(poolUsesOf(version.plan), store)),
+      ...(await checkNextFirings(following, deps)),
+    ],
+    changedSchedules: replacedVersion === undefined ? [] : following.map((each) => each.name),
+  }
+}
+
+/** Throws NOT_FOUND_DAG. */
+export async function findDag(
+  query: { readonly idOrName: string; readonly version?: number },
+  { store }: { readonly store: Store },
+) {
+  const dag = await store.findDagVersion(query)
+  if (dag !== null) return dag
+  throw new AppError('NOT_FOUND_DAG', 'there is no such DAG or DAG version', {
+    details: { dag: query.idOrName, version: query.version ?? null },
+  })
+}

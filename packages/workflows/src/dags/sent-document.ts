@@ -1,0 +1,44 @@
+import { documentBodySchema, checkInput } from '@celeriac/contracts'
+import { AppError } from '@celeriac/core'
+import { decodeText, unreadableText } from '@celeriac/dag'
+import { problemView } from './problem-view.ts'
+
+/** A DAG document as it came in: not looked at yet, because that takes long when it is large. */
+export interface SentDocument {
+  readonly bytes: Uint8Array
+  /** Whether it is JSON around the text of the document: `{source, name}`. */
+  readonly isEnclosed: boolean
+  /** The encoding that its sender names; null: none. */
+  readonly charset: string | null
+}
+
+/** A document that was made here. */
+export const sentText = (source: string): SentDocument => ({
+  bytes: new TextEncoder().encode(source),
+  isEnclosed: false,
+  charset: null,
+})
+
+/** The text of the document, and the name that its sender gives it. Throws VALIDATION_BODY_INVALID. */
+export function readSentDocument(sent: SentDocument): { readonly source: string; readonly name?: string } {
+  const decoded = decodeText(sent.bytes, sent.charset)
+  if ('problem' in decoded)
+    throw new AppError('VALIDATION_BODY_INVALID', 'the request body is not UTF-8 text', {
+      details: { problems: [{ ...problemView(unreadableText(decoded.problem)) }] },
+    })
+  if (!sent.isEnclosed) return { source: decoded.text }
+  const { source, name } = checkInput(documentBodySchema, parseJson(decoded.text), 'body')
+  return { source, ...(name === undefined ? {} : { name }) }
+}
+
+function parseJson(text: string): unknown {
+  try {
+    return JSON.parse(text)
+  } catch (cause) {
+    const reason = cause instanceof Error ? cause.message.slice(0, 200) : ''
+    throw new AppError('VALIDATION_BODY_INVALID', 'the request body is not JSON', {
+      cause,
+      details: { reason },
+    })
+  }
+}

@@ -1,0 +1,53 @@
+export { idOf } from './dags/dataset-pins.ts'
+export { DocumentDesk } from './dags/document-desk.ts'
+export { type DocumentChecks, documentChecks } from './dags/document-work.ts'
+export { findDag, registerDocument } from './dags/register-document.ts'
+export type { SentDocument } from './dags/sent-document.ts'
+export { dagSummaryView, dagView, listedDagView } from './dags/views.ts'
+export { importModel } from './models/import-model.ts'
+export { mayRunCode, refuseImportRerun } from './models/import-rights.ts'
+export { discardUpload, requireWithinLimit } from './models/model-upload.ts'
+export {
+  describeMismatches,
+  modelChangeView,
+  modelRouteView,
+  modelStateView,
+  modelView,
+} from './models/views.ts'
+export { readFairSchedulerFile } from './pools/fair-scheduler-file.ts'
+export { poolMetricTable, reportPools } from './pools/metrics.ts'
+export { PoolCatalog } from './pools/pool-catalog.ts'
+export { poolNotFound, requirePool } from './pools/require-pool.ts'
+export { checkPools } from './pools/unknown-pools.ts'
+export { Admission } from './runs/admission.ts'
+export { announceRun } from './runs/announce-run.ts'
+export { requestCancel, requestRerun, runNotFound } from './runs/change-run.ts'
+export { Intake } from './runs/intake.ts'
+export { planSelection, type SelectedRun, submitSelection } from './runs/partial/submit-selection.ts'
+export { runPlanView, selectionOf } from './runs/partial/views.ts'
+export { checkValues } from './runs/run-inputs.ts'
+export { type RunLimits, runLimitsOf } from './runs/run-limits.ts'
+export { StoreProbe } from './runs/store-probe.ts'
+export { type Submission, type SubmissionDeps, submitRun } from './runs/submit-run.ts'
+export { runHeadView, runSummaryView, runView, taskStateView } from './runs/views.ts'
+export { backfill } from './schedules/backfill/backfill.ts'
+export { Beat } from './schedules/beat.ts'
+export { changedSettings, inputOf } from './schedules/change-settings.ts'
+export { findSchedule, findSchedulesReading, scheduleNotFound } from './schedules/dag-schedules.ts'
+export { beatMetricTable, createBeatMetrics } from './schedules/metrics.ts'
+export { gated, resolveStart } from './schedules/resolve-start.ts'
+export { dueAfter, settingsAt } from './schedules/schedule-times.ts'
+export {
+  documentScheduleView,
+  firingView,
+  scheduleChanged,
+  scheduleView,
+  targetOf,
+} from './schedules/views.ts'
+export { submitBatchPredict } from './training/batch-predict.ts'
+export { datasetPreviews } from './training/dataset-previews.ts'
+export { plainTaskView } from './training/plain-task-view.ts'
+export { submitTraining } from './training/submit-training.ts'
+export { taskEvents } from './training/task-events.ts'
+export { runTaskView } from './training/task-view.ts'
+export { documentOf } from './training/training-steps.ts'

@@ -1,0 +1,65 @@
+import {
+  filledOperator,
+  referenceName,
+  referredValue,
+  type DagPlan,
+  type FieldChange,
+  type PlanOperator,
+  type RunHead,
+} from '@celeriac/core'
+import { datasetUsesOf, type AlgorithmCatalog } from '@celeriac/dag'
+import { builtinAlgorithmsDir } from '@celeriac/runtime'
+import { readdirSync } from 'node:fs'
+import { isDeepStrictEqual } from 'node:util'
+import { listModelPinKeys } from '../../dags/model-pins.ts'
+
+export interface RunSetting {
+  readonly plan: DagPlan
+  readonly head: Pick<RunHead, 'id' | 'context' | 'datasets' | 'trigger' | 'isDraft'>
+}
+
+type Definition = ReadonlyMap<string, unknown>
+
+const longestValue = 60
+
+let builtinFiles: ReadonlySet<string> | undefined
+const isOwnAlgorithm = ({ task, algoName }: PlanOperator): boolean =>
+  task === undefined &&
+  !(builtinFiles ??= new Set(readdirSync(builtinAlgorithmsDir()))).has(`${algoName}.json`)
+
+/** What the scheduler knows of all that decides an operator's outcome in a run, by the names that users see. */
+export function definitionOf(
+  planned: PlanOperator,
+  { plan, head }: RunSetting,
+  algorithms: AlgorithmCatalog,
+): Definition {
+  const operator = filledOperator(planned, head)
+  const idOf = (ordinal: number): string => plan.operators[ordinal]?.id ?? ''
+  const fields = new Map<string, unknown>([
+    ['task', operator.task],
+    ['trigger_rule', operator.triggerRule],
+    ['upstream', operator.upstream.map(idOf).toSorted()],
+    ['inputs', operator.inputs.map(({ port, from, fromPort }) => `${idOf(from)}.${fromPort}>${port}`)],
+  ])
+  for (const [name, value] of Object.entries(operator.params)) fields.set(`params.${name}`, value)
+  for (const { datasetId } of datasetUsesOf({ operators: [operator] }, algorithms))
+    fields.set(`dataset.${datasetId}`, head.datasets[datasetId])
+  for (const key of listModelPinKeys({ operators: [operator] })) fields.set(key, head.datasets[key])
+  for (const reference of operator.condition?.references ?? [])
+    fields.set(referenceName(reference), referredValue(reference, head))
+  // The user's code may read any value from `ctx.parameters`, which the document does not show.
+  if (isOwnAlgorithm(operator))
+    for (const [name, value] of Object.entries(head.context?.parameters ?? {}))
+      fields.set(referenceName({ scope: 'parameters', name }), value)
+  return fields
+}
+
+export const changesBetween = (earlier: Definition, present: Definition): FieldChange[] =>
+  [...new Set([...present.keys(), ...earlier.keys()])]
+    .filter((field) => !isDeepStrictEqual(earlier.get(field), present.get(field)))
+    .map((field) => {
+      const [was, is] = [textOf(earlier.get(field)), textOf(present.get(field))]
+      return Math.max(was.length, is.length) > longestValue ? { field } : { field, was, is }
+    })
+
+const textOf = (value: unknown): string => (value === undefined ? 'absent' : JSON.stringify(value))

@@ -1,0 +1,132 @@
+/** Decides what a run with a selection runs, and from which run it takes the rest. Nothing is written here. */
+import type { ArtifactLayout } from '@celeriac/artifacts'
+import {
+  AppError,
+  changesInWords,
+  chooseOperators,
+  settleTasks,
+  takenTask,
+  type Choice,
+  type DagPlan,
+  type RunRecord,
+  type RunSelection,
+  type SettledTask,
+  type Store,
+} from '@celeriac/core'
+import type { AlgorithmCatalog } from '@celeriac/dag'
+import { runNotFound } from '../change-run.ts'
+import { changesBetween, definitionOf, type RunSetting } from './operator-changes.ts'
+import { hasFiles } from './take-outputs.ts'
+
+export interface PlanRequest {
+  /** Null for a document whose DAG is not registered. */
+  readonly dagId: string | null
+  readonly plan: DagPlan
+  readonly selection: RunSelection
+  /** Only a draft takes outputs from a draft that it does not name, or trial values would reach production. */
+  readonly isDraft: boolean
+  /** The context and the data sets that the run has if it takes outputs from `source`. */
+  readonly givenAfter: (source: RunRecord | null) => Promise<Omit<RunSetting['head'], 'id'>>
+}
+
+export interface RunPlan {
+  readonly sourceId: string | null
+  /** The outputs come from a backfill that was not allowed to move aliases. */
+  readonly isSourceHeld?: boolean
+  readonly given: Omit<RunSetting['head'], 'id'>
+  readonly settled: readonly SettledTask[]
+}
+
+export interface PlanDeps {
+  readonly store: Pick<Store, 'findRun' | 'listLatestDueRunIds'>
+  readonly algorithms: AlgorithmCatalog
+  readonly artifacts: ArtifactLayout
+}
+
+const runsSearched = 20
+
+/** Throws what `chooseOperators` throws, NOT_FOUND_RUN and CONFLICT_OUTPUTS_UNAVAILABLE. */
+export async function planRun(request: PlanRequest, deps: PlanDeps): Promise<RunPlan> {
+  const { plan, selection, givenAfter } = request
+  const choice = chooseOperators(plan, selection)
+  if (choice.needed.size === 0 && selection.reuse === undefined)
+    return { sourceId: null, given: await givenAfter(null), settled: settleTasks(plan, choice, () => null) }
+  let firstObstacle: string | undefined
+  for await (const source of sourcesOf(request, deps)) {
+    const planned = await planAfter(source, choice, request, deps)
+    const obstacle = await obstacleOf(planned, choice, request, deps)
+    if (obstacle === null) return planned
+    firstObstacle ??= obstacle
+  }
+  throw new AppError(
+    'CONFLICT_OUTPUTS_UNAVAILABLE',
+    firstObstacle ??
+      `the DAG has no run to take outputs from${request.isDraft ? '' : ' (drafts do not count)'}; run the whole DAG, or name a run to reuse`,
+  )
+}
+
+async function* sourcesOf(
+  { dagId, selection: { reuse }, isDraft }: PlanRequest,
+  { store }: PlanDeps,
+): AsyncGenerator<RunRecord> {
+  if (reuse !== undefined) {
+    const named = await store.findRun(reuse)
+    if (named === null) throw runNotFound(reuse)
+    yield named
+  } else if (dagId !== null)
+    for (const id of await store.listLatestDueRunIds({
+      dagId,
+      limit: runsSearched,
+      includeDrafts: isDraft,
+    })) {
+      const run = await store.findRun(id)
+      if (run !== null) yield run
+    }
+}
+
+async function planAfter(
+  source: RunRecord,
+  choice: Choice,
+  { plan, givenAfter }: PlanRequest,
+  { algorithms }: PlanDeps,
+): Promise<RunPlan> {
+  const given = await givenAfter(source)
+  // With the id of the source, an operator that refers to the id of its run does not count as changed.
+  const present = { plan, head: { id: source.id, ...given } }
+  const byId = new Map(source.plan.operators.map((operator) => [operator.id, operator]))
+  const settled = settleTasks(plan, choice, (operator) => {
+    const earlier = byId.get(operator.id)
+    const task = earlier && source.tasks[earlier.ordinal]
+    // The ports of another algorithm mean other things.
+    if (task === undefined || earlier?.algoName !== operator.algoName) return null
+    const changes = changesBetween(
+      definitionOf(earlier, source, algorithms),
+      definitionOf(operator, present, algorithms),
+    )
+    return takenTask(operator.ordinal, task, source.id, changes)
+  })
+  const { movesAliases = source.head.trigger !== 'backfill' } = source.head
+  return { sourceId: source.id, isSourceHeld: !movesAliases, given, settled }
+}
+
+/** Outputs that may be out of date are taken only from a run that the user has named. */
+async function obstacleOf(
+  { sourceId, settled }: RunPlan,
+  { before, needed }: Choice,
+  { plan, selection }: PlanRequest,
+  { artifacts }: PlanDeps,
+): Promise<string | null> {
+  const isNamed = selection.reuse !== undefined
+  const required = isNamed ? needed : before
+  for (const { ordinal, result } of settled) {
+    const id = plan.operators[ordinal]?.id
+    const changes = result.reuse?.changes ?? []
+    if (result.reuse?.kind === 'left_out' && required.has(ordinal))
+      return `run ${sourceId} has no outputs of ${id}; run from ${id}, or wait if it has not finished in that run yet`
+    if (changes.length > 0 && !isNamed)
+      return `the outputs of ${id} in run ${sourceId} differ in ${changesInWords(changes)}; run from ${id}, or name that run to reuse them anyway`
+    if (!(await hasFiles(result, artifacts)))
+      return `the outputs of ${id} in run ${sourceId} were removed; run from ${id}`
+  }
+  return null
+}

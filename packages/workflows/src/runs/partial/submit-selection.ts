@@ -1,0 +1,96 @@
+import { pathOf } from '@celeriac/artifacts'
+import { isAppError, type DagPlan, type JsonObject, type RunContext, type RunSelection } from '@celeriac/core'
+import { bindParameters } from '@celeriac/dag'
+import { rm } from 'node:fs/promises'
+import { isDeepStrictEqual } from 'node:util'
+import { inputsOf, submitRun, type Submission, type SubmissionDeps } from '../submit-run.ts'
+import { planRun, type PlanDeps, type RunPlan } from './plan-run.ts'
+import { takeOutputs } from './take-outputs.ts'
+
+type Deps = SubmissionDeps & PlanDeps
+
+export interface SelectedRun {
+  readonly dag: { readonly dagId: string | null; readonly name: string; readonly plan: DagPlan }
+  readonly parameters?: JsonObject | undefined
+  readonly isDraft?: true
+}
+
+/** The run inherits the times of its source, and the values that are not given. */
+export const planSelection = (
+  runId: string,
+  { dag, parameters, isDraft }: SelectedRun,
+  selection: RunSelection,
+  deps: Deps,
+): Promise<RunPlan> =>
+  planRun(
+    {
+      dagId: dag.dagId,
+      plan: dag.plan,
+      selection,
+      isDraft: isDraft === true,
+      async givenAfter(source) {
+        const origin = isDraft && { isDraft }
+        if (source?.head.context === undefined)
+          return { ...origin, ...(await inputsOf(runId, { dag, parameters }, deps)) }
+        const { parameters: _values, ...times } = source.head.context
+        const inherited = inheritedValues(source.head.context, source.plan, dag.plan)
+        const inputs = await inputsOf(
+          runId,
+          { dag, times, parameters: { ...inherited, ...parameters } },
+          deps,
+        )
+        return { ...origin, ...inputs }
+      },
+    },
+    deps,
+  )
+
+/** A value that was only the default is not inherited, or an edit of that default would have no effect. */
+function inheritedValues(
+  { parameters, ...times }: RunContext,
+  earlier: DagPlan,
+  present: DagPlan,
+): JsonObject {
+  const defaultsOf = (plan: DagPlan): JsonObject =>
+    bindParameters(plan.parameters ?? [], {}, times).context.parameters
+  const [were, are] = [defaultsOf(earlier), defaultsOf(present)]
+  const declared = new Set(present.parameters?.map(({ name }) => name))
+  return Object.fromEntries(
+    Object.entries(parameters).filter(([name, value]) => {
+      const takesDefault = Object.hasOwn(are, name) && isDeepStrictEqual(value, were[name])
+      return declared.has(name) && value !== null && !takesDefault
+    }),
+  )
+}
+
+/** As `submitRun`. The files are taken first, since the engine may start the run as soon as it exists. */
+export async function submitSelection(
+  submission: Submission,
+  selection: RunSelection,
+  deps: Deps,
+): Promise<Awaited<ReturnType<typeof submitRun>> & { readonly sourceId?: string }> {
+  const runId = deps.newId()
+  const { sourceId, isSourceHeld, given, settled } = await planSelection(runId, submission, selection, deps)
+  if (sourceId === null) return submitRun({ ...submission, runId, part: { selection, settled } }, deps)
+  const discard = (): Promise<void> =>
+    rm(pathOf(deps.artifacts.runPrefix(runId)), { recursive: true, force: true })
+  // If this process dies before the run is stored, retention finds the folder by this note.
+  await deps.store.noteLooseFile({ kind: 'run', key: runId })
+  let mayExist = false
+  try {
+    const taken = await takeOutputs({ runId, sourceId, plan: submission.dag.plan, settled }, deps.artifacts)
+    mayExist = true
+    const part = { selection, settled: taken }
+    const inherited = isSourceHeld === true && { movesAliases: false }
+    const submitted = await submitRun({ ...inherited, ...submission, runId, part, inputs: given }, deps)
+    mayExist = submitted.head.id === runId
+    return submitted.isNew ? { ...submitted, sourceId } : submitted
+  } catch (error) {
+    // After any other failure the database may have stored the run.
+    if (isAppError(error) && ['LIMIT_OPEN_RUNS', 'CONFLICT_IDEMPOTENCY_KEY'].includes(error.code))
+      mayExist = false
+    throw error
+  } finally {
+    if (!mayExist) await discard()
+  }
+}

@@ -1,0 +1,143 @@
+import type { Topology } from '@celeriac/broker'
+import {
+  AppError,
+  type Broker,
+  type DagVersionRecord,
+  type PoolChoice,
+  type JsonObject,
+  type NewRun,
+  type RunHead,
+  type RunOrigin,
+  type RunTimes,
+  type Store,
+} from '@celeriac/core'
+import type { AlgorithmCatalog } from '@celeriac/dag'
+import type { Logger } from '@celeriac/runtime'
+import { isDeepStrictEqual } from 'node:util'
+import type { Admission } from './admission.ts'
+import { announceRun } from './announce-run.ts'
+import type { DocumentChecks } from '../dags/document-work.ts'
+import { pinDatasets } from '../dags/dataset-pins.ts'
+import { presentTimes } from '../schedules/dag-schedules.ts'
+import { contextOf, inputsOfPlan, isSameValues, type RunInputs } from './run-inputs.ts'
+
+export interface SubmissionDeps {
+  readonly store: Store
+  readonly broker: Broker
+  readonly topology: Topology
+  readonly algorithms: AlgorithmCatalog
+  readonly documents?: DocumentChecks
+  readonly logger: Logger
+  readonly requestId?: string | undefined
+  readonly newId: () => string
+  readonly admission: Pick<Admission, 'gate' | 'kick'>
+}
+
+export interface Submission extends PoolChoice, Omit<RunOrigin, 'trigger'> {
+  /** Given when files for the run were stored under its id beforehand. */
+  readonly runId?: string
+  readonly dag: DagVersionRecord
+  /** Values for the parameters of the document. */
+  readonly parameters?: JsonObject | undefined
+  /** What the run stands for, if not the moment of its submission. */
+  readonly times?: RunTimes | undefined
+  readonly backfillLimit?: number
+  readonly backfillId?: string
+  readonly part?: Pick<NewRun, 'selection' | 'settled'>
+  /** Given when they are inherited from the run that outputs are taken from. */
+  readonly inputs?: Pick<RunHead, 'context' | 'datasets'>
+  readonly idempotencyKey: string | null
+  /** True when the caller named this very version, so that a retry must mean it too. */
+  readonly isVersionExplicit: boolean
+  /** Name of whoever asks for the run. */
+  readonly submittedBy: string
+}
+
+/**
+ * Creates a run of a registered DAG version and announces it. The announcement only saves time: the run's row is its
+ * own outbox, found by the owner of the partition within a second, so a publish that fails is not the caller's
+ * business. Throws VALIDATION_DATASET_MISSING, CONFLICT_IDEMPOTENCY_KEY, LIMIT_OPEN_RUNS, STORE_UNAVAILABLE.
+ */
+export async function submitRun(
+  submission: Submission,
+  deps: SubmissionDeps,
+): Promise<{ readonly head: RunHead; readonly isNew: boolean }> {
+  const { dag, idempotencyKey, submittedBy } = submission
+  const id = submission.runId ?? deps.newId()
+  const { datasets, context } = submission.inputs ?? (await inputsOf(id, submission, deps))
+  const { head, isNew, isAdmitted } = await deps.store.createRun({
+    id,
+    requestId: deps.requestId,
+    dagId: dag.dagId,
+    dagVersion: dag.version,
+    datasets,
+    context,
+    backfillLimit: submission.backfillLimit,
+    backfillId: submission.backfillId,
+    ...(submission.isDraft && { isDraft: true }),
+    ...(submission.movesAliases !== undefined && { movesAliases: submission.movesAliases }),
+    idempotencyKey,
+    submittedBy,
+    pool: submission.pool,
+    priority: submission.priority,
+    gate: deps.admission.gate(),
+    ...submission.part,
+  })
+  if (!isAdmitted) deps.admission.kick()
+  else if (isNew) announceRun(head.id, deps, head.partition)
+  if (!isNew) requireSameRequest(head, submission)
+  deps.logger.info(
+    {
+      run_id: head.id,
+      request_id: deps.requestId,
+      dag: dag.name,
+      dag_version: head.dagVersion,
+      by: submittedBy,
+    },
+    isNew ? 'run accepted' : 'run was accepted before',
+  )
+  return { head, isNew }
+}
+
+export async function inputsOf(
+  id: string,
+  {
+    dag,
+    parameters = {},
+    times,
+  }: Pick<Submission, 'parameters' | 'times'> & {
+    readonly dag: Pick<DagVersionRecord, 'name' | 'plan'> & { readonly dagId: string | null }
+  },
+  deps: SubmissionDeps,
+): Promise<RunInputs> {
+  const { plan } = dag
+  if (plan.parameters === undefined && times === undefined && Object.keys(parameters).length === 0)
+    return { datasets: await pinDatasets(plan, deps) }
+  return inputsOfPlan(plan, deps)(id, parameters, times ?? (await presentTimes(dag, deps.store)))
+}
+
+/** Defaults are worked out for the times of the run that exists. Those of another version say nothing about it. */
+function asksForSameValues(
+  { context, dagVersion }: RunHead,
+  { dag, parameters = {}, inputs }: Submission,
+): boolean {
+  if (context === undefined) return Object.keys(parameters).length === 0
+  const asked = Object.entries((inputs?.context ?? contextOf(dag.plan, parameters, context)).parameters)
+  const hasSameDefaults = dagVersion === dag.version && inputs === undefined
+  const comparable = asked.filter(([name]) => hasSameDefaults || Object.hasOwn(parameters, name))
+  return isSameValues(Object.fromEntries(comparable), context.parameters)
+}
+
+/** The key stands for the run it made. The same request asks for the same DAG; any other is a mistake of the caller. */
+function requireSameRequest(head: RunHead, submission: Submission): void {
+  const { dag, idempotencyKey, isVersionExplicit } = submission
+  const isSameDag = head.dagId === dag.dagId && (!isVersionExplicit || head.dagVersion === dag.version)
+  const isSamePart = isDeepStrictEqual(head.selection, submission.part?.selection)
+  const isSameTurn = head.pool === submission.pool && head.priority === submission.priority
+  const isSameEffect =
+    head.isDraft === submission.isDraft && (head.movesAliases === true) === (submission.movesAliases === true)
+  if (isSameDag && isSameTurn && isSameEffect && isSamePart && asksForSameValues(head, submission)) return
+  throw new AppError('CONFLICT_IDEMPOTENCY_KEY', 'the idempotency key was used for a different request', {
+    details: { idempotency_key: idempotencyKey, run_id: head.id },
+  })
+}

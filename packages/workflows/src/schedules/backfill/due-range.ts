@@ -1,0 +1,50 @@
+import type { BackfillBody } from '@celeriac/contracts'
+import { AppError, type Instant, type RunTimes } from '@celeriac/core'
+import type { Timetable } from '@celeriac/dag'
+import { setImmediate } from 'node:timers/promises'
+
+const dayMs = 86_400_000
+const maxDueTimes = 10_000
+/** Other requests get a turn after so many due times of a calendar. */
+const dueTimesPerTurn = 200
+
+export const backfillRefused = (message: string): AppError =>
+  new AppError('VALIDATION_SCHEDULE_INVALID', message)
+
+/** The times of each run from `from` to `to`, both included, that is due no later than `latest`. */
+export async function dueRange(
+  timetable: Timetable,
+  { from, to }: Pick<BackfillBody, 'from' | 'to'>,
+  latest: Instant,
+): Promise<RunTimes[]> {
+  const start = from.includes('T') ? Date.parse(from) : firstNear(from, (at) => timetable.dateOf(at) >= from)
+  const end = to.includes('T') ? Date.parse(to) : firstNear(to, (at) => timetable.dateOf(at) > to) - 1
+  if (end < start) throw backfillRefused(`from (${from}) is after to (${to})`)
+  const range: RunTimes[] = []
+  let previous: Instant | undefined
+  for (
+    let at = timetable.next(start - 1);
+    at !== null && at <= Math.min(end, latest);
+    at = timetable.next(at)
+  ) {
+    if (range.length === maxDueTimes)
+      throw backfillRefused(
+        `the range has more than ${maxDueTimes} due times; choose a shorter range, such as up to ${range.at(-1)?.due_at}`,
+      )
+    range.push(timetable.timesAt(at, previous))
+    previous = at
+    if (range.length % dueTimesPerTurn === 0) await setImmediate()
+  }
+  return range
+}
+
+/** The edge of a day is searched for, because in some time zones a change of the clocks leaves midnight out. */
+function firstNear(date: string, holds: (at: Instant) => boolean): Instant {
+  let [before, first] = [Date.parse(date) - dayMs, Date.parse(date) + 2 * dayMs]
+  while (first - before > 1) {
+    const middle = Math.floor((before + first) / 2)
+    if (holds(middle)) first = middle
+    else before = middle
+  }
+  return first
+}

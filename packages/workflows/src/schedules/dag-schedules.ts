@@ -1,0 +1,81 @@
+/** How schedules bear on a DAG or a data set that somebody is about to run or change. */
+import { type ProblemView, fieldProblem, given } from '@celeriac/contracts'
+import { AppError, type RunTimes, type ScheduleRecord, type Store } from '@celeriac/core'
+import { runTimes, type AlgorithmCatalog } from '@celeriac/dag'
+import { findStarter, resolveStart, type Starter } from './resolve-start.ts'
+import { timetableOfSchedule } from './schedule-times.ts'
+
+interface Deps {
+  readonly store: Store
+  readonly algorithms: AlgorithmCatalog
+}
+
+/** The times of a run that is started by hand now. Its date is in the time zone of the DAG's schedule. */
+export async function presentTimes(
+  { dagId, name }: { readonly dagId: string | null; readonly name: string },
+  store: Store,
+): Promise<RunTimes> {
+  const [now, schedules] = await Promise.all([
+    store.readClock(),
+    dagId === null ? [] : store.listDagSchedules({ dagId, name }),
+  ])
+  const own = schedules.filter(({ ownerDagId }) => ownerDagId !== null)
+  const candidates = own.length > 0 ? own : schedules
+  const [date, other] = new Set(
+    candidates.flatMap((schedule) => timetableOfSchedule(schedule)?.dateOf(now) ?? []),
+  )
+  // Schedules that disagree about the date leave it at UTC.
+  return date === undefined || other !== undefined ? runTimes(now) : runTimes(now, now, () => date)
+}
+
+export const followsNewest = ({ isEnabled, nextDueAt, target }: ScheduleRecord): boolean =>
+  isEnabled && nextDueAt !== null && target.kind === 'dag' && target.version === null
+
+const nextFiring = ({ id, nextDueAt, createdAt }: ScheduleRecord) => ({ id, dueAt: nextDueAt ?? createdAt })
+
+/** Tries the next firing of each schedule without starting it, and warns about those that would fail. */
+export async function checkNextFirings(
+  schedules: readonly ScheduleRecord[],
+  deps: Deps,
+): Promise<ProblemView[]> {
+  const warnings: ProblemView[] = []
+  for (const schedule of schedules) {
+    const start = await resolveStart(schedule, nextFiring(schedule), deps)
+    if (start.kind !== 'refused') continue
+    const message = `the schedule ${schedule.name} will fail at its next due time: ${start.message}`
+    warnings.push({ ...fieldProblem('', message), code: 'failing_schedule', severity: 'warning' })
+  }
+  return warnings
+}
+
+/** Names the enabled schedules whose next run would read the data set. */
+export async function findSchedulesReading(datasetId: number, deps: Deps): Promise<string[]> {
+  const names: string[] = []
+  const starters = new Map<string, Starter>()
+  let cursor: string | undefined
+  do {
+    const page = await deps.store.listSchedules(given({ limit: 500, cursor }))
+    for (const schedule of page.items) {
+      const { target, isEnabled, nextDueAt } = schedule
+      if (target.kind !== 'dag' || !isEnabled || nextDueAt === null) continue
+      const key = `${target.version} ${target.dag}`
+      const starter = starters.get(key) ?? (await findStarter(target, deps))
+      starters.set(key, starter)
+      const start = await starter(schedule)(nextFiring(schedule))
+      if (start.kind === 'run' && Object.keys(start.datasets).some((id) => Number(id) === datasetId))
+        names.push(schedule.name)
+    }
+    cursor = page.cursor ?? undefined
+  } while (cursor !== undefined)
+  return names
+}
+
+export const scheduleNotFound = (name: string): AppError =>
+  new AppError('NOT_FOUND_SCHEDULE', 'there is no such schedule', { details: { schedule: name } })
+
+/** Throws NOT_FOUND_SCHEDULE. */
+export async function findSchedule(name: string, store: Store): Promise<ScheduleRecord> {
+  const schedule = await store.findSchedule(name)
+  if (schedule === null) throw scheduleNotFound(name)
+  return schedule
+}

@@ -1,0 +1,96 @@
+import { operatorTaskName } from '@celeriac/contracts'
+import {
+  isAppError,
+  type AppError,
+  type DagPlan,
+  type FiringRecord,
+  type FiringStart,
+  type JsonObject,
+  type ScheduleRecord,
+  type ScheduleTarget,
+  type Store,
+} from '@celeriac/core'
+import { runTimes, type AlgorithmCatalog } from '@celeriac/dag'
+import type { Admission } from '../runs/admission.ts'
+import { inputsOfPlan } from '../runs/run-inputs.ts'
+import { timetableOfSchedule } from './schedule-times.ts'
+
+type Firing = Pick<FiringRecord, 'id' | 'dueAt'>
+
+/** Tells for a schedule what each of its firings starts. Firings differ in their times, and schedules in their values. */
+export type Starter = (schedule: ScheduleRecord) => (firing: Firing) => Promise<FiringStart>
+
+interface StartDeps {
+  readonly store: Store
+  readonly algorithms: AlgorithmCatalog
+}
+
+const always =
+  (start: FiringStart): Starter =>
+  () =>
+  async () =>
+    start
+
+/**
+ * Looks up what firings of this target start now: the DAG version, with the data sets where they are. What the user has to
+ * put right (no such DAG, no such data set, a wrong value) is an answer; that the database does not answer is thrown.
+ */
+export async function findStarter(target: ScheduleTarget, deps: StartDeps): Promise<Starter> {
+  // Workers trust the arguments of an operator task, such as the artifact root, because only the engine writes them.
+  if (target.kind === 'task' && target.task === operatorTaskName)
+    return always({
+      kind: 'refused',
+      code: 'VALIDATION_SCHEDULE_INVALID',
+      message: `only the engine sends ${operatorTaskName}; schedule a DAG instead`,
+    })
+  if (target.kind === 'task') return always({ kind: 'task', task: target })
+  const { dag: idOrName, version } = target
+  const dag = await deps.store.findDagVersion({ idOrName, ...(version === null ? {} : { version }) })
+  if (dag === null)
+    return always({
+      kind: 'refused',
+      code: 'NOT_FOUND_DAG',
+      message: `there is no DAG ${idOrName}${version === null ? '' : ` version ${version}`}`,
+    })
+  const inputsOf = inputsOfPlan(dag.plan, deps)
+  return (schedule) => {
+    const timetable = timetableOfSchedule(schedule)
+    return async ({ id, dueAt }) => {
+      try {
+        const inputs = await inputsOf(
+          id,
+          valuesOf(schedule, dag.plan),
+          timetable?.timesAt(dueAt) ?? runTimes(dueAt),
+        )
+        return { kind: 'run', dagId: dag.dagId, dagVersion: dag.version, ...inputs }
+      } catch (error) {
+        if (!isAppError(error) || error.retryable) throw error
+        return { kind: 'refused', code: error.code, message: refusalOf(error) }
+      }
+    }
+  }
+}
+
+/** What one firing starts. */
+export const resolveStart = async (
+  schedule: ScheduleRecord,
+  firing: Firing,
+  deps: StartDeps,
+): Promise<FiringStart> => (await findStarter(schedule.target, deps))(schedule)(firing)
+
+/** The values that a schedule gives its runs. Those of a document's own schedule are part of each version. */
+export function valuesOf({ target, ownerDagId }: ScheduleRecord, plan: DagPlan): JsonObject {
+  if (ownerDagId !== null) return plan.scheduleValues ?? {}
+  return (target.kind === 'dag' ? target.parameters : undefined) ?? {}
+}
+
+/** A firing keeps one sentence, so it has to name the value or the data set at fault. */
+function refusalOf({ code, message, details }: AppError): string {
+  if (code !== 'VALIDATION_PARAMETERS_INVALID' && code !== 'VALIDATION_DATASET_MISSING') return message
+  const [first] = details['problems'] as readonly { readonly message: string }[]
+  return first?.message ?? message
+}
+
+/** What the run that a firing starts has to pass; asked anew each time. */
+export const gated = (start: FiringStart, admission: Pick<Admission, 'gate'>): FiringStart =>
+  start.kind === 'run' ? { ...start, gate: admission.gate() } : start

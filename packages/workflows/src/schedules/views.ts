@@ -1,0 +1,104 @@
+import {
+  documentScheduleSchema,
+  type DocumentScheduleView,
+  type FiringView,
+  type ScheduleTargetView,
+  type ScheduleView,
+  isoOf,
+  isoOrNull,
+} from '@celeriac/contracts'
+import type {
+  DocumentScheduleChange,
+  FiringRecord,
+  JsonObject,
+  JsonValue,
+  ScheduleRecord,
+  ScheduleTarget,
+} from '@celeriac/core'
+import { timeZoneWarning } from '@celeriac/dag'
+import { inputOf } from './change-settings.ts'
+
+export const scheduleView = (schedule: ScheduleRecord, failed?: FiringRecord): ScheduleView => ({
+  name: schedule.name,
+  when: { ...schedule.spec },
+  target: targetView(schedule.target),
+  ...inputOf(schedule),
+  origin: schedule.ownerDagId === null ? 'api' : 'document',
+  version: schedule.version,
+  next_due_at: isoOrNull(schedule.nextDueAt),
+  last_due_at: isoOrNull(schedule.lastDueAt),
+  created_at: isoOf(schedule.createdAt),
+  updated_at: isoOf(schedule.updatedAt),
+  ...(failed && {
+    failure: { due_at: isoOf(failed.dueAt), code: failed.reason ?? '', message: failed.message ?? '' },
+  }),
+  ...zoneWarnings(schedule),
+})
+
+function zoneWarnings({ spec: { timezone } }: ScheduleRecord): Pick<ScheduleView, 'warnings'> {
+  const warning = typeof timezone === 'string' ? timeZoneWarning(timezone) : null
+  return warning ? { warnings: [warning] } : {}
+}
+
+export const documentScheduleView = ({ kind, schedule }: DocumentScheduleChange): DocumentScheduleView => ({
+  name: schedule.name,
+  change: kind,
+  when: { ...schedule.spec },
+  enabled: schedule.isEnabled,
+  next_due_at: kind === 'removed' ? null : isoOrNull(schedule.nextDueAt),
+})
+
+/** For the audit log: what the submission that is answered so did to a schedule. */
+export const scheduleChanged = ({ schedule }: Readonly<Record<string, unknown>>): JsonObject => {
+  const { success, data } = documentScheduleSchema.safeParse(schedule)
+  return success && data.change !== 'unchanged' ? { schedule: data.name, schedule_change: data.change } : {}
+}
+
+/** `run_id` and `task_id` are there once the run or task is. */
+export const firingView = (firing: FiringRecord): FiringView => ({
+  id: firing.id,
+  due_at: isoOf(firing.dueAt),
+  cause: firing.cause,
+  state: firing.state,
+  reason: firing.reason,
+  message: firing.message,
+  run_id: firing.state === 'started' && firing.kind === 'run' ? firing.id : null,
+  task_id: firing.state === 'started' && firing.kind === 'task' ? firing.id : null,
+  created_at: isoOf(firing.createdAt),
+  started_at: isoOrNull(firing.startedAt),
+})
+
+const targetView = (target: ScheduleTarget): ScheduleView['target'] =>
+  target.kind === 'dag'
+    ? {
+        dag: target.dag,
+        version: target.version,
+        ...(target.parameters && { parameters: target.parameters }),
+      }
+    : {
+        task: target.task,
+        args: [...target.args],
+        kwargs: { ...target.kwargs },
+        queue: target.queue,
+        priority: target.priority,
+        expires_s: target.expiresS,
+        time_limit_s: target.timeLimitS,
+        soft_time_limit_s: target.softTimeLimitS,
+        ignore_result: target.ignoreResult,
+      }
+
+export const targetOf = (view: ScheduleTargetView): ScheduleTarget =>
+  'dag' in view
+    ? { kind: 'dag', ...view }
+    : {
+        kind: 'task',
+        task: view.task,
+        args: view.args as readonly JsonValue[],
+        kwargs: view.kwargs as JsonObject,
+        queue: view.queue,
+        priority: view.priority,
+        expiresS: view.expires_s,
+        timeLimitS: view.time_limit_s,
+        softTimeLimitS: view.soft_time_limit_s,
+        ignoreResult: view.ignore_result,
+      }

@@ -1,0 +1,88 @@
+import { type ProblemView, type SubmittedTaskView, type TrainBody, isoOf } from '@celeriac/contracts'
+import { AppError, isAppError, type DatasetRecord } from '@celeriac/core'
+import { dumpDagDocument, type DagDocument } from '@celeriac/dag'
+import { registerDocument } from '../dags/register-document.ts'
+import { submitRun, type Submission, type SubmissionDeps } from '../runs/submit-run.ts'
+import { datasetPreviews } from './dataset-previews.ts'
+import { checkTraining } from './check-training.ts'
+import { choosePreparation } from './choose-preparation.ts'
+import type { Sample } from './column-kinds.ts'
+import { findDataWarnings } from './data-warnings.ts'
+import { taskStatus } from './task-status.ts'
+import { stagesOf } from './task-view.ts'
+import { trainDocument, trainSource } from './train-document.ts'
+
+/** Who asks, and how often the same request may come. */
+export type Requester = Pick<Submission, 'idempotencyKey' | 'submittedBy'>
+
+export interface TrainingRequest extends Requester {
+  readonly body: TrainBody
+}
+
+/** Throws VALIDATION_TRAINING_INVALID with every problem, and what submitting a document may throw. */
+export async function submitTraining(
+  { body, idempotencyKey, submittedBy }: TrainingRequest,
+  deps: SubmissionDeps,
+): Promise<SubmittedTaskView> {
+  const [dataset] = await deps.store.findDatasets([body.dataset])
+  const checked = checkTraining(body, dataset?.columns ?? null, deps.algorithms)
+  if ('problems' in checked) throw trainingInvalid(checked.problems)
+  const chosen =
+    dataset === undefined
+      ? checked
+      : await choosePreparation({ body, training: checked.training, dataset }, () => sampleOf(dataset))
+  if ('problems' in chosen) throw trainingInvalid(chosen.problems)
+  const document = trainDocument(chosen.training, deps.algorithms)
+  const aboutData = dataset === undefined ? [] : findDataWarnings(checked.training, dataset)
+  const warnings = [...checked.warnings, ...chosen.warnings, ...aboutData]
+  const task = await submitDocument({ document, warnings, model: null, idempotencyKey, submittedBy }, deps)
+  return { ...task, dag_source: trainSource(chosen.training, deps.algorithms) }
+}
+
+/** Workers read some files that the scheduler cannot, such as Parquet with a rare compression. Then the types alone decide. */
+async function sampleOf(dataset: DatasetRecord): Promise<Sample> {
+  try {
+    return await datasetPreviews.of(dataset)
+  } catch (error) {
+    if (isAppError(error) && error.code === 'LIMIT_DOCUMENTS') throw error
+    return { sampled_rows: 0, columns: [] }
+  }
+}
+
+export const trainingInvalid = (problems: readonly ProblemView[]): AppError =>
+  new AppError(
+    'VALIDATION_TRAINING_INVALID',
+    'the request is incompatible with its algorithm, model or data set',
+    {
+      details: { problems: problems.map((problem) => ({ ...problem })) },
+    },
+  )
+
+interface Submitted extends Requester {
+  readonly document: DagDocument
+  readonly warnings: readonly ProblemView[]
+  readonly model: SubmittedTaskView['model']
+}
+
+/** Registers a document that was made here and runs it, as if it had been sent. */
+export async function submitDocument(
+  { document, warnings, model, ...requester }: Submitted,
+  deps: SubmissionDeps,
+): Promise<SubmittedTaskView> {
+  const source = dumpDagDocument(document)
+  const { version, warnings: more } = await registerDocument(source, undefined, deps, { isMade: true })
+  // The document is the request: the same key with another one is a mistake of the caller.
+  const { head, isNew } = await submitRun({ dag: version, isVersionExplicit: true, ...requester }, deps)
+  const run = await deps.store.findRun(head.id)
+  return {
+    task_id: head.id,
+    run_id: head.id,
+    dag_name: version.name,
+    dag_version: version.version,
+    state: run === null ? 'QUEUED' : taskStatus(run, stagesOf(run)).state,
+    model,
+    is_new: isNew,
+    created_at: isoOf(head.createdAt),
+    warnings: [...warnings, ...more],
+  }
+}
