@@ -1,6 +1,5 @@
-import { fileUrlOf } from '@celeriac/artifacts'
 import { loadExecutor } from '@celeriac/executors'
-import { builtinAlgorithmsDir, silentLogger } from '@celeriac/runtime'
+import { builtinAlgorithmsDir, fileUrlOf, silentLogger } from '@celeriac/runtime'
 import { exerciseExecutor, operatorAttempts } from '@celeriac/testkit'
 import { execFileSync } from 'node:child_process'
 import { mkdtemp, rm } from 'node:fs/promises'
