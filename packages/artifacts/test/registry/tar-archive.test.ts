@@ -1,4 +1,4 @@
-import { execFileSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
 import { expect, test } from 'vitest'
 import { tarArchive, type TarEntry } from '../../src/tar-archive.ts'
 
@@ -44,7 +44,29 @@ test('the same files make the same archive', async () => {
 test.each([
   ['grew', { path: 'a', size: 1, content: [Buffer.from('xy')] }],
   ['shrank', { path: 'a', size: 3, content: [Buffer.from('xy')] }],
-  ['is larger than a header can say', { path: 'a', size: 8 ** 11, content: [] }],
+  ['lost all of its 8 GiB', { path: 'a', size: 8 ** 11, content: [] }],
 ])('a file that %s ends the archive with an error', async (_what, given) => {
   await expect(archiveOf([given])).rejects.toMatchObject({ code: 'INTERNAL_ERROR' })
+})
+
+test('a file of 8 GiB is read only as far as the archive is, and closed when the reader leaves', async () => {
+  const mebibyte = Buffer.alloc(2 ** 20)
+  let read = 0
+  let isClosed = false
+  function* content() {
+    try {
+      for (; read < 8192; read++) yield mebibyte
+    } finally {
+      isClosed = true
+    }
+  }
+  const start: Uint8Array[] = []
+  for await (const chunk of tarArchive([{ path: 'large', size: 8 ** 11, content: content() }])) {
+    if (chunk.length === mebibyte.length) break
+    start.push(chunk)
+  }
+  expect(isClosed).toBe(true)
+  expect(read).toBeLessThan(16)
+  const listed = spawnSync('tar', ['-tvf', '-'], { input: Buffer.concat(start), encoding: 'utf8' })
+  expect(listed.stdout).toMatch(/ 8589934592 .* large\n/)
 })
