@@ -55,7 +55,7 @@ import { httpMeter } from './http/metrics.ts'
 import { LiveFeed } from './live/live-feed.ts'
 import { LivePublisher } from './live/live-publisher.ts'
 import { reportPlatform } from './platform-metrics.ts'
-import { readinessOf } from './readiness.ts'
+import { readinessOf } from './api/readiness.ts'
 
 export interface SchedulerParts {
   readonly store: Store

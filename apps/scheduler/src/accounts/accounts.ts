@@ -1,3 +1,4 @@
+import { usernameSchema } from '@celeriac/contracts'
 import {
   AppError,
   isAppError,
@@ -11,11 +12,10 @@ import {
   type UserRecord,
   type UserSecret,
 } from '@celeriac/core'
-import { usernameSchema } from '@celeriac/contracts'
 import type { Logger } from '@celeriac/runtime'
 import { AuditTrail, type AuditFact } from './audit-trail.ts'
 import { Authenticator } from './authenticator.ts'
-import { ownerOf, type Caller, type Origin } from './caller.ts'
+import { ownerOf, type Caller, type Origin } from '../http/caller.ts'
 import { LoginThrottle } from './login-throttle.ts'
 import type { AccountMetrics } from './metrics.ts'
 import { PasswordHasher } from './password-hasher.ts'

@@ -1,6 +1,6 @@
 import type { AccountStore, JsonObject } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
-import { actorOf, type Caller } from './caller.ts'
+import { actorOf, type Caller } from '../http/caller.ts'
 
 /** What is recorded; `docs/guide/accounts.md` lists them (test-synced). */
 export const auditActions = {

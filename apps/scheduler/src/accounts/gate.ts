@@ -1,8 +1,8 @@
 import { AppError, isRole, mayUse } from '@celeriac/core'
 import type { IncomingMessage } from 'node:http'
 import type { Authenticator } from './authenticator.ts'
-import type { Caller } from './caller.ts'
-import { authorizationOf } from '../console/session-cookie.ts'
+import type { Caller } from '../http/caller.ts'
+import { authorizationOf } from './session-cookie.ts'
 import type { Access } from '../http/route.ts'
 
 /**

@@ -1,8 +1,8 @@
 import { AppError, tokenScopes, type AccountStore, type NewToken } from '@celeriac/core'
-import { ConsoleLinks, linkMs } from '../console/console-links.ts'
+import { ConsoleLinks, linkMs } from './console-links.ts'
 import type { AuditTrail } from './audit-trail.ts'
 import type { Authenticator } from './authenticator.ts'
-import type { Caller, Origin } from './caller.ts'
+import type { Caller, Origin } from '../http/caller.ts'
 import { newToken } from './token-text.ts'
 
 export interface SessionsDeps {

@@ -1,6 +1,6 @@
 import type { Clock, Instant } from '@celeriac/core'
 import { RecentMap } from '@celeriac/runtime'
-import type { Caller } from './caller.ts'
+import type { Caller } from '../http/caller.ts'
 
 /**
  * How long a token is believed without asking the database: what another scheduler has ended is refused here after this

@@ -9,7 +9,7 @@ import {
   type TokenScope,
 } from '@celeriac/core'
 import type { AuditTrail } from './audit-trail.ts'
-import { ownerOf, type Caller, type Origin } from './caller.ts'
+import { ownerOf, type Caller, type Origin } from '../http/caller.ts'
 import type { TokenCache } from './token-cache.ts'
 import { newToken } from './token-text.ts'
 

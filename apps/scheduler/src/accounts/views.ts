@@ -9,7 +9,7 @@ import {
 } from '@celeriac/contracts'
 import type { AuditEntry, TokenRecord, UserRecord } from '@celeriac/core'
 import type { Login } from './accounts.ts'
-import type { Caller } from './caller.ts'
+import type { Caller } from '../http/caller.ts'
 
 export const userView = (user: UserRecord): UserView => ({
   id: user.id,

@@ -17,7 +17,7 @@ import type { Retention } from '../housekeeping/retention.ts'
 import type { Notifier } from '../notifications/notifier.ts'
 import type { LiveFeed } from '../live/live-feed.ts'
 import type { TransportDeps } from '../http/transport.ts'
-import type { Readiness } from '../readiness.ts'
+import type { Readiness } from './readiness.ts'
 
 /** Prometheus text and its content type. */
 export interface MetricsSource {

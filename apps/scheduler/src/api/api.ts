@@ -1,10 +1,10 @@
 import { AppError, isRole } from '@celeriac/core'
-import { ConsoleFiles } from '../console/console-files.ts'
+import { ConsoleFiles } from './console-files.ts'
 import express, { type ErrorRequestHandler } from 'express'
 import type { IncomingMessage, RequestListener } from 'node:http'
 import type { ApiDeps } from './api-deps.ts'
 import { defaultHttpTimes, hasArrived } from '@celeriac/runtime/http'
-import type { Caller } from '../accounts/caller.ts'
+import type { Caller } from '../http/caller.ts'
 import {
   errorSender,
   requestBeginner,
@@ -14,7 +14,7 @@ import {
   type FactualResponse,
 } from '../http/answer-sender.ts'
 import { createGate, createGlance } from '../accounts/gate.ts'
-import { formOfPath } from '../compat/error-forms.ts'
+import { formOfPath } from '../predict/error-forms.ts'
 import { clientAddress } from '../http/client-address.ts'
 import { createCors } from '../http/cors.ts'
 import { directRoutes, RouteMatch } from '../http/direct-routes.ts'

@@ -1,4 +1,4 @@
-import type { Caller } from '../accounts/caller.ts'
+import type { Caller } from '../http/caller.ts'
 import type { ApiDeps } from './api-deps.ts'
 import type { Route, RouteAnswer } from '../http/route.ts'
 

@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { ConsoleFiles, consolePages } from '../../src/console/console-files.ts'
+import { ConsoleFiles, consolePages } from '../../src/api/console-files.ts'
 
 let directory: string
 let server: Server

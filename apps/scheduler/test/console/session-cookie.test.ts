@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http'
 import { expect, test } from 'vitest'
-import { isOwnPage } from '../../src/console/session-cookie.ts'
+import { isOwnPage } from '../../src/accounts/session-cookie.ts'
 
 test.each([
   [{ host: 'console.test', origin: 'http://console.test' }, true],

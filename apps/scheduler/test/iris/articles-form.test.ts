@@ -1,6 +1,6 @@
 import { AppError, type ErrorCode, type JsonObject } from '@celeriac/core'
 import { expect, test } from 'vitest'
-import { articlesForm } from '../../src/compat/articles/articles-form.ts'
+import { articlesForm } from '../../src/iris/articles-form.ts'
 
 const formed = (code: ErrorCode, details: JsonObject = {}) => [
   articlesForm.statusOf(code),

@@ -2,9 +2,9 @@ import type { IrisRow, OperatorTask, OperatorTaskState, RunState } from '@celeri
 import { parseDagDocument, dumpDagDocument } from '@celeriac/dag'
 import { builtinAlgorithmsDir, loadAlgorithms } from '@celeriac/runtime'
 import { expect, test } from 'vitest'
-import { distinctRows, irisCsv, irisIdOf } from '../../src/compat/articles/iris-rows.ts'
-import { irisTrainState } from '../../src/compat/articles/iris-training-view.ts'
-import { irisDocument } from '../../src/compat/articles/iris-training.ts'
+import { distinctRows, irisCsv, irisIdOf } from '../../src/iris/iris-rows.ts'
+import { irisTrainState } from '../../src/iris/iris-training-view.ts'
+import { irisDocument } from '../../src/iris/iris-training.ts'
 
 const row = (id: number, sepalLen: number, category = ''): IrisRow => ({
   id,

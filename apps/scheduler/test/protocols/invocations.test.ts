@@ -2,7 +2,7 @@ import { mlflowBodySchema, modelSignatureSchema } from '@celeriac/contracts'
 import { isAppError } from '@celeriac/core'
 import { parseLenientJson, csvRows, invocationRows, parseModelSetting } from '@celeriac/serving'
 import { expect, test } from 'vitest'
-import { errorText } from '../../src/compat/error-forms.ts'
+import { errorText } from '../../src/predict/error-forms.ts'
 
 const rowsOf = (body: unknown) => invocationRows(mlflowBodySchema.parse(body))
 const reasonOf = (work: () => unknown): string => {

@@ -3,7 +3,7 @@ import { modelSignatureSchema } from '@celeriac/contracts'
 import { isAppError } from '@celeriac/core'
 import { csvRows, invocationRows } from '@celeriac/serving'
 import { expect, test } from 'vitest'
-import { errorText } from '../../src/compat/error-forms.ts'
+import { errorText } from '../../src/predict/error-forms.ts'
 import { Problems } from '../../../../packages/serving/src/rows/problems.ts'
 import { rowsOfTensors } from '../../../../packages/serving/src/rows/rows-of-tensors.ts'
 

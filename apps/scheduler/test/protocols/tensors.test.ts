@@ -2,7 +2,7 @@ import type { V2Input } from '@celeriac/contracts'
 import { isAppError } from '@celeriac/core'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { errorText } from '../../src/compat/error-forms.ts'
+import { errorText } from '../../src/predict/error-forms.ts'
 import { Problems } from '../../../../packages/serving/src/rows/problems.ts'
 import { readTensors } from '../../../../packages/serving/src/rows/tensors.ts'
 

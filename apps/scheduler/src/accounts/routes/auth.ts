@@ -9,7 +9,7 @@ import {
 } from '@celeriac/contracts'
 import { AppError } from '@celeriac/core'
 import { jsonBody } from '@celeriac/runtime/http'
-import type { Caller } from '../caller.ts'
+import type { Caller } from '../../http/caller.ts'
 import { defineRoute, type Route } from '../../http/route.ts'
 import { callerView, loginView, userView } from '../views.ts'
 

@@ -1,11 +1,11 @@
 import { batchPredictBodySchema } from '@celeriac/contracts'
 import { jsonBody } from '@celeriac/runtime/http'
 import { submitBatchPredict } from '@celeriac/workflows'
-import { nameOf } from '../../accounts/caller.ts'
+import { nameOf } from '../../http/caller.ts'
 import { defineRoute, type Route } from '../../http/route.ts'
 import { idempotencyHeader, idempotencyKeyOf } from '../../http/idempotency-key.ts'
 import { modelParams } from '../../http/path-params.ts'
-import { accepted, submittedTask } from './train.ts'
+import { accepted, submittedTask } from '../../tasks/train-routes.ts'
 
 export const batchPredictRoutes: readonly Route[] = [
   defineRoute({

@@ -4,7 +4,7 @@ import { AppError } from '@celeriac/core'
 import { isDecoderLimit, joinParquet, tableParts, forSpreadsheets } from '@celeriac/tabular'
 import { z } from 'zod'
 import { defineRoute, type Route } from '../../http/route.ts'
-import { findTable } from './operator-task.ts'
+import { findTable } from '../operator-task.ts'
 import { outputParams } from '../../http/path-params.ts'
 
 export const outputDownloadRoutes: readonly Route[] = [

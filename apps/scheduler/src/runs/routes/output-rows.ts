@@ -2,7 +2,7 @@ import { tableRowsQuerySchema, tableRowsSchema } from '@celeriac/contracts'
 import { AppError } from '@celeriac/core'
 import { decoders, isDecoderLimit, tableParts } from '@celeriac/tabular'
 import { defineRoute, type Route } from '../../http/route.ts'
-import { findTable } from './operator-task.ts'
+import { findTable } from '../operator-task.ts'
 import { outputParams } from '../../http/path-params.ts'
 
 export const outputRowRoutes: readonly Route[] = [

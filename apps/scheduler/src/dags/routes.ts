@@ -1,0 +1,146 @@
+import {
+  dagPageSchema,
+  dagSchema,
+  dagsQuerySchema,
+  dagVersionPageSchema,
+  pageQuerySchema,
+  registeredDagSchema,
+  validationSchema,
+  given,
+  pageView,
+} from '@celeriac/contracts'
+import {
+  checkPools,
+  documentChecks,
+  findDag,
+  registerDocument,
+  dagSummaryView,
+  dagView,
+  listedDagView,
+  documentScheduleView,
+  scheduleChanged,
+} from '@celeriac/workflows'
+import { documentBody, uncheckedDocumentBody } from './document-body.ts'
+import { defineRoute, type Route } from '../http/route.ts'
+import { dagNameQuery, dagParams, dagVersionParams } from '../http/path-params.ts'
+
+const location = 'The DAG version'
+
+export const dagRoutes: readonly Route[] = [
+  defineRoute({
+    method: 'post',
+    path: '/api/v1/dags',
+    operationId: 'registerDag',
+    tag: 'dags',
+    summary:
+      'Registers a DAG document as an immutable version; the same content again gives the same version.',
+    description:
+      "The last document submitted becomes the newest version, even if it equals an older one, and its schedule becomes the DAG's schedule.",
+    access: 'editor',
+    audit: { action: 'dag.register', target: (_params, { name }) => name, details: scheduleChanged },
+    query: dagNameQuery,
+    body: documentBody,
+    answers: {
+      201: { description: 'A new version', schema: registeredDagSchema, location },
+      200: {
+        description: 'The version that already had this content',
+        schema: registeredDagSchema,
+        location,
+      },
+    },
+    errors: ['VALIDATION_DAG_INVALID', 'CONFLICT_SCHEDULE_EXISTS', 'CONFLICT_DAG_CHANGED', 'LIMIT_DOCUMENTS'],
+    async handle({ query, body }, deps) {
+      const registered = await registerDocument(body, query.name, deps, { baseVersion: query.base_version })
+      const { version, isNew, operatorCount, warnings, schedule } = registered
+      return {
+        status: isNew ? 201 : 200,
+        headers: { location: `/api/v1/dags/${version.dagId}/versions/${version.version}` },
+        body: {
+          ...dagSummaryView(version),
+          is_new: isNew,
+          operator_count: operatorCount,
+          warnings,
+          schedule: schedule ? documentScheduleView(schedule) : null,
+        },
+      }
+    },
+  }),
+  defineRoute({
+    method: 'post',
+    path: '/api/v1/dags/validate',
+    operationId: 'validateDag',
+    tag: 'dags',
+    summary: 'Checks a DAG document and lists every problem; stores nothing.',
+    access: 'viewer',
+    body: uncheckedDocumentBody,
+    answers: {
+      200: { description: 'The result, whether or not the document is valid', schema: validationSchema },
+    },
+    errors: ['LIMIT_DOCUMENTS'],
+    async handle({ body }, deps) {
+      const { poolUses = [], ...verdict } = await documentChecks(deps).do('validate', body)
+      const problems = [...verdict.problems, ...(await checkPools(poolUses, deps.store))]
+      return { status: 200, body: { ...verdict, problems } }
+    },
+  }),
+  defineRoute({
+    method: 'get',
+    path: '/api/v1/dags',
+    operationId: 'listDags',
+    tag: 'dags',
+    summary: 'Lists DAGs with their newest version, newest first.',
+    access: 'viewer',
+    query: dagsQuerySchema,
+    answers: { 200: { description: 'A page of DAGs', schema: dagPageSchema } },
+    errors: [],
+    async handle({ query }, { store }) {
+      return { status: 200, body: pageView(await store.listDags(given(query)), listedDagView) }
+    },
+  }),
+  defineRoute({
+    method: 'get',
+    path: '/api/v1/dags/{id}',
+    operationId: 'getDag',
+    tag: 'dags',
+    summary: 'The newest version of a DAG, by id or name.',
+    access: 'viewer',
+    params: dagParams,
+    answers: { 200: { description: 'The DAG version', schema: dagSchema } },
+    errors: ['NOT_FOUND_DAG'],
+    async handle({ params }, deps) {
+      return { status: 200, body: dagView(await findDag({ idOrName: params.id }, deps)) }
+    },
+  }),
+  defineRoute({
+    method: 'get',
+    path: '/api/v1/dags/{id}/versions',
+    operationId: 'listDagVersions',
+    tag: 'dags',
+    summary: 'Lists the versions of a DAG, by id or name, newest first.',
+    access: 'viewer',
+    params: dagParams,
+    query: pageQuerySchema,
+    answers: { 200: { description: 'A page of versions', schema: dagVersionPageSchema } },
+    errors: ['NOT_FOUND_DAG'],
+    async handle({ params, query }, deps) {
+      const { dagId } = await findDag({ idOrName: params.id }, deps)
+      const page = await deps.store.listDagVersions({ dagId, ...given(query) })
+      return { status: 200, body: pageView(page, dagSummaryView) }
+    },
+  }),
+  defineRoute({
+    method: 'get',
+    path: '/api/v1/dags/{id}/versions/{version}',
+    operationId: 'getDagVersion',
+    tag: 'dags',
+    summary: 'One version of a DAG, by id or name.',
+    access: 'viewer',
+    params: dagVersionParams,
+    answers: { 200: { description: 'The DAG version', schema: dagSchema } },
+    errors: ['NOT_FOUND_DAG'],
+    async handle({ params }, deps) {
+      const dag = await findDag({ idOrName: params.id, version: params.version }, deps)
+      return { status: 200, body: dagView(dag) }
+    },
+  }),
+]

@@ -1,0 +1,122 @@
+import {
+  irisPredictBodySchema,
+  irisPredictionSchema,
+  irisTrainBodySchema,
+  irisTrainingSchema,
+  irisTrainQuerySchema,
+  irisTrainStartedSchema,
+} from '@celeriac/contracts'
+import { isAppError } from '@celeriac/core'
+import { jsonBody, maxJsonBytes } from '@celeriac/runtime/http'
+import { type PredictAnswer, type PredictQuery, questionBody } from '@celeriac/serving'
+import { runNotFound } from '@celeriac/workflows'
+import { z } from 'zod'
+import { nameOf } from '../http/caller.ts'
+import { articlesForm } from './articles-form.ts'
+import { irisTrainingView } from './iris-training-view.ts'
+import { irisModel, startIrisTraining } from './iris-training.ts'
+import type { ApiDeps } from '../api/api-deps.ts'
+import { defineRoute, type Route, type RouteAnswer } from '../http/route.ts'
+import { requireRunId } from '../runs/operator-task.ts'
+import { predictHeaders, predictionsOf } from '../predict/routes.ts'
+import { timeoutQuery, timeoutSOf } from '../predict/requests.ts'
+
+const form = { tag: 'articles', errorForm: articlesForm } as const
+
+/** What such a route answers with `CELERIAC_COMPAT_DOUBLE_JSON` off, and on. */
+const perhapsDouble = <S extends z.ZodType>(schema: S) =>
+  z.union([schema, z.string().describe('With `CELERIAC_COMPAT_DOUBLE_JSON`: the same as JSON text.')])
+
+const answerOf = (status: number, body: unknown, deps: ApiDeps): RouteAnswer => ({
+  status,
+  body,
+  isDoubleJson: deps.isArticlesJsonDouble === true,
+})
+
+export const irisModelRoutes: readonly Route[] = [
+  defineRoute({
+    ...form,
+    method: 'post',
+    path: '/api/train',
+    operationId: 'trainIris',
+    summary: 'Clusters the rows of the iris table as they are now, in the background.',
+    description:
+      'The training is a run like any other: its id is the id of the task. When it succeeds, its model is the one that `POST /api/predict` uses.',
+    access: 'editor',
+    audit: { action: 'iris.train', target: (_params, answer) => answer['train_task_id'] },
+    body: jsonBody(irisTrainBodySchema),
+    answers: {
+      201: { description: 'The training was accepted', schema: perhapsDouble(irisTrainStartedSchema) },
+    },
+    errors: ['CONFLICT_DAG_SETTINGS', 'LIMIT_OPEN_RUNS'],
+    takesWork: true,
+    async handle({ body, caller }, deps) {
+      const training = { clusters: body.cluster_number, submittedBy: nameOf(caller) }
+      return answerOf(201, { train_task_id: await startIrisTraining(training, deps) }, deps)
+    },
+  }),
+  defineRoute({
+    ...form,
+    method: 'get',
+    path: '/api/train',
+    operationId: 'getIrisTraining',
+    summary: 'Returns the state of a training task and, once it has succeeded, its rows and their clusters.',
+    access: 'viewer',
+    query: irisTrainQuerySchema,
+    answers: { 200: { description: 'The training', schema: perhapsDouble(irisTrainingSchema) } },
+    errors: ['NOT_FOUND_RUN', 'NOT_FOUND_OUTPUT'],
+    async handle({ query: { train_task_id: id } }, deps) {
+      requireRunId(id)
+      const run = await deps.store.findRun(id)
+      if (run === null) throw runNotFound(id)
+      return answerOf(200, await irisTrainingView(run, deps.artifacts), deps)
+    },
+  }),
+  defineRoute({
+    ...form,
+    method: 'post',
+    path: '/api/predict',
+    operationId: 'predictIris',
+    summary: 'Predicts the cluster of a flower with the most recently trained model.',
+    description: 'With `CELERIAC_COMPAT_DOUBLE_JSON` the status is 201.',
+    access: 'viewer',
+    query: timeoutQuery,
+    body: questionBody(irisPredictBodySchema, maxJsonBytes),
+    answers: {
+      200: { description: 'The cluster', schema: irisPredictionSchema },
+      201: {
+        description: 'The cluster, with `CELERIAC_COMPAT_DOUBLE_JSON`: double-encoded JSON',
+        schema: z.string(),
+      },
+    },
+    errors: ['VALIDATION_ROW_INVALID', 'CONFLICT_MODEL_ARCHIVED', 'PREDICT_DEADLINE', 'PREDICT_SHED'],
+    isDirect: true,
+    overload: (_given, { predictions }) => predictions?.overload(irisModel) ?? null,
+    refuse: ({ query: { timeout }, headers }, { predictions }) =>
+      predictions?.refuse(irisModel, timeoutSOf(headers, timeout) * 1_000),
+    async handle({ query: { timeout }, body, headers, signal }, deps) {
+      const startedAt = deps.clock.now()
+      const deadlineAt = startedAt + timeoutSOf(headers, timeout) * 1_000
+      const answer = await ask({ name: irisModel, rows: [body], columns: null, deadlineAt, signal }, deps)
+      const cluster = answer?.predictions[0]?.['cluster']
+      return {
+        ...answerOf(
+          deps.isArticlesJsonDouble === true ? 201 : 200,
+          { predicted_cluster: Number.isInteger(cluster) ? cluster : null },
+          deps,
+        ),
+        ...(answer === null ? {} : { headers: predictHeaders(answer, deps.clock.now() - startedAt) }),
+      }
+    },
+  }),
+]
+
+/** Null: nothing was trained yet. */
+async function ask(query: PredictQuery, deps: ApiDeps): Promise<PredictAnswer | null> {
+  try {
+    return await predictionsOf(deps).predict(query)
+  } catch (error) {
+    if (isAppError(error) && error.code === 'NOT_FOUND_MODEL') return null
+    throw error
+  }
+}

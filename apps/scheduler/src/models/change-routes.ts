@@ -1,0 +1,205 @@
+import {
+  modelSchema,
+  modelStateAnswerSchema,
+  modelTrafficBodySchema,
+  promoteBodySchema,
+  setAliasBodySchema,
+  type WantedShare,
+} from '@celeriac/contracts'
+import {
+  candidateAlias,
+  championAlias,
+  type ModelSummary,
+  type Store,
+  type TrafficShare,
+} from '@celeriac/core'
+import { jsonBody } from '@celeriac/runtime/http'
+import { describeMismatches, modelStateView, modelView } from '@celeriac/workflows'
+import { nameOf } from '../http/caller.ts'
+import type { ApiDeps } from '../api/api-deps.ts'
+import { defineRoute, type Route } from '../http/route.ts'
+import { findModelVersion } from './routes.ts'
+import {
+  modelAliasParams,
+  modelParams,
+  modelVersionParams,
+  newModelAliasParams,
+} from '../http/path-params.ts'
+
+const answers = { 200: { description: 'The updated model', schema: modelStateAnswerSchema } }
+const aliasTarget = ({ name, alias }: Readonly<Record<string, unknown>>) => `${String(name)}@${String(alias)}`
+const versionTarget = ({ name, version }: Readonly<Record<string, unknown>>) =>
+  `${String(name)}/${String(version)}`
+
+/** All answer what is then; the same change again answers the same. */
+export const modelChangeRoutes: readonly Route[] = [
+  defineRoute({
+    method: 'put',
+    path: '/api/v1/models/{name}/aliases/{alias}',
+    operationId: 'setModelAlias',
+    tag: 'models',
+    summary: 'Points an alias at a version.',
+    access: 'editor',
+    audit: { action: 'model.alias_set', target: aliasTarget },
+    params: newModelAliasParams,
+    body: jsonBody(setAliasBodySchema),
+    answers,
+    errors: ['NOT_FOUND_MODEL', 'CONFLICT_MODEL_ARCHIVED'],
+    handle({ params, body: { version }, caller }, deps) {
+      return changed(
+        deps,
+        deps.store.setModelAlias({ ...params, version, actor: nameOf(caller), kind: 'alias_set' }),
+        version,
+      )
+    },
+  }),
+  defineRoute({
+    method: 'delete',
+    path: '/api/v1/models/{name}/aliases/{alias}',
+    operationId: 'removeModelAlias',
+    tag: 'models',
+    summary: 'Removes an alias; the version is kept.',
+    description: 'Without a champion the newest version that is not archived serves.',
+    access: 'editor',
+    audit: { action: 'model.alias_remove', target: aliasTarget },
+    params: modelAliasParams,
+    answers,
+    errors: ['NOT_FOUND_MODEL'],
+    handle({ params, caller }, deps) {
+      return changed(deps, deps.store.removeModelAlias({ ...params, actor: nameOf(caller) }))
+    },
+  }),
+  defineRoute({
+    method: 'post',
+    path: '/api/v1/models/{name}/promote',
+    operationId: 'promoteModel',
+    tag: 'models',
+    summary: 'Makes a version the champion, which serves requests by default.',
+    description: `Defaults to the version that \`${candidateAlias}\` points to. Its share of canary or shadow traffic ends.`,
+    access: 'editor',
+    audit: { action: 'model.promote', target: ({ name }) => name },
+    params: modelParams,
+    body: jsonBody(promoteBodySchema, { optional: true }),
+    answers,
+    errors: ['NOT_FOUND_MODEL', 'CONFLICT_MODEL_ARCHIVED'],
+    async handle({ params: { name }, body, caller }, deps) {
+      const wanted = body.version === undefined ? { alias: body.alias ?? candidateAlias } : body
+      const version = await versionOf(name, wanted, deps.store)
+      const change = { name, alias: championAlias, version, actor: nameOf(caller), kind: 'promoted' } as const
+      return changed(deps, deps.store.setModelAlias(change), version)
+    },
+  }),
+  defineRoute({
+    method: 'post',
+    path: '/api/v1/models/{name}/rollback',
+    operationId: 'rollBackModel',
+    tag: 'models',
+    summary: 'Restores the previous champion. Repeat to go further back.',
+    description: 'Canary traffic ends.',
+    access: 'editor',
+    audit: { action: 'model.rollback', target: ({ name }) => name },
+    params: modelParams,
+    answers,
+    errors: ['NOT_FOUND_MODEL', 'CONFLICT_MODEL_NO_PREVIOUS'],
+    handle({ params, caller }, deps) {
+      return changed(deps, deps.store.rollbackModel({ ...params, actor: nameOf(caller) }))
+    },
+  }),
+  defineRoute({
+    method: 'put',
+    path: '/api/v1/models/{name}/traffic',
+    operationId: 'setModelTraffic',
+    tag: 'models',
+    summary: 'Sets canary and shadow traffic. An omitted or null value turns it off.',
+    description: 'A share for the version that is already serving has no effect.',
+    access: 'editor',
+    audit: { action: 'model.traffic', target: ({ name }) => name },
+    params: modelParams,
+    body: jsonBody(modelTrafficBodySchema),
+    answers,
+    errors: ['NOT_FOUND_MODEL', 'CONFLICT_MODEL_ARCHIVED'],
+    async handle({ params: { name }, body, caller }, deps) {
+      const canary = await shareOf(name, body.canary, deps.store)
+      const shadow = await shareOf(name, body.shadow, deps.store)
+      return changed(
+        deps,
+        deps.store.setModelTraffic({ name, canary, shadow, actor: nameOf(caller) }),
+        canary?.version,
+      )
+    },
+  }),
+  ...(['archive', 'restore'] as const).map((verb) =>
+    defineRoute({
+      method: 'post',
+      path: `/api/v1/models/{name}/versions/{version}/${verb}`,
+      operationId: `${verb}ModelVersion`,
+      tag: 'models',
+      summary:
+        verb === 'archive'
+          ? 'Archives a version: it is kept, but cannot be served or given an alias.'
+          : 'Restores an archived version.',
+      access: 'editor',
+      audit: { action: `model.${verb}`, target: versionTarget },
+      params: modelVersionParams,
+      answers: { 200: { description: 'The model version', schema: modelSchema } },
+      errors: ['NOT_FOUND_MODEL', ...(verb === 'archive' ? (['CONFLICT_MODEL_IN_USE'] as const) : [])],
+      async handle({ params, caller }, deps) {
+        const model = await deps.store.archiveModelVersion({
+          ...params,
+          isArchived: verb === 'archive',
+          actor: nameOf(caller),
+        })
+        deps.modelChanged?.(model.name)
+        return { status: 200, body: modelView(model) }
+      },
+    }),
+  ),
+  defineRoute({
+    method: 'delete',
+    path: '/api/v1/models/{name}/versions/{version}',
+    operationId: 'deleteModelVersion',
+    tag: 'models',
+    summary: 'Permanently deletes an archived version. Its number is not reused.',
+    description: [
+      'Refused while an alias or traffic points to it, a rollback would make it champion again, or an unfinished run created it or',
+      'scores with it. Its files are deleted with the artifacts of the run that created it, under the retention policy.',
+    ].join('\n'),
+    access: 'admin',
+    audit: { action: 'model.delete', target: versionTarget },
+    params: modelVersionParams,
+    answers: { 200: { description: 'The deleted version', schema: modelSchema } },
+    errors: ['NOT_FOUND_MODEL', 'CONFLICT_MODEL_NOT_ARCHIVED', 'CONFLICT_MODEL_IN_USE'],
+    async handle({ params, caller }, deps) {
+      const model = await deps.store.deleteModelVersion({ ...params, actor: nameOf(caller) })
+      deps.modelChanged?.(model.name)
+      return { status: 200, body: modelView(model) }
+    },
+  }),
+]
+
+/** Announces a finished change to the gateways. Warns if the version `favoured` is known to answer wrongly. */
+async function changed(
+  { modelChanged, store }: Pick<ApiDeps, 'modelChanged' | 'store'>,
+  change: Promise<ModelSummary>,
+  favoured?: number,
+) {
+  const summary = await change
+  modelChanged?.(summary.name)
+  const found =
+    favoured === undefined ? null : await store.findModelVersion({ name: summary.name, version: favoured })
+  const warnings = found === null ? [] : describeMismatches(found)
+  return { status: 200, body: { ...modelStateView(summary), ...(warnings.length > 0 && { warnings }) } }
+}
+
+async function versionOf(
+  name: string,
+  wanted: { readonly version?: number | undefined; readonly alias?: string | undefined },
+  store: Store,
+): Promise<number> {
+  return wanted.version ?? (await findModelVersion({ name, alias: wanted.alias }, store)).version
+}
+
+async function shareOf(name: string, wanted: WantedShare | null, store: Store): Promise<TrafficShare | null> {
+  if (wanted === null) return null
+  return { version: await versionOf(name, wanted, store), percent: wanted.percent }
+}

@@ -1,0 +1,59 @@
+import { importModelQuerySchema, newModelParamsSchema } from '@celeriac/contracts'
+import { arrivingChunks, requireType, type BodyReader } from '@celeriac/runtime/http'
+import { importModel, mayRunCode, requireWithinLimit } from '@celeriac/workflows'
+import { nameOf } from '../http/caller.ts'
+import { idempotencyHeader, idempotencyKeyOf } from '../http/idempotency-key.ts'
+import { defineRoute, type Route } from '../http/route.ts'
+import { accepted, submittedTask } from '../tasks/train-routes.ts'
+
+const fileType = 'application/octet-stream'
+const defaultMaxBytes = 1024 ** 3
+
+/** Nothing is read before the handler asks for the chunks. */
+const modelFile: BodyReader<AsyncIterable<Buffer>> = {
+  content: { [fileType]: 'any' },
+  required: true,
+  read(request, { uploadStallMs }) {
+    requireType(request, [fileType])
+    return Promise.resolve(arrivingChunks(request, { stallMs: uploadStallMs }))
+  },
+}
+
+export const modelImportRoutes: readonly Route[] = [
+  defineRoute({
+    method: 'post',
+    path: '/api/v1/models/{name}/versions',
+    operationId: 'importModel',
+    tag: 'models',
+    summary: 'Uploads a model that was trained elsewhere; a run checks it and registers it as a new version.',
+    description: [
+      'The body is the file, up to 1 GiB: skops, joblib, ONNX, XGBoost, LightGBM, or an MLflow model directory as tar or zip.',
+      'Loading skops and joblib can run code, so the task fails for these unless the caller is an admin.',
+    ].join('\n'),
+    access: 'editor',
+    audit: { action: 'run.submit', target: (_params, { run_id: id }) => id },
+    params: newModelParamsSchema,
+    query: importModelQuerySchema,
+    headers: idempotencyHeader,
+    body: modelFile,
+    answers: { 202: submittedTask },
+    errors: [
+      'NOT_FOUND_DATASET',
+      'VALIDATION_DAG_INVALID',
+      'VALIDATION_DATASET_MISSING',
+      'CONFLICT_DAG_SETTINGS',
+      'CONFLICT_IDEMPOTENCY_KEY',
+      'LIMIT_OPEN_RUNS',
+      'STORE_FULL',
+      'BROKER_UNAVAILABLE',
+    ],
+    async handle({ params: { name }, query, body, headers, caller }, deps) {
+      const maxBytes = deps.maxModelBytes ?? defaultMaxBytes
+      requireWithinLimit(Number(headers['content-length'] ?? 0), maxBytes)
+      await deps.intake.require()
+      const upload = { chunks: body, maxBytes, mayRunCode: mayRunCode(caller) }
+      const requester = { idempotencyKey: idempotencyKeyOf(headers), submittedBy: nameOf(caller) }
+      return accepted(await importModel({ name, query, upload, ...requester }, deps))
+    },
+  }),
+]

@@ -1,0 +1,184 @@
+import {
+  mlflowAnswerSchema,
+  mlflowQuerySchema,
+  predictQuerySchema,
+  type MlflowMethod,
+  type Prediction,
+  fieldProblem,
+  invalidInput,
+} from '@celeriac/contracts'
+import {
+  csvRows,
+  invocationBody,
+  type Invocation,
+  invocationRows,
+  type LargeBody,
+  openBody,
+  type AskedRows,
+  classNamesOf,
+  probabilitiesOf,
+  type ModelAddress,
+  type PredictAnswer,
+} from '@celeriac/serving'
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
+import { mlflowErrorForm, scoringErrors } from './error-forms.ts'
+import type { ApiDeps } from '../api/api-deps.ts'
+import { defineRoute, type Route, type RouteAnswer } from '../http/route.ts'
+import { modelParams } from '../http/path-params.ts'
+import { predictHeaderSpec } from '../models/routes/predict-header-spec.ts'
+import {
+  gone,
+  answerBody,
+  predictHeaders,
+  predictionsOf,
+  refusalsByModel,
+  stickyKeyOf,
+} from './routes.ts'
+import { timeoutSOf } from './requests.ts'
+
+const mlflowRoute = { tag: 'inference', errorForm: mlflowErrorForm } as const
+const statusRoute = { ...mlflowRoute, method: 'get', access: 'public', errors: [] } as const
+const invocationRoute = {
+  ...mlflowRoute,
+  method: 'post',
+  description:
+    'The body has exactly one of `dataframe_split`, `dataframe_records`, `instances` and `inputs`, or it is CSV with a header.',
+  access: 'viewer',
+  headers: predictHeaderSpec,
+  body: invocationBody,
+  answers: { 200: { description: 'One prediction per row, in order', schema: mlflowAnswerSchema } },
+  errors: scoringErrors,
+  isDirect: true,
+} as const
+const plain = { 'content-type': 'text/plain; charset=utf-8' }
+
+/** These routes answer as MLflow's scoring server does. */
+export const mlflowRoutes: readonly Route[] = [
+  defineRoute({
+    ...invocationRoute,
+    path: '/invocations',
+    operationId: 'invocations',
+    summary: 'Scores rows with the default model or the one specified, like MLflow’s scoring server.',
+    query: mlflowQuerySchema,
+    overload: ({ query }, deps) => {
+      const name = query['model'] ?? deps.invocationsModel?.name
+      return typeof name === 'string' ? (deps.predictions?.overload(name) ?? null) : null
+    },
+    refuse: ({ query: { model: name, timeout }, headers }, { predictions, invocationsModel }) => {
+      const asked = name ?? invocationsModel?.name
+      if (asked !== undefined) predictions?.refuse(asked, timeoutSOf(headers, timeout) * 1_000)
+    },
+    handle({ query: { model: name, version, alias, timeout }, body, headers, request }, deps) {
+      const address = name === undefined ? deps.invocationsModel : { name, ...named({ version, alias }) }
+      if (address === undefined)
+        throw invalidInput('the request does not specify a model', [
+          fieldProblem('query.model', 'expected a model name, because CELERIAC_INVOCATIONS_MODEL is not set'),
+        ])
+      return invoke(address, { body, headers, request, timeoutS: timeout }, deps)
+    },
+  }),
+  defineRoute({
+    ...invocationRoute,
+    path: '/api/v1/models/{name}/invocations',
+    operationId: 'invokeModel',
+    summary: 'Scores rows with a model, like MLflow’s scoring server.',
+    params: modelParams,
+    query: predictQuerySchema,
+    ...refusalsByModel,
+    handle({ params: { name }, query: { version, alias, timeout }, body, headers, request }, deps) {
+      return invoke(
+        { name, ...named({ version, alias }) },
+        { body, headers, request, timeoutS: timeout },
+        deps,
+      )
+    },
+  }),
+  ...(['/ping', '/health'] as const).map((path) =>
+    defineRoute({
+      ...statusRoute,
+      path,
+      operationId: path === '/ping' ? 'mlflowPing' : 'mlflowHealth',
+      summary: 'Liveness check. Returns a line break, like MLflow’s scoring server.',
+      answers: { 200: { description: 'Alive', contentType: 'text/plain' } },
+      handle: () => ({ status: 200, headers: plain, body: '\n' }),
+    }),
+  ),
+  defineRoute({
+    ...statusRoute,
+    path: '/version',
+    operationId: 'mlflowVersion',
+    summary: 'Returns the Celeriac version, in place of MLflow’s.',
+    answers: { 200: { description: 'The version', contentType: 'text/plain' } },
+    handle: (_input, { version }) => ({ status: 200, headers: plain, body: version }),
+  }),
+]
+
+const named = ({ version, alias }: { version?: number | undefined; alias?: string | undefined }) => ({
+  ...(version === undefined ? {} : { version }),
+  ...(alias === undefined ? {} : { alias }),
+})
+
+interface InvocationCall {
+  readonly body: Invocation | LargeBody<Invocation>
+  readonly headers: IncomingHttpHeaders
+  readonly request: IncomingMessage
+  readonly timeoutS?: number | undefined
+}
+
+async function invoke(
+  address: ModelAddress,
+  { body, headers, request, timeoutS }: InvocationCall,
+  deps: ApiDeps,
+): Promise<RouteAnswer> {
+  const startedAt = deps.clock.now()
+  const stickyKey = stickyKeyOf(headers)
+  const deadlineAt = startedAt + timeoutSOf(headers, timeoutS) * 1_000
+  const service = predictionsOf(deps)
+  const readSmall = async (small: Invocation): Promise<AskedRows> =>
+    'csv' in small
+      ? { head: {}, asked: csvRows(small.csv, (await service.describe(address)).signature) }
+      : { head: { params: small.json.params }, asked: invocationRows(small.json) }
+  const place = { address, deadlineAt }
+  const { head, asked } = await openBody(body, readSmall, place, service)
+  const answer = await service.predict({
+    deadlineAt,
+    signal: gone(request),
+    ...address,
+    ...asked,
+    ...(stickyKey === undefined ? {} : { stickyKey }),
+  })
+  const { method = 'predict', ...ignored } = head.params ?? {}
+  warnOfIgnored(Object.keys(ignored), deps)
+  return {
+    status: 200,
+    headers: predictHeaders(answer, deps.clock.now() - startedAt),
+    body: answerBody(answer, { predictions: predictionsFor(method, answer) }),
+  }
+}
+
+/** When each interface warned last. */
+const warnedAt = new WeakMap<ApiDeps, number>()
+const warnEveryMs = 60_000
+
+/** As MLflow's server does it, but one line a minute: clients send the same with each request. */
+function warnOfIgnored(names: readonly string[], deps: ApiDeps): void {
+  const now = deps.clock.now()
+  if (names.length === 0 || now - (warnedAt.get(deps) ?? -Infinity) < warnEveryMs) return
+  warnedAt.set(deps, now)
+  deps.logger.warn(
+    { params: names.slice(0, 20) },
+    'parameters that mean nothing to a model here were ignored',
+  )
+}
+
+/** As scikit-learn's methods of these names. */
+function predictionsFor(method: MlflowMethod, { predictions, model }: PredictAnswer): readonly unknown[] {
+  if (method === 'predict') return predictions.map((prediction) => prediction['predict_result'])
+  const [first] = predictions
+  if (first?.['probabilities'] === undefined)
+    throw invalidInput('the model has no such method', [
+      fieldProblem('body.params.method', 'predict_proba is for classifiers; this model only has predict'),
+    ])
+  const classes = classNamesOf(model.deployment, first)
+  return predictions.map((prediction: Prediction) => probabilitiesOf(prediction, classes))
+}

@@ -1,0 +1,169 @@
+import {
+  v2IndexBodySchema,
+  v2IndexSchema,
+  v2RepositoryAnswerSchema,
+  v2RepositoryBodySchema,
+  v2StatisticsSchema,
+  type V2Index,
+  checkInput,
+} from '@celeriac/contracts'
+import { AppError, type ModelVersionRecord } from '@celeriac/core'
+import type { BodyReader } from '@celeriac/runtime/http'
+import { parseLenientJson, readProtocolBody, v2StatisticsView } from '@celeriac/serving'
+import type { z } from 'zod'
+import type { ApiDeps } from '../api/api-deps.ts'
+import { defineRoute, type Route } from '../http/route.ts'
+import { addressOf, v2ModelParams, v2Route, withAndWithoutVersion } from './v2-paths.ts'
+import { predictionsOf } from './routes.ts'
+
+const pageSize = 200
+/** Such bodies hold a flag or nothing. */
+const maxRepositoryBytes = 65_536
+/** Versions in one answer, at most: the newest. */
+const mostVersions = 10_000
+
+/** The clients of the protocol send such bodies without a type, and without a byte too. */
+const repositoryBody = <S extends z.ZodType>(schema: S): BodyReader<z.output<S>> => ({
+  content: { 'application/json': schema },
+  required: false,
+  async read(request, times) {
+    const bytes = await readProtocolBody(request, times, {
+      accepted: ['application/json', ''],
+      maxBytes: maxRepositoryBytes,
+    })
+    return checkInput(schema, bytes.length === 0 ? {} : parseLenientJson(bytes), 'body')
+  },
+})
+
+const memoryRoute = (verb: 'load' | 'unload', operationId: string, summary: string): Route =>
+  defineRoute({
+    ...v2Route,
+    method: 'post',
+    path: `/v2/repository/models/{name}/${verb}`,
+    operationId,
+    summary,
+    access: 'editor',
+    audit: { action: `model.${verb}`, target: ({ name }) => name },
+    params: v2ModelParams,
+    body: repositoryBody(v2RepositoryBodySchema),
+    answers: { 200: { description: 'The workers were notified', schema: v2RepositoryAnswerSchema } },
+    errors: ['NOT_FOUND_MODEL', 'BROKER_UNAVAILABLE', 'PREDICT_SHED'],
+    async handle({ params }, deps) {
+      await memoryOf(deps)[verb](params.name)
+      return { status: 200, body: {} }
+    },
+  })
+
+/** The repository and statistics extensions of the Open Inference Protocol. */
+export const inferenceRepositoryRoutes: readonly Route[] = [
+  defineRoute({
+    ...v2Route,
+    method: 'post',
+    path: '/v2/repository/index',
+    operationId: 'v2Index',
+    summary: 'Lists model versions, by name and number.',
+    access: 'viewer',
+    body: repositoryBody(v2IndexBodySchema),
+    answers: { 200: { description: 'The versions', schema: v2IndexSchema } },
+    errors: [],
+    async handle({ body }, deps) {
+      const index = await indexOf(deps)
+      return { status: 200, body: index.filter(({ state }) => body.ready !== true || state === 'READY') }
+    },
+  }),
+  memoryRoute(
+    'load',
+    'v2Load',
+    'Makes all predict workers load and warm up the versions that serve the model.',
+  ),
+  memoryRoute(
+    'unload',
+    'v2Unload',
+    'Makes all predict workers unload the model from memory. The next request loads it again.',
+  ),
+  defineRoute({
+    ...v2Route,
+    method: 'get',
+    path: '/v2/models/stats',
+    operationId: 'v2AllStatistics',
+    summary: 'Requests, rows and times of all model versions, since this scheduler started.',
+    access: 'viewer',
+    answers: { 200: { description: 'The statistics', schema: v2StatisticsSchema } },
+    errors: [],
+    async handle(_input, deps) {
+      return { status: 200, body: statistics(await versionsOf({}, deps), deps) }
+    },
+  }),
+  ...withAndWithoutVersion(({ path, params, suffix }) =>
+    defineRoute({
+      ...v2Route,
+      method: 'get',
+      path: `${path}/stats`,
+      operationId: `v2Statistics${suffix}`,
+      summary: 'Requests, rows and times of a model, since this scheduler started.',
+      access: 'viewer',
+      params,
+      answers: { 200: { description: 'The statistics', schema: v2StatisticsSchema } },
+      errors: [
+        'NOT_FOUND_MODEL',
+        ...(suffix === ''
+          ? []
+          : (['CONFLICT_MODEL_ARCHIVED', 'TASK_ARTIFACT_NOT_FOUND', 'PREDICT_SHED'] as const)),
+      ],
+      async handle({ params: place }, deps) {
+        const address = addressOf(place)
+        const isOne = (address.version ?? address.alias) !== undefined
+        const versions = isOne
+          ? [(await predictionsOf(deps).describe(address)).model]
+          : await versionsOf({ name: address.name }, deps)
+        if (versions.length === 0)
+          throw new AppError('NOT_FOUND_MODEL', 'there is no such model', { details: { name: address.name } })
+        return { status: 200, body: statistics(versions, deps) }
+      },
+    }),
+  ),
+]
+
+function memoryOf({ modelMemory }: ApiDeps): NonNullable<ApiDeps['modelMemory']> {
+  if (modelMemory !== undefined) return modelMemory
+  throw new AppError('PREDICT_SHED', 'nothing serves predictions in this installation')
+}
+
+/** Versions by name, then number. */
+async function versionsOf(
+  filter: { readonly name?: string },
+  { store }: Pick<ApiDeps, 'store'>,
+): Promise<readonly ModelVersionRecord[]> {
+  const versions: ModelVersionRecord[] = []
+  let cursor: string | null = null
+  do {
+    const page = await store.listModelVersions({
+      ...filter,
+      limit: pageSize,
+      ...(cursor === null ? {} : { cursor }),
+    })
+    versions.push(...page.items)
+    cursor = page.cursor
+  } while (cursor !== null && versions.length < mostVersions)
+  return versions.toSorted(byNameAndVersion)
+}
+
+type Named = Pick<ModelVersionRecord, 'name' | 'version'>
+
+const byNameAndVersion = (a: Named, b: Named): number =>
+  a.name < b.name ? -1 : a.name > b.name ? 1 : a.version - b.version
+
+async function indexOf({ store, modelHealth }: Pick<ApiDeps, 'store' | 'modelHealth'>): Promise<V2Index> {
+  const versions = await store.listModelVersionHeads(mostVersions)
+  const faults = await modelHealth?.findFaults(versions.filter(({ isArchived }) => !isArchived))
+  return versions.toSorted(byNameAndVersion).map(({ name, version, uri, isArchived }) => {
+    const reason = isArchived ? 'archived' : (faults?.get(uri) ?? '')
+    return { name, version: String(version), state: reason === '' ? 'READY' : 'UNAVAILABLE', reason }
+  })
+}
+
+const statistics = (versions: readonly ModelVersionRecord[], { predictionCounts }: ApiDeps) => ({
+  model_stats: versions.map((model) =>
+    v2StatisticsView(model, predictionCounts?.of(model.name, model.version) ?? null),
+  ),
+})

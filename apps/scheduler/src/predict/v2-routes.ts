@@ -1,0 +1,163 @@
+import {
+  v2InferAnswerSchema,
+  v2LiveSchema,
+  v2ModelReadySchema,
+  v2ModelSchema,
+  v2ReadySchema,
+  v2ServerSchema,
+} from '@celeriac/contracts'
+import { infer, inferBody, v2ModelView } from '@celeriac/serving'
+import { scoringErrors } from './error-forms.ts'
+import { defineRoute, type Route } from '../http/route.ts'
+import { addressOf, v2Route, withAndWithoutVersion } from './v2-paths.ts'
+import { predictHeaderSpec } from '../models/routes/predict-header-spec.ts'
+import {
+  gone,
+  answerBody,
+  predictHeaders,
+  predictionsOf,
+  refusalsByModel,
+  stickyKeyOf,
+} from './routes.ts'
+import { timeoutQuery, timeoutSOf } from './requests.ts'
+
+/** What is offered beyond the protocol itself. */
+const extensions = ['binary_tensor_data', 'model_repository', 'parameters', 'statistics']
+/** Most versions that the metadata of a model lists: the newest. */
+const mostVersions = 200
+
+/** The Open Inference Protocol, V2: server, models and inference. The repository has a file of its own. */
+export const inferenceRoutes: readonly Route[] = [
+  defineRoute({
+    ...v2Route,
+    method: 'get',
+    path: '/v2',
+    operationId: 'v2Server',
+    summary: 'Server metadata, as defined by the Open Inference Protocol.',
+    access: 'viewer',
+    answers: { 200: { description: 'The server', schema: v2ServerSchema } },
+    errors: [],
+    handle: (_input, { version }) => ({ status: 200, body: { name: 'celeriac', version, extensions } }),
+  }),
+  defineRoute({
+    ...v2Route,
+    method: 'get',
+    path: '/v2/health/live',
+    operationId: 'v2Live',
+    summary: 'Liveness check, like `/healthz`.',
+    access: 'public',
+    answers: { 200: { description: 'Alive', schema: v2LiveSchema } },
+    errors: [],
+    handle: () => ({ status: 200, body: { live: true } }),
+  }),
+  defineRoute({
+    ...v2Route,
+    method: 'get',
+    path: '/v2/health/ready',
+    operationId: 'v2Ready',
+    summary: 'Readiness check: like `/readyz`, and also requires a predict worker.',
+    access: 'public',
+    answers: {
+      200: { description: 'Ready', schema: v2ReadySchema },
+      503: { description: 'Not ready', schema: v2ReadySchema },
+    },
+    errors: [],
+    async handle(_input, deps) {
+      const { ready: isReady } = await deps.readiness()
+      const ready = isReady && (await deps.modelHealth?.isServed()) !== false
+      return { status: ready ? 200 : 503, body: { ready } }
+    },
+  }),
+  ...withAndWithoutVersion(({ path, params, suffix }) =>
+    defineRoute({
+      ...v2Route,
+      method: 'get',
+      path,
+      operationId: `v2Model${suffix}`,
+      summary: 'Inputs and outputs of a model, one input per column.',
+      access: 'viewer',
+      params,
+      answers: { 200: { description: 'The model', schema: v2ModelSchema } },
+      errors: ['NOT_FOUND_MODEL', 'CONFLICT_MODEL_ARCHIVED', 'TASK_ARTIFACT_NOT_FOUND', 'PREDICT_SHED'],
+      async handle({ params: place }, deps) {
+        const { model, signature } = await predictionsOf(deps).describe(addressOf(place))
+        const { items } = await deps.store.listModelVersions({ name: model.name, limit: mostVersions })
+        const versions = items.filter(({ archivedAt }) => archivedAt === null).map(({ version }) => version)
+        return {
+          status: 200,
+          body: v2ModelView(
+            model,
+            signature,
+            versions.toSorted((a, b) => a - b),
+          ),
+        }
+      },
+    }),
+  ),
+  ...withAndWithoutVersion(({ path, params, suffix }) =>
+    defineRoute({
+      ...v2Route,
+      method: 'get',
+      path: `${path}/ready`,
+      operationId: `v2Model${suffix}Ready`,
+      summary:
+        'Whether the model is ready. It is not if it is archived, a file is missing, or no worker serves predictions.',
+      access: 'viewer',
+      params,
+      answers: { 200: { description: 'It can', schema: v2ModelReadySchema } },
+      errors: ['NOT_FOUND_MODEL', 'CONFLICT_MODEL_ARCHIVED', 'TASK_ARTIFACT_NOT_FOUND', 'PREDICT_SHED'],
+      async handle({ params: place }, deps) {
+        const { model } = await predictionsOf(deps).describe(addressOf(place))
+        await deps.modelHealth?.require(model)
+        return { status: 200, body: { name: model.name, ready: true } }
+      },
+    }),
+  ),
+  ...withAndWithoutVersion(({ path, params, suffix }) =>
+    defineRoute({
+      ...v2Route,
+      method: 'post',
+      path: `${path}/infer`,
+      operationId: `v2Infer${suffix}`,
+      summary: 'Scores rows that are sent as tensors, synchronously.',
+      description: [
+        'One tensor `[n, f]` in the order of the model’s inputs, or one `[n]` or `[n, 1]` per input. Tensors may be sent and',
+        'requested in binary (`Inference-Header-Content-Length`, `binary_data_size`, `binary_data_output`), and the body may be',
+        'compressed with gzip or deflate.',
+      ].join('\n'),
+      access: 'viewer',
+      params,
+      query: timeoutQuery,
+      headers: predictHeaderSpec,
+      body: inferBody,
+      answers: {
+        200: {
+          description: 'The outputs, one row per row of the inputs',
+          schema: v2InferAnswerSchema,
+          binaryType: 'application/octet-stream',
+        },
+      },
+      errors: scoringErrors,
+      isDirect: true,
+      ...refusalsByModel,
+      async handle({ params: place, query: { timeout }, body, headers, request }, deps) {
+        // The deadline counts from the request's arrival, as in every protocol.
+        const startedAt = deps.clock.now()
+        const stickyKey = stickyKeyOf(headers)
+        const deadlineFor = (bodyS: number | undefined): number =>
+          startedAt + timeoutSOf(headers, timeout, bodyS) * 1_000
+        const circumstances = {
+          deadlineFor,
+          signal: gone(request),
+          ...(stickyKey === undefined ? {} : { stickyKey }),
+        }
+        const { answer, encoded } = await infer(addressOf(place), body, circumstances, predictionsOf(deps))
+        return {
+          status: 200,
+          headers: { ...predictHeaders(answer, deps.clock.now() - startedAt), ...encoded.headers },
+          body: answerBody(answer, encoded.body),
+        }
+      },
+    }),
+  ),
+]

@@ -1,0 +1,56 @@
+import { rerunBodySchema, runSchema } from '@celeriac/contracts'
+import { jsonBody } from '@celeriac/runtime/http'
+import { requestCancel, requestRerun, refuseImportRerun } from '@celeriac/workflows'
+import { defineRoute, type Route } from '../http/route.ts'
+import { requireRunId } from './operator-task.ts'
+import { runParams } from '../http/path-params.ts'
+import { readRun } from './routes.ts'
+
+const accepted = { description: "Accepted; the run's current state", schema: runSchema, location: 'The run' }
+
+export const runChangeRoutes: readonly Route[] = [
+  defineRoute({
+    method: 'post',
+    path: '/api/v1/runs/{id}/cancel',
+    operationId: 'cancelRun',
+    tag: 'runs',
+    summary: 'Cancels a run: stops its running operators and starts no new ones. Safe to repeat.',
+    access: 'editor',
+    audit: { action: 'run.cancel', target: ({ id }) => id },
+    params: runParams,
+    answers: { 202: accepted },
+    errors: ['NOT_FOUND_RUN', 'CONFLICT_RUN_FINISHED', 'BROKER_UNAVAILABLE'],
+    async handle({ params }, deps) {
+      requireRunId(params.id)
+      await requestCancel(params.id, deps)
+      return changed(params.id, await readRun(params.id, deps))
+    },
+  }),
+  defineRoute({
+    method: 'post',
+    path: '/api/v1/runs/{id}/rerun',
+    operationId: 'rerunRun',
+    tag: 'runs',
+    summary:
+      'Reruns a finished run from its failed operators or from a given operator; the others keep their outputs.',
+    access: 'editor',
+    audit: { action: 'run.rerun', target: ({ id }) => id },
+    params: runParams,
+    body: jsonBody(rerunBodySchema, { optional: true }),
+    answers: { 202: accepted },
+    errors: ['NOT_FOUND_RUN', 'NOT_FOUND_OPERATOR', 'CONFLICT_RUN_ACTIVE', 'CONFLICT_RUN_FINISHED'],
+    takesWork: true,
+    async handle({ params, body, caller }, deps) {
+      requireRunId(params.id)
+      await refuseImportRerun(params.id, caller, deps)
+      await requestRerun({ runId: params.id, from: body.from, only: body.only }, deps)
+      return changed(params.id, await readRun(params.id, deps))
+    },
+  }),
+]
+
+const changed = (runId: string, body: unknown) => ({
+  status: 202,
+  headers: { location: `/api/v1/runs/${runId}` },
+  body,
+})

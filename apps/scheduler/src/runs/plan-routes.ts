@@ -1,0 +1,83 @@
+import {
+  createRunBodySchema,
+  parametersQueryField,
+  runPlanSchema,
+  selectionQueryFields,
+  type SelectionRequest,
+} from '@celeriac/contracts'
+import type { DagPlan } from '@celeriac/core'
+import { jsonBody } from '@celeriac/runtime/http'
+import {
+  documentChecks,
+  findDag,
+  planSelection,
+  type SelectedRun,
+  runPlanView,
+  selectionOf,
+} from '@celeriac/workflows'
+import type { ApiDeps } from '../api/api-deps.ts'
+import { documentBody } from '../dags/document-body.ts'
+import { dagNameQuery, dagParams } from '../http/path-params.ts'
+import { defineRoute, type Route, type RouteAnswer } from '../http/route.ts'
+
+export const selectionErrors = [
+  'NOT_FOUND_OPERATOR',
+  'NOT_FOUND_RUN',
+  'CONFLICT_OUTPUTS_UNAVAILABLE',
+] as const
+const errors = ['VALIDATION_DATASET_MISSING', 'VALIDATION_PARAMETERS_INVALID', ...selectionErrors] as const
+const answers = { 200: { description: 'What would run, and what would be reused', schema: runPlanSchema } }
+
+export const runPlanRoutes: readonly Route[] = [
+  defineRoute({
+    method: 'post',
+    path: '/api/v1/run-plans',
+    operationId: 'planRun',
+    tag: 'runs',
+    summary: 'Shows what a run of a DAG document would do; stores nothing.',
+    access: 'editor',
+    query: dagNameQuery
+      .pick({ name: true })
+      .extend({ parameters: parametersQueryField, ...selectionQueryFields }),
+    body: documentBody,
+    answers,
+    errors: ['VALIDATION_DAG_INVALID', 'LIMIT_DOCUMENTS', ...errors],
+    async handle({ query, body }, deps) {
+      const { name, planJson } = await documentChecks(deps).do('check', body, query.name)
+      // A DAG that has only drafts has no newest version.
+      const known =
+        (await deps.store.findDagVersion({ idOrName: name })) ??
+        (await deps.store.findDagVersion({ idOrName: name, version: 1 }))
+      const dag = { dagId: known?.dagId ?? null, name, plan: JSON.parse(planJson) as DagPlan }
+      return planned({ dag, parameters: query.parameters }, query, deps)
+    },
+  }),
+  defineRoute({
+    method: 'post',
+    path: '/api/v1/dags/{id}/run-plans',
+    operationId: 'planDagRun',
+    tag: 'runs',
+    summary: 'Shows what a run of a registered DAG would do; stores nothing.',
+    access: 'editor',
+    params: dagParams,
+    body: jsonBody(createRunBodySchema, { optional: true }),
+    answers,
+    errors: ['NOT_FOUND_DAG', ...errors],
+    async handle({ params, body }, deps) {
+      const { version, parameters } = body
+      const dag = await findDag({ idOrName: params.id, ...(version !== undefined && { version }) }, deps)
+      return planned({ dag, parameters }, body, deps)
+    },
+  }),
+]
+
+async function planned(run: SelectedRun, request: SelectionRequest, deps: ApiDeps): Promise<RouteAnswer> {
+  const selection = selectionOf(request) ?? {}
+  const plan = await planSelection(
+    deps.newId(),
+    { ...run, ...(request.draft === true && { isDraft: true }) },
+    selection,
+    deps,
+  )
+  return { status: 200, body: runPlanView(run.dag.plan, selection, plan) }
+}

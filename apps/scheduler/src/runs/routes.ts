@@ -1,0 +1,256 @@
+import {
+  createRunBodySchema,
+  parametersQueryField,
+  poolChoiceQuery,
+  runPageSchema,
+  runSchema,
+  runsQuerySchema,
+  selectionQueryFields,
+  submittedRunSchema,
+  type DocumentScheduleView,
+  type ProblemView,
+  type SelectionRequest,
+  given,
+  pageView,
+} from '@celeriac/contracts'
+import type { HeldVersion, RunSummary } from '@celeriac/core'
+import { jsonBody } from '@celeriac/runtime/http'
+import {
+  registerDocument,
+  requirePool,
+  runNotFound,
+  submitSelection,
+  selectionOf,
+  submitRun,
+  type Submission,
+  runHeadView,
+  runSummaryView,
+  runView,
+  documentScheduleView,
+  scheduleChanged,
+  findDag,
+} from '@celeriac/workflows'
+import type { z } from 'zod'
+import { nameOf } from '../http/caller.ts'
+import { selectionErrors } from './plan-routes.ts'
+import type { ApiDeps } from '../api/api-deps.ts'
+import { documentBody } from '../dags/document-body.ts'
+import { defineRoute, type Route, type RouteAnswer } from '../http/route.ts'
+import { idempotencyHeader, idempotencyKeyOf } from '../http/idempotency-key.ts'
+import { requireRunId } from './operator-task.ts'
+import { dagNameQuery, dagParams, runParams } from '../http/path-params.ts'
+
+const submitted = { description: 'The run was accepted', schema: submittedRunSchema, location: 'The run' }
+
+export const runRoutes: readonly Route[] = [
+  defineRoute({
+    method: 'post',
+    path: '/api/v1/runs',
+    operationId: 'submitRun',
+    tag: 'runs',
+    summary: 'Registers a DAG document and runs it.',
+    access: 'editor',
+    audit: { action: 'run.submit', target: (_params, { id }) => id, details: scheduleChanged },
+    query: dagNameQuery.extend({
+      parameters: parametersQueryField,
+      ...selectionQueryFields,
+      ...poolChoiceQuery,
+    }),
+    headers: idempotencyHeader,
+    body: documentBody,
+    answers: { 202: submitted },
+    errors: [
+      'VALIDATION_DAG_INVALID',
+      'VALIDATION_DATASET_MISSING',
+      'VALIDATION_PARAMETERS_INVALID',
+      'CONFLICT_IDEMPOTENCY_KEY',
+      'CONFLICT_SCHEDULE_EXISTS',
+      'CONFLICT_DAG_CHANGED',
+      'LIMIT_OPEN_RUNS',
+      'LIMIT_DOCUMENTS',
+      ...selectionErrors,
+      'NOT_FOUND_POOL',
+    ],
+    takesWork: true,
+    async handle({ query, body, headers, caller }, deps) {
+      const idempotencyKey = idempotencyKeyOf(headers)
+      const { pool, priority } = query
+      await requirePool(pool, deps.store)
+      const { version, warnings, schedule, changedSchedules } = await registerDocument(
+        body,
+        query.name,
+        deps,
+        {
+          isDraft: query.draft === true,
+          idempotencyKey,
+          baseVersion: query.base_version,
+        },
+      )
+      const submittedBy = nameOf(caller)
+      const submission = {
+        dag: version,
+        idempotencyKey,
+        isVersionExplicit: true,
+        parameters: query.parameters,
+        submittedBy,
+        pool,
+        priority,
+      }
+      const told = {
+        warnings,
+        schedule: schedule ? documentScheduleView(schedule) : null,
+        ...(changedSchedules.length > 0 && { changed_schedules: changedSchedules }),
+      }
+      return submit(submission, query, told, deps)
+    },
+  }),
+  defineRoute({
+    method: 'post',
+    path: '/api/v1/dags/{id}/runs',
+    operationId: 'runDag',
+    tag: 'runs',
+    summary: 'Runs a registered DAG, by id or name; its newest version unless the body names one.',
+    access: 'editor',
+    audit: { action: 'run.submit', target: (_params, { id }) => id },
+    params: dagParams,
+    headers: idempotencyHeader,
+    body: jsonBody(createRunBodySchema, { optional: true }),
+    answers: { 202: submitted },
+    errors: [
+      'NOT_FOUND_DAG',
+      'NOT_FOUND_POOL',
+      'VALIDATION_DATASET_MISSING',
+      'VALIDATION_PARAMETERS_INVALID',
+      'CONFLICT_IDEMPOTENCY_KEY',
+      'LIMIT_OPEN_RUNS',
+      ...selectionErrors,
+    ],
+    takesWork: true,
+    async handle({ params, body, headers, caller }, deps) {
+      const idempotencyKey = idempotencyKeyOf(headers)
+      const { version } = body
+      const { pool, priority } = body
+      await requirePool(pool, deps.store)
+      const dag = await findDag({ idOrName: params.id, ...(version === undefined ? {} : { version }) }, deps)
+      const submittedBy = nameOf(caller)
+      return submit(
+        {
+          dag,
+          idempotencyKey,
+          isVersionExplicit: version !== undefined,
+          parameters: body.parameters,
+          submittedBy,
+          pool,
+          priority,
+        },
+        body,
+        { warnings: [] },
+        deps,
+      )
+    },
+  }),
+  defineRoute({
+    method: 'get',
+    path: '/api/v1/runs',
+    operationId: 'listRuns',
+    tag: 'runs',
+    summary: 'Lists runs, newest first.',
+    access: 'viewer',
+    query: runsQuerySchema,
+    answers: { 200: { description: 'A page of runs', schema: runPageSchema } },
+    errors: ['NOT_FOUND_DAG'],
+    async handle({ query }, deps) {
+      const { store } = deps
+      const found = await store.listRuns(given(await listQueryOf(query, deps)))
+      if (!query.counts) return { status: 200, body: pageView(found, runSummaryView) }
+      const counts = await store.countOperatorTasks(found.items.map(({ id }) => id))
+      const view = (run: RunSummary) => ({
+        ...runSummaryView(run),
+        operator_counts: counts.get(run.id) ?? {},
+      })
+      return { status: 200, body: pageView(found, view) }
+    },
+  }),
+  defineRoute({
+    method: 'get',
+    path: '/api/v1/runs/{id}',
+    operationId: 'getRun',
+    tag: 'runs',
+    summary: 'A run with its operator tasks.',
+    access: 'viewer',
+    params: runParams,
+    answers: { 200: { description: 'The run', schema: runSchema } },
+    errors: ['NOT_FOUND_RUN'],
+    async handle({ params }, deps) {
+      return { status: 200, body: await readRun(params.id, deps) }
+    },
+  }),
+]
+
+async function listQueryOf(query: z.output<typeof runsQuerySchema>, deps: ApiDeps) {
+  const {
+    state: states,
+    id_prefix: idPrefix,
+    dag,
+    submitted_by: submittedBy,
+    from,
+    until,
+    limit,
+    cursor,
+  } = query
+  return {
+    limit,
+    cursor,
+    states,
+    idPrefix,
+    submittedBy,
+    dagId: dag === undefined ? undefined : (await findDag({ idOrName: dag }, deps)).dagId,
+    from: from === undefined ? undefined : Date.parse(from),
+    until: until === undefined ? undefined : Date.parse(until),
+  }
+}
+
+/** The run as clients see it. Throws NOT_FOUND_RUN. */
+export async function readRun(runId: string, { store }: Pick<ApiDeps, 'store'>) {
+  requireRunId(runId)
+  const [run, attempts] = await Promise.all([store.findRun(runId), store.listAttempts(runId)])
+  if (run === null) throw runNotFound(runId)
+  const hasDeployed = run.tasks.some(({ result }) => result?.deployment !== undefined)
+  const held = hasDeployed ? await store.listHeldVersions(runId) : []
+  return { ...runView(run, attempts), ...(held.length > 0 && { held_versions: held.map(heldVersionView) }) }
+}
+
+const heldVersionView = ({ operatorId, ...version }: HeldVersion) => ({ operator_id: operatorId, ...version })
+
+async function submit(
+  asked: Submission,
+  request: SelectionRequest,
+  told: {
+    readonly warnings: readonly ProblemView[]
+    readonly schedule?: DocumentScheduleView | null
+    readonly changed_schedules?: readonly string[]
+  },
+  deps: ApiDeps,
+): Promise<RouteAnswer> {
+  const selection = selectionOf(request)
+  const submission: Submission = {
+    ...asked,
+    ...(request.draft === true && { isDraft: true }),
+    ...(request.move_aliases === true && { movesAliases: true }),
+  }
+  const { head, isNew, sourceId } = selection
+    ? await submitSelection(submission, selection, deps)
+    : { ...(await submitRun(submission, deps)), sourceId: undefined }
+  return {
+    status: 202,
+    headers: { location: `/api/v1/runs/${head.id}` },
+    body: {
+      ...runHeadView(head, submission.dag.name),
+      is_new: isNew,
+      operator_count: submission.dag.plan.operators.length,
+      ...(head.isDraft && { is_draft: true }),
+      ...(sourceId !== undefined && { reuse: { run_id: sourceId, due_at: head.context?.due_at ?? null } }),
+      ...told,
+    },
+  }
+}

@@ -1,0 +1,49 @@
+import { backfillBodySchema, backfillSchema } from '@celeriac/contracts'
+import type { JsonObject } from '@celeriac/core'
+import { jsonBody } from '@celeriac/runtime/http'
+import { backfill } from '@celeriac/workflows'
+import { nameOf } from '../http/caller.ts'
+import { dagParams } from '../http/path-params.ts'
+import { defineRoute, type Route } from '../http/route.ts'
+
+/** For the audit log: how many runs were made, and for which due times. */
+function madeBy(answer: unknown): JsonObject {
+  const { data } = backfillSchema.safeParse(answer)
+  if (data?.cancelled !== undefined) return { cancelled: data.cancelled }
+  const made = data?.dry_run === false ? data.items.filter(({ action }) => action === 'run') : []
+  return { runs: made.length, from: made[0]?.due_at ?? null, to: made.at(-1)?.due_at ?? null }
+}
+
+export const backfillRoutes: readonly Route[] = [
+  defineRoute({
+    method: 'post',
+    path: '/api/v1/dags/{id}/backfill',
+    operationId: 'backfillDag',
+    tag: 'runs',
+    summary: 'Runs a DAG for past due times that have no run, or cancels such runs.',
+    description:
+      'Safe to repeat. The due times are those of its schedule, or of `when`. Runs use the pool of the DAG, or else `backfill`.',
+    access: 'editor',
+    audit: { action: 'dag.backfill', target: ({ id }) => id, details: madeBy },
+    params: dagParams,
+    body: jsonBody(backfillBodySchema, { maxBytes: 262_144 }),
+    answers: {
+      200: { description: 'The outcome, or planned outcome, for each due time', schema: backfillSchema },
+    },
+    errors: [
+      'NOT_FOUND_DAG',
+      'NOT_FOUND_SCHEDULE',
+      'VALIDATION_DATASET_MISSING',
+      'VALIDATION_PARAMETERS_INVALID',
+      'VALIDATION_SCHEDULE_INVALID',
+      'LIMIT_OPEN_RUNS',
+    ],
+    takesWork: true,
+    async handle({ params, body, caller }, deps) {
+      return {
+        status: 200,
+        body: await backfill({ idOrName: params.id, submittedBy: nameOf(caller), ...body }, deps),
+      }
+    },
+  }),
+]

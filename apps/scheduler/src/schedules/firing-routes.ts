@@ -1,0 +1,81 @@
+import { firingPageSchema, firingSchema, pageQuerySchema, given, pageView } from '@celeriac/contracts'
+import { AppError, isErrorCode } from '@celeriac/core'
+import {
+  gated,
+  resolveStart,
+  announceRun,
+  firingView,
+  findSchedule,
+  scheduleNotFound,
+} from '@celeriac/workflows'
+import { defineRoute, type Route } from '../http/route.ts'
+import { scheduleParams } from '../http/path-params.ts'
+
+export const scheduleFiringRoutes: readonly Route[] = [
+  defineRoute({
+    method: 'post',
+    path: '/api/v1/schedules/{name}/trigger',
+    operationId: 'triggerSchedule',
+    tag: 'schedules',
+    summary: 'Fires a schedule now, in addition to its due times. Works for disabled schedules too.',
+    description: 'Starts even if earlier firings are still running. A task is sent within a second.',
+    access: 'editor',
+    audit: { action: 'schedule.trigger', target: ({ name }) => name },
+    params: scheduleParams,
+    answers: { 202: { description: 'What was started', schema: firingSchema } },
+    errors: [
+      'NOT_FOUND_SCHEDULE',
+      'NOT_FOUND_DAG',
+      'VALIDATION_DATASET_MISSING',
+      'VALIDATION_PARAMETERS_INVALID',
+      'VALIDATION_SCHEDULE_INVALID',
+      'LIMIT_OPEN_RUNS',
+    ],
+    takesWork: true,
+    async handle({ params }, deps) {
+      const { store, newId } = deps
+      const schedule = await findSchedule(params.name, store)
+      const asked = { id: newId(), dueAt: await store.readClock() }
+      const start = gated(await resolveStart(schedule, asked, deps), deps.admission)
+      if (start.kind === 'refused')
+        throw new AppError(isErrorCode(start.code) ? start.code : 'INTERNAL_ERROR', start.message, {
+          details: { schedule: schedule.name },
+        })
+      const outcome = await store.fireSchedule({
+        schedule,
+        cause: 'manual',
+        due: [asked],
+        missed: null,
+        nextDueAt: null,
+        start,
+      })
+      const [firing] = outcome.kind === 'fired' ? outcome.firings : []
+      // It was removed in the meantime.
+      if (firing === undefined) throw scheduleNotFound(params.name)
+      if (firing.kind === 'run') {
+        announceRun(firing.id, deps)
+        deps.admission.kick()
+      }
+      return { status: 202, body: firingView(firing) }
+    },
+  }),
+  defineRoute({
+    method: 'get',
+    path: '/api/v1/schedules/{name}/firings',
+    operationId: 'listFirings',
+    tag: 'schedules',
+    summary: "Lists a schedule's firings, newest first. They are kept for 30 days.",
+    access: 'viewer',
+    params: scheduleParams,
+    query: pageQuerySchema,
+    answers: { 200: { description: 'A page of firings', schema: firingPageSchema } },
+    errors: ['NOT_FOUND_SCHEDULE'],
+    async handle({ params, query }, { store }) {
+      const { id: scheduleId } = await findSchedule(params.name, store)
+      return {
+        status: 200,
+        body: pageView(await store.listFirings({ ...given(query), scheduleId }), firingView),
+      }
+    },
+  }),
+]
