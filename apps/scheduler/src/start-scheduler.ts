@@ -26,6 +26,7 @@ import {
   type Service,
   type SteadyClock,
 } from '@celeriac/runtime'
+import { defaultHttpTimes } from '@celeriac/runtime/http'
 import { createPredictions, ModelMemory, parseModelSetting, PredictionCounts } from '@celeriac/serving'
 import {
   Beat,
@@ -55,7 +56,10 @@ import { httpMeter } from './http/metrics.ts'
 import { LiveFeed } from './live/live-feed.ts'
 import { LivePublisher } from './live/live-publisher.ts'
 import { reportPlatform } from './platform-metrics.ts'
-import { readinessOf } from './api/readiness.ts'
+import { readinessOf, type Readiness } from './api/readiness.ts'
+
+const maxDatasetBytes = 4 * 1024 ** 3
+const maxModelBytes = 1024 ** 3
 
 export interface SchedulerParts {
   readonly store: Store
@@ -170,7 +174,6 @@ export async function startScheduler(parts: SchedulerParts): Promise<RunningSche
     name,
     logger: logger.child({ component: 'predict' }),
   })
-  const predictionCounts = new PredictionCounts(predictions.gateway, clock)
   reportBuild(metrics, { service: 'scheduler', version: parts.version })
   reportPools(metrics, {
     executors: topology.operatorExecutors,
@@ -193,35 +196,70 @@ export async function startScheduler(parts: SchedulerParts): Promise<RunningSche
     logger: logger.child({ component: 'accounts' }),
     metrics: metrics.register(accountMetricTable),
   })
-  const { invocationsModel = null, ...apiParts } = parts
-  const api = createApi({
-    ...apiParts,
-    ...(invocationsModel === null ? {} : { invocationsModel: parseModelSetting(invocationsModel) }),
-    accounts,
-    broker,
-    logger: logger.child({ component: 'http' }),
-    newId,
-    servedPartitions,
-    live: liveFeed,
-    pools: { standings: engine.poolStandings, refresh: pools.refresh },
-    workers: () => workers.live(),
-    readiness: () =>
-      readinessOf({ probe, intake, ...(parts.hasWorker === true && { predictions: predictions.health }) }),
-    intake,
-    documents,
-    admission,
-    explain: explainView({ engine, workers, maxActiveRuns: parts.limits.maxActiveRuns }),
-    metrics: { contentType: metrics.contentType, metrics: () => metrics.expose() },
-    retention,
-    notifier,
-    observeRequest: httpMeter(metrics),
-    predictions: predictionCounts,
-    predictionCounts,
-    scores: predictions.scores,
-    modelHealth: predictions.health,
-    modelMemory: new ModelMemory({ store, broker, topology }),
-    modelChanged: (model) => predictions.changed(model),
-  })
+  const { algorithms, artifacts, version, corsOrigins, isBehindProxy, invocationsModel = null } = parts
+  const times = defaultHttpTimes
+  const http = { clock, newId, logger: logger.child({ component: 'http' }) }
+  const changing = { ...http, store, broker, topology }
+  const submitting = { ...changing, algorithms, documents, admission }
+  const predictionCounts = new PredictionCounts(predictions.gateway, clock)
+  const predicting = { ...http, predictions: predictionCounts }
+  const readiness = (): Promise<Readiness> =>
+    readinessOf({ probe, intake, ...(parts.hasWorker === true && { predictions: predictions.health }) })
+  const pipeline = { ...http, times, accounts, intake, corsOrigins, isBehindProxy }
+  const api = createApi(
+    { ...pipeline, observeRequest: httpMeter(metrics) },
+    {
+      dags: { store, algorithms, documents },
+      runs: { ...submitting, artifacts },
+      explain: {
+        ...changing,
+        view: explainView({ engine, workers, maxActiveRuns: parts.limits.maxActiveRuns }),
+      },
+      runEvents: { ...http, store, live: liveFeed },
+      results: { store, artifacts },
+      pools: { store, pools: { standings: engine.poolStandings, refresh: pools.refresh } },
+      training: submitting,
+      tasks: { ...changing, algorithms, artifacts, live: liveFeed },
+      schedules: submitting,
+      datasets: { store, algorithms, artifacts, intake, newId, times, maxDatasetBytes },
+      algorithms: { algorithms },
+      models: {
+        ...submitting,
+        artifacts,
+        intake,
+        maxModelBytes,
+        scores: predictions.scores,
+        modelChanged: (model) => predictions.changed(model),
+      },
+      predict: predicting,
+      inference: {
+        ...predicting,
+        store,
+        version,
+        readiness,
+        predictionCounts,
+        modelHealth: predictions.health,
+        modelMemory: new ModelMemory({ store, broker, topology }),
+      },
+      mlflow: {
+        ...predicting,
+        version,
+        invocationsModel: invocationsModel === null ? null : parseModelSetting(invocationsModel),
+      },
+      fleet: { broker, topology, servedPartitions, workers: () => workers.live() },
+      retention: { retention },
+      notifications: { store, notifier },
+      accounts: { store, accounts, version, isBehindProxy },
+      iris: {
+        ...submitting,
+        ...predicting,
+        accounts,
+        artifacts,
+        isArticlesJsonDouble: parts.isArticlesJsonDouble,
+      },
+      health: { version, readiness, metrics },
+    },
+  )
 
   let server: HttpServer | null = null
   const services: Service[] = [

@@ -13,7 +13,7 @@ import type { Access } from '../http/route.ts'
 export type Gate = (request: IncomingMessage, access: Access | 'anyone') => Promise<Caller | null>
 
 export const createGate =
-  (authenticator: Pick<Authenticator, 'callerOf'>, isBehindProxy = false): Gate =>
+  (authenticator: Pick<Authenticator, 'callerOf'>, isBehindProxy: boolean): Gate =>
   async (request, access) => {
     if (access === 'public' || (access === 'loopback' && !isBehindProxy && isLoopback(request))) return null
     const caller = await authenticator.callerOf(authorizationOf(request))

@@ -1,9 +1,8 @@
 import { AppError, isRole } from '@celeriac/core'
-import { ConsoleFiles } from './console-files.ts'
-import express, { type ErrorRequestHandler } from 'express'
+import { hasArrived } from '@celeriac/runtime/http'
+import type { Intake } from '@celeriac/workflows'
 import type { IncomingMessage, RequestListener } from 'node:http'
-import type { ApiDeps } from './api-deps.ts'
-import { defaultHttpTimes, hasArrived } from '@celeriac/runtime/http'
+import { ConsoleFiles } from './console-files.ts'
 import type { Caller } from '../http/caller.ts'
 import {
   errorSender,
@@ -23,7 +22,20 @@ import { guardedStream } from '../http/guarded-stream.ts'
 import { recordChange } from './record-change.ts'
 import { allowedMethods, methodNotAllowed, routesByPath } from '../http/methods.ts'
 import type { RouteAnswer, RouteInput } from '../http/route.ts'
-import { routes } from './route-table.ts'
+import { bindRoutes, type Wiring } from './route-table.ts'
+import type { Accounts } from '../accounts/accounts.ts'
+import type { TransportDeps } from '../http/transport.ts'
+import express, { type ErrorRequestHandler } from 'express'
+
+/** Dependencies of the steps that requests pass before and after their handlers. */
+export interface PipelineDeps extends TransportDeps {
+  readonly accounts: Pick<Accounts, 'authenticator' | 'audit'>
+  readonly intake: Pick<Intake, 'watch' | 'require'>
+  /** Origins whose pages may use the API, or `*`. */
+  readonly corsOrigins: readonly string[]
+  /** Whether `X-Forwarded-For` comes from a proxy of ours. */
+  readonly isBehindProxy: boolean
+}
 
 /**
  * Serves the route table. Each request passes, in this order: request id → gate
@@ -31,7 +43,8 @@ import { routes } from './route-table.ts'
  * one place, RFC 9457 unless the route has another form. A path that is not in the table needs a token too, so that the
  * table cannot be probed.
  */
-export function createApi(deps: ApiDeps): RequestListener {
+export function createApi(deps: PipelineDeps, wiring: Wiring): RequestListener {
+  const routes = bindRoutes(wiring)
   const app = express()
   app.disable('x-powered-by')
   app.disable('etag')
@@ -98,7 +111,7 @@ export function createApi(deps: ApiDeps): RequestListener {
 
   const matchDirect = directRoutes(routes)
   const overloads = new OverloadQueue()
-  const cors = createCors(deps.corsOrigins ?? [])
+  const cors = createCors(deps.corsOrigins)
   return (request, response) => {
     if (cors(request, response)) {
       response.writeHead(204).end()
@@ -121,7 +134,7 @@ export function createApi(deps: ApiDeps): RequestListener {
         // Who is not known goes the long way, and is told so there.
         const known = glance(request, match.route.access)
         const isTold = known !== null && hasArrived(request)
-        const overload = isTold ? match.route.overload?.(match.given, deps) : null
+        const overload = isTold ? match.route.overload?.(match.given, match.route.deps) : null
         if (overload === undefined || overload === null) proceed(known)
         else overloads.add(() => sendOverload(overload, match.route, factual))
       })
@@ -133,10 +146,15 @@ class Exchange {
   readonly request: IncomingMessage
   readonly response: FactualResponse
   readonly caller: Caller | null
-  readonly deps: ApiDeps
+  readonly deps: PipelineDeps
   #ended: AbortController | null = null
 
-  constructor(request: IncomingMessage, response: FactualResponse, caller: Caller | null, deps: ApiDeps) {
+  constructor(
+    request: IncomingMessage,
+    response: FactualResponse,
+    caller: Caller | null,
+    deps: PipelineDeps,
+  ) {
     this.request = request
     this.response = response
     this.caller = caller
@@ -188,17 +206,17 @@ async function answer(match: RouteMatch, exchange: Exchange): Promise<RouteAnswe
   const { route } = match
   const { params, query } = match.input
   const { request, caller, deps } = exchange
-  route.refuse?.({ params, query, headers: request.headers }, deps)
+  route.refuse?.({ params, query, headers: request.headers }, route.deps)
   if (route.takesWork === true) await deps.intake.require()
-  const body =
-    route.body === undefined ? undefined : await route.body.read(request, deps.times ?? defaultHttpTimes)
-  const address = clientAddress(request, deps.isBehindProxy === true)
+  const body = route.body === undefined ? undefined : await route.body.read(request, deps.times)
+  const address = clientAddress(request, deps.isBehindProxy)
   const input = new HandlerInput(exchange, { params, query, body, address })
-  if (route.takesWork !== true && route.audit === undefined) return route.handle(input, deps)
+  if (route.takesWork !== true && route.audit === undefined) return route.handle(input, route.deps)
   const { requestId } = exchange.response.locals
-  const handle = async (): Promise<RouteAnswer> => route.handle(input, { requestId, ...deps })
+  // Routes that change something log the id of their request.
+  const handle = async (): Promise<RouteAnswer> => route.handle(input, { requestId, ...route.deps })
   const answered = await (route.takesWork === true ? deps.intake.watch(handle()) : handle())
-  await recordChange(route, { params, answered, caller, address }, deps)
+  await recordChange(route, { params, answered, caller, address }, deps.accounts.audit)
   return answered
 }
 

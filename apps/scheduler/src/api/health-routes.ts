@@ -1,8 +1,16 @@
 import { healthSchema, jsonObjectSchema, readinessSchema } from '@celeriac/contracts'
+import type { MetricsRegistry } from '@celeriac/runtime'
 import { openApiDocument } from './openapi.ts'
 import { defineRoute, type Route } from '../http/route.ts'
+import type { Readiness } from './readiness.ts'
 
-export const healthRoutes: readonly Route[] = [
+export interface HealthDeps {
+  readonly version: string
+  readonly readiness: () => Promise<Readiness>
+  readonly metrics: Pick<MetricsRegistry, 'contentType' | 'expose'>
+}
+
+export const healthRoutes: readonly Route<HealthDeps>[] = [
   defineRoute({
     method: 'get',
     path: '/healthz',
@@ -44,14 +52,14 @@ export const healthRoutes: readonly Route[] = [
       return {
         status: 200,
         headers: { 'content-type': metrics.contentType },
-        body: await metrics.metrics(),
+        body: await metrics.expose(),
       }
     },
   }),
 ]
 
 /** Apart from the others because it describes them all. */
-export const openApiRoute = (others: () => readonly Route[]): Route =>
+export const openApiRoute = (others: () => readonly Route[]): Route<HealthDeps> =>
   defineRoute({
     method: 'get',
     path: '/api/openapi.json',

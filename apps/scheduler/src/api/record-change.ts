@@ -1,6 +1,6 @@
 import type { Caller } from '../http/caller.ts'
-import type { ApiDeps } from './api-deps.ts'
 import type { Route, RouteAnswer } from '../http/route.ts'
+import type { AuditTrail } from '../accounts/audit-trail.ts'
 
 interface Change {
   readonly params: unknown
@@ -13,12 +13,12 @@ interface Change {
 export async function recordChange(
   { audit }: Route,
   { params, answered, caller, address }: Change,
-  { accounts }: Pick<ApiDeps, 'accounts'>,
+  trail: AuditTrail,
 ): Promise<void> {
   if (audit === undefined) return
   const answer = fieldsOf(answered.body)
   const target = audit.target(fieldsOf(params), answer)
-  await accounts.audit.record({
+  await trail.record({
     caller,
     address,
     action: audit.action,

@@ -1,10 +1,9 @@
-import type { Route } from '../http/route.ts'
+import type { Route, BoundRoute } from '../http/route.ts'
 import { algorithmRoutes } from '../dags/algorithm-routes.ts'
 import { articlesAuthRoutes } from '../iris/auth-routes.ts'
 import { auditRoutes } from '../accounts/routes/audit.ts'
 import { authRoutes } from '../accounts/routes/auth.ts'
-import { batchPredictRoutes } from '../models/routes/batch-predict.ts'
-import { dagColumnRoutes } from '../dags/column-routes.ts'
+import { trainRoutes } from '../tasks/train-routes.ts'
 import { dagRoutes } from '../dags/routes.ts'
 import { datasetRoutes } from '../datasets/routes.ts'
 import { explainRoutes } from '../runs/explain-routes.ts'
@@ -21,8 +20,6 @@ import { modelDriftRoutes } from '../models/drift-routes.ts'
 import { modelImportRoutes } from '../models/import-routes.ts'
 import { modelRoutes } from '../models/routes.ts'
 import { notificationRoutes } from '../notifications/routes.ts'
-import { outputDownloadRoutes } from '../runs/routes/output-download.ts'
-import { outputRowRoutes } from '../runs/routes/output-rows.ts'
 import { outputRoutes } from '../runs/output-routes.ts'
 import { poolRoutes } from '../runs/pool-routes.ts'
 import { predictRoutes } from '../predict/routes.ts'
@@ -37,51 +34,45 @@ import { scheduleRoutes } from '../schedules/routes.ts'
 import { sessionRoutes } from '../accounts/routes/session.ts'
 import { taskRoutes } from '../tasks/routes.ts'
 import { tokenRoutes } from '../accounts/routes/tokens.ts'
-import { trainRoutes } from '../tasks/train-routes.ts'
 import { userRoutes } from '../accounts/routes/users.ts'
 
+/** The routes of each feature, in the order of matching and of the OpenAPI document. */
+const features = {
+  dags: dagRoutes,
+  runs: [...runRoutes, ...runPlanRoutes, ...runChangeRoutes],
+  explain: explainRoutes,
+  runEvents: runEventRoutes,
+  results: [...logRoutes, ...outputRoutes],
+  pools: poolRoutes,
+  training: trainRoutes,
+  tasks: taskRoutes,
+  schedules: [...scheduleRoutes, ...scheduleFiringRoutes, ...backfillRoutes],
+  datasets: datasetRoutes,
+  algorithms: algorithmRoutes,
+  models: [...modelRoutes, ...modelImportRoutes, ...modelChangeRoutes, ...modelDriftRoutes],
+  predict: predictRoutes,
+  // The repository comes first: `/v2/models/stats` is no model.
+  inference: [...inferenceRepositoryRoutes, ...inferenceRoutes],
+  mlflow: mlflowRoutes,
+  fleet: fleetRoutes,
+  retention: retentionRoutes,
+  notifications: notificationRoutes,
+  accounts: [...authRoutes, ...sessionRoutes, ...tokenRoutes, ...userRoutes, ...auditRoutes],
+  iris: [...articlesAuthRoutes, ...irisRoutes, ...irisModelRoutes],
+  health: [...healthRoutes, openApiRoute((): readonly Route[] => routes)],
+}
+type Features = typeof features
+
 /** The route table: all that the server answers. What is not here is 404, and only for those who have a token. */
-export const routes: readonly Route[] = [
-  ...dagRoutes,
-  ...dagColumnRoutes,
-  ...runRoutes,
-  ...runPlanRoutes,
-  ...runChangeRoutes,
-  ...explainRoutes,
-  ...runEventRoutes,
-  ...logRoutes,
-  ...outputRoutes,
-  ...outputRowRoutes,
-  ...outputDownloadRoutes,
-  ...poolRoutes,
-  ...trainRoutes,
-  ...batchPredictRoutes,
-  ...taskRoutes,
-  ...scheduleRoutes,
-  ...scheduleFiringRoutes,
-  ...backfillRoutes,
-  ...datasetRoutes,
-  ...algorithmRoutes,
-  ...modelRoutes,
-  ...modelImportRoutes,
-  ...modelChangeRoutes,
-  ...modelDriftRoutes,
-  ...predictRoutes,
-  // Before the others: `/v2/models/stats` is no model.
-  ...inferenceRepositoryRoutes,
-  ...inferenceRoutes,
-  ...mlflowRoutes,
-  ...fleetRoutes,
-  ...retentionRoutes,
-  ...notificationRoutes,
-  ...authRoutes,
-  ...sessionRoutes,
-  ...tokenRoutes,
-  ...userRoutes,
-  ...auditRoutes,
-  ...articlesAuthRoutes,
-  ...irisRoutes,
-  ...irisModelRoutes,
-  ...healthRoutes,
-  openApiRoute(() => routes),
-]
+export const routes: readonly Route[] = Object.values(features).flat()
+
+/** For each feature, the dependencies that its routes declare. */
+export type Wiring = {
+  readonly [F in keyof Features]: Features[F] extends readonly Route<infer D>[] ? D : never
+}
+
+/** Gives each route the dependencies of its own feature, and no others. */
+export const bindRoutes = (wiring: Wiring): readonly BoundRoute[] =>
+  (Object.keys(features) as (keyof Features)[]).flatMap((feature) =>
+    features[feature].map((route) => ({ ...route, deps: wiring[feature] }) as BoundRoute),
+  )

@@ -1,8 +1,12 @@
 import { algorithmListSchema, algorithmsQuerySchema } from '@celeriac/contracts'
-import { portCoercions } from '@celeriac/dag'
+import { portCoercions, type AlgorithmCatalog } from '@celeriac/dag'
 import { defineRoute, type Route } from '../http/route.ts'
 
-export const algorithmRoutes: readonly Route[] = [
+export interface AlgorithmDeps {
+  readonly algorithms: AlgorithmCatalog
+}
+
+export const algorithmRoutes: readonly Route<AlgorithmDeps>[] = [
   defineRoute({
     method: 'get',
     path: '/api/v1/algorithms',

@@ -8,10 +8,14 @@ import {
   validationSchema,
   given,
   pageView,
+  operatorColumnsQuerySchema,
+  operatorColumnsSchema,
+  type OperatorColumnsView,
 } from '@celeriac/contracts'
+import type { Store } from '@celeriac/core'
+import { columnsAfter, type OperatorTrails, type AlgorithmCatalog } from '@celeriac/dag'
 import {
   checkPools,
-  documentChecks,
   findDag,
   registerDocument,
   dagSummaryView,
@@ -19,6 +23,8 @@ import {
   listedDagView,
   documentScheduleView,
   scheduleChanged,
+  idOf,
+  type DocumentChecks,
 } from '@celeriac/workflows'
 import { documentBody, uncheckedDocumentBody } from './document-body.ts'
 import { defineRoute, type Route } from '../http/route.ts'
@@ -26,7 +32,13 @@ import { dagNameQuery, dagParams, dagVersionParams } from '../http/path-params.t
 
 const location = 'The DAG version'
 
-export const dagRoutes: readonly Route[] = [
+export interface DagDeps {
+  readonly store: Store
+  readonly algorithms: AlgorithmCatalog
+  readonly documents: DocumentChecks
+}
+
+export const dagRoutes: readonly Route<DagDeps>[] = [
   defineRoute({
     method: 'post',
     path: '/api/v1/dags',
@@ -78,7 +90,7 @@ export const dagRoutes: readonly Route[] = [
     },
     errors: ['LIMIT_DOCUMENTS'],
     async handle({ body }, deps) {
-      const { poolUses = [], ...verdict } = await documentChecks(deps).do('validate', body)
+      const { poolUses = [], ...verdict } = await deps.documents.do('validate', body)
       const problems = [...verdict.problems, ...(await checkPools(poolUses, deps.store))]
       return { status: 200, body: { ...verdict, problems } }
     },
@@ -143,4 +155,39 @@ export const dagRoutes: readonly Route[] = [
       return { status: 200, body: dagView(dag) }
     },
   }),
+  defineRoute({
+    method: 'post',
+    // `/dags/columns` is the address of a DAG with that name.
+    path: '/api/v1/dags/validate/columns',
+    operationId: 'findColumns',
+    tag: 'dags',
+    summary: 'The columns at the table ports of one operator of a document; nothing is run or stored.',
+    description: 'The document may be unfinished: missing parameters and edges are allowed.',
+    access: 'viewer',
+    query: operatorColumnsQuerySchema,
+    body: uncheckedDocumentBody,
+    answers: { 200: { description: 'The columns, by port', schema: operatorColumnsSchema } },
+    errors: ['VALIDATION_DAG_INVALID', 'NOT_FOUND_OPERATOR', 'LIMIT_DOCUMENTS'],
+    async handle({ query: { operator }, body }, deps) {
+      const trails = await deps.documents.do('trace', body, operator)
+      const inputs = await columnsOf(trails.inputs, deps.store)
+      const outputs = await columnsOf(trails.outputs, deps.store)
+      return { status: 200, body: { operator_id: operator, inputs, outputs } }
+    },
+  }),
 ]
+
+const columnsOf = (ports: OperatorTrails['inputs'], store: Store): Promise<OperatorColumnsView['inputs']> =>
+  Promise.all(
+    ports.map(async ({ port, trail }) => {
+      const id = trail === null ? null : idOf(trail.datasetId)
+      const [dataset] = id === null ? [] : await store.findDatasets([id])
+      if (trail === null || dataset === undefined) return { port, columns: null, is_exact: false }
+      const { columns, isExact } = columnsAfter(trail, dataset.columns)
+      return {
+        port,
+        columns: columns.map(({ name, type, nulls }) => ({ name, type, nulls })),
+        is_exact: isExact,
+      }
+    }),
+  )

@@ -7,7 +7,7 @@
 import { type ArtifactLayout, receiveFile } from '@celeriac/artifacts'
 import { datasetNameOf } from '@celeriac/contracts'
 import { AppError, type DatasetRecord, type Store } from '@celeriac/core'
-import { defaultHttpTimes, type HttpTimes, arrivingChunks, inTime } from '@celeriac/runtime/http'
+import { type HttpTimes, arrivingChunks, inTime } from '@celeriac/runtime/http'
 import { Staging, readTable, type TableOptions, checkOptions, parseRename } from '@celeriac/tabular'
 import type { Intake } from '@celeriac/workflows'
 import type { IncomingMessage } from 'node:http'
@@ -26,11 +26,10 @@ export interface ReceiveDeps {
   readonly artifacts: ArtifactLayout
   readonly newId: () => string
   readonly intake: Pick<Intake, 'watch'>
-  readonly maxDatasetBytes?: number
-  readonly times?: HttpTimes
+  /** Largest data set file. */
+  readonly maxDatasetBytes: number
+  readonly times: HttpTimes
 }
-
-const defaultMaxBytes = 4 * 1024 ** 3
 
 /** Throws VALIDATION_*, CONFLICT_DATASET_EXISTS, STORE_FULL, STORE_UNAVAILABLE; then nothing is left behind. */
 export async function receiveDataset(
@@ -42,12 +41,9 @@ export async function receiveDataset(
   checkOptions(query)
   await refuseTaken(query, deps.store)
   // An upload may take as long as it likes, but not stand still.
-  const { uploadStallMs: stallMs } = deps.times ?? defaultHttpTimes
+  const { uploadStallMs: stallMs } = deps.times
   const upload = await inTime(openUpload(request), stallMs)
-  const staging = new Staging(
-    () => receiveFile(deps.artifacts, deps.newId()),
-    deps.maxDatasetBytes ?? defaultMaxBytes,
-  )
+  const staging = new Staging(() => receiveFile(deps.artifacts, deps.newId()), deps.maxDatasetBytes)
   try {
     const chunks = arrivingChunks(upload.stream, { stallMs })
     const options = { ...query, format: query.format ?? claimedFormat(upload) }

@@ -10,9 +10,10 @@ import {
   pageView,
 } from '@celeriac/contracts'
 import { AppError } from '@celeriac/core'
+import type { AlgorithmCatalog } from '@celeriac/dag'
 import type { BodyReader } from '@celeriac/runtime/http'
-import { datasetPreviews, findSchedulesReading } from '@celeriac/workflows'
-import { receiveDataset } from './receive-dataset.ts'
+import { datasetPreviews, findSchedulesReading, type Intake } from '@celeriac/workflows'
+import { receiveDataset, type ReceiveDeps } from './receive-dataset.ts'
 import { removeDataset } from './remove-dataset.ts'
 import { uploadTypes } from './upload-parts.ts'
 import { datasetParams } from '../http/path-params.ts'
@@ -28,7 +29,12 @@ const upload: BodyReader<undefined> = {
   read: () => Promise.resolve(undefined),
 }
 
-export const datasetRoutes: readonly Route[] = [
+export interface DatasetDeps extends ReceiveDeps {
+  readonly algorithms: AlgorithmCatalog
+  readonly intake: Pick<Intake, 'watch' | 'require'>
+}
+
+export const datasetRoutes: readonly Route<DatasetDeps>[] = [
   defineRoute({
     method: 'post',
     path: '/api/v1/datasets',

@@ -1,9 +1,18 @@
-import { queueNames } from '@celeriac/broker'
+import { queueNames, type Topology } from '@celeriac/broker'
 import { queueListSchema, workerListSchema } from '@celeriac/contracts'
+import type { Broker } from '@celeriac/core'
+import type { WorkerInfo } from '@celeriac/engine'
 import { defineRoute, type Route } from '../http/route.ts'
 import { workerView } from './views.ts'
 
-export const fleetRoutes: readonly Route[] = [
+export interface FleetDeps {
+  readonly broker: Broker
+  readonly topology: Topology
+  readonly workers: () => readonly WorkerInfo[]
+  readonly servedPartitions: () => readonly number[]
+}
+
+export const fleetRoutes: readonly Route<FleetDeps>[] = [
   defineRoute({
     method: 'get',
     path: '/api/v1/workers',
@@ -25,7 +34,7 @@ export const fleetRoutes: readonly Route[] = [
     answers: { 200: { description: 'All queues', schema: queueListSchema } },
     errors: ['BROKER_UNAVAILABLE'],
     async handle(_input, { broker, topology, servedPartitions }) {
-      const depths = await broker.depths(queueNames(topology, servedPartitions?.()))
+      const depths = await broker.depths(queueNames(topology, servedPartitions()))
       return { status: 200, body: { items: depths.map((depth) => ({ ...depth })) } }
     },
   }),

@@ -8,10 +8,15 @@ import {
 import type { RetentionCounts } from '@celeriac/core'
 import type { RetentionPolicy } from './retention-policy.ts'
 import { defineRoute, type Route } from '../http/route.ts'
+import type { Retention } from './retention.ts'
 
 const path = '/api/v1/retention'
 
-export const retentionRoutes: readonly Route[] = [
+export interface RetentionRouteDeps {
+  readonly retention: Pick<Retention, 'policy' | 'state' | 'preview' | 'startNow'>
+}
+
+export const retentionRoutes: readonly Route<RetentionRouteDeps>[] = [
   defineRoute({
     method: 'get',
     path,

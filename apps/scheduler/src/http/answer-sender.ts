@@ -1,6 +1,5 @@
 /** Answers on their way out: of handlers, and of whatever was thrown on the way. For Express's responses and Node's own. */
 import { type AppError, type JsonObject, isAppError } from '@celeriac/core'
-import { defaultHttpTimes } from '@celeriac/runtime/http'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { TransportDeps } from './transport.ts'
 import { drainBody } from './drain-body.ts'
@@ -84,7 +83,7 @@ export async function sendAnswer(
   if (!request.complete) headers['connection'] = 'close'
   if (stream !== undefined && request.method !== 'HEAD') {
     response.locals.answeredAt = performance.now()
-    const { readerStallMs } = deps.times ?? defaultHttpTimes
+    const { readerStallMs } = deps.times
     response.writeHead(status, headers)
     await sendStream(response, stream, { signal: exchange.signal, stallMs: readerStallMs })
   } else if (body === undefined) sendEmpty(response, status, headers)
@@ -207,7 +206,7 @@ function measure(response: FactualResponse, deps: TransportDeps): void {
   const durationMs = answeredAt - startedAt
   const method = knownMethod(response.req.method ?? '')
   const { statusCode: status } = response
-  deps.observeRequest?.({ method, route, status, durationMs })
+  deps.observeRequest({ method, route, status, durationMs })
   if (deps.logger.isLevelEnabled('debug'))
     deps.logger.debug(
       { request_id: requestId, method, route, status, duration_ms: Math.round(durationMs) },

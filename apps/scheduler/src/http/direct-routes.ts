@@ -1,17 +1,17 @@
 import { checkInput } from '@celeriac/contracts'
 import type { IncomingMessage } from 'node:http'
 import { parse } from 'node:querystring'
-import type { GivenUrl, Route } from './route.ts'
+import type { GivenUrl, BoundRoute } from './route.ts'
 
 type Values = Readonly<Record<string, unknown>>
 
 /** A request's route, and what was in its URL. */
 export class RouteMatch {
-  readonly route: Route
+  readonly route: BoundRoute
   readonly given: GivenUrl
   #checked: { readonly params: unknown; readonly query: unknown } | null = null
 
-  constructor(route: Route, params: Values, query: Values) {
+  constructor(route: BoundRoute, params: Values, query: Values) {
     this.route = route
     this.given = { params, query }
   }
@@ -34,7 +34,7 @@ const longestKept = 300
 
 /** Express's way from a request to its handler costs more than a prediction: routes that say so are found before it. */
 export function directRoutes(
-  routes: readonly Route[],
+  routes: readonly BoundRoute[],
 ): (request: Pick<IncomingMessage, 'method' | 'url'>) => RouteMatch | null {
   const direct = routes
     .filter(({ isDirect }) => isDirect === true)

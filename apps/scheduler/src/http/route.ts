@@ -3,8 +3,7 @@ import type { BodyReader } from '@celeriac/runtime/http'
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import type { z } from 'zod'
 import type { Caller } from './caller.ts'
-import type { AuditAction } from '../accounts/audit-trail.ts'
-import type { ApiDeps } from '../api/api-deps.ts'
+import type { AuditAction } from './audit-actions.ts'
 import type { ErrorForm } from './error-form.ts'
 
 /**
@@ -94,7 +93,7 @@ export interface GivenUrl {
   readonly query: Readonly<Record<string, unknown>>
 }
 
-export interface RouteSpec<P, Q, B> {
+export interface RouteSpec<P, Q, B, D> {
   readonly method: 'get' | 'post' | 'put' | 'patch' | 'delete'
   /** OpenAPI form: `/api/v1/runs/{id}`. */
   readonly path: string
@@ -123,22 +122,32 @@ export interface RouteSpec<P, Q, B> {
   /** Called so often that it is found without a router; only in the very spelling of its path. @default false */
   readonly isDirect?: boolean
   /** Throws to refuse a request before its body is read: where that costs next to nothing. */
-  refuse?(input: NoInfer<Pick<RouteInput<P, Q, B>, 'params' | 'query' | 'headers'>>, deps: ApiDeps): void
+  readonly refuse?: (
+    input: NoInfer<Pick<RouteInput<P, Q, B>, 'params' | 'query' | 'headers'>>,
+    deps: D,
+  ) => void
   /**
    * The error that answers any request now of whoever may use the route, whatever it asks for: given before anything
    * else is looked at, so that refusals leave the machine to those that are answered. Of direct routes alone; path and
    * query are as they were given, not checked yet.
    */
-  overload?(given: GivenUrl, deps: ApiDeps): AppError | null
+  readonly overload?: (given: GivenUrl, deps: D) => AppError | null
   /** Left out where nothing is changed, and where the service behind the route records by itself. */
   readonly audit?: AuditSpec
-  handle(input: RouteInput<P, Q, B>, deps: ApiDeps): Promise<RouteAnswer> | RouteAnswer
+  readonly handle: (input: RouteInput<P, Q, B>, deps: D) => Promise<RouteAnswer> | RouteAnswer
 }
 
-/** A row of the route table, with the types of its parts forgotten. */
-export type Route = RouteSpec<unknown, unknown, unknown>
+/** A row of the route table, with the types of its input forgotten. `D` is the dependencies that its handler needs. */
+export type Route<D = never> = RouteSpec<unknown, unknown, unknown, D>
 
-/** Ties the schemas of a route to its handler's types. */
-export function defineRoute<P = undefined, Q = undefined, B = undefined>(spec: RouteSpec<P, Q, B>): Route {
-  return spec as unknown as Route
+/** A route with the dependencies of its feature. */
+export interface BoundRoute extends Route<object> {
+  readonly deps: object
+}
+
+/** Ties the schemas of a route to its handler's types. `D` comes from the type of the list that the route is in. */
+export function defineRoute<D, P = undefined, Q = undefined, B = undefined>(
+  spec: RouteSpec<P, Q, B, NoInfer<D>>,
+): Route<D> {
+  return spec as unknown as Route<D>
 }

@@ -8,6 +8,6 @@ export interface TransportDeps {
   readonly logger: Logger
   readonly clock: Clock
   readonly newId: () => string
-  readonly times?: HttpTimes
-  readonly observeRequest?: (sample: RequestSample) => void
+  readonly times: HttpTimes
+  readonly observeRequest: (sample: RequestSample) => void
 }

@@ -10,14 +10,14 @@ import { jsonBody } from '@celeriac/runtime/http'
 import { articlesLoginView, articlesUserView } from './account-views.ts'
 import { articlesForm } from './articles-form.ts'
 import { defineRoute, type Route } from '../http/route.ts'
-import { known } from '../accounts/routes/auth.ts'
+import { known, type AccountDeps } from '../accounts/routes/auth.ts'
 
 const path = '/api/auth'
 const maxBytes = 262_144
 const form = { tag: 'articles', errorForm: articlesForm } as const
 
 /** Accounts as the articles' clients know them: the same users and tokens as those of `/api/v1/auth`. */
-export const articlesAuthRoutes: readonly Route[] = [
+export const articlesAuthRoutes: readonly Route<AccountDeps>[] = [
   defineRoute({
     ...form,
     method: 'post',

@@ -7,11 +7,11 @@ import {
   fieldProblem,
   invalidInput,
 } from '@celeriac/contracts'
+import type { Store } from '@celeriac/core'
 import { jsonBody } from '@celeriac/runtime/http'
 import { z } from 'zod'
 import { articlesForm } from './articles-form.ts'
 import { irisChange, irisIdOf, irisNotFound, irisView, maxIrisRows, newIris } from './iris-rows.ts'
-import type { ApiDeps } from '../api/api-deps.ts'
 import { defineRoute, type Route, type RouteAnswer } from '../http/route.ts'
 
 const form = { tag: 'articles', errorForm: articlesForm } as const
@@ -26,7 +26,11 @@ const targetOf = ({ id }: Readonly<Record<string, unknown>>): number | null =>
   typeof id === 'string' ? irisIdOf(id) : null
 const theRow = { description: 'The row', schema: irisSchema }
 
-export const irisRoutes: readonly Route[] = [
+export interface IrisTableDeps {
+  readonly store: Store
+}
+
+export const irisRoutes: readonly Route<IrisTableDeps>[] = [
   defineRoute({
     ...list,
     method: 'get',
@@ -112,7 +116,7 @@ export const irisRoutes: readonly Route[] = [
   }),
 ]
 
-async function change(id: string, given: IrisPatch, { store }: Pick<ApiDeps, 'store'>): Promise<RouteAnswer> {
+async function change(id: string, given: IrisPatch, { store }: IrisTableDeps): Promise<RouteAnswer> {
   const row = await store.updateIris(irisChange(irisIdOf(id), given))
   if (row === null) throw irisNotFound()
   return { status: 200, body: irisView(row) }

@@ -1,3 +1,4 @@
+import type { ArtifactLayout } from '@celeriac/artifacts'
 import {
   irisPredictBodySchema,
   irisPredictionSchema,
@@ -9,17 +10,21 @@ import {
 import { isAppError } from '@celeriac/core'
 import { jsonBody, maxJsonBytes } from '@celeriac/runtime/http'
 import { type PredictAnswer, type PredictQuery, questionBody } from '@celeriac/serving'
-import { runNotFound } from '@celeriac/workflows'
+import { runNotFound, type SubmissionDeps } from '@celeriac/workflows'
 import { z } from 'zod'
 import { nameOf } from '../http/caller.ts'
 import { articlesForm } from './articles-form.ts'
 import { irisTrainingView } from './iris-training-view.ts'
 import { irisModel, startIrisTraining } from './iris-training.ts'
-import type { ApiDeps } from '../api/api-deps.ts'
 import { defineRoute, type Route, type RouteAnswer } from '../http/route.ts'
 import { requireRunId } from '../runs/operator-task.ts'
-import { predictHeaders, predictionsOf } from '../predict/routes.ts'
-import { timeoutQuery, timeoutSOf } from '../predict/requests.ts'
+import { predictHeaders, timeoutQuery, timeoutSOf, type PredictDeps } from '../predict/requests.ts'
+
+export interface IrisModelDeps extends SubmissionDeps, PredictDeps {
+  readonly artifacts: ArtifactLayout
+  /** Whether train and predict answer with JSON text inside a JSON string. */
+  readonly isArticlesJsonDouble: boolean
+}
 
 const form = { tag: 'articles', errorForm: articlesForm } as const
 
@@ -27,13 +32,13 @@ const form = { tag: 'articles', errorForm: articlesForm } as const
 const perhapsDouble = <S extends z.ZodType>(schema: S) =>
   z.union([schema, z.string().describe('With `CELERIAC_COMPAT_DOUBLE_JSON`: the same as JSON text.')])
 
-const answerOf = (status: number, body: unknown, deps: ApiDeps): RouteAnswer => ({
+const answerOf = (status: number, body: unknown, deps: IrisModelDeps): RouteAnswer => ({
   status,
   body,
-  isDoubleJson: deps.isArticlesJsonDouble === true,
+  isDoubleJson: deps.isArticlesJsonDouble,
 })
 
-export const irisModelRoutes: readonly Route[] = [
+export const irisModelRoutes: readonly Route<IrisModelDeps>[] = [
   defineRoute({
     ...form,
     method: 'post',
@@ -91,9 +96,9 @@ export const irisModelRoutes: readonly Route[] = [
     },
     errors: ['VALIDATION_ROW_INVALID', 'CONFLICT_MODEL_ARCHIVED', 'PREDICT_DEADLINE', 'PREDICT_SHED'],
     isDirect: true,
-    overload: (_given, { predictions }) => predictions?.overload(irisModel) ?? null,
+    overload: (_given, { predictions }) => predictions.overload(irisModel),
     refuse: ({ query: { timeout }, headers }, { predictions }) =>
-      predictions?.refuse(irisModel, timeoutSOf(headers, timeout) * 1_000),
+      predictions.refuse(irisModel, timeoutSOf(headers, timeout) * 1_000),
     async handle({ query: { timeout }, body, headers, signal }, deps) {
       const startedAt = deps.clock.now()
       const deadlineAt = startedAt + timeoutSOf(headers, timeout) * 1_000
@@ -101,7 +106,7 @@ export const irisModelRoutes: readonly Route[] = [
       const cluster = answer?.predictions[0]?.['cluster']
       return {
         ...answerOf(
-          deps.isArticlesJsonDouble === true ? 201 : 200,
+          deps.isArticlesJsonDouble ? 201 : 200,
           { predicted_cluster: Number.isInteger(cluster) ? cluster : null },
           deps,
         ),
@@ -112,9 +117,9 @@ export const irisModelRoutes: readonly Route[] = [
 ]
 
 /** Null: nothing was trained yet. */
-async function ask(query: PredictQuery, deps: ApiDeps): Promise<PredictAnswer | null> {
+async function ask(query: PredictQuery, deps: IrisModelDeps): Promise<PredictAnswer | null> {
   try {
-    return await predictionsOf(deps).predict(query)
+    return await deps.predictions.predict(query)
   } catch (error) {
     if (isAppError(error) && error.code === 'NOT_FOUND_MODEL') return null
     throw error

@@ -16,7 +16,6 @@ import {
 import { jsonBody } from '@celeriac/runtime/http'
 import { describeMismatches, modelStateView, modelView } from '@celeriac/workflows'
 import { nameOf } from '../http/caller.ts'
-import type { ApiDeps } from '../api/api-deps.ts'
 import { defineRoute, type Route } from '../http/route.ts'
 import { findModelVersion } from './routes.ts'
 import {
@@ -31,8 +30,14 @@ const aliasTarget = ({ name, alias }: Readonly<Record<string, unknown>>) => `${S
 const versionTarget = ({ name, version }: Readonly<Record<string, unknown>>) =>
   `${String(name)}/${String(version)}`
 
+export interface ModelChangeDeps {
+  readonly store: Store
+  /** Called after a change to a model's aliases, traffic or versions is stored. */
+  readonly modelChanged: (name: string) => void
+}
+
 /** All answer what is then; the same change again answers the same. */
-export const modelChangeRoutes: readonly Route[] = [
+export const modelChangeRoutes: readonly Route<ModelChangeDeps>[] = [
   defineRoute({
     method: 'put',
     path: '/api/v1/models/{name}/aliases/{alias}',
@@ -128,7 +133,7 @@ export const modelChangeRoutes: readonly Route[] = [
       )
     },
   }),
-  ...(['archive', 'restore'] as const).map((verb) =>
+  ...(['archive', 'restore'] as const).map((verb): Route<ModelChangeDeps> =>
     defineRoute({
       method: 'post',
       path: `/api/v1/models/{name}/versions/{version}/${verb}`,
@@ -149,7 +154,7 @@ export const modelChangeRoutes: readonly Route[] = [
           isArchived: verb === 'archive',
           actor: nameOf(caller),
         })
-        deps.modelChanged?.(model.name)
+        deps.modelChanged(model.name)
         return { status: 200, body: modelView(model) }
       },
     }),
@@ -171,7 +176,7 @@ export const modelChangeRoutes: readonly Route[] = [
     errors: ['NOT_FOUND_MODEL', 'CONFLICT_MODEL_NOT_ARCHIVED', 'CONFLICT_MODEL_IN_USE'],
     async handle({ params, caller }, deps) {
       const model = await deps.store.deleteModelVersion({ ...params, actor: nameOf(caller) })
-      deps.modelChanged?.(model.name)
+      deps.modelChanged(model.name)
       return { status: 200, body: modelView(model) }
     },
   }),
@@ -179,12 +184,12 @@ export const modelChangeRoutes: readonly Route[] = [
 
 /** Announces a finished change to the gateways. Warns if the version `favoured` is known to answer wrongly. */
 async function changed(
-  { modelChanged, store }: Pick<ApiDeps, 'modelChanged' | 'store'>,
+  { modelChanged, store }: ModelChangeDeps,
   change: Promise<ModelSummary>,
   favoured?: number,
 ) {
   const summary = await change
-  modelChanged?.(summary.name)
+  modelChanged(summary.name)
   const found =
     favoured === undefined ? null : await store.findModelVersion({ name: summary.name, version: favoured })
   const warnings = found === null ? [] : describeMismatches(found)

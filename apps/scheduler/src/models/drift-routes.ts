@@ -1,10 +1,19 @@
+import type { ArtifactLayout } from '@celeriac/artifacts'
 import { modelDriftSchema } from '@celeriac/contracts'
-import { readInputHistograms, ScoreWatch, oldestSliceAt, modelDriftView } from '@celeriac/serving'
+import type { Store, Clock } from '@celeriac/core'
+import { readInputHistograms, oldestSliceAt, modelDriftView, type ScoreWatch } from '@celeriac/serving'
 import { defineRoute, type Route } from '../http/route.ts'
 import { findModelVersion } from './routes.ts'
 import { modelVersionParams } from '../http/path-params.ts'
 
-export const modelDriftRoutes: readonly Route[] = [
+export interface DriftDeps {
+  readonly store: Store
+  readonly artifacts: ArtifactLayout
+  readonly clock: Clock
+  readonly scores: Pick<ScoreWatch, 'of' | 'writerOf'>
+}
+
+export const modelDriftRoutes: readonly Route<DriftDeps>[] = [
   defineRoute({
     method: 'get',
     path: '/api/v1/models/{name}/versions/{version}/drift',
@@ -21,7 +30,7 @@ export const modelDriftRoutes: readonly Route[] = [
       200: { description: 'Both histograms, and how far they are apart', schema: modelDriftSchema },
     },
     errors: ['NOT_FOUND_MODEL'],
-    async handle({ params }, { store, clock, artifacts, scores = new ScoreWatch(clock) }) {
+    async handle({ params }, { store, clock, artifacts, scores }) {
       const model = await findModelVersion(params, store)
       const { name, version } = model
       const [histograms, saved] = await Promise.all([

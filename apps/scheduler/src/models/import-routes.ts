@@ -1,13 +1,19 @@
+import type { ArtifactLayout } from '@celeriac/artifacts'
 import { importModelQuerySchema, newModelParamsSchema } from '@celeriac/contracts'
 import { arrivingChunks, requireType, type BodyReader } from '@celeriac/runtime/http'
-import { importModel, mayRunCode, requireWithinLimit } from '@celeriac/workflows'
+import {
+  importModel,
+  mayRunCode,
+  requireWithinLimit,
+  type SubmissionDeps,
+  type Intake,
+} from '@celeriac/workflows'
 import { nameOf } from '../http/caller.ts'
 import { idempotencyHeader, idempotencyKeyOf } from '../http/idempotency-key.ts'
 import { defineRoute, type Route } from '../http/route.ts'
 import { accepted, submittedTask } from '../tasks/train-routes.ts'
 
 const fileType = 'application/octet-stream'
-const defaultMaxBytes = 1024 ** 3
 
 /** Nothing is read before the handler asks for the chunks. */
 const modelFile: BodyReader<AsyncIterable<Buffer>> = {
@@ -19,7 +25,14 @@ const modelFile: BodyReader<AsyncIterable<Buffer>> = {
   },
 }
 
-export const modelImportRoutes: readonly Route[] = [
+export interface ModelImportDeps extends SubmissionDeps {
+  readonly artifacts: ArtifactLayout
+  readonly intake: Pick<Intake, 'watch' | 'require'>
+  /** Largest uploaded model. */
+  readonly maxModelBytes: number
+}
+
+export const modelImportRoutes: readonly Route<ModelImportDeps>[] = [
   defineRoute({
     method: 'post',
     path: '/api/v1/models/{name}/versions',
@@ -48,7 +61,7 @@ export const modelImportRoutes: readonly Route[] = [
       'BROKER_UNAVAILABLE',
     ],
     async handle({ params: { name }, query, body, headers, caller }, deps) {
-      const maxBytes = deps.maxModelBytes ?? defaultMaxBytes
+      const maxBytes = deps.maxModelBytes
       requireWithinLimit(Number(headers['content-length'] ?? 0), maxBytes)
       await deps.intake.require()
       const upload = { chunks: body, maxBytes, mayRunCode: mayRunCode(caller) }

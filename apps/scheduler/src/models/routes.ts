@@ -1,4 +1,4 @@
-import { deploymentArchive, findDeploymentFiles } from '@celeriac/artifacts'
+import { deploymentArchive, findDeploymentFiles, type ArtifactLayout } from '@celeriac/artifacts'
 import {
   modelChangePageSchema,
   modelPageSchema,
@@ -21,7 +21,12 @@ import { modelChangeView, modelRouteView, modelView } from '@celeriac/workflows'
 import { defineRoute, type Route } from '../http/route.ts'
 import { modelParams, modelVersionParams } from '../http/path-params.ts'
 
-export const modelRoutes: readonly Route[] = [
+export interface ModelDeps {
+  readonly store: Store
+  readonly artifacts: ArtifactLayout
+}
+
+export const modelRoutes: readonly Route<ModelDeps>[] = [
   defineRoute({
     method: 'get',
     path: '/api/v1/models',

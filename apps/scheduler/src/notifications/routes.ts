@@ -12,10 +12,16 @@ import {
   given,
   pageView,
 } from '@celeriac/contracts'
-import { AppError, type NotificationRecord } from '@celeriac/core'
+import { AppError, type NotificationRecord, type Store } from '@celeriac/core'
 import { defineRoute, type Route } from '../http/route.ts'
+import type { Notifier } from './notifier.ts'
 
-export const notificationRoutes: readonly Route[] = [
+export interface NotificationDeps {
+  readonly store: Store
+  readonly notifier: Pick<Notifier, 'targets' | 'test'>
+}
+
+export const notificationRoutes: readonly Route<NotificationDeps>[] = [
   defineRoute({
     method: 'get',
     path: '/api/v1/notifications',

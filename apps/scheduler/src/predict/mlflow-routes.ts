@@ -7,6 +7,7 @@ import {
   fieldProblem,
   invalidInput,
 } from '@celeriac/contracts'
+import type { Logger } from '@celeriac/runtime'
 import {
   csvRows,
   invocationBody,
@@ -22,19 +23,18 @@ import {
 } from '@celeriac/serving'
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { mlflowErrorForm, scoringErrors } from './error-forms.ts'
-import type { ApiDeps } from '../api/api-deps.ts'
 import { defineRoute, type Route, type RouteAnswer } from '../http/route.ts'
 import { modelParams } from '../http/path-params.ts'
-import { predictHeaderSpec } from '../models/routes/predict-header-spec.ts'
 import {
+  predictHeaderSpec,
+  timeoutSOf,
   gone,
   answerBody,
   predictHeaders,
-  predictionsOf,
   refusalsByModel,
   stickyKeyOf,
-} from './routes.ts'
-import { timeoutSOf } from './requests.ts'
+  type PredictDeps,
+} from './requests.ts'
 
 const mlflowRoute = { tag: 'inference', errorForm: mlflowErrorForm } as const
 const statusRoute = { ...mlflowRoute, method: 'get', access: 'public', errors: [] } as const
@@ -52,8 +52,15 @@ const invocationRoute = {
 } as const
 const plain = { 'content-type': 'text/plain; charset=utf-8' }
 
+export interface MlflowDeps extends PredictDeps {
+  readonly logger: Logger
+  readonly version: string
+  /** The model that `/invocations` uses when the request names none. */
+  readonly invocationsModel: ModelAddress | null
+}
+
 /** These routes answer as MLflow's scoring server does. */
-export const mlflowRoutes: readonly Route[] = [
+export const mlflowRoutes: readonly Route<MlflowDeps>[] = [
   defineRoute({
     ...invocationRoute,
     path: '/invocations',
@@ -62,15 +69,15 @@ export const mlflowRoutes: readonly Route[] = [
     query: mlflowQuerySchema,
     overload: ({ query }, deps) => {
       const name = query['model'] ?? deps.invocationsModel?.name
-      return typeof name === 'string' ? (deps.predictions?.overload(name) ?? null) : null
+      return typeof name === 'string' ? deps.predictions.overload(name) : null
     },
     refuse: ({ query: { model: name, timeout }, headers }, { predictions, invocationsModel }) => {
       const asked = name ?? invocationsModel?.name
-      if (asked !== undefined) predictions?.refuse(asked, timeoutSOf(headers, timeout) * 1_000)
+      if (asked !== undefined) predictions.refuse(asked, timeoutSOf(headers, timeout) * 1_000)
     },
     handle({ query: { model: name, version, alias, timeout }, body, headers, request }, deps) {
       const address = name === undefined ? deps.invocationsModel : { name, ...named({ version, alias }) }
-      if (address === undefined)
+      if (address === null)
         throw invalidInput('the request does not specify a model', [
           fieldProblem('query.model', 'expected a model name, because CELERIAC_INVOCATIONS_MODEL is not set'),
         ])
@@ -128,12 +135,12 @@ interface InvocationCall {
 async function invoke(
   address: ModelAddress,
   { body, headers, request, timeoutS }: InvocationCall,
-  deps: ApiDeps,
+  deps: MlflowDeps,
 ): Promise<RouteAnswer> {
   const startedAt = deps.clock.now()
   const stickyKey = stickyKeyOf(headers)
   const deadlineAt = startedAt + timeoutSOf(headers, timeoutS) * 1_000
-  const service = predictionsOf(deps)
+  const service = deps.predictions
   const readSmall = async (small: Invocation): Promise<AskedRows> =>
     'csv' in small
       ? { head: {}, asked: csvRows(small.csv, (await service.describe(address)).signature) }
@@ -157,11 +164,11 @@ async function invoke(
 }
 
 /** When each interface warned last. */
-const warnedAt = new WeakMap<ApiDeps, number>()
+const warnedAt = new WeakMap<MlflowDeps, number>()
 const warnEveryMs = 60_000
 
 /** As MLflow's server does it, but one line a minute: clients send the same with each request. */
-function warnOfIgnored(names: readonly string[], deps: ApiDeps): void {
+function warnOfIgnored(names: readonly string[], deps: MlflowDeps): void {
   const now = deps.clock.now()
   if (names.length === 0 || now - (warnedAt.get(deps) ?? -Infinity) < warnEveryMs) return
   warnedAt.set(deps, now)

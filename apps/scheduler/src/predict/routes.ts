@@ -4,36 +4,23 @@ import {
   predictionSchema,
   predictQuerySchema,
   predictTimeoutSchema,
-  textSchema,
-  fieldProblem,
-  invalidInput,
 } from '@celeriac/contracts'
-import { AppError, leadingAlias } from '@celeriac/core'
-import { type PredictAnswer, predictBody, openBody } from '@celeriac/serving'
-import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
-import type { ApiDeps } from '../api/api-deps.ts'
-import { LongJson } from '../http/json-in-turns.ts'
-import { defineRoute, type GivenUrl, type Route } from '../http/route.ts'
+import { leadingAlias } from '@celeriac/core'
+import { predictBody, openBody } from '@celeriac/serving'
+import { defineRoute, type Route } from '../http/route.ts'
 import { modelParams } from '../http/path-params.ts'
-import { timeoutSOf } from './requests.ts'
+import {
+  timeoutSOf,
+  type PredictDeps,
+  gone,
+  answerBody,
+  predictHeaders,
+  refusalsByModel,
+  stickyKeyOf,
+  stickyKeySchema,
+} from './requests.ts'
 
-const stickyKeySchema = textSchema(200)
-
-interface RequestHead {
-  readonly params: { readonly name: string }
-  readonly query: { readonly timeout?: number | undefined }
-  readonly headers: IncomingHttpHeaders
-}
-
-/** Routes with the name of a model in their path shed load in this way, before they read a body. */
-export const refusalsByModel = {
-  overload: ({ params: { name } }: GivenUrl, { predictions }: ApiDeps): AppError | null =>
-    predictions?.overload(String(name)) ?? null,
-  refuse: ({ params, query, headers }: RequestHead, { predictions }: ApiDeps): void =>
-    predictions?.refuse(params.name, timeoutSOf(headers, query.timeout) * 1_000),
-}
-
-export const predictRoutes: readonly Route[] = [
+export const predictRoutes: readonly Route<PredictDeps>[] = [
   defineRoute({
     method: 'post',
     path: '/api/v1/models/{name}/predict',
@@ -82,7 +69,7 @@ export const predictRoutes: readonly Route[] = [
         ...(version === undefined ? {} : { version }),
         ...(alias === undefined ? {} : { alias }),
       }
-      const predictions = predictionsOf(deps)
+      const { predictions } = deps
       const opened = openBody(
         body,
         (head) => ({ head, asked: { rows: head.rows, columns: head.columns ?? null } }),
@@ -111,52 +98,3 @@ export const predictRoutes: readonly Route[] = [
     },
   }),
 ]
-
-/** Whether the caller has gone. Asked now and then; an AbortSignal for every request would cost more than it saves. */
-export const gone = ({ socket }: IncomingMessage): { readonly aborted: boolean } => new SocketSignal(socket)
-
-/** This is a class because a literal with a getter defines the getter anew for each request. */
-class SocketSignal {
-  readonly #socket: IncomingMessage['socket']
-
-  constructor(socket: IncomingMessage['socket']) {
-    this.#socket = socket
-  }
-
-  get aborted(): boolean {
-    return this.#socket.destroyed
-  }
-}
-
-/** Throws PREDICT_SHED where nothing serves predictions. */
-export function predictionsOf({ predictions }: ApiDeps): NonNullable<ApiDeps['predictions']> {
-  if (predictions !== undefined) return predictions
-  throw new AppError('PREDICT_SHED', 'nothing serves predictions in this installation')
-}
-
-/** Headers of an answer, the same in every protocol. `totalMs` is the time since the request arrived. */
-export const predictHeaders = (
-  { model, route, timing }: Pick<PredictAnswer, 'model' | 'route' | 'timing'>,
-  totalMs: number,
-): Readonly<Record<string, string>> => ({
-  'x-model-version': String(model.version),
-  'x-route': route,
-  'server-timing': `queue;dur=${ms(timing.queueMs)}, compute;dur=${ms(timing.computeMs)}, total;dur=${ms(totalMs)}`,
-})
-
-/** The body of an answer; one of many rows is written in pieces. */
-export const answerBody = ({ predictions }: Pick<PredictAnswer, 'predictions'>, body: unknown): unknown =>
-  predictions.length > 32 && !(body instanceof Uint8Array) ? new LongJson(body) : body
-
-const ms = (duration: number): number => Math.max(0, Math.round(duration * 1_000) / 1_000)
-
-/** The header `X-Sticky-Key`. Throws VALIDATION_BODY_INVALID. */
-export function stickyKeyOf(headers: IncomingHttpHeaders): string | undefined {
-  const given = headers['x-sticky-key']
-  if (given === undefined) return undefined
-  const key = stickyKeySchema.safeParse(given)
-  if (key.success) return key.data
-  throw invalidInput('the header X-Sticky-Key is not valid', [
-    fieldProblem('headers.X-Sticky-Key', 'expected a single line of 1 to 200 characters'),
-  ])
-}

@@ -3,6 +3,7 @@ import { AppError } from '@celeriac/core'
 import type { ModelAddress } from '@celeriac/serving'
 import { z } from 'zod'
 import { v2ErrorForm } from './error-forms.ts'
+import type { Route } from '../http/route.ts'
 
 export const v2Route = { tag: 'inference', errorForm: v2ErrorForm } as const
 
@@ -26,15 +27,15 @@ export function addressOf({ name, version }: V2Params): ModelAddress {
 }
 
 /** The route of a model and that of one of its versions: the same but for the path. */
-export const withAndWithoutVersion = <Row>(
+export const withAndWithoutVersion = <D>(
   rowOf: (place: {
     /** `/v2/models/{name}` or `/v2/models/{name}/versions/{version}`. */
     readonly path: string
     readonly params: z.ZodType<V2Params>
     /** Goes behind operation ids. */
     readonly suffix: '' | 'Version'
-  }) => Row,
-): readonly Row[] => [
+  }) => Route<D>,
+): readonly Route<D>[] => [
   rowOf({ path: '/v2/models/{name}', params: v2ModelParams, suffix: '' }),
   rowOf({ path: '/v2/models/{name}/versions/{version}', params: v2VersionParams, suffix: 'Version' }),
 ]

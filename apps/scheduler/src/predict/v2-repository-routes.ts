@@ -7,14 +7,27 @@ import {
   type V2Index,
   checkInput,
 } from '@celeriac/contracts'
-import { AppError, type ModelVersionRecord } from '@celeriac/core'
+import { AppError, type ModelVersionRecord, type Store } from '@celeriac/core'
 import type { BodyReader } from '@celeriac/runtime/http'
-import { parseLenientJson, readProtocolBody, v2StatisticsView } from '@celeriac/serving'
+import {
+  parseLenientJson,
+  readProtocolBody,
+  v2StatisticsView,
+  type ModelHealth,
+  type ModelMemory,
+  type PredictionCounts,
+} from '@celeriac/serving'
 import type { z } from 'zod'
-import type { ApiDeps } from '../api/api-deps.ts'
 import { defineRoute, type Route } from '../http/route.ts'
 import { addressOf, v2ModelParams, v2Route, withAndWithoutVersion } from './v2-paths.ts'
-import { predictionsOf } from './routes.ts'
+import type { PredictDeps } from './requests.ts'
+
+export interface RepositoryDeps extends PredictDeps {
+  readonly store: Store
+  readonly modelHealth: Pick<ModelHealth, 'findFaults'>
+  readonly modelMemory: Pick<ModelMemory, 'load' | 'unload'>
+  readonly predictionCounts: Pick<PredictionCounts, 'of'>
+}
 
 const pageSize = 200
 /** Such bodies hold a flag or nothing. */
@@ -35,7 +48,7 @@ const repositoryBody = <S extends z.ZodType>(schema: S): BodyReader<z.output<S>>
   },
 })
 
-const memoryRoute = (verb: 'load' | 'unload', operationId: string, summary: string): Route =>
+const memoryRoute = (verb: 'load' | 'unload', operationId: string, summary: string): Route<RepositoryDeps> =>
   defineRoute({
     ...v2Route,
     method: 'post',
@@ -49,13 +62,13 @@ const memoryRoute = (verb: 'load' | 'unload', operationId: string, summary: stri
     answers: { 200: { description: 'The workers were notified', schema: v2RepositoryAnswerSchema } },
     errors: ['NOT_FOUND_MODEL', 'BROKER_UNAVAILABLE', 'PREDICT_SHED'],
     async handle({ params }, deps) {
-      await memoryOf(deps)[verb](params.name)
+      await deps.modelMemory[verb](params.name)
       return { status: 200, body: {} }
     },
   })
 
 /** The repository and statistics extensions of the Open Inference Protocol. */
-export const inferenceRepositoryRoutes: readonly Route[] = [
+export const inferenceRepositoryRoutes: readonly Route<RepositoryDeps>[] = [
   defineRoute({
     ...v2Route,
     method: 'post',
@@ -94,7 +107,7 @@ export const inferenceRepositoryRoutes: readonly Route[] = [
       return { status: 200, body: statistics(await versionsOf({}, deps), deps) }
     },
   }),
-  ...withAndWithoutVersion(({ path, params, suffix }) =>
+  ...withAndWithoutVersion<RepositoryDeps>(({ path, params, suffix }) =>
     defineRoute({
       ...v2Route,
       method: 'get',
@@ -114,7 +127,7 @@ export const inferenceRepositoryRoutes: readonly Route[] = [
         const address = addressOf(place)
         const isOne = (address.version ?? address.alias) !== undefined
         const versions = isOne
-          ? [(await predictionsOf(deps).describe(address)).model]
+          ? [(await deps.predictions.describe(address)).model]
           : await versionsOf({ name: address.name }, deps)
         if (versions.length === 0)
           throw new AppError('NOT_FOUND_MODEL', 'there is no such model', { details: { name: address.name } })
@@ -124,15 +137,10 @@ export const inferenceRepositoryRoutes: readonly Route[] = [
   ),
 ]
 
-function memoryOf({ modelMemory }: ApiDeps): NonNullable<ApiDeps['modelMemory']> {
-  if (modelMemory !== undefined) return modelMemory
-  throw new AppError('PREDICT_SHED', 'nothing serves predictions in this installation')
-}
-
 /** Versions by name, then number. */
 async function versionsOf(
   filter: { readonly name?: string },
-  { store }: Pick<ApiDeps, 'store'>,
+  { store }: Pick<RepositoryDeps, 'store'>,
 ): Promise<readonly ModelVersionRecord[]> {
   const versions: ModelVersionRecord[] = []
   let cursor: string | null = null
@@ -153,17 +161,20 @@ type Named = Pick<ModelVersionRecord, 'name' | 'version'>
 const byNameAndVersion = (a: Named, b: Named): number =>
   a.name < b.name ? -1 : a.name > b.name ? 1 : a.version - b.version
 
-async function indexOf({ store, modelHealth }: Pick<ApiDeps, 'store' | 'modelHealth'>): Promise<V2Index> {
+async function indexOf({
+  store,
+  modelHealth,
+}: Pick<RepositoryDeps, 'store' | 'modelHealth'>): Promise<V2Index> {
   const versions = await store.listModelVersionHeads(mostVersions)
-  const faults = await modelHealth?.findFaults(versions.filter(({ isArchived }) => !isArchived))
+  const faults = await modelHealth.findFaults(versions.filter(({ isArchived }) => !isArchived))
   return versions.toSorted(byNameAndVersion).map(({ name, version, uri, isArchived }) => {
-    const reason = isArchived ? 'archived' : (faults?.get(uri) ?? '')
+    const reason = isArchived ? 'archived' : (faults.get(uri) ?? '')
     return { name, version: String(version), state: reason === '' ? 'READY' : 'UNAVAILABLE', reason }
   })
 }
 
-const statistics = (versions: readonly ModelVersionRecord[], { predictionCounts }: ApiDeps) => ({
+const statistics = (versions: readonly ModelVersionRecord[], { predictionCounts }: RepositoryDeps) => ({
   model_stats: versions.map((model) =>
-    v2StatisticsView(model, predictionCounts?.of(model.name, model.version) ?? null),
+    v2StatisticsView(model, predictionCounts.of(model.name, model.version)),
   ),
 })

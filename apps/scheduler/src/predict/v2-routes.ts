@@ -6,28 +6,37 @@ import {
   v2ReadySchema,
   v2ServerSchema,
 } from '@celeriac/contracts'
-import { infer, inferBody, v2ModelView } from '@celeriac/serving'
+import type { Store } from '@celeriac/core'
+import { infer, inferBody, v2ModelView, type ModelHealth } from '@celeriac/serving'
 import { scoringErrors } from './error-forms.ts'
 import { defineRoute, type Route } from '../http/route.ts'
 import { addressOf, v2Route, withAndWithoutVersion } from './v2-paths.ts'
-import { predictHeaderSpec } from '../models/routes/predict-header-spec.ts'
 import {
+  predictHeaderSpec,
+  timeoutQuery,
+  timeoutSOf,
   gone,
   answerBody,
   predictHeaders,
-  predictionsOf,
   refusalsByModel,
   stickyKeyOf,
-} from './routes.ts'
-import { timeoutQuery, timeoutSOf } from './requests.ts'
+  type PredictDeps,
+} from './requests.ts'
 
 /** What is offered beyond the protocol itself. */
 const extensions = ['binary_tensor_data', 'model_repository', 'parameters', 'statistics']
 /** Most versions that the metadata of a model lists: the newest. */
 const mostVersions = 200
 
+export interface InferenceDeps extends PredictDeps {
+  readonly store: Store
+  readonly version: string
+  readonly modelHealth: Pick<ModelHealth, 'isServed' | 'require'>
+  readonly readiness: () => Promise<{ readonly ready: boolean }>
+}
+
 /** The Open Inference Protocol, V2: server, models and inference. The repository has a file of its own. */
-export const inferenceRoutes: readonly Route[] = [
+export const inferenceRoutes: readonly Route<InferenceDeps>[] = [
   defineRoute({
     ...v2Route,
     method: 'get',
@@ -64,11 +73,11 @@ export const inferenceRoutes: readonly Route[] = [
     errors: [],
     async handle(_input, deps) {
       const { ready: isReady } = await deps.readiness()
-      const ready = isReady && (await deps.modelHealth?.isServed()) !== false
+      const ready = isReady && (await deps.modelHealth.isServed())
       return { status: ready ? 200 : 503, body: { ready } }
     },
   }),
-  ...withAndWithoutVersion(({ path, params, suffix }) =>
+  ...withAndWithoutVersion<InferenceDeps>(({ path, params, suffix }) =>
     defineRoute({
       ...v2Route,
       method: 'get',
@@ -80,7 +89,7 @@ export const inferenceRoutes: readonly Route[] = [
       answers: { 200: { description: 'The model', schema: v2ModelSchema } },
       errors: ['NOT_FOUND_MODEL', 'CONFLICT_MODEL_ARCHIVED', 'TASK_ARTIFACT_NOT_FOUND', 'PREDICT_SHED'],
       async handle({ params: place }, deps) {
-        const { model, signature } = await predictionsOf(deps).describe(addressOf(place))
+        const { model, signature } = await deps.predictions.describe(addressOf(place))
         const { items } = await deps.store.listModelVersions({ name: model.name, limit: mostVersions })
         const versions = items.filter(({ archivedAt }) => archivedAt === null).map(({ version }) => version)
         return {
@@ -94,7 +103,7 @@ export const inferenceRoutes: readonly Route[] = [
       },
     }),
   ),
-  ...withAndWithoutVersion(({ path, params, suffix }) =>
+  ...withAndWithoutVersion<InferenceDeps>(({ path, params, suffix }) =>
     defineRoute({
       ...v2Route,
       method: 'get',
@@ -107,13 +116,13 @@ export const inferenceRoutes: readonly Route[] = [
       answers: { 200: { description: 'It can', schema: v2ModelReadySchema } },
       errors: ['NOT_FOUND_MODEL', 'CONFLICT_MODEL_ARCHIVED', 'TASK_ARTIFACT_NOT_FOUND', 'PREDICT_SHED'],
       async handle({ params: place }, deps) {
-        const { model } = await predictionsOf(deps).describe(addressOf(place))
-        await deps.modelHealth?.require(model)
+        const { model } = await deps.predictions.describe(addressOf(place))
+        await deps.modelHealth.require(model)
         return { status: 200, body: { name: model.name, ready: true } }
       },
     }),
   ),
-  ...withAndWithoutVersion(({ path, params, suffix }) =>
+  ...withAndWithoutVersion<InferenceDeps>(({ path, params, suffix }) =>
     defineRoute({
       ...v2Route,
       method: 'post',
@@ -151,7 +160,7 @@ export const inferenceRoutes: readonly Route[] = [
           signal: gone(request),
           ...(stickyKey === undefined ? {} : { stickyKey }),
         }
-        const { answer, encoded } = await infer(addressOf(place), body, circumstances, predictionsOf(deps))
+        const { answer, encoded } = await infer(addressOf(place), body, circumstances, deps.predictions)
         return {
           status: 200,
           headers: { ...predictHeaders(answer, deps.clock.now() - startedAt), ...encoded.headers },

@@ -1,6 +1,13 @@
+import type { ArtifactLayout } from '@celeriac/artifacts'
 import { rerunBodySchema, runSchema } from '@celeriac/contracts'
 import { jsonBody } from '@celeriac/runtime/http'
-import { requestCancel, requestRerun, refuseImportRerun } from '@celeriac/workflows'
+import {
+  requestCancel,
+  requestRerun,
+  refuseImportRerun,
+  type ChangeRunDeps,
+  type Admission,
+} from '@celeriac/workflows'
 import { defineRoute, type Route } from '../http/route.ts'
 import { requireRunId } from './operator-task.ts'
 import { runParams } from '../http/path-params.ts'
@@ -8,7 +15,12 @@ import { readRun } from './routes.ts'
 
 const accepted = { description: "Accepted; the run's current state", schema: runSchema, location: 'The run' }
 
-export const runChangeRoutes: readonly Route[] = [
+export interface RunChangeDeps extends ChangeRunDeps {
+  readonly artifacts: ArtifactLayout
+  readonly admission: Pick<Admission, 'gate' | 'kick'>
+}
+
+export const runChangeRoutes: readonly Route<RunChangeDeps>[] = [
   defineRoute({
     method: 'post',
     path: '/api/v1/runs/{id}/cancel',

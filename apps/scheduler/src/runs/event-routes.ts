@@ -1,4 +1,6 @@
 import { runEventData } from '@celeriac/contracts'
+import type { Store, Clock } from '@celeriac/core'
+import type { Logger } from '@celeriac/runtime'
 import { runNotFound, runView } from '@celeriac/workflows'
 import { z } from 'zod'
 import { hasSeenEnd, parseEventId, runEvents } from '../live/run-events.ts'
@@ -6,8 +8,16 @@ import { eventStreamText } from '../http/event-stream.ts'
 import { defineRoute, type Route } from '../http/route.ts'
 import { requireRunId } from './operator-task.ts'
 import { runParams } from '../http/path-params.ts'
+import type { LiveFeed } from '../live/live-feed.ts'
 
-export const runEventRoutes: readonly Route[] = [
+export interface RunEventDeps {
+  readonly store: Store
+  readonly live: Pick<LiveFeed, 'watch'>
+  readonly clock: Clock
+  readonly logger: Logger
+}
+
+export const runEventRoutes: readonly Route<RunEventDeps>[] = [
   defineRoute({
     method: 'get',
     path: '/api/v1/runs/{id}/events',

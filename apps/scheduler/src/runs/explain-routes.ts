@@ -13,14 +13,14 @@ import {
   type TaskExplanation,
   type Facts,
   gatherFacts,
+  type GatherDeps,
 } from '@celeriac/engine'
 import { runNotFound } from '@celeriac/workflows'
-import type { ApiDeps } from '../api/api-deps.ts'
 import { defineRoute, type Route } from '../http/route.ts'
 import { requireRunId } from './operator-task.ts'
 import { operatorParams, runParams } from '../http/path-params.ts'
 
-export const explainRoutes: readonly Route[] = [
+export const explainRoutes: readonly Route<GatherDeps>[] = [
   defineRoute({
     method: 'get',
     path: '/api/v1/runs/{id}/explain',
@@ -81,9 +81,9 @@ export const explainRoutes: readonly Route[] = [
   }),
 ]
 
-async function factsOf(runId: string, deps: ApiDeps, operatorId?: string): Promise<Facts> {
+async function factsOf(runId: string, deps: GatherDeps, operatorId?: string): Promise<Facts> {
   requireRunId(runId)
-  const facts = await gatherFacts(runId, { ...deps, view: deps.explain }, operatorId)
+  const facts = await gatherFacts(runId, deps, operatorId)
   if (facts === null) throw runNotFound(runId)
   return facts
 }

@@ -1,12 +1,16 @@
-import { pathOf, readLogPage, readLogTail } from '@celeriac/artifacts'
+import { pathOf, readLogPage, readLogTail, type ArtifactLayout } from '@celeriac/artifacts'
 import { logPageSchema, logsQuerySchema, type LogPageView, isoOf } from '@celeriac/contracts'
-import { AppError, isFinalTaskState } from '@celeriac/core'
-import type { ApiDeps } from '../api/api-deps.ts'
+import { AppError, isFinalTaskState, type Store } from '@celeriac/core'
 import { defineRoute, type Route } from '../http/route.ts'
 import { findOperatorTask } from './operator-task.ts'
 import { operatorParams } from '../http/path-params.ts'
 
-export const logRoutes: readonly Route[] = [
+export interface LogDeps {
+  readonly store: Store
+  readonly artifacts: ArtifactLayout
+}
+
+export const logRoutes: readonly Route<LogDeps>[] = [
   defineRoute({
     method: 'get',
     path: '/api/v1/runs/{id}/operators/{operator}/logs',
@@ -36,7 +40,7 @@ interface LogQuery {
 export async function readLogs(
   params: { readonly id: string; readonly operator: string },
   query: LogQuery,
-  deps: ApiDeps,
+  deps: LogDeps,
 ): Promise<LogPageView> {
   // The state is read before the file: a worker writes its last line before it reports the end, so that an end seen
   // here means that the file is whole.

@@ -1,6 +1,11 @@
-import { AppError, type ArtifactRef, type JsonObject, type OperatorTaskRecord } from '@celeriac/core'
+import {
+  AppError,
+  type ArtifactRef,
+  type JsonObject,
+  type OperatorTaskRecord,
+  type Store,
+} from '@celeriac/core'
 import { runNotFound } from '@celeriac/workflows'
-import type { ApiDeps } from '../api/api-deps.ts'
 
 const uuidPattern = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/
 
@@ -18,7 +23,7 @@ export function requireRunId(id: string): void {
  */
 export async function findOperatorTask(
   params: { readonly id: string; readonly operator: string },
-  { store }: Pick<ApiDeps, 'store'>,
+  { store }: { readonly store: Store },
 ): Promise<OperatorTaskRecord> {
   requireRunId(params.id)
   const found = await store.findOperatorTask({ runId: params.id, operatorId: params.operator })
@@ -33,7 +38,7 @@ export async function findOperatorTask(
 export async function findTable(
   params: { readonly id: string; readonly operator: string; readonly port: number },
   details: JsonObject,
-  deps: Pick<ApiDeps, 'store'>,
+  deps: { readonly store: Store },
 ): Promise<ArtifactRef> {
   const { task } = await findOperatorTask(params, deps)
   const artifact = task.result?.outputs[String(params.port)]

@@ -1,14 +1,26 @@
-import { isBelow, type ArtifactLayout, readSidecar } from '@celeriac/artifacts'
-import { outputSchema, type OutputView } from '@celeriac/contracts'
-import { AppError, type ArtifactRef } from '@celeriac/core'
+import { isBelow, type ArtifactLayout, readSidecar, artifactFile } from '@celeriac/artifacts'
+import {
+  outputSchema,
+  type OutputView,
+  tableRowsQuerySchema,
+  tableRowsSchema,
+  downloadFormats,
+} from '@celeriac/contracts'
+import { AppError, type ArtifactRef, type Store } from '@celeriac/core'
+import { decoders, isDecoderLimit, tableParts, joinParquet, forSpreadsheets } from '@celeriac/tabular'
 import { z } from 'zod'
 import { defineRoute, type Route } from '../http/route.ts'
-import { findOperatorTask } from './operator-task.ts'
+import { findOperatorTask, findTable } from './operator-task.ts'
 import { outputParams } from '../http/path-params.ts'
 
 const previewSchema = z.object({ columns: z.array(z.string()), rows: z.array(z.array(z.unknown())) })
 
-export const outputRoutes: readonly Route[] = [
+export interface OutputDeps {
+  readonly store: Store
+  readonly artifacts: ArtifactLayout
+}
+
+export const outputRoutes: readonly Route<OutputDeps>[] = [
   defineRoute({
     method: 'get',
     path: '/api/v1/runs/{id}/operators/{operator}/outputs/{port}',
@@ -43,6 +55,101 @@ export const outputRoutes: readonly Route[] = [
         preview: preview.success ? preview.data : null,
       }
       return { status: 200, body }
+    },
+  }),
+  defineRoute({
+    method: 'get',
+    path: '/api/v1/runs/{id}/operators/{operator}/outputs/{port}/rows',
+    operationId: 'getOutputRows',
+    tag: 'runs',
+    summary: 'A page of table rows; for the next page, repeat the request with `next_offset`.',
+    access: 'viewer',
+    params: outputParams,
+    query: tableRowsQuerySchema,
+    answers: { 200: { description: 'The rows', schema: tableRowsSchema } },
+    errors: [
+      'NOT_FOUND_RUN',
+      'NOT_FOUND_OPERATOR',
+      'NOT_FOUND_OUTPUT',
+      'LIMIT_DOCUMENTS',
+      'VALIDATION_DECODING_LIMIT',
+    ],
+    async handle({ params, query }, { store, artifacts }) {
+      const details = { run_id: params.id, operator_id: params.operator, port: params.port }
+      const { uri, rows } = await findTable(params, details, { store })
+      const body = await tableParts(uri, artifacts)
+        .then((parts) =>
+          decoders.views.run('readRows', {
+            ...query,
+            paths: parts.map(({ path }) => path),
+            total: rows ?? null,
+          }),
+        )
+        .catch((cause: unknown) => {
+          if (isDecoderLimit(cause)) throw cause
+          throw new AppError('NOT_FOUND_OUTPUT', 'the files of the table are gone, or cannot be read here', {
+            cause,
+            details,
+          })
+        })
+      return { status: 200, body }
+    },
+  }),
+  defineRoute({
+    method: 'get',
+    path: '/api/v1/runs/{id}/operators/{operator}/outputs/{port}/download',
+    operationId: 'downloadOutput',
+    tag: 'runs',
+    summary:
+      'A table as a file: Parquet; CSV where the operator wrote one beside it (batch predict, when asked).',
+    description: 'A table that was written as several Parquet files comes as one.',
+    access: 'viewer',
+    params: outputParams,
+    query: z.strictObject({
+      format: z
+        .enum(downloadFormats)
+        .default('parquet')
+        .describe(
+          '`csv` is exact, for programs. `spreadsheet` is CSV for Excel and LibreOffice: text that they would run as a formula or change has an apostrophe in front.',
+        ),
+    }),
+    answers: { 200: { description: 'The file', contentType: 'application/octet-stream' } },
+    errors: [
+      'NOT_FOUND_RUN',
+      'NOT_FOUND_OPERATOR',
+      'NOT_FOUND_OUTPUT',
+      'LIMIT_DOCUMENTS',
+      'VALIDATION_DECODING_LIMIT',
+    ],
+    async handle({ params, query: { format } }, { store, artifacts }) {
+      const details = { run_id: params.id, operator_id: params.operator, port: params.port, format }
+      const { uri } = await findTable(params, details, { store })
+      const type = format === 'parquet' ? 'application/vnd.apache.parquet' : 'text/csv; charset=utf-8'
+      try {
+        const { bytes, content } =
+          format === 'parquet'
+            ? await joinParquet(await tableParts(uri, artifacts))
+            : await artifactFile(uri, 'table.csv', artifacts)
+        const isForPeople = format === 'spreadsheet'
+        const fileName = `${params.id}-${params.port}.${isForPeople ? 'csv' : format}`
+        return {
+          status: 200,
+          headers: {
+            'content-type': type,
+            ...(isForPeople ? {} : { 'content-length': String(bytes) }),
+            'content-disposition': `attachment; filename="${fileName}"`,
+            // What a browser is sent here is data, never a page.
+            'x-content-type-options': 'nosniff',
+          },
+          stream: isForPeople ? forSpreadsheets(content) : content,
+        }
+      } catch (cause) {
+        if (isDecoderLimit(cause)) throw cause
+        throw new AppError('NOT_FOUND_OUTPUT', 'the table was not written in this format, or is gone', {
+          cause,
+          details,
+        })
+      }
     },
   }),
 ]

@@ -1,3 +1,4 @@
+import type { ArtifactLayout } from '@celeriac/artifacts'
 import {
   createRunBodySchema,
   parametersQueryField,
@@ -8,14 +9,13 @@ import {
 import type { DagPlan } from '@celeriac/core'
 import { jsonBody } from '@celeriac/runtime/http'
 import {
-  documentChecks,
   findDag,
   planSelection,
   type SelectedRun,
   runPlanView,
   selectionOf,
+  type SubmissionDeps,
 } from '@celeriac/workflows'
-import type { ApiDeps } from '../api/api-deps.ts'
 import { documentBody } from '../dags/document-body.ts'
 import { dagNameQuery, dagParams } from '../http/path-params.ts'
 import { defineRoute, type Route, type RouteAnswer } from '../http/route.ts'
@@ -28,7 +28,11 @@ export const selectionErrors = [
 const errors = ['VALIDATION_DATASET_MISSING', 'VALIDATION_PARAMETERS_INVALID', ...selectionErrors] as const
 const answers = { 200: { description: 'What would run, and what would be reused', schema: runPlanSchema } }
 
-export const runPlanRoutes: readonly Route[] = [
+export interface RunPlanDeps extends SubmissionDeps {
+  readonly artifacts: ArtifactLayout
+}
+
+export const runPlanRoutes: readonly Route<RunPlanDeps>[] = [
   defineRoute({
     method: 'post',
     path: '/api/v1/run-plans',
@@ -43,7 +47,7 @@ export const runPlanRoutes: readonly Route[] = [
     answers,
     errors: ['VALIDATION_DAG_INVALID', 'LIMIT_DOCUMENTS', ...errors],
     async handle({ query, body }, deps) {
-      const { name, planJson } = await documentChecks(deps).do('check', body, query.name)
+      const { name, planJson } = await deps.documents.do('check', body, query.name)
       // A DAG that has only drafts has no newest version.
       const known =
         (await deps.store.findDagVersion({ idOrName: name })) ??
@@ -71,7 +75,7 @@ export const runPlanRoutes: readonly Route[] = [
   }),
 ]
 
-async function planned(run: SelectedRun, request: SelectionRequest, deps: ApiDeps): Promise<RouteAnswer> {
+async function planned(run: SelectedRun, request: SelectionRequest, deps: RunPlanDeps): Promise<RouteAnswer> {
   const selection = selectionOf(request) ?? {}
   const plan = await planSelection(
     deps.newId(),

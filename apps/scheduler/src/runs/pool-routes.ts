@@ -7,18 +7,32 @@ import {
   poolSchema,
   type PoolView,
 } from '@celeriac/contracts'
-import { poolDefaults, type JsonObject, type PoolChange } from '@celeriac/core'
+import {
+  poolDefaults,
+  type JsonObject,
+  type PoolChange,
+  type Store,
+  type ExecutorStanding,
+} from '@celeriac/core'
 import { changeOf, poolView, poolViews } from '@celeriac/engine'
 import { jsonBody } from '@celeriac/runtime/http'
 import { readFairSchedulerFile, poolNotFound } from '@celeriac/workflows'
 import { z } from 'zod'
-import type { ApiDeps } from '../api/api-deps.ts'
 import { defineRoute, type Route } from '../http/route.ts'
 
 const path = '/api/v1/pools'
 const poolParams = z.object({ pool: poolNameSchema.describe('Name of the pool.') })
 
-export const poolRoutes: readonly Route[] = [
+export interface PoolDeps {
+  readonly store: Store
+  /** The engine's view of the pools. */
+  readonly pools: {
+    readonly standings: () => readonly ExecutorStanding[] | null
+    readonly refresh: () => Promise<void>
+  }
+}
+
+export const poolRoutes: readonly Route<PoolDeps>[] = [
   defineRoute({
     method: 'get',
     path,
@@ -30,7 +44,7 @@ export const poolRoutes: readonly Route[] = [
     errors: ['STORE_UNAVAILABLE'],
     async handle(_input, { store, pools }) {
       const defined = await store.listPools()
-      const standings = pools?.standings() ?? null
+      const standings = pools.standings()
       const body = {
         in_use: defined.length > 0 || standings !== null,
         items: poolViews(defined, standings ?? []),
@@ -89,16 +103,16 @@ export const poolRoutes: readonly Route[] = [
     errors: ['NOT_FOUND_POOL', 'STORE_UNAVAILABLE'],
     async handle({ params: { pool } }, { store, pools }) {
       if (!(await store.deletePool(pool))) throw poolNotFound(pool)
-      await pools?.refresh()
-      return { status: 200, body: poolView(poolDefaults(pool), false, pools?.standings() ?? []) }
+      await pools.refresh()
+      return { status: 200, body: poolView(poolDefaults(pool), false, pools.standings() ?? []) }
     },
   }),
 ]
 
-async function save(changes: readonly PoolChange[], { store, pools }: ApiDeps): Promise<PoolView[]> {
+async function save(changes: readonly PoolChange[], { store, pools }: PoolDeps): Promise<PoolView[]> {
   const saved = await store.savePools(changes)
-  await pools?.refresh()
-  return saved.map((pool) => poolView(pool, true, pools?.standings() ?? []))
+  await pools.refresh()
+  return saved.map((pool) => poolView(pool, true, pools.standings() ?? []))
 }
 
 function settingsIn(answer: unknown): JsonObject {

@@ -1,3 +1,4 @@
+import type { ArtifactLayout } from '@celeriac/artifacts'
 import {
   createRunBodySchema,
   parametersQueryField,
@@ -29,11 +30,11 @@ import {
   documentScheduleView,
   scheduleChanged,
   findDag,
+  type SubmissionDeps,
 } from '@celeriac/workflows'
 import type { z } from 'zod'
 import { nameOf } from '../http/caller.ts'
 import { selectionErrors } from './plan-routes.ts'
-import type { ApiDeps } from '../api/api-deps.ts'
 import { documentBody } from '../dags/document-body.ts'
 import { defineRoute, type Route, type RouteAnswer } from '../http/route.ts'
 import { idempotencyHeader, idempotencyKeyOf } from '../http/idempotency-key.ts'
@@ -42,7 +43,11 @@ import { dagNameQuery, dagParams, runParams } from '../http/path-params.ts'
 
 const submitted = { description: 'The run was accepted', schema: submittedRunSchema, location: 'The run' }
 
-export const runRoutes: readonly Route[] = [
+export interface RunDeps extends SubmissionDeps {
+  readonly artifacts: ArtifactLayout
+}
+
+export const runRoutes: readonly Route<RunDeps>[] = [
   defineRoute({
     method: 'post',
     path: '/api/v1/runs',
@@ -187,7 +192,7 @@ export const runRoutes: readonly Route[] = [
   }),
 ]
 
-async function listQueryOf(query: z.output<typeof runsQuerySchema>, deps: ApiDeps) {
+async function listQueryOf(query: z.output<typeof runsQuerySchema>, deps: RunDeps) {
   const {
     state: states,
     id_prefix: idPrefix,
@@ -211,7 +216,7 @@ async function listQueryOf(query: z.output<typeof runsQuerySchema>, deps: ApiDep
 }
 
 /** The run as clients see it. Throws NOT_FOUND_RUN. */
-export async function readRun(runId: string, { store }: Pick<ApiDeps, 'store'>) {
+export async function readRun(runId: string, { store }: Pick<RunDeps, 'store'>) {
   requireRunId(runId)
   const [run, attempts] = await Promise.all([store.findRun(runId), store.listAttempts(runId)])
   if (run === null) throw runNotFound(runId)
@@ -230,7 +235,7 @@ async function submit(
     readonly schedule?: DocumentScheduleView | null
     readonly changed_schedules?: readonly string[]
   },
-  deps: ApiDeps,
+  deps: RunDeps,
 ): Promise<RouteAnswer> {
   const selection = selectionOf(request)
   const submission: Submission = {

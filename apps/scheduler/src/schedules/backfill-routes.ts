@@ -1,7 +1,7 @@
 import { backfillBodySchema, backfillSchema } from '@celeriac/contracts'
 import type { JsonObject } from '@celeriac/core'
 import { jsonBody } from '@celeriac/runtime/http'
-import { backfill } from '@celeriac/workflows'
+import { backfill, type BackfillDeps } from '@celeriac/workflows'
 import { nameOf } from '../http/caller.ts'
 import { dagParams } from '../http/path-params.ts'
 import { defineRoute, type Route } from '../http/route.ts'
@@ -14,7 +14,7 @@ function madeBy(answer: unknown): JsonObject {
   return { runs: made.length, from: made[0]?.due_at ?? null, to: made.at(-1)?.due_at ?? null }
 }
 
-export const backfillRoutes: readonly Route[] = [
+export const backfillRoutes: readonly Route<BackfillDeps>[] = [
   defineRoute({
     method: 'post',
     path: '/api/v1/dags/{id}/backfill',

@@ -7,11 +7,12 @@ import {
   firingView,
   findSchedule,
   scheduleNotFound,
+  type SubmissionDeps,
 } from '@celeriac/workflows'
 import { defineRoute, type Route } from '../http/route.ts'
 import { scheduleParams } from '../http/path-params.ts'
 
-export const scheduleFiringRoutes: readonly Route[] = [
+export const scheduleFiringRoutes: readonly Route<SubmissionDeps>[] = [
   defineRoute({
     method: 'post',
     path: '/api/v1/schedules/{name}/trigger',

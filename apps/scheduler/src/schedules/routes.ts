@@ -40,7 +40,12 @@ const described = (description: string) => ({ description, schema: scheduleSchem
 const created = { ...described('The schedule was created'), location: 'The schedule' }
 const placeOf = (name: string) => ({ location: `/api/v1/schedules/${encodeURIComponent(name)}` })
 
-export const scheduleRoutes: readonly Route[] = [
+export interface ScheduleDeps {
+  readonly store: Store
+  readonly algorithms: AlgorithmCatalog
+}
+
+export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
   defineRoute({
     method: 'get',
     path: '/api/v1/schedules',

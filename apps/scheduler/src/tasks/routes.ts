@@ -1,3 +1,4 @@
+import type { ArtifactLayout } from '@celeriac/artifacts'
 import {
   isEndTaskState,
   taskEventData,
@@ -8,17 +9,31 @@ import {
   type TaskView,
 } from '@celeriac/contracts'
 import { AppError, type PlanOperator, type RunRecord } from '@celeriac/core'
-import { requestCancel, plainTaskView, taskEvents, runTaskView, runView } from '@celeriac/workflows'
+import type { AlgorithmCatalog } from '@celeriac/dag'
+import {
+  requestCancel,
+  plainTaskView,
+  taskEvents,
+  runTaskView,
+  runView,
+  type ChangeRunDeps,
+} from '@celeriac/workflows'
 import { z } from 'zod'
 import { hasSeenEnd, parseEventId, runEvents } from '../live/run-events.ts'
-import type { ApiDeps } from '../api/api-deps.ts'
 import { eventStreamText } from '../http/event-stream.ts'
 import { defineRoute, type Route } from '../http/route.ts'
 import { readLogs } from '../runs/log-routes.ts'
 import { isRunId } from '../runs/operator-task.ts'
 import { taskParams } from '../http/path-params.ts'
+import type { LiveFeed } from '../live/live-feed.ts'
 
-export const taskRoutes: readonly Route[] = [
+export interface TaskDeps extends ChangeRunDeps {
+  readonly algorithms: AlgorithmCatalog
+  readonly artifacts: ArtifactLayout
+  readonly live: Pick<LiveFeed, 'watch'>
+}
+
+export const taskRoutes: readonly Route<TaskDeps>[] = [
   defineRoute({
     method: 'get',
     path: '/api/v1/tasks/{id}',
@@ -151,7 +166,7 @@ export const taskRoutes: readonly Route[] = [
 ]
 
 /** Throws NOT_FOUND_TASK. */
-export async function readTask(id: string, deps: ApiDeps): Promise<TaskView> {
+export async function readTask(id: string, deps: TaskDeps): Promise<TaskView> {
   const run = isRunId(id) ? await deps.store.findRun(id) : null
   if (run !== null) return runTaskView(run, deps)
   const [plain] = await deps.store.findTaskResults([id])
@@ -163,12 +178,12 @@ const taskNotFound = (id: string): AppError =>
   new AppError('NOT_FOUND_TASK', 'there is no such task', { details: { task_id: id } })
 
 /** The run behind a task. Throws NOT_FOUND_TASK, CONFLICT_TASK_PLAIN. */
-async function findTaskRun(id: string, deps: ApiDeps): Promise<RunRecord> {
+async function findTaskRun(id: string, deps: TaskDeps): Promise<RunRecord> {
   const run = isRunId(id) ? await deps.store.findRun(id) : null
   return run ?? refusePlain(id, deps)
 }
 
-async function refusePlain(id: string, { store }: ApiDeps): Promise<never> {
+async function refusePlain(id: string, { store }: TaskDeps): Promise<never> {
   const [plain] = await store.findTaskResults([id])
   if (plain === undefined) throw taskNotFound(id)
   throw new AppError(
@@ -180,13 +195,13 @@ async function refusePlain(id: string, { store }: ApiDeps): Promise<never> {
   )
 }
 
-async function unknownRun(error: unknown, id: string, deps: ApiDeps): Promise<never> {
+async function unknownRun(error: unknown, id: string, deps: TaskDeps): Promise<never> {
   if (error instanceof AppError && error.code === 'NOT_FOUND_RUN') return refusePlain(id, deps)
   throw error
 }
 
 /** The stage that a task is about: the one that trains, else the last one. */
-function mainStageOf({ plan }: RunRecord, { algorithms }: ApiDeps): string {
+function mainStageOf({ plan }: RunRecord, { algorithms }: TaskDeps): string {
   const isTrainer = ({ algoName }: PlanOperator): boolean => algorithms.get(algoName)?.category === 'train'
   return (plan.operators.find(isTrainer) ?? plan.operators.at(-1))?.id ?? ''
 }

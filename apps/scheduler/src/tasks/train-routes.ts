@@ -1,9 +1,15 @@
-import { submittedTaskSchema, trainBodySchema, type SubmittedTaskView } from '@celeriac/contracts'
+import {
+  submittedTaskSchema,
+  trainBodySchema,
+  type SubmittedTaskView,
+  batchPredictBodySchema,
+} from '@celeriac/contracts'
 import { jsonBody } from '@celeriac/runtime/http'
-import { submitTraining } from '@celeriac/workflows'
+import { submitTraining, submitBatchPredict, type SubmissionDeps } from '@celeriac/workflows'
 import { nameOf } from '../http/caller.ts'
 import { defineRoute, type Route, type RouteAnswer } from '../http/route.ts'
 import { idempotencyHeader, idempotencyKeyOf } from '../http/idempotency-key.ts'
+import { modelParams } from '../http/path-params.ts'
 
 export const submittedTask = {
   description: 'Accepted; the task is a run that was created for it',
@@ -11,7 +17,7 @@ export const submittedTask = {
   location: 'The task',
 }
 
-export const trainRoutes: readonly Route[] = [
+export const trainRoutes: readonly Route<SubmissionDeps>[] = [
   defineRoute({
     method: 'post',
     path: '/api/v1/train',
@@ -41,6 +47,38 @@ export const trainRoutes: readonly Route[] = [
     async handle({ body, headers, caller }, deps) {
       const idempotencyKey = idempotencyKeyOf(headers)
       return accepted(await submitTraining({ body, idempotencyKey, submittedBy: nameOf(caller) }, deps))
+    },
+  }),
+  defineRoute({
+    method: 'post',
+    path: '/api/v1/models/{name}/batch-predict',
+    operationId: 'batchPredict',
+    tag: 'tasks',
+    summary:
+      'Scores a data set with a model version, as a run; the result is a table that can be downloaded.',
+    description: [
+      'The version is fixed at submission, even if aliases change later. The result is output 0 of the',
+      'operator `predict`: the columns that are kept, and the predictions beside them, one row per row of the data set.',
+    ].join('\n'),
+    access: 'editor',
+    audit: { action: 'run.submit', target: (_params, { run_id: id }) => id },
+    params: modelParams,
+    headers: idempotencyHeader,
+    body: jsonBody(batchPredictBodySchema),
+    answers: { 202: submittedTask },
+    errors: [
+      'NOT_FOUND_MODEL',
+      'CONFLICT_MODEL_ARCHIVED',
+      'VALIDATION_TRAINING_INVALID',
+      'VALIDATION_DATASET_MISSING',
+      'CONFLICT_DAG_SETTINGS',
+      'CONFLICT_IDEMPOTENCY_KEY',
+      'LIMIT_OPEN_RUNS',
+    ],
+    takesWork: true,
+    async handle({ params, body, headers, caller }, deps) {
+      const requester = { idempotencyKey: idempotencyKeyOf(headers), submittedBy: nameOf(caller) }
+      return accepted(await submitBatchPredict({ modelName: params.name, body, ...requester }, deps))
     },
   }),
 ]

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { auditActions } from '../../src/accounts/audit-trail.ts'
+import { auditActions } from '../../src/http/audit-actions.ts'
 
 test('the guide lists every action of the audit log, and no other', () => {
   const guide = readFileSync(join(import.meta.dirname, '../../../../docs/guide/accounts.md'), 'utf8')

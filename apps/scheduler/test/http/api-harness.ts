@@ -13,6 +13,9 @@ import {
   type Run,
   type Store,
   type TaskResult,
+  AppError,
+  servedPartitions,
+  initialLayout,
 } from '@celeriac/core'
 import {
   builtinAlgorithmsDir,
@@ -24,8 +27,11 @@ import {
   startHttpServer,
   systemClock,
 } from '@celeriac/runtime'
+import { defaultHttpTimes } from '@celeriac/runtime/http'
+import { ScoreWatch } from '@celeriac/serving'
 import { createPgliteStore } from '@celeriac/store'
 import { copyEmbeddedDatabase } from '@celeriac/testkit'
+import { DocumentDesk } from '@celeriac/workflows'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -37,7 +43,6 @@ import { Retention } from '../../src/housekeeping/retention.ts'
 import { notificationMetricTable } from '../../src/notifications/metrics.ts'
 import { Notifier } from '../../src/notifications/notifier.ts'
 import { createApi } from '../../src/api/api.ts'
-import type { ApiDeps } from '../../src/api/api-deps.ts'
 import { problemForm } from '../../src/http/error-form.ts'
 import { routesByPath } from '../../src/http/methods.ts'
 import { routes } from '../../src/api/route-table.ts'
@@ -55,7 +60,7 @@ export interface Harness {
   readonly broker: Broker
   readonly engine: TinyEngine
   readonly directory: string
-  readonly deps: ApiDeps
+  readonly deps
   /** A request with the token, unless `headers` say otherwise. */
   call(method: string, path: string, options?: CallOptions): Promise<Answer>
   close(): Promise<void>
@@ -79,7 +84,7 @@ export interface Answer {
 }
 
 /** The API on an embedded store and an in-memory broker, listening on a free port. */
-export async function startApi(overrides: Partial<ApiDeps> = {}): Promise<Harness> {
+export async function startApi(overrides = {}): Promise<Harness> {
   const directory = await mkdtemp(join(tmpdir(), 'celeriac-api-'))
   const topology = buildTopology()
   const dataDir = `${directory}-database`
@@ -113,7 +118,14 @@ export async function startApi(overrides: Partial<ApiDeps> = {}): Promise<Harnes
     name: 'test',
     pauseMs: 0,
   })
-  const deps: ApiDeps = {
+  const algorithms = await loadAlgorithms([builtinAlgorithmsDir()])
+  const documents = new DocumentDesk({
+    algorithms,
+    executors: topology.operatorExecutors,
+    clock: systemClock,
+  })
+  const shed = () => Promise.reject(new AppError('PREDICT_SHED', 'nothing serves predictions in this test'))
+  const deps = {
     store,
     broker,
     topology,
@@ -127,7 +139,8 @@ export async function startApi(overrides: Partial<ApiDeps> = {}): Promise<Harnes
       settings: { notifyTargets: { team: { kind: 'task', task: 'tell', on: [] } } },
       metrics: createMetrics({ processMetrics: false }).register(notificationMetricTable),
     }),
-    algorithms: await loadAlgorithms([builtinAlgorithmsDir()]),
+    algorithms,
+    documents,
     artifacts,
     logger,
     live,
@@ -150,7 +163,7 @@ export async function startApi(overrides: Partial<ApiDeps> = {}): Promise<Harnes
       gate: () => ({ maxOpenRuns: null, maxOpenRunsPerDag: null, isAdmitted: true }),
       kick: () => undefined,
     },
-    explain: {
+    view: {
       maxActiveRuns: null,
       partitionOf: () => ({ owner: 'scheduler-test', load: null, isSetAside: false }),
       leaseOf: () => null,
@@ -158,10 +171,28 @@ export async function startApi(overrides: Partial<ApiDeps> = {}): Promise<Harnes
       workerSeenAt: () => null,
       canHear: () => true,
     },
-    metrics: { contentType: 'text/plain; version=0.0.4', metrics: () => Promise.resolve('up 1\n') },
+    metrics: { contentType: 'text/plain; version=0.0.4', expose: () => Promise.resolve('up 1\n') },
+    servedPartitions: () => servedPartitions(initialLayout),
+    pools: { standings: () => null, refresh: async () => {} },
+    predictions: { overload: () => null, refuse: () => {}, describe: shed, predict: shed },
+    predictionCounts: { of: () => null },
+    modelHealth: { isServed: async () => true, require: async () => {}, findFaults: async () => new Map() },
+    modelMemory: { load: shed, unload: shed },
+    modelChanged: () => {},
+    scores: new ScoreWatch(overrides.clock ?? systemClock),
+    invocationsModel: null,
+    maxDatasetBytes: 4 * 1024 ** 3,
+    maxModelBytes: 1024 ** 3,
+    times: defaultHttpTimes,
+    observeRequest: () => {},
+    corsOrigins: [],
+    isBehindProxy: false,
+    isArticlesJsonDouble: false,
     ...overrides,
   }
-  const server = await startHttpServer(createApi(deps), { host: '127.0.0.1', port: 0 })
+  // Every feature gets the same stand-ins.
+  const wiring = new Proxy({}, { get: () => deps })
+  const server = await startHttpServer(createApi(deps, wiring), { host: '127.0.0.1', port: 0 })
   return {
     url: server.url,
     store,
@@ -173,6 +204,7 @@ export async function startApi(overrides: Partial<ApiDeps> = {}): Promise<Harnes
     async close() {
       live.close()
       await server.stop()
+      await documents.stop()
       await retention.stop()
       await publisher.stop()
       await broker.stop()

@@ -1,5 +1,3 @@
-import type { Topology } from '@celeriac/broker'
-import type { AlgorithmCatalog } from '@celeriac/dag'
 import { checkDocument, traceOperator, validateDocument } from './check-document.ts'
 import type { SentDocument } from './sent-document.ts'
 
@@ -16,19 +14,3 @@ export interface DocumentChecks {
   /** Throws what the work throws. */
   do<W extends DocumentWork>(work: W, sent: SentDocument, givenName?: string): Promise<WorkResult<W>>
 }
-
-export interface DocumentCheckDeps {
-  readonly algorithms: AlgorithmCatalog
-  readonly topology: Topology
-  readonly documents?: DocumentChecks
-}
-
-/** The given checks; without them those that are made at once. */
-export const documentChecks = ({ documents, algorithms, topology }: DocumentCheckDeps): DocumentChecks =>
-  documents ?? {
-    do: async <W extends DocumentWork>(work: W, sent: SentDocument, givenName?: string) =>
-      documentWork[work](sent, givenName, {
-        algorithms,
-        executors: topology.operatorExecutors,
-      }) as WorkResult<W>,
-  }

@@ -7,11 +7,11 @@ import {
   type RegisteredDag,
   type Store,
 } from '@celeriac/core'
-import type { DatasetUse } from '@celeriac/dag'
+import type { DatasetUse, AlgorithmCatalog } from '@celeriac/dag'
 import { checkPools, poolUsesOf } from '../pools/unknown-pools.ts'
 import { checkNextFirings, followsNewest } from '../schedules/dag-schedules.ts'
 import { settingsAt } from '../schedules/schedule-times.ts'
-import { documentChecks, type DocumentCheckDeps } from './document-work.ts'
+import type { DocumentChecks } from './document-work.ts'
 import { sentText, type SentDocument } from './sent-document.ts'
 
 export interface RegisteredDocument extends RegisteredDag {
@@ -36,13 +36,13 @@ type RegisterOptions = Pick<NewDag, 'isMade' | 'isDraft' | 'idempotencyKey'> & {
 export async function registerDocument(
   document: SentDocument | string,
   name: string | undefined,
-  deps: DocumentCheckDeps & { readonly store: Store },
+  deps: { readonly store: Store; readonly algorithms: AlgorithmCatalog; readonly documents: DocumentChecks },
   { isMade = false, isDraft = false, idempotencyKey = null, baseVersion }: RegisterOptions = {},
 ): Promise<RegisteredDocument> {
   const { store } = deps
   const sent = typeof document === 'string' ? sentText(document) : document
   const { schedule, warnings, documentJson, planJson, operatorCount, datasetUses, ...dag } =
-    await documentChecks(deps).do('check', sent, name)
+    await deps.documents.do('check', sent, name)
   const settings =
     schedule === null
       ? null

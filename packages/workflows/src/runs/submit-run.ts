@@ -26,7 +26,7 @@ export interface SubmissionDeps {
   readonly broker: Broker
   readonly topology: Topology
   readonly algorithms: AlgorithmCatalog
-  readonly documents?: DocumentChecks
+  readonly documents: DocumentChecks
   readonly logger: Logger
   readonly requestId?: string | undefined
   readonly newId: () => string

@@ -1,8 +1,13 @@
 import { auditPageSchema, pageQuerySchema, given, pageView } from '@celeriac/contracts'
+import type { Store } from '@celeriac/core'
 import { defineRoute, type Route } from '../../http/route.ts'
 import { auditView } from '../views.ts'
 
-export const auditRoutes: readonly Route[] = [
+export interface AuditDeps {
+  readonly store: Pick<Store, 'listAudit'>
+}
+
+export const auditRoutes: readonly Route<AuditDeps>[] = [
   defineRoute({
     method: 'get',
     path: '/api/v1/audit',

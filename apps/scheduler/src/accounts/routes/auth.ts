@@ -12,11 +12,16 @@ import { jsonBody } from '@celeriac/runtime/http'
 import type { Caller } from '../../http/caller.ts'
 import { defineRoute, type Route } from '../../http/route.ts'
 import { callerView, loginView, userView } from '../views.ts'
+import type { Accounts } from '../accounts.ts'
 
 const path = '/api/v1/auth'
 const maxBytes = 262_144
 
-export const authRoutes: readonly Route[] = [
+export interface AccountDeps {
+  readonly accounts: Accounts
+}
+
+export const authRoutes: readonly Route<AccountDeps>[] = [
   defineRoute({
     method: 'post',
     path: `${path}/register`,

@@ -2,18 +2,23 @@ import { createSessionBodySchema, sessionLinkSchema, sessionSchema, isoOf } from
 import { AppError, isAppError } from '@celeriac/core'
 import { jsonBody } from '@celeriac/runtime/http'
 import type { IncomingMessage } from 'node:http'
-import { sessionMs } from '../accounts.ts'
+import { sessionMs, type Accounts } from '../accounts.ts'
 import type { Caller } from '../../http/caller.ts'
 import { authorizationOf, isOwnPage, sessionCookie } from '../session-cookie.ts'
-import type { ApiDeps } from '../../api/api-deps.ts'
 import { defineRoute, type Route } from '../../http/route.ts'
 import { callerView } from '../views.ts'
 import { known } from './auth.ts'
 
 const path = '/api/v1/auth/session'
 
+export interface SessionDeps {
+  readonly accounts: Accounts
+  readonly version: string
+  readonly isBehindProxy: boolean
+}
+
 /** Sign-in of the console: the browser keeps a cookie that no script can read. */
-export const sessionRoutes: readonly Route[] = [
+export const sessionRoutes: readonly Route<SessionDeps>[] = [
   defineRoute({
     method: 'get',
     path,
@@ -47,7 +52,7 @@ export const sessionRoutes: readonly Route[] = [
           'AUTH_FORBIDDEN',
           "only this server's own pages can open a session; use /api/v1/auth/login",
         )
-      const { accounts, isBehindProxy = false } = deps
+      const { accounts, isBehindProxy } = deps
       const token = await openSession(body, { address }, accounts)
       const caller = await accounts.authenticator.callerOf(`Bearer ${token}`)
       return {
@@ -67,7 +72,7 @@ export const sessionRoutes: readonly Route[] = [
     answers: { 200: { description: 'Nobody is signed in', schema: sessionSchema } },
     errors: ['AUTH_FORBIDDEN'],
     async handle({ request, address }, deps) {
-      const { accounts, isBehindProxy = false } = deps
+      const { accounts, isBehindProxy } = deps
       const caller = await callerIn(request, deps)
       // An API token that somebody signed in with is used elsewhere too.
       if (caller?.kind === 'session') await accounts.logout(caller, { address })
@@ -104,7 +109,7 @@ interface Given {
 async function openSession(
   { username, password, token, link }: Given,
   origin: { readonly address: string },
-  accounts: ApiDeps['accounts'],
+  accounts: Accounts,
 ): Promise<string> {
   if (token !== undefined) return accounts.sessions.openByToken(token, origin)
   if (link !== undefined) return accounts.sessions.openByLink(link, origin)
@@ -112,7 +117,7 @@ async function openSession(
 }
 
 /** Null for whoever is not known: here that is no fault. */
-async function callerIn(request: IncomingMessage, { accounts }: ApiDeps): Promise<Caller | null> {
+async function callerIn(request: IncomingMessage, { accounts }: SessionDeps): Promise<Caller | null> {
   const authorization = authorizationOf(request)
   if (authorization === undefined) return null
   try {
@@ -123,7 +128,7 @@ async function callerIn(request: IncomingMessage, { accounts }: ApiDeps): Promis
   }
 }
 
-const sessionView = (caller: Caller | null, { accounts, version }: ApiDeps) => ({
+const sessionView = (caller: Caller | null, { accounts, version }: SessionDeps) => ({
   caller: caller === null ? null : callerView(caller),
   is_registration_open: accounts.isRegistrationOpen,
   version,

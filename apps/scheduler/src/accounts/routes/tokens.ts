@@ -10,13 +10,13 @@ import {
 import { jsonBody } from '@celeriac/runtime/http'
 import { defineRoute, type Route } from '../../http/route.ts'
 import { tokenView } from '../views.ts'
-import { known } from './auth.ts'
+import { known, type AccountDeps } from './auth.ts'
 import { tokenParams } from '../../http/path-params.ts'
 
 const path = '/api/v1/tokens'
 const dayMs = 86_400_000
 
-export const tokenRoutes: readonly Route[] = [
+export const tokenRoutes: readonly Route<AccountDeps>[] = [
   defineRoute({
     method: 'get',
     path,

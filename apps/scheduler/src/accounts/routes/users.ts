@@ -10,13 +10,13 @@ import {
 import { jsonBody } from '@celeriac/runtime/http'
 import { defineRoute, type Route } from '../../http/route.ts'
 import { userView } from '../views.ts'
-import { known } from './auth.ts'
+import { known, type AccountDeps } from './auth.ts'
 import { userParams } from '../../http/path-params.ts'
 
 const path = '/api/v1/users'
 const maxBytes = 262_144
 
-export const userRoutes: readonly Route[] = [
+export const userRoutes: readonly Route<AccountDeps>[] = [
   defineRoute({
     method: 'get',
     path,
