@@ -28,7 +28,7 @@ test.each([
   ['CallOptions', 'CallOptions', 'app/call-options.ts'],
   ['TaskContext', 'TaskContext', 'worker/plain/task-context.ts'],
 ])('the section %s has every member of %s', (heading, type, file) => {
-  const source = readFileSync(join(root, 'packages/tasks/src', file), 'utf8')
+  const source = readFileSync(join(root, 'packages/queue/src', file), 'utf8')
   const [, body = ''] = new RegExp(`^export interface ${type}\\b[^{]*\\{([^]*?)^\\}`, 'm').exec(source) ?? []
   const members = [...body.matchAll(/^ {2}(?:readonly )?(\w+)[?:(]/gm)].map(([, name]) => name)
   expect(members).not.toEqual([])

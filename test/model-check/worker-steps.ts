@@ -1,5 +1,5 @@
 /**
- * Models operators/{operator-worker,running-attempt}.ts and node/heartbeat.ts of packages/tasks/src/worker, with one
+ * Models {operator-worker,running-attempt,operator-extension}.ts of packages/executors/src/operators, with one
  * slot per worker.
  */
 import { withEvent, withWorker, type EventMessage, type Execution, type State, type Worker } from './state.ts'

@@ -1,7 +1,7 @@
 import { TcpProxy, useTestRabbit, type TestRabbit } from '@celeriac/testkit'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { inRabbit } from '../../packages/tasks/test/worker/plain/in-rabbit.ts'
-import { plainSetup } from '../../packages/tasks/test/worker/plain/plain-setup.ts'
+import { inRabbit } from '../../packages/queue/test/worker/plain/in-rabbit.ts'
+import { plainSetup } from '../../packages/queue/test/worker/plain/plain-setup.ts'
 
 const cuts = 200
 const slow = { timeout: 60_000, interval: 5 }

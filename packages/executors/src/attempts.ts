@@ -6,8 +6,8 @@ import type {
   Clock,
   OperatorAttempt,
 } from '@celeriac/core'
+import type { LogLimits } from '@celeriac/python'
 import { RecentMap } from '@celeriac/runtime'
-import type { LogLimits } from './local/log-budget.ts'
 import { failed } from './local/outcome.ts'
 
 export interface AttemptOptions {

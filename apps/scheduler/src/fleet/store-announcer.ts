@@ -3,7 +3,7 @@ import type { Topology } from '@celeriac/broker'
 import type { Broker, Clock } from '@celeriac/core'
 import type { WorkerInfo } from '@celeriac/engine'
 import { every, type Logger, type Service } from '@celeriac/runtime'
-import { encodeControlRequest } from '@celeriac/tasks'
+import { encodeControlRequest } from '@celeriac/queue'
 
 export interface StoreAnnouncerDeps {
   readonly broker: Broker

@@ -1,4 +1,3 @@
-import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest'
 import {
   createAmqpBroker,
   delayedDeliveryBinding,
@@ -15,7 +14,8 @@ import {
 import type { Broker, Declaration, Delivery, QueueSpec } from '@celeriac/core'
 import { silentLogger } from '@celeriac/runtime'
 import { useTestRabbit, type TestRabbit } from '@celeriac/testkit'
-import { PythonPeer } from '../../../tasks/test/python/python-peer.ts'
+import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest'
+import { PythonPeer } from '../../../queue/test/python/python-peer.ts'
 import { aTaskCall, aTaskRoute } from './a-task-call.ts'
 
 const key = { id: 'k1', secret: 'a secret of at least 32 characters' }

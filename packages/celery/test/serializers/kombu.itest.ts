@@ -1,5 +1,4 @@
 import fc from 'fast-check'
-import { afterAll, beforeAll, expect, test } from 'vitest'
 import {
   compressorOf,
   createSerializers,
@@ -11,7 +10,8 @@ import {
   type SerializerName,
   type TaskValue,
 } from '@celeriac/celery'
-import { PythonPeer } from '../../../tasks/test/python/python-peer.ts'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { PythonPeer } from '../../../queue/test/python/python-peer.ts'
 import { jsonLeaves, msgpackLeaves, nested, shape, yamlLeaves } from './task-values.ts'
 
 interface WireBody {

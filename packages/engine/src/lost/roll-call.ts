@@ -1,5 +1,5 @@
 import type { TaskObject } from '@celeriac/celery'
-import { ControlRequests } from '@celeriac/tasks'
+import { ControlRequests } from '@celeriac/queue'
 import { z } from 'zod'
 import type { EngineDeps } from '../engine-deps.ts'
 

@@ -1,6 +1,6 @@
 import { pathOf } from '@celeriac/artifacts'
 import { messageOf } from '@celeriac/core'
-import type { PythonCommand } from '../local/runner-parent.ts'
+import type { PythonCommand } from '@celeriac/python'
 import { ADVICE, checkDriver, type DriverCheck } from './check-driver.ts'
 import { failed, passed, type Finding } from './check-probe.ts'
 import { connectServer } from './connect/connect-server.ts'

@@ -1,7 +1,6 @@
 import type { Clock, Executor } from '@celeriac/core'
+import { defaultLogLimits, type LogLimits, type PythonCommand } from '@celeriac/python'
 import { createMetrics, systemClock, type Logger, type MetricsRegistry } from '@celeriac/runtime'
-import { defaultLogLimits, type LogLimits } from '../local/log-budget.ts'
-import type { PythonCommand } from '../local/runner-parent.ts'
 import { BaseExecutor } from '../own/base-executor.ts'
 import type { ExecutorBehaviour } from '../own/behaviour.ts'
 import { choosePlatform } from './choose-platform.ts'

@@ -1,8 +1,8 @@
 import { JobFolder } from '@celeriac/artifacts'
 import { taskProgressSchema } from '@celeriac/contracts'
 import { AppError, type OperatorAttempt, type TaskProgress } from '@celeriac/core'
+import { errorSchema } from '@celeriac/python'
 import { z } from 'zod'
-import { errorSchema } from '../local/frames.ts'
 import { failedInPython } from '../local/outcome.ts'
 import { JobFailure } from './job-failure.ts'
 

@@ -1,10 +1,8 @@
 import { isAppError, type JsonObject } from '@celeriac/core'
+import { LogBudget, type JobEnd, type PoolChild, type PythonPool } from '@celeriac/python'
 import { Attempt, type AttemptOptions } from '../attempts.ts'
 import { operatorTaskOf } from '../operator-task.ts'
-import { LogBudget } from './log-budget.ts'
 import { isTainted, mayBeSignalled, ofError, outcomeOf } from './outcome.ts'
-import type { JobEnd, PoolChild } from './pool-child.ts'
-import type { PythonPool } from './python-pool.ts'
 
 interface LocalAttemptOptions extends AttemptOptions {
   readonly deliveryId: string

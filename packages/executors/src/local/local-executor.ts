@@ -6,15 +6,19 @@ import type {
   JsonObject,
   OperatorAttempt,
 } from '@celeriac/core'
+import {
+  executorMeter,
+  type ExecutorCounts,
+  type MemoryBound,
+  defaultLogLimits,
+  type LogLimits,
+  PythonPool,
+  type PythonCommand,
+} from '@celeriac/python'
 import { systemClock, type Logger, type MetricsRegistry } from '@celeriac/runtime'
 import { availableParallelism } from 'node:os'
 import { Attempts } from '../attempts.ts'
-import { executorMeter, type ExecutorCounts } from '../metrics.ts'
-import type { MemoryBound } from './kept-memory.ts'
 import { LocalAttempt } from './local-attempt.ts'
-import { defaultLogLimits, type LogLimits } from './log-budget.ts'
-import { PythonPool } from './python-pool.ts'
-import type { PythonCommand } from './runner-parent.ts'
 
 export interface LocalExecutorLimits {
   /** The memory that an attempt may take beyond what its process had. Null sets no limit. @default null */

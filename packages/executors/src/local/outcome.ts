@@ -10,8 +10,7 @@ import {
   type TaskFailure,
   type TaskResult,
 } from '@celeriac/core'
-import type { ErrorOfChild } from './frames.ts'
-import type { JobEnd } from './pool-child.ts'
+import type { ErrorOfChild, JobEnd } from '@celeriac/python'
 
 /** Tracebacks are shown to people; the innermost frames are at the end. */
 const maxTracebackChars = 32_768

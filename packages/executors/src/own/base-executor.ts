@@ -8,9 +8,9 @@ import {
   type Executor,
   type OperatorAttempt,
 } from '@celeriac/core'
+import { defaultLogLimits, type LogLimits } from '@celeriac/python'
 import { systemClock, type Logger } from '@celeriac/runtime'
 import { Attempts } from '../attempts.ts'
-import { defaultLogLimits, type LogLimits } from '../local/log-budget.ts'
 import type { ExecutorBehaviour } from './behaviour.ts'
 import { OwnAttempt } from './own-attempt.ts'
 

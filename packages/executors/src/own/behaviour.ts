@@ -1,6 +1,6 @@
 import type { JsonObject, OperatorAttempt, TaskProgress } from '@celeriac/core'
+import type { PythonCommand } from '@celeriac/python'
 import type { Logger } from '@celeriac/runtime'
-import type { PythonCommand } from '../local/runner-parent.ts'
 
 /**
  * What a new kind of execution has to say for itself: how one attempt is executed. `BaseExecutor` makes a whole

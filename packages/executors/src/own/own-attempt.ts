@@ -7,11 +7,10 @@ import {
   type ErrorCode,
   type JsonObject,
 } from '@celeriac/core'
+import { LogBudget, LineSplitter } from '@celeriac/python'
 import { Attempt, type AttemptOptions } from '../attempts.ts'
-import { LogBudget } from '../local/log-budget.ts'
 import { maxMessageChars, succeeded } from '../local/outcome.ts'
 import { operatorTaskOf } from '../operator-task.ts'
-import { LineSplitter } from '../local/line-splitter.ts'
 import type { Job } from './behaviour.ts'
 
 interface OwnAttemptOptions extends AttemptOptions {

@@ -8,13 +8,8 @@ import path from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import {
-  createLocalExecutor,
-  loadDeployment,
-  ModelServer,
-  type LocalExecutor,
-  type LocalExecutorLimits,
-} from '../../src/index.ts'
+import { createLocalExecutor, type LocalExecutor, type LocalExecutorLimits } from '../../src/index.ts'
+import { loadDeployment, ModelServer } from '@celeriac/serving/scoring'
 import { aListener, anAttempt as anyAttempt, isAlive } from './setup.ts'
 
 /** The real runner and the real algorithms. One warm pool serves all tests but those that need other limits. */

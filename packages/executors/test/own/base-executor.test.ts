@@ -1,8 +1,9 @@
 import type { AttemptOutcome } from '@celeriac/core'
+import { defaultLogLimits } from '@celeriac/python'
 import { silentLogger } from '@celeriac/runtime'
 import { FakeClock, hearingListener } from '@celeriac/testkit'
 import { expect, test, vi } from 'vitest'
-import { BaseExecutor, defaultLogLimits, type BaseExecutorOptions, type Job } from '../../src/index.ts'
+import { BaseExecutor, type BaseExecutorOptions, type Job } from '../../src/index.ts'
 import { anAttempt } from '../local/setup.ts'
 import { inProcess } from './in-process.ts'
 

@@ -8,7 +8,7 @@ import { signatureOf } from '../http/fake-predictions.ts'
 
 const register = path.join(
   import.meta.dirname,
-  '../../../../packages/tasks/test/worker/plain/register-typescript.mjs',
+  '../../../../packages/queue/test/worker/plain/register-typescript.mjs',
 )
 const aReader = (options: { readonly mostWaitingBytes?: number } = {}): RowReader => {
   const execArgv = ['--conditions=@celeriac/source', '--import', register]

@@ -1,6 +1,6 @@
 import type { OutgoingMessage } from '@celeriac/core'
 import { FakeClock } from '@celeriac/testkit'
-import type { TaskWorker } from '../../src/index.ts'
+import type { TaskWorker } from '@celeriac/tasks'
 import { setup, withPublish } from './setup.ts'
 
 /** Workers `w0`, `w1` … with a connection each, and a record of all that they publish. Time stands still between `pass`. */

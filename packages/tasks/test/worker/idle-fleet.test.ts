@@ -1,6 +1,6 @@
 import { encodeHeartbeatRequest, type WorkerEvent } from '@celeriac/contracts'
 import { expect, test } from 'vitest'
-import { idleIntervalS } from '../../src/worker/node/beat-pace.ts'
+import { idleIntervalS } from '../../../queue/src/worker/node/beat-pace.ts'
 import { aFleet } from './fleet-setup.ts'
 import { anAttempt } from './setup.ts'
 

@@ -3,9 +3,9 @@ import type { TaskObject } from '@celeriac/celery'
 import { maxMessageBytes, maxTaskBytes } from '@celeriac/core'
 import { silentLogger, systemClock } from '@celeriac/runtime'
 import { expect, test } from 'vitest'
-import { encodeControlRequest, type ControlTarget } from '../../src/control/control-message.ts'
-import { Patience } from '../../src/worker/delivery/patience.ts'
-import { ResultPublisher } from '../../src/worker/delivery/result-publisher.ts'
+import { encodeControlRequest, type ControlTarget } from '../../../queue/src/control/control-message.ts'
+import { Patience } from '../../../queue/src/worker/delivery/patience.ts'
+import { ResultPublisher } from '../../../queue/src/worker/delivery/result-publisher.ts'
 import { aFleet } from './fleet-setup.ts'
 
 async function aFleetThatRevoked(size: number, count: number) {

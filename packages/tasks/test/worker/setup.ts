@@ -3,7 +3,7 @@ import { encodeTaskMessage, operatorTaskMessage, type TaskMessage } from '@celer
 import type { Broker, Clock, Delivery, OperatorAttempt, OutgoingMessage } from '@celeriac/core'
 import { silentLogger, systemClock } from '@celeriac/runtime'
 import { expect, onTestFinished } from 'vitest'
-import { createTaskWorker, type TaskWorker, type TaskWorkerOptions } from '../../src/index.ts'
+import { createTaskWorker, type TaskWorker, type TaskWorkerOptions } from '@celeriac/tasks'
 import { FakeExecutor } from './fake-executor.ts'
 
 let attempts = 0

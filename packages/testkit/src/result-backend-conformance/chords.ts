@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import type { ChordPart, ChordProgress, ResultBackend } from '@celeriac/tasks'
+import type { ChordPart, ChordProgress, ResultBackend } from '@celeriac/queue'
 import { aPart, aTaskId, someParts, waiting, type UseResultService } from './result-fixture.ts'
 
 const kinds = (progresses: readonly ChordProgress[]): string[] => progresses.map(({ kind }) => kind)

@@ -1,5 +1,5 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
-import type { ResultBackend } from '@celeriac/tasks'
+import type { ResultBackend } from '@celeriac/queue'
 import { exerciseChords } from './chords.ts'
 import { exerciseGroups } from './groups.ts'
 import type { MakeResultService, ResultServiceUnderTest } from './result-fixture.ts'

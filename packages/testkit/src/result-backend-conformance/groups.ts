@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { expect, test } from 'vitest'
-import type { ResultTuple } from '@celeriac/tasks'
+import type { ResultTuple } from '@celeriac/queue'
 import type { UseResultService } from './result-fixture.ts'
 
 export function exerciseGroups(use: UseResultService): void {

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { expect } from 'vitest'
-import type { ChordPart, ResultBackend, ResultRetention, TaskMeta } from '@celeriac/tasks'
+import type { ChordPart, ResultBackend, ResultRetention, TaskMeta } from '@celeriac/queue'
 
 /** A service that keeps results, to which backends connect. */
 export interface ResultServiceUnderTest {

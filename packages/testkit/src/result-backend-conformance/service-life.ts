@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { ChordPart } from '@celeriac/tasks'
+import type { ChordPart } from '@celeriac/queue'
 import { aMeta, found, someParts, storeFor, waiting, type UseResultService } from './result-fixture.ts'
 
 const unavailable = { code: expect.stringMatching(/^(?:STORE|BROKER)_UNAVAILABLE$/) as string }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { CalendarDate, Decimal, Uuid, type TaskMeta, type TaskValue } from '@celeriac/tasks'
+import { CalendarDate, Decimal, Uuid, type TaskMeta, type TaskValue } from '@celeriac/queue'
 import {
   aMeta,
   aTaskId,

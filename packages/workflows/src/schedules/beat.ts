@@ -13,7 +13,7 @@
  * The database's clock decides what is due. This machine's only measures how long to sleep: to the next due time, but
  * no longer than a second, since entries are edited through other schedulers too.
  */
-import { createMessageCodec, type MessageCodec } from '@celeriac/tasks'
+import { createMessageCodec, type MessageCodec } from '@celeriac/queue'
 import { Loop, type Service } from '@celeriac/runtime'
 import type { BeatDeps, Look } from './beat-deps.ts'
 import { fireDue } from './fire-due.ts'

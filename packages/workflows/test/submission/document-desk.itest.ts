@@ -8,7 +8,7 @@ import { documentWork } from '../../src/dags/document-work.ts'
 import { sentText } from '../../src/dags/sent-document.ts'
 
 const rules = { algorithms: createAlgorithmCatalog([]), executors: ['local'] }
-const typescript = join(import.meta.dirname, '../../../../packages/tasks/test/worker/plain')
+const typescript = join(import.meta.dirname, '../../../../packages/queue/test/worker/plain')
 const execArgv = ['--conditions=@celeriac/source', '--import', join(typescript, 'register-typescript.mjs')]
 
 const small = sentText(largeDocument({ edges: 10 }))

@@ -1,8 +1,8 @@
 import { AppError, messageOf } from '@celeriac/core'
+import type { PythonCommand } from '@celeriac/python'
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { connect } from 'node:net'
-import type { PythonCommand } from '../../local/runner-parent.ts'
 import type { Platform } from '../platforms.ts'
 import type { Session } from './session-record.ts'
 

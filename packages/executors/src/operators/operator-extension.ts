@@ -1,0 +1,114 @@
+import { operatorTaskName, type SlotCounts, type WorkerEvent } from '@celeriac/contracts'
+import type { Executor } from '@celeriac/core'
+import type { WorkerExtension, WorkerNode } from '@celeriac/queue/worker'
+import type { MetricsRegistry } from '@celeriac/runtime'
+import { AssignmentQueue, type PlacementOptions } from './assignment-queue.ts'
+import { noLogs, type LogSink } from './log-sink.ts'
+import { taskWorkerMetricTable } from './metrics.ts'
+import { OperatorWorker } from './operator-worker.ts'
+
+export interface OperatorOptions {
+  /** The executor of each queue. The worker starts and stops the executors. */
+  readonly executors: ReadonlyMap<string, Executor>
+  /** So many attempts of each queue run at a time. */
+  readonly concurrency: number
+  /** So many further tasks of each queue are reserved, which hides the round trip to the broker. @default 2 */
+  readonly prefetchSurplus?: number
+  /** Without it the worker has no queue of its own, and takes operators from the shared queues only. */
+  readonly placement?: PlacementOptions
+  /** Where the output of attempts goes. @default nowhere */
+  readonly logs?: LogSink
+  /**
+   * An attempt that is older is handed over from its delivery to the lease of this worker: it is acked while it runs, so that
+   * the broker's limit of unacked deliveries (RabbitMQ: 30 minutes) does not concern it. @default 600,000
+   */
+  readonly handOverAfterMs?: number
+}
+
+const defaultPrefetchSurplus = 2
+/** This is a third of RabbitMQ's limit, which leaves time enough for a broker that is away just then. */
+const defaultHandOverAfterMs = 600_000
+/** So many leases fit into a message. */
+const maxLeases = 2_048
+
+/** Makes a worker run operators: one consumer per executor queue, and the worker's own queue for assignments. */
+export class OperatorExtension implements WorkerExtension {
+  readonly consumers: readonly OperatorWorker[]
+  readonly services: readonly Executor[]
+  readonly taskNames: readonly string[]
+  readonly #assignments: AssignmentQueue | undefined
+  #pausedFor: string | undefined
+  #blockedFor: string | undefined
+
+  constructor(node: WorkerNode, options: OperatorOptions, registry: MetricsRegistry) {
+    const { executors, concurrency } = options
+    const metrics = registry.register(taskWorkerMetricTable)
+    if (options.placement && executors.size > 0)
+      this.#assignments = new AssignmentQueue(node, options.placement)
+    this.consumers = [...executors].map(
+      ([queue, executor]) =>
+        new OperatorWorker({
+          ...node,
+          queue,
+          executor,
+          concurrency,
+          prefetchSurplus: options.prefetchSurplus ?? defaultPrefetchSurplus,
+          handOverAfterMs: options.handOverAfterMs ?? defaultHandOverAfterMs,
+          placed: this.#assignments?.placed,
+          logs: options.logs ?? noLogs,
+          logger: node.logger.child({ queue }),
+          metrics,
+        }),
+    )
+    this.services = [...executors.values()]
+    this.taskNames = executors.size > 0 ? [operatorTaskName] : []
+    registry.onExpose(() => {
+      for (const operators of this.consumers) operators.report()
+    })
+  }
+
+  setPaused(reason: string | undefined): void {
+    this.#pausedFor = reason
+    for (const operators of this.consumers) operators.setPaused(this.#pauseReason !== undefined)
+  }
+
+  setBlocked(reason: string | undefined): void {
+    this.#blockedFor = reason
+    this.setPaused(this.#pausedFor)
+  }
+
+  async start(): Promise<void> {
+    await this.#assignments?.start(this.consumers)
+  }
+
+  onRunning(beat: () => void): void {
+    if (this.#assignments) this.#assignments.onChange = beat
+  }
+
+  async stop(): Promise<void> {
+    await this.#assignments?.stop()
+  }
+
+  report(): Partial<WorkerEvent> {
+    const active = this.consumers.flatMap(({ held }) => held.all('active'))
+    const leases = active.filter(({ isInFlight }) => isInFlight).slice(0, maxLeases)
+    const slots: Record<string, SlotCounts> = {}
+    for (const { executor, offered } of this.consumers) {
+      const { busy = 0, free = 0 } = slots[executor] ?? {}
+      slots[executor] = { busy: busy + offered.busy, free: free + offered.free }
+    }
+    return {
+      slots,
+      offer: this.#assignments?.offer,
+      paused: this.#pauseReason,
+      leases: leases.map(({ id }) => id),
+      lease_runs: leases.map(({ attempt }) => attempt.runId),
+      handed_over: leases.filter(({ isLeased }) => isLeased).map(({ id }) => id),
+    }
+  }
+
+  /** Why no operators are taken, or undefined while they are. */
+  get #pauseReason(): string | undefined {
+    return this.#blockedFor ?? (this.consumers.length === 0 ? undefined : this.#pausedFor)
+  }
+}

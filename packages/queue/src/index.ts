@@ -1,0 +1,135 @@
+// Every name here is also an export of `celeriac`.
+export {
+  CalendarDate,
+  celeryTaskStates,
+  ChordError,
+  ClockTime,
+  createMessageCodec,
+  Decimal,
+  decodeMeta,
+  decodeTaskCall,
+  encodeException,
+  encodeMeta,
+  encodeTaskCall,
+  exceptionOf,
+  exceptionStates,
+  Ignore,
+  ImproperlyConfigured,
+  joinValues,
+  MaxRetriesExceededError,
+  NotRegistered,
+  pythonRepr,
+  readyStates,
+  Reject,
+  replacesState,
+  ResultTimeoutError,
+  Retry,
+  SoftTimeLimitExceeded,
+  TaskError,
+  taskIdsOf,
+  TaskRevokedError,
+  TimeLimitExceeded,
+  toTaskError,
+  tracebackOf,
+  Uuid,
+  WorkerLostError,
+  type CeleryTaskState,
+  type ExceptionInfo,
+  type MessageCodec,
+  type MessageCodecOptions,
+  type ReprOptions,
+  type ResultTuple,
+  type SignatureDict,
+  type SignatureOptions,
+  type SigningKey,
+  type StampingVisitor,
+  type Stamps,
+  type TaggedValue,
+  type TaskCall,
+  type TaskErrorDetails,
+  type TaskMeta,
+  type TaskObject,
+  type TaskRoute,
+  type TaskValue,
+} from '@celeriac/celery'
+export type { ScaleRange } from './worker/plain/autoscaler.ts'
+export { containHandlerErrors } from './worker/plain/current-task.ts'
+export { loadTaskApp, type HasTaskApp } from './worker/plain/load-task-app.ts'
+export { plainTaskMetricTable } from './worker/plain/metrics.ts'
+export type { PlainTasksOptions } from './worker/plain/plain-tasks-options.ts'
+export type { QuarantineOptions } from './worker/plain/quarantine.ts'
+export type { Isolation, RegisteredTask, TaskOptions, TaskRegistry } from './worker/plain/registered-task.ts'
+export type { TaskApp } from './worker/plain/task-app.ts'
+export { ChildPool, type ChildPoolOptions } from './worker/pool/child-pool.ts'
+export { InlinePool } from './worker/pool/inline-pool.ts'
+export { spawnProcess, spawnThread, type SpawnOptions } from './worker/pool/spawn-child.ts'
+export type { TaskPool } from './worker/pool/task-pool.ts'
+export {
+  backendFromUrl,
+  type BackendContext,
+  type OpenResultStore,
+  type ResultStoreOptions,
+} from './result/backend-from-url.ts'
+export { createDisabledBackend } from './result/disabled-backend.ts'
+export { MemoryBackend, type MemoryBackendOptions } from './result/memory/memory-backend.ts'
+export { MemoryResults } from './result/memory/memory-results.ts'
+export { PostgresBackend, type PostgresBackendOptions } from './result/postgres/postgres-backend.ts'
+export { RedisBackend, type RedisBackendOptions } from './result/redis/redis-backend.ts'
+export type {
+  ChordPart,
+  ChordProgress,
+  ResultBackend,
+  ResultBackendName,
+  StoredResult,
+} from './result/result-backend.ts'
+export type { ResultRetention } from './result/retention.ts'
+export { RpcBackend, type RpcBackendOptions } from './result/rpc/rpc-backend.ts'
+export type { AnyResult, GetOptions, RevokeOptions } from './app/any-result.ts'
+export type { CeleriacOptions, TaskQueue } from './app/app-options.ts'
+export { AsyncResult } from './app/async-result.ts'
+export type { ApplyOptions, CallOptions } from './app/call-options.ts'
+export { Celeriac } from './app/celeriac.ts'
+export { GroupResult } from './app/group-result.ts'
+export type { TaskSchema } from './app/parameters.ts'
+export type { Route, RouteFunction, RouteRule, Routes } from './app/routes.ts'
+export { ArgumentsError, type TaskDeclarationOptions, type TaskHandler } from './app/task-declaration.ts'
+export { Task } from './app/task.ts'
+export {
+  chain,
+  chord,
+  chunks,
+  group,
+  map,
+  signature,
+  Signature,
+  signatureFromDict,
+  starmap,
+  type AnySignature,
+  type GroupSignature,
+  type ResultOf,
+} from './canvas/signature.ts'
+export {
+  ControlClient,
+  type CommandOptions,
+  type ConsumerOptions,
+  type RevokeCommandOptions,
+} from './control/control-client.ts'
+export { encodeControlRequest, type ControlTarget } from './control/control-message.ts'
+export { ControlRequests, type Replies, type RequestOptions } from './control/control-requests.ts'
+export * from './control/inspect-replies.ts'
+export type { Inspect } from './control/inspect.ts'
+export {
+  celeryEventSchemas,
+  isTaskEvent,
+  isWorkerEvent,
+  type CeleryEvent,
+  type CeleryEventOf,
+  type CeleryEventType,
+  type CustomEvent,
+  type TaskEvent,
+  type WorkerEvent,
+} from './events/celery-event.ts'
+export { ClusterState, hasEnded, isAlive, type SeenTask, type SeenWorker } from './events/cluster-state.ts'
+export type { EventHandlers, EventReceiver, EventReceiverOptions } from './events/event-receiver.ts'
+export type { UserControlCommand } from './worker/plain/task-app.ts'
+export type { TaskContext, TaskRequest } from './worker/plain/task-context.ts'

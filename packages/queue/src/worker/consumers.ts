@@ -1,0 +1,96 @@
+import { createMetrics } from '@celeriac/runtime'
+import type { ReceivedTask } from './delivery/received-task.ts'
+import { SlotConsumer } from './delivery/slot-consumer.ts'
+import { TaskEvents } from './node/task-events.ts'
+import type { WorkerNode } from './node/worker-node.ts'
+import { plainTaskMetricTable } from './plain/metrics.ts'
+import { PlainWorker } from './plain/plain-worker.ts'
+import type { ExtensionConsumer, WorkerExtension, WorkerOptions } from './worker-options.ts'
+
+type AnySlotConsumer = SlotConsumer<unknown, ReceivedTask, WorkerNode & { readonly concurrency: number }>
+
+/** The consumers of a worker: one for all queues of plain tasks, and those of its extensions. */
+export class Consumers {
+  readonly plain: PlainWorker | undefined
+  readonly events: TaskEvents
+  readonly extensions: readonly WorkerExtension[]
+  readonly extensionQueues: readonly string[]
+  readonly withSlots: readonly AnySlotConsumer[]
+  readonly #all: readonly Omit<ExtensionConsumer, 'queue'>[]
+  readonly #concurrency: number
+
+  constructor(node: WorkerNode, options: WorkerOptions, extensions: readonly WorkerExtension[]) {
+    const { plain, concurrency } = options
+    const registry = options.metrics ?? createMetrics({ processMetrics: false })
+    // The table is always registered, so that every worker exposes the same series.
+    const metrics = registry.register(plainTaskMetricTable)
+    this.events = new TaskEvents(node, plain?.sendsEvents ?? false)
+    if (plain !== undefined)
+      this.plain = new PlainWorker({
+        ...plain,
+        ...node,
+        concurrency: plain.autoscale?.min ?? plain.concurrency ?? concurrency,
+        events: this.events,
+        metrics,
+      })
+    const added = extensions.flatMap(({ consumers }) => consumers)
+    this.withSlots = [...added, this.plain].filter((each) => each instanceof SlotConsumer)
+    // Consumers with slots start last, so that their tasks do not run without heartbeats while another start waits.
+    this.#all = [...added.filter((each) => !(each instanceof SlotConsumer)), ...this.withSlots]
+    this.extensions = extensions
+    this.extensionQueues = added.map(({ queue }) => queue)
+    this.#concurrency = concurrency
+    registry.onExpose(() => {
+      if (this.plain) metrics.active.set(this.plain.slots.active)
+    })
+  }
+
+  get queues(): string[] {
+    return [...this.extensionQueues, ...(this.plain?.queues ?? [])]
+  }
+
+  get concurrency(): number {
+    return this.plain?.slots.concurrency ?? this.#concurrency
+  }
+
+  /** How many tasks of each name have ended since the start. */
+  get totals(): ReadonlyMap<string, number> {
+    const sums = new Map<string, number>()
+    for (const { totals } of this.withSlots)
+      for (const [name, count] of totals) sums.set(name, (sums.get(name) ?? 0) + count)
+    return sums
+  }
+
+  get counts(): { readonly active: number; readonly processed: number } {
+    return {
+      active: this.withSlots.reduce((sum, { slots }) => sum + slots.active, 0),
+      processed: [...this.totals.values()].reduce((sum, count) => sum + count, 0),
+    }
+  }
+
+  held(state?: ReceivedTask['state']): readonly ReceivedTask[] {
+    return this.withSlots.flatMap(({ held }) => held.all(state))
+  }
+
+  /** Returns the ids of the tasks that were running and are terminated. */
+  revoke(ids: ReadonlySet<string>, terminate: boolean): readonly string[] {
+    return this.withSlots.flatMap((each) => each.revoke(({ id }) => ids.has(id), terminate))
+  }
+
+  async start(): Promise<void> {
+    for (const consumer of this.#all) await consumer.start()
+    for (const extension of this.extensions) await extension.start?.()
+  }
+
+  /** Takes no more tasks, and gives back those that have not started. */
+  async stopTaking(): Promise<void> {
+    this.plain?.autoscaler?.stop()
+    await Promise.all(this.#all.map((consumer) => consumer.stopTaking()))
+  }
+
+  /** Stops taking, and waits for the tasks that have started. */
+  async drain(): Promise<void> {
+    await this.stopTaking()
+    await Promise.all(this.#all.map((consumer) => consumer.drained()))
+  }
+}

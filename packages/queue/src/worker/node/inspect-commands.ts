@@ -1,0 +1,159 @@
+/** Celery's inspect commands, with Celery's answers. */
+import { pythonRepr, type TaskValue } from '@celeriac/celery'
+import type { JsonObject, JsonValue } from '@celeriac/core'
+import { z } from 'zod'
+import type { Consumers } from '../consumers.ts'
+import type { TaskOptions } from '../plain/registered-task.ts'
+import { flag, idsSchema, nok, ok, type Commands, type ControlledNode } from './controlled-node.ts'
+import { helloSchema } from './greetings.ts'
+import type { ControlCommand } from './remote-control.ts'
+
+const registeredSchema = z.looseObject({
+  taskinfoitems: z.array(z.string()).nullish(),
+  builtins: flag,
+})
+
+export function inspectCommands(node: ControlledNode): Commands {
+  const { consumers, logicalClock, revoked } = node
+  const { plain } = consumers
+  const active: ControlCommand = () => consumers.held('active').map((task) => task.info())
+  const reserved: ControlCommand = () => consumers.held('reserved').map((task) => task.info())
+  const scheduled: ControlCommand = () => [...(plain?.scheduled() ?? [])]
+  const registered: ControlCommand = (given) => registeredTasks(consumers, registeredSchema.parse(given))
+  const revokedIds: ControlCommand = () => revoked.all()
+  const conf: ControlCommand = () => ({ ...node.app?.conf, worker_concurrency: consumers.concurrency })
+  return {
+    ping: () => ok('pong'),
+    active,
+    dump_active: active,
+    reserved,
+    dump_reserved: reserved,
+    scheduled,
+    dump_schedule: scheduled,
+    registered,
+    dump_tasks: registered,
+    revoked: revokedIds,
+    dump_revoked: revokedIds,
+    conf,
+    dump_conf: conf,
+    stats: () => statsOf(node),
+    report: () => ok(`celeriac:${node.version} node:${process.version} platform:${process.platform}`),
+    clock: () => ({ clock: logicalClock.value }),
+    active_queues: () => [
+      // By Celery's convention there is an exchange of the queue's name, though senders use the default one.
+      ...(plain?.queues ?? []).map((name) => queueInfo(name, name)),
+      // Schedulers compare these answers with the broker's count of consumers, to learn whether a worker is silent.
+      ...consumers.extensionQueues.map((name) => ({
+        ...queueInfo(name, ''),
+        ...(consumers.withSlots.some((each) => each !== plain && each.isAwayFrom(name)) && {
+          consuming: false,
+        }),
+      })),
+    ],
+    query_task: (given) => queryTask(node, idsSchema.parse(given['ids'])),
+    memsample: () => `${Math.round(process.memoryUsage.rss() / 1_048_576)}MB`,
+    memdump: () => JSON.stringify(process.memoryUsage()),
+    objgraph: () => nok('objgraph is a Python tool; use a Node heap snapshot'),
+    hello: (given) => {
+      const { from_node: from, revoked: theirs } = helloSchema.parse(given)
+      if (from === node.worker) return null
+      for (const id of theirs) revoked.add(id)
+      return { revoked: revoked.byTime(), clock: logicalClock.forward() }
+    },
+  }
+}
+
+function registeredTasks(
+  { plain, extensions }: Consumers,
+  { taskinfoitems, builtins }: z.output<typeof registeredSchema>,
+): JsonValue {
+  const items = taskinfoitems ?? ['rate_limit']
+  const names = (plain?.tasks.names() ?? []).filter((name) => builtins || !name.startsWith('celery.'))
+  const info = (name: string): string => {
+    const attributes = attributesOf(name, plain?.tasks.find(name)?.options ?? {})
+    const shown = items.flatMap((item) => {
+      const value = attributes[item]
+      return value === null || value === undefined
+        ? []
+        : [`${item}=${typeof value === 'string' ? value : pythonRepr(value)}`]
+    })
+    return shown.length === 0 ? name : `${name} [${shown.join(' ')}]`
+  }
+  return [...extensions.flatMap(({ taskNames = [] }) => taskNames), ...names.map(info)].sort()
+}
+
+/** What Celery's clients can ask of a task (`inspect registered rate_limit max_retries`), under Celery's names. */
+const attributesOf = (
+  name: string,
+  options: TaskOptions,
+): Readonly<Record<string, TaskValue | undefined>> => ({
+  name,
+  rate_limit: options.rateLimit,
+  max_retries: options.maxRetries,
+  default_retry_delay: options.defaultRetryDelay,
+  acks_late: options.acksLate,
+  reject_on_worker_lost: options.rejectOnWorkerLost,
+  ignore_result: options.ignoreResult,
+  track_started: options.trackStarted,
+  time_limit: options.timeLimit,
+  soft_time_limit: options.softTimeLimit,
+})
+
+function queryTask({ consumers }: ControlledNode, ids: readonly string[]): JsonValue {
+  const found: Record<string, JsonValue> = {}
+  for (const task of consumers.held())
+    if (ids.includes(task.id)) found[task.id] = [task.state === 'active' ? 'active' : 'reserved', task.info()]
+  return found
+}
+
+function statsOf({ consumers, logicalClock, clock, startedAt }: ControlledNode): JsonValue {
+  const { plain, totals, concurrency } = consumers
+  const { userCPUTime, systemCPUTime, maxRSS } = process.resourceUsage()
+  return {
+    total: Object.fromEntries(totals),
+    pid: process.pid,
+    clock: String(logicalClock.value),
+    uptime: Math.round((clock.now() - startedAt) / 1_000),
+    pool: {
+      implementation: 'celeriac',
+      'max-concurrency': concurrency,
+      // Without children the worker's own process runs the tasks, as in Celery's solo pool.
+      processes: plain === undefined || plain.pids.length === 0 ? [process.pid] : [...plain.pids],
+      'max-tasks-per-child': 'N/A',
+      'put-guarded-by-semaphore': false,
+      timeouts: [0, 0],
+    },
+    prefetch_count: plain?.prefetch ?? 0,
+    rusage: { utime: userCPUTime / 1e6, stime: systemCPUTime / 1e6, maxrss: maxRSS },
+  }
+}
+
+const queueInfo = (name: string, exchange: string): JsonObject => ({
+  name,
+  exchange: {
+    name: exchange,
+    type: 'direct',
+    arguments: null,
+    durable: true,
+    passive: false,
+    auto_delete: false,
+    delivery_mode: null,
+    no_declare: false,
+  },
+  routing_key: name,
+  queue_arguments: null,
+  binding_arguments: null,
+  consumer_arguments: null,
+  durable: true,
+  exclusive: false,
+  auto_delete: false,
+  no_ack: false,
+  alias: null,
+  bindings: [],
+  no_declare: null,
+  expires: null,
+  message_ttl: null,
+  max_length: null,
+  max_length_bytes: null,
+  max_priority: null,
+})
