@@ -48,7 +48,10 @@ async function listExports(root) {
     if (name === '@celeriac/testkit') continue
     for (const [subpath, { '@celeriac/source': source }] of Object.entries(exports)) {
       if (source === undefined) continue
-      const names = [...readExportedNames(join(folder, source)), ...listMembers(await load(folder, source))]
+      const names = [
+        ...readExportedNames(root, join(folder, source)),
+        ...listMembers(await load(folder, source)),
+      ]
       lines.push(...names.map((each) => `export ${name}${subpath.slice(1)} ${each}`))
     }
   }
@@ -56,7 +59,7 @@ async function listExports(root) {
 }
 
 /** Reads the source text, because types do not exist at run time. */
-function readExportedNames(file) {
+function readExportedNames(root, file) {
   const text = readFileSync(file, 'utf8')
   const declared =
     /^export (?:declare |abstract |async )*(?:function\*?|class|const|interface|type) ([\w$]+)/gm
@@ -66,7 +69,10 @@ function readExportedNames(file) {
       list.split(',').flatMap((item) => /[\w$]+$/.exec(item.trim()) ?? []),
     ),
     ...[...text.matchAll(/^export (?:type )?\* from '(\.[^']+)'/gm)].flatMap(([, path]) =>
-      readExportedNames(resolve(dirname(file), path)),
+      readExportedNames(root, resolve(dirname(file), path)),
+    ),
+    ...[...text.matchAll(/^export \* from '@celeriac\/(\w+)'/gm)].flatMap(([, name]) =>
+      readExportedNames(root, join(root, 'packages', name, 'src/index.ts')),
     ),
   ]
 }
