@@ -10,23 +10,23 @@ export { type ColumnGraph, columnsAfter, type Trail, trailTo } from './document/
 export type { PortColumn } from './document/columns/port-columns.ts'
 export { type OperatorTrails, readTrails } from './document/columns/read-trails.ts'
 export { renameInCondition } from './document/context/condition-names.ts'
-export { dagNameFault } from './document/dag-name.ts'
+export { dagNameFault } from './names/dag-name.ts'
 export { type DatasetUse, datasetUsesOf } from './document/dataset-ids.ts'
 export { dependencyKeys } from './document/document-keys.ts'
 export { dumpCompactDagDocument, dumpDagDocument } from './document/dump-dag-document.ts'
-export { parseDurationMs } from './document/duration.ts'
+export { parseDurationMs } from './values/duration.ts'
 export { type DagLimits, defaultDagLimits } from './document/limits.ts'
-export { operatorIdFault } from './document/operator-id.ts'
+export { operatorIdFault } from './names/operator-id.ts'
 export { parseDagDocument, type ParseDagOptions } from './document/parse-dag-document.ts'
-export { ProblemList } from './document/problem-list.ts'
+export { ProblemList } from './document/problems/problem-list.ts'
 export {
   type Problem,
   type ProblemCode,
   problemCodes,
   type ProblemSeverity,
   unreadableText,
-} from './document/problem.ts'
-export { deadlineRule, parseDeadlineMs } from './document/read-notify.ts'
+} from './document/problems/problem.ts'
+export { deadlineRule, parseDeadlineMs } from './document/settings/read-notify.ts'
 export { readYaml } from './document/yaml/read-yaml.ts'
 export { scalarValue } from './document/yaml/scalars.ts'
 export { type AlgorithmCatalog, createAlgorithmCatalog } from './manifest/algorithm-catalog.ts'
@@ -62,7 +62,7 @@ export {
   milliCpuOf,
   mostGpus,
   mostLabels,
-} from './quantities.ts'
+} from './values/quantities.ts'
 export type { DocumentSchedule, ScheduleSettingsInput } from './schedule/document-schedule.ts'
 export { dueTimesOf } from './schedule/due-times.ts'
 export { runTimes, type Timetable, timetableOf } from './schedule/run-times.ts'
@@ -74,5 +74,5 @@ export {
 } from './schedule/schedule-settings.ts'
 export { type ScheduleSpec, scheduleSpecSchema, storedScheduleSpecSchema } from './schedule/schedule-spec.ts'
 export { timeZoneWarning } from './schedule/time-zone-name.ts'
-export { show } from './show-value.ts'
-export { type DecodedText, decodeText } from './text-encoding.ts'
+export { show } from './values/show-value.ts'
+export { type DecodedText, decodeText } from './document/text-encoding.ts'

@@ -17,11 +17,11 @@ import { kindOf, kindOfText, notReadable, signatureBytes } from './formats/signa
 import { headOf, type Spool } from './formats/spool.ts'
 import type { Staging } from './formats/staging.ts'
 import { isWorkbook } from './formats/workbook.ts'
-import { fileDoubt, fileMalformed } from './line-problem.ts'
+import { fileDoubt, fileMalformed } from './problems/line-problem.ts'
 import { ParquetCheck } from './parquet/parquet-check.ts'
 import { checkOptionsFor, decimalSign, declaredTypes, givenOptions, optionFault } from './reading-options.ts'
-import type { Rename } from './rename.ts'
-import { shownNames } from './shown-name.ts'
+import type { Rename } from './columns/rename.ts'
+import { shownNames } from './problems/shown-name.ts'
 
 export interface TableOptions extends ReadingOptions {
   /** What the sender says that the file is. It counts where the first bytes do not tell. */

@@ -4,7 +4,7 @@ import type { DatasetReading, UploadOption } from '@celeriac/core'
 import type { ColumnType } from './cells/cell-form.ts'
 import { dateDirectives, isDateFormat } from './cells/date-format.ts'
 import { encodingNamed } from './formats/encodings.ts'
-import { shownName } from './shown-name.ts'
+import { shownName } from './problems/shown-name.ts'
 
 const optionNames = readingOptionsSchema.keyof().options
 

@@ -166,7 +166,7 @@ test('a form needs exactly one file', async () => {
 
 test('Parquet is recognised by its first bytes, its schema read, and refused when it is cut off', async () => {
   const whole = await readFile(
-    join(import.meta.dirname, '../../../../packages/tabular/test/datasets/parquet/required.parquet'),
+    join(import.meta.dirname, '../../../../packages/tabular/test/parquet/files/required.parquet'),
   )
   const accepted = await upload('?name=p&rename=a:b', whole, 'application/octet-stream')
   expect(accepted.body).toMatchObject({

@@ -27,7 +27,7 @@ export async function finishRun(api: Harness, deployment: Deployment = asChampio
   await mkdir(pathOf(uri), { recursive: true })
   await writeFile(join(pathOf(uri), 'sidecar.json'), '{"preview":{"columns":["x"],"rows":[[1]]}}')
   await copyFile(
-    new URL('../../../../packages/tabular/test/datasets/parquet/required.parquet', import.meta.url),
+    new URL('../../../../packages/tabular/test/parquet/files/required.parquet', import.meta.url),
     join(pathOf(uri), 'table.parquet'),
   )
   await api.engine.succeed(runId, 0, {

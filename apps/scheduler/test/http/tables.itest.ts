@@ -13,7 +13,7 @@ beforeAll(async () => {
 })
 afterAll(() => api.close())
 
-const samples = join(import.meta.dirname, '../../../../packages/tabular/test/datasets/parquet')
+const samples = join(import.meta.dirname, '../../../../packages/tabular/test/parquet/files')
 const parts = ['data/part-0.parquet', 'data/part-1.parquet', 'data/part-2.parquet']
 const numbers = Array.from({ length: 20 }, (_, n) => n)
 const yaml = (body: string) => ({ type: 'application/yaml', body })

@@ -1,5 +1,5 @@
-import type { DocumentPath } from './document-path.ts'
-import type { ProblemList } from './problem-list.ts'
+import type { DocumentPath } from './problems/document-path.ts'
+import type { ProblemList } from './problems/problem-list.ts'
 import type { YamlMapping } from './yaml/yaml-tree.ts'
 
 /** The keys of one kind of mapping. */

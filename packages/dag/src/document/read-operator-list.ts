@@ -1,9 +1,9 @@
-import { show, typeNameOf } from '../show-value.ts'
-import type { DocumentPath } from './document-path.ts'
+import { show, typeNameOf } from '../values/show-value.ts'
+import type { DocumentPath } from './problems/document-path.ts'
 import type { DagLimits } from './limits.ts'
-import { operatorIdFault } from './operator-id.ts'
-import type { ProblemList } from './problem-list.ts'
-import { converted } from './schema-problems.ts'
+import { operatorIdFault } from '../names/operator-id.ts'
+import type { ProblemList } from './problems/problem-list.ts'
+import { converted } from './problems/schema-problems.ts'
 import type { YamlMapping } from './yaml/yaml-tree.ts'
 
 const listPath = ['dag', 'operator_list'] as const

@@ -1,16 +1,15 @@
 import type { DocumentSchedule } from '../schedule/document-schedule.ts'
-import { show, typeNameOf } from '../show-value.ts'
-import { dagNameFault } from './dag-name.ts'
-import { type DagSetting, findSetting } from './dag-setting.ts'
+import { show, typeNameOf } from '../values/show-value.ts'
+import { dagNameFault } from '../names/dag-name.ts'
+import { type DagSetting, findSetting } from './settings/dag-setting.ts'
 import { checkKeys, dagKeys, documentKeys } from './document-keys.ts'
-import type { DocumentPath } from './document-path.ts'
+import type { DocumentPath } from './problems/document-path.ts'
 import type { DagLimits } from './limits.ts'
-import type { ProblemList } from './problem-list.ts'
-import { readCache } from './read-cache.ts'
-import { readMaxActiveRuns } from './read-max-active-runs.ts'
+import type { ProblemList } from './problems/problem-list.ts'
+import { readCache } from './settings/read-cache.ts'
 import { readOperatorList } from './read-operator-list.ts'
-import { readPools, type PoolChoices } from './read-pools.ts'
-import { readSchedule } from './read-schedule.ts'
+import { readPools, type PoolChoices } from './settings/read-pools.ts'
+import { readSchedule } from './settings/read-schedule.ts'
 import type { YamlEntry, YamlMapping, YamlNode } from './yaml/yaml-tree.ts'
 
 /** The parts of a document, each with a sound outer type. */
@@ -135,4 +134,17 @@ function checkCanvas(mapping: YamlMapping, path: DocumentPath, problems: Problem
   if (node === undefined || node.kind === 'mapping' || node.value === null) return
   const message = 'the canvas (params: {translate, scale}) should be a mapping; it is kept as it is'
   problems.add({ code: 'malformed_canvas', message, path: [...path, 'params'] })
+}
+
+/** More is as good as no limit, and fits the database. */
+const most = 1_000_000
+
+/** Runs of the DAG that may be active at a time. Null: the document sets no limit. */
+function readMaxActiveRuns(setting: DagSetting | undefined, problems: ProblemList): number | null {
+  if (setting === undefined) return null
+  const { value } = setting.node
+  if (typeof value === 'number' && Number.isInteger(value) && value >= 1 && value <= most) return value
+  const message = `max_active_runs must be a whole number from 1 to ${most}, got ${show(value)}`
+  problems.add({ code: 'invalid_value', message, path: setting.path })
+  return null
 }

@@ -1,7 +1,7 @@
 import type { JsonObject, JsonValue } from '@celeriac/core'
 import type { ErrorObject } from 'ajv/dist/2020.js'
 import { nearestName } from '../names/nearest-name.ts'
-import { show, typeNameOf } from '../show-value.ts'
+import { show, typeNameOf } from '../values/show-value.ts'
 
 export type ViolationKind = 'unknown' | 'missing' | 'type' | 'value' | 'rejected'
 

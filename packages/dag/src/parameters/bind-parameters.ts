@@ -12,13 +12,13 @@ import {
   type RunContext,
   type RunTimes,
 } from '@celeriac/core'
-import { formatPath } from '../document/document-path.ts'
+import { formatPath } from '../document/problems/document-path.ts'
 import { defaultDagLimits } from '../document/limits.ts'
-import type { ProblemCode } from '../document/problem.ts'
+import type { ProblemCode } from '../document/problems/problem.ts'
 import type { AlgorithmCatalog } from '../manifest/algorithm-catalog.ts'
 import { paramsValidatorOf } from '../manifest/params-validator.ts'
 import { nearestName } from '../names/nearest-name.ts'
-import { show } from '../show-value.ts'
+import { show } from '../values/show-value.ts'
 import { maxValueCharacters, readValue } from './parameter-value.ts'
 
 /** Values are checked on the thread that serves requests, so what they add to a whole plan is bounded too. */

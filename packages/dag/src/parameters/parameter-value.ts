@@ -1,6 +1,6 @@
 import type { JsonValue, Parameter, ParameterType } from '@celeriac/core'
 import { z } from 'zod'
-import { show } from '../show-value.ts'
+import { show } from '../values/show-value.ts'
 
 /** Every message of a run carries all of its values. */
 export const maxValueCharacters = 16_384

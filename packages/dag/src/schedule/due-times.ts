@@ -1,5 +1,5 @@
 import type { DueTimes, Instant } from '@celeriac/core'
-import { parseDurationMs } from '../document/duration.ts'
+import { parseDurationMs } from '../values/duration.ts'
 import { cronTimes } from './cron-times.ts'
 import type { ScheduleSpec } from './schedule-spec.ts'
 import { solarTimes } from './solar-times.ts'

@@ -1,5 +1,5 @@
 import type { DueTimes, Instant, RunTimes } from '@celeriac/core'
-import { parseDurationMs } from '../document/duration.ts'
+import { parseDurationMs } from '../values/duration.ts'
 import { dueTimesOf, intervalTimes } from './due-times.ts'
 import type { ScheduleSpec } from './schedule-spec.ts'
 import { zoneClock } from './zone-clock.ts'

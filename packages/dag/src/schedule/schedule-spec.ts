@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { parseDurationMs } from '../document/duration.ts'
+import { parseDurationMs } from '../values/duration.ts'
 import { cronProblem } from './cron-times.ts'
 import { solarEvents } from './solar-times.ts'
 import { isKnownTimeZone, timeZoneProblem } from './time-zone-name.ts'

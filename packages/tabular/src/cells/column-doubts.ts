@@ -1,6 +1,6 @@
 /** Where a column may mean something else than what was read, judged by its first different cells. */
 import type { ReadingDoubt } from '@celeriac/core'
-import { shownName } from '../shown-name.ts'
+import { shownName } from '../problems/shown-name.ts'
 import type { ColumnSurvey } from './column-survey.ts'
 import { dateFormatsOf } from './date-format.ts'
 import { notationsOf, readBoolean, type Notation } from './notation.ts'

@@ -1,7 +1,7 @@
 /** What is wrong with a row of a CSV file, for whoever has to mend it: line, column, value and what to do. Pure. */
 import type { DatasetColumn } from '@celeriac/core'
-import type { LineProblem } from '../line-problem.ts'
-import { shownName } from '../shown-name.ts'
+import type { LineProblem } from '../problems/line-problem.ts'
+import { shownName } from '../problems/shown-name.ts'
 
 const delimiterNames: Readonly<Partial<Record<string, string>>> = {
   ',': 'comma',

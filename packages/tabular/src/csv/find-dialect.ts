@@ -1,8 +1,8 @@
 /** Finds the delimiter and the line of the header from the beginning of a file. */
 import type { ReadingOptions } from '@celeriac/contracts'
 import type { ReadingDoubt } from '@celeriac/core'
-import { fileDoubt } from '../line-problem.ts'
-import { shownName } from '../shown-name.ts'
+import { fileDoubt } from '../problems/line-problem.ts'
+import { shownName } from '../problems/shown-name.ts'
 import type { Dialect } from './record-splitter.ts'
 
 export const headBytes = 65_536

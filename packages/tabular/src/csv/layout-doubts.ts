@@ -1,6 +1,6 @@
 import type { ReadingDoubt } from '@celeriac/core'
-import { fileDoubt } from '../line-problem.ts'
-import { shownName, shownNames } from '../shown-name.ts'
+import { fileDoubt } from '../problems/line-problem.ts'
+import { shownName, shownNames } from '../problems/shown-name.ts'
 import type { Layout } from './find-layout.ts'
 import type { TableRows } from './table-rows.ts'
 

@@ -3,7 +3,7 @@
  * with the piece of text that does. ADR 0019 says why this is not a library's parser; a test compares it with one.
  */
 import { longestColumnName } from '@celeriac/contracts'
-import { maxColumns, maxHeaderBytes, maxRecordBytes, nameTooLong } from '../limits.ts'
+import { maxColumns, maxHeaderBytes, maxRecordBytes, nameTooLong } from '../problems/limits.ts'
 import { CsvFault, quoteInside, quoteNotClosed, textAfterQuote } from './csv-problems.ts'
 
 export interface Dialect {

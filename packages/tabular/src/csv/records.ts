@@ -1,8 +1,8 @@
 /** Records from bytes and bytes from rows, in pieces between which the rest of the process goes on. */
 import { StringDecoder } from 'node:string_decoder'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { maxRecordBytes, sliceBytes } from '../limits.ts'
-import { datasetMalformed } from '../line-problem.ts'
+import { maxRecordBytes, sliceBytes } from '../problems/limits.ts'
+import { datasetMalformed } from '../problems/line-problem.ts'
 import { RecordSplitter, type CsvRecord, type Dialect } from './record-splitter.ts'
 import { TextCheck } from './text-check.ts'
 

@@ -1,6 +1,6 @@
 import type { ReadingOptions } from '@celeriac/contracts'
-import type { LineProblem } from '../line-problem.ts'
-import { shownName } from '../shown-name.ts'
+import type { LineProblem } from '../problems/line-problem.ts'
+import { shownName } from '../problems/shown-name.ts'
 import { raggedRow } from './csv-problems.ts'
 import { isBlank, type Layout } from './find-layout.ts'
 import type { CsvRecord, Dialect } from './record-splitter.ts'

@@ -1,5 +1,5 @@
 import { isUtf8 } from 'node:buffer'
-import type { LineProblem } from '../line-problem.ts'
+import type { LineProblem } from '../problems/line-problem.ts'
 
 const newline = 0x0a
 

@@ -1,6 +1,6 @@
 import type { ReadingDoubt } from '@celeriac/core'
 import { isAscii, isUtf8 } from 'node:buffer'
-import { datasetMalformed, fileDoubt } from '../line-problem.ts'
+import { datasetMalformed, fileDoubt } from '../problems/line-problem.ts'
 
 /** Names that Python and Windows use, and the Encoding Standard does not. */
 const aliases = new Map(

@@ -1,9 +1,9 @@
 /** JSON lines as records. The file is read twice, because its last line may bring a new column. */
 import type { CsvRecord } from '../csv/record-splitter.ts'
 import { textPieces } from '../csv/records.ts'
-import { maxColumns, maxHeaderBytes } from '../limits.ts'
-import { datasetMalformed } from '../line-problem.ts'
-import { shownName } from '../shown-name.ts'
+import { maxColumns, maxHeaderBytes } from '../problems/limits.ts'
+import { datasetMalformed } from '../problems/line-problem.ts'
+import { shownName } from '../problems/shown-name.ts'
 import type { Bytes } from './spool.ts'
 
 /** A line is parsed in one go, while nothing else of the process runs. */

@@ -1,6 +1,6 @@
 /** The rows of an xlsx sheet as records. A cell gives its value, not what its format shows of it. */
 import type { CsvRecord } from '../csv/record-splitter.ts'
-import { maxRecordBytes } from '../limits.ts'
+import { maxRecordBytes } from '../problems/limits.ts'
 import { isCellText, unescaped, type NumberStyle, type Workbook } from './workbook.ts'
 import { damagedWorkbook, visitInPieces, type Attributes } from './xml.ts'
 

@@ -1,5 +1,5 @@
 /** What a file is, by its first bytes: names and media types are wrong too often. */
-import { datasetMalformed } from '../line-problem.ts'
+import { datasetMalformed } from '../problems/line-problem.ts'
 
 export const signatureBytes = 512
 

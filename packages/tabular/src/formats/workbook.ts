@@ -1,7 +1,7 @@
 /** What the cells of an xlsx sheet refer to: the list of sheets, shared texts and number formats (ECMA-376). */
 import { posix } from 'node:path'
-import { fileMalformed } from '../line-problem.ts'
-import { shownName, shownNames } from '../shown-name.ts'
+import { fileMalformed } from '../problems/line-problem.ts'
+import { shownName, shownNames } from '../problems/shown-name.ts'
 import type { Zip } from './archives.ts'
 import { visit } from './xml.ts'
 

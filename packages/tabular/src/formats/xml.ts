@@ -1,6 +1,6 @@
 import sax from 'sax'
 import { textPieces } from '../csv/records.ts'
-import { fileMalformed } from '../line-problem.ts'
+import { fileMalformed } from '../problems/line-problem.ts'
 
 export type Attributes = Readonly<Partial<Record<string, string>>>
 

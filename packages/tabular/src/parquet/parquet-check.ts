@@ -1,9 +1,9 @@
 import type { WrittenFile } from '@celeriac/artifacts'
 import { open } from 'node:fs/promises'
-import { datasetMalformed } from '../line-problem.ts'
+import { datasetMalformed } from '../problems/line-problem.ts'
 import { decodeParquetFooter, type ParquetFooter } from './parquet-footer.ts'
 import { problemsOfParquet, schemaOfParquet, type ParquetSchema } from './parquet-schema.ts'
-import { parseRename, type Rename } from '../rename.ts'
+import { parseRename, type Rename } from '../columns/rename.ts'
 
 const magic = Buffer.from('PAR1')
 const encryptedMagic = Buffer.from('PARE')

@@ -1,10 +1,10 @@
 /** What the footer of a Parquet file says about its table, in the terms of a data set. Pure. */
 import type { DatasetColumn } from '@celeriac/core'
 import type { ParquetChunk, ParquetElement, ParquetFooter } from './parquet-footer.ts'
-import { problemsOfFinalNames, problemsOfNames } from '../column-names.ts'
-import { maxColumns } from '../limits.ts'
-import { applyRename, type Rename } from '../rename.ts'
-import { shownNames } from '../shown-name.ts'
+import { problemsOfFinalNames, problemsOfNames } from '../columns/column-names.ts'
+import { maxColumns } from '../problems/limits.ts'
+import { applyRename, type Rename } from '../columns/rename.ts'
+import { shownNames } from '../problems/shown-name.ts'
 
 const maxProblems = 20
 

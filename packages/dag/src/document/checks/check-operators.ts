@@ -2,22 +2,22 @@ import { type JsonObject, plainTaskExecutor, type Template } from '@celeriac/cor
 import type { AlgorithmCatalog } from '../../manifest/algorithm-catalog.ts'
 import type { AlgorithmManifest } from '../../manifest/manifest.ts'
 import type { ParamsValidator } from '../../manifest/params-validator.ts'
-import { show, typeNameOf } from '../../show-value.ts'
+import { show, typeNameOf } from '../../values/show-value.ts'
 import { findTemplates, templateValidator } from '../context/operator-templates.ts'
 import type { ParameterScope } from '../context/parameter-scope.ts'
 import { checkKeys, operatorKeys } from '../document-keys.ts'
-import type { DocumentPath } from '../document-path.ts'
+import type { DocumentPath } from '../problems/document-path.ts'
 import type { DagLimits } from '../limits.ts'
-import type { ProblemList } from '../problem-list.ts'
+import type { ProblemList } from '../problems/problem-list.ts'
 import { asMapping, type DagShape } from '../read-shape.ts'
-import { converted } from '../schema-problems.ts'
+import { converted, checkSchema } from '../problems/schema-problems.ts'
 import type { YamlMapping, YamlNode } from '../yaml/yaml-tree.ts'
 import { checkParams } from './check-params.ts'
 import type { CheckedOperator } from './operator.ts'
 import { readOperatorSettings } from './operator-settings.ts'
 import { isPlainTask, readPlainTask, warnOfTaskKeys } from './read-plain-task.ts'
-import { readPlatform } from './read-platform.ts'
 import { readResources } from './read-resources.ts'
+import { platformNameSchema } from '../../names/platform-name.ts'
 
 export interface OperatorContext {
   readonly algorithms: AlgorithmCatalog
@@ -232,3 +232,22 @@ const isPoint = (value: unknown): boolean =>
   'y' in value &&
   typeof value.x === 'number' &&
   typeof value.y === 'number'
+
+/**
+ * The compute platform that an operator names. With any executor but `dc` the key is a warning and no error, since
+ * documents may use it for purposes of their own.
+ */
+function readPlatform(
+  details: YamlMapping,
+  path: DocumentPath,
+  executor: string,
+  problems: ProblemList,
+): string | null {
+  const value = details.entries.get('platform')?.node.value ?? null
+  if (value === null || executor === '') return null
+  const keyPath = [...path, 'platform']
+  if (executor === 'dc') return checkSchema(platformNameSchema, value, keyPath, problems)
+  const message = `platform is ignored: it needs executor: dc, and this operator runs on ${executor}`
+  problems.add({ code: 'ignored_key', message, path: keyPath, atKey: true })
+  return null
+}

@@ -2,10 +2,10 @@ import type { JsonObject, JsonValue } from '@celeriac/core'
 import type { AlgorithmManifest, ParamSpec } from '../../manifest/manifest.ts'
 import type { ViolationKind } from '../../manifest/param-violations.ts'
 import type { ParamsValidator } from '../../manifest/params-validator.ts'
-import type { DocumentPath } from '../document-path.ts'
-import type { ProblemCode } from '../problem.ts'
-import type { ProblemList } from '../problem-list.ts'
-import { yaml11Value } from '../yaml11-values.ts'
+import type { DocumentPath } from '../problems/document-path.ts'
+import type { ProblemCode } from '../problems/problem.ts'
+import type { ProblemList } from '../problems/problem-list.ts'
+import { yaml11Value } from '../../values/yaml11-values.ts'
 
 const codeOf: Readonly<Record<ViolationKind, ProblemCode>> = {
   unknown: 'unknown_parameter',

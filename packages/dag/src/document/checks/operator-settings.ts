@@ -8,12 +8,12 @@ import {
 } from '@celeriac/core'
 import { z } from 'zod'
 import { checkKeys, retryKeys } from '../document-keys.ts'
-import type { DocumentPath } from '../document-path.ts'
-import { parseDurationMs } from '../duration.ts'
-import type { ProblemList } from '../problem-list.ts'
-import { checkSchema } from '../schema-problems.ts'
-import { usualDuration } from '../spelled-duration.ts'
-import { yaml11Value } from '../yaml11-values.ts'
+import type { DocumentPath } from '../problems/document-path.ts'
+import { parseDurationMs } from '../../values/duration.ts'
+import type { ProblemList } from '../problems/problem-list.ts'
+import { checkSchema } from '../problems/schema-problems.ts'
+import { usualDuration } from '../../values/spelled-duration.ts'
+import { yaml11Value } from '../../values/yaml11-values.ts'
 import type { YamlMapping } from '../yaml/yaml-tree.ts'
 
 const day = 86_400_000

@@ -1,6 +1,6 @@
 import type { JsonObject, PlainTask, Resources, RetryPolicy, Template, TriggerRule } from '@celeriac/core'
 import type { AlgorithmManifest } from '../../manifest/manifest.ts'
-import type { DocumentPath } from '../document-path.ts'
+import type { DocumentPath } from '../problems/document-path.ts'
 
 /** An operator as far as it could be read. In a document without errors nothing of it is missing. */
 export interface CheckedOperator {

@@ -1,9 +1,9 @@
 import type { JsonObject, JsonValue, PlainTask } from '@celeriac/core'
-import { show, typeNameOf } from '../../show-value.ts'
-import type { DocumentPath } from '../document-path.ts'
+import { show, typeNameOf } from '../../values/show-value.ts'
+import type { DocumentPath } from '../problems/document-path.ts'
 import type { DagLimits } from '../limits.ts'
-import type { ProblemList } from '../problem-list.ts'
-import { converted } from '../schema-problems.ts'
+import type { ProblemList } from '../problems/problem-list.ts'
+import { converted } from '../problems/schema-problems.ts'
 import type { YamlMapping, YamlNode } from '../yaml/yaml-tree.ts'
 
 /** AMQP's limit of a queue name. Names of tasks have it too, as everywhere in Celeriac. */

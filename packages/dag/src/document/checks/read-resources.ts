@@ -8,11 +8,11 @@ import {
   milliCpuOf,
   mostGpus,
   mostLabels,
-} from '../../quantities.ts'
-import { show } from '../../show-value.ts'
+} from '../../values/quantities.ts'
+import { show } from '../../values/show-value.ts'
 import { checkKeys, type KnownKeys } from '../document-keys.ts'
-import type { DocumentPath } from '../document-path.ts'
-import type { ProblemList } from '../problem-list.ts'
+import type { DocumentPath } from '../problems/document-path.ts'
+import type { ProblemList } from '../problems/problem-list.ts'
 import type { YamlMapping, YamlNode } from '../yaml/yaml-tree.ts'
 
 const resourceKeys: KnownKeys = { used: ['cpu', 'memory', 'gpu', 'labels'] }

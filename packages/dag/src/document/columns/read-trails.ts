@@ -2,7 +2,7 @@ import type { JsonObject } from '@celeriac/core'
 import { paramsValidatorOf } from '../../manifest/params-validator.ts'
 import { readDagParts } from '../check-dag-document.ts'
 import type { ParseDagOptions } from '../parse-dag-document.ts'
-import type { Problem } from '../problem.ts'
+import type { Problem } from '../problems/problem.ts'
 import { trailTo, type ColumnGraph, type Trail } from './column-trail.ts'
 
 type Trails = readonly { readonly port: number; readonly trail: Trail | null }[]

@@ -1,9 +1,15 @@
-import { parameterTypes, runTimeTypes } from '@celeriac/core'
-import type { JsonValue, Parameter, ParameterType, RunTimes } from '@celeriac/core'
+import {
+  parameterTypes,
+  runTimeTypes,
+  type JsonValue,
+  type Parameter,
+  type ParameterType,
+  type RunTimes,
+} from '@celeriac/core'
 import { z } from 'zod'
 import { readValue } from '../../parameters/parameter-value.ts'
-import { show } from '../../show-value.ts'
-import type { DocumentPath } from '../document-path.ts'
+import { show } from '../../values/show-value.ts'
+import type { DocumentPath } from '../problems/document-path.ts'
 
 export type Declaration = Omit<Parameter, 'isRequired'>
 

@@ -1,6 +1,6 @@
 /** Finds references that are spelled as in Airflow, Argo, Tekton or GitHub Actions. Such text would silently be data. */
-import type { DocumentPath } from '../document-path.ts'
-import type { ProblemList } from '../problem-list.ts'
+import type { DocumentPath } from '../problems/document-path.ts'
+import type { ProblemList } from '../problems/problem-list.ts'
 import type { ParameterScope } from './parameter-scope.ts'
 
 /** Airflow's template variables, and the closest value of a run. */

@@ -1,10 +1,19 @@
-import { isRunFact, referenceName, runFactTypes, runTimeTypes } from '@celeriac/core'
-import type { DagPlan, JsonObject, JsonValue, Parameter, Reference } from '@celeriac/core'
+import {
+  isRunFact,
+  referenceName,
+  runFactTypes,
+  runTimeTypes,
+  type DagPlan,
+  type JsonObject,
+  type JsonValue,
+  type Parameter,
+  type Reference,
+} from '@celeriac/core'
 import { maxValueCharacters, readValue } from '../../parameters/parameter-value.ts'
-import { show } from '../../show-value.ts'
-import type { DagSetting } from '../dag-setting.ts'
-import type { DocumentPath } from '../document-path.ts'
-import type { ProblemList } from '../problem-list.ts'
+import { show } from '../../values/show-value.ts'
+import type { DagSetting } from '../settings/dag-setting.ts'
+import type { DocumentPath } from '../problems/document-path.ts'
+import type { ProblemList } from '../problems/problem-list.ts'
 import {
   type Declaration,
   type DeclarationFault,

@@ -1,5 +1,5 @@
 import { referenceName, type PlanCondition, type Reference, type Template } from '@celeriac/core'
-import { show } from '../../show-value.ts'
+import { show } from '../../values/show-value.ts'
 import type { CheckedOperator } from '../checks/operator.ts'
 import { conditionTokens, operatorNamedBy, piecesOf } from './condition-names.ts'
 import { findSyntaxError } from './condition-syntax.ts'

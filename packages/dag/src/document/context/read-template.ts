@@ -1,8 +1,14 @@
-import { placementFault, referenceName } from '@celeriac/core'
-import type { JsonObject, Placeholder, Reference, Template } from '@celeriac/core'
-import { show } from '../../show-value.ts'
-import type { DocumentPath } from '../document-path.ts'
-import type { ProblemList } from '../problem-list.ts'
+import {
+  placementFault,
+  referenceName,
+  type JsonObject,
+  type Placeholder,
+  type Reference,
+  type Template,
+} from '@celeriac/core'
+import { show } from '../../values/show-value.ts'
+import type { DocumentPath } from '../problems/document-path.ts'
+import type { ProblemList } from '../problems/problem-list.ts'
 import type { Declaration } from './declared-parameters.ts'
 import { intendedReference } from './near-misses.ts'
 import type { ParameterScope } from './parameter-scope.ts'

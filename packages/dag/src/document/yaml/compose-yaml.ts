@@ -9,7 +9,7 @@ import {
   type SequenceEvent,
 } from 'js-yaml'
 import type { DagLimits } from '../limits.ts'
-import type { ProblemList, ProblemReport } from '../problem-list.ts'
+import type { ProblemList, ProblemReport } from '../problems/problem-list.ts'
 import { scalarOffset, scalarValue, unstorable, unsupportedTagOf } from './scalars.ts'
 import type { YamlEntry, YamlNode } from './yaml-tree.ts'
 

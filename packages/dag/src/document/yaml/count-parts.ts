@@ -1,6 +1,6 @@
 import { type Event, EVENT_ID, getScalarValue } from 'js-yaml'
 import type { DagLimits } from '../limits.ts'
-import type { ProblemReport } from '../problem-list.ts'
+import type { ProblemReport } from '../problems/problem-list.ts'
 
 /** An open collection: the document, `dag`, a section of it, the edges of one source. Deeper ones are only counted. */
 interface Level {

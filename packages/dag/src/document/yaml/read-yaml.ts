@@ -1,11 +1,9 @@
 import { messageOf } from '@celeriac/core'
 import { type Event, EVENT_ID, parseEvents, YAMLException } from 'js-yaml'
 import type { DagLimits } from '../limits.ts'
-import type { ProblemList } from '../problem-list.ts'
+import type { ProblemList } from '../problems/problem-list.ts'
 import { composeYaml } from './compose-yaml.ts'
 import { partsBeyondLimits, startOf } from './count-parts.ts'
-import { strayCharacterBefore } from './stray-character.ts'
-import { unquotedValueAt } from './unquoted-value.ts'
 import type { YamlNode } from './yaml-tree.ts'
 
 /** Reads a text as one YAML document. Null when nothing can be made of it; `problems` then says why. */
@@ -90,4 +88,58 @@ function addSyntaxProblem(error: unknown, text: string, limits: DagLimits, probl
     const message = `this is not YAML: ${reason}; check the indentation, quotes and brackets here and just before`
     problems.add({ code: 'yaml_syntax', message, path: [], offset })
   }
+}
+
+const strays: readonly { readonly pattern: RegExp; readonly advice: string }[] = [
+  // Web pages, chats and word processors put it where a blank was typed.
+  {
+    pattern: /^[^'"#\n\r]*?:(?=[\u00a0\u2000-\u200a\u202f\u3000])/m,
+    advice:
+      'the space after this colon is not a regular space (it may have been copied from a web page); retype it',
+  },
+  { pattern: /^[^'"#:\n\r]*(?=\uff1a)/m, advice: 'this is a full-width colon (：); type : and a space' },
+  {
+    pattern: /^(?=```)/m,
+    advice: 'remove the lines with ```, which are Markdown and not part of the document',
+  },
+]
+
+/** A character before `offset` that looks right and breaks the syntax; null when there is none. */
+function strayCharacterBefore(
+  source: string,
+  offset: number,
+): { readonly at: number; readonly advice: string } | null {
+  const read = source.slice(0, offset + 3)
+  for (const { pattern, advice } of strays) {
+    const match = pattern.exec(read)
+    if (match !== null) return { at: match.index + match[0].length, advice }
+  }
+  return null
+}
+
+/** A key or a dash, then a plain value up to a comment. */
+const valueOfLine = /^(\s*(?:- +)*(?:[^\s:#'"[{][^:#'"[{]*: +)?)([^\s'"[{|>#].*?)(?:\s+#.*|\s*)$/
+const longestValue = 200
+
+/**
+ * The value that a syntax error is about, where all that it lacks is quotes: cron expressions (`* * * * *`), `@daily`,
+ * and texts with a colon in them. Null: the error is another one.
+ */
+function unquotedValueAt(
+  source: string,
+  offset: number,
+): { readonly value: string; readonly at: number; readonly reason: string } | null {
+  const start = source.lastIndexOf('\n', offset - 1) + 1
+  const end = source.indexOf('\n', offset)
+  const line = source.slice(start, end < 0 ? undefined : end)
+  if (line.length > longestValue) return null
+  const [, before = '', value = ''] = valueOfLine.exec(line) ?? []
+  const at = start + before.length
+  const [first = ''] = value
+  // Without a key or a dash before it, the line is not one with a value.
+  if (before.trim() === '' || value === '') return null
+  if ('*@%`'.includes(first)) return { value, at, reason: `a value must not begin with ${first}` }
+  return value.includes(': ')
+    ? { value, at, reason: 'a value must not contain a colon followed by a space' }
+    : null
 }

@@ -1,6 +1,6 @@
 import { CORE_SCHEMA, getScalarValue, SCALAR_STYLE, type ScalarEvent } from 'js-yaml'
-import { show } from '../../show-value.ts'
-import type { ProblemCode } from '../problem.ts'
+import { show } from '../../values/show-value.ts'
+import type { ProblemCode } from '../problems/problem.ts'
 
 interface ScalarProblem {
   readonly code: ProblemCode

@@ -1,5 +1,5 @@
 import type { JsonValue } from '@celeriac/core'
-import type { DocumentPath } from '../document-path.ts'
+import type { DocumentPath } from '../problems/document-path.ts'
 
 /** A YAML node with its place in the source. Collections that are aliased are shared between their places. */
 export type YamlNode = YamlScalar | YamlSequence | YamlMapping

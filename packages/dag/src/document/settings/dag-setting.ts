@@ -1,0 +1,34 @@
+import type { DocumentPath } from '../problems/document-path.ts'
+import type { ProblemList } from '../problems/problem-list.ts'
+import type { YamlMapping, YamlNode } from '../yaml/yaml-tree.ts'
+
+export interface DagSetting {
+  readonly node: YamlNode
+  readonly path: DocumentPath
+}
+
+/** Finds a setting of the whole DAG, which may stand at the top or below `dag`. Null counts as absent. */
+export function findSetting(
+  key: string,
+  document: YamlMapping,
+  dag: YamlMapping,
+  problems: ProblemList,
+): DagSetting | undefined {
+  const [first, second] = [document, dag].flatMap((mapping) => {
+    const node = mapping.entries.get(key)?.node
+    return node === undefined || node.value === null
+      ? []
+      : [{ node, path: mapping === dag ? ['dag', key] : [key] }]
+  })
+  if (second !== undefined && (key === 'schedule' || second.node.value !== first?.node.value)) {
+    const message = `the document has two ${key.replace(/s?$/, 's')}, at the top and under dag; keep one`
+    // Registered documents may have `cache` in both places, and must stay valid.
+    problems.add({
+      code: key === 'cache' ? 'ignored_key' : 'duplicate_key',
+      message,
+      path: second.path,
+      atKey: true,
+    })
+  }
+  return first
+}

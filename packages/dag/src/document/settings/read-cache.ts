@@ -1,0 +1,49 @@
+import { show } from '../../values/show-value.ts'
+import type { CheckedOperator } from '../checks/operator.ts'
+import type { DagSetting } from './dag-setting.ts'
+import type { ProblemList } from '../problems/problem-list.ts'
+import type { YamlEntry } from '../yaml/yaml-tree.ts'
+import { yaml11Value } from '../../values/yaml11-values.ts'
+
+/** Another value than true or false is only a warning, because registered documents may have any. It turns the cache off. */
+export function readCache(setting: DagSetting | undefined, problems: ProblemList): boolean {
+  if (setting === undefined) return false
+  const value = yaml11Value(setting.node.value, ['boolean'])
+  if (typeof value === 'boolean') return value
+  const message = `cache must be true or false, got ${show(value)}; the cache is not used`
+  problems.add({ code: 'ignored_key', message, path: setting.path, atKey: true })
+  return false
+}
+
+/** The operators that ask for the cache, by a key of their own or by that of the DAG. */
+export function cachedOperators(
+  shape: { readonly cache: boolean; readonly details: ReadonlyMap<string, YamlEntry> },
+  operators: ReadonlyMap<string, CheckedOperator>,
+  problems: ProblemList,
+): ReadonlySet<CheckedOperator> {
+  const cached = new Set<CheckedOperator>()
+  for (const operator of operators.values()) {
+    const details = shape.details.get(operator.id)?.node
+    const node = details?.kind === 'mapping' ? details.entries.get('cache')?.node : undefined
+    if (node === undefined || node.value === null) {
+      if (shape.cache && obstacleOf(operator) === null) cached.add(operator)
+      continue
+    }
+    const path = [...operator.path, 'cache']
+    if (!readCache({ node, path }, problems)) continue
+    const obstacle = obstacleOf(operator)
+    if (obstacle === null) cached.add(operator)
+    else {
+      const message = `cache is ignored: ${obstacle}, so this operator always runs`
+      problems.add({ code: 'ignored_key', message, path, atKey: true })
+    }
+  }
+  return cached
+}
+
+/** The worker has the last word, since it knows the manifest and the parameters at the time of the run. */
+function obstacleOf({ isPlainTask, manifest }: CheckedOperator): string | null {
+  if (isPlainTask) return 'a Celery task may have side effects'
+  if (manifest?.category === 'deploy') return 'deploying a model is a side effect'
+  return manifest?.deterministic === false ? `${manifest.algo_name} is not deterministic` : null
+}

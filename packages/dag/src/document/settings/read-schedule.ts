@@ -1,0 +1,40 @@
+import { readDocumentSchedule, type DocumentSchedule } from '../../schedule/document-schedule.ts'
+import { timeZoneWarning } from '../../schedule/time-zone-name.ts'
+import type { DagSetting } from './dag-setting.ts'
+import type { DocumentPath } from '../problems/document-path.ts'
+import type { ProblemList } from '../problems/problem-list.ts'
+import { usualSchedule, zoneKeys } from './usual-schedule.ts'
+import type { YamlMapping } from '../yaml/yaml-tree.ts'
+
+/** Null: the document has no schedule. Its time zone may stand at the top of the document. */
+export function readSchedule(
+  setting: DagSetting | undefined,
+  document: YamlMapping,
+  problems: ProblemList,
+): DocumentSchedule | null {
+  if (setting === undefined) return null
+  const zoneKey = (['timezone', 'tz'] as const).find(
+    (key) => (document.entries.get(key)?.node.value ?? null) !== null,
+  )
+  const timezone = zoneKey === undefined ? null : (document.entries.get(zoneKey)?.node.value ?? null)
+  const usual = usualSchedule(setting.node.value, timezone)
+  if (usual === null) return null
+  const read = readDocumentSchedule(usual)
+  const keys = setting.node.kind === 'mapping' ? setting.node.entries : null
+  const locate = (path: readonly string[]): DocumentPath => {
+    const ownZone = zoneKeys.find((key) => keys?.has(key) === true)
+    const isOfDocument = path[0] === 'timezone' && ownZone === undefined && zoneKey !== undefined
+    // A text stands for a mapping with `cron`, which has no place of its own.
+    const place = keys === null ? [] : path[0] === 'timezone' ? [ownZone ?? 'cron'] : path
+    return isOfDocument ? [zoneKey] : [...setting.path, ...place]
+  }
+  if ('problems' in read) {
+    for (const [path, message] of read.problems)
+      problems.add({ code: 'invalid_value', message: `schedule: ${message}`, path: locate(path) })
+    return null
+  }
+  const warning = 'timezone' in read.spec ? timeZoneWarning(read.spec.timezone) : null
+  if (warning !== null)
+    problems.add({ code: 'fixed_time_zone', message: `schedule: ${warning}`, path: locate(['timezone']) })
+  return read
+}
