@@ -9,7 +9,7 @@ import pyarrow as pa
 import pyarrow.compute as pc
 import pyarrow.csv as pacsv
 
-from .artifacts import storage, uris
+from .artifacts import storage
 from .artifacts.columns import is_text
 from .reading import ARROW_TYPES, HEAD_BYTES, NULL_TOKENS, CsvOptions, blank_lines, check_names, header_names
 from .transforms import FillMissing
@@ -55,7 +55,7 @@ def read_decided(uri: str, options: CsvOptions, progress: Callable[[int, int], N
     """
     if not options.decided or options.delimiter is None or options.types:
         return None
-    with pa.OSFile(str(uris.to_path(uri))) if uris.is_local(uri) else storage.open_read(uri) as file:
+    with storage.open_for_arrow(uri) as file:
         head = file.read(HEAD_BYTES).decode("utf-8-sig", "ignore")
         names = [(options.rename or {}).get(name, name) for name in header_names(head, options.delimiter, options)]
         if len(names) != len(options.decided):

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from typing import Any
 
 from . import params, registry
-from .artifacts import strict_json
+from .artifacts import references, strict_json
 from .artifacts.commit import choose_prefix, stored_result
 from .cache.attempt import CachedAttempt
 from .cache.key import WatchedContext
@@ -35,6 +35,7 @@ def execute(
     manifest = algorithm.manifest
     given = params.prepare(algorithm.name, manifest["params"], task.get("params") or {})
     task = {**task, "output_prefix": choose_prefix(task["output_prefix"], task.get("attempt_id"))}
+    task |= references.resolve_all({name: task.get(name) for name in ("inputs", "datasets")}, task.get("artifact_root"))
     earlier = stored_result(task["output_prefix"])
     if earlier is not None:
         return earlier

@@ -6,13 +6,14 @@ import os
 import re
 from collections.abc import Sequence
 
-from .artifacts import uris
+from .artifacts import references, uris
 from .context import Context
 
 
 def readable(ctx: Context, uri: str) -> str:
     """The URI, made canonical. Raises InvalidParams unless it lies below a place that may be read."""
     roots = [*filter(None, [ctx.artifact_root]), *_listed("CELERIAC_READ_ROOTS")]
+    uri = references.resolve(uri, ctx.artifact_root)
     return _below(ctx, "uri", uri, roots, "the artifact root or a directory listed in CELERIAC_READ_ROOTS")
 
 

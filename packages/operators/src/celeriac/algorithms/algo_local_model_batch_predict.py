@@ -13,7 +13,7 @@ from typing import Any
 import numpy as np
 import pyarrow as pa
 
-from ..artifacts import uris
+from ..artifacts import references, uris
 from ..artifacts.columns import logical_type, numbers, refuse, with_column
 from ..artifacts.deployments import Deployment
 from ..artifacts.models import ModelArtifact, label_array
@@ -65,7 +65,7 @@ def run(ctx: Context) -> None:
 
 def load(ctx: Context) -> Deployment:
     """The deployment: only what an operator committed below the artifact root, for it is unpickled."""
-    uri = ctx.params["deployment"]
+    uri = references.resolve(ctx.params["deployment"], ctx.artifact_root)
     if ctx.artifact_root is not None and not is_below(ctx.artifact_root, uri):
         raise ctx.invalid("deployment", f"{uri} is not below the artifact root")
     sidecar = read_sidecar(uri)

@@ -27,16 +27,13 @@ from __future__ import annotations
 import contextlib
 import datetime
 import errno
-import json
-import os
 import re
 import secrets
-import shutil
 import uuid
 from typing import Any
 
 from ..errors import ArtifactNotFound, OperatorError
-from . import storage, strict_json, uris
+from . import references, storage, strict_json, uris
 
 MARKER = "_committed.json"
 CLOCK_SKEW_S = 2
@@ -52,7 +49,7 @@ def choose_prefix(prefix: str, attempt_id: str | None) -> str:
 
 def _read_marker(prefix: str) -> dict[str, Any] | None:
     try:
-        return json.loads(storage.read_bytes(uris.join(prefix, MARKER)))
+        return references.read_json(uris.join(prefix, MARKER))
     except FileNotFoundError:
         return None
 
@@ -78,12 +75,12 @@ def stored_result(prefix: str) -> dict[str, Any] | None:
 
 def stored_task(uri: str) -> dict[str, Any] | None:
     """{"algo_name", "params", "inputs"} of the task that made the committed artifact `uri`, where that was kept."""
-    return json.loads(storage.read_bytes(uris.join(uris.parent(uri), MARKER))).get("task")
+    return references.read_json(uris.join(uris.parent(uri), MARKER)).get("task")
 
 
 def stored_inputs(uri: str) -> list[dict[str, Any]]:
     """The tables and transforms that were wired to the operator that made the committed artifact `uri`."""
-    marker = json.loads(storage.read_bytes(uris.join(uris.parent(uri), MARKER)))
+    marker = references.read_json(uris.join(uris.parent(uri), MARKER))
     if "inputs" in marker:
         return marker["inputs"]
     wired = (marker.get("task") or {}).get("inputs", {})
@@ -102,11 +99,8 @@ def require_committed(uri: str) -> None:
 def _is_committed(prefix: str) -> bool:
     if uris.is_local(prefix):
         return storage.exists(uris.join(prefix, MARKER))
-    try:
-        marker = json.loads(storage.read_bytes(uris.join(prefix, MARKER)))
-    except FileNotFoundError:
-        return False
-    return "folder" not in marker or storage.exists(uris.join(uris.parent(prefix), MARKER))
+    marker = _read_marker(prefix)
+    return marker is not None and ("folder" not in marker or storage.exists(uris.join(uris.parent(prefix), MARKER)))
 
 
 class Outputs:
@@ -153,17 +147,13 @@ class Outputs:
         if self._is_empty:
             return
         self._is_empty = True
-        if self._is_local:
-            shutil.rmtree(uris.to_path(self._folder), ignore_errors=True)
-        else:
-            with contextlib.suppress(Exception):  # what stays is read by nobody
-                storage.remove_tree(self._folder)
+        with contextlib.suppress(Exception):  # what stays is read by nobody
+            storage.remove_tree(self._folder)
 
     def _rename(self, marker: dict[str, Any]) -> dict[str, Any]:
         storage.write_bytes(uris.join(self._folder, MARKER), strict_json.dumps(marker))
-        staging, target = uris.to_path(self._folder), uris.to_path(self.prefix)
         try:
-            staging.rename(target)
+            storage.move(self._folder, self.prefix)
         except OSError as problem:
             if problem.errno not in (errno.ENOTEMPTY, errno.EEXIST):
                 raise
@@ -174,20 +164,27 @@ class Outputs:
                 ) from problem
             return self._yield_to(earlier)
         self._is_empty = True
-        _sync_directory(target.parent)
+        with contextlib.suppress(OSError):  # not every file system can sync a directory
+            storage.flush(uris.parent(self.prefix) or "/")
         return marker["result"]
 
     def _name(self, marker: dict[str, Any]) -> dict[str, Any]:
         content = strict_json.dumps(marker)
         storage.write_bytes(uris.join(self._folder, MARKER), content)
-        manifest = uris.join(self.prefix, MARKER)
-        storage.create_bytes(manifest, content)
-        # What stands there now decides, whoever wrote it.
-        standing = json.loads(storage.read_bytes(manifest))
-        if standing.get("folder") != self._token:
-            return self._yield_to(standing)
+        # A write that reports an error may still take effect, so `discard` must now leave the folder alone.
         self._is_empty = True
-        return marker["result"]
+        manifest = uris.join(self.prefix, MARKER)
+        try:
+            storage.create_bytes(manifest, content)
+        except OSError:  # Some stores report a lost race as a generic error.
+            if not storage.exists(manifest):
+                raise
+        # What stands there now decides, whoever wrote it.
+        standing = references.read_json(manifest)
+        if standing.get("folder") == self._token:
+            return marker["result"]
+        self._is_empty = False
+        return self._yield_to(standing)
 
     def _yield_to(self, marker: dict[str, Any]) -> dict[str, Any]:
         """Drops these outputs in favour of those that another execution of the attempt committed first."""
@@ -200,12 +197,3 @@ class Outputs:
 def utc_now() -> str:
     """The current instant, ISO 8601 with milliseconds and Z."""
     return datetime.datetime.now(datetime.UTC).isoformat(timespec="milliseconds").replace("+00:00", "Z")
-
-
-def _sync_directory(path: Any) -> None:
-    with contextlib.suppress(OSError):  # not every file system can
-        descriptor = os.open(path, os.O_RDONLY)
-        try:
-            os.fsync(descriptor)
-        finally:
-            os.close(descriptor)

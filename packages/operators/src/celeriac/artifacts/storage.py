@@ -1,51 +1,59 @@
-"""Bytes at a URI: local files directly, everything else through fsspec (imported when first needed)."""
+"""The artifact store by URI: `locate` picks the driver, and the other functions are shorthands for its methods."""
 
 from __future__ import annotations
 
-import io
-import os
+from pathlib import Path
 from typing import IO, Any
 
 from . import uris
+from .disk_store import DiskStore
+from .fsspec_store import FsspecStore
+from .store import ArtifactStore
+
+_DISK = DiskStore(Path("/"))
+
+
+def locate(uri: str) -> tuple[ArtifactStore, str]:
+    """The store that holds `uri`, and the key within it."""
+    if uris.is_local(uri):
+        return _DISK, str(uris.to_path(uri)).lstrip("/")
+    fs, path = filesystem(uri)
+    return FsspecStore(fs), path
 
 
 def filesystem(uri: str) -> tuple[Any, str]:
     """The fsspec file system of a remote URI and the path within it."""
     import fsspec
 
-    return fsspec.core.url_to_fs(uri)
+    fs, path = fsspec.core.url_to_fs(uri)
+    return fs, path
 
 
 def exists(uri: str) -> bool:
-    """True when a file or directory is there."""
-    if uris.is_local(uri):
-        return uris.to_path(uri).exists()
-    fs, path = filesystem(uri)
-    return bool(fs.exists(path))
+    store, key = locate(uri)
+    return store.exists(key)
 
 
 def open_read(uri: str) -> IO[bytes]:
-    """A binary, seekable reader. Raises FileNotFoundError."""
-    if uris.is_local(uri):
-        return uris.to_path(uri).open("rb")
-    fs, path = filesystem(uri)
-    return fs.open(path, "rb")
+    store, key = locate(uri)
+    return store.open_read(key)
+
+
+def open_for_arrow(uri: str) -> Any:
+    """As `open_read`, but Arrow reads a local file without going through Python."""
+    import pyarrow as pa
+
+    return pa.OSFile(str(uris.to_path(uri))) if uris.is_local(uri) else open_read(uri)
 
 
 def open_write(uri: str) -> IO[bytes]:
-    """A binary writer; missing directories are made. Local files are flushed to the disk when closed."""
-    if uris.is_local(uri):
-        path = uris.to_path(uri)
-        path.parent.mkdir(parents=True, exist_ok=True)
-        return _DurableFile(path, "wb")
-    fs, path = filesystem(uri)
-    fs.makedirs(path.rpartition("/")[0], exist_ok=True)
-    return fs.open(path, "wb")
+    store, key = locate(uri)
+    return store.open_write(key)
 
 
 def read_bytes(uri: str) -> bytes:
-    with open_read(uri) as file:
-        return file.read()
+    store, key = locate(uri)
+    return store.get(key)
 
 
 def write_bytes(uri: str, content: bytes) -> None:
@@ -54,73 +62,34 @@ def write_bytes(uri: str, content: bytes) -> None:
 
 
 def create_bytes(uri: str, content: bytes) -> None:
-    """Writes a remote file unless it exists; read it to learn whose content it has.
-
-    One step where the store can create exclusively. Elsewhere two writers in the same instant may both write.
-    """
-    fs, path = filesystem(uri)
-    if fs.exists(path):  # some stores overlook a mode that they do not know, and overwrite
-        return
-    try:
-        fs.pipe_file(path, content, mode="create")
-    except FileExistsError:
-        return
-    except (TypeError, ValueError, NotImplementedError):  # others, or their fsspec, refuse it
-        write_bytes(uri, content)
+    store, key = locate(uri)
+    store.create(key, content)
 
 
 def list_files(uri: str) -> dict[str, int]:
     """The sizes of the files directly in a directory, by name and in the order of names. Raises FileNotFoundError."""
-    if uris.is_local(uri):
-        return {path.name: path.stat().st_size for path in sorted(uris.to_path(uri).iterdir()) if path.is_file()}
-    fs, path = filesystem(uri)
-    fs.invalidate_cache(path)
-    files = [entry for entry in fs.ls(path, detail=True) if entry["type"] == "file"]
-    return dict(sorted((entry["name"].rpartition("/")[2], entry["size"]) for entry in files))
+    store, key = locate(uri)
+    files = store.list(key, recursive=False)
+    if not files and not store.exists(key):
+        raise FileNotFoundError(uri)
+    return files
 
 
 def move(source: str, target: str) -> None:
-    """Gives a file another name in the same store."""
-    if uris.is_local(source):
-        uris.to_path(source).rename(uris.to_path(target))
-    else:
-        fs, path = filesystem(source)
-        fs.mv(path, filesystem(target)[1])
+    store, key = locate(source)
+    store.move(key, locate(target)[1])
 
 
 def remove(uri: str) -> None:
-    if uris.is_local(uri):
-        uris.to_path(uri).unlink()
-    else:
-        fs, path = filesystem(uri)
-        fs.rm(path)
+    store, key = locate(uri)
+    store.delete(key)
 
 
 def flush(uri: str) -> None:
-    """Makes a local file that another program wrote outlive a power cut."""
-    if uris.is_local(uri):
-        with open_read(uri) as file:
-            os.fsync(file.fileno())
+    store, key = locate(uri)
+    store.flush(key)
 
 
 def remove_tree(uri: str) -> None:
-    """Removes a remote directory and all in it."""
-    fs, path = filesystem(uri)
-    fs.rm(path, recursive=True)
-
-
-class _DurableFile(io.FileIO):
-    """A run is recorded as succeeded right after its artifacts are written: they must outlive a power cut."""
-
-    def write(self, data: Any) -> int:
-        view, written = memoryview(data).cast("B"), 0
-        while written < len(view):  # a raw write may be short
-            written += super().write(view[written:])
-        return written
-
-    def close(self) -> None:
-        try:
-            if not self.closed:
-                os.fsync(self.fileno())
-        finally:
-            super().close()
+    store, key = locate(uri)
+    store.delete_prefix(key)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import os
 import shutil
 from collections.abc import Iterator, Sequence
@@ -15,7 +14,7 @@ import pyarrow as pa
 import pyarrow.parquet as pq
 
 from ..errors import ArtifactNotFound
-from . import commit, local_copies, statistics, storage, uris
+from . import commit, local_copies, references, statistics, storage, uris
 from .columns import normalised, require
 from .parquet_writer import HashedFile, write_parquet
 
@@ -126,7 +125,7 @@ def read_sidecar(uri: str) -> dict[str, Any]:
     """The sidecar of a committed artifact. Raises ArtifactNotFound."""
     commit.require_committed(uri)
     try:
-        return json.loads(storage.read_bytes(uris.join(uri, SIDECAR_FILE)))
+        return references.read_json(uris.join(uri, SIDECAR_FILE))
     except FileNotFoundError as problem:
         raise ArtifactNotFound(f"the artifact {uri} has no {SIDECAR_FILE}", uri=uri) from problem
 
@@ -141,7 +140,7 @@ def read_parquet(uri: str, columns: list[str] | None = None) -> pa.Table:
 def open_parquet(uri: str) -> Iterator[pq.ParquetFile]:
     """The file is neither mapped nor read ahead, because either would hold it in memory beside the table."""
     try:
-        with pa.OSFile(str(uris.to_path(uri))) if uris.is_local(uri) else storage.open_read(uri) as file:
+        with storage.open_for_arrow(uri) as file:
             yield pq.ParquetFile(file, pre_buffer=False)
     except FileNotFoundError as problem:
         raise ArtifactNotFound(f"{uri} does not exist", uri=uri) from problem

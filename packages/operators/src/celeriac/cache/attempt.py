@@ -88,7 +88,9 @@ class CachedAttempt:
             return None
 
     def _miss(self) -> dict[str, Any]:
-        last = next(filter(None, (entries.find(self._root, name) for name in self._last_names)), None)
+        folders = (entries.POINTERS, entries.OLD_POINTERS)
+        found = (entries.find(self._root, name, folder) for name in self._last_names for folder in folders)
+        last = next(filter(None, found), None)
         if last is None:
             return {"kind": "miss"}
         modules = [{"field": field} for field in self._changed_code(last)]

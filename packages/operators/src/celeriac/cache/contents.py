@@ -11,7 +11,7 @@ import json
 from pathlib import Path
 from typing import Any
 
-from ..artifacts import commit, uris
+from ..artifacts import commit, references, storage, uris
 from ..artifacts.tables import SIDECAR_FILE, TABLE_FILE, read_sidecar
 
 # These differ between equal artifacts, or only repeat what the data says.
@@ -23,13 +23,10 @@ def digest(value: Any) -> str:
     return "sha256:" + hashlib.sha256(json.dumps(value).encode()).hexdigest()
 
 
-def file_digest(path: Path) -> str:
-    with path.open("rb") as file:
-        return "sha256:" + hashlib.file_digest(file, "sha256").hexdigest()
-
-
-def files_below(folder: Path) -> list[Path]:
-    return sorted(path for path in folder.rglob("*") if path.is_file())
+def file_digest(file: Path | str) -> str:
+    """The digest of a local file or of the object at a URI."""
+    with file.open("rb") if isinstance(file, Path) else storage.open_read(file) as content:
+        return "sha256:" + hashlib.file_digest(content, "sha256").hexdigest()
 
 
 class Contents:
@@ -64,22 +61,21 @@ class Contents:
             facts["metrics"].pop("train_seconds", None)
         # A local table was hashed while it was written, and a report is whole in its sidecar.
         is_known = facts.get("type") == "Report" or (TABLE_FILE in facts.get("files", []) and "data_hash" in facts)
-        files = [] if is_known else files_below(uris.to_path(uri))
+        store, key = storage.locate(uri)
+        names = {} if is_known else store.list(key)
         step = commit.stored_task(uri) if self._with_steps else None
         if step:
             self.step_algorithms.add(step["algo_name"])
-        hashes = [file_digest(path) for path in files if path.name != SIDECAR_FILE]
+        hashes = [file_digest(uris.join(uri, name)) for name in names if name.rpartition("/")[2] != SIDECAR_FILE]
         return digest([self._numbered(facts), self._numbered(step), uri.rpartition("/")[2] if step else None, hashes])
 
     def _numbered(self, value: Any) -> Any:
-        if isinstance(value, dict):
-            return {key: self._numbered(item) for key, item in value.items()}
-        if isinstance(value, list):
-            return [self._numbered(item) for item in value]
-        return {"artifact": self._number(value)} if isinstance(value, str) and self._is_artifact(value) else value
+        return references.map_strings(
+            value, lambda text, _: {"artifact": self._number(text)} if self._is_artifact(text) else text
+        )
 
     def _is_artifact(self, text: str) -> bool:
         if not text.startswith(self._runs):
             return False
-        path = uris.to_path(text)
-        return ".." not in path.parts and (path / SIDECAR_FILE).is_file()
+        store, key = storage.locate(text)
+        return ".." not in key.split("/") and store.head(f"{key}/{SIDECAR_FILE}") is not None

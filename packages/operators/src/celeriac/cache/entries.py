@@ -1,25 +1,22 @@
 """The cache in the artifact store. It has no data of its own, so retention bounds it.
 
 runs/<run>/<operator>/<attempt>/_cache.json   an entry, committed together with the outputs that it describes
-cache/<hash>                                  the URI of such an attempt; schedulers remove it when that is gone
+cache/v2/<hash>                               such an attempt, relative to the root; schedulers remove dead pointers
+cache/<hash>                                  the same as a URI, from workers up to 0.2; read only to explain a miss
 """
 
 from __future__ import annotations
 
-import json
-import os
-import secrets
-import shutil
-from pathlib import Path
 from typing import Any, NamedTuple
 
-from ..artifacts import storage, strict_json, uris
+from ..artifacts import references, storage, strict_json, uris
 from ..artifacts.commit import Outputs
 from ..artifacts.tables import SIDECAR_FILE
 from .code import Modules
-from .contents import digest, files_below
+from .contents import digest
 
 ENTRY_FILE = "_cache.json"
+POINTERS, OLD_POINTERS = "cache/v2", "cache"
 
 
 class Entry(NamedTuple):
@@ -33,28 +30,26 @@ class Entry(NamedTuple):
     result: dict[str, Any]
 
 
-def find(artifact_root: str, name: Any) -> Entry | None:
+def find(artifact_root: str, name: Any, folder: str = POINTERS) -> Entry | None:
     """The entry that was last filed under `name`, unless it is gone or cannot be read."""
     try:
-        prefix = _pointer(artifact_root, name).read_text(encoding="utf-8")
-        if not prefix.startswith(uris.join(artifact_root, "runs") + "/"):
+        pointer = storage.read_bytes(_pointer(artifact_root, folder, name)).decode()
+        relative = references.make_relative(references.resolve(pointer, artifact_root), artifact_root)
+        if not relative.startswith("runs/"):
             return None
-        return Entry(**json.loads(storage.read_bytes(uris.join(prefix, ENTRY_FILE))))
+        return Entry(**references.read_json(f"{artifact_root.rstrip('/')}/{relative}/{ENTRY_FILE}"))
     except (OSError, ValueError, TypeError):
         return None
 
 
 def file_under(artifact_root: str, name: Any, prefix: str) -> None:
-    pointer = _pointer(artifact_root, name)
-    pointer.parent.mkdir(exist_ok=True)
-    draft = pointer.with_suffix(f".{secrets.token_hex(8)}")
-    draft.write_text(prefix, encoding="utf-8")
-    draft.replace(pointer)
+    store, key = storage.locate(_pointer(artifact_root, POINTERS, name))
+    store.put(key, references.make_relative(prefix, artifact_root).encode(), durable=False)
 
 
 def staged_sizes(outputs: Outputs) -> dict[str, int]:
-    folder = uris.to_path(outputs.place(ENTRY_FILE)).parent
-    return {str(path.relative_to(folder)): path.stat().st_size for path in files_below(folder)}
+    store, folder = storage.locate(uris.parent(outputs.place(ENTRY_FILE)))
+    return store.list(folder)
 
 
 def stage(entry: Entry, outputs: Outputs) -> None:
@@ -68,36 +63,22 @@ def take(entry: Entry, outputs: Outputs, reached: list[str]) -> dict[str, Any]:
     """
     twins = dict(zip(entry.reached, reached, strict=True))
 
-    def moved(value: Any) -> Any:
-        if isinstance(value, dict):
-            return {key: moved(item) for key, item in value.items()}
-        if isinstance(value, list):
-            return [moved(item) for item in value]
-        if not isinstance(value, str):
-            return value
-        if value.startswith(f"{entry.prefix}/"):
-            return outputs.prefix + value.removeprefix(entry.prefix)
-        return twins.get(value, value)
+    def move(text: str, _field: str) -> str:
+        if text.startswith(f"{entry.prefix}/"):
+            return outputs.prefix + text.removeprefix(entry.prefix)
+        return twins.get(text, text)
 
     for name, size in entry.sizes.items():
-        source, target = uris.to_path(entry.prefix) / name, outputs.place(name)
-        if source.stat().st_size != size:
+        source, target = uris.join(entry.prefix, name), outputs.place(name)
+        store, key = storage.locate(source)
+        if store.head(key) != size:
             raise ValueError(f"{source} was changed")
-        if source.name == SIDECAR_FILE:
-            storage.write_bytes(target, strict_json.dumps(moved(json.loads(source.read_bytes()))))
+        if name.rpartition("/")[2] == SIDECAR_FILE:
+            storage.write_bytes(target, strict_json.dumps(references.map_strings(references.read_json(source), move)))
         else:
-            _link(source, uris.to_path(target))
-    return moved(entry.result)
+            store.copy(key, storage.locate(target)[1])
+    return references.map_strings(entry.result, move)
 
 
-def _link(source: Path, target: Path) -> None:
-    target.parent.mkdir(parents=True, exist_ok=True)
-    try:
-        os.link(source, target)
-    except OSError:  # Not every file system has hard links, and each limits their number.
-        shutil.copyfile(source, target)
-        storage.flush(str(target))
-
-
-def _pointer(artifact_root: str, name: Any) -> Path:
-    return uris.to_path(artifact_root) / "cache" / digest(name).removeprefix("sha256:")
+def _pointer(artifact_root: str, folder: str, name: Any) -> str:
+    return uris.join(artifact_root, folder, digest(name).removeprefix("sha256:"))

@@ -6,6 +6,7 @@ import json
 from typing import Any
 
 from .. import registry
+from ..artifacts import references
 from ..context import Context
 from . import code
 from .contents import Contents, digest
@@ -67,11 +68,14 @@ def fields_of(task: dict[str, Any], algorithm: registry.Algorithm, params: dict[
     fields |= {f"params.{name}": _short(value) for name, value in params.items()}
     for data_id in _dataset_ids(manifest, params):
         # The URI of a data set holds the hash of its file, and the rest of the pin says how that is read.
-        fields[f"dataset.{data_id}"] = digest((task.get("datasets") or {}).get(data_id))
+        pin = (task.get("datasets") or {}).get(data_id)
+        if pin and "uri" in pin:
+            pin = pin | {"uri": references.make_relative(pin["uri"], task["artifact_root"])}
+        fields[f"dataset.{data_id}"] = digest(pin)
     for port in manifest["inputs"]:
-        if references := wired.get(str(port["index"])):
+        if given := wired.get(str(port["index"])):
             name = f"inputs.{port['name']}"
-            fields[f"{name}.{port['index']}" if name in fields else name] = inputs.digest_of(references)
+            fields[f"{name}.{port['index']}" if name in fields else name] = inputs.digest_of(given)
     return fields | code.installed()
 
 

@@ -7,43 +7,34 @@ from __future__ import annotations
 
 import json
 import os
-import secrets
 import socket
 from pathlib import Path
 from typing import Any
+
+from ..artifacts.disk_store import DiskStore
 
 
 class JobFolder:
     def __init__(self, path: str) -> None:
         self.path = Path(path)
+        # With the folder as its root, the store never recreates a folder that is deleted or not mounted.
+        self._store = DiskStore(self.path)
 
     def claim(self) -> bool:
         """True for exactly one of all jobs of the attempt. Raises OSError where the folder cannot be written."""
         who = {"host": socket.gethostname(), "pid": os.getpid()}
-        try:
-            with (self.path / "claim").open("x") as file:
-                json.dump(who, file)
-        except FileExistsError:
-            self.write("double", who)
-            return False
-        return True
+        if self._store.create("claim", json.dumps(who).encode()):
+            return True
+        self.write("double", who)
+        return False
 
     def stop_reason(self) -> str | None:
         """Why the job is to end, or None while it may go on."""
         try:
-            return (self.path / "stop").read_text(encoding="utf-8")
+            return self._store.get("stop").decode()
         except FileNotFoundError:
-            return None if self.path.is_dir() else "its run was removed"
+            return None if self._store.exists("") else "its run was removed"
 
     def write(self, name: str, value: Any) -> None:
         """Readers see the old content or the new one, never a part."""
-        content = json.dumps(value, allow_nan=False)
-        draft = self.path / f".{secrets.token_hex(8)}"
-        try:
-            with draft.open("x") as file:
-                file.write(content)
-                file.flush()
-                os.fsync(file.fileno())
-            draft.replace(self.path / name)
-        finally:
-            draft.unlink(missing_ok=True)
+        self._store.put(name, json.dumps(value, allow_nan=False).encode())

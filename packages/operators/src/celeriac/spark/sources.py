@@ -31,8 +31,8 @@ def data_files(ctx: Context, uri: str) -> list[str]:
 
 
 def first_bytes(uri: str, size: int) -> bytes:
-    with storage.open_read(uri) as file:
-        return file.read(size)
+    store, key = storage.locate(uri)
+    return store.get(key, length=size)
 
 
 def first_rows(frame: DataFrame, limit: int | None) -> DataFrame:
@@ -63,11 +63,10 @@ def _local_names(ctx: Context, folder: Path) -> list[str] | None:
 
 
 def _remote_names(uri: str) -> list[str] | None:
-    fs, path = storage.filesystem(uri)
-    if not fs.isdir(path):
+    store, key = storage.locate(uri)
+    if store.head(key) is not None:
         return None
-    found = fs.find(path, detail=True)
-    return _visible([name.removeprefix(path).lstrip("/") for name in sorted(found) if found[name]["size"]])
+    return _visible([name for name, size in store.list(key).items() if size])
 
 
 def _visible(names: list[str]) -> list[str]:

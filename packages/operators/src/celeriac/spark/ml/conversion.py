@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import shutil
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
@@ -94,7 +93,4 @@ def as_matrix(arrays: pa.ChunkedArray) -> np.ndarray:
 
 def _remove(place: str) -> None:
     with contextlib.suppress(OSError):  # Files of Spark's user may have to stay, and nothing reads them.
-        if uris.is_local(place):
-            shutil.rmtree(uris.to_path(place))
-        else:
-            storage.remove_tree(place)
+        storage.remove_tree(place)
