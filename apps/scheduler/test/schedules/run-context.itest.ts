@@ -5,7 +5,7 @@ import type { EngineDeps } from '@celeriac/engine'
 import { newId } from '@celeriac/runtime'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { documentWith } from '../../../../packages/dag/test/document/documents.ts'
-import { attemptMessage } from '../../../../packages/engine/src/outbox/attempt-message.ts'
+import { attemptMessage } from '../../../../packages/engine/src/dispatch/attempt-message.ts'
 import { startApi, type Answer, type Harness } from '../http/api-harness.ts'
 import {
   BeatHarness,

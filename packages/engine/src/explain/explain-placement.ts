@@ -11,7 +11,7 @@ import {
   type ResourceKind,
   type Resources,
 } from '@celeriac/core'
-import type { Offer } from '../placement/offers.ts'
+import type { Offer } from '../dispatch/placement/offers.ts'
 import { reason } from './explanation.ts'
 import type { Subject, Told } from './facts.ts'
 import { counted, lasting, listed } from './wording.ts'

@@ -1,5 +1,5 @@
 import { poolNameOf, priorityOf, sumOf, type ExecutorStanding, type PoolStanding } from '@celeriac/core'
-import { shownShare } from '../pools/views.ts'
+import { shownShare } from '../dispatch/pools/views.ts'
 import { reason, type Reason } from './explanation.ts'
 import type { Subject, Told } from './facts.ts'
 import { counted, listed } from './wording.ts'

@@ -9,7 +9,7 @@ import type {
   QueueDepth,
   RunRecord,
 } from '@celeriac/core'
-import type { Offers } from '../placement/offers.ts'
+import type { Offers } from '../dispatch/placement/offers.ts'
 import type { Reason } from './explanation.ts'
 
 /** Who owns the run's partition, as this scheduler sees it. */

@@ -8,7 +8,7 @@ import {
 import { createMetrics } from '@celeriac/runtime'
 import { FakeClock } from '@celeriac/testkit'
 import { expect, test } from 'vitest'
-import { createEngineMetrics, reportEngine } from '../../src/metrics.ts'
+import { createEngineMetrics, reportEngine } from '../src/metrics.ts'
 
 const operator: PlanOperator = {
   ordinal: 0,

@@ -1,13 +1,20 @@
 import { refusalOf, workerQueue } from '@celeriac/broker'
 import { encodeAssignment } from '@celeriac/contracts'
-import { noResources, roomAfter } from '@celeriac/core'
-import type { Assignment, Candidate, Instant, OutgoingMessage, Run } from '@celeriac/core'
+import {
+  noResources,
+  roomAfter,
+  type Assignment,
+  type Candidate,
+  type Instant,
+  type OutgoingMessage,
+  type Run,
+} from '@celeriac/core'
 import { newId, RecentMap } from '@celeriac/runtime'
-import type { Inbox } from '../batch/inbox.ts'
-import type { EngineDeps } from '../engine-deps.ts'
-import { leaseTtlMs } from '../leases/leases.ts'
-import { attemptMessage } from '../outbox/attempt-message.ts'
-import type { RunCache } from '../runs/run-cache.ts'
+import type { Inbox } from '../../batch/inbox.ts'
+import type { EngineDeps } from '../../engine-deps.ts'
+import { leaseTtlMs } from '../../leases/leases.ts'
+import { attemptMessage } from '../attempt-message.ts'
+import type { RunCache } from '../../runs/run-cache.ts'
 import type { Offer, Offers } from './offers.ts'
 import { taskOf, type Unplaced } from './unplaced.ts'
 

@@ -2,7 +2,7 @@ import { resourcesJson } from '@celeriac/contracts'
 import { chooseWorker, noResources } from '@celeriac/core'
 import { FakeClock } from '@celeriac/testkit'
 import { expect, test } from 'vitest'
-import { Offers } from '../../src/placement/offers.ts'
+import { Offers } from '../../../src/dispatch/placement/offers.ts'
 
 test('resources count for as long as a worker that declares them is paused', () => {
   const offers = new Offers(new FakeClock())

@@ -1,12 +1,12 @@
 import { decodePoolReport, encodePoolReport } from '@celeriac/contracts'
 import { noResources, type PlanOperator, type Pool } from '@celeriac/core'
 import { expect, test } from 'vitest'
-import { RunHarness } from '../../../core/test/builders.ts'
-import { aPool } from '../../../core/test/pool-model.ts'
-import { Ownership } from '../../src/partitions/ownership.ts'
-import type { Ticket } from '../../src/pools/pool-line.ts'
-import { SlotSharing } from '../../src/pools/slot-sharing.ts'
-import type { CachedRun } from '../../src/runs/run-cache.ts'
+import { RunHarness } from '../../../../core/test/builders.ts'
+import { aPool } from '../../../../core/test/pool-model.ts'
+import { Ownership } from '../../../src/partitions/ownership.ts'
+import type { Ticket } from '../../../src/dispatch/pools/pool-line.ts'
+import { SlotSharing } from '../../../src/dispatch/pools/slot-sharing.ts'
+import type { CachedRun } from '../../../src/runs/run-cache.ts'
 
 /** Schedulers that share some slots, under a clock that the test moves. */
 function setup(slots: number, pools: readonly Pool[] = [], workers = 1) {

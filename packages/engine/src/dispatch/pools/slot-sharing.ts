@@ -1,18 +1,20 @@
 import type { PoolReport } from '@celeriac/contracts'
-import { assignSlots, carryLeads, standingsOf } from '@celeriac/core'
-import type {
-  Claim,
-  Contest,
-  Demand,
-  ExecutorStanding,
-  Instant,
-  Leads,
-  OperatorKind,
-  PlanOperator,
-  Pool,
+import {
+  assignSlots,
+  carryLeads,
+  standingsOf,
+  type Claim,
+  type Contest,
+  type Demand,
+  type ExecutorStanding,
+  type Instant,
+  type Leads,
+  type OperatorKind,
+  type PlanOperator,
+  type Pool,
 } from '@celeriac/core'
-import type { EngineDeps } from '../engine-deps.ts'
-import type { Ownership } from '../partitions/ownership.ts'
+import type { EngineDeps } from '../../engine-deps.ts'
+import type { Ownership } from '../../partitions/ownership.ts'
 import { reserveAt } from './pace.ts'
 import { addUp, PeerReports } from './peer-reports.ts'
 import { PoolLedger } from './pool-ledger.ts'

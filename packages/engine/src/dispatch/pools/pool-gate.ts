@@ -9,13 +9,23 @@
  * that disagree for a moment send a little too much or too little, and the workers' slots remain the hard limit.
  */
 import { decodePoolReport, encodePoolReport, type SlotCounts } from '@celeriac/contracts'
-import { chooseDispatch, messageOf, plainTaskExecutor, poolDefaults, sumOf } from '@celeriac/core'
-import type { Delivery, ExecutorStanding, Instant, Pool, PoolChoice } from '@celeriac/core'
+import {
+  chooseDispatch,
+  messageOf,
+  plainTaskExecutor,
+  poolDefaults,
+  sumOf,
+  type Delivery,
+  type ExecutorStanding,
+  type Instant,
+  type Pool,
+  type PoolChoice,
+} from '@celeriac/core'
 import { Loop } from '@celeriac/runtime'
-import type { EngineDeps } from '../engine-deps.ts'
-import type { ReadyAttempt } from '../outbox/ready-attempt.ts'
-import type { Ownership } from '../partitions/ownership.ts'
-import type { RunCache } from '../runs/run-cache.ts'
+import type { EngineDeps } from '../../engine-deps.ts'
+import type { ReadyAttempt } from '../ready-attempt.ts'
+import type { Ownership } from '../../partitions/ownership.ts'
+import type { RunCache } from '../../runs/run-cache.ts'
 import type { Ticket } from './pool-line.ts'
 import { SlotSharing, type KindOf } from './slot-sharing.ts'
 

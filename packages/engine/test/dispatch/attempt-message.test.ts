@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { parsed } from '../../../dag/test/document/documents.ts'
 import { aResult, RunHarness } from '../../../core/test/builders.ts'
 import type { EngineDeps } from '../../src/engine-deps.ts'
-import { attemptMessage } from '../../src/outbox/attempt-message.ts'
+import { attemptMessage } from '../../src/dispatch/attempt-message.ts'
 
 const deps = {
   name: 'test',

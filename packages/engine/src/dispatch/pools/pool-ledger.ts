@@ -1,7 +1,6 @@
-import { poolNameOf, priorityOf } from '@celeriac/core'
-import type { Clock, OperatorTask } from '@celeriac/core'
+import { poolNameOf, priorityOf, type Clock, type OperatorTask } from '@celeriac/core'
 import { laneKey } from '../placement/unplaced.ts'
-import type { CachedRun, CacheWatcher } from '../runs/run-cache.ts'
+import type { CachedRun, CacheWatcher } from '../../runs/run-cache.ts'
 import { Pace } from './pace.ts'
 import { PoolLine, type Ticket } from './pool-line.ts'
 

@@ -10,8 +10,8 @@ import { maxMessageBytes, partitionOf, type Broker, type Delivery } from '@celer
 import { createLogger, silentLogger, systemClock } from '@celeriac/runtime'
 import { FakeClock, succeeded } from '@celeriac/testkit'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { returnedMessage } from '../../src/outbox/returned-message.ts'
-import { UndeliveredConsumer } from '../../src/outbox/undelivered-consumer.ts'
+import { returnedMessage } from '../../src/lost/returned-message.ts'
+import { UndeliveredConsumer } from '../../src/lost/undelivered-consumer.ts'
 
 test('a failure that cannot be reported yet is reported later, without a further delivery', async () => {
   const topology = buildTopology()

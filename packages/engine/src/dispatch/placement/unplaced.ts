@@ -1,5 +1,5 @@
 import type { HeldCopy, Instant, OperatorTask, PlanOperator } from '@celeriac/core'
-import type { RunCache } from '../runs/run-cache.ts'
+import type { RunCache } from '../../runs/run-cache.ts'
 
 /** A ready attempt for which a worker is sought. */
 export interface Unplaced {
