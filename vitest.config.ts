@@ -7,6 +7,7 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node'
 const conditions = ['@celeriac/source']
 const shared = {
   clearMocks: true,
+  runner: join(import.meta.dirname, 'scripts/test/selecting-runner.mjs'),
   // Each step of the suite would otherwise compile the same sources again.
   experimental: { fsModuleCache: true },
   // Files that run in one process share what they import, which is half of the processor time otherwise. No module of ours
@@ -37,13 +38,17 @@ const project = (name: string, include: string[], order: number, options: object
   test: { ...shared, ...options, name, include, sequence: { groupOrder: order } },
 })
 
-/** Small files last: at the end, when one worker after the other has nothing left to do, the wait is short. */
+/** The longest file first and small files last, so that no worker is left alone with a long file at the end. */
 class SmallFilesLast extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const isSmall = ({ project: { name } }: TestSpecification): number => Number(name === 'integration')
+    const isLongest = ({ moduleId }: TestSpecification): number =>
+      Number(moduleId.endsWith('/install.slow.ts'))
     const orderOf = ({ project: { config } }: TestSpecification): number => config.sequence.groupOrder
     const sorted = await super.sort(files)
-    return sorted.toSorted((a, b) => orderOf(a) - orderOf(b) || isSmall(a) - isSmall(b))
+    return sorted.toSorted(
+      (a, b) => orderOf(a) - orderOf(b) || isLongest(b) - isLongest(a) || isSmall(a) - isSmall(b),
+    )
   }
 }
 
@@ -57,14 +62,18 @@ export default defineConfig({
         'unit',
         [
           '{packages,apps}/*/test/**/*.test.ts',
-          'test/{chaos,compute,docs,deploy,interop,model-check,simulation,soak,surface}/**/*.test.ts',
+          'test/{chaos,compute,docs,deploy,interop,model-check,runner,simulation,soak,surface}/**/*.test.ts',
         ],
         0,
         { maxWorkers: 2 },
       ),
       project(
         'integration',
-        ['{packages,apps}/*/test/**/*.itest.ts', 'test/deploy/**/*.itest.ts', 'examples/*/*.itest.ts'],
+        [
+          '{packages,apps}/*/test/**/*.itest.ts',
+          'test/{deploy,runner}/**/*.itest.ts',
+          'examples/*/*.itest.ts',
+        ],
         1,
         sideBySide,
       ),
@@ -76,7 +85,7 @@ export default defineConfig({
         maxWorkers: 2,
         testTimeout: 600_000,
       }),
-      // What takes long and changes rarely: `npm run test:slow`.
+      // Long tests. scripts/test/tiers.mjs names those that CI runs.
       project('slow', ['test/**/*.slow.ts', '{packages,apps}/*/test/**/*.slow.ts'], 2, {
         ...sideBySide,
         maxWorkers: 2,

@@ -1,78 +1,81 @@
-// What a call of `npm test` runs: its options, the parts of the suite, and about how long they take.
-import { existsSync, readdirSync } from 'node:fs'
-import { join, relative, resolve } from 'node:path'
+// The options of `npm test`, the parts of the suite, and the tests that a call selects.
+import { existsSync } from 'node:fs'
+import { relative, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { root } from '../install.mjs'
+import { assignTiers, listFiles, selectTiers } from './selection.mjs'
+import { onOtherNodeInCi, tiers } from './tiers.mjs'
 
-/**
- * The parts in the order in which they run. Those of one `step` run side by side; `minutes` are those of a step on two
- * cores, `files` those that belong to the part.
- */
-export const parts = {
-  unit: { set: 'quick', step: 'unit', files: /\.test\.ts$/, what: 'pure code, no services' },
+/** `tier` applies to the files of a part that tiers.mjs does not name. */
+const parts = {
+  unit: { tier: 'quick', files: /\.test\.ts$/, what: 'pure code, no services' },
   integration: {
-    set: 'quick',
-    step: 'services',
+    tier: 'quick',
     files: /\.itest\.ts$/,
     what: 'packages against RabbitMQ, PostgreSQL and Redis',
   },
-  e2e: { set: 'quick', step: 'services', files: /\.e2e\.ts$/, what: 'the platform as users meet it' },
-  interop: { set: 'quick', step: 'services', files: /\.interop\.ts$/, what: 'with Python Celery' },
-  python: { set: 'quick', step: 'python', files: /\/tests\/test_\w+\.py$/, what: 'the operators' },
+  e2e: { tier: 'quick', files: /\.e2e\.ts$/, what: 'the platform as users meet it' },
+  interop: { tier: 'quick', files: /\.interop\.ts$/, what: 'with Python Celery' },
+  python: {
+    tier: 'quick',
+    files: /^packages\/operators\/tests\/(.+\/)?test_\w+\.py$/,
+    what: 'the operators',
+  },
   chaos: {
-    set: 'slow',
-    step: 'slow',
+    tier: 'full',
     files: /\.(chaos|outage)\.ts$/,
     what: 'processes, servers and connections that break',
   },
   slow: {
-    set: 'slow',
-    step: 'slow',
+    tier: 'full',
     files: /^(?!test\/compute\/).*\.slow\.ts$/,
     what: 'whole journeys, browsers, images, fuzzing, large things: *.slow.ts',
   },
-  compute: {
-    set: 'slow',
-    step: 'compute',
-    files: /^test\/compute\/.*\.slow\.ts$/,
-    what: 'the executor dc on Ray and Spark',
-  },
-  spark: {
-    set: 'slow',
-    step: 'spark',
-    files: /\/tests_spark\/test_\w+\.py$/,
-    what: 'the operators that run on Spark',
-  },
-  'other-node': {
-    set: 'slow',
-    step: 'other-node',
-    what: 'unit and integration tests on the oldest and the newest Node.js',
-  },
+  compute: { tier: 'full', files: /^test\/compute\/.*\.slow\.ts$/, what: 'the executor dc on Ray and Spark' },
+  spark: { tier: 'full', files: /\/tests_spark\/test_\w+\.py$/, what: 'the operators that run on Spark' },
+  'other-node': { what: 'unit and integration tests on the oldest and the newest Node.js' },
 }
-const minutes = { unit: 2, services: 7, python: 1, slow: 22, compute: 5, spark: 2, 'other-node': 10 }
 const names = Object.keys(parts)
 
-const usage = `npm test -- [options] [PATH…]   the tests of every day; with paths those files alone, of any part
-npm run test:slow               those that take long and change rarely
-  --only PART    one part alone:
+/** `minutes` are those on two cores. */
+const runs = {
+  quick: { tiers: ['quick'], minutes: 5 },
+  ci: { tiers: ['quick', 'ci'], minutes: 18 },
+  slow: { tiers: ['ci', 'full'], minutes: 50 },
+  all: { tiers: ['quick', 'ci', 'full'], minutes: 50 },
+}
+
+const usage = `npm test -- [options] [PATH…]   the quick tests; with paths, every test in those files
+npm run test:slow               the tests that npm test leaves out
+npm run test:full               every test; the same as --all
+  --ci           the tests of continuous integration: see scripts/test/tiers.mjs
+  --only PART    every test of one part:
 ${names.map((name) => `                   ${name.padEnd(12)} ${parts[name].what}`).join('\n')}
-  --all          every part, as continuous integration does
   --large        the tests of large things alone, with a file of a gigabyte
+  --list         print the selected tests and run none
   --help
 
 Services: TEST_AMQP_URL, TEST_DATABASE_URL and TEST_REDIS_URL name them; without these those on localhost are used, or
 installed and started. TEST_SEED=N draws other examples for the property tests, TEST_SEED=random new ones.`
 
-/** @returns {{ parts: string[], files: string[], isLarge: boolean }} ends the process where the options ask for help or make no sense */
+/**
+ * Ends the process where the options ask for help or make no sense.
+ *
+ * @returns {{ files: Selected[], onOtherNode: Selected[], isWhole: boolean, isLarge: boolean, minutes?: number }}
+ *   `isWhole`: the quick tests and the other versions of Node.js are both part of the run
+ * @typedef {import('./selection.mjs').Selected} Selected
+ */
 export function planOf(args) {
-  let values, files
+  let values, positionals
   try {
-    ;({ values, positionals: files } = parseArgs({
+    ;({ values, positionals } = parseArgs({
       args,
       allowPositionals: true,
       options: {
         only: { type: 'string' },
         slow: { type: 'boolean' },
+        ci: { type: 'boolean' },
+        list: { type: 'boolean' },
         all: { type: 'boolean' },
         large: { type: 'boolean' },
         help: { type: 'boolean', short: 'h' },
@@ -84,37 +87,59 @@ export function planOf(args) {
   if (values.help) end(0, usage)
   if (values.only !== undefined && !names.includes(values.only))
     end(2, `--only takes one of: ${names.join(', ')}`)
-  const chosen = () => {
-    if (values.only !== undefined) return [values.only]
-    if (values.large) return ['slow']
-    if (files.length > 0) return partsWith(files.map(inRoot))
-    return names.filter((name) => values.all || parts[name].set === (values.slow ? 'slow' : 'quick'))
-  }
+  const plan = choose(values, values.large ? ['test/e2e/large'] : positionals.map(inRoot))
+  const selected = [...plan.files, ...plan.onOtherNode.map((file) => ({ ...file, part: 'other-node' }))]
+  if (selected.length === 0) end(2, `there are no such tests in ${positionals.join(', ')}`)
+  if (values.list) end(0, selected.map(describe).join('\n'))
+  return { ...plan, isLarge: values.large === true }
+}
+
+function choose(values, paths) {
+  const { tests, journeys } = findTests()
+  const unknown = paths.find((path) => !tests.some((file) => file.path.includes(path)))
+  if (unknown !== undefined) end(2, `no test has ${unknown} in its path`)
+  const inPaths = tests.filter((file) => paths.length === 0 || paths.some((path) => file.path.includes(path)))
+  const everything = selectTiers(inPaths, runs.all.tiers)
+  const inParts = (...chosen) => everything.filter(({ part }) => chosen.includes(part))
+  const packages = inParts('unit', 'integration')
+  if (values.only === 'other-node') return { files: [], onOtherNode: packages, isWhole: false }
+  if (values.only !== undefined) return { files: inParts(values.only), onOtherNode: [], isWhole: false }
+  if (paths.length > 0) return { files: everything, onOtherNode: [], isWhole: false }
+  const name = ['all', 'ci', 'slow'].find((option) => values[option]) ?? 'quick'
+  const both = [...packages, ...journeys.filter(({ part }) => part !== 'unit' && part !== 'integration')]
   return {
-    parts: chosen(),
-    files: values.large ? ['test/e2e/large'] : files.map(inRoot),
-    isLarge: values.large === true,
+    files: selectTiers(tests, runs[name].tiers),
+    onOtherNode: { quick: [], ci: journeys, slow: both, all: both }[name],
+    isWhole: name === 'all' || name === 'ci',
+    minutes: runs[name].minutes,
   }
 }
+
+function findTests() {
+  const files = listFiles(root).flatMap((path) => {
+    const part = names.find((name) => parts[name].files?.test(path))
+    return part === undefined ? [] : [{ path, part, tier: parts[part].tier }]
+  })
+  try {
+    const unnamed = files.map((file) => ({ ...file, tier: 'full' }))
+    return {
+      tests: assignTiers(root, files, tiers),
+      journeys: selectTiers(assignTiers(root, unnamed, { ci: onOtherNodeInCi }), ['ci']),
+    }
+  } catch (error) {
+    console.error(`scripts/test/tiers.mjs: ${error.message}`)
+    return end(2, '0 passed, 1 failed')
+  }
+}
+
+const describe = ({ part, path, only, except, titles = only ?? except ?? [] }) =>
+  [
+    `${part.padEnd(12)} ${path}`,
+    ...titles.map((title) => `${' '.repeat(15)}${only ? 'only' : 'not'}: ${title}`),
+  ].join('\n')
 
 /** As paths are written from the root of the repository, where they are those of something that is there. */
 const inRoot = (path) => (existsSync(path) ? relative(root, resolve(path)) : path)
-
-/** The parts that these files, folders or pieces of paths are of: no other one is prepared. */
-function partsWith(given) {
-  const tests = ['packages', 'apps', 'examples', 'test'].flatMap((folder) =>
-    readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((name) => `${folder}/${name}`),
-  )
-  const unknown = given.find((path) => !tests.some((file) => file.includes(path)))
-  if (unknown !== undefined) end(2, `no test has ${unknown} in its path`)
-  const chosen = tests.filter((file) => given.some((path) => file.includes(path)))
-  const found = names.filter((name) => chosen.some((file) => parts[name].files?.test(file)))
-  return found.length > 0 ? found : end(2, `there are no tests in ${given.join(', ')}`)
-}
-
-/** About how long the steps of these parts take on two cores. */
-export const minutesOf = (chosen) =>
-  [...new Set(chosen.map((name) => parts[name].step))].reduce((sum, step) => sum + minutes[step], 0)
 
 function end(code, text) {
   ;(code === 0 ? console.log : console.error)(text)

@@ -1,27 +1,35 @@
 // Runs projects of vitest and reads its report.
-import { spawnSync } from 'node:child_process'
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { existsSync, readFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { root } from '../install.mjs'
 
 /**
- * @param {{ projects: readonly string[], files?: readonly string[], report: string, env: NodeJS.ProcessEnv, node?: string }} run
+ * @param {{ files: readonly import('./selection.mjs').Selected[], report: string, env: NodeJS.ProcessEnv, node?: string }} run
  *   `node`: the program that runs the tests, default this one
  */
-export function runVitest({ projects, files = [], report, env, node = process.execPath }) {
-  const { status } = spawnSync(
+export async function runVitest({ files, report, env, node = process.execPath }) {
+  const titles = Object.fromEntries(
+    files.filter(({ only, except }) => only ?? except).map((file) => [join(root, file.path), file]),
+  )
+  const vitest = spawn(
     node,
     [
       join(root, 'node_modules', 'vitest', 'vitest.mjs'),
       'run',
-      '--passWithNoTests',
       '--reporter=default',
       `--reporter=${join(import.meta.dirname, 'json-reporter.mjs')}`,
-      ...projects.flatMap((name) => ['--project', name]),
-      ...files,
+      ...new Set(files.map(({ part }) => `--project=${part}`)),
+      ...files.map(({ path }) => path),
     ],
-    { cwd: root, stdio: 'inherit', env: { ...env, CELERIAC_TEST_REPORT: report } },
+    {
+      cwd: root,
+      stdio: 'inherit',
+      env: { ...env, CELERIAC_TEST_REPORT: report, TEST_TITLES: JSON.stringify(titles) },
+    },
   )
+  const [status] = await once(vitest, 'close')
   if (!existsSync(report))
     return { passed: 0, failed: 1, skipped: 0, failures: [{ name: 'vitest', message: 'left no report' }] }
   return readReport(JSON.parse(readFileSync(report, 'utf8')), status)

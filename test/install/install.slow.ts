@@ -1,6 +1,5 @@
-import { testAmqpUrl, useTestRabbit } from '@celeriac/testkit'
+import { testAmqpUrl, uniqueName, useTestRabbit } from '@celeriac/testkit'
 import { spawn } from 'node:child_process'
-import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { cp, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
@@ -132,27 +131,31 @@ test('a program in TypeScript compiles against the package, strictly, and calls 
   })
 }, 300_000)
 
-test.each(['README.md', 'docs/getting-started/tasks.md', 'docs/getting-started/pipelines.md'])(
+async function followPage(path: string): Promise<void> {
+  const folder = join(projects.directory, basename(path, '.md'))
+  await projects.run(project, 'cp', ['-a', project, folder])
+  await rm(join(folder, '.celeriac'), { recursive: true, force: true })
+  const broker = await openVhost(testAmqpUrl(), uniqueName('tutorial'))
+  onTestFinished(() => broker.close())
+  const port = await freePort()
+  const server = `http://127.0.0.1:${port}`
+  // The only changes: a virtual host and ports of the test's own.
+  const page = (await readFile(join(root, path), 'utf8'))
+    .replaceAll('amqp://localhost', broker.url)
+    .replaceAll('http://127.0.0.1:8780', server)
+    .replaceAll('npx celeriac standalone', `$& --http-port ${port}`)
+  const env = { CELERIAC_HTTP_PORT: '0', CELERIAC_SERVER: server, npm_config_prefer_offline: 'true' }
+  const printed = await followTutorial(page, { projects, project: folder, env })
+  expect(printed).toContain(' is ready')
+  // Here the output is a pipe, as for a log file, so it must not hold a sign-in link.
+  expect(printed).not.toContain('#link=')
+}
+
+test('the code and commands of README.md work as written', () => followPage('README.md'))
+
+test.each(['docs/getting-started/tasks.md', 'docs/getting-started/pipelines.md'])(
   'the code and commands of %s work as written',
-  async (path) => {
-    const folder = join(projects.directory, basename(path, '.md'))
-    await projects.run(project, 'cp', ['-a', project, folder])
-    await rm(join(folder, '.celeriac'), { recursive: true, force: true })
-    const broker = await openVhost(testAmqpUrl(), `tutorial-${randomUUID()}`)
-    onTestFinished(() => broker.close())
-    const port = await freePort()
-    const server = `http://127.0.0.1:${port}`
-    // The only changes: a virtual host and ports of the test's own.
-    const page = (await readFile(join(root, path), 'utf8'))
-      .replaceAll('amqp://localhost', broker.url)
-      .replaceAll('http://127.0.0.1:8780', server)
-      .replaceAll('npx celeriac standalone', `$& --http-port ${port}`)
-    const env = { CELERIAC_HTTP_PORT: '0', CELERIAC_SERVER: server, npm_config_prefer_offline: 'true' }
-    const printed = await followTutorial(page, { projects, project: folder, env })
-    expect(printed).toContain(' is ready')
-    // Here the output is a pipe, as for a log file, so it must not hold a sign-in link.
-    expect(printed).not.toContain('#link=')
-  },
+  followPage,
 )
 
 test('a git URL is enough', async () => {

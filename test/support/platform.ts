@@ -5,7 +5,7 @@ import { randomBytes } from 'node:crypto'
 import { buildTopology, delayedDeliveryTopology } from '@celeriac/broker'
 import { partitionCount } from '@celeriac/core'
 import { migrate } from '@celeriac/store'
-import { copyEmbeddedDatabase } from '@celeriac/testkit'
+import { copyEmbeddedDatabase, uniqueName } from '@celeriac/testkit'
 import amqp from 'amqplib'
 import pg from 'pg'
 import { ApiClient } from './api-client.ts'
@@ -42,6 +42,7 @@ export class Platform {
   readonly env: Record<string, string>
   readonly schedulers: { process: PlatformProcess; url: string }[] = []
   readonly workers: PlatformProcess[] = []
+  readonly #database = uniqueName('celeriac_test')
   readonly #others: PlatformProcess[] = []
   readonly #executors: readonly string[]
   readonly #services: Services
@@ -78,7 +79,7 @@ export class Platform {
     const platform = new Platform(mode, dataDir, `t${randomBytes(4).toString('hex')}`, options)
     if (mode === 'distributed') {
       await withDatabase(platform.#services.databaseUrl, (client) =>
-        client.query(`CREATE DATABASE ${platform.name}`),
+        client.query(`CREATE DATABASE ${platform.#database}`),
       )
       // What `celeriac migrate` does, without a process: json-output.slow.ts and images.slow.ts run the command.
       await migrate({ url: platform.databaseUrl })
@@ -98,7 +99,7 @@ export class Platform {
   /** The platform's database at another address of the same server: through a proxy. */
   databaseUrlAt(serverUrl: string): string {
     const url = new URL(serverUrl)
-    url.pathname = `/${this.name}`
+    url.pathname = `/${this.#database}`
     return url.href
   }
 
@@ -206,7 +207,7 @@ export class Platform {
     if (this.mode === 'distributed' && this.#services === sharedServices) {
       const served = await this.#servedPartitions()
       await withDatabase(this.#services.databaseUrl, (client) =>
-        client.query(`DROP DATABASE IF EXISTS ${this.name} WITH (FORCE)`),
+        client.query(`DROP DATABASE IF EXISTS ${this.#database} WITH (FORCE)`),
       )
       const connection = await amqp.connect(this.amqpUrl)
       const channel = await connection.createChannel()

@@ -27,3 +27,4 @@ export type {
   MakeResultService,
   ResultServiceUnderTest,
 } from './result-backend-conformance/result-fixture.ts'
+export { uniqueName } from './unique-name.ts'

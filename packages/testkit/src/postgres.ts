@@ -1,6 +1,6 @@
-import { randomUUID } from 'node:crypto'
 import { migrate } from '@celeriac/store'
 import pg from 'pg'
+import { uniqueName } from './unique-name.ts'
 
 /** A database of its own on the test server, named by TEST_DATABASE_URL. Dropped by `drop`, whoever still uses it. */
 export interface TestDatabase {
@@ -20,7 +20,7 @@ export async function createTestDatabase(
   options: { readonly isMigrated?: boolean } = {},
 ): Promise<TestDatabase> {
   const adminUrl = process.env['TEST_DATABASE_URL'] ?? defaultUrl
-  const name = `celeriac_test_${randomUUID().replaceAll('-', '')}`
+  const name = uniqueName('celeriac_test')
   await runOnce(adminUrl, `create database ${name}`)
   const url = new URL(adminUrl)
   url.pathname = `/${name}`

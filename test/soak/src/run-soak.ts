@@ -1,3 +1,4 @@
+import { uniqueName } from '@celeriac/testkit'
 import { randomUUID } from 'node:crypto'
 import { soakApp, type SoakPlace } from './app.ts'
 import { fateOf, type Fate } from './fate.ts'
@@ -47,7 +48,7 @@ const sampleMs = 500
 
 export async function runSoak(options: SoakOptions): Promise<SoakReport> {
   const run = randomUUID().slice(0, 8)
-  const vhost = await openVhost(options.amqpUrl, `celeriac-soak-${run}`)
+  const vhost = await openVhost(options.amqpUrl, uniqueName('celeriac_soak'))
   const place = { amqpUrl: vhost.url, redisUrl: options.redisUrl, keyPrefix: `soak-${run}.` }
   try {
     const soak = new Soak(options, place, run, vhost.idle)
