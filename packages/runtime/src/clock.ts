@@ -1,4 +1,4 @@
-import type { Clock } from '@celeriac/core'
+import type { Clock, Instant } from '@celeriac/core'
 
 /** The longest delay that setTimeout takes; beyond it Node fires at once. */
 const longestTimerMs = 2 ** 31 - 1
@@ -15,3 +15,7 @@ function after(delayMs: number, action: () => void): () => void {
 
 /** The machine's clock. Its timers keep the process alive: whoever sets one cancels it when it stops. */
 export const systemClock: Clock = { now: () => Date.now(), after }
+
+/** Instants cross the HTTP interface as ISO 8601 in UTC. */
+export const isoOf = (at: Instant): string => new Date(at).toISOString()
+export const isoOrNull = (at: Instant | null): string | null => (at === null ? null : isoOf(at))

@@ -1,6 +1,7 @@
 /** What the options of an upload mean beyond their schema. Faults are VALIDATION_BODY_INVALID. */
-import { readingOptionsSchema, type ReadingOptions, fieldProblem, invalidInput } from '@celeriac/contracts'
+import { readingOptionsSchema, type ReadingOptions } from '@celeriac/contracts'
 import type { DatasetReading, UploadOption } from '@celeriac/core'
+import { fieldProblem, invalidInput } from '@celeriac/runtime/http'
 import type { ColumnType } from './cells/cell-form.ts'
 import { dateDirectives, isDateFormat } from './cells/date-format.ts'
 import { encodingNamed } from './formats/encodings.ts'

@@ -1,13 +1,6 @@
-import {
-  type AuditEntryView,
-  type CallerView,
-  type LoginView,
-  type TokenView,
-  type UserView,
-  isoOf,
-  isoOrNull,
-} from '@celeriac/contracts'
+import type { AuditEntryView, CallerView, LoginView, TokenView, UserView } from '@celeriac/contracts'
 import type { AuditEntry, TokenRecord, UserRecord } from '@celeriac/core'
+import { isoOf, isoOrNull } from '@celeriac/runtime'
 import type { Login } from './accounts.ts'
 import type { Caller } from '../http/caller.ts'
 

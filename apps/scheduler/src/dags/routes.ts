@@ -6,8 +6,6 @@ import {
   pageQuerySchema,
   registeredDagSchema,
   validationSchema,
-  given,
-  pageView,
   operatorColumnsQuerySchema,
   operatorColumnsSchema,
   type OperatorColumnsView,
@@ -26,6 +24,7 @@ import {
   idOf,
   type DocumentChecks,
 } from '@celeriac/workflows'
+import { given, pageView } from '../http/page-view.ts'
 import { documentBody, uncheckedDocumentBody } from './document-body.ts'
 import { defineRoute, type Route } from '../http/route.ts'
 import { dagNameQuery, dagParams, dagVersionParams } from '../http/path-params.ts'

@@ -6,13 +6,12 @@ import {
   pageQuerySchema,
   removedDatasetSchema,
   uploadQuerySchema,
-  given,
-  pageView,
 } from '@celeriac/contracts'
 import { AppError } from '@celeriac/core'
 import type { AlgorithmCatalog } from '@celeriac/dag'
 import type { BodyReader } from '@celeriac/runtime/http'
 import { datasetPreviews, findSchedulesReading, type Intake } from '@celeriac/workflows'
+import { given, pageView } from '../http/page-view.ts'
 import { receiveDataset, type ReceiveDeps } from './receive-dataset.ts'
 import { removeDataset } from './remove-dataset.ts'
 import { uploadTypes } from './upload-parts.ts'

@@ -6,8 +6,7 @@ import { AppError } from '@celeriac/core'
 import busboy from 'busboy'
 import type { IncomingMessage } from 'node:http'
 import { PassThrough, type Readable } from 'node:stream'
-import { mediaTypeOf, requireType } from '@celeriac/runtime/http'
-import { fieldProblem, invalidInput } from '@celeriac/contracts'
+import { mediaTypeOf, requireType, fieldProblem, invalidInput } from '@celeriac/runtime/http'
 
 export interface UploadedFile {
   readonly stream: Readable

@@ -1,5 +1,6 @@
-import { type DatasetReadingView, type DatasetView, isoOf } from '@celeriac/contracts'
+import type { DatasetReadingView, DatasetView } from '@celeriac/contracts'
 import type { DatasetReading, DatasetRecord } from '@celeriac/core'
+import { isoOf } from '@celeriac/runtime'
 
 export const datasetView = (dataset: DatasetRecord): DatasetView => ({
   id: dataset.id,

@@ -1,5 +1,6 @@
-import { type WorkerOffer, type WorkerView, isoOf } from '@celeriac/contracts'
+import type { WorkerOffer, WorkerView } from '@celeriac/contracts'
 import type { WorkerInfo } from '@celeriac/engine'
+import { isoOf } from '@celeriac/runtime'
 
 const offerView = ({ host, zone, capacity, room }: WorkerOffer): WorkerView['offer'] => ({
   host,

@@ -1,4 +1,4 @@
-import { checkInput } from '@celeriac/contracts'
+import { checkInput } from '@celeriac/runtime/http'
 import type { IncomingMessage } from 'node:http'
 import { parse } from 'node:querystring'
 import type { GivenUrl, BoundRoute } from './route.ts'

@@ -1,4 +1,4 @@
-import { fieldProblem, invalidInput } from '@celeriac/contracts'
+import { fieldProblem, invalidInput } from '@celeriac/runtime/http'
 import type { IncomingHttpHeaders } from 'node:http'
 import { z } from 'zod'
 import type { HeaderSpec } from './route.ts'

@@ -1,6 +1,7 @@
 /** The changes of runs and operator tasks as watchers are told of them: small, and each complete in itself. */
-import { type OperatorChangeView, type RunChangeView, isoOrNull } from '@celeriac/contracts'
+import type { OperatorChangeView, RunChangeView } from '@celeriac/contracts'
 import type { OperatorTask, RunHead } from '@celeriac/core'
+import { isoOrNull } from '@celeriac/runtime'
 import { taskStateView } from '@celeriac/workflows'
 
 /** Longer texts are cut: the whole is in the run itself. */

@@ -7,8 +7,6 @@ import {
   modelSchema,
   pageQuerySchema,
   textSchema,
-  given,
-  pageView,
 } from '@celeriac/contracts'
 import {
   AppError,
@@ -18,6 +16,7 @@ import {
   type Store,
 } from '@celeriac/core'
 import { modelChangeView, modelRouteView, modelView } from '@celeriac/workflows'
+import { given, pageView } from '../http/page-view.ts'
 import { defineRoute, type Route } from '../http/route.ts'
 import { modelParams, modelVersionParams } from '../http/path-params.ts'
 

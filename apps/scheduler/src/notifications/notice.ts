@@ -1,7 +1,6 @@
 /** What a notification says. It holds no parameters, tracebacks or logs, because it leaves the installation. */
-import { isoOf, isoOrNull } from '@celeriac/contracts'
 import type { Instant, JsonObject, NotificationEvent, NotificationRecord, NotifiedRun } from '@celeriac/core'
-import { hideSecrets } from '@celeriac/runtime'
+import { isoOf, isoOrNull, hideSecrets } from '@celeriac/runtime'
 
 export interface Notice {
   readonly id: string

@@ -7,12 +7,10 @@ import {
   notificationTargetParamsSchema,
   notificationTestSchema,
   type NotificationView,
-  isoOf,
-  isoOrNull,
-  given,
-  pageView,
 } from '@celeriac/contracts'
 import { AppError, type NotificationRecord, type Store } from '@celeriac/core'
+import { isoOf, isoOrNull } from '@celeriac/runtime'
+import { given, pageView } from '../http/page-view.ts'
 import { defineRoute, type Route } from '../http/route.ts'
 import type { Notifier } from './notifier.ts'
 

@@ -4,10 +4,9 @@ import {
   predictQuerySchema,
   type MlflowMethod,
   type Prediction,
-  fieldProblem,
-  invalidInput,
 } from '@celeriac/contracts'
 import type { Logger } from '@celeriac/runtime'
+import { fieldProblem, invalidInput } from '@celeriac/runtime/http'
 import {
   csvRows,
   invocationBody,

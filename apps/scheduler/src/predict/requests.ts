@@ -1,11 +1,6 @@
-import {
-  defaultPredictTimeoutS,
-  predictTimeoutSchema,
-  fieldProblem,
-  invalidInput,
-  textSchema,
-} from '@celeriac/contracts'
+import { defaultPredictTimeoutS, predictTimeoutSchema, textSchema } from '@celeriac/contracts'
 import { AppError, type Clock } from '@celeriac/core'
+import { fieldProblem, invalidInput } from '@celeriac/runtime/http'
 import type { PredictAnswer, PredictService } from '@celeriac/serving'
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { z } from 'zod'

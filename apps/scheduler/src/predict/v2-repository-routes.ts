@@ -5,10 +5,9 @@ import {
   v2RepositoryBodySchema,
   v2StatisticsSchema,
   type V2Index,
-  checkInput,
 } from '@celeriac/contracts'
 import { AppError, type ModelVersionRecord, type Store } from '@celeriac/core'
-import type { BodyReader } from '@celeriac/runtime/http'
+import { checkInput, type BodyReader } from '@celeriac/runtime/http'
 import {
   parseLenientJson,
   readProtocolBody,

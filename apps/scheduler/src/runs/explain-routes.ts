@@ -3,7 +3,6 @@ import {
   operatorExplanationSchema,
   runExplanationSchema,
   type OperatorExplanationView,
-  isoOf,
 } from '@celeriac/contracts'
 import { AppError, isFinalRunState, isFinalTaskState } from '@celeriac/core'
 import {
@@ -15,6 +14,7 @@ import {
   gatherFacts,
   type GatherDeps,
 } from '@celeriac/engine'
+import { isoOf } from '@celeriac/runtime'
 import { runNotFound } from '@celeriac/workflows'
 import { defineRoute, type Route } from '../http/route.ts'
 import { requireRunId } from './operator-task.ts'

@@ -1,6 +1,7 @@
 import { pathOf, readLogPage, readLogTail, type ArtifactLayout } from '@celeriac/artifacts'
-import { logPageSchema, logsQuerySchema, type LogPageView, isoOf } from '@celeriac/contracts'
+import { logPageSchema, logsQuerySchema, type LogPageView } from '@celeriac/contracts'
 import { AppError, isFinalTaskState, type Store } from '@celeriac/core'
+import { isoOf } from '@celeriac/runtime'
 import { defineRoute, type Route } from '../http/route.ts'
 import { findOperatorTask } from './operator-task.ts'
 import { operatorParams } from '../http/path-params.ts'

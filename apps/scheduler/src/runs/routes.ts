@@ -11,8 +11,6 @@ import {
   type DocumentScheduleView,
   type ProblemView,
   type SelectionRequest,
-  given,
-  pageView,
 } from '@celeriac/contracts'
 import type { HeldVersion, RunSummary } from '@celeriac/core'
 import { jsonBody } from '@celeriac/runtime/http'
@@ -33,6 +31,7 @@ import {
   type SubmissionDeps,
 } from '@celeriac/workflows'
 import type { z } from 'zod'
+import { given, pageView } from '../http/page-view.ts'
 import { nameOf } from '../http/caller.ts'
 import { selectionErrors } from './plan-routes.ts'
 import { documentBody } from '../dags/document-body.ts'

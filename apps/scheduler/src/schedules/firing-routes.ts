@@ -1,4 +1,4 @@
-import { firingPageSchema, firingSchema, pageQuerySchema, given, pageView } from '@celeriac/contracts'
+import { firingPageSchema, firingSchema, pageQuerySchema } from '@celeriac/contracts'
 import { AppError, isErrorCode } from '@celeriac/core'
 import {
   gated,
@@ -9,6 +9,7 @@ import {
   scheduleNotFound,
   type SubmissionDeps,
 } from '@celeriac/workflows'
+import { given, pageView } from '../http/page-view.ts'
 import { defineRoute, type Route } from '../http/route.ts'
 import { scheduleParams } from '../http/path-params.ts'
 

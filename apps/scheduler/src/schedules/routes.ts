@@ -9,9 +9,6 @@ import {
   scheduleSchema,
   type PatchScheduleBody,
   type ScheduleTargetView,
-  isoOf,
-  given,
-  pageView,
 } from '@celeriac/contracts'
 import {
   AppError,
@@ -21,6 +18,7 @@ import {
   type Store,
 } from '@celeriac/core'
 import { storedScheduleSpecSchema, type AlgorithmCatalog } from '@celeriac/dag'
+import { isoOf } from '@celeriac/runtime'
 import { jsonBody } from '@celeriac/runtime/http'
 import {
   checkValues,
@@ -33,6 +31,7 @@ import {
   findSchedule,
   scheduleNotFound,
 } from '@celeriac/workflows'
+import { given, pageView } from '../http/page-view.ts'
 import { defineRoute, type Route } from '../http/route.ts'
 import { scheduleParams } from '../http/path-params.ts'
 

@@ -2,11 +2,11 @@
  * Bodies that are held in memory. Each is bounded in bytes and in time before it is looked at; compressed bodies are
  * refused, so that the limit on the wire is the limit in memory. Streams (data sets) are read by their own module.
  */
-import { checkInput } from '@celeriac/contracts'
 import { AppError, type JsonValue } from '@celeriac/core'
 import { isAscii } from 'node:buffer'
 import type { IncomingMessage } from 'node:http'
 import type { z } from 'zod'
+import { checkInput } from './check-input.ts'
 import { inTime, type HttpTimes } from './arriving-body.ts'
 import { checkJsonDepth } from './json-depth.ts'
 

@@ -12,3 +12,4 @@ export {
 } from './body-readers.ts'
 export { checkJsonDepth } from './json-depth.ts'
 export { decodeUtf8 } from './utf8.ts'
+export { checkInput, fieldProblem, invalidInput } from './check-input.ts'

@@ -1,5 +1,6 @@
-import { type ModelDriftView, isoOf } from '@celeriac/contracts'
+import type { ModelDriftView } from '@celeriac/contracts'
 import type { Instant, ModelVersionRecord } from '@celeriac/core'
+import { isoOf } from '@celeriac/runtime'
 import { verdictOf } from './psi.ts'
 import type { Drift } from './score-watch.ts'
 import { windowMs } from './score-window.ts'

@@ -1,5 +1,5 @@
-import { predictBodySchema, type PredictBody, checkInput } from '@celeriac/contracts'
-import type { BodyReader } from '@celeriac/runtime/http'
+import { predictBodySchema, type PredictBody } from '@celeriac/contracts'
+import { checkInput, type BodyReader } from '@celeriac/runtime/http'
 import type { z } from 'zod'
 import { smallOrLarge, type LargeBody } from './large-body.ts'
 import { parseLenientJson } from './lenient-json.ts'

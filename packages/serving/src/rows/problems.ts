@@ -1,5 +1,6 @@
-import { type ProblemView, fieldProblem, invalidInput } from '@celeriac/contracts'
+import type { ProblemView } from '@celeriac/contracts'
 import { AppError } from '@celeriac/core'
+import { fieldProblem, invalidInput } from '@celeriac/runtime/http'
 
 /** More are not told: whoever sends thousands of wrong values has one fault, not thousands. */
 const mostProblems = 20

@@ -11,9 +11,8 @@ import {
   type MlflowBody,
   type PredictBody,
   type V2InferBody,
-  checkInput,
 } from '@celeriac/contracts'
-import { decodeUtf8 } from '@celeriac/runtime/http'
+import { checkInput, decodeUtf8 } from '@celeriac/runtime/http'
 import { InputCounter, type WatchedSignature } from '../drift/input-histograms.ts'
 import { checkedRows, type RowTexts } from '../gateway/checked-rows.ts'
 import { parseLenientJson } from './lenient-json.ts'

@@ -1,4 +1,4 @@
-import { fieldProblem, invalidInput } from '@celeriac/contracts'
+import { fieldProblem, invalidInput } from '@celeriac/runtime/http'
 import { shownName } from '../problems/shown-name.ts'
 
 export interface Rename {

@@ -1,4 +1,4 @@
-import { type ProblemView, type ValidationView, fieldProblem } from '@celeriac/contracts'
+import type { ProblemView, ValidationView } from '@celeriac/contracts'
 import { AppError, isAppError } from '@celeriac/core'
 import {
   dagNameFault,
@@ -11,6 +11,7 @@ import {
   type OperatorTrails,
   type ProblemCode,
 } from '@celeriac/dag'
+import { fieldProblem } from '@celeriac/runtime/http'
 import { createHash } from 'node:crypto'
 import { poolUsesOf, type PoolUse } from '../pools/unknown-pools.ts'
 import { problemView } from './problem-view.ts'

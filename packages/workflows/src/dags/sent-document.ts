@@ -1,6 +1,7 @@
-import { documentBodySchema, checkInput } from '@celeriac/contracts'
+import { documentBodySchema } from '@celeriac/contracts'
 import { AppError } from '@celeriac/core'
 import { decodeText, unreadableText } from '@celeriac/dag'
+import { checkInput } from '@celeriac/runtime/http'
 import { problemView } from './problem-view.ts'
 
 /** A DAG document as it came in: not looked at yet, because that takes long when it is large. */

@@ -1,5 +1,6 @@
-import { type DagSummaryView, type DagView, type ListedDagView, isoOf } from '@celeriac/contracts'
+import type { DagSummaryView, DagView, ListedDagView } from '@celeriac/contracts'
 import type { DagListItem, DagPlan, DagVersionRecord, ListedDag, Parameter } from '@celeriac/core'
+import { isoOf } from '@celeriac/runtime'
 
 export const dagSummaryView = (dag: DagListItem): DagSummaryView => ({
   id: dag.dagId,

@@ -4,7 +4,6 @@ import {
   type ModelRouteView,
   type ModelStateView,
   type ModelView,
-  isoOf,
 } from '@celeriac/contracts'
 import {
   leadingAlias,
@@ -15,6 +14,7 @@ import {
   type ModelSummary,
   type ModelVersionRecord,
 } from '@celeriac/core'
+import { isoOf } from '@celeriac/runtime'
 
 /** `deployment` is what the deploying operator said; what most want to know is lifted out for reading. */
 export function modelView(model: ModelVersionRecord): ModelView {

@@ -1,6 +1,7 @@
-import { type ProblemView, fieldProblem } from '@celeriac/contracts'
+import type { ProblemView } from '@celeriac/contracts'
 import { builtInPoolNames, type DagPlan, type PoolStore } from '@celeriac/core'
 import { nearestName } from '@celeriac/dag/names'
+import { fieldProblem } from '@celeriac/runtime/http'
 
 /** The first place at which a document names a pool. */
 export interface PoolUse {

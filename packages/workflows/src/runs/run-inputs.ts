@@ -1,4 +1,3 @@
-import { fieldProblem } from '@celeriac/contracts'
 import {
   AppError,
   type DagPlan,
@@ -16,6 +15,7 @@ import {
   type AlgorithmCatalog,
   type BindingFault,
 } from '@celeriac/dag'
+import { fieldProblem } from '@celeriac/runtime/http'
 import { pinDatasets, type DatasetPins } from '../dags/dataset-pins.ts'
 import { listModelPinKeys } from '../dags/model-pins.ts'
 

@@ -1,10 +1,4 @@
-import {
-  type OperatorTaskView,
-  type RunSummaryView,
-  type RunView,
-  isoOf,
-  isoOrNull,
-} from '@celeriac/contracts'
+import type { OperatorTaskView, RunSummaryView, RunView } from '@celeriac/contracts'
 import type {
   AttemptRecord,
   OperatorTask,
@@ -14,6 +8,7 @@ import type {
   RunSummary,
   TaskFailure,
 } from '@celeriac/core'
+import { isoOf, isoOrNull } from '@celeriac/runtime'
 
 export const runSummaryView = (run: RunSummary): RunSummaryView => ({
   id: run.id,

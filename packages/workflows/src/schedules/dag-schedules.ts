@@ -1,7 +1,8 @@
 /** How schedules bear on a DAG or a data set that somebody is about to run or change. */
-import { type ProblemView, fieldProblem, given } from '@celeriac/contracts'
+import type { ProblemView } from '@celeriac/contracts'
 import { AppError, type RunTimes, type ScheduleRecord, type Store } from '@celeriac/core'
 import { runTimes, type AlgorithmCatalog } from '@celeriac/dag'
+import { fieldProblem } from '@celeriac/runtime/http'
 import { findStarter, resolveStart, type Starter } from './resolve-start.ts'
 import { timetableOfSchedule } from './schedule-times.ts'
 
@@ -54,7 +55,7 @@ export async function findSchedulesReading(datasetId: number, deps: Deps): Promi
   const starters = new Map<string, Starter>()
   let cursor: string | undefined
   do {
-    const page = await deps.store.listSchedules(given({ limit: 500, cursor }))
+    const page = await deps.store.listSchedules({ limit: 500, ...(cursor !== undefined && { cursor }) })
     for (const schedule of page.items) {
       const { target, isEnabled, nextDueAt } = schedule
       if (target.kind !== 'dag' || !isEnabled || nextDueAt === null) continue

@@ -4,8 +4,6 @@ import {
   type FiringView,
   type ScheduleTargetView,
   type ScheduleView,
-  isoOf,
-  isoOrNull,
 } from '@celeriac/contracts'
 import type {
   DocumentScheduleChange,
@@ -16,6 +14,7 @@ import type {
   ScheduleTarget,
 } from '@celeriac/core'
 import { timeZoneWarning } from '@celeriac/dag'
+import { isoOf, isoOrNull } from '@celeriac/runtime'
 import { inputOf } from './change-settings.ts'
 
 export const scheduleView = (schedule: ScheduleRecord, failed?: FiringRecord): ScheduleView => ({

@@ -1,6 +1,7 @@
-import { type ProblemView, type SubmittedTaskView, type TrainBody, isoOf } from '@celeriac/contracts'
+import type { ProblemView, SubmittedTaskView, TrainBody } from '@celeriac/contracts'
 import { AppError, isAppError, type DatasetRecord } from '@celeriac/core'
 import { dumpDagDocument, type DagDocument } from '@celeriac/dag'
+import { isoOf } from '@celeriac/runtime'
 import { registerDocument } from '../dags/register-document.ts'
 import { submitRun, type Submission, type SubmissionDeps } from '../runs/submit-run.ts'
 import { datasetPreviews } from './dataset-previews.ts'

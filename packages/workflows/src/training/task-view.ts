@@ -1,4 +1,4 @@
-import { type TaskResultView, type TaskStageView, type TaskView, isoOf, isoOrNull } from '@celeriac/contracts'
+import type { TaskResultView, TaskStageView, TaskView } from '@celeriac/contracts'
 import {
   isFinalRunState,
   type OperatorTask,
@@ -7,6 +7,7 @@ import {
   type Store,
 } from '@celeriac/core'
 import type { AlgorithmCatalog } from '@celeriac/dag'
+import { isoOf, isoOrNull } from '@celeriac/runtime'
 import { taskStatus } from './task-status.ts'
 
 /** Versions of a run that are looked through, newest first; hardly any run registers more. */

@@ -1,5 +1,6 @@
-import { auditPageSchema, pageQuerySchema, given, pageView } from '@celeriac/contracts'
+import { auditPageSchema, pageQuerySchema } from '@celeriac/contracts'
 import type { Store } from '@celeriac/core'
+import { given, pageView } from '../../http/page-view.ts'
 import { defineRoute, type Route } from '../../http/route.ts'
 import { auditView } from '../views.ts'
 

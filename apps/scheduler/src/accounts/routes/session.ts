@@ -1,5 +1,6 @@
-import { createSessionBodySchema, sessionLinkSchema, sessionSchema, isoOf } from '@celeriac/contracts'
+import { createSessionBodySchema, sessionLinkSchema, sessionSchema } from '@celeriac/contracts'
 import { AppError, isAppError } from '@celeriac/core'
+import { isoOf } from '@celeriac/runtime'
 import { jsonBody } from '@celeriac/runtime/http'
 import type { IncomingMessage } from 'node:http'
 import { sessionMs, type Accounts } from '../accounts.ts'

@@ -4,10 +4,9 @@ import {
   tokenPageSchema,
   tokenSchema,
   tokensQuerySchema,
-  given,
-  pageView,
 } from '@celeriac/contracts'
 import { jsonBody } from '@celeriac/runtime/http'
+import { given, pageView } from '../../http/page-view.ts'
 import { defineRoute, type Route } from '../../http/route.ts'
 import { tokenView } from '../views.ts'
 import { known, type AccountDeps } from './auth.ts'

@@ -4,10 +4,9 @@ import {
   patchUserBodySchema,
   userPageSchema,
   userSchema,
-  given,
-  pageView,
 } from '@celeriac/contracts'
 import { jsonBody } from '@celeriac/runtime/http'
+import { given, pageView } from '../../http/page-view.ts'
 import { defineRoute, type Route } from '../../http/route.ts'
 import { userView } from '../views.ts'
 import { known, type AccountDeps } from './auth.ts'

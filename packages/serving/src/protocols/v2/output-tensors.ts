@@ -1,12 +1,6 @@
-import {
-  type ModelSignature,
-  type Prediction,
-  type V2Datatype,
-  type V2InferBody,
-  fieldProblem,
-  invalidInput,
-} from '@celeriac/contracts'
+import type { ModelSignature, Prediction, V2Datatype, V2InferBody } from '@celeriac/contracts'
 import { AppError, type JsonObject } from '@celeriac/core'
+import { fieldProblem, invalidInput } from '@celeriac/runtime/http'
 import { datatypeOf } from '../../rows/datatypes.ts'
 import { classNamesOf, probabilitiesOf } from './model-classes.ts'
 

@@ -1,4 +1,4 @@
-import { type BackfillBody, given } from '@celeriac/contracts'
+import type { BackfillBody } from '@celeriac/contracts'
 import type { DagVersionRecord, ScheduleRecord, Store } from '@celeriac/core'
 import { timetableOf, type Timetable } from '@celeriac/dag'
 import { findSchedule } from '../dag-schedules.ts'
@@ -35,7 +35,7 @@ async function scheduleOf(dag: Dag, store: Store): Promise<ScheduleRecord> {
   const found: ScheduleRecord[] = []
   let cursor: string | undefined
   do {
-    const page = await store.listSchedules(given({ limit: 500, cursor }))
+    const page = await store.listSchedules({ limit: 500, ...(cursor !== undefined && { cursor }) })
     found.push(...page.items.filter((schedule) => starts(schedule, dag)))
     cursor = page.cursor ?? undefined
   } while (cursor !== undefined && found.length < 2)

@@ -1,6 +1,6 @@
+import type { ProblemView } from '@celeriac/contracts'
 import { AppError } from '@celeriac/core'
 import type { z } from 'zod'
-import type { ProblemView } from './common.ts'
 
 const maxProblems = 50
 
