@@ -255,6 +255,7 @@ export async function startScheduler(parts: SchedulerParts): Promise<RunningSche
         ...predicting,
         accounts,
         artifacts,
+        irisTable: store,
         isArticlesJsonDouble: parts.isArticlesJsonDouble,
       },
       health: { version, readiness, metrics },

@@ -4,13 +4,16 @@ import {
   articlesRegisterBodySchema,
   articlesTokenSchema,
   articlesUserSchema,
-  isoOf,
+  type ArticlesUserView,
 } from '@celeriac/contracts'
+import type { UserRecord } from '@celeriac/core'
+import { isoOf } from '@celeriac/runtime'
 import { jsonBody } from '@celeriac/runtime/http'
-import { articlesLoginView, articlesUserView } from './account-views.ts'
 import { articlesForm } from './articles-form.ts'
 import { defineRoute, type Route } from '../http/route.ts'
 import { known, type AccountDeps } from '../accounts/routes/auth.ts'
+import type { Login } from '../accounts/accounts.ts'
+import { actorOf, type Caller } from '../http/caller.ts'
 
 const path = '/api/auth'
 const maxBytes = 262_144
@@ -100,3 +103,20 @@ export const articlesAuthRoutes: readonly Route<AccountDeps>[] = [
     },
   }),
 ]
+
+const viewOf = ({ id, username, email }: UserRecord): ArticlesUserView => ({
+  id,
+  username,
+  email: email ?? '',
+})
+
+export const articlesLoginView = ({ user, token }: Login): { user: ArticlesUserView; token: string } => ({
+  user: viewOf(user),
+  token,
+})
+
+/** A token that belongs to nobody is shown as what it is. */
+export const articlesUserView = (caller: Caller): ArticlesUserView =>
+  caller.user === null
+    ? { id: caller.token?.id ?? caller.kind, username: actorOf(caller).name, email: '' }
+    : viewOf(caller.user)

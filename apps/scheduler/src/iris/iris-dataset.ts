@@ -1,13 +1,12 @@
 import { type ArtifactLayout, receiveFile } from '@celeriac/artifacts'
-import type { IrisRow, Store } from '@celeriac/core'
+import type { Store } from '@celeriac/core'
 import { createHash } from 'node:crypto'
 import { irisCsv, irisMeasures } from './iris-rows.ts'
+import type { IrisTable, IrisRow } from './iris-table.ts'
 
 export interface IrisDatasetDeps {
-  readonly store: Pick<
-    Store,
-    'findIrisDataset' | 'keepIrisDataset' | 'findDatasets' | 'createDataset' | 'noteLooseFile'
-  >
+  readonly irisTable: IrisTable
+  readonly store: Pick<Store, 'findDatasets' | 'createDataset' | 'noteLooseFile'>
   readonly artifacts: ArtifactLayout
   readonly newId: () => string
 }
@@ -17,10 +16,10 @@ export interface IrisDatasetDeps {
  * the same data set, unless somebody has put another file under its number. Throws STORE_FULL, STORE_UNAVAILABLE.
  */
 export async function irisDataset(rows: readonly IrisRow[], deps: IrisDatasetDeps): Promise<number> {
-  const { store, artifacts, newId } = deps
+  const { irisTable, store, artifacts, newId } = deps
   const content = Buffer.from(irisCsv(rows))
   const sha256 = createHash('sha256').update(content).digest('hex')
-  const known = await store.findIrisDataset(sha256)
+  const known = await irisTable.findIrisDataset(sha256)
   if (known !== null) {
     const [dataset] = await store.findDatasets([known])
     if (dataset?.sha256 === sha256) return known
@@ -40,7 +39,7 @@ export async function irisDataset(rows: readonly IrisRow[], deps: IrisDatasetDep
       columns: irisMeasures.map((name) => ({ name, type: 'number', nulls: 0 })),
       replace: false,
     })
-    await store.keepIrisDataset({ sha256, datasetId: id })
+    await irisTable.keepIrisDataset({ sha256, datasetId: id })
     return id
   } finally {
     await file.discard()

@@ -4,15 +4,13 @@ import {
   irisPatchSchema,
   irisSchema,
   type IrisPatch,
-  fieldProblem,
-  invalidInput,
 } from '@celeriac/contracts'
-import type { Store } from '@celeriac/core'
-import { jsonBody } from '@celeriac/runtime/http'
+import { fieldProblem, invalidInput, jsonBody } from '@celeriac/runtime/http'
 import { z } from 'zod'
 import { articlesForm } from './articles-form.ts'
 import { irisChange, irisIdOf, irisNotFound, irisView, maxIrisRows, newIris } from './iris-rows.ts'
 import { defineRoute, type Route, type RouteAnswer } from '../http/route.ts'
+import type { IrisTable } from './iris-table.ts'
 
 const form = { tag: 'articles', errorForm: articlesForm } as const
 const list = { ...form, path: '/api/iris/', alsoAt: ['/api/iris.json'] } as const
@@ -27,7 +25,7 @@ const targetOf = ({ id }: Readonly<Record<string, unknown>>): number | null =>
 const theRow = { description: 'The row', schema: irisSchema }
 
 export interface IrisTableDeps {
-  readonly store: Store
+  readonly irisTable: IrisTable
 }
 
 export const irisRoutes: readonly Route<IrisTableDeps>[] = [
@@ -40,8 +38,8 @@ export const irisRoutes: readonly Route<IrisTableDeps>[] = [
     access: 'viewer',
     answers: { 200: { description: 'The rows', schema: irisListSchema } },
     errors: [],
-    async handle(_input, { store }) {
-      return { status: 200, body: (await store.listIris()).map(irisView) }
+    async handle(_input, { irisTable }) {
+      return { status: 200, body: (await irisTable.listIris()).map(irisView) }
     },
   }),
   defineRoute({
@@ -54,8 +52,8 @@ export const irisRoutes: readonly Route<IrisTableDeps>[] = [
     body: jsonBody(irisBodySchema),
     answers: { 201: theRow },
     errors: [],
-    async handle({ body }, { store }) {
-      const row = await store.createIris(newIris(body), { maxRows: maxIrisRows })
+    async handle({ body }, { irisTable }) {
+      const row = await irisTable.createIris(newIris(body), { maxRows: maxIrisRows })
       if (row !== null) return { status: 201, body: irisView(row) }
       throw invalidInput('the table is full', [
         fieldProblem('body', `The table has reached its limit of ${maxIrisRows} rows; delete some first.`),
@@ -70,8 +68,8 @@ export const irisRoutes: readonly Route<IrisTableDeps>[] = [
     access: 'viewer',
     answers: { 200: theRow },
     errors: ['NOT_FOUND_IRIS'],
-    async handle({ params }, { store }) {
-      const row = await store.findIris(irisIdOf(params.id))
+    async handle({ params }, { irisTable }) {
+      const row = await irisTable.findIris(irisIdOf(params.id))
       if (row === null) throw irisNotFound()
       return { status: 200, body: irisView(row) }
     },
@@ -109,15 +107,15 @@ export const irisRoutes: readonly Route<IrisTableDeps>[] = [
     audit: { action: 'iris.delete', target: targetOf },
     answers: { 204: { description: 'It is gone' } },
     errors: ['NOT_FOUND_IRIS'],
-    async handle({ params }, { store }) {
-      if (!(await store.deleteIris(irisIdOf(params.id)))) throw irisNotFound()
+    async handle({ params }, { irisTable }) {
+      if (!(await irisTable.deleteIris(irisIdOf(params.id)))) throw irisNotFound()
       return { status: 204 }
     },
   }),
 ]
 
-async function change(id: string, given: IrisPatch, { store }: IrisTableDeps): Promise<RouteAnswer> {
-  const row = await store.updateIris(irisChange(irisIdOf(id), given))
+async function change(id: string, given: IrisPatch, { irisTable }: IrisTableDeps): Promise<RouteAnswer> {
+  const row = await irisTable.updateIris(irisChange(irisIdOf(id), given))
   if (row === null) throw irisNotFound()
   return { status: 200, body: irisView(row) }
 }

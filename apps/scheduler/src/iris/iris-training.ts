@@ -1,6 +1,6 @@
-import { fieldProblem, invalidInput } from '@celeriac/contracts'
 import { championAlias } from '@celeriac/core'
 import { type AlgorithmCatalog, type DagDocument, dumpDagDocument } from '@celeriac/dag'
+import { fieldProblem, invalidInput } from '@celeriac/runtime/http'
 import { registerDocument, submitRun, type SubmissionDeps, documentOf } from '@celeriac/workflows'
 import { irisDataset, type IrisDatasetDeps } from './iris-dataset.ts'
 import { distinctRows, irisMeasures } from './iris-rows.ts'
@@ -54,7 +54,7 @@ export async function startIrisTraining(
   { clusters, submittedBy }: { readonly clusters: number; readonly submittedBy: string },
   deps: SubmissionDeps & IrisDatasetDeps,
 ): Promise<string> {
-  const rows = await deps.store.listIris()
+  const rows = await deps.irisTable.listIris()
   const most = distinctRows(rows)
   if (clusters > most)
     throw invalidInput('there are not enough distinct rows', [

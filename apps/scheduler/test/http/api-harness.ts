@@ -187,6 +187,7 @@ export async function startApi(overrides = {}): Promise<Harness> {
     observeRequest: () => {},
     corsOrigins: [],
     isBehindProxy: false,
+    irisTable: store,
     isArticlesJsonDouble: false,
     ...overrides,
   }

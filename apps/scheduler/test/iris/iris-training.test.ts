@@ -1,10 +1,11 @@
-import type { IrisRow, OperatorTask, OperatorTaskState, RunState } from '@celeriac/core'
+import type { OperatorTask, OperatorTaskState, RunState } from '@celeriac/core'
 import { parseDagDocument, dumpDagDocument } from '@celeriac/dag'
 import { builtinAlgorithmsDir, loadAlgorithms } from '@celeriac/runtime'
 import { expect, test } from 'vitest'
 import { distinctRows, irisCsv, irisIdOf } from '../../src/iris/iris-rows.ts'
 import { irisTrainState } from '../../src/iris/iris-training-view.ts'
 import { irisDocument } from '../../src/iris/iris-training.ts'
+import type { IrisRow } from '../../src/iris/iris-table.ts'
 
 const row = (id: number, sepalLen: number, category = ''): IrisRow => ({
   id,

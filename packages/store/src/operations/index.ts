@@ -31,8 +31,15 @@ export { findDatasets } from './find-datasets.ts'
 export { findOperatorTask } from './find-operator-task.ts'
 export { findRunHead } from './find-run-head.ts'
 export { findRun } from './find-run.ts'
-export { findIrisDataset, keepIrisDataset } from './iris/iris-datasets.ts'
-export { createIris, deleteIris, findIris, listIris, updateIris } from './iris/iris-rows.ts'
+export {
+  createIris,
+  deleteIris,
+  findIris,
+  findIrisDataset,
+  keepIrisDataset,
+  listIris,
+  updateIris,
+} from './iris.ts'
 export { listAttempts } from './list-attempts.ts'
 export { listDagVersions } from './list-dag-versions.ts'
 export { listDags } from './list-dags.ts'

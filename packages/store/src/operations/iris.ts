@@ -1,7 +1,7 @@
-import { sql } from 'drizzle-orm'
 import type { IrisChange, IrisRow, NewIris } from '@celeriac/core'
-import type { Database, Statement } from '../../database.ts'
-import { inlined, rowsOf } from '../../sql-rows.ts'
+import { sql } from 'drizzle-orm'
+import type { Database, Statement } from '../database.ts'
+import { inlined, rowsOf } from '../sql-rows.ts'
 
 /** ASCII of "iris": keeps this advisory lock apart from all others. */
 const insertLock = 0x69726973
@@ -77,3 +77,28 @@ export async function deleteIris(database: Database, id: number): Promise<boolea
 
 /** Other numbers are no `integer` of PostgreSQL, and no row's. */
 const isRowId = (id: number): boolean => Number.isInteger(id) && id > 0 && id <= 2_147_483_647
+
+const findDataset: Statement = {
+  name: 'find_iris_dataset',
+  text: `select dataset_id::float8 as id from iris_datasets where sha256 = $1`,
+}
+
+const keepDataset: Statement = {
+  name: 'keep_iris_dataset',
+  text: `
+    insert into iris_datasets (sha256, dataset_id) values ($1, $2::bigint)
+    on conflict (sha256) do update set dataset_id = excluded.dataset_id`,
+}
+
+export async function findIrisDataset(database: Database, sha256: string): Promise<number | null> {
+  const [row] = await database.call<{ id: number }>(findDataset, [sha256])
+  return row?.id ?? null
+}
+
+/** Of two that are kept at once the last one stays; both hold the same rows. */
+export async function keepIrisDataset(
+  database: Database,
+  { sha256, datasetId }: { readonly sha256: string; readonly datasetId: number },
+): Promise<void> {
+  await database.call(keepDataset, [sha256, datasetId])
+}

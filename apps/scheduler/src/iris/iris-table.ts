@@ -1,12 +1,9 @@
-/** The four measures of a flower, in centimetres. */
-export interface IrisMeasures {
+/** A flower; its measures are in centimetres. */
+export interface NewIris {
   readonly sepalLen: number
   readonly sepalWidth: number
   readonly petalLen: number
   readonly petalWidth: number
-}
-
-export interface NewIris extends IrisMeasures {
   /** May be empty. At most 500 characters. */
   readonly category: string
 }
@@ -18,8 +15,8 @@ export interface IrisRow extends NewIris {
 /** What is left out stays as it is. */
 export type IrisChange = { readonly id: number } & Partial<NewIris>
 
-/** The table of the articles' system: small, and always read whole. */
-export interface IrisStore {
+/** The storage port of the Iris example. The table is small, and always read whole. */
+export interface IrisTable {
   /** All rows, oldest first. */
   listIris(): Promise<readonly IrisRow[]>
   findIris(id: number): Promise<IrisRow | null>
