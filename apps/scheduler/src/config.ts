@@ -9,10 +9,10 @@ import {
   textSetting,
   urlSetting,
 } from '@celeriac/runtime'
-import { modelSetting } from '@celeriac/serving'
 import { originsSetting } from './http/cors.ts'
 import { retentionSettings } from './housekeeping/retention-policy.ts'
 import { notificationSettings } from './notifications/settings.ts'
+import { modelSetting } from './predict/model-setting.ts'
 
 export type { Target as NotificationTarget } from './notifications/targets.ts'
 

@@ -27,7 +27,7 @@ import {
   type SteadyClock,
 } from '@celeriac/runtime'
 import { defaultHttpTimes } from '@celeriac/runtime/http'
-import { createPredictions, ModelMemory, parseModelSetting, PredictionCounts } from '@celeriac/serving'
+import { createPredictions, ModelMemory, PredictionCounts } from '@celeriac/serving'
 import {
   Beat,
   createBeatMetrics,
@@ -57,6 +57,7 @@ import { LiveFeed } from './live/live-feed.ts'
 import { LivePublisher } from './live/live-publisher.ts'
 import { reportPlatform } from './platform-metrics.ts'
 import { readinessOf, type Readiness } from './api/readiness.ts'
+import { parseModelSetting } from './predict/model-setting.ts'
 
 const maxDatasetBytes = 4 * 1024 ** 3
 const maxModelBytes = 1024 ** 3

@@ -1,5 +1,6 @@
 import { mlflowErrorSchema, v2ErrorSchema } from '@celeriac/contracts'
-import { errorCodes, type AppError, type JsonObject } from '@celeriac/core'
+import { errorCodes } from '@celeriac/core'
+import { errorText } from '@celeriac/serving'
 import type { ErrorForm } from '../http/error-form.ts'
 
 /** A request to score rows may fail with these codes, in either protocol. */
@@ -45,24 +46,3 @@ const mlflowCodes: Readonly<Record<number, string>> = {
   503: 'TEMPORARILY_UNAVAILABLE',
   504: 'DEADLINE_EXCEEDED',
 }
-
-/** The whole error in one line: what it is, then every problem with its place, or whatever else is known. */
-export function errorText({ message, details }: Pick<AppError, 'message' | 'details'>): string {
-  const { problems, fields, ...others } = details
-  const told = [
-    ...listOf(problems).map((problem) => `${text(problem['path'])}: ${text(problem['message'])}`),
-    ...listOf(fields).map(({ path, expected, got, suggestion }) => {
-      const advice = suggestion === undefined ? '' : ` (${text(suggestion)})`
-      return `${text(path)}: ${text(expected)} expected, got ${text(got)}${advice}`
-    }),
-    ...Object.entries(others).map(([name, value]) => `${name}: ${text(value)}`),
-  ]
-  return told.length === 0 ? message : `${message}: ${told.join('; ')}`
-}
-
-const listOf = (value: unknown): readonly JsonObject[] =>
-  Array.isArray(value)
-    ? value.filter((each): each is JsonObject => typeof each === 'object' && each !== null)
-    : []
-
-const text = (value: unknown): string => (typeof value === 'string' ? value : (JSON.stringify(value) ?? ''))

@@ -2,7 +2,7 @@ import { pathOf } from '@celeriac/artifacts'
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { startApi, type Harness } from '../http/api-harness.ts'
+import { startApi, type Harness } from '../api/api-harness.ts'
 import { removeDataset, requireFileOf } from '../../src/datasets/remove-dataset.ts'
 
 let api: Harness

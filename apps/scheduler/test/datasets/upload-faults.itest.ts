@@ -4,7 +4,7 @@ import { request, type ClientRequest } from 'node:http'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
-import { startApi, token, type Harness } from '../http/api-harness.ts'
+import { startApi, token, type Harness } from '../api/api-harness.ts'
 import { mountSmallDisk, type SmallDisk } from './small-disk.ts'
 
 const diskBytes = 1_048_576

@@ -1,7 +1,7 @@
-import { readdir, rename } from 'node:fs/promises'
 import { AppError, type Store } from '@celeriac/core'
+import { readdir, rename } from 'node:fs/promises'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { chainDocument, startApi, type Harness } from '../http/api-harness.ts'
+import { chainDocument, startApi, type Harness } from '../api/api-harness.ts'
 import { keepAll } from './keep-all.ts'
 import { dayMs, policy, RetentionHarness } from './retention-harness.ts'
 

@@ -5,8 +5,8 @@ import { newId } from '@celeriac/runtime'
 import { cp, mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { fakePredictions } from '../../../../packages/serving/test/http/fake-predictions.ts'
-import { startApi, token as adminToken, type Harness } from '../http/api-harness.ts'
+import { fakePredictions } from '../../../../packages/serving/test/gateway/fake-predictions.ts'
+import { startApi, token as adminToken, type Harness } from '../api/api-harness.ts'
 
 const password = 'long enough'
 const flower = { sepal_len: 5.1, sepal_width: 3.2, petal_len: 1.2, petal_width: 0.3 }

@@ -12,7 +12,7 @@ import { createGatewayMetrics } from '../../../../packages/serving/src/gateway/m
 import { PredictGateway } from '../../../../packages/serving/src/gateway/predict-gateway.ts'
 import { Signatures } from '../../../../packages/serving/src/gateway/signatures.ts'
 import { readRows } from '../../../../packages/serving/src/rows/read-rows.ts'
-import { chainDocument, startApi, type Harness } from '../http/api-harness.ts'
+import { chainDocument, startApi, type Harness } from '../api/api-harness.ts'
 
 const inputs = [
   { name: 'age', type: 'number', nullable: true },

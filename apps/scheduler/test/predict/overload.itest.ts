@@ -8,10 +8,10 @@ import { createGatewayMetrics } from '../../../../packages/serving/src/gateway/m
 import { PredictGateway } from '../../../../packages/serving/src/gateway/predict-gateway.ts'
 import { Shadow } from '../../../../packages/serving/src/gateway/shadow.ts'
 import { Signatures } from '../../../../packages/serving/src/gateway/signatures.ts'
-import { startApi, token } from '../http/api-harness.ts'
-import { aModelVersion } from '../../../../packages/serving/test/http/fake-predictions.ts'
-import { openRaw } from '../http/raw-request.ts'
-import { setupClient, type GivenCall } from '../../../../packages/serving/test/predict/setup-client.ts'
+import { startApi, token } from '../api/api-harness.ts'
+import { aModelVersion } from '../../../../packages/serving/test/gateway/fake-predictions.ts'
+import { openRaw } from '../api/raw-request.ts'
+import { setupClient, type GivenCall } from '../../../../packages/serving/test/gateway/setup-client.ts'
 
 const callers = 600
 /** What is let in before anything was measured. */

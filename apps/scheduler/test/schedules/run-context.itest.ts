@@ -6,12 +6,12 @@ import { newId } from '@celeriac/runtime'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { documentWith } from '../../../../packages/dag/test/document/documents.ts'
 import { attemptMessage } from '../../../../packages/engine/src/dispatch/attempt-message.ts'
-import { startApi, type Answer, type Harness } from '../http/api-harness.ts'
+import { startApi, type Answer, type Harness } from '../api/api-harness.ts'
 import {
   BeatHarness,
   passUntilIdle,
   topology,
-} from '../../../../packages/workflows/test/schedules/beat-harness.ts'
+} from '../../../../packages/workflows/test/beat/beat-harness.ts'
 
 let beats: BeatHarness
 let api: Harness

@@ -6,7 +6,7 @@ import { migrate } from '@celeriac/store'
 import { createTestDatabase, type TestDatabase } from '@celeriac/testkit'
 import { readFile } from 'node:fs/promises'
 import { expect, onTestFinished, test } from 'vitest'
-import { BeatHarness } from '../../../../packages/workflows/test/schedules/beat-harness.ts'
+import { BeatHarness } from '../../../../packages/workflows/test/beat/beat-harness.ts'
 import { EngineHarness } from '../engine/engine-harness.ts'
 import { migrateTo } from './old-scheduler.ts'
 

@@ -6,7 +6,7 @@
  */
 import type { Prediction } from '@celeriac/contracts'
 import type { AppError, Instant } from '@celeriac/core'
-import { deadlinePassed } from './call-errors.ts'
+import { deadlinePassed } from '../call-errors.ts'
 
 /** A request, or a part of a large one. */
 export interface Call {

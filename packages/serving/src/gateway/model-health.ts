@@ -2,7 +2,7 @@ import { isBelow, pathOf, type ArtifactLayout, readSidecar, findDeploymentFiles 
 import { AppError, type ModelVersionRecord } from '@celeriac/core'
 import { access, stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import { noWorker } from './call-errors.ts'
+import { noWorker } from '../call-errors.ts'
 import type { WorkerPresence } from './worker-presence.ts'
 
 type Version = Pick<ModelVersionRecord, 'name' | 'version' | 'uri'>

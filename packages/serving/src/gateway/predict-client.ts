@@ -19,6 +19,7 @@
  * ends with its channel, and it has to be consumed on the channel that publishes. A private queue has the same name after
  * a reconnect, so late answers of workers still arrive.
  */
+import type { Topology } from '@celeriac/broker'
 import {
   decodePredictAnswer,
   encodePredictCall,
@@ -35,9 +36,8 @@ import {
   type Delivery,
   type Instant,
 } from '@celeriac/core'
-import type { Topology } from '@celeriac/broker'
 import { newId, systemClock } from '@celeriac/runtime'
-import { asAppError, deadlinePassed, noWorker, notTaken, stopping, tooMuch } from './call-errors.ts'
+import { asAppError, deadlinePassed, noWorker, notTaken, stopping, tooMuch } from '../call-errors.ts'
 import { messageParts, type MessagePart } from './message-parts.ts'
 import { CallLanes, isWanted, type CallLane, type Batch, type Call, type CallOutcome } from './call-lane.ts'
 import { splitFailed, withRowsFrom } from './split-failed.ts'

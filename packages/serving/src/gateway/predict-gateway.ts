@@ -8,7 +8,7 @@
 import type { CheckedRow, ModelSignature } from '@celeriac/contracts'
 import { AppError, isAppError, type Clock, type ModelRoute, type ModelVersionRecord } from '@celeriac/core'
 import { AdaptiveLimit, type Refusal, type Scored } from './adaptive-limit.ts'
-import { checkedRows } from './checked-rows.ts'
+import { checkedRows } from '../rows/checked-rows.ts'
 import { chooseSide } from './choose-side.ts'
 import type { GatewayMetrics } from './metrics.ts'
 import type { ModelRoutes } from './model-routes.ts'

@@ -1,7 +1,7 @@
 import type { GivenRow, ModelSignature, Prediction } from '@celeriac/contracts'
-import type { RowTexts } from './checked-rows.ts'
-import type { RowReader } from '../rows/row-reader.ts'
 import type { AppError, Instant, ModelVersionRecord } from '@celeriac/core'
+import type { RowTexts } from '../rows/checked-rows.ts'
+import type { RowReader } from '../rows/row-reader.ts'
 
 /** What every protocol asks: native JSON, Open Inference Protocol V2, MLflow's. */
 export interface PredictQuery {

@@ -13,7 +13,7 @@ import {
   type ModelVersionRecord,
 } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
-import { checkedRows } from './checked-rows.ts'
+import { checkedRows } from '../rows/checked-rows.ts'
 import type { PredictClient } from './predict-client.ts'
 import type { PredictQuery } from './predict-service.ts'
 import type { Signatures } from './signatures.ts'

@@ -14,7 +14,7 @@ import {
 } from '@celeriac/contracts'
 import { checkInput, decodeUtf8 } from '@celeriac/runtime/http'
 import { InputCounter, type WatchedSignature } from '../drift/input-histograms.ts'
-import { checkedRows, type RowTexts } from '../gateway/checked-rows.ts'
+import { checkedRows, type RowTexts } from './checked-rows.ts'
 import { parseLenientJson } from './lenient-json.ts'
 import { csvRows } from './csv-rows.ts'
 import { invocationRows } from './invocation-rows.ts'

@@ -5,7 +5,7 @@
  */
 import { AppError, type Clock, type Instant } from '@celeriac/core'
 import { JobThread, type JobFault, entryBeside } from '@celeriac/runtime/threads'
-import { deadlinePassed, stopping, tooMuch } from '../gateway/call-errors.ts'
+import { deadlinePassed, stopping, tooMuch } from '../call-errors.ts'
 import type { ReadBody, RowsJob } from './read-rows.ts'
 
 export interface RowReaderOptions {

@@ -1,7 +1,7 @@
 import type { GivenRow, Prediction } from '@celeriac/contracts'
 import { AppError } from '@celeriac/core'
 import type { PredictQuery, PredictService } from '../../src/gateway/predict-service.ts'
-import { aModelVersion, signatureOf } from '../http/fake-predictions.ts'
+import { aModelVersion, signatureOf } from '../gateway/fake-predictions.ts'
 
 const outputs = ['predict_result', 'predict_probability'].map((name) => ({ name, type: 'number' }))
 const signature = { ...signatureOf('a', 'b'), outputs }

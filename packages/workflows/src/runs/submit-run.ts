@@ -17,9 +17,9 @@ import { isDeepStrictEqual } from 'node:util'
 import type { Admission } from './admission.ts'
 import { announceRun } from './announce-run.ts'
 import type { DocumentChecks } from '../dags/document-work.ts'
-import { pinDatasets } from '../dags/dataset-pins.ts'
+import { pinDatasets } from '../inputs/dataset-pins.ts'
 import { presentTimes } from '../schedules/dag-schedules.ts'
-import { contextOf, inputsOfPlan, isSameValues, type RunInputs } from './run-inputs.ts'
+import { contextOf, inputsOfPlan, isSameValues, type RunInputs } from '../inputs/run-inputs.ts'
 
 export interface SubmissionDeps {
   readonly store: Store

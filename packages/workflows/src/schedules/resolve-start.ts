@@ -12,7 +12,7 @@ import {
 } from '@celeriac/core'
 import { runTimes, type AlgorithmCatalog } from '@celeriac/dag'
 import type { Admission } from '../runs/admission.ts'
-import { inputsOfPlan } from '../runs/run-inputs.ts'
+import { inputsOfPlan } from '../inputs/run-inputs.ts'
 import { timetableOfSchedule } from './schedule-times.ts'
 
 type Firing = Pick<FiringRecord, 'id' | 'dueAt'>

@@ -9,8 +9,8 @@ import { checkTraining } from './check-training.ts'
 import { choosePreparation } from './choose-preparation.ts'
 import type { Sample } from './column-kinds.ts'
 import { findDataWarnings } from './data-warnings.ts'
-import { taskStatus } from './task-status.ts'
-import { stagesOf } from './task-view.ts'
+import { taskStatus } from '../tasks/task-status.ts'
+import { stagesOf } from '../tasks/task-view.ts'
 import { trainDocument, trainSource } from './train-document.ts'
 
 /** Who asks, and how often the same request may come. */

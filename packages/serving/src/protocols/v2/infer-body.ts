@@ -1,9 +1,9 @@
 import { v2InferBodySchema, type V2InferBody } from '@celeriac/contracts'
 import type { BodyReader } from '@celeriac/runtime/http'
 import type { IncomingMessage } from 'node:http'
-import { smallOrLarge, type LargeBody } from '../../rows/large-body.ts'
+import { smallOrLarge, type LargeBody } from '../large-body.ts'
 import { Problems } from '../../rows/problems.ts'
-import { readProtocolBody } from '../../rows/protocol-body.ts'
+import { readProtocolBody } from '../protocol-body.ts'
 import { inferRequestOf } from '../../rows/read-rows.ts'
 
 const jsonType = 'application/json'

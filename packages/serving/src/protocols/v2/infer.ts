@@ -11,9 +11,9 @@ import type {
   PredictQuery,
   PredictService,
 } from '../../gateway/predict-service.ts'
-import { LargeBody } from '../../rows/large-body.ts'
+import { LargeBody } from '../large-body.ts'
 import { Problems } from '../../rows/problems.ts'
-import { openBody, type AskedRows } from '../../rows/read-large.ts'
+import { openBody, type AskedRows } from '../read-large.ts'
 import type { BodyHead } from '../../rows/read-rows.ts'
 import { encodeAnswer, type EncodedAnswer } from './encode-answer.ts'
 import type { InferCall } from './infer-body.ts'

@@ -11,7 +11,7 @@ import { datasetUsesOf, type AlgorithmCatalog } from '@celeriac/dag'
 import { builtinAlgorithmsDir } from '@celeriac/runtime'
 import { readdirSync } from 'node:fs'
 import { isDeepStrictEqual } from 'node:util'
-import { listModelPinKeys } from '../../dags/model-pins.ts'
+import { listModelPinKeys } from '../../inputs/model-pins.ts'
 
 export interface RunSetting {
   readonly plan: DagPlan

@@ -1,0 +1,101 @@
+import { pathOf } from '@celeriac/artifacts'
+import { creditDocument } from '@celeriac/testkit'
+import { parquetReadObjects } from 'hyparquet'
+import { cp, writeFile } from 'node:fs/promises'
+import { join, relative } from 'node:path'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { chainDocument, startApi, token, type Harness } from '../api/api-harness.ts'
+
+let api: Harness
+beforeAll(async () => {
+  api = await startApi()
+  await api.engine.start()
+})
+afterAll(() => api.close())
+
+const samples = join(import.meta.dirname, '../../../../packages/tabular/test/parquet/files')
+const parts = ['data/part-0.parquet', 'data/part-1.parquet', 'data/part-2.parquet']
+const numbers = Array.from({ length: 20 }, (_, n) => n)
+const yaml = (body: string) => ({ type: 'application/yaml', body })
+
+/** The address of an output whose sidecar lists these files. */
+async function aTable(files: (folder: string) => readonly string[], rows?: number): Promise<string> {
+  const runId: string = (await api.call('POST', '/api/v1/runs', yaml(chainDocument(['a'])))).body.id
+  await expect.poll(async () => (await api.call('GET', `/api/v1/runs/${runId}`)).body.state).toBe('running')
+  const uri = api.deps.artifacts.portUri({ runId, operatorId: 'a', attempt: 1 }, 0)
+  await cp(samples, join(pathOf(uri), 'data'), { recursive: true })
+  await writeFile(join(pathOf(uri), 'sidecar.json'), JSON.stringify({ files: files(pathOf(uri)) }))
+  await api.engine.succeed(runId, 0, {
+    outputs: { '0': { type: 'Table', uri, ...(rows !== undefined && { rows }) } },
+  })
+  return `/api/v1/runs/${runId}/operators/a/outputs/0`
+}
+
+test.each([
+  [3, 20],
+  [5, undefined],
+])('pages of %i rows go through all files of a table, in order', async (limit, rows) => {
+  const table = await aTable(() => parts, rows)
+  const found: unknown[] = []
+  for (let offset: number | null = 0; offset !== null;) {
+    const { body } = await api.call('GET', `${table}/rows?offset=${offset}&limit=${limit}`)
+    expect(body).toMatchObject({ columns: ['n', 'text'], offset, total: 20 })
+    expect(body.rows).toHaveLength(Math.min(limit, 20 - offset))
+    found.push(...body.rows)
+    offset = body.next_offset
+  }
+  expect(found).toEqual(numbers.map((n) => [n, String(n)]))
+  expect((await api.call('GET', `${table}/rows?offset=99`)).body).toMatchObject({
+    rows: [],
+    next_offset: null,
+  })
+})
+
+test('values that JSON has no form for lose no digit', async () => {
+  const { body } = await api.call('GET', `${await aTable(() => ['data/exact.parquet'])}/rows`)
+  expect([body.columns, ...body.rows]).toEqual([
+    ['id', '__proto__', 'a.b'],
+    ['9007199254740993', 'Infinity', '1969-12-31T23:59:59.999999Z'],
+    [7, null, '1970-01-01T00:00:01.5Z'],
+  ])
+})
+
+test('a table of several files is downloaded as one', async () => {
+  const answer = await fetch(`${api.url}${await aTable(() => parts)}/download`, {
+    headers: { authorization: `Bearer ${token}` },
+  })
+  const file = await answer.arrayBuffer()
+  expect(await parquetReadObjects({ file })).toEqual(numbers.map((n) => ({ n: BigInt(n), text: String(n) })))
+})
+
+test.each<[string, (folder: string) => string]>([
+  ['is gone', () => 'data/gone.parquet'],
+  ['has other columns', () => 'data/plain.parquet'],
+  ['lies outside the artifact store', (folder) => relative(folder, join(samples, 'part-0.parquet'))],
+])('a table with a file that %s is refused as a whole', async (_, file) => {
+  const table = await aTable((folder) => [...parts, file(folder)])
+  for (const what of ['rows', 'download'])
+    expect((await api.call('GET', `${table}/${what}`)).body.code).toBe('NOT_FOUND_OUTPUT')
+})
+
+test('the columns at a port are known as soon as the data set is, also in a document with errors', async () => {
+  const source = creditDocument().replace('max_depth: 5', 'max_depth: five')
+  const ask = async (operator: string, text = source) =>
+    (await api.call('POST', `/api/v1/dags/validate/columns?operator=${operator}`, yaml(text))).body
+  const gbdt = 'algo_local_model_gbdt_111_1517801573063'
+  expect((await ask(gbdt)).inputs).toEqual([{ port: 0, columns: null, is_exact: false }])
+  await api.call('POST', '/api/v1/datasets?id=40&rename=y:next_month', {
+    type: 'text/csv',
+    body: 'AGE,y\n24,1\n',
+  })
+  const columns = ['AGE', 'next_month'].map((name) => ({ name, type: 'integer', nulls: 0 }))
+  expect(await ask(gbdt)).toEqual({
+    operator_id: gbdt,
+    inputs: [{ port: 0, columns, is_exact: true }],
+    outputs: [],
+  })
+  expect((await ask('nobody')).code).toBe('NOT_FOUND_OPERATOR')
+  expect((await ask(gbdt, 'dag: [')).code).toBe('VALIDATION_DAG_INVALID')
+  const { problems } = (await api.call('POST', '/api/v1/dags/validate', yaml(source))).body
+  expect(problems).toMatchObject([{ operator_id: gbdt, parameter: 'max_depth' }])
+})

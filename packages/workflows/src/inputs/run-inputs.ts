@@ -1,0 +1,71 @@
+import {
+  AppError,
+  type DagPlan,
+  type DagVersionRecord,
+  type JsonObject,
+  type RunContext,
+  type RunTimes,
+  type Store,
+} from '@celeriac/core'
+import {
+  bindParameters,
+  bindPlan,
+  datasetUsesOf,
+  runTimes,
+  type AlgorithmCatalog,
+  type BindingFault,
+} from '@celeriac/dag'
+import { fieldProblem } from '@celeriac/runtime/http'
+import { pinDatasets, type DatasetPins } from './dataset-pins.ts'
+import { listModelPinKeys } from './model-pins.ts'
+
+/** What is fixed about a run when it is created. */
+export interface RunInputs {
+  readonly context?: RunContext
+  readonly datasets: DatasetPins
+}
+
+/** Throws VALIDATION_PARAMETERS_INVALID and VALIDATION_DATASET_MISSING. */
+export type InputsOf = (runId: string, given: JsonObject, times: RunTimes) => Promise<RunInputs>
+
+/** Gives the inputs of any number of runs of one plan. Runs that read the same data sets share one look-up. */
+export function inputsOfPlan(
+  plan: DagPlan,
+  deps: { readonly store: Store; readonly algorithms: AlgorithmCatalog },
+): InputsOf {
+  const known = new Map<string, Promise<DatasetPins>>()
+  return async (id, given, times) => {
+    const context = contextOf(plan, given, times)
+    const bound =
+      plan.parameters === undefined ? plan : faultless(bindPlan(plan, { id, context }, deps.algorithms)).plan
+    const key =
+      bound === plan ? '' : JSON.stringify([datasetUsesOf(bound, deps.algorithms), listModelPinKeys(bound)])
+    const pins = known.get(key) ?? pinDatasets(bound, deps)
+    known.set(key, pins)
+    return { context, datasets: await pins }
+  }
+}
+
+/** Throws VALIDATION_PARAMETERS_INVALID. */
+export const contextOf = (plan: DagPlan, given: JsonObject, times: RunTimes): RunContext =>
+  faultless(bindParameters(plan.parameters ?? [], given, times)).context
+
+/** Checks values as a submission does, but for data sets, which may still come. Throws VALIDATION_PARAMETERS_INVALID. */
+export function checkValues(dag: DagVersionRecord, given: JsonObject, algorithms: AlgorithmCatalog): void {
+  const context = contextOf(dag.plan, given, runTimes(dag.createdAt))
+  faultless(bindPlan(dag.plan, { id: dag.dagId, context }, algorithms))
+}
+
+/** Whether two runs agree in each parameter that both have. One that a later version added makes no difference. */
+export const isSameValues = (one: JsonObject, other: JsonObject): boolean =>
+  Object.entries(one).every(
+    ([name, value]) => !Object.hasOwn(other, name) || JSON.stringify(value) === JSON.stringify(other[name]),
+  )
+
+function faultless<T extends { readonly faults: readonly BindingFault[] }>(bound: T): T {
+  if (bound.faults.length === 0) return bound
+  const problems = bound.faults.map(({ code, path, message }) => ({ ...fieldProblem(path, message), code }))
+  throw new AppError('VALIDATION_PARAMETERS_INVALID', "the values are not valid for the DAG's parameters", {
+    details: { problems },
+  })
+}
