@@ -8,6 +8,7 @@ const folder = join(root, 'apps', 'web')
 /** Beside its own folder: the rules of documents, which both sides follow. */
 const sources = [
   ...['src', 'public', 'index.html', 'vite.config.ts', 'package.json'].map((name) => join(folder, name)),
+  join(root, 'packages', 'client', 'src'),
   join(root, 'packages', 'contracts', 'src'),
   join(root, 'packages', 'dag', 'src'),
 ]

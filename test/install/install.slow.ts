@@ -68,14 +68,19 @@ export const add = app.task('tasks.add', z.tuple([z.number(), z.number()]), ([x,
 `
 const program = `
 import type { ExecutorBehaviour, ExecutorContext } from 'celeriac/executors'
+import { createClient, requests } from 'celeriac/client'
 import { runSchema } from 'celeriac/contracts'
 import { add, app } from './tasks.js'
 
 export const createExecutor = ({ name }: ExecutorContext): ExecutorBehaviour => ({
   execute: () => Promise.reject(new Error(name)),
 })
+const client = createClient({ server: 'http://127.0.0.1/prefix' })
+export const countOperators = async (): Promise<number> => (await client.getRun('id')).operators.length
+// @ts-expect-error: the types reach the user, so an unknown state is refused
+export const listUnknown = () => client.listRuns({ state: 'unknown' })
 const sum: number = await (await add.delay(2, 3)).get({ timeout: 60 })
-console.log(sum, typeof runSchema.parse)
+console.log(sum, typeof runSchema.parse, client.urlOf(requests.getDag('a/b')))
 await app.stop()
 `
 
@@ -127,7 +132,7 @@ test('a program in TypeScript compiles against the package, strictly, and calls 
   await compile('--module', 'nodenext')
   await withWorker(project, async (env) => {
     const { stdout } = await projects.run(project, process.execPath, ['program.js'], env)
-    expect(stdout.trim()).toBe('5 function')
+    expect(stdout.trim()).toBe('5 function http://127.0.0.1/prefix/api/v1/dags/a%2Fb')
   })
 }, 300_000)
 

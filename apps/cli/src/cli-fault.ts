@@ -1,5 +1,6 @@
-import { isAppError, messageOf, type AppError, type ErrorCode } from '@celeriac/core'
-import type { ProblemView } from '@celeriac/contracts'
+import { ApiError } from '@celeriac/client'
+import { isAppError, isErrorCode, messageOf, type AppError, type ErrorCode } from '@celeriac/core'
+import { problemDetailsSchema, type ProblemView } from '@celeriac/contracts/http'
 import { exitReasonOf, type ExitReason } from './exit-codes.ts'
 
 /** What a command ends with when it cannot do its work: shown to the user without a stack trace. */
@@ -51,12 +52,45 @@ export async function aboutFile<T>(file: string, work: Promise<T>): Promise<T> {
 /** Everything that a command may throw, as a fault. */
 export function toFault(thrown: unknown): CliFault {
   if (thrown instanceof CliFault) return thrown
+  if (thrown instanceof ApiError) return faultOfApiError(thrown)
   if (isAppError(thrown)) return faultOfAppError(thrown)
   const { code, path } = thrown as { code?: unknown; path?: unknown }
   if (code === 'ENOENT') return new CliFault('notFound', `no such file: ${String(path)}`, { cause: thrown })
   if (code === 'EACCES' || code === 'EISDIR')
     return new CliFault('usage', `cannot read ${String(path)} (${code})`, { cause: thrown })
   return new CliFault('internal', messageOf(thrown), { cause: thrown })
+}
+
+function faultOfApiError({ status, body, code: ownCode, message, cause }: ApiError): CliFault {
+  if (status === 0)
+    return new CliFault('unavailable', message, {
+      hint: 'start one with `celeriac standalone`, or point to one with --server or CELERIAC_SERVER',
+      cause,
+    })
+  if (ownCode === 'INVALID_PATH') return new CliFault('notFound', message)
+  const parsed = problemDetailsSchema.safeParse(body)
+  if (!parsed.success)
+    return new CliFault(reasonOfStatus(status), `the server returned ${status} with no error message`)
+  const { code, detail, problems = [], details = {} } = parsed.data
+  const reason = isErrorCode(code) ? exitReasonOf(code) : reasonOfStatus(status)
+  return new CliFault(reason, detail, {
+    code,
+    problems,
+    details,
+    ...(status === 401 && code !== 'AUTH_CREDENTIALS'
+      ? {
+          hint: 'for a server on this machine, run this in the folder where you started it or set CELERIAC_DATA_DIR; otherwise pass a token with --token or CELERIAC_API_TOKEN, or log in with `celeriac login`',
+        }
+      : {}),
+  })
+}
+
+const reasonOfStatus = (status: number): ExitReason => {
+  if (status === 401 || status === 403) return 'denied'
+  if (status === 404) return 'notFound'
+  if (status === 409) return 'conflict'
+  if (status < 500) return 'invalid'
+  return status === 502 || status === 503 || status === 504 ? 'unavailable' : 'internal'
 }
 
 /** What to do about faults that have one remedy. */

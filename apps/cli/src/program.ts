@@ -1,3 +1,4 @@
+import { ApiError } from '@celeriac/client'
 import { Command, CommanderError } from 'commander'
 import type { AddCommands, Cli } from './cli.ts'
 import { CliFault, toFault } from './cli-fault.ts'
@@ -90,7 +91,8 @@ export async function runCommandLine(
     return exitCodes[reason].code
   } catch (thrown) {
     if (interrupt.isInterrupted()) {
-      const { message, hint } = thrown instanceof CliFault ? thrown : { message: 'interrupted', hint: null }
+      const isKnown = thrown instanceof CliFault || thrown instanceof ApiError
+      const { message, hint } = isKnown ? toFault(thrown) : { message: 'interrupted', hint: null }
       for (const line of [message, hint]) if (line !== null) io.err(line)
       return exitCodes.interrupted.code
     }

@@ -28,7 +28,8 @@ async function shownOn(isTty: boolean): Promise<string> {
   try {
     const progress = uploadProgress({ name: 'credit.csv', bytes: 4 * mebibyte }, { isTty, columns: 80 })
     let passed = 0
-    for await (const chunk of progress.through(inFourParts())) passed += chunk.length
+    for await (const chunk of inFourParts())
+      progress.show({ sent: (passed += chunk.length), total: undefined })
     progress.end()
     expect(passed).toBe(4 * mebibyte)
     return shown

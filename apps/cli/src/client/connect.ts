@@ -1,13 +1,14 @@
+import type { Client } from '@celeriac/client'
 import type { RemoteFlags } from '../cli.ts'
 import { readAdminToken } from './admin-token-file.ts'
-import { ApiClient } from './api-client.ts'
+import { createCheckedClient } from './api-client.ts'
 import { readLogin, type StoredLogin } from './login-file.ts'
 import { placeOf, type Place } from './place.ts'
 
 /** A client for the server that flags, environment or the data directory name. Nothing is sent yet. */
-export async function connect(flags: RemoteFlags): Promise<ApiClient> {
+export async function connect(flags: RemoteFlags): Promise<Client> {
   const place = await placeOf(flags)
-  return new ApiClient({ server: place.server, token: await tokenOf(place) })
+  return createCheckedClient(place.server, await tokenOf(place))
 }
 
 /**

@@ -1,6 +1,5 @@
-import { runPageSchema } from '@celeriac/contracts/http'
-import { CliFault } from '../cli-fault.ts'
-import type { ApiClient } from './api-client.ts'
+import type { Client } from '@celeriac/client'
+import { CliFault, toFault } from '../cli-fault.ts'
 
 const wholeId = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i
 const beginning = /^[0-9a-f][0-9a-f-]{0,34}$/i
@@ -13,11 +12,11 @@ export const taskArgument = ['<task>', 'task id; for a run, also an id prefix or
  * The id of the run that the user means: `latest`, an id, or the beginning of one as long as no other run has it too.
  * Whatever else is given goes to the server, which says best what is wrong with it.
  */
-export async function runIdOf(client: ApiClient, text: string): Promise<string> {
+export async function runIdOf(client: Client, text: string): Promise<string> {
   const isLatest = text === 'latest'
   if (!isLatest && (wholeId.test(text) || !beginning.test(text))) return text
   const query = isLatest ? { limit: 1 } : { limit: 2, id_prefix: text }
-  const { items } = await client.get('/api/v1/runs', runPageSchema, { query })
+  const { items } = await client.listRuns(query)
   const [run, other] = items
   if (run === undefined)
     throw new CliFault(
@@ -35,11 +34,11 @@ export async function runIdOf(client: ApiClient, text: string): Promise<string> 
 }
 
 /** The same for a task. Those that are no runs have ids of any form, which the server knows by the whole of it. */
-export async function taskIdOf(client: ApiClient, text: string): Promise<string> {
+export async function taskIdOf(client: Client, text: string): Promise<string> {
   try {
     return await runIdOf(client, text)
   } catch (thrown) {
-    if (text !== 'latest' && thrown instanceof CliFault && thrown.reason === 'notFound') return text
+    if (text !== 'latest' && toFault(thrown).reason === 'notFound') return text
     throw thrown
   }
 }

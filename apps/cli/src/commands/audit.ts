@@ -1,4 +1,3 @@
-import { auditPageSchema } from '@celeriac/contracts/http'
 import { printResult, withServer, type AddCommands } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { auditTable } from '../output/account-tables.ts'
@@ -9,11 +8,7 @@ export const auditCommand: AddCommands = (program, { io }) => {
     .description('show the audit log, newest first (admin only)')
     .action(async (flags: PageFlags) => {
       const { limit, cursor } = flags
-      const page = await (
-        await connect(flags)
-      ).get('/api/v1/audit', auditPageSchema, {
-        query: { limit, cursor },
-      })
+      const page = await (await connect(flags)).listAudit({ limit, cursor })
       printResult(io, flags, page, () => auditTable(page.items, io) || 'nothing yet')
     })
 }

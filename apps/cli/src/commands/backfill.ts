@@ -1,4 +1,5 @@
-import { backfillSchema, reprocessKinds } from '@celeriac/contracts/http'
+import type { BodyOf } from '@celeriac/client'
+import { reprocessKinds } from '@celeriac/contracts/http'
 import { Option } from 'commander'
 import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
@@ -59,8 +60,7 @@ export const backfillCommands: AddCommands = (program, { io }) => {
     .action(async (dag: string, flags: BackfillFlags) => {
       const body = bodyOf(flags)
       const client = await connect(flags)
-      const path = `/api/v1/dags/${encodeURIComponent(dag)}/backfill`
-      const view = await client.post(path, backfillSchema, { body, timeoutMs })
+      const view = await client.backfillDag(dag, body as BodyOf<'backfillDag'>, { timeoutMs })
       const { cancelled } = view
       printResult(io, flags, view, () =>
         cancelled === undefined

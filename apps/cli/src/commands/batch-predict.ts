@@ -1,4 +1,4 @@
-import { downloadFormats, submittedTaskSchema } from '@celeriac/contracts/http'
+import { downloadFormats } from '@celeriac/contracts/http'
 import { Option } from 'commander'
 import { withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
@@ -42,17 +42,22 @@ export const batchPredictCommand: AddCommands = (program, cli) => {
     .action(async (model: string, flags: BatchFlags) => {
       const client = await connect(flags)
       const { dataset, version, alias, keep, format, out } = flags
-      const body = { dataset, version, alias, keep, format: format === 'spreadsheet' ? 'csv' : format }
-      const path = `/api/v1/models/${encodeURIComponent(model)}/batch-predict`
-      const submitted = await client.post(path, submittedTaskSchema, {
-        idempotencyKey: flags.idempotencyKey,
-        body,
-      })
+      const body = {
+        dataset,
+        version,
+        alias,
+        keep,
+        format: format === 'spreadsheet' ? 'csv' : format,
+      } as const
+      const submitted = await client.batchPredict(model, body, { idempotencyKey: flags.idempotencyKey })
       const isWatched = flags.watch === true || out !== undefined
       const task = await showSubmitted(client, submitted, cli, { ...flags, watch: isWatched })
       const table = task?.result?.outputs[0]
       if (out === undefined || table === undefined) return
-      await writeWhole(out, client.download(`${table.url}/download?format=${format}`))
+      await writeWhole(
+        out,
+        client.downloadOutput(submitted.run_id, table.operator_id, table.port, { format }),
+      )
       if (flags.json !== true) io.out(`wrote ${out}`)
     })
 }

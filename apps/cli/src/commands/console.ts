@@ -1,6 +1,5 @@
-import { sessionLinkSchema } from '@celeriac/contracts/http'
+import type { Client } from '@celeriac/client'
 import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
-import type { ApiClient } from '../client/api-client.ts'
 import { connect } from '../client/connect.ts'
 
 export const consoleCommand: AddCommands = (program, { io }) => {
@@ -14,8 +13,8 @@ export const consoleCommand: AddCommands = (program, { io }) => {
 
 /** What is behind the `#` stays in the browser: no log and no other site sees it. */
 export async function consoleLink(
-  client: ApiClient,
+  client: Client,
 ): Promise<{ readonly url: string; readonly expires_at: string }> {
-  const { link, expires_at } = await client.post('/api/v1/auth/session/links', sessionLinkSchema)
+  const { link, expires_at } = await client.createSessionLink()
   return { url: `${client.server}/#link=${link}`, expires_at }
 }

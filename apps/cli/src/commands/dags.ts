@@ -1,13 +1,4 @@
-import {
-  dagPageSchema,
-  dagSchema,
-  dagVersionPageSchema,
-  registeredDagSchema,
-  runPlanSchema,
-  submittedRunSchema,
-  type DagSummaryView,
-  type DagView,
-} from '@celeriac/contracts/http'
+import type { DagSummaryView, DagView } from '@celeriac/contracts/http'
 import { printJson, printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { aboutFile } from '../cli-fault.ts'
 import { connect } from '../client/connect.ts'
@@ -36,7 +27,6 @@ interface RunFlags extends VersionFlags, ParamFlags, SelectionFlags {
 }
 
 const dagArgument = ['<dag>', 'name or id of the DAG'] as const
-const pathOf = (dag: string): string => `/api/v1/dags/${encodeURIComponent(dag)}`
 
 export const dagCommands: AddCommands = (program, cli) => {
   const { io } = cli
@@ -47,7 +37,7 @@ export const dagCommands: AddCommands = (program, cli) => {
     .option('--search <text>', 'only DAGs whose name contains this text')
     .action(async ({ limit, cursor, search, ...flags }: PageFlags & { readonly search?: string }) => {
       const client = await connect(flags)
-      const page = await client.get('/api/v1/dags', dagPageSchema, { query: { limit, cursor, search } })
+      const page = await client.listDags({ limit, cursor, search })
       printResult(
         io,
         flags,
@@ -61,9 +51,7 @@ export const dagCommands: AddCommands = (program, cli) => {
     .argument(...dagArgument)
     .action(async (name: string, { limit, cursor, ...flags }: PageFlags) => {
       const client = await connect(flags)
-      const page = await client.get(`${pathOf(name)}/versions`, dagVersionPageSchema, {
-        query: { limit, cursor },
-      })
+      const page = await client.listDagVersions(name, { limit, cursor })
       printResult(io, flags, page, () => dagTable(page.items, io))
     })
 
@@ -74,8 +62,8 @@ export const dagCommands: AddCommands = (program, cli) => {
     .option('--source', 'print only the document, as it was submitted')
     .action(async (name: string, flags: VersionFlags & { readonly source?: boolean }) => {
       const client = await connect(flags)
-      const version = flags.version === undefined ? '' : `/versions/${flags.version}`
-      const dag = await client.get(`${pathOf(name)}${version}`, dagSchema)
+      const { version } = flags
+      const dag = await (version === undefined ? client.getDag(name) : client.getDagVersion(name, version))
       if (flags.json === true) printJson(io, dag)
       else if (flags.source === true) io.out(dag.source.trimEnd())
       else io.out(`${dagTable([dag], io)}\n\n${operatorTable(dag, io)}`)
@@ -96,12 +84,9 @@ export const dagCommands: AddCommands = (program, cli) => {
         flags: RemoteFlags & { readonly name?: string; readonly baseVersion?: number },
       ) => {
         const client = await connect(flags)
-        const content = { type: 'application/yaml', data: await readInput(file) }
+        const document = await readInput(file)
         const query = { name: flags.name, base_version: flags.baseVersion }
-        const registered = await aboutFile(
-          file,
-          client.post('/api/v1/dags', registeredDagSchema, { query, content }),
-        )
+        const registered = await aboutFile(file, client.registerDag(document, query))
         if (flags.json === true) {
           printJson(io, registered)
           return
@@ -128,14 +113,12 @@ export const dagCommands: AddCommands = (program, cli) => {
       const client = await connect(flags)
       const body = { version: flags.version, parameters: flags.param, ...(await selectionOf(client, flags)) }
       if (flags.plan === true) {
-        const plan = await client.post(`${pathOf(name)}/run-plans`, runPlanSchema, { body })
+        const plan = await client.planDagRun(name, body)
         printResult(io, flags, plan, () => planTable(plan, io))
         return
       }
-      const submitted = await client.post(`${pathOf(name)}/runs`, submittedRunSchema, {
-        idempotencyKey: flags.idempotencyKey,
-        body: { ...body, pool: flags.pool, priority: flags.priority },
-      })
+      const { pool, priority, idempotencyKey } = flags
+      const submitted = await client.runDag(name, { ...body, pool, priority }, { idempotencyKey })
       await showSubmittedRun(client, submitted, cli, flags)
     })
 }

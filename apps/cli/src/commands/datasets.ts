@@ -1,9 +1,4 @@
-import {
-  datasetPageSchema,
-  datasetSchema,
-  removedDatasetSchema,
-  type DatasetView,
-} from '@celeriac/contracts/http'
+import type { DatasetView } from '@celeriac/contracts/http'
 import { datasetSourceFormats } from '@celeriac/core'
 import { Option } from 'commander'
 import { createWriteStream } from 'node:fs'
@@ -59,8 +54,7 @@ export const datasetCommands: AddCommands = (program, { io }) => {
     .option('-n, --limit <count>', 'maximum number to list', wholeNumber, 50)
     .action(async (flags: RemoteFlags & { readonly limit: number }) => {
       const client = await connect(flags)
-      const query = { limit: flags.limit }
-      const page = await client.get('/api/v1/datasets', datasetPageSchema, { query })
+      const page = await client.listDatasets({ limit: flags.limit })
       printResult(
         io,
         flags,
@@ -74,7 +68,7 @@ export const datasetCommands: AddCommands = (program, { io }) => {
     .argument('<id>', 'id of the data set', wholeNumber)
     .action(async (id: number, flags: RemoteFlags) => {
       const client = await connect(flags)
-      const dataset = await client.get(`/api/v1/datasets/${id}`, datasetSchema)
+      const dataset = await client.getDataset(id)
       if (flags.json === true) printJson(io, dataset)
       else {
         const parts = [
@@ -90,7 +84,7 @@ export const datasetCommands: AddCommands = (program, { io }) => {
     .description('remove a data set; its file is kept while another data set or a run uses it')
     .argument('<id>', 'id of the data set', wholeNumber)
     .action(async (id: number, flags: RemoteFlags) => {
-      const dataset = await (await connect(flags)).delete(`/api/v1/datasets/${id}`, removedDatasetSchema)
+      const dataset = await (await connect(flags)).deleteDataset(id)
       for (const name of flags.json === true ? [] : (dataset.failing_schedules ?? []))
         io.err(
           `warning: schedule ${name} reads this data set, and will fail until you add it again with --id ${id}`,

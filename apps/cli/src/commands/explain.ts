@@ -1,9 +1,4 @@
-import {
-  operatorExplanationSchema,
-  runExplanationSchema,
-  type OperatorExplanationView,
-  type RunExplanationView,
-} from '@celeriac/contracts/http'
+import type { OperatorExplanationView, RunExplanationView } from '@celeriac/contracts/http'
 import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { runArgument, runIdOf } from '../client/run-reference.ts'
@@ -25,15 +20,13 @@ export const explainCommand: AddCommands = (program, { io }) => {
     .option('-n, --limit <count>', 'maximum number of operators to explain', wholeNumber, 100)
     .action(async (given: string, operatorId: string | undefined, flags: ExplainFlags) => {
       const client = await connect(flags)
-      const run = `/api/v1/runs/${encodeURIComponent(await runIdOf(client, given))}`
+      const runId = await runIdOf(client, given)
       if (operatorId === undefined) {
-        const { limit } = flags
-        const explained = await client.get(`${run}/explain`, runExplanationSchema, { query: { limit } })
+        const explained = await client.explainRun(runId, { limit: flags.limit })
         printResult(io, flags, explained, () => runLines(explained, io))
         return
       }
-      const path = `${run}/operators/${encodeURIComponent(operatorId)}/explain`
-      const explained = await client.get(path, operatorExplanationSchema)
+      const explained = await client.explainOperator(runId, operatorId)
       printResult(io, flags, explained, () => operatorLines(explained, io))
     })
 }

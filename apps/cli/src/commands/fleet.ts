@@ -1,4 +1,4 @@
-import { queueListSchema, workerListSchema, type WorkerView } from '@celeriac/contracts/http'
+import type { WorkerView } from '@celeriac/contracts/http'
 import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { localTime } from '../output/duration.ts'
@@ -14,7 +14,7 @@ export const fleetCommands: AddCommands = (program, { io }) => {
     .description('list live workers')
     .action(async (flags: RemoteFlags) => {
       const client = await connect(flags)
-      const list = await client.get('/api/v1/workers', workerListSchema)
+      const list = await client.listWorkers()
       const table = renderTable<WorkerView>(
         [
           { title: 'worker', value: (worker) => worker.name, shrinksTo: 12 },
@@ -41,7 +41,7 @@ export const fleetCommands: AddCommands = (program, { io }) => {
     .description('show depth and consumers of every queue')
     .action(async (flags: RemoteFlags) => {
       const client = await connect(flags)
-      const list = await client.get('/api/v1/queues', queueListSchema)
+      const list = await client.listQueues()
       const table = renderTable<(typeof list.items)[number]>(
         [
           { title: 'queue', value: (depth) => depth.queue },

@@ -1,7 +1,7 @@
-import { callerSchema, loggedOutSchema, loginSchema, type CallerView } from '@celeriac/contracts/http'
+import type { CallerView } from '@celeriac/contracts/http'
 import { printResult, withServer, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
 import { connect, findLogin } from '../client/connect.ts'
-import { ApiClient } from '../client/api-client.ts'
+import { createCheckedClient } from '../client/api-client.ts'
 import { removeLogin, writeLogin } from '../client/login-file.ts'
 import { placeOf } from '../client/place.ts'
 import { isTyped, readSecrets } from '../client/read-secret.ts'
@@ -24,8 +24,7 @@ export const loginCommands: AddCommands = (program, cli) => {
       const place = await placeOf(flags)
       const username = flags.username ?? userInfo().username
       const password = await passwordOf(cli, `password for ${username}: `)
-      const client = new ApiClient({ server: place.server, token: null })
-      const login = await client.post('/api/v1/auth/login', loginSchema, { body: { username, password } })
+      const login = await createCheckedClient(place.server, null).login({ username, password })
       const { token, expires_at, user } = login
       const before = await findLogin(place)
       const file = await writeLogin(place.loginDir, {
@@ -54,10 +53,9 @@ export const loginCommands: AddCommands = (program, cli) => {
       const found = await findLogin(place)
       if (found === null) throw usageFault('you are not logged in to this server')
       const { login, folder } = found
-      const client = new ApiClient({ server: place.server, token: login.token })
-      const path = flags.all === true ? '/api/v1/auth/logout-all' : '/api/v1/auth/logout'
+      const client = createCheckedClient(place.server, login.token)
       try {
-        const ended = await client.post(path, loggedOutSchema)
+        const ended = await (flags.all === true ? client.logoutAll() : client.logout())
         printResult(io, flags, ended, () => `logged out ${login.username}`)
       } finally {
         // A token that the server does not know any more is of no use either.
@@ -74,15 +72,14 @@ export const loginCommands: AddCommands = (program, cli) => {
       const prompts = ['current password: ', 'new password: ', ...(isTyped() ? ['new password again: '] : [])]
       const [current = '', next = '', again = next] = await secretsOf(cli, prompts)
       if (again !== next) throw usageFault('the new passwords do not match')
-      const body = { current, new: next }
-      const ended = await client.post('/api/v1/auth/password', loggedOutSchema, { body })
+      const ended = await client.changePassword({ current, new: next })
       printResult(io, flags, ended, () => `password changed; other logins ended: ${ended.revoked}`)
     })
 
   withServer(program.command('whoami'))
     .description('show the current user and permissions')
     .action(async (flags: RemoteFlags) => {
-      const caller = await (await connect(flags)).get('/api/v1/auth/me', callerSchema)
+      const caller = await (await connect(flags)).me()
       printResult(io, flags, caller, () => callerLine(caller))
     })
 }

@@ -1,8 +1,8 @@
-import { logPageSchema, runSchema, type LogPageView } from '@celeriac/contracts/http'
+import type { Client } from '@celeriac/client'
+import type { LogPageView } from '@celeriac/contracts/http'
 import { isFinalTaskState } from '@celeriac/core'
 import { setTimeout as delay } from 'node:timers/promises'
 import { withServer, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
-import type { ApiClient } from '../client/api-client.ts'
 import { connect } from '../client/connect.ts'
 import { runArgument, runIdOf } from '../client/run-reference.ts'
 import { wholeNumber } from './runs.ts'
@@ -43,20 +43,13 @@ interface OperatorKey {
  * Offsets belong to one attempt's file, so the attempt is pinned from the first answer on; a follower goes over to the
  * next attempt when there is one.
  */
-export async function printLog(
-  client: ApiClient,
-  key: OperatorKey,
-  flags: LogFlags,
-  cli: Cli,
-): Promise<void> {
+export async function printLog(client: Client, key: OperatorKey, flags: LogFlags, cli: Cli): Promise<void> {
   let attempt = flags.attempt
   let offset = 0
   let { tail } = flags
   for (;;) {
-    const page = await client.get(logPath(key), logPageSchema, {
-      query:
-        tail === undefined ? { offset, attempt, limit: pageLines } : { before: 'end', attempt, limit: tail },
-    })
+    const part = tail === undefined ? { offset, limit: pageLines } : ({ before: 'end', limit: tail } as const)
+    const page = await client.getLogs(key.runId, key.operatorId, { ...part, attempt })
     tail = undefined
     // 0 = nothing was tried yet; the number comes with a later answer.
     attempt = page.attempt === 0 ? flags.attempt : page.attempt
@@ -77,19 +70,16 @@ export async function printLog(
   }
 }
 
-const logPath = ({ runId, operatorId }: OperatorKey): string =>
-  `/api/v1/runs/${encodeURIComponent(runId)}/operators/${encodeURIComponent(operatorId)}/logs`
-
 /** The attempt after this one; null when there will be none. Waits while the operator waits for its retry. */
 async function nextAttempt(
-  client: ApiClient,
+  client: Client,
   key: OperatorKey,
   attempt: number,
   signal: AbortSignal,
 ): Promise<number | null> {
   for (;;) {
     const askedAt = Date.now()
-    const run = await client.get(`/api/v1/runs/${encodeURIComponent(key.runId)}`, runSchema)
+    const run = await client.getRun(key.runId)
     const operator = run.operators.find((candidate) => candidate.id === key.operatorId)
     if (operator === undefined) return null
     if (operator.attempt > attempt) return attempt + 1

@@ -1,9 +1,8 @@
-import { submittedTaskSchema } from '@celeriac/contracts/http'
+import type { Client, QueryOf } from '@celeriac/client'
 import type { Command } from 'commander'
 import { basename } from 'node:path'
 import { withServer, type Cli, type RemoteFlags } from '../cli.ts'
 import { aboutFile } from '../cli-fault.ts'
-import type { ApiClient } from '../client/api-client.ts'
 import { connect } from '../client/connect.ts'
 import { openModelFile } from '../client/model-file.ts'
 import { uploadDataset } from '../datasets/upload-dataset.ts'
@@ -54,15 +53,13 @@ export function addRegisterCommand(models: Command, cli: Cli): void {
       const client = await connect(flags)
       const query = { ...queryOf(flags), sample: await sampleId(client, flags.sample, cli.io) }
       const progress = uploadProgress({ name: basename(path), bytes: file.bytes }, cli.io)
-      const content = { type: 'application/octet-stream', data: progress.through(file.chunks()) }
       const task = await client
-        .post(`/api/v1/models/${encodeURIComponent(name)}/versions`, submittedTaskSchema, {
-          query,
+        .importModel(name, file.chunks(), query as QueryOf<'importModel'>, {
           idempotencyKey: flags.idempotencyKey,
-          content: file.isSizeExact ? { ...content, bytes: file.bytes } : content,
-          timeoutMs: null,
+          size: file.isSizeExact ? file.bytes : undefined,
+          onProgress: progress.show,
         })
-        .finally(() => progress.end())
+        .finally(progress.end)
       await showSubmitted(client, task, cli, { ...flags, watch: true })
     })
 }
@@ -80,7 +77,7 @@ const queryOf = (flags: RegisterFlags) => ({
 })
 
 /** A file becomes a data set first, so that it is read as every other table is. */
-async function sampleId(client: ApiClient, sample: string | undefined, io: Io): Promise<string | undefined> {
+async function sampleId(client: Client, sample: string | undefined, io: Io): Promise<string | undefined> {
   if (sample === undefined || /^\d+$/.test(sample)) return sample
   return String((await aboutFile(sample, uploadDataset(client, sample, {}, io))).id)
 }

@@ -1,15 +1,8 @@
-import {
-  modelChangePageSchema,
-  modelDriftSchema,
-  modelRouteSchema,
-  modelSchema,
-  modelStateAnswerSchema,
-  type ModelStateView,
-} from '@celeriac/contracts/http'
+import type { Client } from '@celeriac/client'
+import type { ModelStateView } from '@celeriac/contracts/http'
 import { Option, type Command } from 'commander'
 import { printResult, withServer, type Cli, type RemoteFlags } from '../cli.ts'
 import { usageFault } from '../cli-fault.ts'
-import type { ApiClient } from '../client/api-client.ts'
 import { connect } from '../client/connect.ts'
 import { asFileName, writeWhole } from '../client/download-file.ts'
 import { driftLines } from '../output/drift-lines.ts'
@@ -35,9 +28,6 @@ interface Share {
   readonly percent: number
 }
 
-const pathOf = (name: string, rest = ''): string => `/api/v1/models/${encodeURIComponent(name)}${rest}`
-const versionPath = (name: string, version: number, rest = ''): string =>
-  pathOf(name, `/versions/${version}${rest}`)
 const nameArgument = ['<name>', 'name of the model'] as const
 const versionArgument = ['<version>', 'version number', wholeNumber] as const
 
@@ -62,7 +52,7 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
     .description('show a model version: its origin, metrics and how it is served')
     .argument(...nameArgument)
     .action(async (name: string, { version, alias, ...flags }: VersionFlags) => {
-      const model = await (await connect(flags)).get(pathOf(name), modelSchema, { query: { version, alias } })
+      const model = await (await connect(flags)).getModel(name, { version, alias })
       printResult(io, flags, model, () => modelLines(model))
     })
 
@@ -71,15 +61,14 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
     .argument(...nameArgument)
     .action(async (name: string, { version, alias, ...flags }: VersionFlags) => {
       const client = await connect(flags)
-      const body = { version, alias }
-      printState(await client.post(pathOf(name, '/promote'), modelStateAnswerSchema, { body }), flags)
+      printState(await client.promoteModel(name, { version, alias }), flags)
     })
 
   withServer(models.command('rollback'))
     .description('restore the previous champion; repeat to go further back')
     .argument(...nameArgument)
     .action(async (name: string, flags: RemoteFlags) => {
-      printState(await (await connect(flags)).post(pathOf(name, '/rollback'), modelStateAnswerSchema), flags)
+      printState(await (await connect(flags)).rollBackModel(name), flags)
     })
 
   const aliases = models.command('alias').description('manage the aliases of model versions')
@@ -89,17 +78,14 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
     .argument('<alias>', 'alias name; cannot be a number')
     .argument(...versionArgument)
     .action(async (name: string, alias: string, version: number, flags: RemoteFlags) => {
-      const path = pathOf(name, `/aliases/${encodeURIComponent(alias)}`)
-      const client = await connect(flags)
-      printState(await client.put(path, modelStateAnswerSchema, { body: { version } }), flags)
+      printState(await (await connect(flags)).setModelAlias(name, alias, { version }), flags)
     })
   withServer(aliases.command('remove'))
     .description('remove an alias; the version is kept')
     .argument(...nameArgument)
     .argument('<alias>', 'the alias')
     .action(async (name: string, alias: string, flags: RemoteFlags) => {
-      const path = pathOf(name, `/aliases/${encodeURIComponent(alias)}`)
-      printState(await (await connect(flags)).delete(path, modelStateAnswerSchema), flags)
+      printState(await (await connect(flags)).removeModelAlias(name, alias), flags)
     })
 
   withServer(models.command('traffic'))
@@ -119,10 +105,8 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
     .action(async (name: string, { canary, shadow, none, ...flags }: TrafficFlags) => {
       const client = await connect(flags)
       if (canary !== undefined || shadow !== undefined || none === true)
-        await client.put(pathOf(name, '/traffic'), modelStateAnswerSchema, {
-          body: { canary: canary ?? null, shadow: shadow ?? null },
-        })
-      printState(await client.get(pathOf(name, '/route'), modelRouteSchema), flags)
+        await client.setModelTraffic(name, { canary: canary ?? null, shadow: shadow ?? null })
+      printState(await client.getModelRoute(name), flags)
     })
 
   for (const [verb, description] of [
@@ -134,7 +118,7 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
       .argument(...nameArgument)
       .argument(...versionArgument)
       .action(async (name: string, version: number, flags: RemoteFlags) => {
-        const model = await (await connect(flags)).post(versionPath(name, version, `/${verb}`), modelSchema)
+        const model = await (await connect(flags))[`${verb}ModelVersion`](name, version)
         printResult(io, flags, model, () => `${verb}d ${model.name}, version ${model.version}`)
       })
 
@@ -143,7 +127,7 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
     .argument(...nameArgument)
     .argument(...versionArgument)
     .action(async (name: string, version: number, flags: RemoteFlags) => {
-      const model = await (await connect(flags)).delete(versionPath(name, version), modelSchema)
+      const model = await (await connect(flags)).deleteModelVersion(name, version)
       printResult(io, flags, model, () => `deleted ${model.name}, version ${model.version}`)
     })
 
@@ -154,9 +138,9 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
     .action(
       async (name: string, { version, alias, out, ...flags }: VersionFlags & { readonly out?: string }) => {
         const client = await connect(flags)
-        const model = await client.get(pathOf(name), modelSchema, { query: { version, alias } })
+        const model = await client.getModel(name, { version, alias })
         const file = out ?? `${asFileName(model.name)}-${model.version}.tar.gz`
-        const bytes = await writeWhole(file, client.download(versionPath(name, model.version, '/download')))
+        const bytes = await writeWhole(file, client.downloadModelVersion(name, model.version))
         printResult(
           io,
           flags,
@@ -172,9 +156,7 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
     .action(async (name: string, flags: PageFlags) => {
       const { limit, cursor } = flags
       const client = await connect(flags)
-      const page = await client.get(pathOf(name, '/changes'), modelChangePageSchema, {
-        query: { limit, cursor },
-      })
+      const page = await client.listModelChanges(name, { limit, cursor })
       printResult(io, flags, page, () => changeTable(page.items, io) || 'no changes')
     })
 
@@ -184,15 +166,15 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
     .action(async (name: string, { version, alias, ...flags }: VersionFlags) => {
       const client = await connect(flags)
       const wanted = version ?? (await numberOf(client, name, alias))
-      const drift = await client.get(versionPath(name, wanted, '/drift'), modelDriftSchema)
+      const drift = await client.getModelDrift(name, wanted)
       printResult(io, flags, drift, () => driftLines(drift, io))
     })
 }
 
 /** Of the version that the alias names; without one, of the version that serves, else the newest. */
-async function numberOf(client: ApiClient, name: string, alias: string | undefined): Promise<number> {
-  if (alias !== undefined) return (await client.get(pathOf(name), modelSchema, { query: { alias } })).version
-  const { primary, latest_version: latest } = await client.get(pathOf(name, '/route'), modelRouteSchema)
+async function numberOf(client: Client, name: string, alias: string | undefined): Promise<number> {
+  if (alias !== undefined) return (await client.getModel(name, { alias })).version
+  const { primary, latest_version: latest } = await client.getModelRoute(name)
   return primary?.version ?? latest
 }
 

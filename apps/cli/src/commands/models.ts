@@ -1,4 +1,4 @@
-import { modelPageSchema, predictionSchema } from '@celeriac/contracts/http'
+import type { BodyOf } from '@celeriac/client'
 import type { Command } from 'commander'
 import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
@@ -27,8 +27,7 @@ export const modelCommands: AddCommands = (program, cli) => {
       .option('-n, --limit <count>', 'maximum number to list', wholeNumber, 20)
       .action(async (flags: RemoteFlags & { readonly name?: string; readonly limit: number }) => {
         const client = await connect(flags)
-        const query = { name: flags.name, limit: flags.limit }
-        const page = await client.get('/api/v1/models', modelPageSchema, { query })
+        const page = await client.listModels({ name: flags.name, limit: flags.limit })
         printResult(
           io,
           flags,
@@ -54,16 +53,12 @@ export const modelCommands: AddCommands = (program, cli) => {
     .action(async (name: string, flags: PredictFlags) => {
       const rows = await rowsOf(flags.row)
       const client = await connect(flags)
-      const answer = await client.post(
-        `/api/v1/models/${encodeURIComponent(name)}/predict`,
-        predictionSchema,
-        {
-          query: { version: flags.version, alias: flags.alias },
-          headers: flags.timeout === undefined ? {} : { 'x-request-timeout': flags.timeout },
-          body: { rows },
-          timeoutMs: 70_000,
-        },
-      )
+      const { version, alias, timeout } = flags
+      const options = {
+        headers: timeout === undefined ? {} : { 'x-request-timeout': timeout },
+        timeoutMs: 70_000,
+      }
+      const answer = await client.predict(name, { rows } as BodyOf<'predict'>, { version, alias }, options)
       printResult(io, flags, answer, () => predictionTable(answer.predictions, io))
     })
 }

@@ -1,9 +1,4 @@
-import {
-  notificationPageSchema,
-  notificationSchema,
-  notificationTargetListSchema,
-  notificationTestSchema,
-} from '@celeriac/contracts/http'
+import type { QueryOf } from '@celeriac/client'
 import { notificationStates } from '@celeriac/core'
 import { Option } from 'commander'
 import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
@@ -16,9 +11,6 @@ interface ListFlags extends PageFlags {
   readonly state?: string
   readonly run?: string
 }
-
-const path = '/api/v1/notifications'
-const targetsPath = '/api/v1/notification-targets'
 
 export const notificationCommands: AddCommands = (program, cli) => {
   const { io } = cli
@@ -34,14 +26,14 @@ export const notificationCommands: AddCommands = (program, cli) => {
       const client = await connect(flags)
       const { limit, cursor, state, run } = flags
       const query = { limit, cursor, state, run_id: run && (await runIdOf(client, run)) }
-      const page = await client.get(path, notificationPageSchema, { query })
+      const page = await client.listNotifications(query as QueryOf<'listNotifications'>)
       printResult(io, flags, page, () => notificationLines(page.items, io))
     })
 
   withServer(notifications.command('targets'))
     .description('list the targets that documents can use')
     .action(async (flags: RemoteFlags) => {
-      const list = await (await connect(flags)).get(targetsPath, notificationTargetListSchema)
+      const list = await (await connect(flags)).listNotificationTargets()
       const none = 'no targets; an administrator sets them up in CELERIAC_NOTIFY_TARGETS'
       printResult(io, flags, list, () => targetTable(list.items, io) || none)
     })
@@ -51,10 +43,7 @@ export const notificationCommands: AddCommands = (program, cli) => {
     .argument('<target>', 'name of the target')
     .action(async (name: string, flags: RemoteFlags) => {
       const client = await connect(flags)
-      const tried = await client.post(
-        `${targetsPath}/${encodeURIComponent(name)}/test`,
-        notificationTestSchema,
-      )
+      const tried = await client.testNotificationTarget(name)
       printResult(io, flags, tried, () =>
         tried.is_delivered ? `delivered to ${name}` : `not delivered: ${tried.error}`,
       )
@@ -66,7 +55,7 @@ export const notificationCommands: AddCommands = (program, cli) => {
     .argument('<id>', 'id of the notification')
     .action(async (id: string, flags: RemoteFlags) => {
       const client = await connect(flags)
-      const due = await client.post(`${path}/${encodeURIComponent(id)}/resend`, notificationSchema)
+      const due = await client.resendNotification(id)
       printResult(io, flags, due, () => `queued for ${due.target}; see celeriac notifications list`)
     })
 }

@@ -1,10 +1,4 @@
-import {
-  downloadFormats,
-  outputSchema,
-  runSchema,
-  tableRowsSchema,
-  type OutputView,
-} from '@celeriac/contracts/http'
+import { downloadFormats, type OutputView } from '@celeriac/contracts/http'
 import { Option, type Command } from 'commander'
 import { printJson, printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
@@ -35,9 +29,6 @@ const withPort = (command: Command): Command =>
     .argument('<operator>', 'id of the operator')
     .option('--port <number>', 'number of the output port', wholeNumber, 0)
 
-const pathOf = (runId: string, operatorId: string, port: number): string =>
-  `/api/v1/runs/${encodeURIComponent(runId)}/operators/${encodeURIComponent(operatorId)}/outputs/${port}`
-
 export const outputCommands: AddCommands = (program, { io }) => {
   const outputs = program.command('outputs').description('tables, models and reports that operators wrote')
 
@@ -46,7 +37,7 @@ export const outputCommands: AddCommands = (program, { io }) => {
     .argument(...runArgument)
     .action(async (given: string, flags: RemoteFlags) => {
       const client = await connect(flags)
-      const run = await client.get(`/api/v1/runs/${await runIdOf(client, given)}`, runSchema)
+      const run = await client.getRun(await runIdOf(client, given))
       const items = run.operators.flatMap(({ id, outputs: written }) =>
         Object.entries(written).map(([port, { type, rows, uri }]) => ({
           operator: id,
@@ -63,7 +54,7 @@ export const outputCommands: AddCommands = (program, { io }) => {
     .description('show an output: its kind, its size, and the first rows of a table')
     .action(async (given: string, operatorId: string, { port, ...flags }: OutputFlags) => {
       const client = await connect(flags)
-      const output = await client.get(pathOf(await runIdOf(client, given), operatorId, port), outputSchema)
+      const output = await client.getOutput(await runIdOf(client, given), operatorId, port)
       printResult(io, flags, output, () => outputText(output, io))
     })
 
@@ -73,8 +64,8 @@ export const outputCommands: AddCommands = (program, { io }) => {
     .option('-n, --limit <count>', 'maximum number to list', wholeNumber, 50)
     .action(async (given: string, operatorId: string, { port, offset, limit, ...flags }: RowFlags) => {
       const client = await connect(flags)
-      const path = pathOf(await runIdOf(client, given), operatorId, port)
-      const page = await client.get(`${path}/rows`, tableRowsSchema, { query: { offset, limit } })
+      const runId = await runIdOf(client, given)
+      const page = await client.getOutputRows(runId, operatorId, port, { offset, limit })
       if (flags.json === true) printJson(io, page)
       else if (page.rows.length === 0) io.out(`no rows at this offset: the table has ${page.total}`)
       else
@@ -94,9 +85,9 @@ export const outputCommands: AddCommands = (program, { io }) => {
     .option('-o, --out <file>', 'file to write (default: <operator>-<port>.<format>)')
     .action(async (given: string, operatorId: string, { port, format, out, ...flags }: DownloadFlags) => {
       const client = await connect(flags)
-      const path = pathOf(await runIdOf(client, given), operatorId, port)
+      const runId = await runIdOf(client, given)
       const file = out ?? `${asFileName(operatorId)}-${port}.${format === 'parquet' ? format : 'csv'}`
-      const bytes = await writeWhole(file, client.download(`${path}/download?format=${format}`))
+      const bytes = await writeWhole(file, client.downloadOutput(runId, operatorId, port, { format }))
       printResult(io, flags, { file, bytes }, () => `wrote ${file} (${bytes} bytes)`)
     })
 }

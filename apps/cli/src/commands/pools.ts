@@ -1,4 +1,5 @@
-import { importedPoolsSchema, poolListSchema, poolSchema, type PoolView } from '@celeriac/contracts/http'
+import type { BodyOf } from '@celeriac/client'
+import type { PoolView } from '@celeriac/contracts/http'
 import { poolModes, sumOf } from '@celeriac/core'
 import { InvalidArgumentError, Option } from 'commander'
 import { aboutFile } from '../cli-fault.ts'
@@ -7,8 +8,6 @@ import { connect } from '../client/connect.ts'
 import { renderTable, type Column } from '../output/table.ts'
 import { readInput } from './read-input.ts'
 
-const path = '/api/v1/pools'
-const pathOf = (name: string): string => `${path}/${encodeURIComponent(name)}`
 const notInUse = 'pools are not in use yet; to begin: celeriac pools set default'
 
 interface SetFlags extends RemoteFlags {
@@ -48,7 +47,7 @@ export const poolCommands: AddCommands = (program, { io }) => {
   withServer(pools.command('list'))
     .description('list pools with their running and waiting operators')
     .action(async (flags: RemoteFlags) => {
-      const list = await (await connect(flags)).get(path, poolListSchema)
+      const list = await (await connect(flags)).listPools()
       printResult(io, flags, list, () => `${table(list.items)}${list.in_use ? '' : `\n${notInUse}`}`)
     })
 
@@ -73,7 +72,7 @@ export const poolCommands: AddCommands = (program, { io }) => {
         mode,
         max_running: maxRunning === 'none' ? null : maxRunning,
       }
-      const pool = await (await connect(flags)).patch(pathOf(name), poolSchema, { body })
+      const pool = await (await connect(flags)).setPool(name, body as BodyOf<'setPool'>)
       printResult(io, flags, pool, () => table([pool]))
     })
 
@@ -81,7 +80,7 @@ export const poolCommands: AddCommands = (program, { io }) => {
     .description('remove a pool; its runs continue with default settings (admin only)')
     .argument('<pool>', 'name of the pool')
     .action(async (name: string, flags: RemoteFlags) => {
-      const pool = await (await connect(flags)).delete(pathOf(name), poolSchema)
+      const pool = await (await connect(flags)).removePool(name)
       printResult(io, flags, pool, () => `removed the pool ${pool.name}`)
     })
 
@@ -91,7 +90,7 @@ export const poolCommands: AddCommands = (program, { io }) => {
     .action(async (file: string, flags: RemoteFlags) => {
       const client = await connect(flags)
       const body = { xml: await readInput(file) }
-      const imported = await aboutFile(file, client.post(path, importedPoolsSchema, { body }))
+      const imported = await aboutFile(file, client.importPools(body))
       if (flags.json !== true) for (const warning of imported.warnings) io.err(`warning: ${warning}`)
       printResult(io, flags, imported, () => table(imported.items))
     })

@@ -1,13 +1,7 @@
-import {
-  retentionPreviewSchema,
-  retentionSchema,
-  retentionStartedSchema,
-  type RetentionPreviewView,
-  type RetentionView,
-} from '@celeriac/contracts/http'
+import type { Client } from '@celeriac/client'
+import type { RetentionPreviewView, RetentionView } from '@celeriac/contracts/http'
 import { setTimeout as delay } from 'node:timers/promises'
 import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
-import type { ApiClient } from '../client/api-client.ts'
 import { connect } from '../client/connect.ts'
 import { CliFault } from '../cli-fault.ts'
 
@@ -15,7 +9,6 @@ interface RetentionFlags extends RemoteFlags {
   readonly dryRun?: boolean
 }
 
-const path = '/api/v1/retention'
 const pollMs = 500
 /** A preview counts all that is old, and measures files. */
 const previewTimeoutMs = 120_000
@@ -29,13 +22,11 @@ export const retentionCommand: AddCommands = (program, { io, signal }) => {
     .action(async (flags: RetentionFlags) => {
       const client = await connect(flags)
       if (flags.dryRun === true) {
-        const preview = await client.get(`${path}/preview`, retentionPreviewSchema, {
-          timeoutMs: previewTimeoutMs,
-        })
+        const preview = await client.previewRetention({ timeoutMs: previewTimeoutMs })
         printResult(io, flags, preview, () => previewLines(preview))
         return
       }
-      await client.post(path, retentionStartedSchema)
+      await client.startRetention()
       const ended = await untilEnded(client, signal())
       printResult(io, flags, ended, () => removedLine(ended))
       if ((ended.started_at ?? '') > ended.succeeded_at)
@@ -45,9 +36,9 @@ export const retentionCommand: AddCommands = (program, { io, signal }) => {
     })
 }
 
-async function untilEnded(client: ApiClient, signal: AbortSignal): Promise<RetentionView> {
+async function untilEnded(client: Client, signal: AbortSignal): Promise<RetentionView> {
   for (;;) {
-    const state = await client.get(path, retentionSchema)
+    const state = await client.getRetention()
     if (!state.is_running) return state
     await delay(pollMs, undefined, { signal })
   }

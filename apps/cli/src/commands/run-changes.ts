@@ -1,4 +1,3 @@
-import { runSchema } from '@celeriac/contracts/http'
 import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { runArgument, runIdOf } from '../client/run-reference.ts'
@@ -19,7 +18,7 @@ export const runChangeCommands: AddCommands = (program, cli) => {
     .action(async (given: string, flags: RemoteFlags) => {
       const client = await connect(flags)
       const runId = await runIdOf(client, given)
-      const run = await client.post(`/api/v1/runs/${encodeURIComponent(runId)}/cancel`, runSchema)
+      const run = await client.cancelRun(runId)
       printResult(io, flags, run, () => runHeadline(run, Date.now(), io))
     })
 
@@ -32,9 +31,7 @@ export const runChangeCommands: AddCommands = (program, cli) => {
     .action(async (given: string, flags: RerunFlags) => {
       const client = await connect(flags)
       const runId = await runIdOf(client, given)
-      const run = await client.post(`/api/v1/runs/${encodeURIComponent(runId)}/rerun`, runSchema, {
-        body: { from: flags.from, only: flags.only === true },
-      })
+      const run = await client.rerunRun(runId, { from: flags.from, only: flags.only === true })
       if (flags.watch === true) await follow(client, runId, cli, flags)
       else printResult(io, flags, run, () => runHeadline(run, Date.now(), io))
     })

@@ -1,15 +1,8 @@
-import {
-  runPageSchema,
-  runSchema,
-  runPlanSchema,
-  submittedRunSchema,
-  type RunView,
-  type SubmittedRunView,
-} from '@celeriac/contracts/http'
+import type { Client, QueryOf } from '@celeriac/client'
+import type { RunView, SubmittedRunView } from '@celeriac/contracts/http'
 import { runStates } from '@celeriac/core'
 import { InvalidArgumentError, Option } from 'commander'
 import { printJson, printResult, withServer, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
-import type { ApiClient } from '../client/api-client.ts'
 import { connect } from '../client/connect.ts'
 import { runArgument, runIdOf } from '../client/run-reference.ts'
 import { aboutFile } from '../cli-fault.ts'
@@ -62,24 +55,17 @@ export const runCommands: AddCommands = (program, cli) => {
     .option('--idempotency-key <key>', 'submitting again with the same key starts nothing new')
     .action(async (file: string, flags: RunFlags) => {
       const client = await connect(flags)
-      const content = { type: 'application/yaml', data: await readInput(file) }
-      const parameters = flags.param && JSON.stringify(flags.param)
-      const query = { name: flags.name, parameters, ...(await selectionOf(client, flags)) }
+      const document = await readInput(file)
+      const query = { name: flags.name, parameters: flags.param, ...(await selectionOf(client, flags)) }
       if (flags.plan === true) {
-        const plan = await aboutFile(
-          file,
-          client.post('/api/v1/run-plans', runPlanSchema, { query, content }),
-        )
+        const plan = await aboutFile(file, client.planRun(document, query))
         printResult(io, flags, plan, () => planTable(plan, io))
         return
       }
+      const { pool, priority, idempotencyKey } = flags
       const submitted = await aboutFile(
         file,
-        client.post('/api/v1/runs', submittedRunSchema, {
-          query: { ...query, pool: flags.pool, priority: flags.priority },
-          idempotencyKey: flags.idempotencyKey,
-          content,
-        }),
+        client.submitRun(document, { ...query, pool, priority }, { idempotencyKey }),
       )
       if (flags.json !== true) {
         for (const line of problemLines(submitted.warnings, file, io)) io.err(line)
@@ -106,7 +92,7 @@ export const runCommands: AddCommands = (program, cli) => {
       const client = await connect(flags)
       const { limit, state, cursor, dag, from, until } = flags
       const query = { limit, state, cursor, dag, from, until, submitted_by: flags.submittedBy }
-      const page = await client.get('/api/v1/runs', runPageSchema, { query })
+      const page = await client.listRuns(query as QueryOf<'listRuns'>)
       printResult(io, flags, page, () => runListTable(page.items, Date.now(), io) || 'no runs')
     })
 
@@ -121,7 +107,7 @@ export const runCommands: AddCommands = (program, cli) => {
         await follow(client, runId, cli, flags)
         return
       }
-      const run = await client.get(`/api/v1/runs/${encodeURIComponent(runId)}`, runSchema)
+      const run = await client.getRun(runId)
       if (flags.json === true) printJson(io, run)
       else printRun(run, cli)
     })
@@ -129,7 +115,7 @@ export const runCommands: AddCommands = (program, cli) => {
 
 /** Says which run there is, and follows it if that is wished. */
 export async function showSubmittedRun(
-  client: ApiClient,
+  client: Client,
   submitted: SubmittedRunView,
   cli: Cli,
   flags: RemoteFlags & { readonly watch?: boolean },
@@ -149,12 +135,7 @@ export async function showSubmittedRun(
 }
 
 /** Watches a run to its end, shows how it ended, and makes that the command's exit code. */
-export async function follow(
-  client: ApiClient,
-  runId: string,
-  cli: Cli,
-  flags: RemoteFlags,
-): Promise<RunView> {
+export async function follow(client: Client, runId: string, cli: Cli, flags: RemoteFlags): Promise<RunView> {
   const { io } = cli
   const run = await followRun(client, runId, cli, flags)
   if (flags.json === true) printJson(io, run)

@@ -1,10 +1,4 @@
-import {
-  firingPageSchema,
-  firingSchema,
-  schedulePageSchema,
-  scheduleSchema,
-  type ScheduleView,
-} from '@celeriac/contracts/http'
+import type { ScheduleView } from '@celeriac/contracts/http'
 import { overlapPolicies } from '@celeriac/core'
 import { catchUpKinds } from '@celeriac/dag'
 import { Option, type Command } from 'commander'
@@ -16,8 +10,6 @@ import { paramOption } from './param-option.ts'
 import { wholeNumber } from './runs.ts'
 import { scheduleBody, type AddFlags } from './schedule-body.ts'
 
-const pathOf = (name: string): string => `/api/v1/schedules/${encodeURIComponent(name)}`
-
 export const scheduleCommands: AddCommands = (program, cli) => {
   const { io } = cli
   const schedules = program.command('schedules').description('start DAGs and plain tasks at set times')
@@ -27,7 +19,7 @@ export const scheduleCommands: AddCommands = (program, cli) => {
     .action(async (flags: PageFlags) => {
       const client = await connect(flags)
       const { limit, cursor } = flags
-      const page = await client.get('/api/v1/schedules', schedulePageSchema, { query: { limit, cursor } })
+      const page = await client.listSchedules({ limit, cursor })
       printResult(
         io,
         flags,
@@ -40,7 +32,7 @@ export const scheduleCommands: AddCommands = (program, cli) => {
     .description('show a schedule')
     .argument('<name>', 'name of the schedule')
     .action(async (name: string, flags: RemoteFlags) => {
-      print(await (await connect(flags)).get(pathOf(name), scheduleSchema), flags, cli)
+      print(await (await connect(flags)).getSchedule(name), flags, cli)
     })
 
   addCommand(withServer(schedules.command('add')), cli)
@@ -49,7 +41,7 @@ export const scheduleCommands: AddCommands = (program, cli) => {
     .description('remove a schedule and its history; work that it started continues')
     .argument('<name>', 'name of the schedule')
     .action(async (name: string, flags: RemoteFlags) => {
-      const schedule = await (await connect(flags)).delete(pathOf(name), scheduleSchema)
+      const schedule = await (await connect(flags)).deleteSchedule(name)
       printResult(io, flags, schedule, () => `removed ${schedule.name}`)
     })
 
@@ -62,14 +54,14 @@ export const scheduleCommands: AddCommands = (program, cli) => {
       .argument('<name>', 'name of the schedule')
       .action(async (name: string, flags: RemoteFlags) => {
         const client = await connect(flags)
-        print(await client.patch(pathOf(name), scheduleSchema, { body: { enabled } }), flags, cli)
+        print(await client.patchSchedule(name, { enabled }), flags, cli)
       })
 
   withServer(schedules.command('trigger'))
     .description('trigger a schedule now, in addition to its scheduled times')
     .argument('<name>', 'name of the schedule')
     .action(async (name: string, flags: RemoteFlags) => {
-      const firing = await (await connect(flags)).post(`${pathOf(name)}/trigger`, firingSchema)
+      const firing = await (await connect(flags)).triggerSchedule(name)
       printResult(io, flags, firing, () =>
         firing.run_id === null ? `task ${firing.task_id ?? ''}` : `run ${firing.run_id}`,
       )
@@ -81,12 +73,12 @@ export const scheduleCommands: AddCommands = (program, cli) => {
     .action(async (name: string, flags: PageFlags) => {
       const client = await connect(flags)
       const { limit, cursor } = flags
-      const page = await client.get(`${pathOf(name)}/firings`, firingPageSchema, { query: { limit, cursor } })
+      const page = await client.listFirings(name, { limit, cursor })
       if (flags.json === true) {
         printJson(io, page)
         return
       }
-      const zone = zoneOf(await client.get(pathOf(name), scheduleSchema))
+      const zone = zoneOf(await client.getSchedule(name))
       io.out(firingTable(page.items, zone, io) || 'not fired yet')
     })
 }
@@ -138,8 +130,8 @@ function addCommand(command: Command, cli: Cli): void {
       const client = await connect(flags)
       const schedule =
         flags.replace === true
-          ? await client.put(pathOf(name), scheduleSchema, { body })
-          : await client.post('/api/v1/schedules', scheduleSchema, { body: { name, ...body } })
+          ? await client.putSchedule(name, body)
+          : await client.createSchedule({ name, ...body })
       print(schedule, flags, cli)
     })
 }

@@ -1,6 +1,6 @@
+import type { Client } from '@celeriac/client'
 import type { SelectionRequest } from '@celeriac/contracts/http'
 import { Option, type Command } from 'commander'
-import type { ApiClient } from '../client/api-client.ts'
 import { runIdOf } from '../client/run-reference.ts'
 
 export interface SelectionFlags extends Omit<SelectionRequest, 'move_aliases'> {
@@ -32,7 +32,7 @@ export const withSelection = (command: Command): Command =>
 
 /** What was not asked for is left out, so that the request also suits a server without these fields. */
 export const selectionOf = async (
-  client: ApiClient,
+  client: Client,
   { from, to, only, reuse, cache, draft, moveAliases }: SelectionFlags,
 ) => ({
   ...(from && { from }),

@@ -1,3 +1,4 @@
+import type { Client } from '@celeriac/client'
 import {
   createMetrics,
   hidePasswords,
@@ -13,7 +14,7 @@ import type { RunningWorker } from '@celeriac/worker'
 import { workerConfigSchema } from '@celeriac/worker/config'
 import { join } from 'node:path'
 import { printJson, printJsonLine, printResult, withJson, type AddCommands, type Cli } from '../cli.ts'
-import { ApiClient } from '../client/api-client.ts'
+import { createCheckedClient } from '../client/api-client.ts'
 import { readSettings } from '../config.ts'
 import { installedAlgorithms } from '../installed-algorithms.ts'
 import type { Io } from '../io.ts'
@@ -59,7 +60,7 @@ export const serviceCommands: AddCommands = (program, cli) => {
         io.out(`  broker:   ${config.amqpUrl === null ? 'in memory' : 'RabbitMQ'}`)
         printToken(token, io)
         io.out('  stop with Ctrl-C')
-        printConsole(new ApiClient({ server: url, token: token.token }), io)
+        printConsole(createCheckedClient(url, token.token), io)
       })
     })
 
@@ -220,7 +221,7 @@ async function run(
 }
 
 /** The platform is up whatever becomes of this line. */
-function printConsole(client: ApiClient, io: Io): void {
+function printConsole(client: Client, io: Io): void {
   // The link signs in as admin, so it must not end up in a log file.
   if (!io.isTty) return io.out(`console: ${client.server} (for a sign-in link, run: celeriac console)`)
   consoleLink(client).then(

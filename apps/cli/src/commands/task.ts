@@ -1,7 +1,6 @@
-import { isEndTaskState, taskLogPageSchema, taskSchema, type TaskView } from '@celeriac/contracts/http'
+import { isEndTaskState, type TaskView } from '@celeriac/contracts/http'
 import { setTimeout as delay } from 'node:timers/promises'
 import { printResult, withServer, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
-import type { ApiClient } from '../client/api-client.ts'
 import { connect } from '../client/connect.ts'
 import { taskArgument, taskIdOf } from '../client/run-reference.ts'
 import { taskLines } from '../output/task-lines.ts'
@@ -29,7 +28,7 @@ export const taskCommand: AddCommands = (program, cli) => {
     .argument(...taskArgument)
     .action(async (given: string, flags: RemoteFlags) => {
       const client = await connect(flags)
-      printTask(await readTask(client, await taskIdOf(client, given)), cli, flags)
+      printTask(await client.getTask(await taskIdOf(client, given)), cli, flags)
     })
 
   withServer(task.command('watch'))
@@ -38,14 +37,14 @@ export const taskCommand: AddCommands = (program, cli) => {
     .action(async (given: string, flags: RemoteFlags) => {
       const client = await connect(flags)
       const id = await taskIdOf(client, given)
-      let known = await readTask(client, id)
+      let known = await client.getTask(id)
       if (known.run_id !== null) {
         await followTask(client, known.run_id, cli, flags)
         return
       }
       while (!isEndTaskState(known.state)) {
         await delay(pollMs, undefined, { signal: cli.signal() })
-        known = await readTask(client, id)
+        known = await client.getTask(id)
       }
       if (known.state !== 'SUCCESS') cli.end('runFailed')
       printTask(known, cli, flags)
@@ -57,7 +56,7 @@ export const taskCommand: AddCommands = (program, cli) => {
     .action(async (given: string, flags: RemoteFlags) => {
       const client = await connect(flags)
       const id = await taskIdOf(client, given)
-      printTask(await client.post(`${pathOf(id)}/cancel`, taskSchema), cli, flags)
+      printTask(await client.cancelTask(id), cli, flags)
     })
 
   withServer(task.command('logs'))
@@ -69,15 +68,11 @@ export const taskCommand: AddCommands = (program, cli) => {
     .action(async (given: string, { stage, ...flags }: LogFlags) => {
       const client = await connect(flags)
       const id = await taskIdOf(client, given)
-      const page = await client.get(`${pathOf(id)}/logs`, taskLogPageSchema, { query: { stage, limit: 1 } })
+      const page = await client.getTaskLogs(id, { stage, limit: 1 })
       await printLog(client, { runId: id, operatorId: page.stage }, flags, cli)
       await io.drained()
     })
 }
-
-const pathOf = (id: string): string => `/api/v1/tasks/${encodeURIComponent(id)}`
-
-const readTask = (client: ApiClient, id: string): Promise<TaskView> => client.get(pathOf(id), taskSchema)
 
 function printTask(task: TaskView, { io }: Cli, flags: RemoteFlags): void {
   printResult(io, flags, task, () => taskLines(task, io))

@@ -1,4 +1,4 @@
-import { createdTokenSchema, tokenPageSchema, tokenSchema } from '@celeriac/contracts/http'
+import type { BodyOf } from '@celeriac/client'
 import { roles, tokenScopes, type TokenScope } from '@celeriac/core'
 import { Option } from 'commander'
 import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
@@ -6,8 +6,6 @@ import { connect } from '../client/connect.ts'
 import { tokenTable } from '../output/account-tables.ts'
 import { withPage, type PageFlags } from './page-options.ts'
 import { wholeNumber } from './runs.ts'
-
-const path = '/api/v1/tokens'
 
 interface CreateFlags extends RemoteFlags {
   readonly scope?: readonly TokenScope[]
@@ -24,8 +22,7 @@ export const tokenCommands: AddCommands = (program, { io }) => {
     .option('--all', 'list the tokens of all users (admin only)')
     .action(async (flags: PageFlags & { readonly all?: boolean }) => {
       const { limit, cursor, all } = flags
-      const query = { limit, cursor, all }
-      const page = await (await connect(flags)).get(path, tokenPageSchema, { query })
+      const page = await (await connect(flags)).listTokens({ limit, cursor, all })
       printResult(
         io,
         flags,
@@ -52,7 +49,7 @@ export const tokenCommands: AddCommands = (program, { io }) => {
         role: flags.role,
         expires_in_days: flags.neverExpires === true ? null : flags.days,
       }
-      const created = await (await connect(flags)).post(path, createdTokenSchema, { body })
+      const created = await (await connect(flags)).createToken(body as BodyOf<'createToken'>)
       printResult(io, flags, created, () => created.secret)
     })
 
@@ -60,7 +57,7 @@ export const tokenCommands: AddCommands = (program, { io }) => {
     .description('revoke a token')
     .argument('<id>', 'id of the token')
     .action(async (id: string, flags: RemoteFlags) => {
-      const token = await (await connect(flags)).delete(`${path}/${encodeURIComponent(id)}`, tokenSchema)
+      const token = await (await connect(flags)).revokeToken(id)
       printResult(io, flags, token, () => `revoked ${token.name} (${token.prefix}…)`)
     })
 }

@@ -1,14 +1,8 @@
-import {
-  submittedTaskSchema,
-  taskSchema,
-  trainTransforms,
-  type SubmittedTaskView,
-  type TaskView,
-} from '@celeriac/contracts/http'
+import type { BodyOf, Client } from '@celeriac/client'
+import { trainTransforms, type SubmittedTaskView, type TaskView } from '@celeriac/contracts/http'
 import { Option } from 'commander'
 import { printResult, withServer, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
 import { usageFault } from '../cli-fault.ts'
-import type { ApiClient } from '../client/api-client.ts'
 import { connect } from '../client/connect.ts'
 import { problemLines } from '../output/problem-lines.ts'
 import { endLines, taskLines } from '../output/task-lines.ts'
@@ -67,10 +61,7 @@ export const trainCommand: AddCommands = (program, cli) => {
       const body = trainBody(flags)
       if (flags.save !== undefined) refuseExisting(flags.save)
       const client = await connect(flags)
-      const task = await client.post('/api/v1/train', submittedTaskSchema, {
-        idempotencyKey: flags.idempotencyKey,
-        body,
-      })
+      const task = await client.train(body as BodyOf<'train'>, { idempotencyKey: flags.idempotencyKey })
       await showSubmitted(client, task, cli, flags, () => handOverDag(task, flags, cli))
     })
 }
@@ -142,7 +133,7 @@ function splitOf(text: string): number | { column: string; modulus: number } {
 
 /** What became of a submission; with `watch` what became of the task, whole. */
 export async function showSubmitted(
-  client: ApiClient,
+  client: Client,
   task: SubmittedTaskView,
   cli: Cli,
   flags: RemoteFlags & { readonly watch?: boolean },
@@ -164,14 +155,14 @@ export async function showSubmitted(
 
 /** Follows a task that is a run to its end, shows its result, and makes that the command's exit code. */
 export async function followTask(
-  client: ApiClient,
+  client: Client,
   taskId: string,
   cli: Cli,
   flags: RemoteFlags,
 ): Promise<TaskView> {
   const { io } = cli
   await followRun(client, taskId, cli, flags)
-  const task = await client.get(`/api/v1/tasks/${encodeURIComponent(taskId)}`, taskSchema)
+  const task = await client.getTask(taskId)
   printResult(io, flags, task, () => (io.isTty ? endLines(task, io) : taskLines(task, io)))
   return task
 }

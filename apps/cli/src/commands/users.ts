@@ -1,4 +1,5 @@
-import { userPageSchema, userSchema, type UserView } from '@celeriac/contracts/http'
+import type { BodyOf } from '@celeriac/client'
+import type { UserView } from '@celeriac/contracts/http'
 import { roles } from '@celeriac/core'
 import { Argument, Option } from 'commander'
 import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
@@ -7,9 +8,6 @@ import { userTable } from '../output/account-tables.ts'
 import { passwordOf } from './login.ts'
 import { withPage, type PageFlags } from './page-options.ts'
 
-const path = '/api/v1/users'
-const pathOf = (name: string): string => `${path}/${encodeURIComponent(name)}`
-
 export const userCommands: AddCommands = (program, cli) => {
   const { io } = cli
   const users = program.command('users').description('manage users (admin only)')
@@ -17,13 +15,13 @@ export const userCommands: AddCommands = (program, cli) => {
     printResult(io, flags, user, () => `${user.username}: ${user.role}${user.disabled ? ', disabled' : ''}`)
   }
   const change = async (name: string, body: object, flags: RemoteFlags): Promise<void> =>
-    print(await (await connect(flags)).patch(pathOf(name), userSchema, { body }), flags)
+    print(await (await connect(flags)).patchUser(name, body), flags)
 
   withPage(withServer(users.command('list')))
     .description('list users by name')
     .action(async (flags: PageFlags) => {
       const { limit, cursor } = flags
-      const page = await (await connect(flags)).get(path, userPageSchema, { query: { limit, cursor } })
+      const page = await (await connect(flags)).listUsers({ limit, cursor })
       printResult(
         io,
         flags,
@@ -40,7 +38,7 @@ export const userCommands: AddCommands = (program, cli) => {
     .action(async (username: string, flags: RemoteFlags & { role: string; email?: string }) => {
       const password = await passwordOf(cli, `password for ${username}: `)
       const body = { username, password, role: flags.role, email: flags.email ?? null }
-      print(await (await connect(flags)).post(path, userSchema, { body }), flags)
+      print(await (await connect(flags)).createUser(body as BodyOf<'createUser'>), flags)
     })
 
   withServer(users.command('set-role'))

@@ -1,12 +1,12 @@
-import { datasetSchema, type DatasetView } from '@celeriac/contracts/http'
+import type { Client } from '@celeriac/client'
+import type { DatasetView } from '@celeriac/contracts/http'
 import { createWriteStream, existsSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
-import type { ApiClient } from '../client/api-client.ts'
-import { CliFault } from '../cli-fault.ts'
+import { toFault } from '../cli-fault.ts'
 import type { Io } from '../io.ts'
 import { creditDefaultCsv } from './credit-default.ts'
 import { uploadDataset } from './upload-dataset.ts'
@@ -20,7 +20,7 @@ const synthetic = { rows: 30_000, seed: 1 }
  * where that is absent, a synthetic table, whose name and a line on standard error say what it is.
  */
 export async function provideCreditDefault(
-  client: ApiClient,
+  client: Client,
   source: { readonly file: string; readonly id: number },
   io: Io,
 ): Promise<DatasetView> {
@@ -48,11 +48,11 @@ export async function provideCreditDefault(
 }
 
 /** Null when there is none with this id. */
-export async function findDataset(client: ApiClient, id: number): Promise<DatasetView | null> {
+export async function findDataset(client: Client, id: number): Promise<DatasetView | null> {
   try {
-    return await client.get(`/api/v1/datasets/${id}`, datasetSchema)
+    return await client.getDataset(id)
   } catch (error) {
-    if (error instanceof CliFault && error.reason === 'notFound') return null
+    if (toFault(error).reason === 'notFound') return null
     throw error
   }
 }

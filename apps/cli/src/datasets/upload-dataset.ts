@@ -1,7 +1,7 @@
-import { datasetNameOf, datasetSchema, type DatasetView } from '@celeriac/contracts/http'
+import type { Client, QueryOf } from '@celeriac/client'
+import { datasetNameOf, type DatasetView } from '@celeriac/contracts/http'
 import { openAsBlob } from 'node:fs'
 import { basename } from 'node:path'
-import type { ApiClient } from '../client/api-client.ts'
 import type { Io } from '../io.ts'
 import { uploadProgress } from '../output/upload-progress.ts'
 import { readingQuery } from './reading-flags.ts'
@@ -16,7 +16,7 @@ export interface UploadFlags {
 
 /** Streams a file to the server, with its progress on a terminal; nothing of it is held in memory. */
 export async function uploadDataset(
-  client: ApiClient,
+  client: Client,
   file: string,
   flags: UploadFlags,
   io: Io,
@@ -24,27 +24,15 @@ export async function uploadDataset(
   const blob = await openAsBlob(file)
   const format = flags.format ?? formatOfName(file)
   const name = flags.name ?? (datasetNameOf(file) || undefined)
+  const { id, rename, replace } = flags
+  const query = { id, name, rename, format, ...readingQuery(flags), replace: replace || undefined }
   const progress = uploadProgress({ name: basename(file), bytes: blob.size }, io)
-  try {
-    return await client.post('/api/v1/datasets', datasetSchema, {
-      query: {
-        id: flags.id,
-        name,
-        rename: flags.rename,
-        format,
-        ...readingQuery(flags),
-        replace: flags.replace === true ? 'true' : undefined,
-      },
-      content: {
-        type: format === 'csv' ? 'text/csv' : 'application/octet-stream',
-        data: progress.through(blob.stream()),
-        bytes: blob.size,
-      },
-      timeoutMs: null,
+  return client
+    .uploadDataset(blob, query as QueryOf<'uploadDataset'>, {
+      headers: format === 'csv' ? { 'content-type': 'text/csv' } : {},
+      onProgress: progress.show,
     })
-  } finally {
-    progress.end()
-  }
+    .finally(progress.end)
 }
 
 function formatOfName(file: string): string | undefined {

@@ -2,19 +2,14 @@
  * The demo: the whole platform in this process, one DAG on real data, two models compared, deployed, and asked about a
  * tumour that they have not seen. Every step goes through the HTTP interface, as a user's would.
  */
-import {
-  outputSchema,
-  predictionSchema,
-  submittedRunSchema,
-  type OutputView,
-  type RunView,
-} from '@celeriac/contracts'
+import type { BodyOf, Client } from '@celeriac/client'
+import type { OutputView, RunView } from '@celeriac/contracts'
 import { pythonCommand } from '@celeriac/worker'
 import { mkdir, readFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { printJson, type Cli } from '../cli.ts'
 import { CliFault } from '../cli-fault.ts'
-import { ApiClient } from '../client/api-client.ts'
+import { createCheckedClient } from '../client/api-client.ts'
 import { processEnv } from '../config.ts'
 import { consoleLink } from '../commands/console.ts'
 import { cellText } from '../output/cell-text.ts'
@@ -55,7 +50,7 @@ export async function runDemo(
   ])
   try {
     io.out(`ready at ${platform.url} after ${durationText(Date.now() - beganAt)}`)
-    const client = new ApiClient({ server: platform.url, token: platform.token.token })
+    const client = createCheckedClient(platform.url, platform.token.token)
     await provideDataset(client, data, io)
     const run = await runDocument(client, { ...cli, io })
     if (run.state !== 'succeeded') {
@@ -90,7 +85,7 @@ const untilAborted = (signal: AbortSignal): Promise<void> =>
 /** Who starts us by npx has no `celeriac` on the PATH. */
 const celeriacHere = (): string => (processEnv()['npm_command'] === 'exec' ? 'npx celeriac' : 'celeriac')
 
-async function provideDataset(client: ApiClient, file: string, io: Io): Promise<void> {
+async function provideDataset(client: Client, file: string, io: Io): Promise<void> {
   const present = await findDataset(client, breastCancerDatasetId)
   const dataset =
     present ?? (await uploadDataset(client, file, { id: breastCancerDatasetId, name: 'breast-cancer' }, io))
@@ -99,10 +94,8 @@ async function provideDataset(client: ApiClient, file: string, io: Io): Promise<
   )
 }
 
-async function runDocument(client: ApiClient, { io, signal }: Cli): Promise<RunView> {
-  const submitted = await client.post('/api/v1/runs', submittedRunSchema, {
-    content: { type: 'application/yaml', data: await readFile(documentFile, 'utf8') },
-  })
+async function runDocument(client: Client, { io, signal }: Cli): Promise<RunView> {
+  const submitted = await client.submitRun(await readFile(documentFile, 'utf8'))
   io.out(`run ${submitted.id}: ${submitted.operator_count} operators\n`)
   // Lines rather than a screen: what was printed stays to be read.
   const run = await watchRun(client, submitted.id, io, { mode: 'lines', signal: signal() })
@@ -126,17 +119,19 @@ interface HeldOutPredictions {
 }
 
 /** Takes the first row of the test half as it was read, unscaled: a deployed model brings its own preparation along. */
-async function predictHeldOutRow(client: ApiClient, run: RunView): Promise<HeldOutPredictions> {
-  const output = await client.get(`/api/v1/runs/${run.id}/operators/split/outputs/1`, outputSchema)
+async function predictHeldOutRow(client: Client, run: RunView): Promise<HeldOutPredictions> {
+  const output = await client.getOutput(run.id, 'split', 1)
   const { [target]: truth, ...row } = firstRow(output)
   const answers = await Promise.all(
     models.map(async (name): Promise<HeldOutAnswer> => {
       const beganAt = performance.now()
-      const { model, predictions } = await client.post(`/api/v1/models/${name}/predict`, predictionSchema, {
-        body: { rows: [row] },
-        headers: { 'x-request-timeout': '30' },
-        timeoutMs: 40_000,
-      })
+      const options = { headers: { 'x-request-timeout': '30' }, timeoutMs: 40_000 }
+      const { model, predictions } = await client.predict(
+        name,
+        { rows: [row] } as BodyOf<'predict'>,
+        {},
+        options,
+      )
       const { predict_result: prediction, predict_probability: probability } = predictions[0] ?? {}
       return {
         model: model.name,

@@ -1,3 +1,4 @@
+import type { UploadListener } from '@celeriac/client'
 import { createLogUpdate } from 'log-update'
 import type { Io } from '../io.ts'
 import { fit } from './text-width.ts'
@@ -17,10 +18,9 @@ export function progressLine(name: string, sent: number, total: number): string 
 }
 
 export interface UploadProgress {
-  /** The same chunks; how many have passed is shown. */
-  through(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array>
+  readonly show: UploadListener
   /** Takes the line away: the server has answered. */
-  end(): void
+  readonly end: () => void
 }
 
 /** One line on the terminal that tells how much of a file was sent; nothing elsewhere. */
@@ -28,28 +28,17 @@ export function uploadProgress(
   file: { readonly name: string; readonly bytes: number },
   io: Pick<Io, 'isTty' | 'columns'>,
 ): UploadProgress {
-  if (!io.isTty) return { through: (chunks) => passOn(chunks, () => undefined), end: () => undefined }
+  if (!io.isTty) return { show: () => undefined, end: () => undefined }
   const log = createLogUpdate(process.stderr)
-  let sent = 0
+
   let isShown = false
   let nextAt = Date.now() + firstAfterMs
-  const show = (bytes: number): void => {
-    sent += bytes
+  const show: UploadListener = ({ sent }) => {
     // The end is never left out: checking a large file takes the server a while.
     if (Date.now() < nextAt && !(isShown && sent === file.bytes)) return
     isShown = true
     nextAt = Date.now() + redrawMs
     log(fit(progressLine(file.name, sent, file.bytes), io.columns))
   }
-  return { through: (chunks) => passOn(chunks, show), end: () => log.clear() }
-}
-
-async function* passOn(
-  chunks: AsyncIterable<Uint8Array>,
-  onBytes: (count: number) => void,
-): AsyncGenerator<Uint8Array> {
-  for await (const chunk of chunks) {
-    yield chunk
-    onBytes(chunk.length)
-  }
+  return { show, end: () => log.clear() }
 }

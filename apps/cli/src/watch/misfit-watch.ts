@@ -1,25 +1,24 @@
-import { runExplanationSchema, type RunView } from '@celeriac/contracts/http'
-import type { ApiClient } from '../client/api-client.ts'
+import type { Client } from '@celeriac/client'
+import type { RunView } from '@celeriac/contracts/http'
 import { oneLine } from '../output/legible.ts'
 
 const lookMs = 500
 /** An explanation reads the whole run, and a pool may keep operators `ready` for hours. */
 const askAgainMs = 5_000
-const request = { query: { limit: 1_000 }, timeoutMs: 5_000 } as const
 
 /**
  * Warns of operators that fit on no worker. That changes no state, so the events of a run do not tell it. The server is
  * asked once at the beginning, and later only while an operator is `ready`.
  */
 export class MisfitWatch {
-  readonly #client: ApiClient
+  readonly #client: Client
   readonly #warn: (line: string) => void
   readonly #timer = setInterval(() => void this.#look(), lookMs)
   readonly #told = new Set<string>()
   #run: RunView | null = null
   #askedAt: number | null = null
 
-  constructor(client: ApiClient, warn: (line: string) => void) {
+  constructor(client: Client, warn: (line: string) => void) {
     this.#client = client
     this.#warn = warn
   }
@@ -43,9 +42,10 @@ export class MisfitWatch {
     const run = this.#run
     if (run === null || !this.#isDue(run)) return
     this.#askedAt = Date.now()
-    const path = `/api/v1/runs/${encodeURIComponent(run.id)}/explain`
     // Faults of the server are reported by whoever follows the run.
-    const explained = await this.#client.get(path, runExplanationSchema, request).catch(() => null)
+    const explained = await this.#client
+      .explainRun(run.id, { limit: 1_000 }, { timeoutMs: 5_000 })
+      .catch(() => null)
     if (explained === null || this.#run === null) return
     const idsByCause = new Map<string, string[]>()
     for (const { operator_id: id, reasons } of explained.operators) {

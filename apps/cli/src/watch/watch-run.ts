@@ -2,10 +2,10 @@
  * Follows a run until it is finished. On a terminal the screen is redrawn in place; elsewhere each change of state is one
  * line, so that logs of CI jobs stay readable.
  */
+import type { Client } from '@celeriac/client'
 import { isFinalRunState } from '@celeriac/core'
 import type { OperatorTaskView, RunView } from '@celeriac/contracts'
 import { createLogUpdate } from 'log-update'
-import type { ApiClient } from '../client/api-client.ts'
 import type { Cli } from '../cli.ts'
 import { CliFault } from '../cli-fault.ts'
 import type { Io } from '../io.ts'
@@ -15,7 +15,6 @@ import { noteOf } from '../output/run-table.ts'
 import { stateSign, stateStyle } from '../output/state-style.ts'
 import { MisfitWatch } from './misfit-watch.ts'
 import { runScreen } from './run-screen.ts'
-import { runUpdates } from './run-updates.ts'
 
 export type WatchMode = 'screen' | 'lines' | 'silent'
 
@@ -32,7 +31,7 @@ export const watchModeOf = (io: Io, flags: { readonly json?: boolean }): WatchMo
 
 /** The finished run. Rejects with the server's fault, or when it stays away for longer than a minute. */
 export async function watchRun(
-  client: ApiClient,
+  client: Client,
   runId: string,
   io: Io,
   options: WatchOptions,
@@ -40,7 +39,7 @@ export async function watchRun(
   const show = viewer(io, options.mode)
   const misfits = new MisfitWatch(client, (line) => show.warn(line))
   try {
-    for await (const run of runUpdates(client, runId, options.signal)) {
+    for await (const run of client.followRun(runId, { signal: options.signal })) {
       show.update(run)
       misfits.update(run)
       if (isFinalRunState(run.state)) return run
@@ -57,7 +56,7 @@ export async function watchRun(
  * run: what is thrown then says so.
  */
 export async function followRun(
-  client: ApiClient,
+  client: Client,
   runId: string,
   cli: Cli,
   flags: { readonly json?: boolean },

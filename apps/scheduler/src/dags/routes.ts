@@ -9,6 +9,7 @@ import {
   operatorColumnsQuerySchema,
   operatorColumnsSchema,
   type OperatorColumnsView,
+  registerDagQuerySchema,
 } from '@celeriac/contracts'
 import type { Store } from '@celeriac/core'
 import { columnsAfter, type OperatorTrails, type AlgorithmCatalog } from '@celeriac/dag'
@@ -27,7 +28,7 @@ import {
 import { given, pageView } from '../http/page-view.ts'
 import { documentBody, uncheckedDocumentBody } from './document-body.ts'
 import { defineRoute, type Route } from '../http/route.ts'
-import { dagNameQuery, dagParams, dagVersionParams } from '../http/path-params.ts'
+import { dagParams, dagVersionParams } from '../http/path-params.ts'
 
 const location = 'The DAG version'
 
@@ -49,7 +50,7 @@ export const dagRoutes: readonly Route<DagDeps>[] = [
       "The last document submitted becomes the newest version, even if it equals an older one, and its schedule becomes the DAG's schedule.",
     access: 'editor',
     audit: { action: 'dag.register', target: (_params, { name }) => name, details: scheduleChanged },
-    query: dagNameQuery,
+    query: registerDagQuerySchema,
     body: documentBody,
     answers: {
       201: { description: 'A new version', schema: registeredDagSchema, location },

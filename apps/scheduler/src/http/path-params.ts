@@ -1,10 +1,4 @@
-import {
-  baseVersionField,
-  countSchema,
-  newAliasSchema,
-  scheduleNameSchema,
-  textSchema,
-} from '@celeriac/contracts'
+import { countSchema, newAliasSchema, scheduleNameSchema, textSchema } from '@celeriac/contracts'
 import { z } from 'zod'
 
 /** Parameters of paths. Longest text: 300 characters; ids and names are shorter. */
@@ -34,7 +28,3 @@ export const newModelAliasParams = modelParams.extend({
 export const scheduleParams = z.object({ name: scheduleNameSchema.describe('Name of the schedule.') })
 export const userParams = z.object({ id: textSchema(longest).describe('Id or name of the user.') })
 export const tokenParams = z.object({ id: textSchema(longest).describe('Id of the token.') })
-export const dagNameQuery = z.strictObject({
-  name: textSchema(200).optional().describe("Name of the DAG; default: the document's own."),
-  base_version: baseVersionField,
-})

@@ -6,7 +6,7 @@ import {
   modelRouteSchema,
   modelSchema,
   pageQuerySchema,
-  textSchema,
+  modelsQuerySchema,
 } from '@celeriac/contracts'
 import {
   AppError,
@@ -33,9 +33,7 @@ export const modelRoutes: readonly Route<ModelDeps>[] = [
     tag: 'models',
     summary: 'Lists model versions, newest first.',
     access: 'viewer',
-    query: pageQuerySchema.extend({
-      name: textSchema(200).optional().describe('Only versions of this model.'),
-    }),
+    query: modelsQuerySchema,
     answers: { 200: { description: 'A page of model versions', schema: modelPageSchema } },
     errors: [],
     async handle({ query }, { store }) {

@@ -4,7 +4,7 @@ import {
   type OutputView,
   tableRowsQuerySchema,
   tableRowsSchema,
-  downloadFormats,
+  downloadQuerySchema,
 } from '@celeriac/contracts'
 import { AppError, type ArtifactRef, type Store } from '@celeriac/core'
 import { decoders, isDecoderLimit, tableParts, joinParquet, forSpreadsheets } from '@celeriac/tabular'
@@ -105,14 +105,7 @@ export const outputRoutes: readonly Route<OutputDeps>[] = [
     description: 'A table that was written as several Parquet files comes as one.',
     access: 'viewer',
     params: outputParams,
-    query: z.strictObject({
-      format: z
-        .enum(downloadFormats)
-        .default('parquet')
-        .describe(
-          '`csv` is exact, for programs. `spreadsheet` is CSV for Excel and LibreOffice: text that they would run as a formula or change has an apostrophe in front.',
-        ),
-    }),
+    query: downloadQuerySchema,
     answers: { 200: { description: 'The file', contentType: 'application/octet-stream' } },
     errors: [
       'NOT_FOUND_RUN',

@@ -1,10 +1,9 @@
 import type { ArtifactLayout } from '@celeriac/artifacts'
 import {
   createRunBodySchema,
-  parametersQueryField,
   runPlanSchema,
-  selectionQueryFields,
   type SelectionRequest,
+  planRunQuerySchema,
 } from '@celeriac/contracts'
 import type { DagPlan } from '@celeriac/core'
 import { jsonBody } from '@celeriac/runtime/http'
@@ -17,7 +16,7 @@ import {
   type SubmissionDeps,
 } from '@celeriac/workflows'
 import { documentBody } from '../dags/document-body.ts'
-import { dagNameQuery, dagParams } from '../http/path-params.ts'
+import { dagParams } from '../http/path-params.ts'
 import { defineRoute, type Route, type RouteAnswer } from '../http/route.ts'
 
 export const selectionErrors = [
@@ -40,9 +39,7 @@ export const runPlanRoutes: readonly Route<RunPlanDeps>[] = [
     tag: 'runs',
     summary: 'Shows what a run of a DAG document would do; stores nothing.',
     access: 'editor',
-    query: dagNameQuery
-      .pick({ name: true })
-      .extend({ parameters: parametersQueryField, ...selectionQueryFields }),
+    query: planRunQuerySchema,
     body: documentBody,
     answers,
     errors: ['VALIDATION_DAG_INVALID', 'LIMIT_DOCUMENTS', ...errors],

@@ -1,16 +1,14 @@
 import type { ArtifactLayout } from '@celeriac/artifacts'
 import {
   createRunBodySchema,
-  parametersQueryField,
-  poolChoiceQuery,
   runPageSchema,
   runSchema,
   runsQuerySchema,
-  selectionQueryFields,
   submittedRunSchema,
   type DocumentScheduleView,
   type ProblemView,
   type SelectionRequest,
+  submitRunQuerySchema,
 } from '@celeriac/contracts'
 import type { HeldVersion, RunSummary } from '@celeriac/core'
 import { jsonBody } from '@celeriac/runtime/http'
@@ -38,7 +36,7 @@ import { documentBody } from '../dags/document-body.ts'
 import { defineRoute, type Route, type RouteAnswer } from '../http/route.ts'
 import { idempotencyHeader, idempotencyKeyOf } from '../http/idempotency-key.ts'
 import { requireRunId } from './operator-task.ts'
-import { dagNameQuery, dagParams, runParams } from '../http/path-params.ts'
+import { dagParams, runParams } from '../http/path-params.ts'
 
 const submitted = { description: 'The run was accepted', schema: submittedRunSchema, location: 'The run' }
 
@@ -55,11 +53,7 @@ export const runRoutes: readonly Route<RunDeps>[] = [
     summary: 'Registers a DAG document and runs it.',
     access: 'editor',
     audit: { action: 'run.submit', target: (_params, { id }) => id, details: scheduleChanged },
-    query: dagNameQuery.extend({
-      parameters: parametersQueryField,
-      ...selectionQueryFields,
-      ...poolChoiceQuery,
-    }),
+    query: submitRunQuerySchema,
     headers: idempotencyHeader,
     body: documentBody,
     answers: { 202: submitted },

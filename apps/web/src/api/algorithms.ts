@@ -1,6 +1,7 @@
 import type { AlgorithmManifest } from '@celeriac/dag'
 import { useMemo } from 'react'
 import { useTranslation } from 'react-i18next'
+import { requests } from './client.ts'
 import { chineseName, englishName } from './algorithm-names.ts'
 import { useRead } from './queries.ts'
 
@@ -9,11 +10,14 @@ const none: Algorithms = new Map()
 
 /** All algorithms by name, hidden ones too: old documents may use them. */
 export function useAlgorithms(): Algorithms {
-  const { data } = useRead<{ readonly items: readonly AlgorithmManifest[] }>('/api/v1/algorithms', {
-    all: true,
-  })
+  const { data } = useRead(requests.listAlgorithms({ all: true }))
   return useMemo(
-    () => (data === undefined ? none : new Map(data.items.map((manifest) => [manifest.algo_name, manifest]))),
+    () =>
+      data === undefined
+        ? none
+        : new Map(
+            (data.items as readonly AlgorithmManifest[]).map((manifest) => [manifest.algo_name, manifest]),
+          ),
     [data],
   )
 }

@@ -1,3 +1,4 @@
+import type { ApiRequest, Page } from '@celeriac/client'
 import {
   QueryClient,
   keepPreviousData,
@@ -7,7 +8,7 @@ import {
   type UseMutationResult,
   type UseQueryResult,
 } from '@tanstack/react-query'
-import { ApiError, get, type RequestOptions } from './client.ts'
+import { api, ApiError } from './client.ts'
 
 export const queryClient = new QueryClient({
   defaultOptions: {
@@ -26,34 +27,37 @@ export interface ReadOptions {
   readonly isOff?: boolean
 }
 
-/** What a GET answers. The key is the address, so that pages that ask for the same share one answer. */
+/** The key is the address, so that pages that ask for the same share one answer. */
+export const keyOf = ({ path, query = {} }: ApiRequest) => [path, query] as const
+
+/** An empty search or filter field is omitted from the query. */
+function read<T>(request: ApiRequest<T>, signal: AbortSignal): Promise<T> {
+  const query = Object.fromEntries(Object.entries(request.query ?? {}).filter(([, value]) => value !== ''))
+  return api.send({ ...request, query }, { signal })
+}
+
+export const readQuery = <T>(request: ApiRequest<T>) => ({
+  queryKey: keyOf(request),
+  queryFn: ({ signal }: { readonly signal: AbortSignal }) => read(request, signal),
+})
+
 export const useRead = <T>(
-  path: string,
-  query: RequestOptions['query'] = {},
+  request: ApiRequest<T>,
   { everyMs, isOff = false }: ReadOptions = {},
 ): UseQueryResult<T, ApiError> =>
   useQuery({
-    queryKey: [path, query],
-    queryFn: ({ signal }) => get<T>(path, query, signal),
+    ...readQuery(request),
     placeholderData: keepPreviousData,
     enabled: !isOff,
     ...(everyMs === undefined ? {} : { refetchInterval: everyMs }),
   })
 
-interface Page<T> {
-  readonly items: readonly T[]
-  readonly next_cursor: string | null
-}
-
 /** A list that grows by `fetchNextPage`. */
-export function usePages<T>(
-  path: string,
-  query: RequestOptions['query'] = {},
-  { everyMs }: ReadOptions = {},
-) {
+export function usePages<T>(request: ApiRequest<Page<T>>, { everyMs }: ReadOptions = {}) {
   const pages = useInfiniteQuery({
-    queryKey: [path, query, 'pages'],
-    queryFn: ({ pageParam, signal }) => get<Page<T>>(path, { ...query, cursor: pageParam }, signal),
+    queryKey: [...keyOf(request), 'pages'],
+    queryFn: ({ pageParam: cursor, signal }) =>
+      read({ ...request, query: { ...request.query, cursor } }, signal),
     initialPageParam: null as string | null,
     getNextPageParam: ({ next_cursor: cursor }) => cursor,
     placeholderData: keepPreviousData,
@@ -62,15 +66,20 @@ export function usePages<T>(
   return { ...pages, items: pages.data?.pages.flatMap(({ items }) => items) ?? [] }
 }
 
-/** A change. What begins with one of these paths is read again after it. */
+/** The first path segment after `/api/v1` or `/api`. */
+export type Resource =
+  'dags' | 'datasets' | 'iris' | 'models' | 'retention' | 'runs' | 'schedules' | 'tasks' | 'tokens' | 'users'
+
+/** Reads everything below these resources again. */
+export const refresh = (...resources: readonly Resource[]): Promise<void> =>
+  queryClient.invalidateQueries({
+    predicate: ({ queryKey: [path] }) =>
+      resources.some((each) => each === /^\/api(?:\/v1)?\/([^/]+)/.exec(String(path))?.[1]),
+  })
+
+/** A change, after which these resources are read again. */
 export const useChange = <Given, Answer>(
   change: (given: Given) => Promise<Answer>,
-  ...paths: readonly string[]
+  ...resources: readonly Resource[]
 ): UseMutationResult<Answer, ApiError, Given> =>
-  useMutation({
-    mutationFn: change,
-    onSuccess: () =>
-      queryClient.invalidateQueries({
-        predicate: ({ queryKey: [path] }) => paths.some((each) => String(path).startsWith(each)),
-      }),
-  })
+  useMutation({ mutationFn: change, onSuccess: () => refresh(...resources) })

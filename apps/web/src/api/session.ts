@@ -1,8 +1,8 @@
-import type { SessionView } from '@celeriac/contracts/http'
-import { useRead } from './queries.ts'
+import { requests } from './client.ts'
+import { keyOf, useRead } from './queries.ts'
 
-export const sessionPath = '/api/v1/auth/session'
-export const useSession = () => useRead<SessionView>(sessionPath)
+export const sessionKey = keyOf(requests.getSession())
+export const useSession = () => useRead(requests.getSession())
 
 const ranks = { viewer: 0, editor: 1, admin: 2 } as const
 export type Role = keyof typeof ranks

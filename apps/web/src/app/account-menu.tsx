@@ -2,9 +2,8 @@ import type { CallerView } from '@celeriac/contracts/http'
 import { useNavigate } from '@tanstack/react-router'
 import { CircleUserRound } from 'lucide-react'
 import { useTranslation } from 'react-i18next'
-import { call } from '../api/client.ts'
+import { api } from '../api/client.ts'
 import { queryClient } from '../api/queries.ts'
-import { sessionPath } from '../api/session.ts'
 import { MenuButton } from '../ui/menu.tsx'
 
 export const nameOfCaller = ({ user, token, kind }: CallerView): string =>
@@ -14,7 +13,7 @@ export function AccountMenu({ caller }: { readonly caller: CallerView }) {
   const { t } = useTranslation()
   const navigate = useNavigate()
   const signOut = async (): Promise<void> => {
-    await call('DELETE', sessionPath)
+    await api.closeSession()
     // What was read with the rights of one person is not for the next.
     queryClient.clear()
     window.location.assign('/')

@@ -4,12 +4,12 @@ import { useEffect, useState } from 'react'
 import { I18nProvider } from 'react-aria-components'
 import { whenSignedOut } from '../api/client.ts'
 import { queryClient } from '../api/queries.ts'
-import { sessionPath } from '../api/session.ts'
+import { sessionKey } from '../api/session.ts'
 import { loadTexts } from '../text/texts.ts'
 import { usePreferences } from './preferences.ts'
 import { router } from './routes.tsx'
 
-whenSignedOut(() => void queryClient.invalidateQueries({ queryKey: [sessionPath] }))
+whenSignedOut(() => void queryClient.invalidateQueries({ queryKey: sessionKey }))
 
 const locales = { en: 'en-GB', zh: 'zh-CN' } as const
 

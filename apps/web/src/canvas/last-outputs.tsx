@@ -1,10 +1,9 @@
-import type { DagView, RunView } from '@celeriac/contracts/http'
 import type { JsonObject } from '@celeriac/core'
 import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { useTranslation } from 'react-i18next'
 import { useAlgorithms } from '../api/algorithms.ts'
-import { at, get } from '../api/client.ts'
+import { api } from '../api/client.ts'
 import { readDocument, type Operator } from '../document/document.ts'
 import { OperatorOutputs } from '../run/output/operator-outputs.tsx'
 import { Note } from '../ui/fault.tsx'
@@ -15,20 +14,12 @@ import { Loaded } from '../ui/loaded.tsx'
 const mostRuns = 5
 
 async function lastSuccess(dag: string, operator: string, signal: AbortSignal) {
-  const { items } = await get<{ readonly items: readonly { readonly id: string }[] }>(
-    '/api/v1/runs',
-    { dag, limit: mostRuns },
-    signal,
-  )
+  const { items } = await api.listRuns({ dag, limit: mostRuns }, { signal })
   for (const { id } of items) {
-    const run = await get<RunView>(at`/api/v1/runs/${id}`, {}, signal)
+    const run = await api.getRun(id, { signal })
     const task = run.operators.find((each) => each.id === operator && each.state === 'succeeded')
     if (task === undefined) continue
-    const { document } = await get<DagView>(
-      at`/api/v1/dags/${run.dag_id}/versions/${run.dag_version}`,
-      {},
-      signal,
-    )
+    const { document } = await api.getDagVersion(run.dag_id, run.dag_version, { signal })
     return { run, task, params: readDocument(document as JsonObject).operators.get(operator)?.params }
   }
   return null

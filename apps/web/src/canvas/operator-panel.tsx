@@ -2,6 +2,7 @@ import type { DatasetView } from '@celeriac/contracts/http'
 import type { JsonValue } from '@celeriac/core'
 import { useMemo, useState } from 'react'
 import { useTranslation } from 'react-i18next'
+import { requests } from '../api/client.ts'
 import { useAlgorithmName, useAlgorithms } from '../api/algorithms.ts'
 import { useRead } from '../api/queries.ts'
 import {
@@ -30,7 +31,7 @@ import { withSuggestion } from './problem-places.ts'
 import { useTitles } from './titles.ts'
 
 export const useDatasets = (): readonly DatasetView[] =>
-  useRead<{ readonly items: readonly DatasetView[] }>('/api/v1/datasets', { limit: 200 }).data?.items ?? none
+  useRead(requests.listDatasets({ limit: 200 })).data?.items ?? none
 const none: readonly DatasetView[] = []
 const settings: ReadonlySet<string> = new Set<OperatorSetting>([
   'retries',

@@ -1,7 +1,7 @@
 import type { LucideIcon } from 'lucide-react'
 import { useState, type ReactNode } from 'react'
 import { useTranslation } from 'react-i18next'
-import { useChange } from '../api/queries.ts'
+import { useChange, type Resource } from '../api/queries.ts'
 import { useMay, type Role } from '../api/session.ts'
 import { Button, IconButton } from '../ui/button.tsx'
 import { Dialog } from '../ui/dialog.tsx'
@@ -18,8 +18,8 @@ export interface ActButtonProps {
   /** What it means, in a sentence. */
   readonly meaning: ReactNode
   readonly act: () => Promise<unknown>
-  /** What begins with it is read again. */
-  readonly changes: string
+  /** Read again afterwards. */
+  readonly changes: Resource
   readonly role?: Role
   /** Another reason than the role. */
   readonly whyNot?: string | null

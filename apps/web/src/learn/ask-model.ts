@@ -1,5 +1,5 @@
 import type { PredictionsView } from '@celeriac/contracts/http'
-import { at, send } from '../api/client.ts'
+import { api } from '../api/client.ts'
 import type { Cell, CellRow } from './signature.ts'
 
 export interface Answer extends PredictionsView {
@@ -23,11 +23,13 @@ export function totalMs(timing: string | null): number | null {
 }
 
 export async function askModel({ model, version, rows, columns }: Question): Promise<Answer> {
-  const response = await send('POST', at`/api/v1/models/${model}/predict`, {
-    query: { version },
+  let ms: number | null = null
+  const answer = await api.predict(
+    model,
     // Shown beside the form, so a model that is being loaded may take its time.
-    body: { rows, ...(columns && { columns }), timeout: 30 },
-  })
-  const answer = (await response.json()) as PredictionsView
-  return { ...answer, ms: totalMs(response.headers.get('server-timing')) }
+    { rows, columns, timeout: 30 },
+    { version: version ?? undefined },
+    { onResponse: ({ headers }) => (ms = totalMs(headers.get('server-timing'))) },
+  )
+  return { ...answer, ms }
 }

@@ -1,13 +1,12 @@
 import type { DatasetPreviewView } from '@celeriac/contracts/http'
-import { at } from '../api/client.ts'
+import { requests } from '../api/client.ts'
 import { useRead } from '../api/queries.ts'
 import type { ColumnProfile } from '../report/sidecar.ts'
 
 /** As many rows as a scatter needs to say something; tables show the first of them. */
 const previewRows = 1_000
 
-export const useDatasetPreview = (id: number) =>
-  useRead<DatasetPreviewView>(at`/api/v1/datasets/${id}/preview`, { rows: previewRows })
+export const useDatasetPreview = (id: number) => useRead(requests.previewDataset(id, { rows: previewRows }))
 
 type PreviewColumn = DatasetPreviewView['columns'][number]
 

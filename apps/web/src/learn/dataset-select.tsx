@@ -1,6 +1,5 @@
-import type { DatasetView } from '@celeriac/contracts/http'
 import { useTranslation } from 'react-i18next'
-import { at } from '../api/client.ts'
+import { requests } from '../api/client.ts'
 import { useRead } from '../api/queries.ts'
 import { Select } from '../ui/fields.tsx'
 import { useFormats } from '../ui/format.tsx'
@@ -15,7 +14,7 @@ export interface DatasetSelectProps {
 export function DatasetSelect({ value, onChange, fault }: DatasetSelectProps) {
   const { t } = useTranslation('data')
   const { number } = useFormats()
-  const { data } = useRead<{ readonly items: readonly DatasetView[] }>('/api/v1/datasets', { limit: 200 })
+  const { data } = useRead(requests.listDatasets({ limit: 200 }))
   const chosen = useDataset(value).data
   const items = data?.items ?? []
   const all = chosen === undefined || items.some(({ id }) => id === chosen.id) ? items : [chosen, ...items]
@@ -35,5 +34,4 @@ export function DatasetSelect({ value, onChange, fault }: DatasetSelectProps) {
   )
 }
 
-export const useDataset = (id: number | null) =>
-  useRead<DatasetView>(at`/api/v1/datasets/${id ?? 0}`, {}, { isOff: id === null })
+export const useDataset = (id: number | null) => useRead(requests.getDataset(id ?? 0), { isOff: id === null })

@@ -1,7 +1,7 @@
 import type { DatasetView } from '@celeriac/contracts/http'
 import { Trash2 } from 'lucide-react'
 import { useTranslation } from 'react-i18next'
-import { at, call } from '../api/client.ts'
+import { api } from '../api/client.ts'
 import { ActButton } from './act-button.tsx'
 
 export interface RemoveDatasetProps {
@@ -20,10 +20,10 @@ export function RemoveDataset({ dataset: { id, name }, isShort = false, onRemove
       title={t('remove.title', { name })}
       meaning={t('remove.meaning')}
       act={async () => {
-        await call('DELETE', at`/api/v1/datasets/${id}`)
+        await api.deleteDataset(id)
         await onRemoved?.()
       }}
-      changes="/api/v1/datasets"
+      changes="datasets"
       isDangerous
       isShort={isShort}
     />

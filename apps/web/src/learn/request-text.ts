@@ -1,4 +1,5 @@
 /** The same request for a terminal and for a program. The token is read from the environment: it is never in the text. */
+import { formatUrl, requests } from '@celeriac/client'
 import type { CellRow } from './signature.ts'
 
 export interface PredictRequest {
@@ -10,7 +11,7 @@ export interface PredictRequest {
 }
 
 const addressOf = ({ server, model, version }: PredictRequest): string =>
-  `${server}/api/v1/models/${encodeURIComponent(model)}/predict${version === null ? '' : `?version=${version}`}`
+  formatUrl(server, requests.predict(model, { rows: [] }, { version: version ?? undefined }))
 
 /** Inside of single quotes only a single quote has a meaning. */
 const quoted = (text: string): string => `'${text.replaceAll("'", String.raw`'\''`)}'`

@@ -1,7 +1,8 @@
+import { hasTaskEnded } from '@celeriac/client'
 import type { TaskView } from '@celeriac/contracts/http'
 import { useTranslation } from 'react-i18next'
 import { useAlgorithmName, useAlgorithms } from '../api/algorithms.ts'
-import { at, post } from '../api/client.ts'
+import { api } from '../api/client.ts'
 import { useChange } from '../api/queries.ts'
 import { useMay } from '../api/session.ts'
 import { errorText } from '../text/server-text.ts'
@@ -13,7 +14,6 @@ import { State } from '../ui/state.tsx'
 import { LinkButton } from './link-button.tsx'
 import { Progress } from './progress.tsx'
 import styles from './task-progress.module.css'
-import { hasEnded } from './use-task.ts'
 
 /** How far a run has come, stage by stage, as the operators tell it. */
 export function TaskProgress({ task }: { readonly task: TaskView }) {
@@ -22,8 +22,8 @@ export function TaskProgress({ task }: { readonly task: TaskView }) {
   const algorithms = useAlgorithms()
   const nameOf = useAlgorithmName()
   const mayCancel = useMay('editor')
-  const cancel = useChange(() => post(at`/api/v1/tasks/${task.id}/cancel`), '/api/v1/tasks')
-  const isOver = hasEnded(task)
+  const cancel = useChange(() => api.cancelTask(task.id), 'tasks')
+  const isOver = hasTaskEnded(task)
   return (
     <Stack>
       <Progress

@@ -1,5 +1,5 @@
-import type { DatasetView, ProblemDetails } from '@celeriac/contracts/http'
-import { ApiError, addressOf } from '../api/client.ts'
+import type { DatasetView } from '@celeriac/contracts/http'
+import { api } from '../api/client.ts'
 import { queryOf, type OptionTexts } from './reading-options.ts'
 
 export interface Upload {
@@ -18,34 +18,19 @@ export interface UploadOptions {
   readonly signal: AbortSignal
 }
 
-/** By XMLHttpRequest: `fetch` does not tell how much of a body was sent. */
 export const uploadDataset = (
   { file, name, rename, options = {}, replaces }: Upload,
   { onProgress, signal }: UploadOptions,
 ): Promise<DatasetView> =>
-  new Promise((resolve, reject) => {
-    const request = new XMLHttpRequest()
-    const address = addressOf('/api/v1/datasets', {
-      name,
+  api.uploadDataset(
+    file,
+    {
+      name: name === '' ? undefined : name,
       ...queryOf(options),
       // As one object: names may hold a colon.
-      ...(Object.keys(rename).length > 0 && { rename: JSON.stringify(rename) }),
-      ...(replaces !== undefined && { id: replaces, replace: 'true' }),
+      ...(Object.keys(rename).length > 0 && { rename }),
+      ...(replaces !== undefined && { id: replaces, replace: true }),
       ...(/\.parquet$/i.test(file.name) && { format: 'parquet' }),
-    })
-    request.open('POST', address)
-    request.responseType = 'json'
-    request.setRequestHeader('accept', 'application/json')
-    request.setRequestHeader('content-type', 'application/octet-stream')
-    request.setRequestHeader('x-celeriac-console', '1')
-    request.upload.addEventListener('progress', ({ loaded, total }) => onProgress(total && loaded / total))
-    request.addEventListener('load', () => {
-      const answer = request.response as unknown
-      if (request.status < 300) resolve(answer as DatasetView)
-      else reject(new ApiError(request.status, (answer ?? {}) as Partial<ProblemDetails>))
-    })
-    request.addEventListener('error', () => reject(new ApiError(0, { code: 'NETWORK' })))
-    request.addEventListener('abort', () => reject(signal.reason as Error))
-    signal.addEventListener('abort', () => request.abort(), { once: true })
-    request.send(file)
-  })
+    },
+    { signal, onProgress: ({ sent, total = 0 }) => onProgress(total && sent / total) },
+  )

@@ -4,7 +4,7 @@ import { FileUp } from 'lucide-react'
 import { useEffect, useRef, useState } from 'react'
 import { DropZone, FileTrigger, type DropZoneProps } from 'react-aria-components'
 import { useTranslation } from 'react-i18next'
-import { queryClient } from '../api/queries.ts'
+import { refresh } from '../api/queries.ts'
 import { Button } from '../ui/button.tsx'
 import { Dialog } from '../ui/dialog.tsx'
 import { TextField } from '../ui/fields.tsx'
@@ -82,9 +82,7 @@ export function UploadDialog({ opened, onClose }: { readonly opened: Opened; rea
         },
         { onProgress: setShare, signal: controller.signal },
       )
-      await queryClient.invalidateQueries({
-        predicate: ({ queryKey: [path] }) => String(path).startsWith('/api/v1/datasets'),
-      })
+      await refresh('datasets')
       onClose()
       await navigate({ to: '/datasets/$dataset', params: { dataset: String(made.id) } })
     } catch (cause) {

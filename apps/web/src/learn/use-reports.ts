@@ -1,7 +1,7 @@
-import type { OutputView, RunView } from '@celeriac/contracts/http'
+import type { OutputView } from '@celeriac/contracts/http'
 import { useQueries } from '@tanstack/react-query'
-import { at, get } from '../api/client.ts'
-import { useRead } from '../api/queries.ts'
+import { requests } from '../api/client.ts'
+import { readQuery, useRead } from '../api/queries.ts'
 import type { ReportChart, Sidecar } from '../report/sidecar.ts'
 
 /**
@@ -9,7 +9,7 @@ import type { ReportChart, Sidecar } from '../report/sidecar.ts'
  * None while they are read, or when the run is gone.
  */
 export function useReports(runId: string | null, deployedBy?: string): readonly ReportChart[] {
-  const { data: run } = useRead<RunView>(at`/api/v1/runs/${runId ?? ''}`, {}, { isOff: runId === null })
+  const { data: run } = useRead(requests.getRun(runId ?? ''), { isOff: runId === null })
   const operators = run?.operators ?? []
   const before = operators.find(({ id }) => id === deployedBy)?.upstream
   const places = operators
@@ -17,14 +17,10 @@ export function useReports(runId: string | null, deployedBy?: string): readonly 
     .flatMap(({ id, outputs }) =>
       Object.entries(outputs)
         .filter(([, { type }]) => type === 'Report')
-        .map(([port]) => at`/api/v1/runs/${runId ?? ''}/operators/${id}/outputs/${port}`),
+        .map(([port]) => requests.getOutput(runId ?? '', id, port)),
     )
   return useQueries({
-    queries: places.map((place) => ({
-      queryKey: [place, {}],
-      queryFn: () => get<OutputView>(place),
-      staleTime: Infinity,
-    })),
+    queries: places.map((place) => ({ ...readQuery(place), staleTime: Infinity })),
     combine: allCharts,
   })
 }

@@ -1,6 +1,6 @@
-import type { ModelView, OutputView, RunView } from '@celeriac/contracts/http'
+import type { ModelView } from '@celeriac/contracts/http'
 import { useQuery } from '@tanstack/react-query'
-import { at, get } from '../api/client.ts'
+import { api } from '../api/client.ts'
 import { inputsOf, type Input } from './signature.ts'
 
 /** Tables that are looked at: the one that was read stands in front. */
@@ -14,10 +14,10 @@ async function readSampleRows(
   runId: string,
   inputs: readonly Input[],
 ): Promise<readonly Readonly<Record<string, unknown>>[]> {
-  const { operators } = await get<RunView>(at`/api/v1/runs/${runId}`)
+  const { operators } = await api.getRun(runId)
   const tables = operators.filter(({ outputs }) => outputs['0']?.type === 'Table').slice(0, mostTables)
   for (const { id } of tables) {
-    const { preview } = await get<OutputView>(at`/api/v1/runs/${runId}/operators/${id}/outputs/0`)
+    const { preview } = await api.getOutput(runId, id, 0)
     const columns = preview?.columns ?? []
     if (preview === null || !inputs.every(({ name }) => columns.includes(name))) continue
     return preview.rows.map((row) => Object.fromEntries(columns.map((name, index) => [name, row[index]])))

@@ -1,17 +1,14 @@
-import type { DagView, RunView } from '@celeriac/contracts/http'
 import type { JsonObject } from '@celeriac/core'
-import { at } from '../api/client.ts'
+import { requests } from '../api/client.ts'
 import { useRead } from '../api/queries.ts'
 import { readDocument } from '../document/document.ts'
 
 /** Ids of the data sets that a run read, by its document. None while that is read, or when the run is gone. */
 export function useTrainingData(runId: string): readonly number[] {
-  const { data: run } = useRead<RunView>(at`/api/v1/runs/${runId}`)
-  const { data: dag } = useRead<DagView>(
-    at`/api/v1/dags/${run?.dag_id ?? ''}/versions/${run?.dag_version ?? 0}`,
-    {},
-    { isOff: run === undefined },
-  )
+  const { data: run } = useRead(requests.getRun(runId))
+  const { data: dag } = useRead(requests.getDagVersion(run?.dag_id ?? '', run?.dag_version ?? 0), {
+    isOff: run === undefined,
+  })
   if (dag === undefined) return []
   const ids = [...readDocument(dag.document as JsonObject).operators.values()].map(({ params }) =>
     Number(params['data_id'] ?? 0),

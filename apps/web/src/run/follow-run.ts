@@ -1,6 +1,6 @@
+import { pause } from '@celeriac/client'
 import type { RunEventView } from '@celeriac/contracts/http'
-import { createParser } from 'eventsource-parser'
-import { ApiError, at, send } from '../api/client.ts'
+import { api, ApiError } from '../api/client.ts'
 
 /** As often as a run is asked for while too many watch already. */
 const askEveryMs = 5_000
@@ -26,18 +26,20 @@ export async function followRun(
   while (!isOver()) {
     let pauseMs: number
     try {
-      const response = await send('GET', at`/api/v1/runs/${id}/events`, {
-        signal,
-        headers: { accept: 'text/event-stream', 'last-event-id': lastId },
-      })
-      if (response.status === 204 || response.body === null) return onGap()
+      let status = 0
       let hasEnded = false
-      await readEvents(response.body, (event) => {
+      const events = api.watchRun(id, {
+        signal,
+        headers: { 'last-event-id': lastId },
+        onResponse: (response) => (status = response.status),
+      })
+      for await (const event of events) {
         lastId = event.id
         failures = 0
         hasEnded ||= event.event === 'end'
         onEvent(event)
-      })
+      }
+      if (status === 204) return onGap()
       if (hasEnded) return
       pauseMs = 500
     } catch (error) {
@@ -51,33 +53,3 @@ export async function followRun(
     if (!isOver()) onGap()
   }
 }
-
-async function readEvents(
-  body: ReadableStream<Uint8Array>,
-  onEvent: (event: RunEventView) => void,
-): Promise<void> {
-  const parser = createParser({
-    onEvent: ({ event, id, data }) =>
-      onEvent({ event, id: id ?? '', data: JSON.parse(data) } as RunEventView),
-  })
-  const reader = body.getReader()
-  const decoder = new TextDecoder()
-  for (;;) {
-    const { done, value } = await reader.read()
-    if (done) return
-    parser.feed(decoder.decode(value, { stream: true }))
-  }
-}
-
-/** Ends early with the signal. */
-export const pause = (ms: number, signal: AbortSignal): Promise<void> =>
-  new Promise((resolve) => {
-    if (signal.aborted) return resolve()
-    const end = (): void => {
-      clearTimeout(timer)
-      signal.removeEventListener('abort', end)
-      resolve()
-    }
-    const timer = setTimeout(end, ms)
-    signal.addEventListener('abort', end)
-  })

@@ -1,15 +1,15 @@
+import { pause, withEvents } from '@celeriac/client'
 import type { RunEventView, RunView } from '@celeriac/contracts/http'
 import { useEffect, useState } from 'react'
-import { at, get } from '../api/client.ts'
-import { queryClient, useRead } from '../api/queries.ts'
+import { api, requests } from '../api/client.ts'
+import { keyOf, queryClient, useRead } from '../api/queries.ts'
 import { useMay } from '../api/session.ts'
 import { OperatorStates } from '../graph/operator-states.ts'
 import { useIsVisible } from '../ui/visible.ts'
-import { followRun, pause } from './follow-run.ts'
-import { isFinalRun, saysMoreNow, withEvents } from './run-changes.ts'
+import { followRun } from './follow-run.ts'
+import { isFinalRun, saysMoreNow } from './run-changes.ts'
 
-export const runPath = (id: string): string => at`/api/v1/runs/${id}`
-const keyOf = (id: string) => [runPath(id), {}]
+export const runKey = (id: string) => keyOf(requests.getRun(id))
 
 /** Changes are drawn together: an eye sees no more. */
 const drawEveryMs = 200
@@ -18,7 +18,7 @@ const readEveryMs = (operators: number): number => 1_500 + operators * 5
 
 /** A run that stays up to date while somebody looks at it. */
 export function useLiveRun(id: string) {
-  const run = useRead<RunView>(runPath(id))
+  const run = useRead(requests.getRun(id))
   const isVisible = useIsVisible()
   // A stream that was refused for want of a session begins again with the next one.
   const isSignedIn = useMay('viewer')
@@ -43,7 +43,7 @@ function keepUpToDate(id: string, signal: AbortSignal): void {
     drawing = undefined
     const events = waiting
     waiting = []
-    const now = queryClient.setQueryData<RunView>(keyOf(id), (old) => old && withEvents(old, events))
+    const now = queryClient.setQueryData<RunView>(runKey(id), (old) => old && withEvents(old, events))
     if (now !== undefined && saysMoreNow(events)) void read(readEveryMs(now.operators.length))
   }
   const read = async (thenWaitMs: number): Promise<void> => {
@@ -51,9 +51,9 @@ function keepUpToDate(id: string, signal: AbortSignal): void {
     isReading = true
     await pause(Math.min(thenWaitMs, 300), signal)
     sinceRead = []
-    const fresh = await get<RunView>(runPath(id), {}, signal).catch(() => null)
+    const fresh = await api.getRun(id, { signal }).catch(() => null)
     if (fresh !== null && !signal.aborted)
-      queryClient.setQueryData<RunView>(keyOf(id), withEvents(fresh, sinceRead))
+      queryClient.setQueryData<RunView>(runKey(id), withEvents(fresh, sinceRead))
     await pause(thenWaitMs, signal)
     isReading = false
   }
@@ -63,13 +63,13 @@ function keepUpToDate(id: string, signal: AbortSignal): void {
     if (event.event === 'end') {
       // The whole of it, once more: nobody tells of it any more.
       clearTimeout(drawing)
-      void queryClient.invalidateQueries({ queryKey: [runPath(id)] })
+      void queryClient.invalidateQueries({ queryKey: runKey(id) })
     } else drawing ??= setTimeout(draw, drawEveryMs)
   }
   signal.addEventListener('abort', () => clearTimeout(drawing), { once: true })
   void followRun(id, signal, {
     onEvent,
-    onGap: () => void queryClient.invalidateQueries({ queryKey: [runPath(id)] }),
+    onGap: () => void queryClient.invalidateQueries({ queryKey: runKey(id) }),
   })
 }
 

@@ -4,7 +4,7 @@ import type { AlgorithmManifest } from '@celeriac/dag'
 import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
 import { useAlgorithmName, useAlgorithms } from '../api/algorithms.ts'
-import { at } from '../api/client.ts'
+import { requests } from '../api/client.ts'
 import { useRead } from '../api/queries.ts'
 import {
   emptyDocumentWith,
@@ -28,7 +28,7 @@ export interface RunGraph extends GraphData {
 }
 
 export function useRunGraph({ dag_id: dag, dag_version: version }: Pick<RunView, 'dag_id' | 'dag_version'>) {
-  const read = useRead<DagView>(at`/api/v1/dags/${dag}/versions/${version}`)
+  const read = useRead(requests.getDagVersion(dag, version))
   const algorithms = useAlgorithms()
   const nameOf = useAlgorithmName()
   const view = read.data

@@ -1,7 +1,7 @@
-import type { OperatorExplanationView, RunExplanationView } from '@celeriac/contracts/http'
+import type { RunExplanationView } from '@celeriac/contracts/http'
 import { Lightbulb } from 'lucide-react'
 import { useTranslation } from 'react-i18next'
-import { at } from '../api/client.ts'
+import { requests } from '../api/client.ts'
 import { useRead } from '../api/queries.ts'
 import { Loaded } from '../ui/loaded.tsx'
 import { useNamedText } from '../text/named-text.ts'
@@ -45,22 +45,14 @@ export function Reasons({ from, isOpen = false }: { readonly from: Explanation; 
 
 /** Why an operator is where it is, asked again while it is there. */
 export function WhyOperator({ run, operator }: { readonly run: string; readonly operator: string }) {
-  const explanation = useRead<OperatorExplanationView>(
-    at`/api/v1/runs/${run}/operators/${operator}/explain`,
-    {},
-    { everyMs: 3_000 },
-  )
+  const explanation = useRead(requests.explainOperator(run, operator), { everyMs: 3_000 })
   return <Loaded from={explanation}>{(loaded) => <Reasons from={loaded} />}</Loaded>
 }
 
 /** Why a run does not go on: one sentence. */
 export function WhyRun({ run }: { readonly run: string }) {
   const textOf = useReasonText()
-  const { data } = useRead<RunExplanationView>(
-    at`/api/v1/runs/${run}/explain`,
-    { limit: 1 },
-    { everyMs: 3_000 },
-  )
+  const { data } = useRead(requests.explainRun(run, { limit: 1 }), { everyMs: 3_000 })
   const first = data?.reasons[0]
   if (data === undefined) return null
   return <strong className={styles['line']}>{first === undefined ? data.summary : textOf(first)}</strong>

@@ -7,6 +7,8 @@ afterEach(() => {
 })
 
 const event = (name: string, id: string): string => `event: ${name}\nid: ${id}\ndata: {}\n\n`
+const stream = (text: string): Response =>
+  new Response(text, { headers: { 'content-type': 'text/event-stream' } })
 const refusal = (status: number, code: string): Response => Response.json({ code }, { status })
 
 /** What a follower does with these answers, with the time on a clock of the test's own. */
@@ -28,8 +30,8 @@ async function follow(...answers: (Response | 'unreachable')[]): Promise<string[
 }
 
 test('a stream that breaks in the middle of an event goes on after the last whole one', async () => {
-  const broken = new Response(event('snapshot', '1') + event('operator', '2').slice(0, -3))
-  expect(await follow(broken, new Response(event('end', '3')))).toEqual([
+  const broken = stream(event('snapshot', '1') + event('operator', '2').slice(0, -3))
+  expect(await follow(broken, stream(event('end', '3')))).toEqual([
     'asks at 0 after ""',
     'snapshot',
     'reads the run',
@@ -46,7 +48,7 @@ test('a server that is away is asked less and less often, but at least every 15 
 })
 
 test('while too many watch, the run is read every 5 seconds until a stream is free', async () => {
-  expect(await follow(refusal(503, 'STREAM_LIMIT'), new Response(event('end', '1')))).toEqual([
+  expect(await follow(refusal(503, 'STREAM_LIMIT'), stream(event('end', '1')))).toEqual([
     'asks at 0 after ""',
     'reads the run',
     'asks at 5000 after ""',

@@ -1,6 +1,7 @@
+import { withEvents } from '@celeriac/client'
 import type { OperatorChangeView, RunEventView } from '@celeriac/contracts/http'
 import { describe, expect, it } from 'vitest'
-import { endOf, saysMoreNow, withEvents } from '../../src/run/run-changes.ts'
+import { endOf, saysMoreNow } from '../../src/run/run-changes.ts'
 import { anOperator, aRun, at } from './an-operator.ts'
 
 const changed = (given: Partial<OperatorChangeView> & { readonly id: string }): RunEventView => ({

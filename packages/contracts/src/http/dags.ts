@@ -107,6 +107,11 @@ export const baseVersionField = countSchema(0)
     'The version that this edit is based on, or 0 for a new DAG. If it is not the newest version, the response is 409 and nothing is registered.',
   )
 
+export const registerDagQuerySchema = z.strictObject({
+  name: textSchema(200).optional().describe("Name of the DAG; default: the document's own."),
+  base_version: baseVersionField,
+})
+
 /** An operator of a DAG version as the engine will run it: defaults filled in, executor chosen. */
 export const dagOperatorSchema = named(
   'DagOperator',

@@ -6,6 +6,7 @@ import {
   flagSchema,
   instantSchema,
   jsonObjectSchema,
+  pageQuerySchema,
   pageSchema,
   proseSchema,
   textSchema,
@@ -53,6 +54,9 @@ export const modelSchema = named(
   }),
 )
 export type ModelView = z.output<typeof modelSchema>
+export const modelsQuerySchema = pageQuerySchema.extend({
+  name: textSchema(200).optional().describe('Only versions of this model.'),
+})
 export const modelPageSchema = pageSchema('ModelPage', modelSchema)
 
 /** Query of a model: by version, by alias, or (neither) the newest. */

@@ -1,6 +1,8 @@
 import { z } from 'zod'
 import { fieldChangeSchema } from '../reuse.ts'
 import { flagSchema, jsonObjectSchema, textSchema } from './common.ts'
+import { registerDagQuerySchema } from './dags.ts'
+import { parametersQueryField } from './run-context.ts'
 import { named } from './schema-registry.ts'
 
 const operatorIds = z
@@ -36,6 +38,10 @@ export const selectionQueryFields = {
   move_aliases: flagSchema.optional().describe(aboutAliases),
 }
 export type SelectionRequest = z.output<z.ZodObject<typeof selectionFields>>
+
+export const planRunQuerySchema = registerDagQuerySchema
+  .pick({ name: true })
+  .extend({ parameters: parametersQueryField, ...selectionQueryFields })
 
 export const runPlanSchema = named(
   'RunPlan',

@@ -13,10 +13,11 @@ import {
   problemSchema,
   textSchema,
 } from './common.ts'
-import { givenParametersSchema, runContextField } from './run-context.ts'
-import { selectionFields } from './run-plans.ts'
+import { registerDagQuerySchema } from './dags.ts'
+import { givenParametersSchema, parametersQueryField, runContextField } from './run-context.ts'
+import { selectionFields, selectionQueryFields } from './run-plans.ts'
 import { documentScheduleField } from './schedules.ts'
-import { poolChoiceFields } from './pools.ts'
+import { poolChoiceFields, poolChoiceQuery } from './pools.ts'
 import { named } from './schema-registry.ts'
 
 const runFields = {
@@ -70,6 +71,12 @@ export const runsQuerySchema = pageQuerySchema.extend({
 })
 
 /** Answer to a submission. `is_new` is false when the idempotency key had already created the run. */
+export const submitRunQuerySchema = registerDagQuerySchema.extend({
+  parameters: parametersQueryField,
+  ...selectionQueryFields,
+  ...poolChoiceQuery,
+})
+
 export const submittedRunSchema = named(
   'SubmittedRun',
   z.object({

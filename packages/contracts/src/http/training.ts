@@ -15,6 +15,15 @@ export const outputFormats = ['parquet', 'csv'] as const
 /** `spreadsheet` is CSV in which text stays text when Excel or LibreOffice opens it. */
 export const downloadFormats = [...outputFormats, 'spreadsheet'] as const
 
+export const downloadQuerySchema = z.strictObject({
+  format: z
+    .enum(downloadFormats)
+    .default('parquet')
+    .describe(
+      '`csv` is exact, for programs. `spreadsheet` is CSV for Excel and LibreOffice: text that they would run as a formula or change has an apostrophe in front.',
+    ),
+})
+
 /** Steps that may stand in front of a trainer; each is the algorithm `algo_local_<step>`. */
 export const trainTransforms = [
   'fill_missing',

@@ -1,5 +1,5 @@
-import type { AuditEntryView } from '@celeriac/contracts/http'
 import { useTranslation } from 'react-i18next'
+import { requests } from '../../api/client.ts'
 import { usePages } from '../../api/queries.ts'
 import { Button } from '../../ui/button.tsx'
 import { Fault } from '../../ui/fault.tsx'
@@ -10,7 +10,7 @@ import { Table } from '../../ui/table.tsx'
 export function AuditTab() {
   const { t } = useTranslation('admin')
   const { t: common } = useTranslation()
-  const entries = usePages<AuditEntryView>('/api/v1/audit', { limit: 50 })
+  const entries = usePages(requests.listAudit({ limit: 50 }))
   return (
     <Stack>
       <Fault error={entries.error} />

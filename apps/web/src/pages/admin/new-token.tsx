@@ -1,7 +1,6 @@
-import type { TokenView } from '@celeriac/contracts/http'
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
-import { post } from '../../api/client.ts'
+import { api } from '../../api/client.ts'
 import { useChange } from '../../api/queries.ts'
 import { CodeBlock } from '../../learn/code-block.tsx'
 import { Button } from '../../ui/button.tsx'
@@ -9,7 +8,6 @@ import { Dialog } from '../../ui/dialog.tsx'
 import { Fault, Note } from '../../ui/fault.tsx'
 import { Select, TextField } from '../../ui/fields.tsx'
 import { Stack } from '../../ui/page.tsx'
-import { tokensPath } from './tokens-path.ts'
 
 const days = ['7', '30', '90', '365'] as const
 
@@ -19,14 +17,7 @@ export function NewToken({ onClose }: { readonly onClose: () => void }) {
   const { t: common } = useTranslation()
   const [name, setName] = useState('')
   const [lifetime, setLifetime] = useState<(typeof days)[number]>('90')
-  const make = useChange(
-    () =>
-      post<{ readonly secret: string; readonly token: TokenView }>(tokensPath, {
-        name,
-        expires_in_days: Number(lifetime),
-      }),
-    tokensPath,
-  )
+  const make = useChange(() => api.createToken({ name, expires_in_days: Number(lifetime) }), 'tokens')
   const secret = make.data?.secret
   return (
     <Dialog

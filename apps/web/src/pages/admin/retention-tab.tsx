@@ -1,14 +1,12 @@
-import type { RetentionPreviewView, RetentionView } from '@celeriac/contracts/http'
 import { Trash2 } from 'lucide-react'
 import { useTranslation } from 'react-i18next'
-import { post } from '../../api/client.ts'
+import { api, requests } from '../../api/client.ts'
 import { useRead } from '../../api/queries.ts'
 import { ActButton } from '../../learn/act-button.tsx'
 import { useFormats, When } from '../../ui/format.tsx'
 import { Loaded } from '../../ui/loaded.tsx'
 import { Card, Facts, Stack } from '../../ui/page.tsx'
 
-const path = '/api/v1/retention'
 const kinds = ['runs', 'logs', 'artifacts', 'audit', 'model_versions'] as const
 const dayS = 86_400
 
@@ -16,8 +14,8 @@ const dayS = 86_400
 export function RetentionTab() {
   const { t } = useTranslation('admin')
   const { bytes } = useFormats()
-  const retention = useRead<RetentionView>(path, {}, { everyMs: 5_000 })
-  const preview = useRead<RetentionPreviewView>(`${path}/preview`)
+  const retention = useRead(requests.getRetention(), { everyMs: 5_000 })
+  const preview = useRead(requests.previewRetention())
   return (
     <Stack>
       <Card title={t('retention.policy')}>
@@ -47,8 +45,8 @@ export function RetentionTab() {
             label={t('retention.start')}
             title={t('retention.start')}
             meaning={t('retention.meaning')}
-            act={() => post(path)}
-            changes={path}
+            act={() => api.startRetention()}
+            changes="retention"
           />
         }
       >

@@ -1,8 +1,7 @@
-import type { TokenView } from '@celeriac/contracts/http'
 import { KeyRound, Trash2 } from 'lucide-react'
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
-import { at, call } from '../../api/client.ts'
+import { api, requests } from '../../api/client.ts'
 import { usePages } from '../../api/queries.ts'
 import { ActButton } from '../../learn/act-button.tsx'
 import { Button } from '../../ui/button.tsx'
@@ -11,13 +10,12 @@ import { When } from '../../ui/format.tsx'
 import { Row, Stack } from '../../ui/page.tsx'
 import { Table } from '../../ui/table.tsx'
 import { NewToken } from './new-token.tsx'
-import { tokensPath } from './tokens-path.ts'
 
 /** API tokens: those of whoever looks, or of everybody. */
 export function TokensTab({ isOfAll = false }: { readonly isOfAll?: boolean }) {
   const { t } = useTranslation('admin')
   const { t: common } = useTranslation()
-  const tokens = usePages<TokenView>(tokensPath, { limit: 100, all: isOfAll })
+  const tokens = usePages(requests.listTokens({ limit: 100, all: isOfAll }))
   const [isAdding, setAdding] = useState(false)
   return (
     <Stack>
@@ -60,8 +58,8 @@ export function TokensTab({ isOfAll = false }: { readonly isOfAll?: boolean }) {
                   label={t('tokens.revoke')}
                   title={t('tokens.revokeName', { name })}
                   meaning={t('tokens.revokeMeaning')}
-                  act={() => call('DELETE', at`/api/v1/tokens/${id}`)}
-                  changes={tokensPath}
+                  act={() => api.revokeToken(id)}
+                  changes="tokens"
                 />
               ),
           },

@@ -2,7 +2,7 @@ import type { UserView } from '@celeriac/contracts/http'
 import { UserPlus } from 'lucide-react'
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
-import { at, call, post } from '../../api/client.ts'
+import { api, requests } from '../../api/client.ts'
 import { useChange, usePages } from '../../api/queries.ts'
 import type { Role } from '../../api/session.ts'
 import { Button } from '../../ui/button.tsx'
@@ -13,18 +13,17 @@ import { When } from '../../ui/format.tsx'
 import { Row, Stack } from '../../ui/page.tsx'
 import { Table } from '../../ui/table.tsx'
 
-const path = '/api/v1/users'
 const roles: readonly Role[] = ['viewer', 'editor', 'admin']
 
 export function UsersTab() {
   const { t } = useTranslation('admin')
   const { t: common } = useTranslation()
-  const users = usePages<UserView>(path, { limit: 100 })
+  const users = usePages(requests.listUsers({ limit: 100 }))
   const [isAdding, setAdding] = useState(false)
   const change = useChange(
     ({ id, ...body }: Pick<UserView, 'id'> & Partial<Pick<UserView, 'role' | 'disabled'>>) =>
-      call('PATCH', at`/api/v1/users/${id}`, { body }),
-    path,
+      api.patchUser(id, body),
+    'users',
   )
   const choices = roles.map((role) => ({ value: role, label: t(`roles.${role}`) }))
   return (
@@ -86,7 +85,7 @@ function NewUser({ onClose }: { readonly onClose: () => void }) {
     password: '',
     role: 'viewer',
   })
-  const add = useChange(() => post(path, user), path)
+  const add = useChange(() => api.createUser(user), 'users')
   return (
     <Dialog
       title={t('users.new')}

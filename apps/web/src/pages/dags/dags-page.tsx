@@ -1,8 +1,8 @@
-import type { ListedDagView } from '@celeriac/contracts/http'
 import { Link, useNavigate } from '@tanstack/react-router'
 import { FolderOpen, Play, Plus } from 'lucide-react'
 import { useRef } from 'react'
 import { useTranslation } from 'react-i18next'
+import { requests } from '../../api/client.ts'
 import { usePages } from '../../api/queries.ts'
 import { nameOfCaller } from '../../app/account-menu.tsx'
 import { useSession, useMay } from '../../api/session.ts'
@@ -26,7 +26,7 @@ export function DagsPage() {
   const mayEdit = useMay('editor')
   const caller = useSession().data?.caller
   const [search, setSearch] = useSearchState<string>('search', '')
-  const dags = usePages<ListedDagView>('/api/v1/dags', { search: search.trim() }, { everyMs: 5_000 })
+  const dags = usePages(requests.listDags({ search: search.trim() }), { everyMs: 5_000 })
   const run = useStartRun()
   const file = useRef<HTMLInputElement>(null)
   const whyNot = mayEdit ? null : common('needsRole', { role: 'editor' })

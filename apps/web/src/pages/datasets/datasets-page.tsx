@@ -1,9 +1,9 @@
-import type { DatasetView } from '@celeriac/contracts/http'
 import { Link } from '@tanstack/react-router'
 import { GraduationCap, Upload } from 'lucide-react'
 import { useState } from 'react'
 import { DropZone } from 'react-aria-components'
 import { useTranslation } from 'react-i18next'
+import { requests } from '../../api/client.ts'
 import { usePages } from '../../api/queries.ts'
 import { useMay } from '../../api/session.ts'
 import { LinkButton } from '../../learn/link-button.tsx'
@@ -23,8 +23,7 @@ export function DatasetsPage() {
   const { bytes, number } = useFormats()
   const mayUpload = useMay('editor')
   const [upload, setUpload] = useState<Opened | null>(null)
-  const { items, data, error, refetch, hasNextPage, fetchNextPage } =
-    usePages<DatasetView>('/api/v1/datasets')
+  const { items, data, error, refetch, hasNextPage, fetchNextPage } = usePages(requests.listDatasets())
   const whyNot = mayUpload ? null : common('needsRole', { role: 'editor' })
   return (
     <Page

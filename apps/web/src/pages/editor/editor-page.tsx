@@ -1,10 +1,9 @@
-import type { DagView } from '@celeriac/contracts/http'
 import { useParams } from '@tanstack/react-router'
 import { useEffect, useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { nameOfCaller } from '../../app/account-menu.tsx'
 import { useAlgorithms } from '../../api/algorithms.ts'
-import { at } from '../../api/client.ts'
+import { requests } from '../../api/client.ts'
 import { useRead } from '../../api/queries.ts'
 import { useSession } from '../../api/session.ts'
 import { Loaded } from '../../ui/loaded.tsx'
@@ -41,7 +40,7 @@ export function EditorPage() {
 }
 
 function SavedDag({ id }: { readonly id: string }) {
-  const dag = useRead<DagView>(at`/api/v1/dags/${id}`)
+  const dag = useRead(requests.getDag(id))
   const { t } = useTranslation('editor')
   return (
     <Loaded from={dag}>

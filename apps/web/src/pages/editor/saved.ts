@@ -1,6 +1,6 @@
 import type { DagView, RegisteredDagView } from '@celeriac/contracts/http'
 import type { JsonObject } from '@celeriac/core'
-import { ApiError, call } from '../../api/client.ts'
+import { api, ApiError } from '../../api/client.ts'
 
 /** The version that the open document began from. */
 export interface Saved {
@@ -34,13 +34,7 @@ export async function register(
   text: string,
   { name, base }: { readonly name: string; readonly base: number | null },
 ): Promise<RegisteredDagView> {
-  const send = (query: Readonly<Record<string, string | number>>): Promise<RegisteredDagView> =>
-    call<RegisteredDagView>('POST', '/api/v1/dags', {
-      query,
-      body: text,
-      headers: { 'content-type': 'text/yaml' },
-    })
-  return base === null ? send({ name }) : send({ name, base_version: base })
+  return api.registerDag(text, { name: name === '' ? undefined : name, base_version: base ?? undefined })
 }
 
 export const isConflict = (error: unknown): boolean =>

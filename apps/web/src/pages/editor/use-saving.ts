@@ -1,6 +1,6 @@
 import { useNavigate } from '@tanstack/react-router'
 import { useRef, useState, type ReactNode } from 'react'
-import { queryClient } from '../../api/queries.ts'
+import { refresh } from '../../api/queries.ts'
 import type { Editor } from '../../canvas/editor-state.ts'
 import { show } from '../../canvas/navigate.ts'
 import { draftKey, dropDraft, type KeptDraft } from '../../canvas/drafts.ts'
@@ -73,9 +73,7 @@ export function useSaving({ editor, opened, draft, user, onFirstSave }: SavingOp
       }
       setSaved(next)
       setState(calm)
-      void queryClient.invalidateQueries({
-        predicate: ({ queryKey: [path] }) => String(path).startsWith('/api/v1/dags'),
-      })
+      void refresh('dags')
       return next
     } catch (error) {
       setState(isConflict(error) ? { ...calm, hasConflict: true } : { ...calm, error })

@@ -1,17 +1,13 @@
 import type { ProblemView, ValidationView } from '@celeriac/contracts/http'
 import { useEffect } from 'react'
-import { call } from '../../api/client.ts'
+import { api } from '../../api/client.ts'
 import type { Editor } from '../../canvas/editor-state.ts'
 
 /** After the last change. */
 const pauseMs = 400
 
 export const validate = (text: string, signal?: AbortSignal): Promise<ValidationView> =>
-  call<ValidationView>('POST', '/api/v1/dags/validate', {
-    body: text,
-    headers: { 'content-type': 'text/yaml' },
-    ...(signal && { signal }),
-  })
+  api.validateDag(text, { signal })
 
 /**
  * Says what is wrong with the document: at once what the page finds by itself, soon after the last change what the server

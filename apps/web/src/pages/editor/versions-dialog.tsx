@@ -1,7 +1,6 @@
-import type { DagSummaryView, DagView } from '@celeriac/contracts/http'
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
-import { at } from '../../api/client.ts'
+import { requests } from '../../api/client.ts'
 import { usePages, useRead } from '../../api/queries.ts'
 import { Button } from '../../ui/button.tsx'
 import { Dialog } from '../../ui/dialog.tsx'
@@ -24,7 +23,7 @@ export interface VersionsDialogProps {
 export function VersionsDialog({ dag, text, version, onOpen, onClose }: VersionsDialogProps) {
   const { t } = useTranslation('editor')
   const { t: common } = useTranslation()
-  const versions = usePages<DagSummaryView>(at`/api/v1/dags/${dag}/versions`, { limit: 50 })
+  const versions = usePages(requests.listDagVersions(dag, { limit: 50 }))
   const [chosen, setChosen] = useState(version ?? null)
   const shown = chosen ?? versions.items[0]?.version ?? null
   return (
@@ -68,7 +67,7 @@ function Version({
   onOpen,
 }: Pick<VersionsDialogProps, 'dag' | 'text' | 'onOpen'> & { readonly version: number }) {
   const { t } = useTranslation('editor')
-  const read = useRead<DagView>(at`/api/v1/dags/${dag}/versions/${version}`)
+  const read = useRead(requests.getDagVersion(dag, version))
   return (
     <Loaded from={read}>
       {({ source }) => (

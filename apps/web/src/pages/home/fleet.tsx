@@ -1,7 +1,8 @@
-import type { QueueView, WorkerView } from '@celeriac/contracts/http'
+import type { QueueView } from '@celeriac/contracts/http'
 import { Link } from '@tanstack/react-router'
 import { Layers, Server, TriangleAlert } from 'lucide-react'
 import { useTranslation } from 'react-i18next'
+import { requests } from '../../api/client.ts'
 import { useRead } from '../../api/queries.ts'
 import { useFormats } from '../../ui/format.tsx'
 import styles from './home.module.css'
@@ -14,12 +15,8 @@ const isInner = ({ queue }: QueueView): boolean =>
 export function Fleet() {
   const { t } = useTranslation('runs')
   const { number } = useFormats()
-  const workers = useRead<{ readonly items: readonly WorkerView[] }>(
-    '/api/v1/workers',
-    {},
-    { everyMs: 5_000 },
-  )
-  const queues = useRead<{ readonly items: readonly QueueView[] }>('/api/v1/queues', {}, { everyMs: 5_000 })
+  const workers = useRead(requests.listWorkers(), { everyMs: 5_000 })
+  const queues = useRead(requests.listQueues(), { everyMs: 5_000 })
   const alive = workers.data?.items.filter((worker) => worker.alive) ?? []
   const sum = (of: 'active' | 'concurrency'): number =>
     alive.reduce((total, worker) => total + (worker[of] ?? 0), 0)

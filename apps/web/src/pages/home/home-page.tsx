@@ -1,6 +1,7 @@
-import type { CallerView, ListedDagView, RunSummaryView } from '@celeriac/contracts/http'
+import type { CallerView, ListedDagView } from '@celeriac/contracts/http'
 import { Link } from '@tanstack/react-router'
 import { useTranslation } from 'react-i18next'
+import { requests } from '../../api/client.ts'
 import { useRead } from '../../api/queries.ts'
 import { useSession } from '../../api/session.ts'
 import { nameOfCaller } from '../../app/account-menu.tsx'
@@ -12,13 +13,10 @@ import { FirstSteps } from './first-steps.tsx'
 import { Fleet } from './fleet.tsx'
 import styles from './home.module.css'
 
-type List<T> = { readonly items: readonly T[] }
-const runs = '/api/v1/runs'
-
 export function HomePage() {
   const { t } = useTranslation(['runs', 'common'])
   const caller = useSession().data?.caller
-  const dags = useRead<List<ListedDagView>>('/api/v1/dags', { limit: 20 }, { everyMs: 10_000 })
+  const dags = useRead(requests.listDags({ limit: 20 }), { everyMs: 10_000 })
   return (
     <Page title={t('common:nav.home')}>
       <Loaded from={dags}>
@@ -43,9 +41,8 @@ export function HomePage() {
 
 function UnderWay() {
   const { t } = useTranslation('runs')
-  const open = useRead<List<RunSummaryView>>(
-    runs,
-    { state: ['running', 'queued', 'cancelling'], limit: 10, counts: true },
+  const open = useRead(
+    requests.listRuns({ state: ['running', 'queued', 'cancelling'], limit: 10, counts: true }),
     { everyMs: 3_000 },
   )
   return (
@@ -66,11 +63,7 @@ function UnderWay() {
 
 function FailedLately() {
   const { t } = useTranslation('runs')
-  const failed = useRead<List<RunSummaryView>>(
-    runs,
-    { state: 'failed', limit: 6, counts: true },
-    { everyMs: 5_000 },
-  )
+  const failed = useRead(requests.listRuns({ state: 'failed', limit: 6, counts: true }), { everyMs: 5_000 })
   return (
     <Card
       title={t('home.failed')}
@@ -92,7 +85,7 @@ function FailedLately() {
 /** Those that the person ran last; of somebody who is new, the newest ones. */
 function OwnDags({ dags, caller }: { readonly dags: readonly ListedDagView[]; readonly caller: CallerView }) {
   const { t } = useTranslation('runs')
-  const own = useRead<List<RunSummaryView>>(runs, { submitted_by: nameOfCaller(caller), limit: 50 })
+  const own = useRead(requests.listRuns({ submitted_by: nameOfCaller(caller), limit: 50 }))
   const names = [...new Set(own.data?.items.map(({ dag_name: name }) => name))]
   const mine = names.flatMap((name) => dags.find((dag) => dag.name === name) ?? [])
   return (

@@ -2,7 +2,8 @@ import type { IrisTrainingView } from '@celeriac/contracts/http'
 import { Shapes } from 'lucide-react'
 import { useState, type FormEvent } from 'react'
 import { useTranslation } from 'react-i18next'
-import { post } from '../../api/client.ts'
+import { irisRequests } from './iris-requests.ts'
+import { api } from '../../api/client.ts'
 import { useChange, useRead } from '../../api/queries.ts'
 import { useMay } from '../../api/session.ts'
 import { useSearchState } from '../../app/search.ts'
@@ -24,10 +25,7 @@ export function Clusters() {
   const [taskId, setTaskId] = useSearchState<string>('task', '')
   const task = useTask(taskId === '' ? null : taskId)
   const mayTrain = useMay('editor')
-  const train = useChange(
-    () => post<{ readonly train_task_id: string }>('/api/train', { cluster_number: count }),
-    '/api/v1/runs',
-  )
+  const train = useChange(() => api.send(irisRequests.train({ cluster_number: count })), 'runs')
   const submit = (event: FormEvent): void => {
     event.preventDefault()
     if (mayTrain) train.mutate(undefined, { onSuccess: ({ train_task_id: id }) => setTaskId(id) })
@@ -69,7 +67,7 @@ type ClusteredRow = IrisTrainingView['result'][number] & { readonly place: numbe
 
 function Clustered({ taskId }: { readonly taskId: string }) {
   const { t } = useTranslation('iris')
-  const training = useRead<IrisTrainingView>('/api/train', { train_task_id: taskId })
+  const training = useRead(irisRequests.getTraining(taskId))
   return (
     <Loaded from={training}>
       {({ result }) => (

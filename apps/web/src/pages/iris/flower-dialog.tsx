@@ -1,7 +1,8 @@
 import type { IrisView } from '@celeriac/contracts/http'
 import { useState, type FormEvent } from 'react'
 import { useTranslation } from 'react-i18next'
-import { at, call } from '../../api/client.ts'
+import { irisRequests } from './iris-requests.ts'
+import { api } from '../../api/client.ts'
 import { useChange } from '../../api/queries.ts'
 import { irisFault, irisRest, measures, noFlower, textsOf, type FlowerTexts } from '../../learn/iris.ts'
 import { Button } from '../../ui/button.tsx'
@@ -22,10 +23,8 @@ export function FlowerDialog({ row, onClose }: FlowerDialogProps) {
   const [texts, setTexts] = useState<FlowerTexts>(row === null ? noFlower : textsOf(row))
   const save = useChange(
     (body: FlowerTexts) =>
-      row === null
-        ? call<IrisView>('POST', '/api/iris/', { body })
-        : call<IrisView>('PUT', at`/api/iris/${row.id}/`, { body }),
-    '/api/iris',
+      api.send(row === null ? irisRequests.create(body) : irisRequests.update(row.id, body)),
+    'iris',
   )
   const submit = (event: FormEvent): void => {
     event.preventDefault()

@@ -2,7 +2,8 @@ import type { IrisView } from '@celeriac/contracts/http'
 import { Pencil, Plus, Trash2 } from 'lucide-react'
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
-import { at, call } from '../../api/client.ts'
+import { irisRequests } from './iris-requests.ts'
+import { api } from '../../api/client.ts'
 import { useMay } from '../../api/session.ts'
 import { ActButton } from '../../learn/act-button.tsx'
 import { measures } from '../../learn/iris.ts'
@@ -65,8 +66,8 @@ export function Flowers({ rows }: { readonly rows: readonly IrisView[] }) {
                   icon={Trash2}
                   title={t('delete', { id: row.id })}
                   meaning={t('deleteMeaning')}
-                  act={() => call('DELETE', at`/api/iris/${row.id}/`)}
-                  changes="/api/iris"
+                  act={() => api.send(irisRequests.remove(row.id))}
+                  changes="iris"
                   isDangerous
                   isShort
                 />

@@ -1,5 +1,5 @@
-import type { IrisView } from '@celeriac/contracts/http'
 import { useTranslation } from 'react-i18next'
+import { irisRequests } from './iris-requests.ts'
 import { useRead } from '../../api/queries.ts'
 import { useSearchState } from '../../app/search.ts'
 import { Loaded } from '../../ui/loaded.tsx'
@@ -14,7 +14,7 @@ import { PredictFlower } from './predict-flower.tsx'
 export function IrisPage() {
   const { t } = useTranslation('iris')
   const [tab, setTab] = useSearchState<'rows' | 'explore' | 'train' | 'predict'>('tab', 'rows')
-  const flowers = useRead<readonly IrisView[]>('/api/iris/')
+  const flowers = useRead(irisRequests.list())
   return (
     <Page title={t('title')}>
       <Tabs

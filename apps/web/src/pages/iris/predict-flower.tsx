@@ -1,7 +1,8 @@
 import { Sparkles } from 'lucide-react'
 import { useState, type FormEvent } from 'react'
 import { useTranslation } from 'react-i18next'
-import { post } from '../../api/client.ts'
+import { irisRequests } from './iris-requests.ts'
+import { api } from '../../api/client.ts'
 import { useChange } from '../../api/queries.ts'
 import { irisFault, irisRest, measures, type Measure } from '../../learn/iris.ts'
 import { Button } from '../../ui/button.tsx'
@@ -21,9 +22,7 @@ const first: Readonly<Record<Measure, string>> = {
 export function PredictFlower() {
   const { t } = useTranslation('iris')
   const [texts, setTexts] = useState(first)
-  const ask = useChange((flower: typeof texts) =>
-    post<{ readonly predicted_cluster: number | null }>('/api/predict', flower),
-  )
+  const ask = useChange((flower: typeof texts) => api.send(irisRequests.predict(flower)))
   const submit = (event: FormEvent): void => {
     event.preventDefault()
     ask.mutate(texts)

@@ -1,6 +1,6 @@
 import type { ModelChangeView } from '@celeriac/contracts/http'
 import { useTranslation } from 'react-i18next'
-import { at } from '../../api/client.ts'
+import { requests } from '../../api/client.ts'
 import { usePages } from '../../api/queries.ts'
 import { Button } from '../../ui/button.tsx'
 import { When } from '../../ui/format.tsx'
@@ -12,7 +12,7 @@ import { Table } from '../../ui/table.tsx'
 export function Changes({ name }: { readonly name: string }) {
   const { t } = useTranslation('models')
   const { t: common } = useTranslation()
-  const changes = usePages<ModelChangeView>(at`/api/v1/models/${name}/changes`)
+  const changes = usePages(requests.listModelChanges(name))
   const share = (given: { readonly version: number; readonly percent: number } | null): string =>
     given === null ? common('none') : `${t('version', given)}, ${given.percent} %`
   const detail = ({ alias, previous_version: before, traffic }: ModelChangeView): string =>

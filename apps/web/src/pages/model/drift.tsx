@@ -1,7 +1,7 @@
 import type { ModelDriftView, ModelView } from '@celeriac/contracts/http'
 import { useMemo } from 'react'
 import { useTranslation } from 'react-i18next'
-import { at } from '../../api/client.ts'
+import { requests } from '../../api/client.ts'
 import { useRead } from '../../api/queries.ts'
 import { driftOption } from '../../learn/drift-option.ts'
 import { Tag } from '../../learn/tag.tsx'
@@ -15,11 +15,7 @@ const tones = { stable: 'good', moderate: 'warn', shifted: 'bad', unknown: 'idle
 
 /** Compares served scores and inputs with the version's reference. */
 export function Drift({ model: { name, version } }: { readonly model: ModelView }) {
-  const drift = useRead<ModelDriftView>(
-    at`/api/v1/models/${name}/versions/${version}/drift`,
-    {},
-    { everyMs: 30_000 },
-  )
+  const drift = useRead(requests.getModelDrift(name, version), { everyMs: 30_000 })
   return <Loaded from={drift}>{(loaded) => <DriftView drift={loaded} />}</Loaded>
 }
 

@@ -1,8 +1,7 @@
-import type { ModelRouteView, ModelView } from '@celeriac/contracts/http'
 import { useParams } from '@tanstack/react-router'
 import { Sparkles, Undo2 } from 'lucide-react'
 import { useTranslation } from 'react-i18next'
-import { at, post } from '../../api/client.ts'
+import { api, requests } from '../../api/client.ts'
 import { usePages, useRead } from '../../api/queries.ts'
 import { useSearchState } from '../../app/search.ts'
 import { ActButton } from '../../learn/act-button.tsx'
@@ -21,8 +20,8 @@ export function ModelPage() {
   const { t } = useTranslation('models')
   const { t: common } = useTranslation()
   const { model: name } = useParams({ from: '/models/$model' })
-  const route = useRead<ModelRouteView>(at`/api/v1/models/${name}/route`, {}, { everyMs: 10_000 })
-  const versions = usePages<ModelView>('/api/v1/models', { name, limit: 50 })
+  const route = useRead(requests.getModelRoute(name), { everyMs: 10_000 })
+  const versions = usePages(requests.listModels({ name, limit: 50 }))
   const [version, setVersion] = useSearchState<string>('version', '')
   const [tab, setTab] = useSearchState<'versions' | 'changes'>('tab', 'versions')
   const serving = route.data?.primary?.version
@@ -41,8 +40,8 @@ export function ModelPage() {
             icon={Undo2}
             title={t('rollback.title', { name })}
             meaning={t('rollback.meaning')}
-            act={() => post(at`/api/v1/models/${name}/rollback`)}
-            changes="/api/v1/models"
+            act={() => api.rollBackModel(name)}
+            changes="models"
           />
           <LinkButton to="/predict" search={{ model: name }} icon={Sparkles} look="main">
             {t('train.ask')}

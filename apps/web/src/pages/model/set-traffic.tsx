@@ -2,7 +2,7 @@ import type { ModelRouteView, ModelTrafficBody } from '@celeriac/contracts/http'
 import { Split } from 'lucide-react'
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
-import { at, call } from '../../api/client.ts'
+import { api } from '../../api/client.ts'
 import { ActButton } from '../../learn/act-button.tsx'
 import { Select, TextField } from '../../ui/fields.tsx'
 import styles from './model.module.css'
@@ -65,17 +65,13 @@ export function SetTraffic({ route, versions }: TrafficProps) {
       icon={Split}
       title={t('traffic.setTitle', { name: route.name })}
       meaning={t('traffic.meaning')}
-      changes="/api/v1/models"
+      changes="models"
       isIncomplete={!isShare(canary) || !isShare(shadow)}
       onOpen={() => {
         setCanary(shareOf(route.canary))
         setShadow(shareOf(route.shadow))
       }}
-      act={() =>
-        call('PUT', at`/api/v1/models/${route.name}/traffic`, {
-          body: { canary: wantedOf(canary), shadow: wantedOf(shadow) },
-        })
-      }
+      act={() => api.setModelTraffic(route.name, { canary: wantedOf(canary), shadow: wantedOf(shadow) })}
     >
       {fields('canary', canary, setCanary)}
       {fields('shadow', shadow, setShadow)}

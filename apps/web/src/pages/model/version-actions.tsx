@@ -2,13 +2,11 @@ import type { ModelView } from '@celeriac/contracts/http'
 import { Archive, ArchiveRestore, Crown, Tag as TagIcon, Trash2 } from 'lucide-react'
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
-import { at, call, post } from '../../api/client.ts'
+import { api, requests } from '../../api/client.ts'
 import { ActButton } from '../../learn/act-button.tsx'
 import { DownloadLink } from '../../learn/link-button.tsx'
 import { TextField } from '../../ui/fields.tsx'
 import { ServingFindings } from './serving-findings.tsx'
-
-const changes = '/api/v1/models'
 
 /** What can be done to a version. What cannot says why, or is answered by the server with the reason. */
 export function VersionActions({ model }: { readonly model: ModelView }) {
@@ -17,7 +15,6 @@ export function VersionActions({ model }: { readonly model: ModelView }) {
   const { name, version, aliases, archived_at: archived } = model
   const [alias, setAlias] = useState('')
   const what = { name, version }
-  const path = at`/api/v1/models/${name}/versions/${version}`
   const whenArchived = archived === null ? null : t('isArchived')
   return (
     <>
@@ -27,8 +24,8 @@ export function VersionActions({ model }: { readonly model: ModelView }) {
         title={t('promote.title', what)}
         meaning={t('promote.meaning')}
         whyNot={aliases.includes('champion') ? t('promote.isChampion') : whenArchived}
-        act={() => post(at`/api/v1/models/${name}/promote`, { version })}
-        changes={changes}
+        act={() => api.promoteModel(name, { version })}
+        changes="models"
       >
         <ServingFindings model={model} />
       </ActButton>
@@ -39,8 +36,8 @@ export function VersionActions({ model }: { readonly model: ModelView }) {
         meaning={t('alias.meaning')}
         whyNot={whenArchived}
         isIncomplete={!/\D/.test(alias.trim())}
-        act={() => call('PUT', at`/api/v1/models/${name}/aliases/${alias.trim()}`, { body: { version } })}
-        changes={changes}
+        act={() => api.setModelAlias(name, alias.trim(), { version })}
+        changes="models"
         onOpen={() => setAlias('')}
       >
         <ServingFindings model={model} />
@@ -59,12 +56,14 @@ export function VersionActions({ model }: { readonly model: ModelView }) {
           icon={TagIcon}
           title={t('alias.removeTitle', { ...what, alias: each })}
           meaning={t('alias.removeMeaning')}
-          act={() => call('DELETE', at`/api/v1/models/${name}/aliases/${each}`)}
-          changes={changes}
+          act={() => api.removeModelAlias(name, each)}
+          changes="models"
           isDangerous
         />
       ))}
-      <DownloadLink href={`${path}/download`}>{common('action.download')}</DownloadLink>
+      <DownloadLink href={api.urlOf(requests.downloadModelVersion(name, version))}>
+        {common('action.download')}
+      </DownloadLink>
       {archived === null ? (
         <ActButton
           label={t('archive.button')}
@@ -72,8 +71,8 @@ export function VersionActions({ model }: { readonly model: ModelView }) {
           title={t('archive.title', what)}
           meaning={t('archive.meaning')}
           whyNot={aliases.length > 0 ? t('archive.inUse', { aliases: aliases.join(', ') }) : null}
-          act={() => post(`${path}/archive`)}
-          changes={changes}
+          act={() => api.archiveModelVersion(name, version)}
+          changes="models"
         />
       ) : (
         <ActButton
@@ -81,8 +80,8 @@ export function VersionActions({ model }: { readonly model: ModelView }) {
           icon={ArchiveRestore}
           title={t('restore.title', what)}
           meaning={t('restore.meaning')}
-          act={() => post(`${path}/restore`)}
-          changes={changes}
+          act={() => api.restoreModelVersion(name, version)}
+          changes="models"
         />
       )}
       <ActButton
@@ -92,8 +91,8 @@ export function VersionActions({ model }: { readonly model: ModelView }) {
         meaning={t('delete.meaning')}
         role="admin"
         whyNot={archived === null ? t('delete.notArchived') : null}
-        act={() => call('DELETE', path)}
-        changes={changes}
+        act={() => api.deleteModelVersion(name, version)}
+        changes="models"
         isDangerous
       />
     </>

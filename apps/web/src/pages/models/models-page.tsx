@@ -2,6 +2,7 @@ import type { ModelView } from '@celeriac/contracts/http'
 import { Link } from '@tanstack/react-router'
 import { GraduationCap, Sparkles } from 'lucide-react'
 import { useTranslation } from 'react-i18next'
+import { requests } from '../../api/client.ts'
 import { useAlgorithmName, useAlgorithms } from '../../api/algorithms.ts'
 import { usePages } from '../../api/queries.ts'
 import { LinkButton } from '../../learn/link-button.tsx'
@@ -20,7 +21,7 @@ export function ModelsPage() {
   const { number } = useFormats()
   const algorithms = useAlgorithms()
   const nameOf = useAlgorithmName()
-  const pages = usePages<ModelView>('/api/v1/models', { limit: 200 }, { everyMs: 10_000 })
+  const pages = usePages(requests.listModels({ limit: 200 }), { everyMs: 10_000 })
   const algorithmOf = (model: ModelView): string => {
     const name = deployedText(model, 'algorithm')
     const manifest = algorithms.get(name)

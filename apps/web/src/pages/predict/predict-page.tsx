@@ -1,6 +1,5 @@
-import type { ModelView } from '@celeriac/contracts/http'
 import { useTranslation } from 'react-i18next'
-import { at } from '../../api/client.ts'
+import { requests } from '../../api/client.ts'
 import { usePages, useRead } from '../../api/queries.ts'
 import { useSearchState } from '../../app/search.ts'
 import { LinkButton } from '../../learn/link-button.tsx'
@@ -17,7 +16,7 @@ import { WholeDataset } from './whole-dataset.tsx'
 export function PredictPage() {
   const { t } = useTranslation('models')
   const { t: common } = useTranslation()
-  const versions = usePages<ModelView>('/api/v1/models', { limit: 200 })
+  const versions = usePages(requests.listModels({ limit: 200 }))
   const lines = modelLines(versions.items)
   const [given, setName] = useSearchState<string>('model', '')
   const [version, setVersion] = useSearchState<string>('version', '')
@@ -25,11 +24,9 @@ export function PredictPage() {
   const name = given === '' ? lines[0]?.name : given
   const line = lines.find((each) => each.name === name)
   const served = version === '' ? line?.serving?.version : Number(version)
-  const model = useRead<ModelView>(
-    at`/api/v1/models/${name ?? ''}/versions/${served ?? 0}`,
-    {},
-    { isOff: name === undefined || served === undefined },
-  )
+  const model = useRead(requests.getModelVersion(name ?? '', served ?? 0), {
+    isOff: name === undefined || served === undefined,
+  })
   const pinned = version === '' ? null : Number(version)
   const ofModel = versions.items.filter((each) => each.name === name && each.archived_at === null)
   return (

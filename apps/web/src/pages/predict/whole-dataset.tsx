@@ -1,8 +1,9 @@
-import type { OutputView, SubmittedTaskView, TaskView } from '@celeriac/contracts/http'
+import type { BodyOf, QueryOf } from '@celeriac/client'
+import type { TaskView } from '@celeriac/contracts/http'
 import { Sparkles } from 'lucide-react'
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
-import { at, post } from '../../api/client.ts'
+import { api, requests } from '../../api/client.ts'
 import { useChange, useRead } from '../../api/queries.ts'
 import { useMay } from '../../api/session.ts'
 import { useSearchState } from '../../app/search.ts'
@@ -31,8 +32,8 @@ export function WholeDataset({ model, version }: WayProps) {
   const task = useTask(taskId === '' ? null : taskId)
   const maySubmit = useMay('editor')
   const submit = useChange(
-    (body: object) => post<SubmittedTaskView>(at`/api/v1/models/${model.name}/batch-predict`, body),
-    '/api/v1/runs',
+    (body: object) => api.batchPredict(model.name, body as BodyOf<'batchPredict'>),
+    'runs',
   )
   const faults = fieldFaults(submit.error, ['dataset', 'keep'])
   const start = (): void =>
@@ -91,14 +92,16 @@ export function WholeDataset({ model, version }: WayProps) {
 function Scored({ task: { run_id: run, result } }: { readonly task: TaskView }) {
   const { t } = useTranslation('models')
   const table = result?.outputs.find(({ type }) => type === 'Table')
-  const place = at`/api/v1/runs/${run ?? ''}/operators/${table?.operator_id ?? ''}/outputs/${table?.port ?? 0}`
-  const output = useRead<OutputView>(place, {}, { isOff: table === undefined })
+  const place = [run ?? '', table?.operator_id ?? '', table?.port ?? 0] as const
+  const urlOf = (format: QueryOf<'downloadOutput'>['format']): string =>
+    api.urlOf(requests.downloadOutput(...place, { format }))
+  const output = useRead(requests.getOutput(...place), { isOff: table === undefined })
   return (
     <Card title={t('predict.result')}>
       <Row>
-        <DownloadLink href={`${place}/download?format=spreadsheet`}>{t('predict.spreadsheet')}</DownloadLink>
-        <DownloadLink href={`${place}/download?format=csv`}>CSV</DownloadLink>
-        <DownloadLink href={`${place}/download?format=parquet`}>Parquet</DownloadLink>
+        <DownloadLink href={urlOf('spreadsheet')}>{t('predict.spreadsheet')}</DownloadLink>
+        <DownloadLink href={urlOf('csv')}>CSV</DownloadLink>
+        <DownloadLink href={urlOf('parquet')}>Parquet</DownloadLink>
       </Row>
       <p className={styles['hint']}>{t('predict.formats')}</p>
       <Loaded from={output}>

@@ -1,6 +1,6 @@
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
-import { post } from '../../api/client.ts'
+import { api } from '../../api/client.ts'
 import { useChange } from '../../api/queries.ts'
 import { useSession } from '../../api/session.ts'
 import { nameOfCaller } from '../../app/account-menu.tsx'
@@ -42,9 +42,7 @@ const nothing = { current: '', next: '', again: '' }
 function ChangePassword() {
   const { t } = useTranslation('admin')
   const [given, setGiven] = useState(nothing)
-  const change = useChange(() =>
-    post<{ readonly revoked: number }>('/api/v1/auth/password', { current: given.current, new: given.next }),
-  )
+  const change = useChange(() => api.changePassword({ current: given.current, new: given.next }))
   const field = (name: keyof typeof nothing, autoComplete: string) => ({
     type: 'password' as const,
     autoComplete,

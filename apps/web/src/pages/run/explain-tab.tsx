@@ -1,7 +1,7 @@
-import type { RunExplanationView, RunView } from '@celeriac/contracts/http'
+import type { RunView } from '@celeriac/contracts/http'
 import { useTranslation } from 'react-i18next'
+import { requests } from '../../api/client.ts'
 import { useRead } from '../../api/queries.ts'
-import { runPath } from '../../run/live-run.ts'
 import { isFinalOperator, isFinalRun } from '../../run/run-changes.ts'
 import { Reasons } from '../../run/why.tsx'
 import { useFormats, When } from '../../ui/format.tsx'
@@ -20,9 +20,8 @@ export function ExplainTab({
   readonly choose: (id: string) => void
 }) {
   const { t } = useTranslation(['runs', 'common'])
-  const explanation = useRead<RunExplanationView>(
-    `${runPath(run.id)}/explain`,
-    { limit: 200 },
+  const explanation = useRead(
+    requests.explainRun(run.id, { limit: 200 }),
     isFinalRun(run.state) ? {} : { everyMs: 3_000 },
   )
   const { duration } = useFormats()

@@ -2,7 +2,7 @@ import type { RunPlanView, RunView, SubmittedRunView } from '@celeriac/contracts
 import { useQuery } from '@tanstack/react-query'
 import { useNavigate } from '@tanstack/react-router'
 import { useTranslation } from 'react-i18next'
-import { at, post, type ApiError } from '../../api/client.ts'
+import { api, requests, type ApiError } from '../../api/client.ts'
 import { useChange } from '../../api/queries.ts'
 import { Button } from '../../ui/button.tsx'
 import { Dialog } from '../../ui/dialog.tsx'
@@ -23,14 +23,13 @@ export interface PartialRunDialogProps {
 export function PartialRunDialog({ run, operatorId, part, onClose }: PartialRunDialogProps) {
   const { t } = useTranslation('runs')
   const navigate = useNavigate()
-  const dag = at`/api/v1/dags/${run.dag_id}`
   const request = { [part]: operatorId, reuse: run.id, draft: run.is_draft }
   const plan = useQuery<RunPlanView, ApiError>({
-    queryKey: [`${dag}/run-plans`, request],
-    queryFn: () => post<RunPlanView>(`${dag}/run-plans`, request),
+    queryKey: [requests.planDagRun(run.dag_id).path, request],
+    queryFn: () => api.planDagRun(run.dag_id, request),
     gcTime: 0,
   })
-  const start = useChange(() => post<SubmittedRunView>(`${dag}/runs`, request), '/api/v1/runs')
+  const start = useChange(() => api.runDag(run.dag_id, request), 'runs')
   const onSuccess = ({ id }: SubmittedRunView): void => {
     onClose()
     void navigate({ to: '/runs/$run', params: { run: id } })

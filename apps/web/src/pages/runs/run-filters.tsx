@@ -1,9 +1,10 @@
-import type { DagSummaryView, RunSummaryView } from '@celeriac/contracts/http'
+import type { RunSummaryView } from '@celeriac/contracts/http'
 import { useNavigate } from '@tanstack/react-router'
 import { X } from 'lucide-react'
 import { useId, useMemo, useState } from 'react'
 import { ToggleButton, ToggleButtonGroup } from 'react-aria-components'
 import { useTranslation } from 'react-i18next'
+import { requests } from '../../api/client.ts'
 import { useRead } from '../../api/queries.ts'
 import { useSearchState } from '../../app/search.ts'
 import { Button } from '../../ui/button.tsx'
@@ -41,7 +42,7 @@ export function useRunFilters() {
 export function RunFilters({ filters }: { readonly filters: ReturnType<typeof useRunFilters> }) {
   const { t } = useTranslation(['runs', 'common'])
   const navigate = useNavigate()
-  const dags = useRead<{ readonly items: readonly DagSummaryView[] }>('/api/v1/dags', { limit: 200 })
+  const dags = useRead(requests.listDags({ limit: 200 }))
   const { state, setState, dag, setDag, by, setBy, age, setAge } = filters
   return (
     <div className={styles['filters']} role="search" aria-label={t('filter.label')}>

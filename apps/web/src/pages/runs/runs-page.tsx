@@ -1,8 +1,9 @@
-import type { RunSummaryView } from '@celeriac/contracts/http'
+import type { QueryOf } from '@celeriac/client'
 import { useNavigate } from '@tanstack/react-router'
 import { GitCompareArrows } from 'lucide-react'
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
+import { requests } from '../../api/client.ts'
 import { usePages } from '../../api/queries.ts'
 import { RunTable } from '../../run/run-table.tsx'
 import { Button } from '../../ui/button.tsx'
@@ -17,11 +18,9 @@ export function RunsPage() {
   const navigate = useNavigate()
   const filters = useRunFilters()
   const [chosen, setChosen] = useState<ReadonlySet<string>>(new Set())
-  const runs = usePages<RunSummaryView>(
-    '/api/v1/runs',
-    { ...filters.query, counts: true },
-    { everyMs: 5_000 },
-  )
+  const runs = usePages(requests.listRuns({ ...filters.query, counts: true } as QueryOf<'listRuns'>), {
+    everyMs: 5_000,
+  })
   const choose = (id: string, isChosen: boolean): void => {
     const next = new Set(chosen)
     if (isChosen) next.add(id)

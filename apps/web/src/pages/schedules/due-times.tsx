@@ -1,7 +1,8 @@
+import type { BodyOf } from '@celeriac/client'
 import type { SchedulePreviewView, ScheduleView } from '@celeriac/contracts/http'
 import { useQuery } from '@tanstack/react-query'
 import { useTranslation } from 'react-i18next'
-import { post, type ApiError } from '../../api/client.ts'
+import { api, requests, type ApiError } from '../../api/client.ts'
 import { usePreferences } from '../../app/preferences.ts'
 import { errorText } from '../../text/server-text.ts'
 import { useFormats } from '../../ui/format.tsx'
@@ -13,9 +14,10 @@ export function DueTimes({ when }: { readonly when: ScheduleView['when'] }) {
   const { t } = useTranslation('schedules')
   const { instant, zone } = useFormats()
   const { language } = usePreferences()
+  const request = requests.previewSchedule({ when } as BodyOf<'previewSchedule'>)
   const { data, error } = useQuery<SchedulePreviewView, ApiError>({
-    queryKey: ['/api/v1/schedules/preview', when],
-    queryFn: () => post('/api/v1/schedules/preview', { when }),
+    queryKey: [request.path, when],
+    queryFn: () => api.send(request),
     retry: false,
   })
   const own = zoneOf(when)

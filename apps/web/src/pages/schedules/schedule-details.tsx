@@ -1,7 +1,7 @@
-import type { FiringView, ScheduleView } from '@celeriac/contracts/http'
+import type { ScheduleView } from '@celeriac/contracts/http'
 import { Link } from '@tanstack/react-router'
 import { useTranslation } from 'react-i18next'
-import { at } from '../../api/client.ts'
+import { requests } from '../../api/client.ts'
 import { usePages } from '../../api/queries.ts'
 import { When } from '../../ui/format.tsx'
 import { Card, Grid } from '../../ui/page.tsx'
@@ -12,11 +12,7 @@ import { DueTimes } from './due-times.tsx'
 export function ScheduleDetails({ schedule }: { readonly schedule: ScheduleView }) {
   const { t } = useTranslation('schedules')
   const { t: common } = useTranslation()
-  const { items } = usePages<FiringView>(
-    at`/api/v1/schedules/${schedule.name}/firings`,
-    { limit: 20 },
-    { everyMs: 5_000 },
-  )
+  const { items } = usePages(requests.listFirings(schedule.name, { limit: 20 }), { everyMs: 5_000 })
   return (
     <Grid>
       <Card title={t('nextOf', { name: schedule.name })}>

@@ -1,9 +1,9 @@
-import type { DagView, ListedDagView, ScheduleView } from '@celeriac/contracts/http'
+import type { ScheduleView } from '@celeriac/contracts/http'
 import { useDeferredValue, useState } from 'react'
 import { useTranslation } from 'react-i18next'
-import { at, call } from '../../api/client.ts'
+import { api, requests } from '../../api/client.ts'
 import { useChange, usePages, useRead } from '../../api/queries.ts'
-import { dagPath } from '../../run/start/run-values.ts'
+import { dagRequest } from '../../run/start/run-values.ts'
 import { ValueFields } from '../../run/start/value-fields.tsx'
 import { Button } from '../../ui/button.tsx'
 import { Dialog } from '../../ui/dialog.tsx'
@@ -20,7 +20,6 @@ export interface ScheduleDialogProps {
   readonly onClose: () => void
 }
 
-const path = '/api/v1/schedules'
 const overlaps = ['allow', 'skip', 'queue', 'cancel_previous'] as const
 const catchUps = ['none', 'last', 'all'] as const
 
@@ -28,18 +27,18 @@ export function ScheduleDialog({ schedule, onClose }: ScheduleDialogProps) {
   const { t } = useTranslation('schedules')
   const { t: common } = useTranslation()
   const { zone } = useFormats()
-  const { items: dags } = usePages<ListedDagView>('/api/v1/dags', { limit: 200 })
+  const { items: dags } = usePages(requests.listDags({ limit: 200 }))
   const [form, setForm] = useState(() => (schedule === null ? newForm(zone) : formOf(schedule, zone)))
   const set = (change: Partial<typeof form>): void => setForm({ ...form, ...change })
   const when = useDeferredValue(whenOf(form))
-  const target = useRead<DagView>(dagPath(form.dag, form.version), {}, { isOff: form.dag === '' })
+  const target = useRead(dagRequest(form.dag, form.version), { isOff: form.dag === '' })
   const declared = target.isSuccess && !target.isPlaceholderData ? (target.data.parameters ?? []) : undefined
   const save = useChange(
     () =>
       schedule === null
-        ? call('POST', path, { body: { name: form.name, ...bodyOf(form, declared) } })
-        : call('PATCH', at`/api/v1/schedules/${schedule.name}`, { body: bodyOf(form, declared) }),
-    path,
+        ? api.createSchedule({ name: form.name, ...bodyOf(form, declared) })
+        : api.patchSchedule(schedule.name, bodyOf(form, declared)),
+    'schedules',
   )
   const zones = [...new Set([form.timezone, 'UTC', ...Intl.supportedValuesOf('timeZone')])]
   return (

@@ -2,7 +2,7 @@ import type { ScheduleView } from '@celeriac/contracts/http'
 import { CalendarPlus, Pause, Pencil, Play, Trash2, Zap } from 'lucide-react'
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
-import { at, call, post } from '../../api/client.ts'
+import { api, requests } from '../../api/client.ts'
 import { useChange, usePages } from '../../api/queries.ts'
 import { useMay } from '../../api/session.ts'
 import { useSearchState } from '../../app/search.ts'
@@ -17,20 +17,17 @@ import { ScheduleDialog } from './schedule-dialog.tsx'
 import { targetText, whenText } from './schedule-times.ts'
 import styles from './schedules.module.css'
 
-const path = '/api/v1/schedules'
-
 export function SchedulesPage() {
   const { t } = useTranslation('schedules')
   const { t: common } = useTranslation()
-  const schedules = usePages<ScheduleView>(path, { limit: 100 }, { everyMs: 10_000 })
+  const schedules = usePages(requests.listSchedules({ limit: 100 }), { everyMs: 10_000 })
   const [chosen, choose] = useSearchState<string>('schedule', '')
   const [edited, edit] = useState<ScheduleView | 'new' | null>(null)
   const mayEdit = useMay('editor')
   const whyNot = mayEdit ? null : common('needsRole', { role: 'editor' })
   const enable = useChange(
-    ({ name, enabled }: ScheduleView) =>
-      call('PATCH', at`/api/v1/schedules/${name}`, { body: { enabled: !enabled } }),
-    path,
+    ({ name, enabled }: ScheduleView) => api.patchSchedule(name, { enabled: !enabled }),
+    'schedules',
   )
   const shown = schedules.items.find(({ name }) => name === chosen)
   return (
@@ -94,8 +91,8 @@ export function SchedulesPage() {
                   label={t('fire')}
                   title={t('fireName', { name: schedule.name })}
                   meaning={t('fireMeaning', { target: targetText(schedule) })}
-                  act={() => post(at`/api/v1/schedules/${schedule.name}/trigger`)}
-                  changes={path}
+                  act={() => api.triggerSchedule(schedule.name)}
+                  changes="schedules"
                 />
                 <IconButton
                   icon={schedule.enabled ? Pause : Play}
@@ -121,8 +118,8 @@ export function SchedulesPage() {
                   title={t('remove', { name: schedule.name })}
                   meaning={t('removeMeaning')}
                   whyNot={schedule.origin === 'document' ? t('ofDocument') : null}
-                  act={() => call('DELETE', at`/api/v1/schedules/${schedule.name}`)}
-                  changes={path}
+                  act={() => api.deleteSchedule(schedule.name)}
+                  changes="schedules"
                 />
               </Row>
             ),

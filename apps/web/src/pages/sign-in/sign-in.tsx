@@ -1,9 +1,9 @@
 import type { SessionView } from '@celeriac/contracts/http'
 import { useEffect, useState, type FormEvent } from 'react'
 import { useTranslation } from 'react-i18next'
-import { ApiError, post } from '../../api/client.ts'
+import { api, ApiError } from '../../api/client.ts'
 import { queryClient } from '../../api/queries.ts'
-import { sessionPath } from '../../api/session.ts'
+import { sessionKey } from '../../api/session.ts'
 import { useOnce } from '../../app/use-once.ts'
 import { Button } from '../../ui/button.tsx'
 import { Fault, Note } from '../../ui/fault.tsx'
@@ -29,8 +29,8 @@ export function SignIn({ session }: { readonly session: SessionView }) {
   const wasSignedIn = useOnce(session.caller !== null)
 
   const open = async (body: Readonly<Record<string, string>>): Promise<void> => {
-    const opened = await post<SessionView>(sessionPath, body)
-    queryClient.setQueryData([sessionPath, {}], opened)
+    const opened = await api.openSession(body)
+    queryClient.setQueryData(sessionKey, opened)
     await queryClient.invalidateQueries()
   }
   useEffect(() => {
@@ -45,8 +45,7 @@ export function SignIn({ session }: { readonly session: SessionView }) {
     setBusy(true)
     setError(null)
     try {
-      if (way === 'register')
-        await post('/api/v1/auth/register', { username, password, email: email === '' ? null : email })
+      if (way === 'register') await api.register({ username, password, email: email === '' ? null : email })
       await open(way === 'token' ? { token: token.trim() } : { username, password })
       setGiven({ username: '', password: '', token: '', email: '' })
     } catch (cause) {

@@ -1,9 +1,10 @@
-import type { DatasetView, SubmittedTaskView } from '@celeriac/contracts/http'
+import type { BodyOf } from '@celeriac/client'
+import type { DatasetView } from '@celeriac/contracts/http'
 import { GraduationCap, Upload } from 'lucide-react'
 import { useState, type FormEvent } from 'react'
 import { useTranslation } from 'react-i18next'
 import { useAlgorithms } from '../../api/algorithms.ts'
-import { post } from '../../api/client.ts'
+import { api } from '../../api/client.ts'
 import { useChange } from '../../api/queries.ts'
 import { useMay } from '../../api/session.ts'
 import { DatasetSelect, useDataset } from '../../learn/dataset-select.tsx'
@@ -55,11 +56,7 @@ export function TrainForm({ dataset: id, onDataset, onStarted }: TrainFormProps)
   const algorithms = useAlgorithms()
   const manifest = algorithms.get(choice.algorithm)
   const mayTrain = useMay('editor')
-  const train = useChange(
-    (body: object) => post<SubmittedTaskView>('/api/v1/train', body),
-    '/api/v1/runs',
-    '/api/v1/dags',
-  )
+  const train = useChange((body: object) => api.train(body as BodyOf<'train'>), 'runs', 'dags')
   const params = manifest === undefined ? [] : paramsOf(manifest).map(({ name }) => `params.${name}`)
   const faults = fieldFaults(train.error, [...fields, ...params])
   const change = (part: Partial<TrainingChoice>): void => {

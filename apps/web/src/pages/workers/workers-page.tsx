@@ -1,5 +1,6 @@
-import type { QueueView, WorkerView } from '@celeriac/contracts/http'
+import type { WorkerView } from '@celeriac/contracts/http'
 import { useTranslation } from 'react-i18next'
+import { requests } from '../../api/client.ts'
 import { useRead } from '../../api/queries.ts'
 import { When } from '../../ui/format.tsx'
 import { Loaded } from '../../ui/loaded.tsx'
@@ -10,12 +11,8 @@ import styles from './workers.module.css'
 export function WorkersPage() {
   const { t } = useTranslation('admin')
   const { t: common } = useTranslation()
-  const workers = useRead<{ readonly items: readonly WorkerView[] }>(
-    '/api/v1/workers',
-    {},
-    { everyMs: 3_000 },
-  )
-  const queues = useRead<{ readonly items: readonly QueueView[] }>('/api/v1/queues', {}, { everyMs: 3_000 })
+  const workers = useRead(requests.listWorkers(), { everyMs: 3_000 })
+  const queues = useRead(requests.listQueues(), { everyMs: 3_000 })
   return (
     <Page title={common('nav.workers')}>
       <Loaded from={workers}>

@@ -1,8 +1,8 @@
-import type { DagView, OutputView, RunView } from '@celeriac/contracts/http'
+import type { RunView } from '@celeriac/contracts/http'
 import { useQueries } from '@tanstack/react-query'
-import { ApiError, at, get } from '../../api/client.ts'
+import { readQuery } from '../../api/queries.ts'
+import { ApiError, requests } from '../../api/client.ts'
 import type { ReportChart, Sidecar } from '../../report/sidecar.ts'
-import { runPath } from '../live-run.ts'
 import type { ComparedOperator } from './align.ts'
 
 export interface ComparedRun {
@@ -13,26 +13,21 @@ export interface ComparedRun {
   readonly charts: readonly ReportChart[]
 }
 
-const read = <T>(path: string) => ({
-  queryKey: [path, {}],
-  queryFn: ({ signal }: { readonly signal: AbortSignal }) => get<T>(path, {}, signal),
-})
-
 /** Runs with their parameters and the charts of their reports. What is not there yet is undefined. */
 export function useComparedRuns(ids: readonly string[]) {
-  const runs = useQueries({ queries: ids.map((id) => read<RunView>(runPath(id))) })
+  const runs = useQueries({ queries: ids.map((id) => readQuery(requests.getRun(id))) })
   const known = runs.flatMap(({ data }) => data ?? [])
   const dags = useQueries({
-    queries: known.map((run) => read<DagView>(at`/api/v1/dags/${run.dag_id}/versions/${run.dag_version}`)),
+    queries: known.map((run) => readQuery(requests.getDagVersion(run.dag_id, run.dag_version))),
   })
   const reports = known.flatMap((run) =>
     run.operators.flatMap(({ id, outputs }) =>
       Object.entries(outputs)
         .filter(([, { type }]) => type === 'Report')
-        .map(([port]) => ({ run: run.id, path: at`/api/v1/runs/${run.id}/operators/${id}/outputs/${port}` })),
+        .map(([port]) => ({ run: run.id, request: requests.getOutput(run.id, id, port) })),
     ),
   )
-  const outputs = useQueries({ queries: reports.map(({ path }) => read<OutputView>(path)) })
+  const outputs = useQueries({ queries: reports.map(({ request }) => readQuery(request)) })
   const compared = known.map((run, index): ComparedRun => {
     const dag = dags[index]?.data
     const params = new Map(dag?.operators.map((operator) => [operator.id, operator.params]))

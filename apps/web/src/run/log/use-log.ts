@@ -1,8 +1,7 @@
-import type { LogPageView } from '@celeriac/contracts/http'
+import { pause } from '@celeriac/client'
 import { useEffect, useRef, useState } from 'react'
-import { ApiError, at, get } from '../../api/client.ts'
+import { api, ApiError } from '../../api/client.ts'
 import { useIsVisible } from '../../ui/visible.ts'
-import { pause } from '../follow-run.ts'
 import { linesOf, type LogLine } from './log-lines.ts'
 
 export interface Log {
@@ -19,8 +18,6 @@ const busyBytes = 256 * 1_024
 const askEveryMs = 1_000
 const empty: Log = { lines: [], isComplete: false, isTail: false, error: null }
 
-const logPath = (run: string, operator: string): string => at`/api/v1/runs/${run}/operators/${operator}/logs`
-
 /** All that an attempt has written so far. */
 export async function readWholeLog(
   run: string,
@@ -28,10 +25,9 @@ export async function readWholeLog(
   attempt: number,
 ): Promise<readonly LogLine[]> {
   const lines: LogLine[] = []
-  const path = logPath(run, operator)
-  const { next_offset: end } = await get<LogPageView>(path, { attempt, before: 'end', limit: 1 })
+  const { next_offset: end } = await api.getLogs(run, operator, { attempt, before: 'end', limit: 1 })
   for (let offset = 0; offset < end;) {
-    const page = await get<LogPageView>(path, { attempt, offset, limit: linesAtOnce })
+    const page = await api.getLogs(run, operator, { attempt, offset, limit: linesAtOnce })
     if (page.next_offset === offset) break
     lines.push(...linesOf(page.lines, { after: lines.length, attempt }))
     offset = page.next_offset
@@ -63,9 +59,9 @@ export function useLog(run: string, operator: string, attempts: readonly number[
         const attempt = attempts[from.index] ?? 1
         const beginsAtEnd = from.offset === 0 && attempts.length === 1 && !wantsWhole
         const part = beginsAtEnd
-          ? { before: 'end', limit: tailLines }
+          ? { before: 'end' as const, limit: tailLines }
           : { offset: from.offset, limit: linesAtOnce }
-        const page = await get<LogPageView>(logPath(run, operator), { attempt, ...part }, end.signal)
+        const page = await api.getLogs(run, operator, { attempt, ...part }, { signal: end.signal })
         end.signal.throwIfAborted()
         from.isTail ||= (page.first_offset ?? 0) > 0
         if (page.lines.length > 0)

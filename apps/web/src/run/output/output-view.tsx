@@ -1,7 +1,7 @@
 import type { OutputView as Output } from '@celeriac/contracts/http'
 import { Download } from 'lucide-react'
 import { useTranslation } from 'react-i18next'
-import { at } from '../../api/client.ts'
+import { api, requests } from '../../api/client.ts'
 import { useRead } from '../../api/queries.ts'
 import { useSearchState } from '../../app/search.ts'
 import { saveText } from '../../ui/copy-text.ts'
@@ -28,8 +28,7 @@ export interface OutputViewProps {
 
 /** What came out of a port, shown as what it is: a table, a report, a model. */
 export function OutputView({ run, operator, port, attempt }: OutputViewProps) {
-  const path = at`/api/v1/runs/${run}/operators/${operator}/outputs/${port}`
-  const output = useRead<Output>(path, {})
+  const output = useRead(requests.getOutput(run, operator, port))
   const isStale = output.data !== undefined && output.data.attempt < attempt
   return (
     <Loaded from={{ data: isStale ? undefined : output.data, error: output.error, refetch: output.refetch }}>
@@ -37,7 +36,7 @@ export function OutputView({ run, operator, port, attempt }: OutputViewProps) {
         const sidecar = loaded.sidecar as Sidecar
         switch (loaded.type) {
           case 'Table':
-            return <TableOutput output={loaded} sidecar={sidecar} path={path} />
+            return <TableOutput output={loaded} sidecar={sidecar} run={run} />
           case 'Model':
             return <ModelOutput sidecar={sidecar} />
           default:
@@ -71,10 +70,10 @@ type Part = 'columns' | 'rows'
 interface TableOutputProps {
   readonly output: Output
   readonly sidecar: Sidecar
-  readonly path: string
+  readonly run: string
 }
 
-function TableOutput({ output, sidecar, path }: TableOutputProps) {
+function TableOutput({ output, sidecar, run }: TableOutputProps) {
   const { t } = useTranslation('runs')
   const { number, bytes } = useFormats()
   const [part, setPart] = useSearchState<Part>('part', 'columns')
@@ -87,7 +86,7 @@ function TableOutput({ output, sidecar, path }: TableOutputProps) {
           [t('output.rows'), number(rows)],
           [t('output.columns'), number(columns.length)],
           [t('output.size'), sidecar.bytes === undefined ? '–' : bytes(sidecar.bytes)],
-          [t('output.download'), <Downloads key="files" output={output} sidecar={sidecar} path={path} />],
+          [t('output.download'), <Downloads key="files" output={output} sidecar={sidecar} run={run} />],
         ]}
       />
       <Tabs<Part>
@@ -103,7 +102,7 @@ function TableOutput({ output, sidecar, path }: TableOutputProps) {
           {
             id: 'rows',
             title: t('output.rows'),
-            content: () => <TableRows key={output.uri} path={path} output={output} />,
+            content: () => <TableRows key={output.uri} run={run} output={output} />,
           },
         ]}
       />
@@ -112,7 +111,7 @@ function TableOutput({ output, sidecar, path }: TableOutputProps) {
 }
 
 /** CSV of the whole table is there only where its operator wrote one; of all others the first rows can be had as such. */
-function Downloads({ output: { preview, operator_id: operator, port }, sidecar, path }: TableOutputProps) {
+function Downloads({ output: { preview, operator_id: operator, port }, sidecar, run }: TableOutputProps) {
   const { t } = useTranslation('runs')
   const hasCsv = sidecar.files?.some((name) => name.endsWith('.csv')) === true
   const formats = hasCsv ? (['parquet', 'csv', 'spreadsheet'] as const) : (['parquet'] as const)
@@ -120,7 +119,7 @@ function Downloads({ output: { preview, operator_id: operator, port }, sidecar, 
     <span className={styles['files']}>
       <Download size={14} aria-hidden />
       {formats.map((format) => (
-        <a key={format} href={`${path}/download?format=${format}`} download>
+        <a key={format} href={api.urlOf(requests.downloadOutput(run, operator, port, { format }))} download>
           {t(`output.${format}`)}
         </a>
       ))}

@@ -3,7 +3,7 @@ import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { ChevronFirst, ChevronLast, ChevronLeft, ChevronRight } from 'lucide-react'
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
-import { get } from '../../api/client.ts'
+import { api } from '../../api/client.ts'
 import { IconButton } from '../../ui/button.tsx'
 import { useFormats } from '../../ui/format.tsx'
 import { Loaded } from '../../ui/loaded.tsx'
@@ -14,12 +14,13 @@ import styles from './output.module.css'
 const limit = 50
 
 /** All rows of a table, a page at a time. */
-export function TableRows({ path, output }: { readonly path: string; readonly output: OutputView }) {
+export function TableRows({ run, output }: { readonly run: string; readonly output: OutputView }) {
   const [offset, setOffset] = useState(0)
   // An artifact never changes, and a new attempt writes another one.
   const page = useQuery({
     queryKey: ['rows', output.uri, offset],
-    queryFn: ({ signal }) => get<TableRowsView>(`${path}/rows`, { offset, limit }, signal),
+    queryFn: ({ signal }) =>
+      api.getOutputRows(run, output.operator_id, output.port, { offset, limit }, { signal }),
     placeholderData: keepPreviousData,
     staleTime: Infinity,
   })

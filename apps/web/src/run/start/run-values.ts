@@ -1,14 +1,14 @@
+import { requests, type ApiRequest } from '@celeriac/client'
 import type { DagView } from '@celeriac/contracts/http'
-import { at } from '../../api/client.ts'
 
 export type Declaration = NonNullable<DagView['parameters']>[number]
 
 /** Values by name. Those that were typed are texts, which the server reads by the declared type. */
 export type RunValues = Readonly<Record<string, unknown>>
 
-/** Where a version of a DAG is read, and without a version the newest. */
-export const dagPath = (dag: string, version: number | null): string =>
-  version === null ? at`/api/v1/dags/${dag}` : at`/api/v1/dags/${dag}/versions/${version}`
+/** Reads a version of a DAG, or the newest one. */
+export const dagRequest = (dag: string, version: number | null): ApiRequest<DagView> =>
+  version === null ? requests.getDag(dag) : requests.getDagVersion(dag, version)
 
 /** An empty field gives no value, unless it held the default of a text: then the empty text is what was meant. */
 export const valuesToSend = (declared: readonly Declaration[], values: RunValues): RunValues =>

@@ -1,9 +1,10 @@
-import type { DagView, SubmittedRunView } from '@celeriac/contracts/http'
+import type { BodyOf } from '@celeriac/client'
+import type { DagView } from '@celeriac/contracts/http'
 import { useNavigate } from '@tanstack/react-router'
 import { useState, type ReactNode } from 'react'
-import { at, get, post, type ApiError } from '../../api/client.ts'
+import { api, type ApiError } from '../../api/client.ts'
 import { useChange } from '../../api/queries.ts'
-import { dagPath, type RunValues } from './run-values.ts'
+import { dagRequest, type RunValues } from './run-values.ts'
 import { ValuesDialog } from './values-dialog.tsx'
 
 export interface RunWish {
@@ -38,14 +39,9 @@ export function useStartRun(): RunStarter {
       readonly dag: DagView
       readonly parameters: RunValues
       readonly wish: RunWish
-    }) =>
-      post<SubmittedRunView>(at`/api/v1/dags/${dag.id}/runs`, {
-        version: dag.version,
-        parameters,
-        draft: wish.isDraft,
-      }),
-    '/api/v1/runs',
-    '/api/v1/dags',
+    }) => api.runDag(dag.id, { version: dag.version, parameters, draft: wish.isDraft } as BodyOf<'runDag'>),
+    'runs',
+    'dags',
   )
   const send = (dag: DagView, wish: RunWish, parameters: RunValues): void =>
     submit.mutate(
@@ -54,7 +50,7 @@ export function useStartRun(): RunStarter {
     )
   const open = useChange(async (wish: RunWish) => {
     submit.reset()
-    const dag = await get<DagView>(dagPath(wish.dag, wish.version))
+    const dag = await api.send(dagRequest(wish.dag, wish.version))
     if ((dag.parameters ?? []).length === 0) send(dag, wish, {})
     else setAsked({ dag, wish })
   })

@@ -2,10 +2,8 @@ import type { RunEventView, RunView } from '@celeriac/contracts'
 import { createServer, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
-import { ApiClient } from '../src/client/api-client.ts'
-import { RunInMotion } from '../src/watch/run-in-motion.ts'
-import { runUpdates } from '../src/watch/run-updates.ts'
-import { anOperator, aRun, problem } from './cli-harness.ts'
+import { anOperator, aRun, problem } from '../../../apps/cli/test/cli-harness.ts'
+import { createClient, withEvents, type Client } from '../src/index.ts'
 
 const first = aRun({ operators: [anOperator({ id: 'a' }), anOperator({ id: 'b' })] })
 const last = aRun({
@@ -63,7 +61,7 @@ async function serve(streams: ((response: ServerResponse) => void)[], runs: RunV
     server.close()
   })
   const { port } = server.address() as AddressInfo
-  return { client: new ApiClient({ server: `http://127.0.0.1:${port}`, token: 't' }), asked }
+  return { client: createClient({ server: `http://127.0.0.1:${port}`, token: 't' }), asked }
 }
 
 const streamOf =
@@ -83,9 +81,9 @@ const refused =
     response.end(JSON.stringify(problem(status, code, 'refused').body))
   }
 
-async function all(client: ApiClient): Promise<RunView[]> {
+async function all(client: Client): Promise<RunView[]> {
   const seen: RunView[] = []
-  for await (const run of runUpdates(client, id, undefined)) seen.push(run)
+  for await (const run of client.followRun(id)) seen.push(run)
   return seen
 }
 
@@ -136,8 +134,8 @@ test('the fault of the run itself is the one that is told', async () => {
   await new Promise((resolve) => server.once('listening', resolve))
   onTestFinished(() => void server.close())
   const { port } = server.address() as AddressInfo
-  await expect(all(new ApiClient({ server: `http://127.0.0.1:${port}`, token: 't' }))).rejects.toMatchObject({
-    reason: 'notFound',
+  await expect(all(createClient({ server: `http://127.0.0.1:${port}`, token: 't' }))).rejects.toMatchObject({
+    status: 404,
     code: 'NOT_FOUND_RUN',
   })
   expect(asked).toHaveLength(2)
@@ -154,29 +152,31 @@ test('an interrupt ends the watching at once', async () => {
     ],
     [first],
   )
-  const updates = runUpdates(client, id, interrupt.signal)
+  const updates = client.followRun(id, { signal: interrupt.signal })
   expect((await updates.next()).value).toEqual(first)
   interrupt.abort(new Error('interrupted'))
   await expect(updates.next()).rejects.toThrow('interrupted')
 })
 
 test('changes are laid over the snapshot', () => {
-  const motion = new RunInMotion()
-  motion.apply(operatorEvent('a', 'running', 1))
-  expect(motion.run).toBeNull()
-  motion.apply(snapshot)
-  const before = motion.run!
-  motion.apply(operatorEvent('a', 'running', 2))
-  motion.apply(operatorEvent('unknown', 'running', 3))
-  motion.apply(operatorEvent('b', 'failed', 4))
-  motion.apply({
-    event: 'run',
-    id: '3-5',
-    data: { id, state: 'failed', version: 3, started_at: null, finished_at: null },
-  })
-  const run = motion.run!
+  const before = withEvents(last, [operatorEvent('a', 'running', 1), snapshot])
+  const run = withEvents(before, [
+    operatorEvent('a', 'running', 2),
+    operatorEvent('unknown', 'running', 3),
+    operatorEvent('b', 'failed', 4),
+    {
+      event: 'run',
+      id: '3-5',
+      data: { id, state: 'failed', version: 3, started_at: null, finished_at: null },
+    },
+  ])
   expect(run.operators.map(({ state }) => state)).toEqual(['running', 'failed'])
   expect(run.operators[1]!.error).toMatchObject({ code: 'TASK_FAILED', traceback: null })
   expect([run.state, run.version, run.dag_name]).toEqual(['failed', 3, 'demo'])
   expect(before.operators.map(({ state }) => state)).toEqual(['pending', 'pending'])
+})
+
+test('no run is yielded before the first snapshot', async () => {
+  const { client } = await serve([streamOf([operatorEvent('a', 'running', 1), end])], [last])
+  expect(await all(client)).toEqual([last])
 })

@@ -1,1 +1,0 @@
-export const tokensPath = '/api/v1/tokens'

@@ -1,0 +1,51 @@
+import type {
+  OperatorChangeView,
+  OperatorTaskView,
+  RunEventView,
+  RunView,
+  TaskView,
+} from '@celeriac/contracts/http'
+
+export const isFinalRun = (state: RunView['state']): boolean =>
+  ['succeeded', 'failed', 'cancelled'].includes(state)
+
+export const hasTaskEnded = ({ state }: Pick<TaskView, 'state'>): boolean =>
+  state === 'SUCCESS' || state === 'FAILURE' || state === 'REVOKED'
+
+/** Applies events to a run, in order. Unchanged operators keep their identity, so that a UI need not redraw them. */
+export function withEvents(run: RunView, events: readonly RunEventView[]): RunView {
+  let head = run
+  const changes = new Map<string, OperatorChangeView>()
+  for (const { event, data } of events) {
+    if (event === 'snapshot') {
+      head = data
+      changes.clear()
+    } else if (event === 'operator') changes.set(data.id, data)
+    else if (event === 'run' || event === 'end') head = { ...head, ...data }
+  }
+  if (changes.size === 0) return head
+  return {
+    ...head,
+    operators: head.operators.map((operator) => {
+      const change = changes.get(operator.id)
+      return change === undefined ? operator : withChange(operator, change)
+    }),
+  }
+}
+
+function withChange(operator: OperatorTaskView, change: OperatorChangeView): OperatorTaskView {
+  const { error } = change
+  return {
+    ...operator,
+    ...change,
+    error:
+      error === null
+        ? null
+        : {
+            traceback: null,
+            details: {},
+            ...(operator.error?.code === error.code && operator.error),
+            ...error,
+          },
+  }
+}

@@ -1,0 +1,161 @@
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import { text } from 'node:stream/consumers'
+import { expect, onTestFinished, test } from 'vitest'
+import { ApiError, createClient, requests } from '../src/index.ts'
+
+/** A client of a server below a path prefix, which records requests and answers with `respond`. */
+async function setup(respond = (response, _request) => void response.end('{}'), options = {}) {
+  const asked = []
+  const server = createServer((request, response) => {
+    void text(request).then((body) => {
+      asked.push({ method: request.method, url: request.url, headers: request.headers, body })
+      respond(response, request)
+    })
+  }).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const close = () => {
+    server.closeAllConnections()
+    server.close()
+  }
+  onTestFinished(close)
+  const client = createClient({ server: `http://127.0.0.1:${server.address().port}/ml/`, ...options })
+  return { client, asked, close }
+}
+
+async function collect(items) {
+  const all = []
+  for await (const item of items) all.push(item)
+  return all
+}
+
+const openStream = (response) => response.writeHead(200, { 'content-type': 'text/event-stream' })
+
+test('names stay within their path segment, below the prefix of the server', async () => {
+  const { client, asked } = await setup(undefined, { token: 'secret' })
+  await client.setModelAlias('a/b?c#d %2e$&', '{name}算', { version: 2 })
+  expect(asked).toMatchObject([
+    {
+      method: 'PUT',
+      url: '/ml/api/v1/models/a%2Fb%3Fc%23d%20%252e%24%26/aliases/%7Bname%7D%E7%AE%97',
+      headers: { authorization: 'Bearer secret', 'content-type': 'application/json' },
+      body: '{"version":2}',
+    },
+  ])
+  expect(asked[0].headers).not.toHaveProperty('x-celeriac-console')
+})
+
+test.each(['', '.', '..'])(
+  'the name "%s" is refused, because it would lead to another route',
+  async (name) => {
+    const { client, asked } = await setup()
+    await expect(client.removeModelAlias('credit', name)).rejects.toMatchObject({ code: 'INVALID_PATH' })
+    await expect(client.promoteModel(name)).rejects.toMatchObject({ code: 'INVALID_PATH' })
+    expect(asked).toEqual([])
+  },
+)
+
+test('a document is sent as YAML, with lists repeated and objects as JSON in the query', async () => {
+  const { client, asked } = await setup(undefined, { session: true })
+  const query = { name: undefined, to: ['a', 'b'], cache: false, parameters: { n: 1 } }
+  await client.submitRun('dag: {}', query, { idempotencyKey: 'once' })
+  expect(asked).toMatchObject([
+    {
+      url: '/ml/api/v1/runs?to=a&to=b&cache=false&parameters=%7B%22n%22%3A1%7D',
+      headers: { 'content-type': 'application/yaml', 'idempotency-key': 'once', 'x-celeriac-console': '1' },
+      body: 'dag: {}',
+    },
+  ])
+  expect(asked[0].headers).not.toHaveProperty('authorization')
+})
+
+async function* inParts() {
+  for (const part of ['a,b\n', '1,2\n']) yield Buffer.from(part)
+}
+
+test.each([
+  ['a string', () => 'a,b\n1,2\n', undefined],
+  ['a blob', () => new Blob(['a,b\n1,2\n']), undefined],
+  ['an iterable', inParts, 8],
+])('%s is uploaded whole, with its size and progress', async (_what, content, size) => {
+  const { client, asked } = await setup()
+  const progress = []
+  await client.uploadDataset(content(), {}, { size, onProgress: (each) => progress.push(each) })
+  await client.uploadDataset(content(), {}, { size })
+  const upload = { headers: { 'content-length': '8' }, body: 'a,b\n1,2\n' }
+  expect(asked).toMatchObject([upload, upload])
+  expect(progress.at(-1)).toEqual({ sent: 8, total: 8 })
+})
+
+test('pages are fetched only when their items are needed', async () => {
+  const { client, asked } = await setup((response, { url }) => {
+    const isFirst = !url.includes('cursor')
+    response.end(JSON.stringify({ items: isFirst ? [1, 2] : [3], next_cursor: isFirst ? 'next' : null }))
+  })
+  const runs = client.paginate(requests.listRuns({ limit: 2 }))
+  await runs.next()
+  expect(asked).toHaveLength(1)
+  expect(await collect(runs)).toEqual([2, 3])
+  expect(asked[1].url).toBe('/ml/api/v1/runs?limit=2&cursor=next')
+})
+
+test.each([
+  [502, '<html>', 'UNKNOWN'],
+  [500, 'null', 'UNKNOWN'],
+  [200, '<html>', 'UNEXPECTED_RESPONSE'],
+])('the answer %d %s is an ApiError', async (status, body, code) => {
+  const { client } = await setup((response) => void response.writeHead(status).end(body))
+  const error = await client.me().catch((thrown) => thrown)
+  expect(error).toBeInstanceOf(ApiError)
+  expect(error).toMatchObject({ status, code, problems: [] })
+})
+
+test('a server that is unreachable or silent gives the status 0', async () => {
+  const { client, close } = await setup(() => undefined, { timeoutMs: 20 })
+  const failure = (why) => ({ status: 0, code: 'NETWORK', message: expect.stringContaining(why) })
+  await expect(client.me()).rejects.toMatchObject(failure('(timed out)'))
+  close()
+  await expect(client.me({ timeoutMs: null })).rejects.toMatchObject(failure(`at ${client.server} (`))
+})
+
+test('a stream that falls silent fails', async () => {
+  const { client } = await setup((response) => void openStream(response).write(':\n\n'), {
+    idleTimeoutMs: 20,
+  })
+  await expect(collect(client.watchRun('id'))).rejects.toThrow('no heartbeat')
+  await expect(collect(client.downloadModelVersion('m', 1))).rejects.toThrow('nothing arrives')
+})
+
+test('an aborted call rejects with the reason of its signal', async () => {
+  const controller = new AbortController()
+  const reason = new Error('enough')
+  const { client, asked } = await setup(() => controller.abort(reason))
+  await expect(client.me({ signal: controller.signal })).rejects.toBe(reason)
+  await expect(client.waitForTask('id', { signal: controller.signal })).rejects.toBe(reason)
+  expect(asked).toHaveLength(1)
+})
+
+test('events are parsed, unreadable ones are dropped, and leaving the loop closes the connection', async () => {
+  let closed
+  const { client } = await setup((response) => {
+    closed = once(response, 'close')
+    openStream(response).write('event: run\ndata: {\n\nid: 7\nevent: run\ndata: {"state":"running"}\n\n')
+  })
+  const events = client.watchRun('id')
+  expect((await events.next()).value).toEqual({ event: 'run', id: '7', data: { state: 'running' } })
+  await events.return(undefined)
+  await closed
+})
+
+test('waiting for a task outlasts a server that restarts', async () => {
+  const answers = [
+    [503, {}],
+    [200, { state: 'STARTED' }],
+    [200, { state: 'FAILURE' }],
+  ]
+  const { client } = await setup((response) => {
+    const [status, body] = answers.shift()
+    response.writeHead(status).end(JSON.stringify(body))
+  })
+  expect(await client.waitForTask('id')).toEqual({ state: 'FAILURE' })
+})
