@@ -1,4 +1,4 @@
-import { portTypes } from '@celeriac/dag'
+import { portTypes } from '@celeriac/dag/schemas'
 import { z } from 'zod'
 import { flagSchema, jsonObjectSchema } from './common.ts'
 import { named } from './schema-registry.ts'

@@ -1,5 +1,5 @@
 import { runStates } from '@celeriac/core'
-import { scheduleSpecSchema } from '@celeriac/dag'
+import { scheduleSpecSchema } from '@celeriac/dag/schemas'
 import { z } from 'zod'
 import { instantSchema } from './common.ts'
 import { givenParametersSchema } from './run-context.ts'

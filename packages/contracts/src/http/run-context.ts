@@ -1,5 +1,5 @@
 import { parameterTypes } from '@celeriac/core'
-import { fromJson, givenParametersSchema } from '@celeriac/dag'
+import { fromJson, givenParametersSchema } from '@celeriac/dag/schemas'
 import { z } from 'zod'
 import { instantSchema, jsonObjectSchema } from './common.ts'
 

@@ -1,11 +1,15 @@
 import { firingCauses, firingStates } from '@celeriac/core'
-import { scheduleSpecSchema, scheduleSettingFields, scheduleSettingsWithDefaults } from '@celeriac/dag'
+import {
+  scheduleSpecSchema,
+  scheduleSettingFields,
+  scheduleSettingsWithDefaults,
+} from '@celeriac/dag/schemas'
 import { z } from 'zod'
 import { instantSchema, jsonObjectSchema, pageSchema, textSchema } from './common.ts'
 import { givenParametersSchema } from './run-context.ts'
 import { named } from './schema-registry.ts'
 
-export { catchUpKinds } from '@celeriac/dag'
+export { catchUpKinds } from '@celeriac/dag/schemas'
 
 /** Arguments of a scheduled task, both kinds together, as JSON. Larger things are passed by reference. 64 KiB. */
 export const maxScheduledArgumentBytes = 65_536

@@ -1,0 +1,9 @@
+// The parts that HTTP schemas need. Importing them from the index would load the parser into every command.
+export { portTypes } from './manifest/manifest.ts'
+export { fromJson, givenParametersSchema } from './parameters/parameter-value.ts'
+export {
+  catchUpKinds,
+  scheduleSettingFields,
+  scheduleSettingsWithDefaults,
+} from './schedule/schedule-settings.ts'
+export { scheduleSpecSchema } from './schedule/schedule-spec.ts'
