@@ -1,4 +1,4 @@
-import { pathOf, type ArtifactLayout } from '@celeriac/artifacts'
+import { pathOf, type ArtifactLayout, withResolvedReferences } from '@celeriac/artifacts'
 import { measureBroker, type Topology } from '@celeriac/broker'
 import type { Broker, Role, Store } from '@celeriac/core'
 import type { AlgorithmCatalog } from '@celeriac/dag'
@@ -107,7 +107,8 @@ export interface RunningScheduler {
 }
 
 /** Starts engine and API on an opened store and broker. */
-export async function startScheduler(parts: SchedulerParts): Promise<RunningScheduler> {
+export async function startScheduler(given: SchedulerParts): Promise<RunningScheduler> {
+  const parts = { ...given, store: withResolvedReferences(given.store, given.artifacts) }
   const { store, topology, clock, metrics } = parts
   const broker = measureBroker(parts.broker, metrics)
   const name = `scheduler-${hostname()}-${process.pid}-${newId().slice(-6)}`

@@ -1,4 +1,4 @@
-import { artifactLayout, createLogWriter, pathOf, type LogWriter } from '@celeriac/artifacts'
+import { artifactLayout, createLogWriter, type LogWriter } from '@celeriac/artifacts'
 import type { OperatorAttempt } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
 import { logFields, type LogSink } from '@celeriac/tasks'
@@ -12,7 +12,7 @@ export function createArtifactLogs(logger: Logger): LogSink {
   const open = (attempt: OperatorAttempt): LogWriter => {
     let isReported = false
     const writer = createLogWriter({
-      path: pathOf(artifactLayout(attempt.artifactRoot).logUri(attempt)),
+      path: artifactLayout(attempt.artifactRoot).logUri(attempt),
       attemptId: attempt.attemptId,
       onError: (err) => {
         // A full disk fails every write, and an operator may print without end.

@@ -1,9 +1,10 @@
-import { createReadStream } from 'node:fs'
-import { realpath, stat } from 'node:fs/promises'
-import { join, sep } from 'node:path'
-import { isBelow, pathOf, type ArtifactLayout } from './artifact-layout.ts'
+/** Reads the files of committed artifacts. Their URIs come from workers, so each must lead below the artifact root. */
+import { commitMarker, sidecarFile } from './artifact-layout.ts'
+import { missingObject } from './artifact-store.ts'
+import { exists, locate, parentOf, type ArtifactRoot, type StoredObject } from './references.ts'
 
-const chunkBytes = 256 * 1024
+/** Sidecars are small by contract (256 KiB); what is larger is not one. */
+const maxSidecarBytes = 1_048_576
 
 export interface ArtifactFile {
   readonly bytes: number
@@ -11,31 +12,47 @@ export interface ArtifactFile {
   readonly content: AsyncIterable<Uint8Array>
 }
 
-/**
- * A file of a committed artifact. The URI comes from a worker's message: the file must lie below the artifact root, also
- * after links are followed. Rejects with whatever is wrong with it.
- */
-export async function artifactFile(
-  uri: string,
-  name: string,
-  artifacts: Pick<ArtifactLayout, 'root'>,
-): Promise<ArtifactFile & { readonly path: string }> {
-  if (!isBelow(artifacts.root, uri)) throw new Error('the artifact is not in the artifact store')
-  const root = await realpath(pathOf(artifacts.root))
-  const path = await realpath(join(pathOf(uri), name))
-  if (!path.startsWith(root + sep)) throw new Error('the path leaves the artifact store')
-  const found = await stat(path)
-  if (!found.isFile()) throw new Error('the artifact has no such file')
-  return { path, bytes: found.size, content: contentOf(path, found.size) }
+export function locateFile(uri: string, name: string, artifacts: ArtifactRoot): StoredObject {
+  const { store, key } = locate(uri, artifacts)
+  return { store, key: `${key}/${name}` }
 }
 
-async function* contentOf(path: string, bytes: number): AsyncGenerator<Uint8Array> {
+export async function openFile(file: StoredObject): Promise<ArtifactFile> {
+  const found = await file.store.head(file.key)
+  if (found?.isFolder !== false) throw missingObject(file.key)
+  return { bytes: found.bytes, content: contentOf(file, found.bytes) }
+}
+
+async function* contentOf({ store, key }: StoredObject, bytes: number): AsyncGenerator<Uint8Array> {
   let sent = 0
-  const file: AsyncIterable<Buffer> = createReadStream(path, { highWaterMark: chunkBytes })
-  for await (const chunk of file) {
+  for await (const chunk of store.stream(key)) {
     sent += chunk.length
     yield chunk
   }
   // Artifacts never change. One that retention took away meanwhile must not look like a whole file.
   if (sent !== bytes) throw new Error('the file changed while it was sent')
 }
+
+export const artifactFile = async (
+  uri: string,
+  name: string,
+  artifacts: ArtifactRoot,
+): Promise<ArtifactFile> => openFile(locateFile(uri, name, artifacts))
+
+/** Reads a whole file. Rejects if it is missing or larger than `maxBytes`. */
+export async function readBounded({ store, key }: StoredObject, maxBytes: number): Promise<Buffer> {
+  const content = await store.get(key, { start: 0, length: maxBytes + 1 })
+  if (content === null) throw missingObject(key)
+  if (content.length > maxBytes) throw new Error(`${key} is larger than ${maxBytes} bytes`)
+  return content
+}
+
+/** The description beside an artifact. Rejects with whatever is wrong with it. */
+export async function readSidecar(uri: string, artifacts: ArtifactRoot): Promise<Record<string, unknown>> {
+  const content = await readBounded(locateFile(uri, sidecarFile, artifacts), maxSidecarBytes)
+  return JSON.parse(content.toString()) as Record<string, unknown>
+}
+
+/** Whether the attempt that wrote an artifact was committed. */
+export const isCommitted = (uri: string): Promise<boolean> =>
+  exists(`${parentOf(uri.replace(/\/+$/, ''))}/${commitMarker}`)

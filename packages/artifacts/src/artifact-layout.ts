@@ -1,4 +1,4 @@
-import { isAbsolute, resolve, sep } from 'node:path'
+import { isAbsolute, join, resolve, sep } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { AppError } from '@celeriac/core'
 
@@ -23,6 +23,29 @@ export interface ArtifactLayout {
   /** Log of an attempt, a file beside its prefix: logs outlive failed attempts. */
   logUri(key: AttemptKey): string
   datasetPrefix(datasetId: number): string
+}
+
+/** The commit marker in the folder of an attempt. It holds the result, and outputs without it do not count. */
+export const commitMarker = '_committed.json'
+export const sidecarFile = 'sidecar.json'
+/** Name of the private folder of an upload below `datasets`, before the upload's id. */
+export const incomingPrefix = '.incoming-'
+
+export interface AttemptEntry {
+  readonly attempt: number
+  readonly kind: 'outputs' | 'staging' | 'job' | 'log'
+}
+
+const attemptName = /^([1-9]\d{0,8})(?:\.again-[\w-]+)?(?:\.(staging)-[\w-]+|\.(job)|\.(log)\.jsonl)?$/
+
+/**
+ * Parses `<attempt>`, `<attempt>.staging-…`, `<attempt>.job` and `<attempt>.log.jsonl` in the folder of an operator. After a
+ * restore, `<attempt>` may end in `.again-<id>`.
+ */
+export function parseAttemptEntry(name: string): AttemptEntry | null {
+  const [, attempt, ...kinds] = attemptName.exec(name) ?? []
+  if (attempt === undefined) return null
+  return { attempt: Number(attempt), kind: (kinds.find(Boolean) ?? 'outputs') as AttemptEntry['kind'] }
 }
 
 // `~` and a trailing dot or blank are harmless on POSIX file systems; a control character never helps.
@@ -75,6 +98,12 @@ export function artifactLayout(rootUrl: string): ArtifactLayout {
 /** The `file:` URL of a path; relative paths count from the working directory. */
 export const fileUrlOf = (path: string): string =>
   pathToFileURL(isAbsolute(path) ? path : resolve(path)).href.replace(/\/+$/, '')
+
+/** The artifact root: what the configuration says, else `<data_dir>/artifacts`. */
+export const artifactRootUrl = (config: {
+  readonly artifactUrl: string | null
+  readonly dataDir: string
+}): string => config.artifactUrl ?? fileUrlOf(join(config.dataDir, 'artifacts'))
 
 /** The path of a `file:` URL. Throws TASK_ARTIFACT_NOT_FOUND for other schemes: they are not on this machine. */
 export function pathOf(uri: string): string {

@@ -1,14 +1,10 @@
-import { AppError, type LooseFile } from '@celeriac/core'
+import type { LooseFile } from '@celeriac/core'
 import { createHash } from 'node:crypto'
-import { mkdir, open, rename, rm, stat, type FileHandle } from 'node:fs/promises'
+import { open, rename } from 'node:fs/promises'
 import { join } from 'node:path'
-import { fileUrlOf, pathOf, type ArtifactLayout } from './artifact-layout.ts'
-
-/** Name of the private directory of an upload, before the upload's id. */
-export const incomingPrefix = '.incoming-'
-
-export const datasetsDirectory = (artifacts: ArtifactLayout): string =>
-  join(pathOf(artifacts.root), 'datasets')
+import { incomingPrefix, type ArtifactLayout } from './artifact-layout.ts'
+import { guard } from './artifact-store.ts'
+import { openFolder } from './references.ts'
 
 /** What was written so far, to be read again. */
 export interface WrittenFile {
@@ -37,13 +33,9 @@ export interface IncomingFile extends WrittenFile {
  * and the same upload twice is one file. The id is given by the database afterwards.
  */
 export async function receiveFile(artifacts: ArtifactLayout, id: string): Promise<IncomingFile> {
-  const root = datasetsDirectory(artifacts)
-  const staging = join(root, `${incomingPrefix}${id}`)
-  const staged = join(staging, 'data')
-  const file = await guard(async () => {
-    await mkdir(staging, { recursive: true })
-    return open(staged, 'wx+')
-  })
+  const draft = await guard(() => openFolder(artifacts, 'datasets').draft(`${incomingPrefix}${id}`))
+  const staged = join(draft.path, 'data')
+  const file = await guard(() => open(staged, 'wx+'))
   const hash = createHash('sha256')
   let bytes = 0
   return {
@@ -64,52 +56,21 @@ export async function receiveFile(artifacts: ArtifactLayout, id: string): Promis
       }),
     async commit(format, note) {
       const sha256 = hash.digest('hex')
-      const [target, name] = [join(root, sha256), `data.${format}`]
-      const uri = `${fileUrlOf(target)}/${name}`
+      const name = `data.${format}`
+      const uri = `${artifacts.root}/datasets/${sha256}/${name}`
       await note({ kind: 'dataset', key: uri })
-      await guard(() => commit({ file, staging, staged, target, name }))
+      await guard(async () => {
+        await file.datasync()
+        await file.close()
+        await rename(staged, join(draft.path, name))
+        // If the folder is there already, it has the same bytes, from this upload's twin or an earlier one.
+        await draft.publish(sha256)
+      })
       return { uri, sha256 }
     },
     async discard() {
       await file.close().catch(() => undefined)
-      await rm(staging, { recursive: true, force: true })
+      await draft.discard()
     },
-  }
-}
-
-interface Commit {
-  readonly file: FileHandle
-  readonly staging: string
-  readonly staged: string
-  readonly target: string
-  readonly name: string
-}
-
-async function commit({ file, staging, staged, target, name }: Commit): Promise<void> {
-  await file.datasync()
-  await file.close()
-  await rename(staged, join(staging, name))
-  try {
-    // One step from nothing to a whole directory: a reader never sees half a data set.
-    await rename(staging, target)
-  } catch (error) {
-    // It is there already: the same bytes, from this upload's twin or an earlier one.
-    await stat(join(target, name)).catch(() => Promise.reject(error))
-    await rm(staging, { recursive: true, force: true })
-  }
-}
-
-/** No space, no space for this user, no space for a file this large. */
-const isFull: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT', 'EFBIG'])
-
-/** A file system that refuses (full, read-only, gone) is a store that is full or not available. */
-export async function guard<T>(action: () => Promise<T>): Promise<T> {
-  try {
-    return await action()
-  } catch (cause) {
-    const reason = (cause as NodeJS.ErrnoException).code ?? 'unknown'
-    throw isFull.has(reason)
-      ? new AppError('STORE_FULL', 'the artifact store has no space left', { cause, details: { reason } })
-      : new AppError('STORE_UNAVAILABLE', 'the artifact store refuses writes', { cause, details: { reason } })
   }
 }

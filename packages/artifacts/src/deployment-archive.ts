@@ -1,15 +1,13 @@
 import { AppError, type ModelVersionRecord } from '@celeriac/core'
-import { constants } from 'node:fs'
-import { open, readdir, realpath } from 'node:fs/promises'
-import { join, sep } from 'node:path'
 import { pipeline, Readable } from 'node:stream'
 import { createGzip } from 'node:zlib'
-import { isBelow, pathOf, type ArtifactLayout } from './artifact-layout.ts'
+import { openFile } from './artifact-file.ts'
+import { sidecarFile } from './artifact-layout.ts'
+import { locate, type ArtifactRoot, type StoredObject } from './references.ts'
 import { tarArchive, type TarEntry } from './tar-archive.ts'
 
-export interface DeploymentFile {
+export interface DeploymentFile extends StoredObject {
   readonly name: string
-  readonly path: string
 }
 
 /** A deployment has a handful of files; the chain of transforms bounds them. */
@@ -23,20 +21,17 @@ const mostFiles = 1_000
  */
 export async function findDeploymentFiles(
   { name, version, uri }: Pick<ModelVersionRecord, 'name' | 'version' | 'uri'>,
-  artifacts: Pick<ArtifactLayout, 'root'>,
+  artifacts: ArtifactRoot,
 ): Promise<readonly DeploymentFile[]> {
   try {
-    if (!isBelow(artifacts.root, uri)) throw new Error('the deployment is not in the artifact store')
-    const root = await realpath(pathOf(artifacts.root))
-    const folder = await realpath(pathOf(uri))
-    if (!folder.startsWith(root + sep)) throw new Error('the path leaves the artifact store')
-    const files = (await readdir(folder, { withFileTypes: true }))
-      .filter((entry) => entry.isFile() && !entry.name.startsWith('.'))
-      .map((entry) => ({ name: entry.name, path: join(folder, entry.name) }))
-      .toSorted((a, b) => Number(a.name > b.name) - Number(a.name < b.name))
-    if (!files.some((file) => file.name === 'sidecar.json') || files.length > mostFiles)
+    const { store, key } = locate(uri, artifacts)
+    const files: DeploymentFile[] = []
+    for await (const entry of store.list((await store.head(key))?.key ?? key))
+      if (!entry.isFolder && !entry.name.startsWith('.'))
+        files.push({ store, key: entry.key, name: entry.name })
+    if (!files.some((file) => file.name === sidecarFile) || files.length > mostFiles)
       throw new Error('the folder is not that of a deployment')
-    return files
+    return files.toSorted((a, b) => Number(a.name > b.name) - Number(a.name < b.name))
   } catch (cause) {
     throw new AppError('NOT_FOUND_MODEL', 'the files of the model version are not in the artifact store', {
       cause,
@@ -58,14 +53,8 @@ export async function* deploymentArchive(
 
 async function* entriesOf(folder: string, files: readonly DeploymentFile[]): AsyncGenerator<TarEntry> {
   const top = folder.replaceAll(/[/\\]/g, '_').replace(/^\.+/, '_')
-  for (const { name, path } of files) {
-    const file = await open(path, constants.O_RDONLY | constants.O_NOFOLLOW)
-    try {
-      const { size } = await file.stat()
-      const content = size === 0 ? [] : file.createReadStream({ end: size - 1, autoClose: false })
-      yield { path: `${top}/${name}`, size, content }
-    } finally {
-      await file.close()
-    }
+  for (const file of files) {
+    const { bytes, content } = await openFile(file)
+    yield { path: `${top}/${file.name}`, size: bytes, content }
   }
 }

@@ -1,21 +1,27 @@
-export { artifactFile, type ArtifactFile } from './artifact-file.ts'
+export {
+  artifactFile,
+  type ArtifactFile,
+  isCommitted,
+  locateFile,
+  openFile,
+  readBounded,
+  readSidecar,
+} from './artifact-file.ts'
 export {
   artifactLayout,
   type ArtifactLayout,
+  artifactRootUrl,
   type AttemptKey,
+  commitMarker,
+  incomingPrefix,
+  parseAttemptEntry,
+  sidecarFile,
   fileUrlOf,
   isBelow,
   pathOf,
 } from './artifact-layout.ts'
-export { artifactRootUrl } from './artifact-root.ts'
-export {
-  datasetsDirectory,
-  guard,
-  type IncomingFile,
-  incomingPrefix,
-  receiveFile,
-  type WrittenFile,
-} from './dataset-files.ts'
+export { type ArtifactStore, guard, walk } from './artifact-store.ts'
+export { type IncomingFile, receiveFile, type WrittenFile } from './dataset-files.ts'
 export { deploymentArchive, findDeploymentFiles } from './deployment-archive.ts'
 export { type JobFile, JobFolder } from './job-folder.ts'
 export { attemptTag, createLogWriter, type LogWriter, type LogWriterOptions } from './logs/log-writer.ts'
@@ -26,6 +32,19 @@ export {
   readLogPage,
   readLogTail,
 } from './logs/read-log-page.ts'
-export { readSidecar } from './read-sidecar.ts'
+export {
+  exists,
+  hasFolder,
+  keyOf,
+  locate,
+  mapReferences,
+  objectAt,
+  openFolder,
+  openStore,
+  parentOf,
+  ReferenceResolver,
+  relativeReference,
+} from './references.ts'
+export { withResolvedReferences } from './resolving-store.ts'
 export { artifactStoreCommand, ensureStoreId, readStoreId } from './store-id.ts'
 export { tarArchive, type TarEntry } from './tar-archive.ts'

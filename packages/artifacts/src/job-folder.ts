@@ -1,7 +1,5 @@
-import { randomUUID } from 'node:crypto'
-import { constants, link, mkdir, open, readdir, readFile, rename, rm } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
-import { pathOf } from './artifact-layout.ts'
+import { commitMarker, parseAttemptEntry, pathOf } from './artifact-layout.ts'
+import { objectAt, type StoredObject } from './references.ts'
 
 /**
  * The files of a job on a compute platform; `celeriac/job/folder.py` is the other side. Workers write `record`,
@@ -20,28 +18,32 @@ export type JobFile =
   | 'stop'
   | 'sessions'
 
-const folderName = /^([1-9]\d{0,8})(?:\.again-[\w-]+)?\.job$/
-
 /** `<attempt>.job` beside the outputs of an attempt: what outlives the worker that submitted its job. */
 export class JobFolder {
   readonly attempt: number
   /** Where the job commits its outputs. */
   readonly outputPrefix: string
+  /** Where the cluster finds this folder on the shared file system. */
   readonly path: string
+  readonly #outputs: StoredObject
 
   constructor({ attempt, outputPrefix }: Pick<JobFolder, 'attempt' | 'outputPrefix'>) {
     this.attempt = attempt
     this.outputPrefix = outputPrefix
     this.path = `${pathOf(outputPrefix)}.job`
+    this.#outputs = objectAt(outputPrefix)
   }
 
   /** The folders that exist of this attempt and of earlier ones of its operator task, the latest first. */
   async history(): Promise<readonly JobFolder[]> {
-    const names = (await readdir(dirname(this.path)).catch(nullIfMissing)) ?? []
+    const found: { readonly attempt: number; readonly name: string }[] = []
+    for await (const { name } of this.#outputs.store.list('')) {
+      const entry = parseAttemptEntry(name)
+      if (entry?.kind === 'job' && entry.attempt <= this.attempt)
+        found.push({ attempt: entry.attempt, name: name.replace(/\.job$/, '') })
+    }
     return (
-      names
-        .map((name) => ({ attempt: Number(folderName.exec(name)?.[1]), name: name.replace(/\.job$/, '') }))
-        .filter(({ attempt }) => attempt <= this.attempt)
+      found
         // Attempt ids sort by time, so the latest sibling comes first.
         .toSorted((a, b) => b.attempt - a.attempt || (a.name < b.name ? 1 : -1))
         .map(
@@ -58,7 +60,7 @@ export class JobFolder {
   }
 
   read(file: JobFile): Promise<string | null> {
-    return readText(join(this.path, file))
+    return this.#readText(this.#keyOf(file))
   }
 
   async has(file: JobFile): Promise<boolean> {
@@ -67,19 +69,17 @@ export class JobFolder {
 
   /** The marker that the commit of the outputs has left, which holds the result. */
   readCommit(): Promise<string | null> {
-    return readText(join(pathOf(this.outputPrefix), '_committed.json'))
+    return this.#readText(`${this.#outputs.key}/${commitMarker}`)
   }
 
   /** Readers see the old text or the new one, never a part. */
   write(file: JobFile, text: string): Promise<void> {
-    return this.#place(file, text, rename)
+    return this.#outputs.store.put(this.#keyOf(file), text)
   }
 
   /** Writes a file unless it exists: of several writers the first one stands. */
   async create(file: JobFile, text: string): Promise<void> {
-    await this.#place(file, text, link).catch((error: NodeJS.ErrnoException) => {
-      if (error.code !== 'EEXIST') throw error
-    })
+    await this.#outputs.store.create(this.#keyOf(file), text)
   }
 
   /** The job looks for this file and ends itself, so it needs neither a worker nor its platform to be stopped. */
@@ -87,30 +87,11 @@ export class JobFolder {
     if (!(await this.has('outcome'))) await this.create('stop', reason)
   }
 
-  async #place(
-    file: JobFile,
-    text: string,
-    move: (from: string, to: string) => Promise<void>,
-  ): Promise<void> {
-    await mkdir(this.path, { recursive: true })
-    const draft = join(this.path, `.${randomUUID()}`)
-    const handle = await open(draft, 'wx')
-    try {
-      await handle.writeFile(text)
-      await handle.sync()
-      await move(draft, join(this.path, file))
-    } finally {
-      await handle.close()
-      await rm(draft, { force: true })
-    }
+  #keyOf(file: JobFile): string {
+    return `${this.#outputs.key}.job/${file}`
   }
-}
 
-/** Links are not followed: the cluster writes here, and what is read may be quoted in a log. */
-const readText = (path: string): Promise<string | null> =>
-  readFile(path, { encoding: 'utf8', flag: constants.O_RDONLY | constants.O_NOFOLLOW }).catch(nullIfMissing)
-
-function nullIfMissing(error: NodeJS.ErrnoException): null {
-  if (error.code === 'ENOENT') return null
-  throw error
+  async #readText(key: string): Promise<string | null> {
+    return (await this.#outputs.store.get(key))?.toString() ?? null
+  }
 }

@@ -28,3 +28,4 @@ export type {
   ResultServiceUnderTest,
 } from './result-backend-conformance/result-fixture.ts'
 export { uniqueName } from './unique-name.ts'
+export { exerciseArtifactStore } from './exercise-artifact-store.ts'

@@ -1,10 +1,7 @@
+import { commitMarker, incomingPrefix, parseAttemptEntry } from '@celeriac/artifacts'
 import { mkdtemp, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { copyTree, unlessGone } from './file-tree.ts'
-
-const unfinished =
-  /^(?:lost\+found|datasets\/\.incoming-[^/]+|runs\/[^/]+\/[^/]+\/\d+(?:\.again-[\w-]+)?\.staging-[^/]+)$/
-const attempt = /^runs\/[^/]+\/[^/]+\/\d+(?:\.again-[\w-]+)?$/
 
 /**
  * Copies the artifact store as it is when this call begins. Attempts that commit later are left out. Otherwise the copy
@@ -18,8 +15,12 @@ export async function copyArtifacts(
 ): Promise<void> {
   const beganAt = await timeOfStorage(source)
   const takes = async (path: string): Promise<boolean> => {
-    if (!attempt.test(path)) return !unfinished.test(path)
-    const marker = await unlessGone(stat(join(source, path, '_committed.json')))
+    const [, name = ''] = /^runs\/[^/]+\/[^/]+\/([^/]+)$/.exec(path) ?? []
+    const kind = parseAttemptEntry(name)?.kind
+    if (kind === 'staging' || path === 'lost+found' || path.startsWith(`datasets/${incomingPrefix}`))
+      return false
+    if (kind !== 'outputs') return true
+    const marker = await unlessGone(stat(join(source, path, commitMarker)))
     return marker === null || marker.mtimeMs <= beganAt
   }
   await copyTree(source, target, { takes, onFile })

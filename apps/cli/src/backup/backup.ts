@@ -1,4 +1,4 @@
-import { fileUrlOf, isBelow, pathOf } from '@celeriac/artifacts'
+import { fileUrlOf, isBelow, keyOf, pathOf, relativeReference } from '@celeriac/artifacts'
 import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { chmod, mkdir, readFile, rm, writeFile } from 'node:fs/promises'
@@ -90,10 +90,6 @@ export async function restoreBackup(
   onStep('checking the backup')
   const backup = await readBackup(folder)
   requireSameKind(backup, database)
-  if (backup.artifact_url !== artifactUrl)
-    throw new CliFault('config', 'the database stores absolute file paths, so the files cannot move', {
-      hint: `next: set CELERIAC_ARTIFACT_URL=${backup.artifact_url}; that path may be a link`,
-    })
   if (await database.holdsData())
     throw new CliFault('conflict', 'the database holds an installation, which a restore never overwrites', {
       hint: 'next: use an empty, unmigrated database, or move the data directory away',
@@ -121,11 +117,10 @@ export async function verifyBackup(
   onStep('restoring into a temporary database')
   const { migrations, rows, uris } = await database.tryLoad(dump)
   if (migrations === 0) throw new CliFault('invalid', `the database in ${folder} holds no installation`)
-  const missing = uris.filter(
-    (uri) =>
-      isBelow(backup.artifact_url, uri) &&
-      !existsSync(join(artifacts, relative(pathOf(backup.artifact_url), pathOf(uri)))),
-  )
+  const missing = uris.filter((uri) => {
+    const key = keyOf(relativeReference(uri) ?? uri, { root: backup.artifact_url })
+    return key !== null && !existsSync(join(artifacts, key))
+  })
   if (missing.length > 0)
     throw new CliFault(
       'invalid',

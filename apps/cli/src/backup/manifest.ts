@@ -10,7 +10,7 @@ export const backupSchema = z.object({
     .string()
     .optional()
     .describe('The pg_dump that made the dump. Restore with a client at least as new.'),
-  artifact_url: z.string().describe('Artifact root. Artifacts can only be restored to this location.'),
+  artifact_url: z.string().describe('Artifact root at the time of the backup.'),
   files: z.number().int().describe('Number of files, including the database files.'),
   bytes: z.number().int(),
   verified: z.boolean().optional().describe('True in the output of `--verify`. It is not stored.'),

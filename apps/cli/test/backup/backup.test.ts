@@ -116,12 +116,18 @@ test('a backup is refused where it would be wrong, and can be tried again', asyn
   await expect(backUp()).rejects.toThrow('is not empty')
 })
 
-test('a restore is refused over an installation, at another place, and from a damaged copy', async () => {
-  const { at, write, installation, backUp, restore } = await setup()
+test('a backup restores to another place', async () => {
+  const { at, filesIn, backUp, restore } = await setup()
+  await backUp()
+  await restore({ database: embeddedCopy(at('other-db')), artifactUrl: fileUrlOf(at('other')) })
+  expect(await filesIn('other')).toEqual(['datasets/a/data.csv'])
+})
+
+test('a restore is refused over an installation and from a damaged copy', async () => {
+  const { write, installation, backUp, restore } = await setup()
   await expect(restore()).rejects.toThrow('not a complete backup')
   await backUp()
   await expect(restore()).rejects.toThrow('never overwrites')
-  await expect(restore({ artifactUrl: fileUrlOf(at('other')) })).rejects.toThrow('cannot move')
   const database = { ...installation.database, kind: 'postgresql' }
   await expect(restore({ database })).rejects.toThrow('is embedded')
   await write('copy/artifacts/datasets/a/data.csv', 'a,')

@@ -7,10 +7,15 @@
  * two sees the other. What a process that dies here has put aside has the name of an unfinished upload, which
  * housekeeping collects.
  */
-import { isBelow, pathOf, type ArtifactLayout, datasetsDirectory, incomingPrefix } from '@celeriac/artifacts'
+import {
+  type ArtifactLayout,
+  exists,
+  incomingPrefix,
+  keyOf,
+  openFolder,
+  ReferenceResolver,
+} from '@celeriac/artifacts'
 import { AppError, type DatasetRecord, type Store } from '@celeriac/core'
-import { access, rename, rm } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
 
 export interface RemoveDeps {
   readonly store: Pick<Store, 'deleteDataset' | 'isDatasetFileUsed'>
@@ -32,20 +37,16 @@ export async function removeUnusedFile(
   uri: string,
   { store, artifacts, newId }: RemoveDeps,
 ): Promise<boolean> {
-  if (!isBelow(artifacts.root, uri)) return true
+  const resolved = await new ReferenceResolver(artifacts).resolve(uri)
+  const [, folder] = /^datasets\/([^/]+)\/[^/]+$/.exec(keyOf(resolved, artifacts) ?? '') ?? []
+  if (folder === undefined) return true
   if (await store.isDatasetFileUsed(uri)) return false
-  const directory = dirname(pathOf(uri))
-  const aside = join(datasetsDirectory(artifacts), `${incomingPrefix}${newId()}`)
-  try {
-    await rename(directory, aside)
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return true
-    throw error
-  }
+  const [datasets, aside] = [openFolder(artifacts, 'datasets'), `${incomingPrefix}${newId()}`]
+  if (!(await datasets.move(folder, aside))) return true
   // Without an answer of the database the file counts as used.
   const isUsed = await store.isDatasetFileUsed(uri).catch(() => true)
-  if (isUsed) await rename(aside, directory)
-  else await rm(aside, { recursive: true, force: true })
+  if (isUsed) await datasets.move(aside, folder)
+  else await datasets.delete(aside)
   return !isUsed
 }
 
@@ -57,11 +58,7 @@ export async function requireFileOf(
   { id, uri }: DatasetRecord,
   { store }: { readonly store: Pick<Store, 'deleteDataset'> },
 ): Promise<void> {
-  const isThere = await access(pathOf(uri)).then(
-    () => true,
-    () => false,
-  )
-  if (isThere) return
+  if (await exists(uri).catch(() => false)) return
   await store.deleteDataset(id)
   throw new AppError('STORE_UNAVAILABLE', 'the same content was removed at this moment: upload it again', {
     details: { id },

@@ -1,28 +1,22 @@
 /**
- * The cache is a folder of small files, each of which holds the URI of an attempt. Workers write them, and they are of
+ * The cache is a folder of small files, each of which holds a reference to an attempt. Workers write them, and they are of
  * no use once retention has removed that attempt.
  */
-import { isBelow, pathOf, type ArtifactLayout } from '@celeriac/artifacts'
-import { access, opendir, readFile, rm } from 'node:fs/promises'
-import { join } from 'node:path'
+import { type ArtifactLayout, exists, keyOf, openStore, ReferenceResolver } from '@celeriac/artifacts'
 
 const pointerName = /^[0-9a-f]{64}(\.[0-9a-f]{16})?$/
 
-/** A pointer that a worker renews in the same moment may go too, which costs one miss. */
-export async function removeDeadCachePointers({ root }: ArtifactLayout, signal: AbortSignal): Promise<void> {
-  const folder = join(pathOf(root), 'cache')
-  for await (const entry of (await unlessMissing(opendir(folder))) ?? []) {
-    signal.throwIfAborted()
-    if (!entry.isFile() || !pointerName.test(entry.name)) continue
-    const path = join(folder, entry.name)
-    const uri = (await unlessMissing(readFile(path, 'utf8'))) ?? ''
-    if (isBelow(root, uri) && (await unlessMissing(access(pathOf(uri)))) !== null) continue
-    await rm(path, { force: true })
-  }
-}
+/** Workers of version 0.2 write absolute references into `cache`. */
+const folders = ['cache/v2', 'cache']
 
-const unlessMissing = <T>(work: Promise<T>): Promise<T | null> =>
-  work.catch((error: unknown) => {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null
-    throw error
-  })
+/** A pointer that a worker renews in the same moment may go too, which costs one miss. */
+export async function removeDeadCachePointers(artifacts: ArtifactLayout, signal: AbortSignal): Promise<void> {
+  const [store, resolver] = [openStore(artifacts.root), new ReferenceResolver(artifacts)]
+  for (const folder of folders)
+    for await (const { key, name, isFolder } of store.list(folder)) {
+      signal.throwIfAborted()
+      if (isFolder || !pointerName.test(name)) continue
+      const uri = await resolver.resolve((await store.get(key))?.toString() ?? '')
+      if (keyOf(uri, artifacts) === null || !(await exists(uri))) await store.delete(key)
+    }
+}

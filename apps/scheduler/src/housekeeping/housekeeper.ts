@@ -1,8 +1,6 @@
-import { JobFolder, pathOf, type ArtifactLayout, type AttemptKey } from '@celeriac/artifacts'
+import { JobFolder, openStore, type ArtifactLayout, type AttemptKey } from '@celeriac/artifacts'
 import { isInFlightTaskState, type Clock, type Store } from '@celeriac/core'
 import { Loop, type Logger, type Service } from '@celeriac/runtime'
-import { mkdir, rm, stat, utimes, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
 import { removeDeadCachePointers } from './cache-pointers.ts'
 import { findLeftovers, type Leftover } from './leftovers.ts'
 
@@ -20,7 +18,7 @@ export interface Sweep {
 }
 
 const hourMs = 3_600_000
-/** The time of this file in the artifact store is that of the last sweep by any scheduler. */
+/** This file in the artifact store holds the time of the last sweep by any scheduler. Version 0.2 leaves it empty. */
 const markerName = '.last-sweep'
 /**
  * Nothing younger is touched. An upload without a byte for a minute is broken off, and an attempt that the engine has
@@ -79,18 +77,13 @@ export class Housekeeper implements Service {
   /** Two schedulers that ask at the same moment both sweep: they find less, and do no harm. */
   async #isDue(): Promise<boolean> {
     const { artifacts, clock } = this.#deps
-    const root = pathOf(artifacts.root)
-    const marker = join(root, markerName)
-    const sweptAt = await stat(marker).then(
-      ({ mtimeMs }) => mtimeMs,
-      () => Number.NEGATIVE_INFINITY,
-    )
+    const files = openStore(artifacts.root)
+    const written = Number((await files.get(markerName))?.toString())
+    const sweptAt = written || ((await files.head(markerName))?.modifiedAt ?? Number.NEGATIVE_INFINITY)
     // The limit is a little under an hour, or the scheduler that made the marker would find it a moment too young.
     const now = clock.now()
     if (now - sweptAt < hourMs * 0.9) return false
-    await mkdir(root, { recursive: true })
-    await writeFile(marker, '')
-    await utimes(marker, now / 1_000, now / 1_000)
+    await files.put(markerName, String(now))
     return true
   }
 
@@ -111,14 +104,14 @@ export class Housekeeper implements Service {
     return attempt < task.attempt || (attempt === task.attempt && !isInFlightTaskState(task.state))
   }
 
-  async #remove({ path, attempt }: Leftover): Promise<boolean> {
+  async #remove({ files, key, attempt }: Leftover): Promise<boolean> {
     try {
-      await rm(path, { recursive: true, force: true })
+      await files.delete(key)
       return true
     } catch (err) {
       const { runId: run_id, operatorId: operator_id, attempt: number } = attempt ?? {}
       this.#deps.logger.warn(
-        { err, path, run_id, operator_id, attempt: number },
+        { err, path: key, run_id, operator_id, attempt: number },
         'a leftover could not be removed',
       )
       return false

@@ -3,11 +3,10 @@
  * replaced or deleted. They are found by notes in the database and never by looking, because the store may be shared.
  * Files of data sets are named after their content, so another installation may use the same one: they go only on request.
  */
-import { type ArtifactLayout, datasetsDirectory } from '@celeriac/artifacts'
+import { type ArtifactLayout, hasFolder } from '@celeriac/artifacts'
 import type { LooseFile, Store } from '@celeriac/core'
 import { newId } from '@celeriac/runtime'
 import { discardUpload } from '@celeriac/workflows'
-import { access } from 'node:fs/promises'
 import { removeUnusedFile } from '../datasets/remove-dataset.ts'
 
 /** No request takes this long from a file to the row that names it. */
@@ -15,10 +14,7 @@ export const looseForMs = 86_400_000
 
 /** Every upload passes through this folder. Without it the store is not mounted, and would only seem to be empty. */
 export const hasUploads = (artifacts: ArtifactLayout): Promise<boolean> =>
-  access(datasetsDirectory(artifacts)).then(
-    () => true,
-    () => false,
-  )
+  hasFolder(artifacts, 'datasets').catch(() => false)
 
 /** Returns false if the file stays for a run that was pinned to it. */
 export async function removeLooseFile(

@@ -2,7 +2,14 @@
  * Removes files of runs that the policy has given up, and measures them. What is removed is named by the database, never
  * found by looking: the artifact store may be shared with another installation.
  */
-import { pathOf, type ArtifactLayout } from '@celeriac/artifacts'
+import {
+  type ArtifactLayout,
+  type ArtifactStore,
+  hasFolder,
+  openFolder,
+  parseAttemptEntry,
+  walk,
+} from '@celeriac/artifacts'
 import {
   isFinalRunState,
   type FileRemoval,
@@ -10,20 +17,13 @@ import {
   type RunRecord,
   type Store,
 } from '@celeriac/core'
-import { lstat, readdir, rm, stat } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
 
 export interface RunFilesDeps {
   readonly store: Pick<Store, 'findRun' | 'findRunHead'>
   readonly artifacts: ArtifactLayout
-  /** Removes a file or a directory with all in it; what is not there is no error. */
-  readonly remove?: (path: string) => Promise<void>
+  /** Replaces the store's `delete`. The key is relative to `runs`. */
+  readonly remove?: (key: string) => Promise<void>
 }
-
-const removeFromDisk = (path: string): Promise<void> => rm(path, { recursive: true, force: true })
-
-/** `<attempt>`, `<attempt>.staging-…`, `<attempt>.job` and `<attempt>.log.jsonl` in the directory of an operator. After a restore, `<attempt>` may end in `.again-<id>`. */
-const attemptName = /^([1-9]\d{0,8})(?:\.again-[\w-]+)?(\.staging-[\w-]+|\.job|\.log\.jsonl)?$/
 
 /**
  * Carries out one removal; resolves when nothing is left to do. Twice is no error.
@@ -35,19 +35,19 @@ const attemptName = /^([1-9]\d{0,8})(?:\.again-[\w-]+)?(\.staging-[\w-]+|\.job|\
 export async function removeRunFiles(
   { runId, kind }: FileRemoval,
   limits: RetentionLimits,
-  { store, artifacts, remove = removeFromDisk }: RunFilesDeps,
+  { store, artifacts, remove = (key) => openFolder(artifacts, 'runs').delete(key) }: RunFilesDeps,
 ): Promise<void> {
   if (kind === 'run') {
     if ((await store.findRunHead(runId)) !== null) return
-    await remove(pathOf(artifacts.runPrefix(runId)))
+    await remove(runId)
     return
   }
   const run = await store.findRun(runId)
   const limit = limits[kind]
   if (run === null || limit === null || !isOld(run, limit)) return
-  for await (const path of filesOf(run, kind, artifacts)) {
+  for await (const key of filesOf(run, kind, openFolder(artifacts, 'runs'))) {
     if ((await store.findRunHead(runId))?.version !== run.version) return
-    await remove(path)
+    await remove(key)
   }
 }
 
@@ -57,33 +57,28 @@ const isOld = ({ state, finishedAt }: RunRecord, limit: number): boolean =>
 async function* filesOf(
   { id: runId, plan, tasks }: RunRecord,
   kind: 'logs' | 'artifacts',
-  artifacts: ArtifactLayout,
+  runs: ArtifactStore,
 ): AsyncGenerator<string> {
   for (const { ordinal, attempt } of tasks) {
     const operator = plan.operators[ordinal]
     if (operator === undefined || attempt === 0) continue
-    const directory = dirname(pathOf(artifacts.attemptPrefix({ runId, operatorId: operator.id, attempt })))
-    // A link that someone put there leads out of the run, perhaps into another one.
-    if (!(await isDirectory(dirname(directory))) || !(await isDirectory(directory))) continue
-    for (const name of await namesIn(directory)) {
+    const keys: string[] = []
+    for await (const { key, name } of runs.list(`${runId}/${operator.id}`)) {
       // The file that was sent for this operator, such as a model to import, goes with the artifacts.
-      if (name === 'upload' && kind === 'artifacts') yield join(directory, name)
-      const [, number, rest] = attemptName.exec(name) ?? []
-      if (number === undefined || Number(number) > attempt) continue
-      if ((rest === '.log.jsonl') === (kind === 'logs')) yield join(directory, name)
+      if (name === 'upload' && kind === 'artifacts') keys.push(key)
+      const entry = parseAttemptEntry(name)
+      if (entry !== null && entry.attempt <= attempt && (entry.kind === 'log') === (kind === 'logs'))
+        keys.push(key)
     }
+    yield* keys.toSorted()
   }
 }
-
-const isDirectory = async (path: string): Promise<boolean> =>
-  (await lstat(path).catch(orMissing(null)))?.isDirectory() === true
 
 /**
  * False where nothing was ever written, and on an empty mount point: to believe that one, that it has no files of any
  * run, would leave them behind for ever once the store is back. So would a link to a place that is not mounted.
  */
-export const hasRunFiles = async (artifacts: ArtifactLayout): Promise<boolean> =>
-  (await stat(join(pathOf(artifacts.root), 'runs')).catch(orMissing(null))) !== null
+export const hasRunFiles = (artifacts: ArtifactLayout): Promise<boolean> => hasFolder(artifacts, 'runs')
 
 /** Bytes of all files of a run that this kind of removal takes. What disappears meanwhile has none. */
 export async function measureRunFiles(
@@ -91,30 +86,10 @@ export async function measureRunFiles(
   { store, artifacts }: RunFilesDeps,
   signal: AbortSignal,
 ): Promise<number> {
-  if (kind === 'run') return bytesIn(pathOf(artifacts.runPrefix(runId)), signal)
-  const run = await store.findRun(runId)
+  const runs = openFolder(artifacts, 'runs')
+  const run = kind === 'run' ? null : await store.findRun(runId)
+  const keys = kind === 'run' ? [runId] : run === null ? [] : filesOf(run, kind, runs)
   let bytes = 0
-  if (run !== null)
-    for await (const path of filesOf(run, kind, artifacts)) bytes += await bytesIn(path, signal)
+  for await (const key of keys) for await (const found of walk(runs, key, signal)) bytes += found.bytes
   return bytes
 }
-
-async function bytesIn(path: string, signal: AbortSignal): Promise<number> {
-  signal.throwIfAborted()
-  const found = await lstat(path).catch(orMissing(null))
-  if (found === null) return 0
-  if (!found.isDirectory()) return found.size
-  let bytes = 0
-  for (const name of await namesIn(path)) bytes += await bytesIn(join(path, name), signal)
-  return bytes
-}
-
-const namesIn = (directory: string): Promise<readonly string[]> => readdir(directory).catch(orMissing([]))
-
-const orMissing =
-  <T>(value: T) =>
-  (error: unknown): T => {
-    const { code } = error as NodeJS.ErrnoException
-    if (code === 'ENOENT' || code === 'ENOTDIR') return value
-    throw error
-  }

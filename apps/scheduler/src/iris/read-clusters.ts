@@ -1,8 +1,6 @@
-import { isBelow, pathOf, type ArtifactLayout } from '@celeriac/artifacts'
+import { type ArtifactLayout, locateFile, readBounded } from '@celeriac/artifacts'
 import type { IrisTrainingView } from '@celeriac/contracts'
 import { AppError } from '@celeriac/core'
-import { open, realpath } from 'node:fs/promises'
-import { join, sep } from 'node:path'
 import { parquetReadObjects } from 'hyparquet'
 import { z } from 'zod'
 import { irisMeasures } from './iris-rows.ts'
@@ -31,28 +29,13 @@ export async function readClusters(
   artifacts: ArtifactLayout,
 ): Promise<IrisTrainingView['result']> {
   try {
-    if (!isBelow(artifacts.root, uri)) throw new Error('the path leaves the artifact store')
-    const root = await realpath(pathOf(artifacts.root))
-    const path = await realpath(join(pathOf(uri), 'table.parquet'))
-    if (!path.startsWith(root + sep)) throw new Error('the path leaves the artifact store')
-    const file = await readBounded(path)
+    const bytes = await readBounded(locateFile(uri, 'table.parquet', artifacts), maxTableBytes)
+    const file = new Uint8Array(bytes).buffer
     return rowsSchema.parse(await parquetReadObjects({ file, columns: [...irisMeasures, 'cluster'] }))
   } catch (cause) {
     throw new AppError('NOT_FOUND_OUTPUT', 'the rows of the training cannot be read; it may be too old', {
       cause,
       details: { uri },
     })
-  }
-}
-
-async function readBounded(path: string): Promise<ArrayBuffer> {
-  const file = await open(path, 'r')
-  try {
-    const { size } = await file.stat()
-    if (size > maxTableBytes) throw new Error('the table is too large')
-    const bytes = await file.readFile()
-    return bytes.buffer.slice(bytes.byteOffset, bytes.byteOffset + bytes.byteLength) as ArrayBuffer
-  } finally {
-    await file.close()
   }
 }

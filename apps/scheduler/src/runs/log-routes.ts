@@ -1,4 +1,4 @@
-import { pathOf, readLogPage, readLogTail, type ArtifactLayout } from '@celeriac/artifacts'
+import { readLogPage, readLogTail, type ArtifactLayout } from '@celeriac/artifacts'
 import { logPageSchema, logsQuerySchema, type LogPageView } from '@celeriac/contracts'
 import { AppError, isFinalTaskState, type Store } from '@celeriac/core'
 import { isoOf } from '@celeriac/runtime'
@@ -66,8 +66,8 @@ export async function readLogs(
   const tail =
     before === undefined
       ? null
-      : await readLogTail(pathOf(uri), { before: before === 'end' ? null : before, ...wanted })
-  const page = tail ?? (await readLogPage(pathOf(uri), { offset: query.offset, ...wanted }))
+      : await readLogTail(uri, { before: before === 'end' ? null : before, ...wanted })
+  const page = tail ?? (await readLogPage(uri, { offset: query.offset, ...wanted }))
   return {
     attempt,
     lines: page.lines.map(({ at, stream, text }) => ({ at: isoOf(at), stream, text })),

@@ -1,4 +1,4 @@
-import { isBelow, type ArtifactLayout, readSidecar, artifactFile } from '@celeriac/artifacts'
+import { keyOf, type ArtifactLayout, readSidecar, artifactFile } from '@celeriac/artifacts'
 import {
   outputSchema,
   type OutputView,
@@ -148,7 +148,7 @@ export const outputRoutes: readonly Route<OutputDeps>[] = [
 ]
 
 async function sidecarOf({ uri }: ArtifactRef, artifacts: ArtifactLayout): Promise<Record<string, unknown>> {
-  if (!isBelow(artifacts.root, uri)) throw notFound('the output has no data in the artifact store', { uri })
+  if (keyOf(uri, artifacts) === null) throw notFound('the output has no data in the artifact store', { uri })
   try {
     return await readSidecar(uri, artifacts)
   } catch (cause) {

@@ -110,6 +110,24 @@ test('names that only look alike, and links out of the store, are left alone', a
   }
 })
 
+test('cache pointers stay as long as their attempt, in whatever form they name it', async () => {
+  await put(join(prefix(1), '_cache.json'), 0)
+  const relative = (attempt) => `runs/${runId}/${encodeURIComponent(operatorId)}/${attempt}`
+  const roots = { a: '', b: `${artifacts().root}/`, c: 'file:///former/' }
+  for (const [folder, attempt] of [
+    ['cache/v2', 1],
+    ['cache', 2],
+  ]) {
+    await mkdir(join(root, folder), { recursive: true })
+    for (const [name, start] of Object.entries(roots))
+      await writeFile(join(root, folder, name.repeat(64)), start + relative(attempt))
+  }
+  await writeFile(join(root, 'cache/v2', 'd'.repeat(64)), relative(2))
+  await newHousekeeper().sweepOnce()
+  expect((await namesOf(join(root, 'cache/v2'))).map(([first]) => first)).toEqual(['a', 'b', 'c'])
+  expect(await namesOf(join(root, 'cache'))).toEqual(['v2'])
+})
+
 test('of several schedulers one sweeps per hour', async () => {
   const [one, other] = [newHousekeeper(), newHousekeeper()]
   expect(await one.sweepOnce()).not.toBeNull()

@@ -181,7 +181,8 @@ test('a run that is run again while its files go keeps what is still there', asy
   const run = await harness.aRun(61)
   await harness.retention({ policy: { ...policy, artifactsMs: null } }).passOnce(anyRest)
   const removed: string[] = []
-  const remove = async (path: string): Promise<void> => {
+  const remove = async (key: string): Promise<void> => {
+    const path = join(harness.root, 'runs', key)
     removed.push(path)
     await rm(path, { recursive: true })
     await harness.database.sql(
@@ -331,7 +332,8 @@ test('a preview counts and measures, and removes nothing', async () => {
 
 test('files that cannot be removed hold up no others, fail the pass and are tried again', async () => {
   const [stuck, other] = [await harness.aRun(92), await harness.aRun(91)]
-  const remove = async (path: string): Promise<void> => {
+  const remove = async (key: string): Promise<void> => {
+    const path = join(harness.root, 'runs', key)
     if (path.includes(stuck)) throw new Error('EACCES: permission denied')
     await rm(path, { recursive: true })
   }
@@ -351,7 +353,8 @@ test('files that cannot be removed hold up no others, fail the pass and are trie
 test('a scheduler that stops waits for the run whose files are going, and not for all others', async () => {
   const runs = [await harness.aRun(93), await harness.aRun(92), await harness.aRun(91)]
   let stopping: Promise<void> | undefined
-  const remove = async (path: string): Promise<void> => {
+  const remove = async (key: string): Promise<void> => {
+    const path = join(harness.root, 'runs', key)
     stopping ??= retention.stop()
     await rm(path, { recursive: true })
   }

@@ -1,6 +1,6 @@
-import { appendFile, mkdir } from 'node:fs/promises'
-import { dirname } from 'node:path'
 import type { LogLine } from '@celeriac/core'
+import { fileUrlOf } from '../artifact-layout.ts'
+import { objectAt, type StoredObject } from '../references.ts'
 
 /**
  * Appends log lines of one attempt to its file, one JSON object per line.
@@ -20,6 +20,7 @@ export interface LogWriter {
 }
 
 export interface LogWriterOptions {
+  /** The URL of the log, or the path of its file. */
   readonly path: string
   /** Marks each line. After a database restore, a new attempt can share its file with one that the restore forgot. */
   readonly attemptId?: string | undefined
@@ -28,14 +29,17 @@ export interface LogWriterOptions {
   readonly onError?: (error: unknown) => void
 }
 
+export const logAt = (urlOrPath: string): StoredObject =>
+  objectAt(/^\w+:\/\//.test(urlOrPath) ? urlOrPath : fileUrlOf(urlOrPath))
+
 export function createLogWriter(options: LogWriterOptions): LogWriter {
   const { path, maxBufferedCharacters = 4 * 1024 * 1024, onError } = options
+  const { store, key } = logAt(path)
   const tag = options.attemptId === undefined ? undefined : attemptTag(options.attemptId)
   let buffer: string[] = []
   let buffered = 0
   let dropped = 0
   let isClosed = false
-  let hasDirectory = false
   let writing: Promise<void> | null = null
 
   const takeBuffer = (): string => {
@@ -53,9 +57,7 @@ export function createLogWriter(options: LogWriterOptions): LogWriter {
     while (buffer.length > 0) {
       const text = takeBuffer()
       try {
-        if (!hasDirectory) await mkdir(dirname(path), { recursive: true })
-        hasDirectory = true
-        await appendFile(path, text)
+        await store.append(key, text)
       } catch (error) {
         onError?.(error)
       }

@@ -1,6 +1,6 @@
-import { type FileHandle, open } from 'node:fs/promises'
 import type { LogLine } from '@celeriac/core'
-import { attemptTag } from './log-writer.ts'
+import type { StoredObject } from '../references.ts'
+import { attemptTag, logAt } from './log-writer.ts'
 
 export interface LogPage {
   readonly lines: readonly LogLine[]
@@ -24,36 +24,26 @@ export async function readLogTail(
   query: Omit<LogPageQuery, 'offset'> & { readonly before: number | null; readonly maxLines: number },
 ): Promise<LogTail> {
   const { before, maxLines, maxBytes = 256 * 1024 } = query
-  let file: FileHandle
-  try {
-    file = await open(path, 'r')
-  } catch (error) {
-    if (isMissing(error)) return { lines: [], nextOffset: 0, firstOffset: 0, eof: true }
-    throw error
+  const file = logAt(path)
+  const size = (await file.store.head(file.key))?.bytes ?? 0
+  const wanted = Math.min(before ?? size, size)
+  const start = Math.max(0, wanted - maxBytes)
+  const chunk = await readChunk(file, start, wanted - start)
+  const end = chunk.lastIndexOf(newline) + 1
+  let first = end
+  let count = 0
+  while (first > 0 && count < maxLines) {
+    const previous = first < 2 ? -1 : chunk.lastIndexOf(newline, first - 2)
+    // A line whose beginning is not here belongs to the page before; one that fills the buffer is passed over.
+    if (previous < 0 && start > 0) break
+    first = previous + 1
+    count += 1
   }
-  try {
-    const { size } = await file.stat()
-    const wanted = Math.min(before ?? size, size)
-    const start = Math.max(0, wanted - maxBytes)
-    const chunk = await readChunk(file, start, wanted - start)
-    const end = chunk.lastIndexOf(newline) + 1
-    let first = end
-    let count = 0
-    while (first > 0 && count < maxLines) {
-      const previous = first < 2 ? -1 : chunk.lastIndexOf(newline, first - 2)
-      // A line whose beginning is not here belongs to the page before; one that fills the buffer is passed over.
-      if (previous < 0 && start > 0) break
-      first = previous + 1
-      count += 1
-    }
-    return {
-      ...splitLines(chunk.subarray(first, end), maxLines, query.attemptId),
-      firstOffset: count === 0 && start > 0 ? start : start + first,
-      nextOffset: start + end,
-      eof: wanted === size,
-    }
-  } finally {
-    await file.close()
+  return {
+    ...splitLines(chunk.subarray(first, end), maxLines, query.attemptId),
+    firstOffset: count === 0 && start > 0 ? start : start + first,
+    nextOffset: start + end,
+    eof: wanted === size,
   }
 }
 
@@ -76,51 +66,35 @@ const newline = 0x0a
  */
 export async function readLogPage(path: string, query: LogPageQuery): Promise<LogPage> {
   // Clients take an empty page for the end, so skip pages that hold only another attempt's lines.
-  let page = await readOnePage(path, query)
+  const file = logAt(path)
+  let page = await readOnePage(file, query)
   while (page.lines.length === 0 && !page.eof)
-    page = await readOnePage(path, { ...query, offset: page.nextOffset })
+    page = await readOnePage(file, { ...query, offset: page.nextOffset })
   return page
 }
 
-async function readOnePage(path: string, query: LogPageQuery): Promise<LogPage> {
+async function readOnePage(file: StoredObject, query: LogPageQuery): Promise<LogPage> {
   const { offset, maxLines = 1_000, maxBytes = 256 * 1024 } = query
-  let file: FileHandle
-  try {
-    file = await open(path, 'r')
-  } catch (error) {
-    if (isMissing(error)) return { lines: [], nextOffset: offset, eof: true }
-    throw error
+  const start = await startOfLine(file, offset, maxBytes)
+  if (start === null) return { lines: [], nextOffset: offset, eof: true }
+  const chunk = await readChunk(file, start, maxBytes)
+  const page = splitLines(chunk, maxLines, query.attemptId)
+  if (page.bytes > 0) {
+    const nextOffset = start + page.bytes
+    const isMoreHere = chunk.includes(newline, page.bytes)
+    const isWholeFile = chunk.length < maxBytes
+    const eof = !isMoreHere && (isWholeFile || (await afterNewline(file, nextOffset, maxBytes)) === null)
+    return { lines: page.lines, nextOffset, eof }
   }
-  try {
-    const start = await startOfLine(file, offset, maxBytes)
-    if (start === null) return { lines: [], nextOffset: offset, eof: true }
-    const chunk = await readChunk(file, start, maxBytes)
-    const page = splitLines(chunk, maxLines, query.attemptId)
-    if (page.bytes > 0) {
-      const nextOffset = start + page.bytes
-      const isMoreHere = chunk.includes(newline, page.bytes)
-      const isWholeFile = chunk.length < maxBytes
-      const eof = !isMoreHere && (isWholeFile || (await afterNewline(file, nextOffset, maxBytes)) === null)
-      return { lines: page.lines, nextOffset, eof }
-    }
-    if (chunk.length < maxBytes) return { lines: [], nextOffset: start, eof: true }
-    return await skipLongLine(file, start, maxBytes)
-  } finally {
-    await file.close()
-  }
+  if (chunk.length < maxBytes) return { lines: [], nextOffset: start, eof: true }
+  return await skipLongLine(file, start, maxBytes)
 }
 
-const isMissing = (error: unknown): boolean =>
-  error instanceof Error && 'code' in error && error.code === 'ENOENT'
-
-async function readChunk(file: FileHandle, position: number, length: number): Promise<Buffer> {
-  const buffer = Buffer.allocUnsafe(length)
-  const { bytesRead } = await file.read(buffer, 0, length, position)
-  return buffer.subarray(0, bytesRead)
-}
+const readChunk = async ({ store, key }: StoredObject, start: number, length: number): Promise<Buffer> =>
+  (await store.get(key, { start, length })) ?? Buffer.alloc(0)
 
 /** Offset behind the first newline at or after `from`; null when there is none yet. */
-async function afterNewline(file: FileHandle, from: number, chunkBytes: number): Promise<number | null> {
+async function afterNewline(file: StoredObject, from: number, chunkBytes: number): Promise<number | null> {
   for (let position = from; ;) {
     const chunk = await readChunk(file, position, chunkBytes)
     if (chunk.length === 0) return null
@@ -130,7 +104,7 @@ async function afterNewline(file: FileHandle, from: number, chunkBytes: number):
   }
 }
 
-const startOfLine = async (file: FileHandle, offset: number, chunkBytes: number): Promise<number | null> =>
+const startOfLine = async (file: StoredObject, offset: number, chunkBytes: number): Promise<number | null> =>
   offset <= 0 ? 0 : await afterNewline(file, offset - 1, chunkBytes)
 
 function splitLines(
@@ -152,7 +126,7 @@ function splitLines(
 }
 
 /** A line that no buffer holds would stop every reader: it is passed over, and said so. */
-async function skipLongLine(file: FileHandle, start: number, maxBytes: number): Promise<LogPage> {
+async function skipLongLine(file: StoredObject, start: number, maxBytes: number): Promise<LogPage> {
   const end = await afterNewline(file, start, maxBytes)
   if (end === null) return { lines: [], nextOffset: start, eof: true }
   const text = `a line of ${end - start} bytes is too long to be shown`

@@ -1,7 +1,11 @@
-import { isBelow, pathOf, type ArtifactLayout, readSidecar, findDeploymentFiles } from '@celeriac/artifacts'
+import {
+  type ArtifactLayout,
+  findDeploymentFiles,
+  isCommitted,
+  locate,
+  readSidecar,
+} from '@celeriac/artifacts'
 import { AppError, type ModelVersionRecord } from '@celeriac/core'
-import { access, stat } from 'node:fs/promises'
-import { join } from 'node:path'
 import { noWorker } from '../call-errors.ts'
 import type { WorkerPresence } from './worker-presence.ts'
 
@@ -53,7 +57,7 @@ export class ModelHealth {
   async faultOf(model: Version): Promise<string | null> {
     try {
       const files = await findDeploymentFiles(model, this.#artifacts)
-      await access(join(pathOf(model.uri), '..', '_committed.json'))
+      if (!(await isCommitted(model.uri))) return notStored
       // Deployments of earlier releases do not list them.
       const { files: listed = [] } = await readSidecar(model.uri, this.#artifacts)
       const found = new Set<unknown>(files.map(({ name }) => name))
@@ -90,7 +94,8 @@ export class ModelHealth {
 
   async #changedAt(uri: string): Promise<number | null> {
     try {
-      return isBelow(this.#artifacts.root, uri) ? (await stat(pathOf(uri))).mtimeMs : null
+      const { store, key } = locate(uri, this.#artifacts)
+      return (await store.head(key))?.modifiedAt ?? null
     } catch {
       return null
     }

@@ -1,8 +1,6 @@
 import { modelSignatureSchema, type Cell, type Prediction } from '@celeriac/contracts'
 import { AppError, type JsonObject } from '@celeriac/core'
-import { pathOf } from '@celeriac/artifacts'
-import { readFile, stat } from 'node:fs/promises'
-import path from 'node:path'
+import { isCommitted, objectAt, readBounded } from '@celeriac/artifacts'
 import { setImmediate } from 'node:timers/promises'
 import { z } from 'zod'
 
@@ -17,24 +15,19 @@ export interface ArtifactReader {
 /** Artifacts on this machine, or on a file system that it shares: `file:` URIs. */
 export const fileReader: ArtifactReader = {
   read: async (uri, name, limitBytes) => {
-    const file = path.join(pathOf(uri), name)
-    try {
-      const { size } = await stat(file)
-      if (size > limitBytes) throw notReadable(uri, name, { bytes: size, limit_bytes: limitBytes })
-      return await readFile(file, 'utf8')
-    } catch (error) {
-      if (error instanceof AppError) throw error
+    const { store, key } = objectAt(`${uri}/${name}`)
+    const fail = (error: unknown): never => {
       throw notReadable(uri, name, {}, error)
     }
+    const bytes = (await store.head(key).catch(fail))?.bytes ?? 0
+    if (bytes > limitBytes) throw notReadable(uri, name, { bytes, limit_bytes: limitBytes })
+    return (await readBounded({ store, key }, limitBytes).catch(fail)).toString()
   },
-  isCommitted: async (uri) => {
-    try {
-      return (await stat(path.join(pathOf(uri), '..', '_committed.json'))).isFile()
-    } catch (error) {
+  isCommitted: (uri) =>
+    isCommitted(uri).catch((error: unknown) => {
       if (error instanceof AppError) throw error
       return false
-    }
-  },
+    }),
 }
 
 /** What serving needs of a deployment's `sidecar.json`. */

@@ -1,3 +1,4 @@
+import { relativeReference } from '@celeriac/artifacts'
 import { eq, sql } from 'drizzle-orm'
 import type { DatasetRecord } from '@celeriac/core'
 import type { Database } from '../database.ts'
@@ -18,13 +19,23 @@ export async function deleteDataset(database: Database, id: number): Promise<Dat
  * by hand asks for it.
  */
 export async function isDatasetFileUsed(database: Database, uri: string): Promise<boolean> {
+  const key = relativeReference(uri)
+  const hasFile =
+    key === null ? eq(datasets.uri, uri) : sql`right(${datasets.uri}, ${key.length}::int) = ${key}`
   const [named] = await database.query((db) =>
-    db.select({ id: datasets.id }).from(datasets).where(eq(datasets.uri, uri)).limit(1),
+    db.select({ id: datasets.id }).from(datasets).where(hasFile).limit(1),
   )
   if (named !== undefined) return true
-  const isPinned = sql`jsonb_path_exists(${runs.datasets}, '$.*.uri ? (@ == $uri)', ${JSON.stringify({ uri })}::jsonb)`
+  const isPinned = sql`jsonb_path_exists(${runs.datasets}, ${pathToArtifact('$.*.uri', uri)}::jsonpath)`
   const [pinned] = await database.query((db) =>
     db.select({ id: runs.id }).from(runs).where(isPinned).limit(1),
   )
   return pinned !== undefined
+}
+
+/** A JSON path to the values at `path` that name this artifact, under the current artifact root or a former one. */
+export function pathToArtifact(path: string, uri: string): string {
+  const key = relativeReference(uri)
+  const test = key === null ? `== ${JSON.stringify(uri)}` : `like_regex ${JSON.stringify(key)} flag "q"`
+  return `${path} ? (@ ${test})`
 }

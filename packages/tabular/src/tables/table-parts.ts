@@ -1,6 +1,13 @@
-import { type ArtifactLayout, artifactFile, type ArtifactFile, readSidecar } from '@celeriac/artifacts'
+import {
+  type ArtifactFile,
+  type ArtifactLayout,
+  locateFile,
+  openFile,
+  readSidecar,
+} from '@celeriac/artifacts'
 
 export interface TablePart extends ArtifactFile {
+  /** A local file, for the decoder processes. */
   readonly path: string
 }
 
@@ -17,7 +24,9 @@ export async function tableParts(
     (name): name is string => typeof name === 'string' && name.endsWith('.parquet'),
   )
   const parts: TablePart[] = []
-  for (const name of listed.length > 0 ? listed : ['table.parquet'])
-    parts.push(await artifactFile(uri, name, artifacts))
+  for (const name of listed.length > 0 ? listed : ['table.parquet']) {
+    const file = locateFile(uri, name, artifacts)
+    parts.push({ ...(await openFile(file)), path: await file.store.localPath(file.key) })
+  }
   return parts
 }

@@ -79,6 +79,17 @@ export function exerciseDatasets(use: () => StoreUnderTest): void {
     expect(await store.isDatasetFileUsed(uri)).toBe(true)
   })
 
+  test('a file counts as used under every root that the artifact store has had', async () => {
+    const { store } = use()
+    const key = `datasets/${randomUUID().replaceAll('-', '').repeat(2)}/data.csv`
+    const stored = await store.createDataset(aDataset({ uri: `file:///old/${key}` }))
+    expect(await store.isDatasetFileUsed(`file:///new/${key}`)).toBe(true)
+    await store.deleteDataset(stored.id)
+    expect(await store.isDatasetFileUsed(`file:///new/${key}`)).toBe(false)
+    await aRun(store, { datasets: { 7: { uri: `file:///old/${key}` } } })
+    expect(await store.isDatasetFileUsed(`file:///new/${key}`)).toBe(true)
+  })
+
   test('replace also creates', async () => {
     const { store } = use()
     expect(await store.createDataset({ ...aDataset({ replace: true }), id: 45 })).toMatchObject({ id: 45 })

@@ -100,6 +100,17 @@ export function exerciseModelDeletion(use: () => StoreUnderTest): void {
     expect(await remove(name, 1)).toMatchObject({ version: 1 })
   })
 
+  test('a version that an open run has pinned under another artifact root is not deleted', async () => {
+    const { store } = use()
+    const key = `runs/${randomUUID()}/deploy(1)/1/0`
+    const name = await aModel(store, 1, { model_uri: `file:///old/${key}` })
+    await archive(name, 1)
+    await endRuns(name)
+    const { head } = await aRun(store, { datasets: { [`model:${name}/1`]: { uri: `file:///new/${key}` } } })
+    await expect(remove(name, 1)).rejects.toMatchObject(inUse({ runs: [head.id] }))
+    await endRun(use().sql, head.id)
+  })
+
   test('of deletions and restorations at once one comes first, and nothing is lost', async () => {
     const { store } = use()
     const name = await aModel(store, 2)

@@ -1,8 +1,8 @@
 /** An uploaded model on its way to the worker. The scheduler stores its bytes and never looks into them. */
-import { pathOf, type ArtifactLayout, datasetsDirectory, guard, incomingPrefix } from '@celeriac/artifacts'
+import { type ArtifactLayout, guard, incomingPrefix, openFolder, openStore } from '@celeriac/artifacts'
 import { AppError } from '@celeriac/core'
 import { createHash } from 'node:crypto'
-import { mkdir, open, rename, rm, writeFile } from 'node:fs/promises'
+import { open, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
 export interface ModelUpload {
@@ -19,26 +19,25 @@ export interface ModelUpload {
  */
 export async function storeUpload(upload: ModelUpload, artifacts: ArtifactLayout): Promise<string> {
   // The housekeeper looks here for uploads that a crash has cut short.
-  const staging = join(datasetsDirectory(artifacts), `${incomingPrefix}${upload.runId}`)
-  const operator = join(pathOf(artifacts.runPrefix(upload.runId)), upload.operatorId)
+  const draft = await guard(() =>
+    openStore(artifacts.root).draft(`datasets/${incomingPrefix}${upload.runId}`),
+  )
   try {
-    await guard(() => mkdir(staging, { recursive: true }))
-    const sha256 = await writeModel(join(staging, 'model'), upload)
+    const sha256 = await writeModel(join(draft.path, 'model'), upload)
     await guard(async () => {
       const grant = JSON.stringify({ may_run_code: upload.mayRunCode })
-      await writeFile(join(staging, 'grant.json'), grant, { flush: true })
-      await mkdir(operator, { recursive: true })
-      await rename(staging, join(operator, 'upload'))
+      await writeFile(join(draft.path, 'grant.json'), grant, { flush: true })
+      await draft.publish(`runs/${upload.runId}/${upload.operatorId}/upload`)
     })
     return sha256
   } finally {
-    await rm(staging, { recursive: true, force: true })
+    await draft.discard()
   }
 }
 
 /** Removes the upload of a run that was not created. */
 export const discardUpload = (runId: string, artifacts: ArtifactLayout): Promise<void> =>
-  rm(pathOf(artifacts.runPrefix(runId)), { recursive: true, force: true })
+  openFolder(artifacts, 'runs').delete(runId)
 
 export function requireWithinLimit(bytes: number, maxBytes: number): void {
   if (bytes > maxBytes)

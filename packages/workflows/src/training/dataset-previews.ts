@@ -1,4 +1,4 @@
-import { pathOf } from '@celeriac/artifacts'
+import { objectAt } from '@celeriac/artifacts'
 import type { DatasetPreviewView } from '@celeriac/contracts'
 import type { DatasetRecord } from '@celeriac/core'
 import { RecentMap } from '@celeriac/runtime'
@@ -16,7 +16,10 @@ export class DatasetPreviews {
     const key = JSON.stringify([dataset.uri, dataset.columns, dataset.reading])
     const known = this.#kept.get(key)
     if (known !== undefined) return known
-    const made = decoders.views.run('makePreview', pathOf(dataset.uri), dataset)
+    const file = objectAt(dataset.uri)
+    const made = file.store
+      .localPath(file.key)
+      .then((path) => decoders.views.run('makePreview', path, dataset))
     this.#kept.set(key, made)
     made.catch(() => this.#kept.delete(key))
     return made

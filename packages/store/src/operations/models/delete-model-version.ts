@@ -3,6 +3,7 @@ import { AppError, type ModelRegistry, type ModelSummary, type ModelVersionRecor
 import type { Database, Queryable } from '../../database.ts'
 import { modelVersions } from '../../schema/index.ts'
 import { rowsOf } from '../../sql-rows.ts'
+import { pathToArtifact } from '../delete-dataset.ts'
 import { rolesOf, versionOf } from './archive-model-version.ts'
 import { changeModel } from './change-model.ts'
 import { rollbackTarget } from './rollback-model.ts'
@@ -80,7 +81,7 @@ async function openRunsOf(db: Queryable, { runId, uri }: ModelVersionRecord): Pr
     sql`
       with open_runs as materialized (
         select id, dag_id, dag_version,
-          jsonb_path_exists(datasets, '$.*.uri ? (@ == $uri)', jsonb_build_object('uri', ${uri}::text)) as is_pinned
+          jsonb_path_exists(datasets, ${pathToArtifact('$.*.uri', uri)}::jsonpath) as is_pinned
         from runs where state in ('queued', 'running', 'cancelling')
       ), scoring as materialized (
         select o.dag_id, o.dag_version
@@ -89,7 +90,7 @@ async function openRunsOf(db: Queryable, { runId, uri }: ModelVersionRecord): Pr
           select plan from dag_versions v where v.dag_id = o.dag_id and v.version = o.dag_version limit 1
         ) v
         where ${uri} <> '' and jsonb_path_exists(
-          v.plan, '$.operators[*].params.deployment ? (@ == $uri)', jsonb_build_object('uri', ${uri}::text)
+          v.plan, ${pathToArtifact('$.operators[*].params.deployment', uri)}::jsonpath
         )
       )
       select o.id from open_runs o

@@ -1,7 +1,6 @@
-import { pathOf } from '@celeriac/artifacts'
+import { openFolder } from '@celeriac/artifacts'
 import { isAppError, type DagPlan, type JsonObject, type RunContext, type RunSelection } from '@celeriac/core'
 import { bindParameters } from '@celeriac/dag'
-import { rm } from 'node:fs/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { inputsOf, submitRun, type Submission, type SubmissionDeps } from '../submit-run.ts'
 import { planRun, type PlanDeps, type RunPlan } from './plan-run.ts'
@@ -72,8 +71,6 @@ export async function submitSelection(
   const runId = deps.newId()
   const { sourceId, isSourceHeld, given, settled } = await planSelection(runId, submission, selection, deps)
   if (sourceId === null) return submitRun({ ...submission, runId, part: { selection, settled } }, deps)
-  const discard = (): Promise<void> =>
-    rm(pathOf(deps.artifacts.runPrefix(runId)), { recursive: true, force: true })
   // If this process dies before the run is stored, retention finds the folder by this note.
   await deps.store.noteLooseFile({ kind: 'run', key: runId })
   let mayExist = false
@@ -91,6 +88,6 @@ export async function submitSelection(
       mayExist = false
     throw error
   } finally {
-    if (!mayExist) await discard()
+    if (!mayExist) await openFolder(deps.artifacts, 'runs').delete(runId)
   }
 }

@@ -1,0 +1,98 @@
+import { AppError } from '@celeriac/core'
+
+export interface ListedEntry {
+  readonly key: string
+  /** The last segment of the key. */
+  readonly name: string
+  /** A folder is a prefix of other keys. Only a disk has empty ones. */
+  readonly isFolder: boolean
+}
+
+export interface ObjectHead {
+  /** The object's own key. It differs from the requested key where a link was followed. */
+  readonly key: string
+  readonly isFolder: boolean
+  readonly bytes: number
+  /** By the clock of the storage. A store that keeps no time for folders reports 0 for them. */
+  readonly modifiedAt: number
+}
+
+export interface ByteRange {
+  readonly start: number
+  readonly length: number
+}
+
+/** A private local folder in which an upload is assembled and checked. */
+export interface Draft {
+  readonly path: string
+  /** Stores the files of the draft as the folder `key`. A folder that is already there stays as it is. */
+  publish(key: string): Promise<void>
+  /** Idempotent. Published files stay. */
+  discard(): Promise<void>
+}
+
+/**
+ * Objects below a root, by key. A key is made of decoded segments joined by `/`. A key with an empty, `.` or `..` segment
+ * is rejected. Nothing outside the root is read, written or deleted: whatever a link leads to there counts as missing.
+ */
+export interface ArtifactStore {
+  /** Returns null if there is neither an object nor a folder. `''` is the root. */
+  head(key: string): Promise<ObjectHead | null>
+  /** Returns null if the object is missing, and fewer bytes if the range reaches past its end. */
+  get(key: string, range?: ByteRange): Promise<Buffer | null>
+  /** Reads a large object. Throws TASK_ARTIFACT_NOT_FOUND if it is missing. */
+  stream(key: string): AsyncIterable<Uint8Array>
+  /** A local file with the object's content, for decoders that need one. Throws TASK_ARTIFACT_NOT_FOUND. */
+  localPath(key: string): Promise<string>
+  /** The direct children of a folder, in any order. Pages are fetched as the caller iterates. `''` is the root. */
+  list(folder: string): AsyncIterable<ListedEntry>
+
+  /** Durable and atomic: readers see the old content or the new one. */
+  put(key: string, content: string | Uint8Array): Promise<void>
+  /** Like `put`, unless the object exists. Returns true to exactly one of several racing writers. */
+  create(key: string, content: string | Uint8Array): Promise<boolean>
+  /** For logs. The text need not be durable, and an object store may keep it as segments. */
+  append(key: string, text: string): Promise<void>
+  /** Copies an object within the store, unless the target exists. Returns false if the source is missing. */
+  copy(from: string, to: string): Promise<boolean>
+  /** Moves a folder to an unused key. Returns false if the folder is missing. */
+  move(from: string, to: string): Promise<boolean>
+  /** Deletes an object, or a folder with everything in it. A missing key is not an error. */
+  delete(key: string): Promise<void>
+  /** A driver that keeps drafts in the store uses the folder `key`, where housekeeping finds abandoned ones. */
+  draft(key: string): Promise<Draft>
+}
+
+export const isKey = (key: string): boolean =>
+  key.split('/').every((segment) => !['', '.', '..'].includes(segment) && !segment.includes('\0'))
+
+/** Yields `key` and everything below it. Whatever disappears meanwhile is left out. */
+export async function* walk(
+  store: ArtifactStore,
+  key: string,
+  signal: AbortSignal,
+): AsyncGenerator<ObjectHead> {
+  signal.throwIfAborted()
+  const found = await store.head(key)
+  if (found === null) return
+  yield found
+  if (found.isFolder) for await (const entry of store.list(key)) yield* walk(store, entry.key, signal)
+}
+
+export const missingObject = (key: string): AppError =>
+  new AppError('TASK_ARTIFACT_NOT_FOUND', 'the file is not in the artifact store', { details: { key } })
+
+/** No space, no space for this user, no space for a file this large. */
+const isFull: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT', 'EFBIG'])
+
+/** A file system that refuses (full, read-only, gone) is a store that is full or not available. */
+export async function guard<T>(action: () => Promise<T>): Promise<T> {
+  try {
+    return await action()
+  } catch (cause) {
+    const reason = (cause as NodeJS.ErrnoException).code ?? 'unknown'
+    throw isFull.has(reason)
+      ? new AppError('STORE_FULL', 'the artifact store has no space left', { cause, details: { reason } })
+      : new AppError('STORE_UNAVAILABLE', 'the artifact store refuses writes', { cause, details: { reason } })
+  }
+}
