@@ -6,7 +6,7 @@ import {
   isModelsRouted,
   predictTaskName,
   type ModelChanged,
-} from '@celeriac/contracts'
+} from '@celeriac/contracts/messages'
 import { AppError, isAppError, messageOf, type Delivery, type OutgoingMessage } from '@celeriac/core'
 import {
   listenPrivately,
@@ -18,6 +18,7 @@ import {
   type WorkerExtension,
 } from '@celeriac/queue/worker'
 import { newId, sleep, within } from '@celeriac/runtime'
+import { setImmediate } from 'node:timers/promises'
 import type { PredictOptions } from './predict-runtime.ts'
 import { failureMessage, predictionMessage } from './prediction-answers.ts'
 import { readPrediction, type PredictMessage, type ReceivedCall } from './prediction-call.ts'
@@ -25,7 +26,7 @@ import { lostWorkersOf, notedCopy, workersLost } from './returned-calls.ts'
 
 /** How long a new worker waits to hear from a scheduler which models are asked for. */
 const hearMs = 250
-/** An ack is with the broker so long after it was given: it is sent in the next turn of the loop. */
+/** The time that an ack gets to travel from the socket to the broker. */
 const ackSentMs = 100
 /** How long a new worker loads models before it takes calls. Where it is the only worker, nobody serves meanwhile. */
 const warmUpMs = 2_000
@@ -145,6 +146,9 @@ export class PredictWorker extends TaskConsumer<PredictMessage, ConsumerOptions 
         if (delivery.redelivered && (await this.#isNoted(delivery, message.call))) return
         // Copies may come before their originals are acked. Rows that end this process must not take the acks with them.
         await Promise.allSettled(this.#notings)
+        // An ack reaches the socket after two turns of the event loop. A timer alone may fire earlier if the loop is busy.
+        await setImmediate()
+        await setImmediate()
         await sleep(ackSentMs, clock)
       }
       const answer = await this.#answer(message, lostWorkers)

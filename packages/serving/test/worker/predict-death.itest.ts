@@ -5,15 +5,18 @@ import { silentLogger } from '@celeriac/runtime'
 import { useTestRabbit, type TestRabbit } from '@celeriac/testkit'
 import { fork } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
+import { once } from 'node:events'
 import path from 'node:path'
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { beforeEach, expect, onTestFinished, test } from 'vitest'
 import { typescript, untilReady } from '../../../queue/test/worker/plain/typescript-children.ts'
 
+// Each test has its own queues. A worker that is killed between an answer and its ack leaves the call in the queue, and the
+// workers of the next test would score it again.
 let rabbit: TestRabbit
-beforeAll(async () => {
-  rabbit = await useTestRabbit()
+beforeEach(async () => {
+  const own = (rabbit = await useTestRabbit())
+  onTestFinished(() => own.close())
 })
-afterAll(() => rabbit.close())
 
 function startProcess(settings: Readonly<Record<string, string>> = {}) {
   const child = fork(path.join(import.meta.dirname, 'predict-worker-program.ts'), {
@@ -109,4 +112,18 @@ test('rows that end every worker which scores them end three, and are answered b
   expect(workers.filter(({ child }) => child.signalCode === 'SIGKILL')).toHaveLength(3)
   expect(workers.map(({ said }) => said.filter((word) => word === 'taken').length)).toEqual([1, 1, 1, 1])
   await expect.poll(() => broker.depths([queue])).toMatchObject([{ messages: 0 }])
+})
+
+test('a busy worker that gets its own copy of deadly rows does not multiply them', async () => {
+  const { broker, queue, call } = await aClient()
+  const deadline = { expires: new Date(Date.now() + 500_000).toISOString() }
+  expect(await broker.publish([call('deadly', [['crash']], deadline)])).toEqual(['confirmed'])
+  for (const settings of [{}, { WORKER_IS_BUSY: 'yes' }]) {
+    const { child, isReady } = startProcess(settings)
+    // It may die before it is ready.
+    await Promise.all([once(child, 'exit'), isReady.catch(() => {})])
+  }
+  await expect.poll(() => broker.depths([queue])).toMatchObject([{ consumers: 0 }])
+  await expect.poll(async () => (await broker.depths([queue]))[0].messages).toBeGreaterThan(0)
+  expect(await broker.depths([queue])).toMatchObject([{ messages: 1 }])
 })

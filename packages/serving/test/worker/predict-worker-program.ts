@@ -1,13 +1,13 @@
 /**
  * A predict worker that is a process of its own. It tells its parent of every call; with WORKER_HOLDS, it never answers;
- * rows that say `crash` end the process.
+ * rows that say `crash` end the process. With WORKER_IS_BUSY, each turn of its event loop takes 150 ms.
  */
 import process from 'node:process'
 import { buildTopology, createAmqpBroker } from '@celeriac/broker'
 import { silentLogger } from '@celeriac/runtime'
 import { type PredictRuntime, createTaskWorker } from '@celeriac/tasks'
 
-const { WORKER_AMQP_URL: url = '', WORKER_PREFIX: prefix = '', WORKER_HOLDS } = process.env
+const { WORKER_AMQP_URL: url = '', WORKER_PREFIX: prefix = '', WORKER_HOLDS, WORKER_IS_BUSY } = process.env
 const topology = buildTopology({ prefix })
 const logger = silentLogger()
 const broker = createAmqpBroker({ url, topology, name: 'predict', logger })
@@ -37,5 +37,10 @@ const worker = createTaskWorker({
   nodeName: `${process.pid}@test`,
   logger,
 })
+function blockEachTurn(): void {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 150)
+  setImmediate(blockEachTurn)
+}
+if (WORKER_IS_BUSY !== undefined) blockEachTurn()
 await worker.start()
 process.send?.('ready')
