@@ -3,11 +3,13 @@ import { createWorkerNode, Worker, type WorkerOptions } from '@celeriac/queue/wo
 import { createMetrics } from '@celeriac/runtime'
 import { createPredictExtension, type PredictOptions } from '@celeriac/serving/worker'
 
+/** @internal */
 export interface TaskWorkerOptions extends WorkerOptions, OperatorOptions {
   /** Without it the worker takes no predictions. */
   readonly predict?: PredictOptions
 }
 
+/** @internal */
 export interface TaskWorker {
   readonly nodeName: string
   readonly state: 'new' | 'starting' | 'running' | 'draining' | 'stopped'
@@ -31,7 +33,7 @@ export interface TaskWorker {
   abort(): Promise<void>
 }
 
-/** Creates a worker that takes plain tasks, operators and predictions, as far as its options ask for them. */
+/** Creates a worker that takes plain tasks, operators and predictions, as far as its options ask for them. @internal */
 export function createTaskWorker(options: TaskWorkerOptions): TaskWorker {
   const node = createWorkerNode(options)
   const metrics = options.metrics ?? createMetrics({ processMetrics: false })

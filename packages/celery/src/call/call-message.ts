@@ -21,6 +21,7 @@ import type { TaskObject, TaskValue } from '../protocol/task-value.ts'
  * to drop it. One with an `eta` does not: the broker might drop it while it waits to be due, and nothing would tell. Nor does
  * one that expires later than the broker can tell.
  * @throws AppError BROKER_MESSAGE_TOO_LARGE, BROKER_MESSAGE_UNENCODABLE, BROKER_CONTENT_REFUSED, CONFIG_INVALID
+ * @internal
  */
 export function encodeTaskCall(
   call: TaskCall,
@@ -46,7 +47,10 @@ export function encodeTaskCall(
   return message
 }
 
-/** @throws AppError BROKER_MESSAGE_MALFORMED with every problem, BROKER_CONTENT_REFUSED, BROKER_SIGNATURE_INVALID */
+/**
+ * @throws AppError BROKER_MESSAGE_MALFORMED with every problem, BROKER_CONTENT_REFUSED, BROKER_SIGNATURE_INVALID
+ * @internal
+ */
 export const decodeTaskCall = (delivery: Delivery, codec: MessageCodec): TaskCall =>
   readTask(delivery, codec.decodeBody(delivery))
 

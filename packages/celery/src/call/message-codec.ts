@@ -7,6 +7,7 @@ import type { EncodedBody } from '../protocol/write-task.ts'
 import { createSigner, type MessageSigner, type SigningKey } from './signing.ts'
 import type { TaskValue } from '../protocol/task-value.ts'
 
+/** @internal */
 export interface MessageCodecOptions extends SerializersOptions {
   readonly limits?: Partial<SerializationLimits>
   /** The first key signs and all of them verify. Without keys, messages are neither signed nor verified. */
@@ -18,7 +19,7 @@ export interface MessageCodecOptions extends SerializersOptions {
   readonly signing?: 'require' | 'sign'
 }
 
-/** A codec holds the formats, the compression and the keys with which messages are written and read. */
+/** A codec holds the formats, the compression and the keys with which messages are written and read. @internal */
 export interface MessageCodec {
   /**
    * @throws AppError BROKER_MESSAGE_TOO_LARGE, BROKER_MESSAGE_UNENCODABLE, BROKER_CONTENT_REFUSED (compression),
@@ -39,7 +40,7 @@ export interface EncodedContent extends EncodedBody {
   readonly compression: string | null
 }
 
-/** @throws AppError CONFIG_INVALID */
+/** @throws AppError CONFIG_INVALID @internal */
 export async function createMessageCodec(options: MessageCodecOptions = {}): Promise<MessageCodec> {
   const serializers = createSerializers(options)
   const { maxBytes } = { ...defaultSerializationLimits, ...options.limits }

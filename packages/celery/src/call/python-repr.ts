@@ -7,6 +7,7 @@ import { isoTextOf } from '../serializers/iso-date.ts'
 import { isTaggedValue } from '../serializers/tagged-values.ts'
 import type { TaggedValue, TaskValue } from '../protocol/task-value.ts'
 
+/** @internal */
 export interface ReprOptions {
   /** Characters, closing brackets not counted. Default 1,024. */
   readonly maxLength?: number
@@ -16,6 +17,7 @@ export interface ReprOptions {
   readonly isTuple?: boolean
 }
 
+/** @internal */
 export function pythonRepr(value: TaskValue, options: ReprOptions = {}): string {
   const writer = new ReprWriter(options.maxLength ?? 1_024, options.maxDepth ?? 3)
   writer.write(value, 0, options.isTuple ?? false)

@@ -4,6 +4,7 @@ import type { TaskObject, TaskValue } from './task-value.ts'
 /**
  * A call is one decoded task message. Only `writeTask` and `readTask` know how it is spread over headers and body. An
  * absent field is null, never undefined.
+ * @internal
  */
 export interface TaskCall {
   readonly id: string
@@ -48,7 +49,7 @@ export interface TaskCall {
   readonly chord: SignatureDict | null
 }
 
-/** A route says how a call is put on the wire and where it goes. */
+/** A route says how a call is put on the wire and where it goes. @internal */
 export interface TaskRoute {
   /** '' is the default exchange: the routing key names the queue. */
   readonly exchange: string

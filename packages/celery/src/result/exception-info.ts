@@ -20,7 +20,7 @@ const builtins: Readonly<Record<string, string>> = {
 /** Bounds the text of very long chains of causes and of large AggregateErrors. */
 const mostErrorsShown = 20
 
-/** Puts whatever a handler threw into the form in which errors cross the wire. Never throws. */
+/** Puts whatever a handler threw into the form in which errors cross the wire. Never throws. @internal */
 export function encodeException(thrown: unknown): ExceptionInfo {
   try {
     if (thrown instanceof TaskError)
@@ -92,6 +92,7 @@ const identifierOf = (name: string): string => (/^[A-Za-z_]\w*$/.test(name) ? na
 /**
  * Gives the stack and code of an error, its inner errors and its causes, as traceback text. A remote error keeps the
  * traceback it came with. Never throws.
+ * @internal
  */
 export function tracebackOf(thrown: unknown): string | null {
   try {
@@ -116,7 +117,10 @@ function formatError(error: unknown, seen: Set<unknown>): string {
   return lines.join('\n')
 }
 
-/** Makes an error of what was received. One that is not Celery's own becomes a TaskError that keeps the names. */
+/**
+ * Makes an error of what was received. One that is not Celery's own becomes a TaskError that keeps the names.
+ * @internal
+ */
 export function toTaskError(info: ExceptionInfo, traceback: string | null): TaskError {
   const { exc_type: excType, exc_module: excModule } = info
   const args = typeof info.exc_message === 'string' ? [info.exc_message] : info.exc_message

@@ -52,6 +52,7 @@ const exceptionSchema = z.looseObject({
 /** A task must not fail because of a value that it has computed, and `NaN` is such a value. */
 const asPython = { nonFinite: 'write' } as const
 
+/** @internal */
 export function encodeMeta(meta: TaskMeta): string {
   const { task_id, status, result, traceback, children, date_done, stamps, ...more } = meta
   const wire: Record<string, TaskValue> = { status, result, traceback, children, date_done }
@@ -63,7 +64,7 @@ export function encodeMeta(meta: TaskMeta): string {
   return encodeJson({ ...wire, ...stamps, task_id }, asPython)
 }
 
-/** @throws AppError BROKER_MESSAGE_MALFORMED */
+/** @throws AppError BROKER_MESSAGE_MALFORMED @internal */
 export function decodeMeta(text: string): TaskMeta {
   const wire = parseStored(metaSchema, text, 'a task meta')
   const { group_id, parent_id, name, args, kwargs, worker, retries, queue } = wire
@@ -89,7 +90,7 @@ export const encodeGroup = (result: ResultTuple): string => encodeJson({ result 
 export const decodeGroup = (text: string): ResultTuple =>
   parseStored(groupSchema, text, 'a group result').result
 
-/** Reads the error in the result of a failed, retried or revoked task, whatever a worker wrote there. */
+/** Reads the error in the result of a failed, retried or revoked task, whatever a worker wrote there. @internal */
 export function exceptionOf(meta: Pick<TaskMeta, 'status' | 'result'>): ExceptionInfo {
   const parsed = exceptionSchema.safeParse(meta.result)
   if (!parsed.success) return { exc_type: meta.status, exc_message: [meta.result], exc_module: null }

@@ -20,6 +20,7 @@ export const readyStates: ReadonlySet<string> = new Set(['SUCCESS', 'FAILURE', '
  * Tells whether a state is stored where another one is. An end is replaced by an end only, and a SUCCESS by nothing: a
  * worker that died after its task had ended, or been sent on, leaves a delivery whose second start would otherwise hide
  * the end.
+ * @internal
  */
 export const replacesState = (stored: string | undefined, next: string): boolean =>
   stored === undefined || !readyStates.has(stored) || (stored !== 'SUCCESS' && readyStates.has(next))

@@ -1,6 +1,6 @@
 import type { LogLine, OperatorAttempt } from '@celeriac/core'
 
-/** Where the output of attempts goes. */
+/** Where the output of attempts goes. @internal */
 export interface LogSink {
   /** Takes lines of an attempt, in order. Must not throw and must not block. */
   append(attempt: OperatorAttempt, lines: readonly LogLine[]): void
@@ -11,5 +11,5 @@ export interface LogSink {
   close(attempt: OperatorAttempt): Promise<void>
 }
 
-/** Forgets all output. */
+/** Forgets all output. @internal */
 export const noLogs: LogSink = { append: () => {}, close: () => Promise.resolve() }

@@ -1,5 +1,5 @@
 import { executorNames } from '@celeriac/broker'
-import type { SlotCounts } from '@celeriac/contracts'
+import type { SlotCounts } from '@celeriac/contracts/messages'
 import type { AttemptOutcome } from '@celeriac/core'
 import type { MetricsOf } from '@celeriac/runtime'
 
@@ -18,7 +18,7 @@ const dispositions = [
   'unknown_task',
 ] as const
 
-/** Metrics of the task worker; the reference page lists the same (test-synced). */
+/** Metrics of the task worker; the reference page lists the same (test-synced). @internal */
 export const taskWorkerMetricTable = {
   finished: {
     type: 'counter',

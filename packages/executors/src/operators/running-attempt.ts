@@ -1,4 +1,4 @@
-import { encodeProgress, encodeReturned, encodeStarted, operatorTaskName } from '@celeriac/contracts'
+import { encodeProgress, encodeReturned, encodeStarted, operatorTaskName } from '@celeriac/contracts/messages'
 import {
   messageOf,
   type AttemptListener,
@@ -290,7 +290,7 @@ export class RunningAttempt extends ReceivedTask {
   }
 }
 
-/** How the log names an attempt. */
+/** How the log names an attempt. @internal */
 export const logFields = (attempt: OperatorAttempt): Readonly<Record<string, string | number>> => ({
   run_id: attempt.runId,
   operator_id: attempt.operatorId,

@@ -25,7 +25,7 @@ export interface ControlRequest {
   readonly clock: number
 }
 
-/** @throws AppError BROKER_MESSAGE_UNENCODABLE */
+/** @throws AppError BROKER_MESSAGE_UNENCODABLE @internal */
 export function encodeControlRequest(
   exchange: string,
   request: ControlRequest,

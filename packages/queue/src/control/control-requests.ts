@@ -45,7 +45,7 @@ interface ReplyInbox {
   readonly stop: StopListening
 }
 
-/** Celery's remote control, from the asking side: a command to all nodes, and what they answer. */
+/** Celery's remote control, from the asking side: a command to all nodes, and what they answer. @internal */
 export class ControlRequests {
   readonly #options: ControlRequestsOptions
   readonly #topology: Topology

@@ -8,7 +8,7 @@ const deliveryInfoSchema = z.looseObject({
   redelivered: z.boolean().nullish(),
 })
 
-/** A task that a worker holds. */
+/** A task that a worker holds. @internal */
 export const taskInfoSchema = z.looseObject({
   id: z.string(),
   name: z.string().nullish(),
@@ -24,7 +24,7 @@ export const taskInfoSchema = z.looseObject({
 })
 export type TaskInfo = z.output<typeof taskInfoSchema>
 
-/** A task that waits for its time. */
+/** A task that waits for its time. @internal */
 export const scheduledTaskSchema = z.looseObject({
   eta: z.unknown().optional(),
   priority: z.number().nullish(),
@@ -32,6 +32,7 @@ export const scheduledTaskSchema = z.looseObject({
 })
 export type ScheduledTask = z.output<typeof scheduledTaskSchema>
 
+/** @internal */
 export const queueInfoSchema = z.looseObject({
   name: z.string(),
   exchange: z.looseObject({ name: z.string().nullish(), type: z.string().nullish() }).nullish(),
@@ -40,6 +41,7 @@ export const queueInfoSchema = z.looseObject({
 })
 export type QueueInfo = z.output<typeof queueInfoSchema>
 
+/** @internal */
 export const workerStatsSchema = z.looseObject({
   /** Accepted since the start, by name of the task. */
   total: z.record(z.string(), z.number()).nullish(),
@@ -53,10 +55,11 @@ export const workerStatsSchema = z.looseObject({
 })
 export type WorkerStats = z.output<typeof workerStatsSchema>
 
-/** `[state, task]` by id; the state is active, reserved or ready. */
+/** `[state, task]` by id; the state is active, reserved or ready. @internal */
 export const queriedTasksSchema = z.record(z.string(), z.tuple([z.string(), taskInfoSchema]))
 export type QueriedTasks = z.output<typeof queriedTasksSchema>
 
+/** @internal */
 export const verdictSchema = z.union([
   z.object({ ok: z.unknown() }).transform(({ ok }) => ({ ok, error: null })),
   z.object({ error: z.unknown() }).transform(({ error }) => ({ ok: null, error: textOf(error) })),

@@ -43,6 +43,7 @@ const failure = { ...task, exception: text, traceback: text }
 const event = <Type extends string, Shape extends z.ZodRawShape>(type: Type, shape: Shape) =>
   z.looseObject({ type: z.literal(type), ...shape })
 
+/** @internal */
 export const celeryEventSchemas = {
   'task-sent': event('task-sent', { ...call, queue: text, exchange: text, routing_key: text }),
   'task-received': event('task-received', call),

@@ -1,7 +1,7 @@
 import type { ResultBackend } from './result-backend.ts'
 import { unsupported } from './unsupported.ts'
 
-/** No results: what is stored is dropped, and whoever asks for a result is told that there is no backend. */
+/** No results: what is stored is dropped, and whoever asks for a result is told that there is no backend. @internal */
 export function createDisabledBackend(): ResultBackend {
   const refuse = (what: string) => (): Promise<never> => Promise.reject(unsupported('disabled', what))
   const nothing = (): Promise<void> => Promise.resolve()

@@ -1,10 +1,10 @@
 import type { Executor } from '@celeriac/core'
 import type { ReceivedCall } from './prediction-call.ts'
 
-/** Scores the rows of a call. It rejects with AppErrors that the caller is told. */
+/** Scores the rows of a call. It rejects with AppErrors that the caller is told. @internal */
 export type Predict = (call: ReceivedCall) => Promise<PredictAnswer>
 
-/** What a call is answered with. */
+/** What a call is answered with. @internal */
 export interface PredictAnswer {
   readonly predictions: readonly object[]
   readonly model: { readonly name: string }
@@ -13,7 +13,7 @@ export interface PredictAnswer {
   readonly timing: { readonly queueMs: number; readonly computeMs: number; readonly batchRows: number }
 }
 
-/** What answers predictions. The worker starts and stops it. */
+/** What answers predictions. The worker starts and stops it. @internal */
 export interface PredictRuntime extends Pick<Executor, 'name' | 'start' | 'stop'> {
   readonly predict: Predict
   /** Hears which versions the traffic of a model goes to, so that it can have them ready. It must not reject. */

@@ -1,16 +1,16 @@
+import type { GivenRow } from '@celeriac/contracts'
 import {
   decodeTaskMessage,
   jsonArray,
   parseWith,
   plainPredictCall,
   predictTaskName,
-  type GivenRow,
   type PlainPredictCall,
-} from '@celeriac/contracts'
+} from '@celeriac/contracts/messages'
 import { AppError, type Delivery, type Instant } from '@celeriac/core'
 import { z } from 'zod'
 
-/** A call of `celeriac.predict`, by whoever made it: the gateway, or any Celery client. */
+/** A call of `celeriac.predict`, by whoever made it: the gateway, or any Celery client. @internal */
 export interface ReceivedCall {
   readonly modelUri: string
   /** Each is an object or a list. Whether they fit the model is the runtime's question. */

@@ -26,6 +26,7 @@ export const runAsCurrentTask = <Result>(handler: RunningHandler, run: () => Res
  * Keeps the process alive when a handler leaves a rejected promise behind or throws from a callback. The error fails the
  * task if it still runs, and is logged otherwise. Any other uncaught error ends the process as usual.
  * @returns a function that removes the listener
+ * @internal
  */
 export function containHandlerErrors(): () => void {
   const onUncaught = (error: unknown): void => {

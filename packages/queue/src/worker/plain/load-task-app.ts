@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url'
 import { AppError, messageOf } from '@celeriac/core'
 import type { TaskApp } from './task-app.ts'
 
-/** What a module of tasks exports, under any name: an application, which can tell a worker what it needs. */
+/** What a module of tasks exports, under any name: an application, which can tell a worker what it needs. @internal */
 export interface HasTaskApp {
   forWorker(): TaskApp | Promise<TaskApp>
 }
@@ -14,6 +14,7 @@ export interface HasTaskApp {
  * Imports modules (paths, relative to the working directory, or names of packages) and gives the one application that they
  * export.
  * @throws AppError CONFIG_INVALID when a module cannot be loaded, or there is no application or more than one
+ * @internal
  */
 export async function loadTaskApp(modules: readonly string[]): Promise<TaskApp> {
   const found = new Set<HasTaskApp>()

@@ -12,7 +12,7 @@ const outcomes = [
 ] as const
 export type TaskOutcome = (typeof outcomes)[number]
 
-/** Metrics of plain tasks; the reference page lists the same (test-synced). */
+/** Metrics of plain tasks; the reference page lists the same (test-synced). @internal */
 export const plainTaskMetricTable = {
   finished: {
     type: 'counter',

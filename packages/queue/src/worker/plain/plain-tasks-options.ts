@@ -4,7 +4,7 @@ import type { QuarantineOptions } from './quarantine.ts'
 import type { Isolation } from './registered-task.ts'
 import type { TaskApp } from './task-app.ts'
 
-/** The plain tasks of a worker: Celery's, beside operators. */
+/** The plain tasks of a worker: Celery's, beside operators. @internal */
 export interface PlainTasksOptions {
   readonly app: TaskApp
   readonly queues: readonly string[]

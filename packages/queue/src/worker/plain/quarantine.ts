@@ -19,6 +19,7 @@ import type { TaskPool } from '../pool/task-pool.ts'
 import type { PlainTask } from './plain-task.ts'
 import type { TaskApp } from './task-app.ts'
 
+/** @internal */
 export interface QuarantineOptions {
   /** Makes a pool of child processes. It is stopped as soon as no suspect is left. */
   readonly createPool: () => TaskPool

@@ -37,6 +37,7 @@ export interface TaskOptions {
   readonly deduplicate?: boolean
 }
 
+/** @internal */
 export interface RegisteredTask {
   readonly name: string
   readonly options: TaskOptions
@@ -48,7 +49,7 @@ export interface RegisteredTask {
   run(args: readonly TaskValue[], kwargs: TaskObject, context: TaskContext): unknown
 }
 
-/** The tasks that a worker knows. */
+/** The tasks that a worker knows. @internal */
 export interface TaskRegistry {
   find(name: string): RegisteredTask | null
   /** Sorted. */

@@ -6,7 +6,7 @@ import type { TaskRegistry } from './registered-task.ts'
 /** A remote control command of the user's own; its answer is sent as it is. */
 export type UserControlCommand = (given: TaskObject) => JsonValue | Promise<JsonValue>
 
-/** What a worker needs of an application: its tasks, and how it sends and stores. */
+/** What a worker needs of an application: its tasks, and how it sends and stores. @internal */
 export interface TaskApp {
   readonly tasks: TaskRegistry
   /** A worker that is given no broker uses this one. The URL holds a password. */

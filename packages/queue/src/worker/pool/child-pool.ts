@@ -5,6 +5,7 @@ import { decodeFrame, encodeFrame, type ChildRequest, type FromChild } from './c
 import type { Child, SpawnChild } from './spawn-child.ts'
 import type { Job, JobEnd, JobHost, RunningJob, TaskPool } from './task-pool.ts'
 
+/** @internal */
 export interface ChildPoolOptions {
   readonly isolation: 'process' | 'thread'
   readonly spawn: SpawnChild
@@ -42,6 +43,7 @@ const handedBack: JobEnd = { kind: 'killed', reason: 'handed_back' }
  * Runs handlers in child processes or threads.
  * - A kill hits the child of that job and no other: a child has one job, and a job that waits for a child has none.
  * - `resize` waits for a child only at first, so that tasks that cannot be loaded end the start of the worker.
+ * @internal
  */
 export class ChildPool extends ProcessPool<Slot> implements TaskPool {
   readonly isolation: 'process' | 'thread'

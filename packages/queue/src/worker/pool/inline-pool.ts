@@ -7,6 +7,7 @@ import type { Job, JobEnd, KillReason, RunningJob, TaskPool } from './task-pool.
  * Runs handlers in the event loop of the worker: the cheapest way, for handlers that wait more than they compute. One
  * that blocks the loop blocks the worker. A kill aborts the signal and stops waiting; the handler itself cannot be
  * stopped, and what it still does has no effect on its task.
+ * @internal
  */
 export class InlinePool implements TaskPool {
   readonly isolation = 'inline'

@@ -24,6 +24,7 @@ export type SpawnChild = (listener: ChildListener) => Child
 const entry = (): URL =>
   new URL(`./child-main${path.extname(fileURLToPath(import.meta.url))}`, import.meta.url)
 
+/** @internal */
 export interface SpawnOptions {
   /** Options of Node for the child. @default those of this process */
   readonly execArgv?: readonly string[]
@@ -32,6 +33,7 @@ export interface SpawnOptions {
 
 const wayTo = (stream: NodeJS.WriteStream): 'pipe' | 'inherit' => (isKeptAsJson(stream) ? 'pipe' : 'inherit')
 
+/** @internal */
 export const spawnProcess =
   ({ execArgv = process.execArgv, env }: SpawnOptions = {}): SpawnChild =>
   (listener) => {
@@ -54,6 +56,7 @@ export const spawnProcess =
     }
   }
 
+/** @internal */
 export const spawnThread =
   ({ execArgv = process.execArgv, env }: SpawnOptions = {}): SpawnChild =>
   (listener) => {

@@ -39,7 +39,7 @@ export interface RunningJob {
   kill(reason: KillReason): void
 }
 
-/** Runs handlers, as many at a time as the caller starts. */
+/** Runs handlers, as many at a time as the caller starts. @internal */
 export interface TaskPool {
   readonly isolation: 'inline' | 'thread' | 'process'
   /** Makes ready for so many jobs at a time; also while jobs run. */
