@@ -34,6 +34,7 @@ export {
   Uuid,
   WorkerLostError,
   type CeleryTaskState,
+  type ChordPart,
   type ExceptionInfo,
   type MessageCodec,
   type MessageCodecOptions,
@@ -76,7 +77,6 @@ export { MemoryResults } from './result/memory/memory-results.ts'
 export { PostgresBackend, type PostgresBackendOptions } from './result/postgres/postgres-backend.ts'
 export { RedisBackend, type RedisBackendOptions } from './result/redis/redis-backend.ts'
 export type {
-  ChordPart,
   ChordProgress,
   ResultBackend,
   ResultBackendName,

@@ -1,8 +1,8 @@
 import { AppError, messageOf } from '@celeriac/core'
-import { type AlgorithmCatalog, type AlgorithmManifest, createAlgorithmCatalog } from '@celeriac/dag'
+import type { AlgorithmCatalog, AlgorithmManifest } from '@celeriac/dag'
 import { readdir } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
-import { type ManifestFault, readManifest } from './read-manifest.ts'
+import type { ManifestFault } from './read-manifest.ts'
 
 /** Directory of the built-in algorithms: the sources of the Python package beside this one. */
 export const builtinAlgorithmsDir = (): string =>
@@ -27,6 +27,9 @@ export async function loadAlgorithms(
   directories: readonly string[],
   { onFault }: LoadAlgorithmsOptions = {},
 ): Promise<AlgorithmCatalog> {
+  // Loaded on demand, so that programs which only call tasks do not pay for the DAG document's validators.
+  const { createAlgorithmCatalog } = await import('@celeriac/dag')
+  const { readManifest } = await import('./read-manifest.ts')
   const manifests: AlgorithmManifest[] = []
   const refusing: ManifestFault[] = []
   for (const directory of directories) {

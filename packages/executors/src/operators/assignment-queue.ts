@@ -1,5 +1,5 @@
 import { identityOf, workerQueue } from '@celeriac/broker'
-import { assignmentTermsOf, resourcesJson, type WorkerOffer } from '@celeriac/contracts'
+import { assignmentTermsOf, resourcesJson, type WorkerOffer } from '@celeriac/contracts/messages'
 import type { Delivery, Instant, Site } from '@celeriac/core'
 import { listenPrivately, type StopListening, type WorkerNode } from '@celeriac/queue/worker'
 import { RecentMap } from '@celeriac/runtime'

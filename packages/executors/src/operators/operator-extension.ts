@@ -1,4 +1,4 @@
-import { operatorTaskName, type SlotCounts, type WorkerEvent } from '@celeriac/contracts'
+import { operatorTaskName, type SlotCounts, type WorkerEvent } from '@celeriac/contracts/messages'
 import type { Executor } from '@celeriac/core'
 import type { WorkerExtension, WorkerNode } from '@celeriac/queue/worker'
 import type { MetricsRegistry } from '@celeriac/runtime'

@@ -1,4 +1,4 @@
-import { assignmentTermsOf, isUnknownVersion, type SlotCounts } from '@celeriac/contracts'
+import { assignmentTermsOf, isUnknownVersion, type SlotCounts } from '@celeriac/contracts/messages'
 import type { AppError, AttemptOutcome, Delivery } from '@celeriac/core'
 import { type Room, returnUnspent, Reservations, SlotConsumer } from '@celeriac/queue/worker'
 import { every, type Logger } from '@celeriac/runtime'

@@ -1,4 +1,4 @@
-import { encodeOutcome, type AttemptRunner } from '@celeriac/contracts'
+import { encodeOutcome, type AttemptRunner } from '@celeriac/contracts/messages'
 import { maxMessageBytes, type AttemptOutcome, type OutgoingMessage } from '@celeriac/core'
 import { failedForGood, type Answer } from './read-attempt.ts'
 

@@ -1,4 +1,4 @@
-import { decodeTaskMessage, operatorAttemptOf, operatorTaskName } from '@celeriac/contracts'
+import { decodeTaskMessage, operatorAttemptOf, operatorTaskName } from '@celeriac/contracts/messages'
 import type { AttemptOutcome, Delivery, OperatorAttempt, TaskFailure } from '@celeriac/core'
 import { isExpired, type WorkerNode } from '@celeriac/queue/worker'
 

@@ -1,5 +1,5 @@
 import type { Topology } from '@celeriac/broker'
-import type { WorkerEvent } from '@celeriac/contracts'
+import type { WorkerEvent } from '@celeriac/contracts/messages'
 import type { Broker, Clock, Executor } from '@celeriac/core'
 import type { Logger, MetricsRegistry } from '@celeriac/runtime'
 import type { ConsumerOptions, TaskConsumer } from './delivery/task-consumer.ts'

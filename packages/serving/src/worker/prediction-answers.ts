@@ -1,4 +1,4 @@
-import { encodeJson, encodeOutcome, type TaskMessage } from '@celeriac/contracts'
+import { encodeJson, encodeOutcome, type TaskMessage } from '@celeriac/contracts/messages'
 import { AppError, maxMessageBytes, type OutgoingMessage, type TaskFailure } from '@celeriac/core'
 import type { PredictAnswer } from './predict-runtime.ts'
 

@@ -1,5 +1,5 @@
 import { anyWorkerQueue } from '@celeriac/broker'
-import { decodeControlMessage, encodeControlReply, type ControlMessage } from '@celeriac/contracts'
+import { decodeControlMessage, encodeControlReply, type ControlMessage } from '@celeriac/contracts/messages'
 import { isAppError, messageOf, type Consumer, type Delivery, type JsonObject } from '@celeriac/core'
 import { z } from 'zod'
 import { revokedListSchema } from './revoked-ids.ts'

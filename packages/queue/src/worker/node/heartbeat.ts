@@ -1,5 +1,5 @@
 import { anyWorkerQueue } from '@celeriac/broker'
-import { encodeWorkerEvent, type WorkerEvent } from '@celeriac/contracts'
+import { encodeWorkerEvent, type WorkerEvent } from '@celeriac/contracts/messages'
 import { every } from '@celeriac/runtime'
 import { loadavg } from 'node:os'
 import type { Consumers } from '../consumers.ts'

@@ -1,4 +1,4 @@
-import type { ControlMessage } from '@celeriac/contracts'
+import type { ControlMessage } from '@celeriac/contracts/messages'
 
 /** Whether a control message is meant for this node: by name, by pattern, or for all. */
 export function isMeantFor(

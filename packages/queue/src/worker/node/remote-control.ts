@@ -1,5 +1,5 @@
 import { parkMalformed } from '@celeriac/broker'
-import { decodeControlMessage, encodeControlReply, type ControlMessage } from '@celeriac/contracts'
+import { decodeControlMessage, encodeControlReply, type ControlMessage } from '@celeriac/contracts/messages'
 import { isAppError, type Delivery, type JsonObject, type JsonValue } from '@celeriac/core'
 import { listenPrivately, type StopListening } from '../../control/private-queue.ts'
 import type { Greetings } from './greetings.ts'

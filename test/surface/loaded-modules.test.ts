@@ -1,0 +1,52 @@
+import { join } from 'node:path'
+import { build } from 'esbuild'
+import { expect, test } from 'vitest'
+
+/** The source files that importing an entry loads at once, that is, without dynamic imports. */
+async function listLoaded(entry) {
+  const { metafile } = await build({
+    absWorkingDir: join(import.meta.dirname, '..', '..'),
+    entryPoints: [`./${entry}`],
+    bundle: true,
+    write: false,
+    metafile: true,
+    platform: 'node',
+    format: 'esm',
+    conditions: ['@celeriac/source'],
+    plugins: [
+      {
+        name: 'static-own-imports',
+        setup: (context) =>
+          context.onResolve({ filter: /./ }, ({ path, kind }) =>
+            kind !== 'dynamic-import' && /^(\.|@celeriac\/)/.test(path)
+              ? undefined
+              : { path, external: true },
+          ),
+      },
+    ],
+  })
+  return Object.keys(metafile.inputs)
+}
+
+test.each([
+  {
+    entry: 'packages/tasks/src/index.ts',
+    loads: 'packages/serving/src/worker/predict-worker.ts',
+    avoids:
+      /^packages\/(store|python|dag\/src\/(?!names)|contracts\/src\/http|\w+\/src\/(dc|scoring|gateway))/,
+  },
+  {
+    entry: 'apps/scheduler/src/index.ts',
+    loads: 'packages/queue/src/index.ts',
+    avoids: /^packages\/(tasks|executors|python|serving\/src\/(scoring|model-server|worker))\//,
+  },
+  {
+    entry: 'apps/worker/src/index.ts',
+    loads: 'packages/serving/src/scoring/index.ts',
+    avoids: /^packages\/(engine|workflows|serving\/src\/(gateway|protocols))\//,
+  },
+])('importing $entry loads no code that it has no use for', async ({ entry, loads, avoids }) => {
+  const loaded = await listLoaded(entry)
+  expect(loaded).toContain(loads)
+  expect(loaded.filter((file) => avoids.test(file))).toEqual([])
+})
