@@ -32,7 +32,9 @@ export const mutations = [
     name: 'publish-before-commit',
     what: 'successors are sent before the batch that makes them ready is stored',
     seed: 4,
-    points: { 'publish-before-commit': { before: (outbox, draft) => `${outbox}.publish(${draft}.effects)` } },
+    points: {
+      'publish-before-commit': { before: (dispatcher, draft) => `${dispatcher}.dispatch(${draft}.effects)` },
+    },
   },
   {
     name: 'no-outbox-at-takeover',

@@ -1,4 +1,31 @@
-/** Released names that are no part of the domain. Iris is a feature of the scheduler, with its own port. */
+/** Released names that have been replaced. */
+import { grantSlots } from './dispatch-policy.ts'
+import type { ExecutorUsage, Surpluses, WaitingRun } from './pool-shares.ts'
+
+export { /** @deprecated Use `compareRuns`. */ compareRuns as compareClaims } from './dispatch-policy.ts'
+export {
+  /** @deprecated Use `accrueSurpluses`. */ accrueSurpluses as carryLeads,
+  /** @deprecated Use `measureUsage`. */ measureUsage as standingsOf,
+  /** @deprecated Use `surplusKey`. */ surplusKey as leadKey,
+  /** @deprecated Use `ExecutorUsage`. */ type ExecutorUsage as ExecutorStanding,
+  /** @deprecated Use `PoolUsage`. */ type PoolUsage as PoolStanding,
+  /** @deprecated Use `ResourceClass`. */ type ResourceClass as OperatorKind,
+  /** @deprecated Use `Surpluses`. */ type Surpluses as Leads,
+  /** @deprecated Use `WaitingRun`. */ type WaitingRun as Claim,
+} from './pool-shares.ts'
+
+/** @deprecated Pass these to `grantSlots` as arguments. */
+export interface Contest {
+  readonly standings: readonly ExecutorUsage[]
+  readonly leads: Surpluses
+  readonly reserveOf: (usage: ExecutorUsage) => number
+}
+
+/** @deprecated Use `grantSlots`. */
+export const assignSlots = ({ standings, leads, reserveOf }: Contest, most: number): WaitingRun[] =>
+  grantSlots(standings, leads, reserveOf, most).map(({ run }) => run)
+
+// Iris is no part of the domain. It is a feature of the scheduler, with its own port.
 
 /** @deprecated Use the Iris routes of the HTTP API. */
 export type IrisMeasures = Readonly<Record<'sepalLen' | 'sepalWidth' | 'petalLen' | 'petalWidth', number>>

@@ -1,11 +1,17 @@
 import type { JsonObject, JsonValue } from './json.ts'
-import type { PoolChoice } from './pool-choice.ts'
 import type { Resources } from './placement/resources.ts'
 import type { NotificationRules } from './notification.ts'
 import type { RetryPolicy } from './retry-policy.ts'
 import type { Parameter, ParameterType, Reference } from './run-context.ts'
 import type { Template } from './template.ts'
 import type { TriggerRule } from './trigger-rules.ts'
+
+/** What a document, a submission or an operator may say about its turn. */
+export interface PoolChoice {
+  readonly pool?: string | undefined
+  /** A head start in seconds. A negative one lets others go first. */
+  readonly priority?: number | undefined
+}
 
 /** An edge as its target sees it: output `fromPort` of operator `from` feeds input `port`. */
 export interface PlanInput {

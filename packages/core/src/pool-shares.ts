@@ -2,7 +2,7 @@ import type { Instant } from './json.ts'
 import type { Pool } from './pool.ts'
 
 /** Operators of one run that wait with the same priority. */
-export interface Claim {
+export interface WaitingRun {
   readonly runId: string
   /** When the run was asked for, less its head start. */
   readonly rank: Instant
@@ -12,17 +12,20 @@ export interface Claim {
 }
 
 /** Operators that need the same resources, and how many of them the fleet can run at a time. */
-export interface OperatorKind {
+export interface ResourceClass {
   readonly key: string
   readonly slots: number
 }
 
-/** What the runs of one scheduler hold and want in one pool of one executor. */
+/**
+ * One scheduler's operators in one pool, executor and resource class. Schedulers send demands to each other as they are,
+ * so the field names are part of the message format.
+ */
 export interface Demand {
   readonly executor: string
   readonly pool: string
   /** Null for operators that any slot will do for. */
-  readonly kind: OperatorKind | null
+  readonly kind: ResourceClass | null
   /** Operators in flight: they were sent and have not ended. */
   readonly running: number
   /** Those of the operators in flight whose start a worker has reported. */
@@ -30,12 +33,12 @@ export interface Demand {
   /** Those of the operators in flight that have been waiting for their resources for a while. */
   readonly blocked: number
   readonly waiting: number
-  /** The first of what waits, in the order of the pool. */
-  readonly claims: readonly Claim[]
+  /** The first waiting runs, in the order of the pool. */
+  readonly claims: readonly WaitingRun[]
 }
 
-/** Where a pool stands on one executor, over all schedulers. */
-export interface PoolStanding extends Pick<Demand, 'running' | 'started' | 'waiting'> {
+/** A pool's use of one executor, summed over all schedulers. */
+export interface PoolUsage extends Pick<Demand, 'running' | 'started' | 'waiting'> {
   readonly pool: Pool
   readonly demands: readonly Demand[]
   /** How many slots it could use. */
@@ -44,10 +47,10 @@ export interface PoolStanding extends Pick<Demand, 'running' | 'started' | 'wait
   readonly share: number
 }
 
-export interface ExecutorStanding {
+export interface ExecutorUsage {
   readonly executor: string
   readonly slots: number
-  readonly pools: readonly PoolStanding[]
+  readonly pools: readonly PoolUsage[]
 }
 
 export const sumOf = <T>(items: readonly T[], valueOf: (item: T) => number): number =>
@@ -64,22 +67,22 @@ function groupsOf(demands: readonly Demand[], keyOf: (demand: Demand) => string)
   return [...groups].toSorted(([a], [b]) => (a < b ? -1 : 1))
 }
 
-/** Counts operators, but of each kind no more than the fleet can run, since the others cannot take a slot. */
+/** Counts operators, but of each resource class no more than the fleet can run, since the others cannot take a slot. */
 export const countFitting = (demands: readonly Demand[], countOf: (demand: Demand) => number): number =>
   sumOf(
     groupsOf(demands, ({ kind }) => kind?.key ?? ''),
-    ([, ofKind]) => Math.min(sumOf(ofKind, countOf), ...ofKind.map(({ kind }) => kind?.slots ?? Infinity)),
+    ([, ofClass]) => Math.min(sumOf(ofClass, countOf), ...ofClass.map(({ kind }) => kind?.slots ?? Infinity)),
   )
 
 const countUsable = (demands: readonly Demand[]): number =>
   countFitting(demands, ({ running, waiting }) => running + waiting)
 
 /** Sums the demands up by executor and pool, and works out the share of each pool. */
-export function standingsOf(
+export function measureUsage(
   all: readonly Demand[],
   poolOf: (name: string) => Pool,
   toldSlotsOf: (executor: string) => number,
-): ExecutorStanding[] {
+): ExecutorUsage[] {
   return groupsOf(all, ({ executor }) => executor).map(([executor, ofExecutor]) => {
     // Workers that do not tell their slots show them by what they start.
     const slots = Math.max(
@@ -99,36 +102,36 @@ export function standingsOf(
       }
     })
     const ceded = cededResources(slots, pools)
-    const wantOf = ({ pool, wanted, demands }: PoolStanding): Want => {
+    const wantOf = ({ pool, wanted, demands }: PoolUsage): Want => {
       const count = ceded.get(pool)
       return { pool, wanted: count === undefined ? wanted : Math.min(wanted, countUsable(demands) - count) }
     }
     const shareOf = divide(slots, pools.map(wantOf))
-    for (const standing of pools) standing.share = shareOf(wantOf(standing))
+    for (const usage of pools) usage.share = shareOf(wantOf(usage))
     return { executor, slots, pools }
   })
 }
 
-type Want = Pick<PoolStanding, 'pool' | 'wanted'>
+type Want = Pick<PoolUsage, 'pool' | 'wanted'>
 
 /**
  * Tells how many operators each pool cannot run because other pools are due the same resources. Otherwise two pools would
  * each be due the only GPU, and the first by name would always get it.
  */
-function cededResources(slots: number, pools: readonly PoolStanding[]): Map<Pool, number> {
+function cededResources(slots: number, pools: readonly PoolUsage[]): Map<Pool, number> {
   const ceded = new Map<Pool, number>()
-  const withKind = pools.flatMap(({ demands }) => demands.filter(({ kind }) => kind !== null))
-  if (withKind.length === 0) return ceded
+  const withClass = pools.flatMap(({ demands }) => demands.filter(({ kind }) => kind !== null))
+  if (withClass.length === 0) return ceded
   const usable = new Map(pools.map(({ pool, demands }) => [pool, countUsable(demands)]))
-  for (const [, ofKind] of groupsOf(withKind, ({ kind }) => kind?.key ?? '')) {
+  for (const [, ofClass] of groupsOf(withClass, ({ kind }) => kind?.key ?? '')) {
     const rivals = [...usable].flatMap(([pool, inAll]) => {
-      const count = countUsable(ofKind.filter((demand) => demand.pool === pool.name))
+      const count = countUsable(ofClass.filter((demand) => demand.pool === pool.name))
       // A pool that can fill the slots with other work may never ask for the resources, which would then lie idle.
       if (count === 0 || inAll - count >= slots) return []
       return { pool, count, wanted: Math.min(count, pool.maxRunning ?? Infinity) }
     })
     if (rivals.length < 2) continue
-    const shareOf = divide(countUsable(ofKind), rivals)
+    const shareOf = divide(countUsable(ofClass), rivals)
     for (const rival of rivals)
       ceded.set(rival.pool, (ceded.get(rival.pool) ?? 0) + rival.count - shareOf(rival))
   }
@@ -148,4 +151,41 @@ function divide(slots: number, wants: readonly Want[]): (want: Want) => number {
     else high = level
   }
   return (want) => shareAt(high, want)
+}
+
+/**
+ * How much more than its share each waiting pool has had, in slots times milliseconds, by {@link surplusKey}. Two slots cannot
+ * be divided 1 : 3 at any moment, so what rounding takes from a pool is remembered here and given back later.
+ */
+export type Surpluses = ReadonlyMap<string, number>
+
+export const surplusKey = (executor: string, pool: string): string => `${executor}/${pool}`
+
+/** Returns the surpluses after the usage has lasted for a while. A pool that does not wait saves nothing up. */
+export function accrueSurpluses(
+  surpluses: Surpluses,
+  usage: readonly ExecutorUsage[],
+  elapsedMs: number,
+): Surpluses {
+  const carried = new Map<string, number>()
+  for (const { executor, slots, pools } of usage) {
+    const shared = sumOf(pools, ({ share }) => share)
+    if (slots === 0 || shared === 0 || pools.length < 2) continue
+    const allStarted = sumOf(pools, ({ started }) => started)
+    const allRunning = sumOf(pools, ({ running }) => running)
+    const busy = Math.min(slots, allRunning)
+    // Short operators end without reporting a start, so those that were sent are taken to share the remaining slots.
+    const slotsPerSent = (busy - allStarted) / Math.max(allRunning - allStarted, 1)
+    const next = pools
+      .filter(({ waiting, wanted, running, share }) => waiting > 0 && wanted > Math.min(running, share))
+      .map(({ pool, running, started, share }) => {
+        const key = surplusKey(executor, pool.name)
+        const excess = started + (running - started) * slotsPerSent - (busy * share) / shared
+        return { key, surplus: (surpluses.get(key) ?? 0) + excess * elapsedMs }
+      })
+    // What all of them have had too much was wanted by nobody else, and must not count against them later.
+    const common = Math.max(0, Math.min(...next.map(({ surplus }) => surplus)))
+    for (const { key, surplus } of next) carried.set(key, surplus - common)
+  }
+  return carried
 }

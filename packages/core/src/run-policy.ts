@@ -10,8 +10,7 @@
  *
  * The SQL functions decide in the transaction that writes the result.
  */
-import type { DagPlan } from './plan.ts'
-import type { PoolChoice } from './pool-choice.ts'
+import type { DagPlan, PoolChoice } from './plan.ts'
 import { backfillPoolName } from './pool.ts'
 import type { AdmissionFacts, SubmissionGate } from './ports/admission-store.ts'
 

@@ -1,7 +1,6 @@
 import type { ErrorCode } from './error-codes.ts'
 import type { Instant, JsonObject, JsonValue } from './json.ts'
-import type { DagPlan } from './plan.ts'
-import type { PoolChoice } from './pool-choice.ts'
+import type { DagPlan, PoolChoice } from './plan.ts'
 import type { RunContext } from './run-context.ts'
 import type { RunOrigin } from './run-origin.ts'
 import type { Reuse, RunSelection } from './reuse.ts'

@@ -1,10 +1,10 @@
-import { assignSlots, carryLeads, poolDefaults, reserveFor, standingsOf } from '../src/index.ts'
-import type { Demand, Leads, OperatorKind, Pool } from '../src/index.ts'
+import { grantSlots, accrueSurpluses, poolDefaults, reserveFor, measureUsage } from '../src/index.ts'
+import type { Demand, Surpluses, ResourceClass, Pool } from '../src/index.ts'
 
 export interface ModelRun {
   readonly pool: string
   readonly operators: number
-  readonly kind?: OperatorKind
+  readonly kind?: ResourceClass
   readonly at?: number
   readonly priority?: number
   /** The durations of its operators, taken in turn. */
@@ -39,7 +39,7 @@ export function play(
   const freeAt = Array.from({ length: slots }, () => 0)
   const left = runs.map(({ operators }) => operators)
   let inFlight: Execution[] = []
-  let leads: Leads = new Map()
+  let surpluses: Surpluses = new Map()
   let now = 0
   // Each run is a demand of its own, as if each had a scheduler to itself.
   const demandOf = ({ pool, kind, at = 0, priority = 0 }: ModelRun, index: number): Demand[] => {
@@ -56,11 +56,10 @@ export function play(
     }
     return counts.running + counts.waiting === 0 ? [] : [demand]
   }
-  const standings = () => standingsOf(runs.flatMap(demandOf), poolOf, () => slots)
+  const usage = () => measureUsage(runs.flatMap(demandOf), poolOf, () => slots)
   while (now < until) {
-    const contest = { standings: standings(), leads, reserveOf: () => reserveFor(slots) }
-    for (const { runId } of assignSlots(contest, Infinity)) {
-      const run = Number(runId)
+    for (const grant of grantSlots(usage(), surpluses, () => reserveFor(slots), Infinity)) {
+      const run = Number(grant.run.runId)
       const { pool, durations = [100] } = runs[run]!
       const slot = freeAt.indexOf(Math.min(...freeAt))
       const start = Math.max(now, freeAt[slot]!)
@@ -79,7 +78,7 @@ export function play(
       ...inFlight.map(({ end }) => end),
       ...runs.map(({ at = 0 }) => (at > now ? at : Infinity)),
     )
-    leads = carryLeads(leads, standings(), next - now)
+    surpluses = accrueSurpluses(surpluses, usage(), next - now)
     inFlight = inFlight.filter(({ end }) => end > next)
     now = next
   }

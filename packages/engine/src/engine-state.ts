@@ -1,17 +1,15 @@
 import type { Inbox } from './batch/inbox.ts'
+import type { Dispatcher } from './dispatch/dispatcher.ts'
 import type { EngineDeps } from './engine-deps.ts'
 import type { DatabaseWatch } from './partitions/database-watch.ts'
 import type { Ownership } from './partitions/ownership.ts'
-import type { PoolGate } from './dispatch/pools/pool-gate.ts'
-import type { Placement } from './dispatch/placement/placement.ts'
 import type { RunCache } from './runs/run-cache.ts'
 import type { SetAside } from './runs/set-aside.ts'
 
 /** What the parts of one engine share. A part that wants a run to change sends an event to the inbox. */
 export interface EngineState extends EngineDeps {
   readonly inbox: Inbox
-  readonly pools: PoolGate
-  readonly placement: Placement
+  readonly dispatcher: Dispatcher
   readonly database: DatabaseWatch
   /** Every part reads it, and only `Partitions` changes it. */
   readonly ownership: Ownership

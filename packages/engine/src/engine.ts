@@ -5,7 +5,8 @@
  *   wakes, confirms ──▲                                                        └──▶ ack the deliveries
  *
  * `Partitions` decides which event queues this scheduler answers for, `Runs` keeps their open runs in memory, and
- * `BatchLoop` carries events along the line above. Calls go one way: BatchLoop ─▶ Partitions ─▶ Runs.
+ * `BatchLoop` carries events along the line above. `Dispatcher` takes the ready tasks from there to the broker. Calls go
+ * one way: BatchLoop ─▶ Partitions ─▶ Runs.
  *
  * Every crash ends in a duplicate, which `advance` ignores, and never in a loss:
  * - Before the commit nothing has happened, and the unacked deliveries come again, to this owner or the next.
@@ -13,18 +14,16 @@
  * - Between publish and ack the events come again and change nothing.
  */
 import type { WorkerEvent } from '@celeriac/contracts'
-import type { ExecutorStanding } from '@celeriac/core'
+import type { ExecutorUsage } from '@celeriac/core'
 import { BatchLoop } from './batch/batch-loop.ts'
 import { Inbox } from './batch/inbox.ts'
+import { Dispatcher } from './dispatch/dispatcher.ts'
 import type { EngineDeps } from './engine-deps.ts'
 import type { EngineState } from './engine-state.ts'
 import type { EngineLoad } from './metrics.ts'
-import { dispatchOf } from './dispatch/ready-attempt.ts'
 import { DatabaseWatch } from './partitions/database-watch.ts'
 import { Ownership } from './partitions/ownership.ts'
 import { Partitions } from './partitions/partitions.ts'
-import { PoolGate } from './dispatch/pools/pool-gate.ts'
-import { Placement } from './dispatch/placement/placement.ts'
 import { RunCache } from './runs/run-cache.ts'
 import { Runs } from './runs/runs.ts'
 import { SetAside } from './runs/set-aside.ts'
@@ -36,35 +35,20 @@ export class Engine {
   readonly #batches: BatchLoop
 
   constructor(deps: EngineDeps) {
-    const ownership = new Ownership()
-    const inbox = new Inbox(deps.clock, () => this.#batches.wake())
-    const cache = new RunCache()
-    this.#state = {
+    const shared = {
       ...deps,
-      inbox,
-      placement: new Placement({
-        inbox,
-        cache,
-        isHeld: (runId, ordinal) => this.#state.pools.holds(runId, ordinal),
-        ...deps,
-      }),
+      inbox: new Inbox(deps.clock, () => this.#batches.wake()),
       database: new DatabaseWatch({
         ...deps,
         ping: () => deps.store.ping(),
         onAway: () => this.#onDatabaseAway(),
         onBack: () => this.#partitions.resume(),
       }),
-      ownership,
-      cache,
-      pools: new PoolGate({
-        ...deps,
-        ownership,
-        cache,
-        kindOf: (operator) => this.#state.placement.laneOf(operator),
-        onTurn: (tasks) => this.#batches.outbox.publish(tasks.map(dispatchOf)),
-      }),
+      ownership: new Ownership(),
+      cache: new RunCache(),
       setAside: new SetAside(deps),
     }
+    this.#state = { ...shared, dispatcher: new Dispatcher(shared) }
     this.#runs = new Runs(this.#state)
     this.#partitions = new Partitions(this.#state, this.#runs)
     this.#batches = new BatchLoop({ ...this.#state, partitions: this.#partitions, runs: this.#runs })
@@ -75,8 +59,8 @@ export class Engine {
     return this.#state.ownership.owned()
   }
 
-  get offers(): Placement['offers'] {
-    return this.#state.placement.offers
+  get offers(): Dispatcher['offers'] {
+    return this.#state.dispatcher.offers
   }
 
   /** The partitions that need an owner, as far as this scheduler knows. */
@@ -85,7 +69,7 @@ export class Engine {
   }
 
   get load(): EngineLoad {
-    const { cache, inbox, database, setAside } = this.#state
+    const { cache, inbox, database, setAside, dispatcher } = this.#state
     return {
       openRuns: cache.size,
       backlog: inbox.size,
@@ -94,12 +78,14 @@ export class Engine {
       databaseAwaySince: database.awaySince,
       leases: this.#runs.leases.held,
       setAside: setAside.size,
-      unpublished: this.#batches.outbox.unconfirmed,
+      unpublished: dispatcher.outbox.unconfirmed,
     }
   }
 
-  /** Where the pools stand over all schedulers, or null while pools are not in use. */
-  readonly poolStandings = (): readonly ExecutorStanding[] | null => this.#state.pools.standings
+  /** The usage of the pools over all schedulers, or null while pools are not in use. */
+  readonly poolUsage = (): readonly ExecutorUsage[] | null => this.#state.dispatcher.pools.usage
+  /** @deprecated Use `poolUsage`. */
+  readonly poolStandings = this.poolUsage
 
   /** Whether the run can be neither loaded nor stored. Such a run is tried again every minute. */
   isSetAside(runId: string): boolean {
@@ -119,11 +105,13 @@ export class Engine {
   /** Renews the leases of the attempts that a heartbeat lists, and notes what its worker offers. */
   workerHeard(event: WorkerEvent): void {
     this.#runs.leases.heard(event)
-    this.#state.placement.heard(event)
+    const { offers, placement } = this.#state.dispatcher
+    offers.heard(event)
+    if (event.offer !== undefined) placement.wake()
   }
 
   async start(): Promise<void> {
-    this.#state.placement.start()
+    this.#state.dispatcher.placement.start()
     await this.#partitions.start()
     this.#runs.leases.start()
     // Behind a broker inside this process there is no peer that could take over, and nobody who could purge a queue.
@@ -135,10 +123,10 @@ export class Engine {
   /** Stops consuming and finishes the batch in progress with what it publishes. It may be called twice, or first. */
   async stop(): Promise<void> {
     this.#runs.stop()
-    this.#state.placement.stop()
+    this.#state.dispatcher.placement.stop()
     await this.#state.database.stop()
     await this.#partitions.stop()
-    await this.#state.pools.stop()
+    await this.#state.dispatcher.pools.stop()
     await this.#batches.stop()
   }
 

@@ -1,8 +1,7 @@
 import { parkMalformed } from '@celeriac/broker'
 import { isUnknownVersion, unknownVersionReason } from '@celeriac/contracts'
-import { AppError, messageOf, type CommitOutcome, type EngineBatch } from '@celeriac/core'
+import { AppError, messageOf, type CommitOutcome, type Delivery, type EngineBatch } from '@celeriac/core'
 import { sleep, isOutage } from '@celeriac/runtime'
-import { Outbox } from '../dispatch/outbox.ts'
 import { BatchDraft } from './batch-draft.ts'
 import { EventApplier, type BatchDeps } from './event-applier.ts'
 import type { InboxItem } from './inbox.ts'
@@ -18,7 +17,6 @@ const storeRetryMs = 500
  * memory is ahead of the database only until a commit ends, and the runs of a refused commit are loaded again.
  */
 export class BatchLoop {
-  readonly outbox: Outbox
   readonly #deps: BatchDeps
   readonly #applier: EventApplier
   #isStopping = false
@@ -27,7 +25,6 @@ export class BatchLoop {
   constructor(deps: BatchDeps) {
     this.#deps = deps
     this.#applier = new EventApplier(deps)
-    this.outbox = new Outbox(deps)
   }
 
   wake(): void {
@@ -35,10 +32,11 @@ export class BatchLoop {
   }
 
   async stop(): Promise<void> {
+    const { outbox } = this.#deps.dispatcher
     this.#isStopping = true
-    this.outbox.stop()
+    outbox.stop()
     await this.#draining
-    await this.outbox.drained()
+    await outbox.drained()
     await this.requeueAll()
   }
 
@@ -69,7 +67,7 @@ export class BatchLoop {
   }
 
   async #run(items: readonly InboxItem[]): Promise<void> {
-    const { clock, metrics, runs } = this.#deps
+    const { clock, metrics, runs, dispatcher } = this.#deps
     const startedAt = clock.now()
     const draft = new BatchDraft()
     const taken: InboxItem[] = []
@@ -85,7 +83,7 @@ export class BatchLoop {
     const deliveries = taken.flatMap((item) => (item.kind === 'delivery' ? [item.delivery] : []))
     try {
       // mutation point: ack-before-commit (deliveries)
-      // mutation point: publish-before-commit (this.outbox, draft)
+      // mutation point: publish-before-commit (dispatcher, draft)
       if (!draft.isEmpty && !(await this.#commit(draft))) return this.#requeue(taken)
     } catch (error) {
       return this.#onCommitFailed(draft.runIds(), taken, error)
@@ -93,8 +91,22 @@ export class BatchLoop {
     const changed = draft.markStored()
     reportCommitted(draft, changed, this.#deps)
     runs.committed(changed)
-    this.outbox.publish(draft.effects, deliveries, draft.unreadable)
+    const { effects, unreadable } = draft
+    dispatcher.dispatch(effects, () => this.#acknowledge(deliveries, unreadable))
     metrics.batch(items.length, clock.now() - startedAt)
+  }
+
+  /** Deliveries that `unreadable` has a reason for are parked instead of acked. */
+  async #acknowledge(
+    deliveries: readonly Delivery[],
+    unreadable: ReadonlyMap<Delivery, AppError>,
+  ): Promise<void> {
+    const { broker, topology, logger } = this.#deps
+    for (const delivery of deliveries) {
+      const reason = unreadable.get(delivery)
+      if (reason === undefined) delivery.ack()
+      else await parkMalformed(broker, topology, delivery, reason, logger)
+    }
   }
 
   /** Returns whether the batch is in the database. If it is not, nothing of it is, and its runs are loaded again. */

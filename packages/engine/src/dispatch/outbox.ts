@@ -1,42 +1,34 @@
-import { parkMalformed, refusalOf, declareMissingQueues } from '@celeriac/broker'
+import { refusalOf, declareMissingQueues } from '@celeriac/broker'
 import { encodeRevoke } from '@celeriac/contracts'
-import {
-  isAppError,
-  messageOf,
-  plainTaskExecutor,
-  type AppError,
-  type Delivery,
-  type OutgoingMessage,
-  type TaskFailure,
-} from '@celeriac/core'
-import type { RunEffect } from '../batch/batch-draft.ts'
+import { isAppError, messageOf, plainTaskExecutor } from '@celeriac/core'
+import type { OutgoingMessage, TaskFailure } from '@celeriac/core'
 import { failedForGood } from '../batch/incoming.ts'
-import type { EngineState } from '../engine-state.ts'
 import { attemptMessage } from './attempt-message.ts'
-import { dispatchOf, type ReadyAttempt } from './ready-attempt.ts'
+import { taskOf, type DispatchDeps, type ReadyAttempt } from './ready-attempt.ts'
 
 /** A confirmed task is written as `queued` only if nothing newer is known about it after this time. */
 const queuedAfterMs = 100
 const retryMs = 500
 const idsPerRevocation = 1_000
 
-interface Dispatch {
+interface Encoded {
   readonly task: ReadyAttempt
   readonly message: OutgoingMessage
 }
 
-/**
- * Sends what committed batches owe: task messages, revocations, and last the acks of the deliveries that caused them.
- * It works off the rows in state `ready`, and sends again what the broker did not take until the broker does.
- */
+type Retry = (unconfirmed: readonly ReadyAttempt[], revoked: readonly string[]) => void
+
+/** The publish stage. It sends task messages and revocations, and hands back those that the broker did not confirm. */
 export class Outbox {
-  readonly #state: EngineState
+  readonly #deps: DispatchDeps
+  readonly #onRetry: Retry
   readonly #publishing = new Set<Promise<void>>()
   #unconfirmed = 0
   #isStopping = false
 
-  constructor(state: EngineState) {
-    this.#state = state
+  constructor(deps: DispatchDeps, onRetry: Retry) {
+    this.#deps = deps
+    this.#onRetry = onRetry
   }
 
   /** How many task messages are on their way to the broker or wait to be sent again. */
@@ -44,30 +36,22 @@ export class Outbox {
     return this.#unconfirmed
   }
 
-  /** Deliveries that `unreadable` has a reason for are parked instead of acked. */
   publish(
-    effects: readonly RunEffect[],
-    deliveries: readonly Delivery[] = [],
-    unreadable?: ReadonlyMap<Delivery, AppError>,
+    tasks: readonly ReadyAttempt[],
+    revoked: readonly string[] = [],
+    after?: () => Promise<void>,
   ): void {
-    const { broker, topology, logger } = this.#state
-    this.#unconfirmed += dispatchesIn(effects)
-    const publishing = this.#send(effects)
+    this.#unconfirmed += tasks.length
+    const publishing = this.#send(tasks, revoked)
       .catch((error: unknown) => {
-        logger.error({ err: error }, 'ready tasks not published; they are tried again')
-        return effects
+        this.#deps.logger.error({ err: error }, 'ready tasks not published; they are tried again')
+        this.#retry(tasks, revoked)
       })
-      .then(async (unsent) => {
-        this.#unconfirmed -= dispatchesIn(effects) - dispatchesIn(unsent)
-        // mutation point: no-resend
-        if (unsent.length > 0) this.#resend(unsent)
-        for (const delivery of deliveries) {
-          const reason = unreadable?.get(delivery)
-          if (reason === undefined) delivery.ack()
-          else await parkMalformed(broker, topology, delivery, reason, logger)
-        }
+      .then(after)
+      .finally(() => {
+        this.#unconfirmed -= tasks.length
+        this.#publishing.delete(publishing)
       })
-      .finally(() => this.#publishing.delete(publishing))
     this.#publishing.add(publishing)
   }
 
@@ -80,54 +64,39 @@ export class Outbox {
     await Promise.all(this.#publishing)
   }
 
-  /** Returns the effects that have to be tried again. */
-  async #send(effects: readonly RunEffect[]): Promise<readonly RunEffect[]> {
-    const { broker, topology, clock, metrics } = this.#state
-    const dispatches = this.#state.pools
-      .admit(this.#ready(effects))
-      .flatMap((task) => this.#encode(task) ?? [])
-    const messages = dispatches.map(({ message }) => message)
-    const revoked = effects.flatMap(({ effect }) => (effect.type === 'revoke' ? effect.attemptIds : []))
-    while (revoked.length > 0)
-      messages.push(encodeRevoke(topology.controlExchange, revoked.splice(0, idsPerRevocation)))
-    if (messages.length === 0) return []
+  async #send(tasks: readonly ReadyAttempt[], revoked: readonly string[]): Promise<void> {
+    const { broker, topology, clock, metrics } = this.#deps
+    const encoded = tasks.flatMap((task) => this.#encode(task) ?? [])
+    const messages = encoded.map(({ message }) => message)
+    for (let from = 0; from < revoked.length; from += idsPerRevocation)
+      messages.push(encodeRevoke(topology.controlExchange, revoked.slice(from, from + idsPerRevocation)))
+    if (messages.length === 0) return
     const outcomes = await broker.publish(messages)
-    const unroutable = dispatches.filter((_, index) => outcomes[index] === 'unroutable')
+    const unroutable = encoded.filter((_, index) => outcomes[index] === 'unroutable')
     const retried = unroutable.length > 0 ? await this.#sendToNewQueues(unroutable) : null
     const confirmed: ReadyAttempt[] = []
-    const unsent: RunEffect[] = []
-    dispatches.forEach(({ task, message }, index) => {
+    const unsent: ReadyAttempt[] = []
+    encoded.forEach(({ task, message }, index) => {
       const outcome = retried?.get(message) ?? outcomes[index]
       const reason = outcome === 'rejected' ? refusalOf(message) : null
-      if (reason !== null) this.#fail(task, neverTaken(reason))
+      if (reason !== null)
+        this.#fail(task, {
+          code: 'BROKER_REJECTED',
+          message: `the broker refuses the task message: ${reason}`,
+        })
       else if (outcome === 'confirmed') confirmed.push(task)
-      else unsent.push(dispatchOf(task))
+      else unsent.push(task)
     })
     for (const { executor } of confirmed) metrics.published(executor)
     if (confirmed.length > 0) clock.after(queuedAfterMs, () => this.#confirm(confirmed))
-    return unsent
-  }
-
-  /** Gathers what the dispatch policy chooses from. A task may have left `ready` again, by a cancel for example. */
-  #ready(effects: readonly RunEffect[]): ReadyAttempt[] {
-    const ready: ReadyAttempt[] = []
-    for (const { runId, effect } of effects) {
-      const run = this.#state.cache.get(runId)?.run
-      if (effect.type !== 'dispatch' || run === undefined) continue
-      const { ordinal } = effect
-      const task = run.tasks[ordinal]
-      const executor = run.plan.operators[ordinal]?.executor
-      if (task?.state === 'ready' && executor !== undefined)
-        ready.push({ run, runId, ordinal, executor, attempt: task.attempt, readyAt: task.readyAt ?? 0 })
-    }
-    return ready
+    // mutation point: no-resend
+    if (unsent.length > 0) this.#retry(unsent, [])
   }
 
   /** A task that can never be sent fails alone, so that it does not hold up the tasks of other runs. */
-  #encode(task: ReadyAttempt): Dispatch | null {
+  #encode(task: ReadyAttempt): Encoded | null {
     try {
-      if (this.#state.placement.takes(task.run, task.ordinal)) return null
-      const message = attemptMessage(task.run, task.ordinal, this.#state)
+      const message = attemptMessage(task.run, task.ordinal, this.#deps)
       return message === null ? null : { task, message }
     } catch (error) {
       this.#fail(task, failureOf(error))
@@ -136,46 +105,38 @@ export class Outbox {
   }
 
   /** A plain task may name a queue that does not exist yet. The queues of operators are part of the topology. */
-  async #sendToNewQueues(unroutable: readonly Dispatch[]) {
+  async #sendToNewQueues(unroutable: readonly Encoded[]) {
     const plain = unroutable.filter(({ task }) => task.executor === plainTaskExecutor)
     const queues = plain.map(({ message }) => message.routingKey)
-    if (queues.length === 0 || !(await declareMissingQueues(queues, this.#state))) return null
-    const outcomes = await this.#state.broker.publish(plain.map(({ message }) => message))
+    if (queues.length === 0 || !(await declareMissingQueues(queues, this.#deps))) return null
+    const outcomes = await this.#deps.broker.publish(plain.map(({ message }) => message))
     return new Map(plain.map(({ message }, index) => [message, outcomes[index]]))
   }
 
   #fail(task: ReadyAttempt, failure: TaskFailure): void {
-    this.#state.inbox.send(task.runId, failedForGood(task, failure))
+    this.#deps.inbox.send(task.runId, failedForGood(task, failure))
   }
 
   /** Tells the state machine that the broker has these messages, unless their tasks have moved on meanwhile. */
   #confirm(tasks: readonly ReadyAttempt[]): void {
+    const { cache, inbox } = this.#deps
     if (this.#isStopping) return
-    for (const { runId, ordinal, attempt } of tasks) {
-      const task = this.#state.cache.get(runId)?.run.tasks[ordinal]
-      if (task?.state === 'ready' && task.attempt === attempt)
-        this.#state.inbox.send(runId, { type: 'published', ordinal, attempt })
-    }
+    for (const task of tasks)
+      if (taskOf(task, cache)?.state === 'ready')
+        inbox.send(task.runId, { type: 'published', ordinal: task.ordinal, attempt: task.attempt })
   }
 
-  /** The connection was lost or a queue is missing. What is still `ready` is sent again once the broker is there. */
-  #resend(effects: readonly RunEffect[]): void {
-    const { broker, clock } = this.#state
+  /** The connection was lost or a queue is missing, so the messages are sent again once the broker is there. */
+  #retry(tasks: readonly ReadyAttempt[], revoked: readonly string[]): void {
+    const { broker, clock } = this.#deps
+    this.#unconfirmed += tasks.length
     const again = (): void => {
-      this.#unconfirmed -= dispatchesIn(effects)
-      if (!this.#isStopping) this.publish(effects)
+      this.#unconfirmed -= tasks.length
+      if (!this.#isStopping) this.#onRetry(tasks, revoked)
     }
     clock.after(retryMs, () => void broker.opened().then(again, () => {}))
   }
 }
-
-const dispatchesIn = (effects: readonly RunEffect[]): number =>
-  effects.reduce((sum, { effect }) => sum + Number(effect.type === 'dispatch'), 0)
-
-const neverTaken = (reason: string): TaskFailure => ({
-  code: 'BROKER_REJECTED',
-  message: `the broker refuses the task message: ${reason}`,
-})
 
 const failureOf = (error: unknown): TaskFailure =>
   isAppError(error)

@@ -1,14 +1,41 @@
-import type { ReadyTask, Run } from '@celeriac/core'
-import type { RunEffect } from '../batch/batch-draft.ts'
+import type { OperatorTask, PlanOperator, ReadyTask, Run } from '@celeriac/core'
+import type { EngineState } from '../engine-state.ts'
+import type { RunCache } from '../runs/run-cache.ts'
 
-/** An attempt on its way from `ready` to the broker. */
+export type DispatchDeps = Omit<EngineState, 'dispatcher'>
+
+/** An attempt on its way from `ready` to the broker. Every stage takes and passes on this type. */
 export interface ReadyAttempt extends ReadyTask {
   readonly run: Run
+  readonly operator: PlanOperator
   readonly attempt: number
+  readonly attemptId: string
 }
 
-/** The effect that makes the outbox look at the task again. */
-export const dispatchOf = ({ runId, ordinal }: ReadyTask): RunEffect => ({
-  runId,
-  effect: { type: 'dispatch', ordinal },
-})
+export type PassOn = (attempts: readonly ReadyAttempt[]) => void
+
+export function toAttempt(
+  run: Run,
+  { ordinal, attempt, attemptId, readyAt }: OperatorTask,
+): ReadyAttempt | null {
+  const operator = run.plan.operators[ordinal]
+  if (operator === undefined || attemptId === null) return null
+  const { executor } = operator
+  return { run, runId: run.head.id, operator, ordinal, executor, attempt, attemptId, readyAt: readyAt ?? 0 }
+}
+
+/** Finds the attempt's task, unless the attempt was replaced or the run has left this engine. */
+export function taskOf(
+  { runId, ordinal, attemptId }: ReadyAttempt,
+  cache: RunCache,
+): OperatorTask | undefined {
+  const task = cache.get(runId)?.run.tasks[ordinal]
+  return task?.attemptId === attemptId ? task : undefined
+}
+
+/** Drops the attempts that have moved on while they waited. The others get their run again, in case it was reloaded. */
+export const stillReady = (attempts: readonly ReadyAttempt[], cache: RunCache): ReadyAttempt[] =>
+  attempts.flatMap((attempt) => {
+    const run = cache.get(attempt.runId)?.run
+    return run !== undefined && taskOf(attempt, cache)?.state === 'ready' ? { ...attempt, run } : []
+  })

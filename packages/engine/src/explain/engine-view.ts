@@ -1,4 +1,4 @@
-import type { ExecutorStanding, Instant } from '@celeriac/core'
+import type { ExecutorUsage, Instant } from '@celeriac/core'
 import type { WorkerRegistry } from '../leases/worker-registry.ts'
 import type { ExplainView } from './gather-facts.ts'
 
@@ -15,7 +15,7 @@ export interface EngineView {
   /** The live scheduler that owns the partition; null: none that this one has heard of. */
   ownerOf(partition: number): string | null
   isSetAside(runId: string): boolean
-  readonly poolStandings: () => readonly ExecutorStanding[] | null
+  readonly poolUsage: () => readonly ExecutorUsage[] | null
   isMissing(attemptId: string): boolean
 }
 
@@ -27,7 +27,7 @@ export const explainView = (parts: {
   const { engine, workers, maxActiveRuns } = parts
   return {
     maxActiveRuns,
-    pools: engine.poolStandings,
+    pools: engine.poolUsage,
     partitionOf: ({ id, partition }) => {
       const isHere = engine.partitions.includes(partition)
       return {

@@ -1,4 +1,4 @@
-import { poolNameOf, priorityOf, sumOf, type ExecutorStanding, type PoolStanding } from '@celeriac/core'
+import { poolNameOf, priorityOf, sumOf, type ExecutorUsage, type PoolUsage } from '@celeriac/core'
 import { shownShare } from '../dispatch/pools/views.ts'
 import { reason, type Reason } from './explanation.ts'
 import type { Subject, Told } from './facts.ts'
@@ -8,7 +8,7 @@ import { counted, listed } from './wording.ts'
 export function explainPool(subject: Subject): Told | null {
   const { operator, facts } = subject
   const pool = poolNameOf(facts.run, operator)
-  const isOwn = (standing: PoolStanding): boolean => standing.pool.name === pool
+  const isOwn = (usage: PoolUsage): boolean => usage.pool.name === pool
   const all = facts.pools ?? []
   const onExecutor = all.find(({ executor }) => executor === operator.executor)
   const own = onExecutor?.pools.find(isOwn)
@@ -33,7 +33,7 @@ export function explainPool(subject: Subject): Told | null {
       reasons: [shareOfPool(onExecutor, own), order],
       next: 'other operators finish; more workers or a higher weight would shorten the wait',
     }
-  const sent = sumOf(onExecutor.pools, (standing) => standing.running)
+  const sent = sumOf(onExecutor.pools, (usage) => usage.running)
   const message = `no worker reports slots for the executor ${executor}; it is held in the pool ${pool}, behind ${counted(sent, 'operator')} in the queue`
   return {
     reasons: [reason('pool_without_slots', message, { pool, executor, sent }), order],
@@ -41,7 +41,7 @@ export function explainPool(subject: Subject): Told | null {
   }
 }
 
-function shareOfPool({ executor, slots, pools }: ExecutorStanding, own: PoolStanding): Reason {
+function shareOfPool({ executor, slots, pools }: ExecutorUsage, own: PoolUsage): Reason {
   const { name, weight, minShare } = own.pool
   const share = shownShare(own.share)
   const others = pools
@@ -54,7 +54,7 @@ function shareOfPool({ executor, slots, pools }: ExecutorStanding, own: PoolStan
   )
 }
 
-function orderInPool({ operator, facts }: Subject, { pool, waiting }: PoolStanding): Reason {
+function orderInPool({ operator, facts }: Subject, { pool, waiting }: PoolUsage): Reason {
   const priority = priorityOf(facts.run, operator)
   const first = pool.mode === 'fifo' ? 'the oldest run' : 'the run with the fewest operators in flight'
   return reason(

@@ -2,7 +2,7 @@ import type {
   AdmissionFacts,
   AttemptRecord,
   BrokerState,
-  ExecutorStanding,
+  ExecutorUsage,
   Instant,
   OperatorTask,
   PlanOperator,
@@ -49,8 +49,8 @@ export interface Facts {
   readonly admission: AdmissionFacts | null
   readonly maxActiveRuns: number | null
   readonly partition: PartitionFacts
-  /** Where the pools stand, if they are in use. */
-  readonly pools?: readonly ExecutorStanding[] | null | undefined
+  /** The usage of the pools, if they are in use. */
+  readonly pools?: readonly ExecutorUsage[] | null | undefined
   readonly broker: BrokerState
   /** Queue that the messages of an operator go to. */
   readonly queueOf: (operator: PlanOperator) => string

@@ -2,13 +2,14 @@ import { listenToBroadcasts } from '@celeriac/broker'
 import { encodeEngineMessage } from '@celeriac/contracts'
 import { messageOf, partitionCount, type Consumer, type Delivery, type RunHead } from '@celeriac/core'
 import { Loop, sleep } from '@celeriac/runtime'
+import type { Pools } from '../dispatch/pools/pools.ts'
 import type { EngineState } from '../engine-state.ts'
 import { encodeSchedulerBeat, decodeSchedulerBeat, surplusPartition, SchedulerPeers } from './peers.ts'
 
 type Shared = 'store' | 'broker' | 'topology' | 'clock' | 'logger' | 'name' | 'ownership' | 'database'
 
 interface EventConsumersDeps extends Pick<EngineState, Shared> {
-  readonly pools?: Pick<EngineState['pools'], 'heard' | 'pause'>
+  readonly pools?: Pick<Pools, 'heard' | 'pause'>
   readonly onDelivery: (partition: number, delivery: Delivery) => void
   /** The consumer of the partition is gone, or about to be: someone else may be active now. */
   readonly onLost: (partition: number) => void

@@ -16,22 +16,18 @@ export class Partitions {
   readonly #layout: LayoutWatch
 
   constructor(state: EngineState, runs: Runs) {
-    const { broker, inbox, ownership, cache, setAside } = state
+    const { broker, inbox, ownership, cache, setAside, dispatcher } = state
     this.#state = state
     this.#runs = runs
     this.#layout = new LayoutWatch(state)
     this.#consumers = new EventConsumers({
       ...state,
+      pools: dispatcher.pools,
       onDelivery: (partition, delivery) =>
         inbox.add({ kind: 'delivery', partition, delivery, term: ownership.termOf(partition) }),
       onLost: (partition) => this.#giveUpWithDeliveries(partition),
       // What was sent to a broker inside this process is gone with it, and is sent again in any case.
-      hasUnsettled: (partition) =>
-        broker.isDurable &&
-        cache.hasReady(
-          partition,
-          (runId, ordinal) => state.pools.holds(runId, ordinal) || state.placement.isSettled(runId, ordinal),
-        ),
+      hasUnsettled: (partition) => broker.isDurable && cache.hasReady(partition, dispatcher.isSettled),
       mayTakeUp: () => !runs.backpressure.isBehind(),
       setAside: () => setAside.size,
       onQueuedRuns: (queued, isAll) => runs.takeUp(queued, isAll),

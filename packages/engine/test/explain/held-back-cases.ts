@@ -1,4 +1,4 @@
-import { noResources, poolDefaults, standingsOf } from '@celeriac/core'
+import { noResources, poolDefaults, measureUsage } from '@celeriac/core'
 import { describe, expect, test } from 'vitest'
 import { documentWith, parsed } from '../../../dag/test/document/documents.ts'
 import { aResult, RunHarness } from '../../../core/test/builders.ts'
@@ -56,7 +56,7 @@ export function heldBackCases(): void {
     'an operator that its pool holds back, with %s slots and a limit of %s',
     (slots, maxRunning, summary) => {
       const demand = { executor: 'local', kind: null, started: 0, blocked: 0, waiting: 20, claims: [] }
-      const pools = standingsOf(
+      const pools = measureUsage(
         [
           { ...demand, pool: 'default', running: 3 },
           { ...demand, pool: 'night', running: 7 },

@@ -1,47 +1,24 @@
 import { refusalOf, workerQueue } from '@celeriac/broker'
 import { encodeAssignment } from '@celeriac/contracts'
-import {
-  noResources,
-  roomAfter,
-  type Assignment,
-  type Candidate,
-  type Instant,
-  type OutgoingMessage,
-  type Run,
-} from '@celeriac/core'
+import { noResources, roomAfter } from '@celeriac/core'
+import type { Assignment, Candidate, Instant, OutgoingMessage } from '@celeriac/core'
 import { newId, RecentMap } from '@celeriac/runtime'
-import type { Inbox } from '../../batch/inbox.ts'
-import type { EngineDeps } from '../../engine-deps.ts'
 import { leaseTtlMs } from '../../leases/leases.ts'
 import { attemptMessage } from '../attempt-message.ts'
-import type { RunCache } from '../../runs/run-cache.ts'
+import { taskOf, type DispatchDeps, type PassOn, type ReadyAttempt } from '../ready-attempt.ts'
 import type { Offer, Offers } from './offers.ts'
-import { taskOf, type Unplaced } from './unplaced.ts'
-
-export type PlacementDeps = EngineDeps & {
-  readonly cache: RunCache
-  readonly inbox: Inbox
-  /** Whether its pool has taken the operator back. It comes again with its next turn. */
-  readonly isHeld: (runId: string, ordinal: number) => boolean
-}
+import type { PlacementEntry } from './placement-queues.ts'
 
 const repeatAfterMs = 1_000
 const rememberedDurations = 10_000
 
 interface Sent extends Pick<Assignment, 'worker' | 'isInLine'> {
   readonly id: string
-  readonly entry: Unplaced
-  readonly run: Run
+  readonly entry: PlacementEntry
   readonly assignedAt: Instant
   /** It is null once the attempt has started. */
   message: OutgoingMessage | null
   sentAt: Instant
-}
-
-interface Listener {
-  /** The worker has declined the attempt, or is gone. */
-  onReturned(entry: Unplaced): void
-  onUnsendable(entry: Unplaced): void
 }
 
 /**
@@ -50,16 +27,16 @@ interface Listener {
  * engine makes nothing run twice.
  */
 export class Assignments {
-  readonly #deps: PlacementDeps
+  readonly #deps: DispatchDeps
   readonly #offers: Offers
-  readonly #listener: Listener
+  readonly #onUnsendable: PassOn
   readonly #sent = new Map<string, Sent>()
   readonly #durations = new RecentMap<string, number>(rememberedDurations)
 
-  constructor(deps: PlacementDeps, offers: Offers, listener: Listener) {
+  constructor(deps: DispatchDeps, offers: Offers, onUnsendable: PassOn) {
     this.#deps = deps
     this.#offers = offers
-    this.#listener = listener
+    this.#onUnsendable = onUnsendable
   }
 
   get size(): number {
@@ -77,19 +54,20 @@ export class Assignments {
   }
 
   /** How long the operator took lately, if this engine has placed it before. */
-  usualMs(run: Run, entry: Unplaced): number | null {
-    return this.#durations.get(durationKey(run, entry)) ?? null
+  usualMs(entry: ReadyAttempt): number | null {
+    return this.#durations.get(durationKey(entry)) ?? null
   }
 
-  /** Whether an attempt of the lane was declined and waits at a worker again. Later ones must not keep passing it. */
-  isStalled(lane: string): boolean {
+  /** Whether an attempt of the resource class was declined and waits at a worker again. Later ones must not keep passing it. */
+  isStalled(resourceClass: string): boolean {
     for (const { entry, isInLine, message } of this.#sent.values())
-      if (isInLine && message !== null && entry.declines > 0 && entry.lane === lane) return true
+      if (isInLine && message !== null && entry.declines > 0 && entry.resourceClass === resourceClass)
+        return true
     return false
   }
 
   /** Takes from the offers what this engine has assigned and the workers have not listed yet. */
-  candidates(offers: readonly Offer[], { lane, operator: { executor } }: Unplaced): Candidate[] {
+  candidates(offers: readonly Offer[], { resourceClass, executor }: PlacementEntry): Candidate[] {
     const byWorker = new Map(
       offers.map((offer) => [
         offer.worker,
@@ -99,61 +77,60 @@ export class Assignments {
     for (const { worker, entry, message, isInLine } of this.#sent.values()) {
       const candidate = byWorker.get(worker)
       if (candidate === undefined) continue
-      candidate.hasLine ||= isInLine && message !== null && entry.lane === lane
+      candidate.hasLine ||= isInLine && message !== null && entry.resourceClass === resourceClass
       if (candidate.attempts.has(entry.attemptId)) continue
       candidate.room = roomAfter(candidate.room, entry.operator.resources ?? noResources)
-      if (entry.operator.executor === executor) candidate.freeSlots -= 1
+      if (entry.executor === executor) candidate.freeSlots -= 1
     }
     return [...byWorker.values()]
   }
 
-  send(entry: Unplaced, run: Run, { worker, isInLine, waitMs }: Omit<Assignment, 'kind' | 'level'>): void {
+  send(entry: PlacementEntry, { worker, isInLine, waitMs }: Omit<Assignment, 'kind' | 'level'>): void {
     const { topology, clock, metrics } = this.#deps
-    const { executor, ordinal } = entry.operator
-    const task = this.#messageOf(run, ordinal)
-    if (task === null) return this.#listener.onUnsendable(entry)
+    const { executor } = entry
+    const task = this.#messageOf(entry)
+    if (task === null) return this.#onUnsendable([entry])
     const id = newId()
     const message = encodeAssignment(task, workerQueue(topology, worker), {
       id,
       executor,
       wait_ms: Math.ceil(waitMs),
     })
-    const sent = { id, entry, run, worker, isInLine, message, assignedAt: clock.now(), sentAt: clock.now() }
+    const sent = { id, entry, worker, isInLine, message, assignedAt: clock.now(), sentAt: clock.now() }
     this.#sent.set(entry.attemptId, sent)
     if (entry.declines === 0) metrics.published(executor)
     void this.#publish(sent, message)
   }
 
-  /** Compares each assignment with its task and with the last offer of its worker. */
-  review(): void {
+  /** Compares each assignment with its task and its worker's offer. Returns those that need another worker. */
+  review(): PlacementEntry[] {
+    const now = this.#deps.clock.now()
+    const returned: PlacementEntry[] = []
     for (const sent of this.#sent.values()) {
       const state = taskOf(sent.entry, this.#deps.cache)?.state
       if (state === 'running') sent.message = null
-      else if (state === 'ready' && sent.message !== null) this.#followUp(sent, sent.message)
-      else this.#end(sent)
+      else if (state !== 'ready' || sent.message === null) this.#end(sent.entry)
+      else {
+        const offer = this.#offers.of(sent.worker)
+        const isSilent = offer === undefined || now - Math.max(offer.heardAt, sent.assignedAt) > leaseTtlMs
+        if (isSilent) this.#offers.forget(sent.worker)
+        if (isSilent || offer.declined.has(sent.id)) {
+          this.#sent.delete(sent.entry.attemptId)
+          returned.push(sent.entry)
+        } else if (now - sent.sentAt >= repeatAfterMs) void this.#publish(sent, sent.message)
+      }
     }
+    return returned
   }
 
-  #followUp(sent: Sent, message: OutgoingMessage): void {
-    const now = this.#deps.clock.now()
-    const offer = this.#offers.of(sent.worker)
-    const isSilent = offer === undefined || now - Math.max(offer.heardAt, sent.assignedAt) > leaseTtlMs
-    if (isSilent) this.#offers.forget(sent.worker)
-    if (isSilent || offer.declined.has(sent.id)) {
-      this.#sent.delete(sent.entry.attemptId)
-      // mutation point: declined-forgotten
-      this.#listener.onReturned(sent.entry)
-    } else if (now - sent.sentAt >= repeatAfterMs) void this.#publish(sent, message)
-  }
-
-  #end({ entry, run }: Sent): void {
+  #end(entry: ReadyAttempt): void {
     this.#sent.delete(entry.attemptId)
-    const task = run.tasks[entry.operator.ordinal]
+    const task = entry.run.tasks[entry.ordinal]
     if (task?.state !== 'succeeded' || task.startedAt === null || task.finishedAt === null) return
     // A hit of the cache says nothing about how long the work takes.
     if (task.result?.reuse?.kind === 'hit') return
     const tookMs = task.finishedAt - task.startedAt
-    this.#durations.set(durationKey(run, entry), (tookMs + (this.usualMs(run, entry) ?? tookMs)) / 2)
+    this.#durations.set(durationKey(entry), (tookMs + (this.usualMs(entry) ?? tookMs)) / 2)
   }
 
   async #publish(sent: Sent, message: OutgoingMessage): Promise<void> {
@@ -162,10 +139,10 @@ export class Assignments {
     const [outcome] = await broker.publish([message])
     if (outcome === 'unroutable') this.#offers.forget(sent.worker)
     const isRefused = outcome === 'rejected' && refusalOf(message) !== null
-    if (isRefused && this.#sent.delete(sent.entry.attemptId)) this.#listener.onUnsendable(sent.entry)
+    if (isRefused && this.#sent.delete(sent.entry.attemptId)) this.#onUnsendable([sent.entry])
   }
 
-  #messageOf(run: Run, ordinal: number): OutgoingMessage | null {
+  #messageOf({ run, ordinal }: ReadyAttempt): OutgoingMessage | null {
     try {
       return attemptMessage(run, ordinal, this.#deps)
     } catch {
@@ -175,4 +152,4 @@ export class Assignments {
   }
 }
 
-const durationKey = ({ head }: Run, { operator }: Unplaced): string => `${head.dagId}/${operator.id}`
+const durationKey = ({ run, operator }: ReadyAttempt): string => `${run.head.dagId}/${operator.id}`

@@ -1,19 +1,16 @@
 import { resourcesOfJson, type WorkerEvent, type WorkerOffer } from '@celeriac/contracts'
-import {
-  noResources,
-  type Amounts,
-  type Clock,
-  type Instant,
-  type ResourceDeclaration,
-  type Resources,
-  type Site,
-} from '@celeriac/core'
+import { noResources, timesItFits, type Amounts, type Clock, type Instant } from '@celeriac/core'
+import type { PlanOperator, ResourceClass, ResourceDeclaration, Resources, Site } from '@celeriac/core'
 
 const missedBeats = 4
 /** While the only worker that declares resources restarts, its operators must not go to workers that lack them. */
 const declaredForMs = 600_000
 
 const hasGpusOrLabels = ({ gpu, labels }: Resources): boolean => gpu > 0 || Object.keys(labels).length > 0
+
+/** Operators that ask the same executor for the same resources form a resource class. */
+export const resourceClassKey = ({ executor, resources }: PlanOperator): string =>
+  JSON.stringify([executor, resources])
 
 /** What a worker said last about its room. */
 export interface Offer extends Site {
@@ -94,6 +91,16 @@ export class Offers {
   serving(executor: string): Offer[] {
     const now = this.#clock.now()
     return [...this.#byWorker.values()].filter(({ slots, lapsesAt }) => lapsesAt > now && slots.has(executor))
+  }
+
+  /** Counts how many operators like this one the fleet runs at once. Returns null if only slots limit that. */
+  resourceClassOf(operator: PlanOperator): ResourceClass | null {
+    const { resources, executor } = operator
+    if (resources === undefined || !this.isDeclared(executor, resources)) return null
+    let slots = 0
+    for (const offer of this.serving(executor))
+      slots += Math.min(timesItFits(resources, offer.capacity), offer.slots.get(executor)?.all ?? 0)
+    return { key: resourceClassKey(operator), slots }
   }
 
   /**

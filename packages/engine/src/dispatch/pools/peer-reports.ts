@@ -1,5 +1,5 @@
 import type { PoolReport } from '@celeriac/contracts'
-import type { Instant, Leads } from '@celeriac/core'
+import type { Instant, Surpluses } from '@celeriac/core'
 
 /** A peer reports at least once a second, and counts as gone after this time. */
 const reportTtlMs = 3_000
@@ -38,7 +38,7 @@ export class PeerReports {
 }
 
 /** Adds up the numbers that several schedulers give for the same names. */
-export function addUp(lists: readonly PoolReport['leads'][]): Leads {
+export function addUp(lists: readonly PoolReport['leads'][]): Surpluses {
   const sums = new Map<string, number>()
   for (const [name, value] of lists.flat()) sums.set(name, (sums.get(name) ?? 0) + value)
   return sums

@@ -1,7 +1,7 @@
-import type { ExecutorPace } from '@celeriac/contracts'
+import type { PoolReport } from '@celeriac/contracts'
 import { reserveFor, sumOf } from '@celeriac/core'
-import type { Clock, ExecutorStanding, Instant, OperatorTask, PlanOperator } from '@celeriac/core'
-import type { PoolLine } from './pool-line.ts'
+import type { Clock, ExecutorUsage, Instant, OperatorTask, PlanOperator } from '@celeriac/core'
+import type { PoolQueue } from './pool-queues.ts'
 
 /** The reserve may grow by as much work as the workers get through in this time. */
 const windowMs = 100
@@ -12,16 +12,13 @@ const briefMs = 600_000
 /** A busy worker without leases takes this many operators from the queue in advance. */
 const prefetchedPerWorker = 2
 
-interface End {
-  readonly at: Instant
-  readonly operator: PlanOperator
-}
+export type Throughput = PoolReport['paces'][number]
 
 /** Measures how fast very short operators end. Slots would idle most of the time if each waited for a round trip. */
-export class Pace {
+export class ThroughputMeter {
   readonly #clock: Clock
   readonly #briefUntil = new Map<string, Instant>()
-  #ends: End[] = []
+  #ends: { readonly at: Instant; readonly operator: PlanOperator }[] = []
 
   constructor(clock: Clock) {
     this.#clock = clock
@@ -35,37 +32,37 @@ export class Pace {
     if (tookMs <= shortMs) this.#ends.push({ at: this.#clock.now(), operator })
   }
 
-  measure(lines: readonly PoolLine[]): ExecutorPace[] {
+  measure(queues: readonly PoolQueue[]): Throughput[] {
     const since = this.#clock.now() - windowMs
     this.#ends = this.#ends.filter(({ at }) => at > since)
     for (const [name, until] of this.#briefUntil)
       if (until <= this.#clock.now()) this.#briefUntil.delete(name)
-    return Array.from(new Set(lines.map(({ operator }) => operator.executor)), (executor) => {
+    return Array.from(new Set(queues.map(({ operator }) => operator.executor)), (executor) => {
       const ends = this.#ends.filter(({ operator }) => operator.executor === executor)
-      const own = lines.filter(({ operator }) => operator.executor === executor)
+      const own = queues.filter(({ operator }) => operator.executor === executor)
       return {
         executor,
         ended: ends.length,
         short: [...new Set(ends.map(({ operator }) => operator.algoName))],
         brief: [...this.#briefUntil.keys()],
-        waiting: own.flatMap((line) => line.heldAlgorithms),
+        waiting: own.flatMap((queue) => [...queue.heldByAlgorithm.keys()]),
       }
     })
   }
 }
 
 /**
- * The reserve follows the pace for a pool that has the executor to itself, unless an algorithm waits that may take hours.
- * All schedulers must use the same reserve, or the one with the smallest would never find a free place.
+ * The reserve follows the throughput for a pool that has the executor to itself, unless an algorithm waits that may take hours.
+ * All schedulers must use the same reserve, or the one with the smallest would never find a free slot.
  */
-export function reserveAt(
-  paces: readonly ExecutorPace[],
-  { executor, slots, pools }: ExecutorStanding,
+export function sizeReserve(
+  throughputs: readonly Throughput[],
+  { executor, slots, pools }: ExecutorUsage,
   workers: number,
 ): number {
-  const own = paces.filter((pace) => pace.executor === executor)
+  const own = throughputs.filter((throughput) => throughput.executor === executor)
   const allWaitingAre = (speed: 'short' | 'brief'): boolean => {
-    const known = new Set(own.flatMap((pace) => pace[speed]))
+    const known = new Set(own.flatMap((throughput) => throughput[speed]))
     return own.every(({ waiting }) => waiting.every((name) => known.has(name)))
   }
   const isAlone = pools.filter(({ wanted }) => wanted > 0).length === 1
