@@ -14,7 +14,6 @@ import type { AlgorithmManifest } from '@celeriac/dag'
 import type { MetricsRegistry, MetricTable } from '@celeriac/runtime'
 import type { EventDisposition, TaskMove } from './batch/batch-draft.ts'
 import { initialPartitions } from './partitions/ownership.ts'
-import { Tally } from './tally.ts'
 
 /**
  * Besides core's events, the engine counts messages about an attempt that is no longer in flight (`stale`), messages
@@ -301,5 +300,26 @@ function remembered<T>(make: (key: string) => T): (key: string) => T {
     const value = make(key)
     made.set(key, value)
     return value
+  }
+}
+
+/**
+ * Counts by two labels, in plain numbers. The metrics library spends more on one count than the engine on the event that
+ * is counted, so it is given sums, when somebody looks.
+ */
+class Tally<First extends string, Second extends string> {
+  readonly #counts = new Map<First, Map<Second, number>>()
+
+  add(first: First, second: Second): void {
+    let counts = this.#counts.get(first)
+    if (counts === undefined) this.#counts.set(first, (counts = new Map()))
+    counts.set(second, (counts.get(second) ?? 0) + 1)
+  }
+
+  /** Hands out what was counted since the last time. */
+  take(hand: (first: First, second: Second, count: number) => void): void {
+    for (const [first, counts] of this.#counts)
+      for (const [second, count] of counts) hand(first, second, count)
+    this.#counts.clear()
   }
 }

@@ -4,7 +4,6 @@ import { explainEnd } from './explain-end.ts'
 import { explainPool } from './explain-pool.ts'
 import { explainPlacement, withMisfit } from './explain-placement.ts'
 import { explainMissing } from './explain-missing.ts'
-import { withPausedWorkers } from './explain-paused.ts'
 import { nextOf, runReasons } from './explain-run.ts'
 import { explainRunning } from './explain-running.ts'
 import { reason, type Reason, type TaskExplanation } from './explanation.ts'
@@ -217,4 +216,26 @@ const byState: Readonly<
   queued: explainQueued,
   running: explainRunning,
   retry_wait: explainRetryWait,
+}
+
+/** To the broker a worker with a full disk looks like no worker at all. Only its heartbeats tell the cause. */
+function withPausedWorkers(told: Told, { operator, task, facts }: Subject): Told {
+  if (task.state !== 'ready' && task.state !== 'queued') return told
+  const queue = facts.queueOf(operator)
+  // A paused worker still takes plain tasks.
+  const paused = operator.task === undefined ? (facts.pausedOn?.(queue) ?? []) : []
+  const [first] = paused
+  if (first === undefined) return told
+  const workers = paused.map(({ name }) => name)
+  const message =
+    workers.length === 1
+      ? `${first.name} is not accepting operators because ${first.cause}`
+      : `${listed(workers)} are not accepting operators; on ${first.name} ${first.cause}`
+  const why = reason('workers_paused', message, { queue, workers, cause: first.cause })
+  const others = facts.depthOf(queue)?.consumers ?? facts.consumersOf(queue).length - paused.length
+  if (others > 0) return { reasons: [...told.reasons, why], next: told.next }
+  return {
+    reasons: [why, ...told.reasons],
+    next: 'fix the cause; the workers then resume automatically',
+  }
 }
