@@ -202,6 +202,8 @@ test('a commit that succeeded although its answer was lost is not done twice', a
 test('a batch that the database refuses for good does not stop the others', async () => {
   let poison = ''
   const store = withFault(harness.store, {
+    // A scan that found the run first would set it aside, and its announcement would be dropped instead of parked.
+    listQueuedRuns: async () => [],
     commitBatch: (batch) => {
       if (batch.heads.some(({ head }) => head.id === poison))
         throw new AppError('INTERNAL_ERROR', 'a constraint is violated')
