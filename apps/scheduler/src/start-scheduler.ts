@@ -180,7 +180,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
   reportPools(metrics, {
     executors: topology.operatorExecutors,
     defined: pools.defined,
-    standings: engine.poolStandings,
+    usage: engine.poolUsage,
   })
   reportEngine(metrics, engine, clock)
   const servedPartitions = (): readonly number[] => engine.servedPartitions
@@ -219,7 +219,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
       },
       runEvents: { ...http, store, live: liveFeed },
       results: { store, artifacts },
-      pools: { store, pools: { standings: engine.poolStandings, refresh: pools.refresh } },
+      pools: { store, pools: { usage: engine.poolUsage, refresh: pools.refresh } },
       training: submitting,
       tasks: { ...changing, algorithms, artifacts, live: liveFeed },
       schedules: submitting,

@@ -12,7 +12,7 @@ import {
   type JsonObject,
   type PoolChange,
   type Store,
-  type ExecutorStanding,
+  type ExecutorUsage,
 } from '@celeriac/core'
 import { changeOf, poolView, poolViews } from '@celeriac/engine'
 import { jsonBody } from '@celeriac/runtime/http'
@@ -27,7 +27,7 @@ export interface PoolDeps {
   readonly store: Store
   /** The engine's view of the pools. */
   readonly pools: {
-    readonly standings: () => readonly ExecutorStanding[] | null
+    readonly usage: () => readonly ExecutorUsage[] | null
     readonly refresh: () => Promise<void>
   }
 }
@@ -44,10 +44,10 @@ export const poolRoutes: readonly Route<PoolDeps>[] = [
     errors: ['STORE_UNAVAILABLE'],
     async handle(_input, { store, pools }) {
       const defined = await store.listPools()
-      const standings = pools.standings()
+      const usage = pools.usage()
       const body = {
-        in_use: defined.length > 0 || standings !== null,
-        items: poolViews(defined, standings ?? []),
+        in_use: defined.length > 0 || usage !== null,
+        items: poolViews(defined, usage ?? []),
       }
       return { status: 200, body }
     },
@@ -104,7 +104,7 @@ export const poolRoutes: readonly Route<PoolDeps>[] = [
     async handle({ params: { pool } }, { store, pools }) {
       if (!(await store.deletePool(pool))) throw poolNotFound(pool)
       await pools.refresh()
-      return { status: 200, body: poolView(poolDefaults(pool), false, pools.standings() ?? []) }
+      return { status: 200, body: poolView(poolDefaults(pool), false, pools.usage() ?? []) }
     },
   }),
 ]
@@ -112,7 +112,7 @@ export const poolRoutes: readonly Route<PoolDeps>[] = [
 async function save(changes: readonly PoolChange[], { store, pools }: PoolDeps): Promise<PoolView[]> {
   const saved = await store.savePools(changes)
   await pools.refresh()
-  return saved.map((pool) => poolView(pool, true, pools.standings() ?? []))
+  return saved.map((pool) => poolView(pool, true, pools.usage() ?? []))
 }
 
 function settingsIn(answer: unknown): JsonObject {

@@ -173,7 +173,7 @@ export async function startApi(overrides = {}): Promise<Harness> {
     },
     metrics: { contentType: 'text/plain; version=0.0.4', expose: () => Promise.resolve('up 1\n') },
     servedPartitions: () => servedPartitions(initialLayout),
-    pools: { standings: () => null, refresh: async () => {} },
+    pools: { usage: () => null, refresh: async () => {} },
     predictions: { overload: () => null, refuse: () => {}, describe: shed, predict: shed },
     predictionCounts: { of: () => null },
     modelHealth: { isServed: async () => true, require: async () => {}, findFaults: async () => new Map() },

@@ -16,7 +16,7 @@ const wide = (length: number, choice: PoolChoice = {}): DagPlan => ({
 
 /** How many operators are in flight and how many are held, as the engine sees all schedulers. */
 function counts(engine: Engine): [running: number, waiting: number] {
-  const pools = engine.poolStandings()?.flatMap((standing) => standing.pools) ?? []
+  const pools = engine.poolUsage()?.flatMap((usage) => usage.pools) ?? []
   return [sumOf(pools, ({ running }) => running), sumOf(pools, ({ waiting }) => waiting)]
 }
 
@@ -35,7 +35,7 @@ test('everything is sent at once until a run names a pool, and what was sent bef
   await expect
     .poll(async () => new Set(Object.values(await harness.states(plain))), patience)
     .toEqual(new Set(['queued']))
-  expect([await depth(), engine.poolStandings()]).toEqual([30, null])
+  expect([await depth(), engine.poolUsage()]).toEqual([30, null])
   await harness.submit(wide(5, { pool: 'backfill' }))
   await expect.poll(() => counts(engine), patience).toEqual([30, 5])
 })

@@ -1,4 +1,4 @@
-import { builtInPoolNames, type ExecutorStanding, type Pool } from '@celeriac/core'
+import { builtInPoolNames, type ExecutorUsage, type Pool } from '@celeriac/core'
 import { shownShare } from '@celeriac/engine'
 import type { MetricsRegistry, MetricTable } from '@celeriac/runtime'
 
@@ -23,13 +23,10 @@ const undefinedPools = '(undefined)'
 export interface PoolReadings {
   readonly executors: readonly string[]
   readonly defined: () => ReadonlyMap<string, Pool>
-  readonly standings: () => readonly ExecutorStanding[] | null
+  readonly usage: () => readonly ExecutorUsage[] | null
 }
 
-export function reportPools(
-  registry: MetricsRegistry,
-  { executors, defined, standings }: PoolReadings,
-): void {
+export function reportPools(registry: MetricsRegistry, { executors, defined, usage }: PoolReadings): void {
   const metrics = registry.register(poolMetricTable)
   const add = (pool: string, executor: string, { running = 0, waiting = 0, share = 0 } = {}): void => {
     metrics.operators.inc({ pool, executor, state: 'running' }, running)
@@ -41,8 +38,7 @@ export function reportPools(
     metrics.share.reset()
     const known = new Set([...builtInPoolNames, ...defined().keys()])
     for (const pool of known) for (const executor of executors) add(pool, executor)
-    for (const { executor, pools } of standings() ?? [])
-      for (const standing of pools)
-        add(known.has(standing.pool.name) ? standing.pool.name : undefinedPools, executor, standing)
+    for (const { executor, pools } of usage() ?? [])
+      for (const one of pools) add(known.has(one.pool.name) ? one.pool.name : undefinedPools, executor, one)
   })
 }
