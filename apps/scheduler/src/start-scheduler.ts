@@ -56,7 +56,7 @@ import { httpMeter } from './http/metrics.ts'
 import { LiveFeed } from './live/live-feed.ts'
 import { LivePublisher } from './live/live-publisher.ts'
 import { reportPlatform } from './platform-metrics.ts'
-import { readinessOf, type Readiness } from './api/readiness.ts'
+import { readinessOf, type Readiness } from './api/health-routes.ts'
 import { parseModelSetting } from './predict/model-setting.ts'
 
 const maxDatasetBytes = 4 * 1024 ** 3

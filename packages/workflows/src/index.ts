@@ -1,13 +1,13 @@
 export { backfill, type BackfillDeps } from './backfill/backfill.ts'
 export { Beat } from './beat/beat.ts'
 export { beatMetricTable, createBeatMetrics } from './beat/metrics.ts'
+export { triggerSchedule } from './beat/trigger-schedule.ts'
 export { DocumentDesk } from './dags/document-desk.ts'
 export type { DocumentChecks } from './dags/document-work.ts'
 export { findDag, registerDocument } from './dags/register-document.ts'
 export type { SentDocument } from './dags/sent-document.ts'
 export { dagSummaryView, dagView, listedDagView } from './dags/views.ts'
 export { idOf } from './inputs/dataset-pins.ts'
-export { checkValues } from './inputs/run-inputs.ts'
 export { submitBatchPredict } from './models/batch-predict.ts'
 export { importModel } from './models/import-model.ts'
 export { mayRunCode, refuseImportRerun } from './models/import-rights.ts'
@@ -22,10 +22,8 @@ export {
 export { readFairSchedulerFile } from './pools/fair-scheduler-file.ts'
 export { poolMetricTable, reportPools } from './pools/metrics.ts'
 export { PoolCatalog } from './pools/pool-catalog.ts'
-export { poolNotFound, requirePool } from './pools/require-pool.ts'
-export { checkPools } from './pools/unknown-pools.ts'
+export { poolNotFound, requirePool, checkPools } from './pools/unknown-pools.ts'
 export { Admission } from './runs/admission.ts'
-export { announceRun } from './runs/announce-run.ts'
 export { type ChangeRunDeps, requestCancel, requestRerun, runNotFound } from './runs/change-run.ts'
 export { Intake } from './runs/intake.ts'
 export { planSelection, type SelectedRun, submitSelection } from './runs/partial/submit-selection.ts'
@@ -34,17 +32,15 @@ export { type RunLimits, runLimitsOf } from './runs/run-limits.ts'
 export { StoreProbe } from './runs/store-probe.ts'
 export { type Submission, type SubmissionDeps, submitRun } from './runs/submit-run.ts'
 export { runHeadView, runSummaryView, runView, taskStateView } from './runs/views.ts'
-export { changedSettings, inputOf } from './schedules/change-settings.ts'
 export { findSchedule, findSchedulesReading, scheduleNotFound } from './schedules/dag-schedules.ts'
-export { gated, resolveStart } from './schedules/resolve-start.ts'
-export { dueAfter, settingsAt } from './schedules/schedule-times.ts'
 export {
-  documentScheduleView,
-  firingView,
-  scheduleChanged,
-  scheduleView,
-  targetOf,
-} from './schedules/views.ts'
+  createSchedule,
+  patchSchedule,
+  replaceSchedule,
+  type ScheduleDeps,
+} from './schedules/edit-schedule.ts'
+export { dueAfter } from './schedules/schedule-times.ts'
+export { documentScheduleView, firingView, scheduleChanged, scheduleView } from './schedules/views.ts'
 export { plainTaskView } from './tasks/plain-task-view.ts'
 export { taskEvents } from './tasks/task-events.ts'
 export { runTaskView } from './tasks/task-view.ts'

@@ -2,6 +2,7 @@ import { AppError, isRole } from '@celeriac/core'
 import { hasArrived } from '@celeriac/runtime/http'
 import type { Intake } from '@celeriac/workflows'
 import type { IncomingMessage, RequestListener } from 'node:http'
+import { isIP } from 'node:net'
 import { ConsoleFiles } from './console-files.ts'
 import type { Caller } from '../http/caller.ts'
 import {
@@ -11,20 +12,19 @@ import {
   sendOverload,
   sendEmpty,
   type FactualResponse,
+  type TransportDeps,
 } from '../http/answer-sender.ts'
 import { createGate, createGlance } from '../accounts/gate.ts'
 import { formOfPath } from '../predict/error-forms.ts'
-import { clientAddress } from '../http/client-address.ts'
 import { createCors } from '../http/cors.ts'
 import { directRoutes, RouteMatch } from '../http/direct-routes.ts'
 import { OverloadQueue } from '../http/overload-queue.ts'
 import { guardedStream } from '../http/guarded-stream.ts'
-import { recordChange } from './record-change.ts'
 import { allowedMethods, methodNotAllowed, routesByPath } from '../http/methods.ts'
-import type { RouteAnswer, RouteInput } from '../http/route.ts'
+import type { RouteAnswer, RouteInput, Route } from '../http/route.ts'
 import { bindRoutes, type Wiring } from './route-table.ts'
 import type { Accounts } from '../accounts/accounts.ts'
-import type { TransportDeps } from '../http/transport.ts'
+import type { AuditTrail } from '../accounts/audit-trail.ts'
 import express, { type ErrorRequestHandler } from 'express'
 
 /** Dependencies of the steps that requests pass before and after their handlers. */
@@ -222,3 +222,43 @@ async function answer(match: RouteMatch, exchange: Exchange): Promise<RouteAnswe
 
 /** `{id}` of the table is `:id` of Express. */
 const expressPath = (path: string): string => path.replaceAll(/\{(\w+)\}/g, ':$1')
+
+interface Change {
+  readonly params: unknown
+  readonly answered: RouteAnswer
+  readonly caller: Caller | null
+  readonly address: string
+}
+
+/** Puts what a route has changed into the audit log, before the answer is sent. Refused requests have changed nothing. */
+async function recordChange(
+  { audit }: Route,
+  { params, answered, caller, address }: Change,
+  trail: AuditTrail,
+): Promise<void> {
+  if (audit === undefined) return
+  const answer = fieldsOf(answered.body)
+  const target = audit.target(fieldsOf(params), answer)
+  await trail.record({
+    caller,
+    address,
+    action: audit.action,
+    target: typeof target === 'string' || typeof target === 'number' ? String(target) : null,
+    details: audit.details?.(answer) ?? {},
+  })
+}
+
+const fieldsOf = (value: unknown): Readonly<Record<string, unknown>> =>
+  typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : {}
+
+/**
+ * Where a request comes from. Behind a proxy of ours the last address of `X-Forwarded-For` is the one that the proxy saw;
+ * those before it are what the client says. Without such a proxy anybody could write the header, and it is not read.
+ */
+function clientAddress(request: IncomingMessage, isBehindProxy: boolean): string {
+  const own = request.socket.remoteAddress ?? 'unknown'
+  if (!isBehindProxy) return own
+  const header = request.headers['x-forwarded-for']
+  const last = [header].flat().at(-1)?.split(',').at(-1)?.trim() ?? ''
+  return isIP(last) === 0 ? own : last
+}

@@ -1,8 +1,9 @@
 import { healthSchema, jsonObjectSchema, readinessSchema } from '@celeriac/contracts'
 import type { MetricsRegistry } from '@celeriac/runtime'
+import type { ModelHealth } from '@celeriac/serving'
+import type { Intake, StoreProbe } from '@celeriac/workflows'
 import { openApiDocument } from './openapi.ts'
 import { defineRoute, type Route } from '../http/route.ts'
-import type { Readiness } from './readiness.ts'
 
 export interface HealthDeps {
   readonly version: string
@@ -71,3 +72,29 @@ export const openApiRoute = (others: () => readonly Route[]): Route<HealthDeps> 
     errors: [],
     handle: (_input, { version }) => ({ status: 200, body: openApiDocument(others(), version) }),
   })
+
+export interface Readiness {
+  readonly ready: boolean
+  /** Dependency → `ok`, or what is wrong with it. */
+  readonly checks: Readonly<Record<string, string>>
+}
+
+/**
+ * Whether requests may be sent here: database, broker and artifact store can be used, and where `predictions` is given,
+ * a worker takes them. Names what is wrong with each. Answers within a second, whatever hangs.
+ */
+export async function readinessOf(parts: {
+  readonly probe: Pick<StoreProbe, 'check'>
+  readonly intake: Pick<Intake, 'checks'>
+  readonly predictions?: Pick<ModelHealth, 'isServed'>
+}): Promise<Readiness> {
+  const [database, isServed] = await Promise.all([parts.probe.check(), parts.predictions?.isServed()])
+  const { broker, disk } = parts.intake.checks()
+  const checks = {
+    database,
+    broker,
+    artifact_store: disk,
+    ...(isServed === undefined ? {} : { worker: isServed ? 'ok' : 'takes no predictions' }),
+  }
+  return { ready: Object.values(checks).every((check) => check === 'ok'), checks }
+}

@@ -7,7 +7,7 @@ import {
   removedDatasetSchema,
   uploadQuerySchema,
 } from '@celeriac/contracts'
-import { AppError } from '@celeriac/core'
+import { AppError, type DatasetRecord, type Store } from '@celeriac/core'
 import type { AlgorithmCatalog } from '@celeriac/dag'
 import type { BodyReader } from '@celeriac/runtime/http'
 import { datasetPreviews, findSchedulesReading, type Intake } from '@celeriac/workflows'
@@ -89,9 +89,7 @@ export const datasetRoutes: readonly Route<DatasetDeps>[] = [
     answers: { 200: { description: 'The data set', schema: datasetSchema } },
     errors: ['NOT_FOUND_DATASET'],
     async handle({ params }, { store }) {
-      const [dataset] = await store.findDatasets([params.id])
-      if (dataset !== undefined) return { status: 200, body: datasetView(dataset) }
-      throw new AppError('NOT_FOUND_DATASET', 'there is no such data set', { details: { id: params.id } })
+      return { status: 200, body: datasetView(await findDataset(params.id, store)) }
     },
   }),
   defineRoute({
@@ -111,9 +109,7 @@ export const datasetRoutes: readonly Route<DatasetDeps>[] = [
       'VALIDATION_DECODING_LIMIT',
     ],
     async handle({ params, query }, { store }) {
-      const [dataset] = await store.findDatasets([params.id])
-      if (dataset === undefined)
-        throw new AppError('NOT_FOUND_DATASET', 'there is no such data set', { details: { id: params.id } })
+      const dataset = await findDataset(params.id, store)
       const preview = await datasetPreviews.of(dataset)
       return { status: 200, body: { ...preview, rows: preview.rows.slice(0, query.rows) } }
     },
@@ -136,3 +132,9 @@ export const datasetRoutes: readonly Route<DatasetDeps>[] = [
     },
   }),
 ]
+
+async function findDataset(id: number, store: Store): Promise<DatasetRecord> {
+  const [dataset] = await store.findDatasets([id])
+  if (dataset !== undefined) return dataset
+  throw new AppError('NOT_FOUND_DATASET', 'there is no such data set', { details: { id } })
+}

@@ -1,12 +1,13 @@
 /** Answers on their way out: of handlers, and of whatever was thrown on the way. For Express's responses and Node's own. */
-import { type AppError, type JsonObject, isAppError } from '@celeriac/core'
+import { type AppError, type JsonObject, isAppError, type Clock } from '@celeriac/core'
+import type { Logger } from '@celeriac/runtime'
+import type { HttpTimes } from '@celeriac/runtime/http'
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import type { TransportDeps } from './transport.ts'
 import { drainBody } from './drain-body.ts'
 import { problemForm, type ErrorForm } from './error-form.ts'
 import { sendStream } from './event-stream.ts'
 import { jsonInTurns, LongJson } from './json-in-turns.ts'
-import { measuredMethods } from './metrics.ts'
+import { measuredMethods, type RequestSample } from './metrics.ts'
 import { toAppError } from './problem-details.ts'
 import { RefusalLog } from './refusal-log.ts'
 import type { Route, RouteAnswer } from './route.ts'
@@ -216,3 +217,12 @@ function measure(response: FactualResponse, deps: TransportDeps): void {
 
 const knownMethod = (method: string): string =>
   measuredMethods.some((known) => known === method) ? method : 'other'
+
+/** What it takes to receive a request and send its answer, whichever feature the route belongs to. */
+export interface TransportDeps {
+  readonly logger: Logger
+  readonly clock: Clock
+  readonly newId: () => string
+  readonly times: HttpTimes
+  readonly observeRequest: (sample: RequestSample) => void
+}

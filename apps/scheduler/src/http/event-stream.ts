@@ -1,4 +1,5 @@
 import type { ServerResponse } from 'node:http'
+import type { RouteAnswer } from './route.ts'
 
 /** How long a client waits before it connects again (https://html.spec.whatwg.org/multipage/server-sent-events.html). */
 const reconnectMs = 2_000
@@ -9,6 +10,13 @@ interface SentEvent {
   /** JSON. */
   readonly data: unknown
 }
+
+export const eventStreamAnswer = (events: AsyncIterable<SentEvent | 'heartbeat'>): RouteAnswer => ({
+  status: 200,
+  // nginx would hold events back until its buffer is full.
+  headers: { 'content-type': 'text/event-stream; charset=utf-8', 'x-accel-buffering': 'no' },
+  stream: eventStreamText(events),
+})
 
 /** Server-Sent Events as text. A heartbeat is a comment: clients do not see it, but proxies see a connection in use. */
 export async function* eventStreamText(

@@ -110,13 +110,13 @@ const viewOf = ({ id, username, email }: UserRecord): ArticlesUserView => ({
   email: email ?? '',
 })
 
-export const articlesLoginView = ({ user, token }: Login): { user: ArticlesUserView; token: string } => ({
+const articlesLoginView = ({ user, token }: Login): { user: ArticlesUserView; token: string } => ({
   user: viewOf(user),
   token,
 })
 
 /** A token that belongs to nobody is shown as what it is. */
-export const articlesUserView = (caller: Caller): ArticlesUserView =>
+const articlesUserView = (caller: Caller): ArticlesUserView =>
   caller.user === null
     ? { id: caller.token?.id ?? caller.kind, username: actorOf(caller).name, email: '' }
     : viewOf(caller.user)

@@ -12,7 +12,7 @@ export interface PredictDeps {
   readonly clock: Clock
 }
 
-export const stickyKeySchema = textSchema(200)
+const stickyKeySchema = textSchema(200)
 
 interface RequestHead {
   readonly params: { readonly name: string }

@@ -17,7 +17,7 @@ import {
   predictHeaders,
   refusalsByModel,
   stickyKeyOf,
-  stickyKeySchema,
+  predictHeaderSpec,
 } from './requests.ts'
 
 export const predictRoutes: readonly Route<PredictDeps>[] = [
@@ -37,13 +37,10 @@ export const predictRoutes: readonly Route<PredictDeps>[] = [
     params: modelParams,
     query: predictQuerySchema,
     headers: {
+      ...predictHeaderSpec,
       'X-Request-Timeout': {
         description: `Timeout in seconds, after which the response is 504. Default ${defaultPredictTimeoutS}, at most 60.`,
         schema: predictTimeoutSchema,
-      },
-      'X-Sticky-Key': {
-        description: 'Requests with the same key take the same side of a canary split. Default: random.',
-        schema: stickyKeySchema,
       },
     },
     body: predictBody,

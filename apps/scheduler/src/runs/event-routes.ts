@@ -4,7 +4,7 @@ import type { Logger } from '@celeriac/runtime'
 import { runNotFound, runView } from '@celeriac/workflows'
 import { z } from 'zod'
 import { hasSeenEnd, parseEventId, runEvents } from '../live/run-events.ts'
-import { eventStreamText } from '../http/event-stream.ts'
+import { eventStreamAnswer } from '../http/event-stream.ts'
 import { defineRoute, type Route } from '../http/route.ts'
 import { requireRunId } from './operator-task.ts'
 import { runParams } from '../http/path-params.ts'
@@ -63,12 +63,7 @@ export const runEventRoutes: readonly Route<RunEventDeps>[] = [
         { inbox, record, view: runView(record, attempts), lastEventId },
         { findRun: (id) => store.findRun(id), clock, logger },
       )
-      return {
-        status: 200,
-        // nginx would hold events back until its buffer is full.
-        headers: { 'content-type': 'text/event-stream; charset=utf-8', 'x-accel-buffering': 'no' },
-        stream: eventStreamText(events),
-      }
+      return eventStreamAnswer(events)
     },
   }),
 ]

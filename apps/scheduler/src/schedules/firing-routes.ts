@@ -1,14 +1,5 @@
 import { firingPageSchema, firingSchema, pageQuerySchema } from '@celeriac/contracts'
-import { AppError, isErrorCode } from '@celeriac/core'
-import {
-  gated,
-  resolveStart,
-  announceRun,
-  firingView,
-  findSchedule,
-  scheduleNotFound,
-  type SubmissionDeps,
-} from '@celeriac/workflows'
+import { firingView, findSchedule, type SubmissionDeps, triggerSchedule } from '@celeriac/workflows'
 import { given, pageView } from '../http/page-view.ts'
 import { defineRoute, type Route } from '../http/route.ts'
 import { scheduleParams } from '../http/path-params.ts'
@@ -35,30 +26,7 @@ export const scheduleFiringRoutes: readonly Route<SubmissionDeps>[] = [
     ],
     takesWork: true,
     async handle({ params }, deps) {
-      const { store, newId } = deps
-      const schedule = await findSchedule(params.name, store)
-      const asked = { id: newId(), dueAt: await store.readClock() }
-      const start = gated(await resolveStart(schedule, asked, deps), deps.admission)
-      if (start.kind === 'refused')
-        throw new AppError(isErrorCode(start.code) ? start.code : 'INTERNAL_ERROR', start.message, {
-          details: { schedule: schedule.name },
-        })
-      const outcome = await store.fireSchedule({
-        schedule,
-        cause: 'manual',
-        due: [asked],
-        missed: null,
-        nextDueAt: null,
-        start,
-      })
-      const [firing] = outcome.kind === 'fired' ? outcome.firings : []
-      // It was removed in the meantime.
-      if (firing === undefined) throw scheduleNotFound(params.name)
-      if (firing.kind === 'run') {
-        announceRun(firing.id, deps)
-        deps.admission.kick()
-      }
-      return { status: 202, body: firingView(firing) }
+      return { status: 202, body: firingView(await triggerSchedule(params.name, deps)) }
     },
   }),
   defineRoute({

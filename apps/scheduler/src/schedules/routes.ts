@@ -7,42 +7,31 @@ import {
   schedulePageSchema,
   schedulePreviewSchema,
   scheduleSchema,
-  type PatchScheduleBody,
-  type ScheduleTargetView,
 } from '@celeriac/contracts'
-import {
-  AppError,
-  type Instant,
-  type ScheduleRecord,
-  type ScheduleSettings,
-  type Store,
-} from '@celeriac/core'
-import { storedScheduleSpecSchema, type AlgorithmCatalog } from '@celeriac/dag'
+import type { ScheduleRecord } from '@celeriac/core'
 import { isoOf } from '@celeriac/runtime'
 import { jsonBody } from '@celeriac/runtime/http'
 import {
-  checkValues,
-  changedSettings,
-  inputOf,
   dueAfter,
-  settingsAt,
   scheduleView,
-  targetOf,
   findSchedule,
   scheduleNotFound,
+  createSchedule,
+  patchSchedule,
+  replaceSchedule,
+  type ScheduleDeps,
 } from '@celeriac/workflows'
 import { given, pageView } from '../http/page-view.ts'
-import { defineRoute, type Route } from '../http/route.ts'
+import { defineRoute, type Route, type RouteAnswer } from '../http/route.ts'
 import { scheduleParams } from '../http/path-params.ts'
 
 const described = (description: string) => ({ description, schema: scheduleSchema })
 const created = { ...described('The schedule was created'), location: 'The schedule' }
-const placeOf = (name: string) => ({ location: `/api/v1/schedules/${encodeURIComponent(name)}` })
-
-export interface ScheduleDeps {
-  readonly store: Store
-  readonly algorithms: AlgorithmCatalog
-}
+const createdAnswer = (schedule: ScheduleRecord): RouteAnswer => ({
+  status: 201,
+  headers: { location: `/api/v1/schedules/${encodeURIComponent(schedule.name)}` },
+  body: scheduleView(schedule),
+})
 
 export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
   defineRoute({
@@ -76,12 +65,8 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
     body: jsonBody(createScheduleBodySchema),
     answers: { 201: created },
     errors: ['CONFLICT_SCHEDULE_EXISTS', 'VALIDATION_PARAMETERS_INVALID', 'VALIDATION_SCHEDULE_INVALID'],
-    async handle({ body: { name, when, target, ...input } }, { store, algorithms }) {
-      await requireValues(target, store, algorithms)
-      const settings = requireDue(settingsAt(await store.readClock(), when, input))
-      const schedule = await store.createSchedule({ ...settings, name, target: targetOf(target) })
-      return { status: 201, headers: placeOf(name), body: scheduleView(schedule) }
-    },
+    handle: async ({ body: { name, ...body } }, deps) =>
+      createdAnswer(await createSchedule(name, body, deps)),
   }),
   defineRoute({
     method: 'post',
@@ -132,20 +117,10 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
       'VALIDATION_SCHEDULE_INVALID',
       'STORE_CONFLICT',
     ],
-    async handle({ params: { name }, body: { when, target, ...input } }, { store, algorithms }) {
-      await requireValues(target, store, algorithms)
-      const known = await store.findSchedule(name)
-      if (known === null) {
-        const settings = requireDue(settingsAt(await store.readClock(), when, input))
-        const schedule = await store.createSchedule({ ...settings, name, target: targetOf(target) })
-        return { status: 201, headers: placeOf(name), body: scheduleView(schedule) }
-      }
-      requireOwn(known)
-      const schedule = await change(known, store, (before, now) => ({
-        settings: requireDue(changedSettings(before, now, when, input)),
-        target: targetOf(target),
-      }))
-      return { status: 200, body: scheduleView(schedule) }
+    async handle({ params: { name }, body }, deps) {
+      const known = await deps.store.findSchedule(name)
+      if (known === null) return createdAnswer(await createSchedule(name, body, deps))
+      return { status: 200, body: scheduleView(await replaceSchedule(known, body, deps)) }
     },
   }),
   defineRoute({
@@ -168,12 +143,8 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
       'VALIDATION_SCHEDULE_INVALID',
       'STORE_CONFLICT',
     ],
-    async handle({ params, body }, { store, algorithms }) {
-      const known = await findSchedule(params.name, store)
-      if (Object.keys(body).some((key) => key !== 'enabled')) requireOwn(known)
-      if (body.target !== undefined) await requireValues(body.target, store, algorithms)
-      const schedule = await change(known, store, (before, now) => patched(before, now, body))
-      return { status: 200, body: scheduleView(schedule) }
+    async handle({ params, body }, deps) {
+      return { status: 200, body: scheduleView(await patchSchedule(params.name, body, deps)) }
     },
   }),
   defineRoute({
@@ -194,79 +165,3 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
     },
   }),
 ]
-
-type Change = Pick<Parameters<Store['updateSchedule']>[0], 'settings' | 'target'>
-
-/** Edits that meet are carried out one after the other. Throws NOT_FOUND_SCHEDULE, STORE_CONFLICT. */
-async function change(
-  known: ScheduleRecord,
-  store: Store,
-  changeOf: (before: ScheduleRecord, now: Instant) => Change,
-): Promise<ScheduleRecord> {
-  let before = known
-  for (let tries = 0; tries < mostTries; tries += 1) {
-    const { id, version: fromVersion } = before
-    const after = await store.updateSchedule({
-      id,
-      fromVersion,
-      ...changeOf(before, await store.readClock()),
-    })
-    if (after !== null) return after
-    before = await findSchedule(known.name, store)
-  }
-  throw new AppError('STORE_CONFLICT', 'the schedule is being changed concurrently; try again', {
-    details: { schedule: known.name },
-  })
-}
-
-const mostTries = 5
-
-function patched(
-  before: ScheduleRecord,
-  now: Instant,
-  { when, target, ...settings }: PatchScheduleBody,
-): Change {
-  const given = Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== undefined))
-  const input = { ...inputOf(before), ...given }
-  const spec = when ?? readSpec(before)
-  const after = changedSettings(before, now, spec, input)
-  return {
-    settings: after.isEnabled ? requireDue(after) : after,
-    target: target === undefined ? before.target : targetOf(target),
-  }
-}
-
-/** Times that an earlier version could read, and this one cannot, have to be given anew. */
-function readSpec({ name, spec }: ScheduleRecord) {
-  const known = storedScheduleSpecSchema.safeParse(spec)
-  if (known.success) return known.data
-  throw new AppError('VALIDATION_SCHEDULE_INVALID', 'the times of the schedule cannot be read; give `when`', {
-    details: { schedule: name },
-  })
-}
-
-/** A wrong value is better told at once than at night. The DAG itself may still be registered later. */
-async function requireValues(
-  target: ScheduleTargetView,
-  store: Store,
-  algorithms: AlgorithmCatalog,
-): Promise<void> {
-  if (!('dag' in target)) return
-  const { dag: idOrName, version, parameters = {} } = target
-  const dag = await store.findDagVersion({ idOrName, ...(version === null ? {} : { version }) })
-  if (dag !== null) checkValues(dag, parameters, algorithms)
-}
-
-/** An entry that never fires is a mistake. Throws VALIDATION_SCHEDULE_INVALID. */
-function requireDue(settings: ScheduleSettings): ScheduleSettings {
-  if (settings.nextDueAt !== null) return settings
-  throw new AppError('VALIDATION_SCHEDULE_INVALID', 'the schedule never comes due; see `when` and `end_at`')
-}
-
-/** Throws CONFLICT_SCHEDULE_OWNED. */
-function requireOwn({ name, ownerDagId }: ScheduleRecord): void {
-  if (ownerDagId === null) return
-  throw new AppError('CONFLICT_SCHEDULE_OWNED', 'the schedule belongs to a DAG document; change it there', {
-    details: { schedule: name, dag_id: ownerDagId },
-  })
-}

@@ -20,7 +20,7 @@ import {
 } from '@celeriac/workflows'
 import { z } from 'zod'
 import { hasSeenEnd, parseEventId, runEvents } from '../live/run-events.ts'
-import { eventStreamText } from '../http/event-stream.ts'
+import { eventStreamAnswer } from '../http/event-stream.ts'
 import { defineRoute, type Route } from '../http/route.ts'
 import { readLogs } from '../runs/log-routes.ts'
 import { isRunId } from '../runs/operator-task.ts'
@@ -115,12 +115,7 @@ export const taskRoutes: readonly Route<TaskDeps>[] = [
       const told = taskEvents(record, await runTaskView(record, deps), events, {
         readTask: () => readTask(id, deps),
       })
-      return {
-        status: 200,
-        // nginx would hold events back until its buffer is full.
-        headers: { 'content-type': 'text/event-stream; charset=utf-8', 'x-accel-buffering': 'no' },
-        stream: eventStreamText(told),
-      }
+      return eventStreamAnswer(told)
     },
   }),
   defineRoute({

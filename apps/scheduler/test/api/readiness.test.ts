@@ -3,7 +3,7 @@ import type { DiskState } from '@celeriac/runtime'
 import { FakeClock } from '@celeriac/testkit'
 import { Intake, StoreProbe } from '@celeriac/workflows'
 import { expect, test } from 'vitest'
-import { readinessOf } from '../../src/api/readiness.ts'
+import { readinessOf } from '../../src/api/health-routes.ts'
 
 const ask = (
   ping: Store['ping'],

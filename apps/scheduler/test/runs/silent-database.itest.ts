@@ -5,7 +5,7 @@ import { createPgStore } from '@celeriac/store'
 import { createTestDatabase, TcpProxy } from '@celeriac/testkit'
 import { Intake, StoreProbe } from '@celeriac/workflows'
 import { expect, onTestFinished, test } from 'vitest'
-import { readinessOf } from '../../src/api/readiness.ts'
+import { readinessOf } from '../../src/api/health-routes.ts'
 import { chainDocument, startApi } from '../api/api-harness.ts'
 
 async function setup() {

@@ -1,6 +1,6 @@
 import { mlflowBodySchema, modelSignatureSchema } from '@celeriac/contracts'
 import { isAppError } from '@celeriac/core'
-import { parseLenientJson, csvRows, invocationRows, parseModelSetting } from '@celeriac/serving'
+import { parseLenientJson, csvRows, invocationRows } from '@celeriac/serving'
 import { expect, test } from 'vitest'
 import { errorText } from '../../src/protocols/error-text.ts'
 
@@ -126,14 +126,6 @@ test('JSON as Python writes it is understood, and nothing else that is not JSON'
   for (const text of ['{"a": nan}', '[NaNs]', '{', '"NaN', '', '[1,]'])
     expect(() => parse(text)).toThrow('is not JSON')
   expect(() => parseLenientJson(Uint8Array.of(0xff))).toThrow('is not UTF-8')
-})
-
-test.each([
-  ['iris', { name: 'iris' }],
-  ['iris/3', { name: 'iris', version: 3 }],
-  ['iris@champion', { name: 'iris', alias: 'champion' }],
-])('the setting %s names a model', (text, address) => {
-  expect(parseModelSetting(text)).toEqual(address)
 })
 
 test('a string without an end costs no more than its length', () => {

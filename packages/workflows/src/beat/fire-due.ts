@@ -2,7 +2,8 @@ import { isAppError, type FireRequest, type Instant, type ScheduleRecord } from 
 import type { BeatDeps, Look } from './beat-deps.ts'
 import { inParallel } from './in-parallel.ts'
 import { reportFirings } from './report-firings.ts'
-import { findStarter, gated, type Starter } from '../schedules/resolve-start.ts'
+import { gated } from '../runs/admission.ts'
+import { findStarter, type Starter } from '../schedules/resolve-start.ts'
 import { firingId, planOf } from '../schedules/schedule-times.ts'
 
 /** Entries of one look. */

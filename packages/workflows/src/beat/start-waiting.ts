@@ -3,7 +3,8 @@ import { isAppError, type ActiveFiring, type Instant, type WaitingFiring } from 
 import { runMessage } from '@celeriac/engine'
 import type { BeatDeps } from './beat-deps.ts'
 import { reportFirings } from './report-firings.ts'
-import { gated, resolveStart } from '../schedules/resolve-start.ts'
+import { gated } from '../runs/admission.ts'
+import { resolveStart } from '../schedules/resolve-start.ts'
 
 const waitingBatch = 100
 /** A cancellation has no row behind it: it is said again until it has had its effect. */

@@ -14,8 +14,7 @@ import {
 import { fieldProblem } from '@celeriac/runtime/http'
 import { createHash } from 'node:crypto'
 import { poolUsesOf, type PoolUse } from '../pools/unknown-pools.ts'
-import { problemView } from './problem-view.ts'
-import { readSentDocument, type SentDocument } from './sent-document.ts'
+import { problemView, readSentDocument, type SentDocument } from './sent-document.ts'
 
 /** What a verdict depends on, besides the document. */
 export interface DocumentRules {

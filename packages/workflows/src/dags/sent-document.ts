@@ -1,8 +1,7 @@
-import { documentBodySchema } from '@celeriac/contracts'
+import { documentBodySchema, type ProblemView } from '@celeriac/contracts'
 import { AppError } from '@celeriac/core'
-import { decodeText, unreadableText } from '@celeriac/dag'
+import { decodeText, unreadableText, type Problem } from '@celeriac/dag'
 import { checkInput } from '@celeriac/runtime/http'
-import { problemView } from './problem-view.ts'
 
 /** A DAG document as it came in: not looked at yet, because that takes long when it is large. */
 export interface SentDocument {
@@ -43,3 +42,9 @@ function parseJson(text: string): unknown {
     })
   }
 }
+
+/** A problem of a document as clients see it. */
+export const problemView = (problem: Problem): ProblemView => ({
+  ...problem,
+  suggestion: problem.suggestion ?? null,
+})

@@ -1,5 +1,5 @@
 import type { ProblemView } from '@celeriac/contracts'
-import { builtInPoolNames, type DagPlan, type PoolStore } from '@celeriac/core'
+import { builtInPoolNames, type DagPlan, type PoolStore, AppError } from '@celeriac/core'
 import { nearestName } from '@celeriac/dag/names'
 import { fieldProblem } from '@celeriac/runtime/http'
 
@@ -43,4 +43,20 @@ function unknownPool({ pool, operatorId }: PoolUse, nearest: string | undefined)
     suggestion: nearest ?? null,
     ...(operatorId !== null && { operator_id: operatorId, setting: 'pool' }),
   }
+}
+
+export const poolNotFound = (pool: string): AppError =>
+  new AppError(
+    'NOT_FOUND_POOL',
+    'no pool of this name is defined; `celeriac pools list` shows those that are',
+    { details: { pool } },
+  )
+
+/** Refuses a submission to a misspelt pool, which would escape the limit of the pool that was meant. */
+export async function requirePool(
+  pool: string | undefined,
+  store: Pick<PoolStore, 'listPools'>,
+): Promise<void> {
+  if (pool === undefined || builtInPoolNames.includes(pool)) return
+  if (!(await store.listPools()).some(({ name }) => name === pool)) throw poolNotFound(pool)
 }

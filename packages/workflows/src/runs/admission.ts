@@ -24,6 +24,7 @@ import {
   type RunHead,
   type Store,
   type SubmissionGate,
+  type FiringStart,
 } from '@celeriac/core'
 import { runMessage } from '@celeriac/engine'
 import type { Logger, Service } from '@celeriac/runtime'
@@ -186,3 +187,7 @@ function allowed(limit: number | null, taken: number): number {
   if (limit === null) return Number.POSITIVE_INFINITY
   return taken > half(limit) ? 0 : Math.floor((limit - taken) / allowancePart)
 }
+
+/** What the run that a firing starts has to pass; asked anew each time. */
+export const gated = (start: FiringStart, admission: Pick<Admission, 'gate'>): FiringStart =>
+  start.kind === 'run' ? { ...start, gate: admission.gate() } : start

@@ -11,7 +11,6 @@ import {
   type Store,
 } from '@celeriac/core'
 import { runTimes, type AlgorithmCatalog } from '@celeriac/dag'
-import type { Admission } from '../runs/admission.ts'
 import { inputsOfPlan } from '../inputs/run-inputs.ts'
 import { timetableOfSchedule } from './schedule-times.ts'
 
@@ -90,7 +89,3 @@ function refusalOf({ code, message, details }: AppError): string {
   const [first] = details['problems'] as readonly { readonly message: string }[]
   return first?.message ?? message
 }
-
-/** What the run that a firing starts has to pass; asked anew each time. */
-export const gated = (start: FiringStart, admission: Pick<Admission, 'gate'>): FiringStart =>
-  start.kind === 'run' ? { ...start, gate: admission.gate() } : start

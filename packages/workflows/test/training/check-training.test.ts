@@ -4,7 +4,7 @@ import { parseDagDocument, dumpDagDocument } from '@celeriac/dag'
 import { builtinAlgorithmsDir, loadAlgorithms } from '@celeriac/runtime'
 import { describe, expect, test } from 'vitest'
 import { checkTraining } from '../../src/training/check-training.ts'
-import { findDataWarnings } from '../../src/training/data-warnings.ts'
+import { findDataWarnings } from '../../src/training/submit-training.ts'
 import { trainDocument } from '../../src/training/train-document.ts'
 
 const algorithms = await loadAlgorithms([builtinAlgorithmsDir()])

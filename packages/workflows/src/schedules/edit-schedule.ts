@@ -1,0 +1,133 @@
+import type { putScheduleBodySchema, PatchScheduleBody, ScheduleTargetView } from '@celeriac/contracts'
+import {
+  AppError,
+  type Instant,
+  type ScheduleRecord,
+  type ScheduleSettings,
+  type Store,
+} from '@celeriac/core'
+import { storedScheduleSpecSchema, type AlgorithmCatalog } from '@celeriac/dag'
+import type { z } from 'zod'
+import { checkValues } from '../inputs/run-inputs.ts'
+import { changedSettings, inputOf } from './change-settings.ts'
+import { findSchedule } from './dag-schedules.ts'
+import { settingsAt } from './schedule-times.ts'
+import { targetOf } from './views.ts'
+
+export interface ScheduleDeps {
+  readonly store: Store
+  readonly algorithms: AlgorithmCatalog
+}
+
+type ScheduleBody = z.output<typeof putScheduleBodySchema>
+
+/** Throws CONFLICT_SCHEDULE_EXISTS, VALIDATION_PARAMETERS_INVALID, VALIDATION_SCHEDULE_INVALID. */
+export async function createSchedule(
+  name: string,
+  { when, target, ...input }: ScheduleBody,
+  { store, algorithms }: ScheduleDeps,
+): Promise<ScheduleRecord> {
+  await requireValues(target, store, algorithms)
+  const settings = requireDue(settingsAt(await store.readClock(), when, input))
+  return store.createSchedule({ ...settings, name, target: targetOf(target) })
+}
+
+export async function replaceSchedule(
+  known: ScheduleRecord,
+  { when, target, ...input }: ScheduleBody,
+  { store, algorithms }: ScheduleDeps,
+): Promise<ScheduleRecord> {
+  await requireValues(target, store, algorithms)
+  requireOwn(known)
+  return change(known, store, (before, now) => ({
+    settings: requireDue(changedSettings(before, now, when, input)),
+    target: targetOf(target),
+  }))
+}
+
+export async function patchSchedule(
+  name: string,
+  body: PatchScheduleBody,
+  { store, algorithms }: ScheduleDeps,
+): Promise<ScheduleRecord> {
+  const known = await findSchedule(name, store)
+  if (Object.keys(body).some((key) => key !== 'enabled')) requireOwn(known)
+  if (body.target !== undefined) await requireValues(body.target, store, algorithms)
+  return change(known, store, (before, now) => patched(before, now, body))
+}
+
+type Change = Pick<Parameters<Store['updateSchedule']>[0], 'settings' | 'target'>
+
+/** Edits that meet are carried out one after the other. Throws NOT_FOUND_SCHEDULE, STORE_CONFLICT. */
+async function change(
+  known: ScheduleRecord,
+  store: Store,
+  changeOf: (before: ScheduleRecord, now: Instant) => Change,
+): Promise<ScheduleRecord> {
+  let before = known
+  for (let tries = 0; tries < mostTries; tries += 1) {
+    const { id, version: fromVersion } = before
+    const after = await store.updateSchedule({
+      id,
+      fromVersion,
+      ...changeOf(before, await store.readClock()),
+    })
+    if (after !== null) return after
+    before = await findSchedule(known.name, store)
+  }
+  throw new AppError('STORE_CONFLICT', 'the schedule is being changed concurrently; try again', {
+    details: { schedule: known.name },
+  })
+}
+
+const mostTries = 5
+
+function patched(
+  before: ScheduleRecord,
+  now: Instant,
+  { when, target, ...settings }: PatchScheduleBody,
+): Change {
+  const given = Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== undefined))
+  const input = { ...inputOf(before), ...given }
+  const spec = when ?? readSpec(before)
+  const after = changedSettings(before, now, spec, input)
+  return {
+    settings: after.isEnabled ? requireDue(after) : after,
+    target: target === undefined ? before.target : targetOf(target),
+  }
+}
+
+/** Times that an earlier version could read, and this one cannot, have to be given anew. */
+function readSpec({ name, spec }: ScheduleRecord) {
+  const known = storedScheduleSpecSchema.safeParse(spec)
+  if (known.success) return known.data
+  throw new AppError('VALIDATION_SCHEDULE_INVALID', 'the times of the schedule cannot be read; give `when`', {
+    details: { schedule: name },
+  })
+}
+
+/** A wrong value is better told at once than at night. The DAG itself may still be registered later. */
+async function requireValues(
+  target: ScheduleTargetView,
+  store: Store,
+  algorithms: AlgorithmCatalog,
+): Promise<void> {
+  if (!('dag' in target)) return
+  const { dag: idOrName, version, parameters = {} } = target
+  const dag = await store.findDagVersion({ idOrName, ...(version === null ? {} : { version }) })
+  if (dag !== null) checkValues(dag, parameters, algorithms)
+}
+
+/** An entry that never fires is a mistake. Throws VALIDATION_SCHEDULE_INVALID. */
+function requireDue(settings: ScheduleSettings): ScheduleSettings {
+  if (settings.nextDueAt !== null) return settings
+  throw new AppError('VALIDATION_SCHEDULE_INVALID', 'the schedule never comes due; see `when` and `end_at`')
+}
+
+/** Throws CONFLICT_SCHEDULE_OWNED. */
+function requireOwn({ name, ownerDagId }: ScheduleRecord): void {
+  if (ownerDagId === null) return
+  throw new AppError('CONFLICT_SCHEDULE_OWNED', 'the schedule belongs to a DAG document; change it there', {
+    details: { schedule: name, dag_id: ownerDagId },
+  })
+}
