@@ -62,7 +62,7 @@ export default defineConfig({
         'unit',
         [
           '{packages,apps}/*/test/**/*.test.ts',
-          'test/{chaos,compute,docs,deploy,interop,model-check,runner,simulation,soak,surface}/**/*.test.ts',
+          'test/{chaos,compute,docs,deploy,interop,layers,model-check,runner,simulation,soak,surface}/**/*.test.ts',
         ],
         0,
         { maxWorkers: 2 },
