@@ -23,7 +23,8 @@ export function ensureSideEnvironment(name, requirements) {
   rmSync(venv, { recursive: true, force: true })
   const run = (file, args) => execFileSync(file, args, { stdio: ['ignore', 2, 2] })
   run(process.env.CELERIAC_PYTHON ?? 'python3', ['-m', 'venv', venv])
-  const pip = ['-m', 'pip', 'install', '--quiet', '--disable-pip-version-check']
+  // Python compiles the few modules that it loads; pip would compile all of Spark and Ray.
+  const pip = ['-m', 'pip', 'install', '--no-compile', '--quiet', '--disable-pip-version-check']
   run(python, [...pip, ...requirements.flatMap((file) => ['--requirement', file])])
   writeFileSync(stamp, '')
   return python

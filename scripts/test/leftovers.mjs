@@ -54,11 +54,17 @@ function deleteVhosts(id) {
   )
   for (const name of vhosts) rabbitmqctl('delete_vhost', name)
   return [
-    ...queues.map(({ name }) => `queue ${name}`),
-    ...exchanges.map(({ name }) => `exchange ${name}`),
+    ...queues.filter(hasOwner).map(({ name }) => `queue ${name}`),
+    ...exchanges.filter(hasOwner).map(({ name }) => `exchange ${name}`),
     ...vhosts.filter((name) => name !== id).map((name) => `virtual host ${name}`),
   ]
 }
+
+/**
+ * A stock Celery worker declares its levels of delayed delivery without a prefix. All tests share them, so none may delete
+ * them; they are deleted with the run's virtual host.
+ */
+const hasOwner = ({ name }) => !name.startsWith('celery_delayed_')
 
 async function dropDatabases(url, id) {
   const client = new pg.Client({ connectionString: url })

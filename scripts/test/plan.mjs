@@ -48,7 +48,7 @@ const runs = {
 const usage = `npm test -- [options] [PATH…]   the quick tests; with paths, every test in those files
 npm run test:slow               the tests that npm test leaves out
 npm run test:full               every test; the same as --all
-  --ci           the tests of continuous integration: see scripts/test/tiers.mjs
+  --ci           the tests of continuous integration: see scripts/test/tiers.mjs; also narrows paths and --only
   --only PART    every test of one part:
 ${names.map((name) => `                   ${name.padEnd(12)} ${parts[name].what}`).join('\n')}
   --large        the tests of large things alone, with a file of a gigabyte
@@ -99,10 +99,10 @@ function choose(values, paths) {
   const unknown = paths.find((path) => !tests.some((file) => file.path.includes(path)))
   if (unknown !== undefined) end(2, `no test has ${unknown} in its path`)
   const inPaths = tests.filter((file) => paths.length === 0 || paths.some((path) => file.path.includes(path)))
-  const everything = selectTiers(inPaths, runs.all.tiers)
+  const everything = selectTiers(inPaths, runs[values.ci ? 'ci' : 'all'].tiers)
   const inParts = (...chosen) => everything.filter(({ part }) => chosen.includes(part))
   const packages = inParts('unit', 'integration')
-  if (values.only === 'other-node') return { files: [], onOtherNode: packages, isWhole: false }
+  if (values.only === 'other-node') return { files: [], onOtherNode: values.ci ? journeys : packages, isWhole: false }
   if (values.only !== undefined) return { files: inParts(values.only), onOtherNode: [], isWhole: false }
   if (paths.length > 0) return { files: everything, onOtherNode: [], isWhole: false }
   const name = ['all', 'ci', 'slow'].find((option) => values[option]) ?? 'quick'

@@ -18,6 +18,7 @@ export const tiers = {
     'spark.slow.ts > an operator with a session runs on the cluster',
     'editor-building.slow.ts > a DAG is built with the mouse',
     'ledger.chaos.ts',
+    'install.slow.ts > two that need the Python environment',
     'install.slow.ts > the package has the templates',
     'install.slow.ts > a program in TypeScript compiles',
     'install.slow.ts > the code and commands of README.md',
@@ -35,4 +36,4 @@ export const tiers = {
 }
 
 /** CI repeats these on the other supported major version of Node.js. `test:full` adds all unit and integration tests. */
-export const onOtherNodeInCi = ['canonical.e2e.ts', 'plain-tasks.e2e.ts']
+export const onOtherNodeInCi = ['canonical.e2e.ts', 'task-faults.e2e.ts']

@@ -16,6 +16,7 @@ test('a run reports and deletes its own leftovers, and nothing of other users of
   const channel = await connection.createChannel()
   await channel.assertQueue('forgotten')
   await channel.assertQueue('expiring', { expires: 600_000 })
+  await channel.assertQueue('celery_delayed_0')
   await channel.assertExchange('forgotten', 'direct')
   await connection.close()
   await openVhost(testAmqpUrl(), `more_${id}`)
