@@ -7,7 +7,7 @@ import {
   textSetting,
   urlSetting,
 } from '@celeriac/runtime/config'
-import type { ConfigOf, ConfigSchema, LoadedConfig } from '@celeriac/runtime/config'
+import type { ConfigSchema, LoadedConfig } from '@celeriac/runtime/config'
 
 /** Settings of commands that talk to a server; `docs/reference/configuration.md` lists them (test-synced). */
 export const clientConfigSchema = {
@@ -54,8 +54,6 @@ export const callConfigSchema = {
       'Result backend of the worker: rpc://, redis:// or postgres://; default: rpc:// with --wait, otherwise none.',
   }),
 } as const
-
-export type ClientConfig = ConfigOf<typeof clientConfigSchema>
 
 /** The environment, read in this one place. */
 export const processEnv = (): Readonly<Record<string, string | undefined>> => process.env

@@ -1,6 +1,5 @@
 import type { OperatorTaskView, RunEventView, RunView } from '@celeriac/contracts/http'
 
-export type RunState = RunView['state']
 export type OperatorState = OperatorTaskView['state']
 
 export { isFinalRun } from '@celeriac/client'
