@@ -102,7 +102,8 @@ function choose(values, paths) {
   const everything = selectTiers(inPaths, runs[values.ci ? 'ci' : 'all'].tiers)
   const inParts = (...chosen) => everything.filter(({ part }) => chosen.includes(part))
   const packages = inParts('unit', 'integration')
-  if (values.only === 'other-node') return { files: [], onOtherNode: values.ci ? journeys : packages, isWhole: false }
+  if (values.only === 'other-node')
+    return { files: [], onOtherNode: values.ci ? journeys : packages, isWhole: false }
   if (values.only !== undefined) return { files: inParts(values.only), onOtherNode: [], isWhole: false }
   if (paths.length > 0) return { files: everything, onOtherNode: [], isWhole: false }
   const name = ['all', 'ci', 'slow'].find((option) => values[option]) ?? 'quick'

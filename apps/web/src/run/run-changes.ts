@@ -1,4 +1,4 @@
-import type { OperatorTaskView, RunEventView, RunView } from '@celeriac/contracts/http'
+import type { OperatorTaskView, RunEventView } from '@celeriac/contracts/http'
 
 export type OperatorState = OperatorTaskView['state']
 
