@@ -6,7 +6,7 @@ import { isFinalRunState, type Store } from '@celeriac/core'
 import { newId, silentLogger, systemClock } from '@celeriac/runtime'
 import { Admission } from '@celeriac/workflows'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { EngineHarness, planOf, topology } from '../engine/engine-harness.ts'
+import { EngineHarness, planOf, topology } from '../../../../packages/engine/test/engine-harness.ts'
 
 let harness: EngineHarness
 beforeAll(async () => {

@@ -12,7 +12,7 @@ import { migrate, migrationStatus } from '@celeriac/store'
 import { createTestDatabase } from '@celeriac/testkit'
 import { Admission } from '@celeriac/workflows'
 import { expect, onTestFinished, test } from 'vitest'
-import { EngineHarness, planOf } from '../engine/engine-harness.ts'
+import { EngineHarness, planOf } from '../../../../packages/engine/test/engine-harness.ts'
 import { migrateTo, OldScheduler, type OldChanges, type OldRun } from './old-scheduler.ts'
 
 const plan = planOf({ a: [], b: ['a'] })

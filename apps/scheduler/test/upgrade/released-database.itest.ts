@@ -7,7 +7,7 @@ import { createTestDatabase, type TestDatabase } from '@celeriac/testkit'
 import { readFile } from 'node:fs/promises'
 import { expect, onTestFinished, test } from 'vitest'
 import { BeatHarness } from '../../../../packages/workflows/test/beat/beat-harness.ts'
-import { EngineHarness } from '../engine/engine-harness.ts'
+import { EngineHarness } from '../../../../packages/engine/test/engine-harness.ts'
 import { migrateTo } from './old-scheduler.ts'
 
 async function releasedDatabase(commit: string, lastMigration: string): Promise<TestDatabase> {

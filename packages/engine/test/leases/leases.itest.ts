@@ -1,8 +1,8 @@
 /** Attempts whose workers fall silent, or come back. */
 import type { RunRecord } from '@celeriac/core'
 import { expect, onTestFinished, test } from 'vitest'
-import { EngineHarness, planOf } from './engine-harness.ts'
-import { attemptIdOf, FakeWorker, listenToRevocations } from './fake-worker.ts'
+import { EngineHarness, planOf } from '../engine-harness.ts'
+import { attemptIdOf, FakeWorker, listenToRevocations } from '../fake-worker.ts'
 
 const single = planOf({ a: [] })
 

@@ -1,8 +1,8 @@
 /** A takeover reads what was started, some runs at a time, and leaves the rest to the scan. */
-import { newId } from '@celeriac/runtime'
 import type { Store } from '@celeriac/core'
+import { newId } from '@celeriac/runtime'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { EngineHarness, planOf } from './engine-harness.ts'
+import { EngineHarness, planOf } from '../engine-harness.ts'
 
 const runCount = 200
 

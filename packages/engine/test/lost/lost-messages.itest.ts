@@ -2,8 +2,8 @@ import { plainTaskExecutor, type Delivery } from '@celeriac/core'
 import { createMetrics } from '@celeriac/runtime'
 import { succeeded } from '@celeriac/testkit'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { EngineHarness, planOf } from './engine-harness.ts'
-import { FakeWorker } from './fake-worker.ts'
+import { EngineHarness, planOf } from '../engine-harness.ts'
+import { FakeWorker } from '../fake-worker.ts'
 
 const patient = { timeout: 60_000, interval: 20 }
 const single = planOf({ a: [] })

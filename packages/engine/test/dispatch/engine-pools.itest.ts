@@ -4,8 +4,8 @@ import { createMetrics, silentLogger } from '@celeriac/runtime'
 import { createTaskWorker } from '@celeriac/tasks'
 import { ScriptedExecutor, succeeded, type Script } from '@celeriac/testkit'
 import { expect, onTestFinished, test } from 'vitest'
-import { aPool } from '../../../../packages/core/test/pool-model.ts'
-import { EngineHarness, planOf } from '../engine/engine-harness.ts'
+import { aPool } from '../../../core/test/pool-model.ts'
+import { EngineHarness, planOf } from '../engine-harness.ts'
 
 const patience = { timeout: 60_000, interval: 20 }
 

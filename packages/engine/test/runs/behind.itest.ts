@@ -1,7 +1,7 @@
 /** More runs than the engine may hold: they wait as rows. */
 import { succeeded } from '@celeriac/testkit'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { EngineHarness, planOf } from './engine-harness.ts'
+import { EngineHarness, planOf } from '../engine-harness.ts'
 
 let harness: EngineHarness
 

@@ -1,6 +1,6 @@
 import { failed, succeeded } from '@celeriac/testkit'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { EngineHarness, planOf } from './engine-harness.ts'
+import { EngineHarness, planOf } from '../engine-harness.ts'
 
 let harness: EngineHarness
 

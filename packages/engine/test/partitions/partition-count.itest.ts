@@ -4,8 +4,8 @@ import { silentLogger, systemClock } from '@celeriac/runtime'
 import { FakeClock, succeeded } from '@celeriac/testkit'
 import { requestCancel, requestRerun } from '@celeriac/workflows'
 import { expect, onTestFinished, test } from 'vitest'
-import { encodeSchedulerBeat, peerTtlMs } from '../../../../packages/engine/src/partitions/peers.ts'
-import { EngineHarness, planOf } from './engine-harness.ts'
+import { encodeSchedulerBeat, peerTtlMs } from '../../src/partitions/peers.ts'
+import { EngineHarness, planOf } from '../engine-harness.ts'
 
 const patient = { timeout: 60_000, interval: 20 }
 const plan = planOf({ a: [], b: ['a'] })

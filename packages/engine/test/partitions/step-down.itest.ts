@@ -2,7 +2,7 @@
 import type { Store } from '@celeriac/core'
 import { succeeded } from '@celeriac/testkit'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { EngineHarness, planOf } from './engine-harness.ts'
+import { EngineHarness, planOf } from '../engine-harness.ts'
 
 let harness: EngineHarness
 

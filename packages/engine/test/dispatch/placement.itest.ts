@@ -5,7 +5,7 @@ import { silentLogger, systemClock } from '@celeriac/runtime'
 import { createTaskWorker, type TaskWorkerOptions } from '@celeriac/tasks'
 import { ScriptedExecutor, succeeded, type Script } from '@celeriac/testkit'
 import { expect, onTestFinished, test } from 'vitest'
-import { EngineHarness, planOf } from './engine-harness.ts'
+import { EngineHarness, planOf } from '../engine-harness.ts'
 
 const patience = { timeout: 60_000, interval: 20 }
 const has = (gpus: string[], labels = {}) => ({

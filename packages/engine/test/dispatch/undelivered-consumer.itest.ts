@@ -2,7 +2,7 @@
 import { partitionOf } from '@celeriac/core'
 import { succeeded } from '@celeriac/testkit'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { EngineHarness, planOf } from './engine-harness.ts'
+import { EngineHarness, planOf } from '../engine-harness.ts'
 
 const limit = 1
 const patient = { timeout: 60_000 }

@@ -3,7 +3,7 @@ import { AppError, type Clock, type Store } from '@celeriac/core'
 import { systemClock } from '@celeriac/runtime'
 import { succeeded } from '@celeriac/testkit'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { EngineHarness, planOf } from './engine-harness.ts'
+import { EngineHarness, planOf } from '../engine-harness.ts'
 
 const chain = planOf({ a: [], b: ['a'] })
 let harness: EngineHarness
