@@ -29,8 +29,8 @@ export class Reservations<Task extends ReceivedTask, End> {
   findMatching(key: string, matches: (task: Task) => boolean): Task | undefined {
     const first = this.#byKey.get(key)
     if (first !== undefined && matches(first)) return first
-    for (const task of this.#copies.get(key) ?? []) if (matches(task)) return task
-    return undefined
+    const copies = this.#copies.get(key)
+    return copies && [...copies].find(matches)
   }
 
   all(state?: ReceivedTask['state']): readonly Task[] {

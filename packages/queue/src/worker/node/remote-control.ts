@@ -3,7 +3,6 @@ import { decodeControlMessage, encodeControlReply, type ControlMessage } from '@
 import { isAppError, type Delivery, type JsonObject, type JsonValue } from '@celeriac/core'
 import { listenPrivately, type StopListening } from '../../control/private-queue.ts'
 import type { Greetings } from './greetings.ts'
-import { isMeantFor } from './node-pattern.ts'
 import type { WorkerNode } from './worker-node.ts'
 
 /** Performs a command; what it gives is the answer, and null is none. Throws what is answered as an error. */
@@ -66,3 +65,27 @@ async function perform(call: ControlMessage, commands: Commands, { logger }: Wor
     return { error: `${name}(${JSON.stringify(message)})` }
   }
 }
+
+/** Whether a control message is meant for this node: by name, by pattern, or for all. */
+function isMeantFor(
+  { destination, pattern, matcher }: Pick<ControlMessage, 'destination' | 'pattern' | 'matcher'>,
+  nodeName: string,
+): boolean {
+  if (destination !== null && destination.length > 0) return destination.includes(nodeName)
+  if (pattern === null || pattern === '') return true
+  try {
+    return (matcher === 'pcre' ? new RegExp(`^(?:${pattern})`) : globOf(pattern)).test(nodeName)
+  } catch {
+    return false // no pattern at all is meant for nobody
+  }
+}
+
+/** As Python's `fnmatch`. */
+const globOf = (pattern: string): RegExp =>
+  new RegExp(
+    `^${pattern
+      .replaceAll(/[.+^${}()|\\]/g, String.raw`\$&`)
+      .replaceAll('*', '.*')
+      .replaceAll('?', '.')
+      .replaceAll('[!', '[^')}$`,
+  )

@@ -36,8 +36,7 @@ export class HeldTasks extends Reservations<PlainTask, EndedCall> {
   }
 
   /** Tells whether the delivery repeats a task that is here or has ended here. If so, it is taken care of. */
-  isRepeated(delivery: Delivery, call: TaskCall): boolean {
-    const key = attemptOf(delivery, call)
+  isRepeated(delivery: Delivery, call: TaskCall, key = attemptOf(delivery, call)): boolean {
     const held = this.findMatching(key, (each) => isSameMessage(each, delivery, call))
     // A task that is acknowledged before it runs is not protected by its message, so another message is another call.
     if (held !== undefined && (delivery.redelivered || held.task.options.acksLate !== false)) {
@@ -50,8 +49,8 @@ export class HeldTasks extends Reservations<PlainTask, EndedCall> {
     return true
   }
 
-  hold(delivery: Delivery, call: TaskCall, task: RegisteredTask): PlainTask {
-    return this.add(new PlainTask(call, task, delivery, this.#worker))
+  hold(delivery: Delivery, call: TaskCall, task: RegisteredTask, key = attemptOf(delivery, call)): PlainTask {
+    return this.add(new PlainTask(call, task, delivery, this.#worker, key))
   }
 
   remember({ key, queue, call: { task, argsrepr, kwargsrepr } }: PlainTask): void {

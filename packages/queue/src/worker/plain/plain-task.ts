@@ -17,8 +17,8 @@ export class PlainTask extends ReceivedTask {
   /** It runs in a child process because it may have killed a worker. */
   isQuarantined = false
 
-  constructor(call: TaskCall, task: RegisteredTask, delivery: Delivery, worker: string) {
-    super(attemptOf(delivery, call), delivery, worker)
+  constructor(call: TaskCall, task: RegisteredTask, delivery: Delivery, worker: string, key: string) {
+    super(key, delivery, worker)
     this.id = call.id
     this.name = call.task
     this.call = call
@@ -50,11 +50,42 @@ export class PlainTask extends ReceivedTask {
     this.running?.kill('handed_back')
   }
 
-  request(): TaskRequest {
+  /** The fields are listed, because a spread with further keys adds them one by one, which is slow. */
+  request(): Required<TaskRequest> {
     const { call, queue } = this
-    const deliveryInfo = { exchange: this.deliveries[0].exchange, routingKey: queue, queue }
-    // The spread comes last, because keys that follow a spread cost ten times as much in Node.js 20.
-    return { hostname: this.worker, redelivered: this.returns > 0, deliveryInfo, ...call }
+    return {
+      hostname: this.worker,
+      redelivered: this.returns > 0,
+      deliveryInfo: { exchange: this.deliveries[0].exchange, routingKey: queue, queue },
+      id: call.id,
+      task: call.task,
+      args: call.args,
+      kwargs: call.kwargs,
+      rootId: call.rootId,
+      parentId: call.parentId,
+      group: call.group,
+      groupIndex: call.groupIndex,
+      retries: call.retries,
+      eta: call.eta,
+      expires: call.expires,
+      timelimit: call.timelimit,
+      shadow: call.shadow,
+      origin: call.origin,
+      argsrepr: call.argsrepr ?? null,
+      kwargsrepr: call.kwargsrepr ?? null,
+      ignoreResult: call.ignoreResult,
+      replacedTaskNesting: call.replacedTaskNesting,
+      stampedHeaders: call.stampedHeaders,
+      stamps: call.stamps,
+      headers: call.headers,
+      replyTo: call.replyTo,
+      priority: call.priority,
+      properties: call.properties,
+      callbacks: call.callbacks,
+      errbacks: call.errbacks,
+      chain: call.chain,
+      chord: call.chord,
+    }
   }
 
   /** The task as Celery's `inspect scheduled` shows it. The priority is that of Celery's timer. */

@@ -15,7 +15,7 @@ import { withBuiltIns } from './built-in-tasks.ts'
 import { DelayedReturn } from './delayed-return.ts'
 import { HeldTasks } from './held-tasks.ts'
 import { createTaskMeters, type PlainTaskMetrics } from './metrics.ts'
-import type { PlainTask } from './plain-task.ts'
+import { attemptOf, type PlainTask } from './plain-task.ts'
 import type { PlainTasksOptions } from './plain-tasks-options.ts'
 import { PostponedTasks } from './postponed-tasks.ts'
 import { Quarantine } from './quarantine.ts'
@@ -139,14 +139,16 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
   }
 
   protected take(delivery: Delivery, call: TaskCall): void {
-    if (this.held.isRepeated(delivery, call)) return this.#onRepeated(delivery, call)
+    // The key is built once, so that all lookups share its hash.
+    const key = attemptOf(delivery, call)
+    if (this.held.isRepeated(delivery, call, key)) return this.#onRepeated(delivery, call)
     const quarantine = this.#quarantine
     if (delivery.deliveryCount === 0 || quarantine?.needsRescue(delivery) !== true)
-      return this.#accept(delivery, call)
+      return this.#accept(delivery, call, key)
     this.track(
       quarantine.rescue(delivery).then((isRescued) => {
         if (isRescued) return
-        if (this.isTaking) this.#accept(delivery, call)
+        if (this.isTaking) this.#accept(delivery, call, key)
         else this.giveBack(delivery)
       }),
     )
@@ -158,13 +160,13 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
       this.options.logger.warn({ task, task_id: id }, 'a call repeats one that has not ended; it runs once')
   }
 
-  #accept(delivery: Delivery, call: TaskCall): void {
+  #accept(delivery: Delivery, call: TaskCall, key: string): void {
     const { revoked, clock } = this.options
     if (revoked.has(call.id) || this.stamps.has(call)) return this.#refuseCall(delivery, call, 'revoked')
     if (isExpired(call, clock)) return this.#refuseCall(delivery, call, 'expired')
     const task = this.tasks.find(call.task)
     if (task === null) return this.#refuseCall(delivery, call, 'unknown')
-    const received = this.held.hold(delivery, call, task)
+    const received = this.held.hold(delivery, call, task, key)
     const waitMs = call.eta === null ? 0 : Date.parse(call.eta) - clock.now()
     if (waitMs > 0) this.track(this.#postpone(received, waitMs, 'eta'))
     else this.#admit(received)
