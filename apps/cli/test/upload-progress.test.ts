@@ -26,7 +26,7 @@ async function shownOn(isTty: boolean): Promise<string> {
     return true
   })
   try {
-    const progress = uploadProgress({ name: 'credit.csv', bytes: 4 * mebibyte }, { isTty, columns: 80 })
+    const progress = await uploadProgress({ name: 'credit.csv', bytes: 4 * mebibyte }, { isTty, columns: 80 })
     let passed = 0
     for await (const chunk of inFourParts())
       progress.show({ sent: (passed += chunk.length), total: undefined })

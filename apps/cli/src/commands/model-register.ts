@@ -52,7 +52,7 @@ export function addRegisterCommand(models: Command, cli: Cli): void {
       const file = await openModelFile(path)
       const client = await connect(flags)
       const query = { ...queryOf(flags), sample: await sampleId(client, flags.sample, cli.io) }
-      const progress = uploadProgress({ name: basename(path), bytes: file.bytes }, cli.io)
+      const progress = await uploadProgress({ name: basename(path), bytes: file.bytes }, cli.io)
       const task = await client
         .importModel(name, file.chunks(), query as QueryOf<'importModel'>, {
           idempotencyKey: flags.idempotencyKey,

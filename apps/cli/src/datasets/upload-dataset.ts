@@ -26,7 +26,7 @@ export async function uploadDataset(
   const name = flags.name ?? (datasetNameOf(file) || undefined)
   const { id, rename, replace } = flags
   const query = { id, name, rename, format, ...readingQuery(flags), replace: replace || undefined }
-  const progress = uploadProgress({ name: basename(file), bytes: blob.size }, io)
+  const progress = await uploadProgress({ name: basename(file), bytes: blob.size }, io)
   return client
     .uploadDataset(blob, query as QueryOf<'uploadDataset'>, {
       headers: format === 'csv' ? { 'content-type': 'text/csv' } : {},

@@ -1,5 +1,4 @@
 import type { UploadListener } from '@celeriac/client'
-import { createLogUpdate } from 'log-update'
 import type { Io } from '../io.ts'
 import { fit } from './text-width.ts'
 
@@ -24,11 +23,12 @@ export interface UploadProgress {
 }
 
 /** One line on the terminal that tells how much of a file was sent; nothing elsewhere. */
-export function uploadProgress(
+export async function uploadProgress(
   file: { readonly name: string; readonly bytes: number },
   io: Pick<Io, 'isTty' | 'columns'>,
-): UploadProgress {
+): Promise<UploadProgress> {
   if (!io.isTty) return { show: () => undefined, end: () => undefined }
+  const { createLogUpdate } = await import('log-update')
   const log = createLogUpdate(process.stderr)
 
   let isShown = false

@@ -5,7 +5,6 @@
 import type { Client } from '@celeriac/client'
 import { isFinalRunState } from '@celeriac/core'
 import type { OperatorTaskView, RunView } from '@celeriac/contracts'
-import { createLogUpdate } from 'log-update'
 import type { Cli } from '../cli.ts'
 import { CliFault } from '../cli-fault.ts'
 import type { Io } from '../io.ts'
@@ -36,7 +35,7 @@ export async function watchRun(
   io: Io,
   options: WatchOptions,
 ): Promise<RunView> {
-  const show = viewer(io, options.mode)
+  const show = await viewer(io, options.mode)
   const misfits = new MisfitWatch(client, (line) => show.warn(line))
   try {
     for await (const run of client.followRun(runId, { signal: options.signal })) {
@@ -83,13 +82,14 @@ interface Viewer {
   end(): void
 }
 
-function viewer(io: Io, mode: WatchMode): Viewer {
+async function viewer(io: Io, mode: WatchMode): Promise<Viewer> {
   if (mode === 'silent')
     return { update: () => undefined, warn: (line) => io.err(line), end: () => undefined }
   return mode === 'screen' ? screenViewer(io) : lineViewer(io)
 }
 
-function screenViewer(io: Io): Viewer {
+async function screenViewer(io: Io): Promise<Viewer> {
+  const { createLogUpdate } = await import('log-update')
   const log = createLogUpdate(process.stdout)
   let shown: RunView | null = null
   const draw = (): void => {
