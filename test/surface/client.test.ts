@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 
 const served = routes.filter(({ path }) => path.startsWith('/api/v1/'))
+// oxlint-disable-next-line import/namespace
 const schemaOf = (name) => name && schemas[`${name}Schema`]
 
 test('the client has a method for every operation of /api/v1, and for no other', () => {

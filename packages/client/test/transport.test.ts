@@ -136,7 +136,7 @@ test('an aborted call rejects with the reason of its signal', async () => {
 })
 
 test('events are parsed, unreadable ones are dropped, and leaving the loop closes the connection', async () => {
-  let closed
+  let closed: Promise<unknown> = Promise.resolve()
   const { client } = await setup((response) => {
     closed = once(response, 'close')
     openStream(response).write('event: run\ndata: {\n\nid: 7\nevent: run\ndata: {"state":"running"}\n\n')

@@ -9,6 +9,7 @@ export const createCheckedClient = (server: string, token: string | null): Clien
 function checkAnswer(answer: unknown, { operation, path }: ApiRequest): unknown {
   const [, name = 'file', more = {}] = operation === undefined ? [] : operations[operation]
   if (name === 'file') return answer
+  // oxlint-disable-next-line import/namespace
   const parsed = schemas[`${name}Schema`].safeParse(answer)
   // An event that does not fit comes from a newer server and is dropped.
   if (parsed.success || 'events' in more) return parsed.data

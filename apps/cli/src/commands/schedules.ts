@@ -1,6 +1,5 @@
-import type { ScheduleView } from '@celeriac/contracts/http'
+import { catchUpKinds, type ScheduleView } from '@celeriac/contracts/http'
 import { overlapPolicies } from '@celeriac/core'
-import { catchUpKinds } from '@celeriac/dag/schemas'
 import { Option, type Command } from 'commander'
 import { printJson, printResult, withServer, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'

@@ -10,15 +10,11 @@ const none: Algorithms = new Map()
 
 /** All algorithms by name, hidden ones too: old documents may use them. */
 export function useAlgorithms(): Algorithms {
-  const { data } = useRead(requests.listAlgorithms({ all: true }))
+  // The HTTP schema describes manifests loosely; the server sends them whole.
+  const items = useRead(requests.listAlgorithms({ all: true })).data?.items as AlgorithmManifest[] | undefined
   return useMemo(
-    () =>
-      data === undefined
-        ? none
-        : new Map(
-            (data.items as readonly AlgorithmManifest[]).map((manifest) => [manifest.algo_name, manifest]),
-          ),
-    [data],
+    () => (items === undefined ? none : new Map(items.map((manifest) => [manifest.algo_name, manifest]))),
+    [items],
   )
 }
 
