@@ -89,7 +89,7 @@ def store(request, tmp_path, monkeypatch):
     if request.param == "disk without links":
         monkeypatch.setattr(os, "link", refuse_link)
     memory = fsspec.filesystem("memory")
-    yield {"fsspec": FsspecStore(memory), "flaky": FlakyStore()}.get(request.param, DiskStore(tmp_path))
+    yield {"fsspec": FsspecStore(memory), "flaky": FlakyStore()}.get(request.param, DiskStore(str(tmp_path)))
     with contextlib.suppress(FileNotFoundError):
         memory.rm("/t", recursive=True)
 

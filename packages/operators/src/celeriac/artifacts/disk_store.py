@@ -9,7 +9,6 @@ import secrets
 import shutil
 import stat
 from collections.abc import Iterator
-from pathlib import Path
 from typing import IO, Any
 
 from .store import ArtifactStore
@@ -18,29 +17,26 @@ from .store import ArtifactStore
 class DiskStore(ArtifactStore):
     """Creates the folders that a key names. Writing a key without folders fails if `root` is missing."""
 
-    def __init__(self, root: Path) -> None:
-        self._root = root
+    def __init__(self, root: str) -> None:
+        self._root = root.rstrip("/") + "/"
 
     def open_read(self, key: str) -> IO[bytes]:
-        return (self._root / key).open("rb")
+        return open(self._root + key, "rb")
 
     def open_write(self, key: str) -> IO[bytes]:
         return _DurableFile(self._prepare(key), "wb")
 
     def head(self, key: str) -> int | None:
-        try:
-            facts = (self._root / key).stat()
-        except (FileNotFoundError, NotADirectoryError):
-            return None
-        return facts.st_size if stat.S_ISREG(facts.st_mode) else None
+        facts = self._stat(key)
+        return facts.st_size if facts and stat.S_ISREG(facts.st_mode) else None
 
     def exists(self, key: str) -> bool:
-        return (self._root / key).exists()
+        return self._stat(key) is not None
 
     def put(self, key: str, content: bytes, *, durable: bool = True) -> None:
         path = self._prepare(key)
         with _write_draft(path, content, durable) as draft:
-            draft.replace(path)
+            os.replace(draft, path)
 
     def create(self, key: str, content: bytes) -> bool:
         path = self._prepare(key)
@@ -53,7 +49,7 @@ class DiskStore(ArtifactStore):
 
     def _scan(self, prefix: str, recursive: bool) -> Iterator[tuple[str, int]]:
         try:
-            entries = list(os.scandir(self._root / prefix))
+            entries = list(os.scandir(self._root + prefix))
         except (FileNotFoundError, NotADirectoryError):
             return
         for entry in entries:
@@ -61,54 +57,62 @@ class DiskStore(ArtifactStore):
                 with contextlib.suppress(FileNotFoundError):
                     yield entry.name, entry.stat().st_size
             elif recursive and entry.is_dir(follow_symlinks=False):
-                below = self._scan(str(Path(prefix, entry.name)), recursive)
+                below = self._scan(f"{prefix}/{entry.name}", recursive)
                 yield from ((f"{entry.name}/{name}", size) for name, size in below)
 
     def delete(self, key: str) -> None:
-        (self._root / key).unlink(missing_ok=True)
+        with contextlib.suppress(FileNotFoundError):
+            os.unlink(self._root + key)
 
     def delete_prefix(self, prefix: str) -> None:
-        shutil.rmtree(self._root / prefix, ignore_errors=True)
+        shutil.rmtree(self._root + prefix, ignore_errors=True)
 
     def copy(self, source: str, target: str) -> None:
-        _link_or_copy(self._root / source, self._prepare(target))
+        _link_or_copy(self._root + source, self._prepare(target))
 
     def move(self, source: str, target: str) -> None:
         """Also moves a whole prefix in one step, which fails if the target prefix holds anything."""
-        (self._root / source).rename(self._prepare(target))
+        os.rename(self._root + source, self._prepare(target))
 
     def flush(self, key: str) -> None:
-        descriptor = os.open(self._root / key, os.O_RDONLY)
+        descriptor = os.open(self._root + key, os.O_RDONLY)
         try:
             os.fsync(descriptor)
         finally:
             os.close(descriptor)
 
-    def _prepare(self, key: str) -> Path:
-        path = self._root / key
-        if "/" in key:
-            path.parent.mkdir(parents=True, exist_ok=True)
-        return path
+    def _stat(self, key: str) -> os.stat_result | None:
+        try:
+            return os.stat(self._root + key)
+        except (FileNotFoundError, NotADirectoryError, ValueError):
+            return None
+
+    def _prepare(self, key: str) -> str:
+        folder = key.rpartition("/")[0]
+        if folder and not self.exists(folder):
+            os.makedirs(self._root + folder, exist_ok=True)
+        return self._root + key
 
 
 @contextlib.contextmanager
-def _write_draft(path: Path, content: bytes, durable: bool) -> Iterator[Path]:
+def _write_draft(path: str, content: bytes, durable: bool) -> Iterator[str]:
     """Schedulers recognise this name when they sweep the drafts of cache pointers."""
-    draft = path.with_name(f"{path.name}.{secrets.token_hex(8)}")
+    draft = f"{path}.{secrets.token_hex(8)}"
     try:
-        with _DurableFile(draft, "xb") if durable else draft.open("xb") as file:
+        with _DurableFile(draft, "xb") if durable else open(draft, "xb") as file:
             file.write(content)
         yield draft
     finally:
-        draft.unlink(missing_ok=True)
+        with contextlib.suppress(FileNotFoundError):
+            os.unlink(draft)
 
 
-def _link_or_copy(source: Path, target: Path) -> None:
+def _link_or_copy(source: str, target: str) -> None:
     """Raises FileExistsError if the target exists."""
     try:
         os.link(source, target)
     except OSError:  # Not every file system has hard links, and each limits their number.
-        with source.open("rb") as original, _DurableFile(target, "xb") as copy:
+        with open(source, "rb") as original, _DurableFile(target, "xb") as copy:
             shutil.copyfileobj(original, copy, 1 << 20)
 
 

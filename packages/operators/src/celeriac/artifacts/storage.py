@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from pathlib import Path
 from typing import IO, Any
 
 from . import uris
@@ -10,7 +9,7 @@ from .disk_store import DiskStore
 from .fsspec_store import FsspecStore
 from .store import ArtifactStore
 
-_DISK = DiskStore(Path("/"))
+_DISK = DiskStore("/")
 
 
 def locate(uri: str) -> tuple[ArtifactStore, str]:

@@ -6,6 +6,7 @@ absolute path is accepted wherever a URI is read.
 
 from __future__ import annotations
 
+import functools
 import re
 from pathlib import Path
 from urllib.parse import quote, unquote, urlsplit
@@ -18,6 +19,7 @@ def is_local(uri: str) -> bool:
     return uri.startswith("file://") or not _SCHEME.match(uri)
 
 
+@functools.lru_cache(maxsize=256)  # An operator asks for the same few paths many times.
 def to_path(uri: str) -> Path:
     """The path of a local URI. Raises ValueError for a relative path, a host or another scheme."""
     if uri.startswith("file://"):

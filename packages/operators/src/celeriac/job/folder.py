@@ -18,7 +18,7 @@ class JobFolder:
     def __init__(self, path: str) -> None:
         self.path = Path(path)
         # With the folder as its root, the store never recreates a folder that is deleted or not mounted.
-        self._store = DiskStore(self.path)
+        self._store = DiskStore(path)
 
     def claim(self) -> bool:
         """True for exactly one of all jobs of the attempt. Raises OSError where the folder cannot be written."""
