@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import math
+import os
 import shutil
 import threading
 from datetime import datetime
@@ -162,7 +163,7 @@ class TestCommit:
     ) -> None:
         task = self.task(workspace)
         with monkeypatch.context() as patch, pytest.raises(type(error)):
-            patch.setattr(Path, "rename", lambda *_: (_ for _ in ()).throw(error))
+            patch.setattr(os, "rename", lambda *_: (_ for _ in ()).throw(error))
             execute(task)
         assert self.attempt_files(workspace) == []
         with pytest.raises(ArtifactNotFound, match="does not exist"):
