@@ -1,8 +1,14 @@
 import type { OperatorTask, PlanOperator, ReadyTask, Run } from '@celeriac/core'
-import type { EngineState } from '../engine-state.ts'
+import type { Inbox } from '../batch/inbox.ts'
+import type { EngineDeps } from '../engine-deps.ts'
+import type { Ownership } from '../partitions/ownership.ts'
 import type { RunCache } from '../runs/run-cache.ts'
 
-export type DispatchDeps = Omit<EngineState, 'dispatcher'>
+export interface DispatchDeps extends EngineDeps {
+  readonly cache: RunCache
+  readonly inbox: Inbox
+  readonly ownership: Ownership
+}
 
 /** An attempt on its way from `ready` to the broker. Every stage takes and passes on this type. */
 export interface ReadyAttempt extends ReadyTask {

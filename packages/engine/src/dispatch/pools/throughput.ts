@@ -1,7 +1,6 @@
 import type { PoolReport } from '@celeriac/contracts'
 import { reserveFor, sumOf } from '@celeriac/core'
 import type { Clock, ExecutorUsage, Instant, OperatorTask, PlanOperator } from '@celeriac/core'
-import type { PoolQueue } from './pool-queues.ts'
 
 /** The reserve may grow by as much work as the workers get through in this time. */
 const windowMs = 100
@@ -32,7 +31,9 @@ export class ThroughputMeter {
     if (tookMs <= shortMs) this.#ends.push({ at: this.#clock.now(), operator })
   }
 
-  measure(queues: readonly PoolQueue[]): Throughput[] {
+  measure(
+    queues: readonly { operator: PlanOperator; heldByAlgorithm: ReadonlyMap<string, number> }[],
+  ): Throughput[] {
     const since = this.#clock.now() - windowMs
     this.#ends = this.#ends.filter(({ at }) => at > since)
     for (const [name, until] of this.#briefUntil)
