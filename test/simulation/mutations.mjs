@@ -63,7 +63,7 @@ export const mutations = [
   {
     name: 'no-wakes-at-takeover',
     what: 'retries and deadlines of loaded runs are not scheduled',
-    seed: 61,
+    seed: 79,
     points: { 'no-wakes-at-takeover': skip },
   },
   {
