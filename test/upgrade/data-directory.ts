@@ -1,5 +1,5 @@
 import { deepStrictEqual } from 'node:assert/strict'
-import { mkdtemp, readdir, rm, stat } from 'node:fs/promises'
+import { mkdtemp, readdir, rename, rm, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { ApiClient } from '../support/api-client.ts'
@@ -51,9 +51,13 @@ async function openToOthers(directory: string): Promise<readonly string[]> {
   return entries.filter((_, index) => ((modes[index] ?? 0) & 0o077) !== 0)
 }
 
-/** A data directory that an older `standalone` has written is whole under this version, works, and is closed to others. */
+/**
+ * A data directory that an older `standalone` has written is whole under this version, works, and is closed to others,
+ * even after it was moved.
+ */
 export async function openOldDirectory(old: Version, log: (line: string) => void): Promise<void> {
   const directory = await mkdtemp(join(tmpdir(), 'celeriac-upgrade-'))
+  const moved = `${directory}-moved`
   const env = { CELERIAC_DATA_DIR: directory, CELERIAC_LOG_LEVEL: 'warn', CELERIAC_API_TOKEN: token }
   const start = async (version: Version): Promise<{ service: Service; api: ApiClient }> => {
     const service = await Service.start(version, ['standalone'], env)
@@ -68,9 +72,14 @@ export async function openOldDirectory(old: Version, log: (line: string) => void
     await before.api.waitFor(id, ['succeeded'])
     const written = await contentsOf(before.api, id)
     await running.stop()
+    await rename(directory, moved)
+    env.CELERIAC_DATA_DIR = moved
     const { service, api } = await start(thisVersion)
     running = service
-    deepStrictEqual(await contentsOf(api, id), written)
+    deepStrictEqual(
+      await contentsOf(api, id),
+      JSON.parse(JSON.stringify(written).replaceAll(directory, moved)),
+    )
     // The old model, which is a pickle alone, and its table are the inputs of this version's operator.
     await api.json('POST', `/api/v1/runs/${id}/rerun`, '{"from":"deploy"}')
     await until(async () => {
@@ -81,10 +90,10 @@ export async function openOldDirectory(old: Version, log: (line: string) => void
     await api.waitFor(again.id, ['succeeded'])
     await cacheOldData(api)
     await running.stop()
-    deepStrictEqual(await openToOthers(directory), [])
-    log('a data directory of the old version is whole, works and is closed to others')
+    deepStrictEqual(await openToOthers(moved), [])
+    log('a moved data directory of the old version is whole, works and is closed to others')
   } finally {
     await running?.stop('SIGKILL')
-    await rm(directory, { recursive: true, force: true })
+    for (const each of [directory, moved]) await rm(each, { recursive: true, force: true })
   }
 }
