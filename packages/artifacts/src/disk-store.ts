@@ -180,7 +180,11 @@ async function linkOrCopy(from: string, to: string): Promise<boolean> {
       if (codeOf(error) === 'EEXIST') throw error
       await fs.copyFile(from, to, COPYFILE_EXCL)
       const file = await fs.open(to)
-      await file.sync().finally(() => file.close())
+      try {
+        await file.sync()
+      } finally {
+        await file.close()
+      }
     })
     return true
   } catch (error) {
