@@ -1,5 +1,5 @@
 import { defaultPredictTimeoutS, predictTimeoutSchema, textSchema } from '@celeriac/contracts'
-import { AppError, type Clock } from '@celeriac/core'
+import type { AppError, Clock } from '@celeriac/core'
 import { fieldProblem, invalidInput } from '@celeriac/runtime/http'
 import type { PredictAnswer, PredictService } from '@celeriac/serving'
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
