@@ -1,13 +1,6 @@
 import { artifactLayout, fileUrlOf } from '@celeriac/artifacts'
 import { buildTopology, createMemoryBroker } from '@celeriac/broker'
-import {
-  partitionOf,
-  type Broker,
-  type Store,
-  AppError,
-  servedPartitions,
-  initialLayout,
-} from '@celeriac/core'
+import { type Broker, type Store, AppError, servedPartitions, initialLayout } from '@celeriac/core'
 import {
   builtinAlgorithmsDir,
   createLogger,
