@@ -5,12 +5,13 @@ import { join } from 'node:path'
 
 const root = join(import.meta.dirname, '..')
 const folder = join(root, 'apps', 'web')
-/** Beside its own folder: the rules of documents, which both sides follow. */
+/** Beside its own folder: the rules of documents and tables, which both sides follow. */
 const sources = [
   ...['src', 'public', 'index.html', 'vite.config.ts', 'package.json'].map((name) => join(folder, name)),
   join(root, 'packages', 'client', 'src'),
   join(root, 'packages', 'contracts', 'src'),
   join(root, 'packages', 'dag', 'src'),
+  join(root, 'packages', 'tabular', 'src'),
 ]
 const built = join(folder, 'dist', 'index.html')
 

@@ -4,7 +4,8 @@ import type { DatasetReading, UploadOption } from '@celeriac/core'
 import { fieldProblem, invalidInput } from '@celeriac/runtime/http'
 import type { ColumnType } from './cells/cell-form.ts'
 import { dateDirectives, isDateFormat } from './cells/date-format.ts'
-import { encodingNamed } from './formats/encodings.ts'
+import { decimalSign } from './cells/notation.ts'
+import { encodingNamed } from './formats/encoding-names.ts'
 import { shownName } from './problems/shown-name.ts'
 
 const optionNames = readingOptionsSchema.keyof().options
@@ -48,9 +49,6 @@ export function checkOptionsFor(format: DatasetReading['format'], options: Readi
   if (name !== undefined)
     throw optionFault(name, `the file is ${format}, for which this option has no meaning`)
 }
-
-export const decimalSign = ({ decimal, thousands }: ReadingOptions): string =>
-  decimal ?? (thousands === '.' ? ',' : '.')
 
 /** Both the names that operators use and those that a data set shows are understood. */
 const typeNames = new Map<string, ColumnType>([

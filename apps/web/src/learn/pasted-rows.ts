@@ -1,4 +1,4 @@
-import { cellsOf, delimiterOf, recordsOf } from './csv-header.ts'
+import { splitText } from '@celeriac/tabular/browser'
 import { readCell, type Cell, type CellFault, type Input } from './signature.ts'
 
 export interface PastedFault {
@@ -26,18 +26,14 @@ const plain = (name: string): string => name.trim().toLowerCase()
  * names they stand in the order of the inputs.
  */
 export function readPastedRows(text: string, inputs: readonly Input[]): PastedRows {
-  const records = recordsOf(text)
-    .map((record, index) => ({ record, line: index + 1 }))
-    .filter(({ record }) => record.trim() !== '')
+  const records = splitText(text)
   const [first, ...others] = records
   if (first === undefined) return { rows: [], faults: [], missing: [], hasHeader: false }
-  const delimiter = delimiterOf(first.record)
-  const names = cellsOf(first.record, delimiter).map(plain)
+  const names = first.cells.map(plain)
   const hasHeader = inputs.some(({ name }) => names.includes(plain(name)))
   const places = inputs.map(({ name }, index) => (hasHeader ? names.indexOf(plain(name)) : index))
   const faults: PastedFault[] = []
-  const rows = (hasHeader ? others : records).map(({ record, line }) => {
-    const cells = cellsOf(record, delimiter)
+  const rows = (hasHeader ? others : records).map(({ cells, line }) => {
     return inputs.map((input, index) => {
       const given = cells[places[index] ?? -1] ?? ''
       const read = readCell(given, input)

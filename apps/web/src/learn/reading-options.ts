@@ -34,3 +34,19 @@ export const queryOf = (texts: OptionTexts): Record<string, string[]> =>
       text === '' ? [] : text.split('\n').filter((value) => value !== '' || name === 'null_tokens'),
     ]),
   )
+
+/** The options that decide what the columns are called. Invalid values are left for the upload to reject. */
+export function headerOptionsOf(texts: OptionTexts): ReadingOptions {
+  const text = (name: OptionName): string | undefined => texts[name] || undefined
+  const count = (name: OptionName): number | undefined =>
+    /^\d+$/.test(texts[name] ?? '') ? Number(texts[name]) : undefined
+  return {
+    encoding: text('encoding'),
+    delimiter: text('delimiter'),
+    quote: text('quote') as ReadingOptions['quote'],
+    decimal: text('decimal') as ReadingOptions['decimal'],
+    header: text('header') !== 'false',
+    header_rows: count('header_rows'),
+    skip_rows: count('skip_rows'),
+  }
+}

@@ -1,4 +1,5 @@
 import type { DatasetView } from '@celeriac/contracts/http'
+import { readCsvHeader } from '@celeriac/tabular/browser'
 import { useNavigate } from '@tanstack/react-router'
 import { FileUp } from 'lucide-react'
 import { useEffect, useRef, useState } from 'react'
@@ -10,11 +11,10 @@ import { Dialog } from '../ui/dialog.tsx'
 import { TextField } from '../ui/fields.tsx'
 import { useFormats } from '../ui/format.tsx'
 import { Stack } from '../ui/page.tsx'
-import { readCsvHeader } from './csv-header.ts'
 import { fileTypes, nameOfFile, renamed } from './file-names.ts'
 import { Progress } from './progress.tsx'
 import { ReadingFields } from './reading-fields.tsx'
-import { textsOf, type OptionTexts } from './reading-options.ts'
+import { headerOptionsOf, textsOf, type OptionTexts } from './reading-options.ts'
 import { RenameColumns } from './rename-columns.tsx'
 import { uploadDataset } from './upload-dataset.ts'
 import { UploadFaults } from './upload-faults.tsx'
@@ -53,11 +53,11 @@ export function UploadDialog({ opened, onClose }: { readonly opened: Opened; rea
   useEffect(() => {
     if (file === null) return
     let isOver = false
-    void readCsvHeader(file).then((found) => isOver || setHeader(found))
+    void readCsvHeader(file, headerOptionsOf(options)).then((found) => isOver || setHeader(found))
     return () => {
       isOver = true
     }
-  }, [file])
+  }, [file, options])
 
   const choose = (chosen: File | null | undefined): void => {
     if (chosen === null || chosen === undefined) return

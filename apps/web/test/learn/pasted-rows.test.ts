@@ -28,6 +28,13 @@ describe('readPastedRows', () => {
     ])
   })
 
+  it('takes quotes that do not pair up as text', () => {
+    expect(readPastedRows('41\t"Bern\n42\tThun', inputs).rows).toEqual([
+      [41, '"Bern'],
+      [42, 'Thun'],
+    ])
+  })
+
   it('says line and column of what does not fit', () => {
     const { faults } = readPastedRows('age\tcity\n\nold\tBern\n\tThun', inputs)
     expect(faults).toEqual([

@@ -1,3 +1,4 @@
+import { longestColumnName } from '@celeriac/core'
 import { z } from 'zod'
 import { named } from './schema-registry.ts'
 
@@ -30,8 +31,7 @@ export const proseSchema = (maxLength: number) =>
       message: 'control characters other than tabs and line breaks are not allowed',
     })
 
-/** In UTF-16 units. Headers that hold the whole question of a survey are shorter. */
-export const longestColumnName = 4_000
+export { longestColumnName }
 
 /**
  * The name of a column, the same wherever one is given: any text but NUL, which the database cannot keep. Spreadsheets

@@ -1,5 +1,8 @@
 export const datasetSourceFormats = ['csv', 'parquet', 'xlsx', 'jsonl'] as const
 
+/** In UTF-16 units. Headers that hold the whole question of a survey are shorter. */
+export const longestColumnName = 4_000
+
 export const readingDoubtCodes = [
   'encoding',
   'delimiter',

@@ -1,4 +1,5 @@
 /** From the way in which a file writes numbers, dates and booleans to the plain one. */
+import type { ReadingOptions } from '@celeriac/contracts'
 import { formOf, type ColumnType } from './cell-form.ts'
 import { dateReader } from './date-format.ts'
 
@@ -80,3 +81,6 @@ export function cellReader(notation: Notation, declared: ColumnType | undefined)
     return declared === 'integer' ? plain.replace(/\.0*$/, '') : plain.replace(/^-?\d{19}\d*$/, '$&.0')
   }
 }
+
+export const decimalSign = ({ decimal, thousands }: ReadingOptions): string =>
+  decimal ?? (thousands === '.' ? ',' : '.')

@@ -1,5 +1,5 @@
 /** The rule for names of columns, of CSV and of Parquet files. */
-import { longestColumnName } from '@celeriac/contracts'
+import { longestColumnName } from '@celeriac/core'
 import { nameTooLong } from '../problems/limits.ts'
 import { shownName } from '../problems/shown-name.ts'
 

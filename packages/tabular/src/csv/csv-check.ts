@@ -20,7 +20,7 @@ import { findDialect, headBytes, type DialectOptions } from './find-dialect.ts'
 import { findLayout, isBlank, type Layout } from './find-layout.ts'
 import { layoutDoubts } from './layout-doubts.ts'
 import type { CsvRecord, Dialect } from './record-splitter.ts'
-import { readRecords, writeRecords } from './records.ts'
+import { readRecords, textPieces, writeRecords } from './records.ts'
 import { TableRows } from './table-rows.ts'
 
 export interface CheckedCsv {
@@ -47,7 +47,7 @@ const maxProblems = 20
 /** Throws VALIDATION_DATASET_MALFORMED. */
 export async function checkCsv(file: Bytes, rename: Rename, options: DialectOptions): Promise<CheckedCsv> {
   const { dialect, doubts } = findDialect(await headOf(file, headBytes), options)
-  const layout = await findLayout(file.chunks(), dialect, options)
+  const layout = await findLayout(textPieces(file.chunks()), dialect, options)
   const { notation } = layout
   const declared = declaredTypes(options)
   const surveys = applyRename(layout.names, rename).map(

@@ -20,10 +20,10 @@ export interface DialectOptions extends ReadingOptions {
 }
 
 export function findDialect(
-  head: Buffer,
+  head: Uint8Array,
   options: DialectOptions,
 ): { dialect: Dialect; doubts: ReadingDoubt[] } {
-  const text = head.toString().replace(/^\ufeff/, '')
+  const text = new TextDecoder().decode(head)
   const { quote = '"', header = true, firstRow } = options
   // Excel names the delimiter in a first line of its own.
   const announced = /^"?sep=([,;\t|])"?[\r\n]/i.exec(text)?.[1]

@@ -1,13 +1,11 @@
 /** Finds from the first records which cells are the table, and how it writes numbers. */
 import type { ReadingOptions } from '@celeriac/contracts'
 import { bare, defaultNullTokens, formOf } from '../cells/cell-form.ts'
-import { notationsOf, type Notation, type NumberNotation } from '../cells/notation.ts'
+import { decimalSign, notationsOf, type Notation, type NumberNotation } from '../cells/notation.ts'
 import { joinHeaderRows, makeNamesUnique, namesOfHeader } from '../columns/column-names.ts'
 import { datasetMalformed } from '../problems/line-problem.ts'
-import { decimalSign } from '../reading-options.ts'
 import { CsvFault } from './csv-problems.ts'
-import type { CsvRecord, Dialect } from './record-splitter.ts'
-import { readRecords } from './records.ts'
+import { splitRecords, type CsvRecord, type Dialect } from './record-splitter.ts'
 
 export interface Layout {
   readonly headerLine: number
@@ -35,11 +33,11 @@ export const isBlank = (cell: string | undefined): boolean =>
   cell === undefined || cell.trim() === '' || cell === '\u001a'
 
 export async function findLayout(
-  chunks: AsyncIterable<Buffer>,
+  pieces: AsyncIterable<string>,
   dialect: Dialect,
   options: ReadingOptions,
 ): Promise<Layout> {
-  const records = await firstRecords(chunks, dialect)
+  const records = await firstRecords(pieces, dialect)
   const [first] = records
   if (first === undefined) {
     const message =
@@ -103,11 +101,11 @@ function findSecondHeader(
   return isHeader ? (tops[0]?.slice(0, 80) ?? null) : null
 }
 
-async function firstRecords(chunks: AsyncIterable<Buffer>, dialect: Dialect): Promise<CsvRecord[]> {
+async function firstRecords(pieces: AsyncIterable<string>, dialect: Dialect): Promise<CsvRecord[]> {
   const records: CsvRecord[] = []
   let characters = 0
   try {
-    for await (const batch of readRecords(chunks, dialect))
+    for await (const batch of splitRecords(pieces, dialect))
       for (const record of batch) {
         // Short rows count as wide as the header, because each column looks at each of them.
         characters += record.cells.reduce((sum, cell) => sum + cell.length, records[0]?.cells.length ?? 0)

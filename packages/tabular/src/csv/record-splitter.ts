@@ -2,7 +2,7 @@
  * Splits CSV text into records (RFC 4180, with any mix of line ends) while it arrives. What breaks a limit is refused
  * with the piece of text that does. ADR 0019 says why this is not a library's parser; a test compares it with one.
  */
-import { longestColumnName } from '@celeriac/contracts'
+import { longestColumnName } from '@celeriac/core'
 import { maxColumns, maxHeaderBytes, maxRecordBytes, nameTooLong } from '../problems/limits.ts'
 import { CsvFault, quoteInside, quoteNotClosed, textAfterQuote } from './csv-problems.ts'
 
@@ -29,6 +29,7 @@ export interface CsvRecord {
 
 const newline = 0x0a
 const carriageReturn = 0x0d
+const utf8 = new TextEncoder()
 
 export class RecordSplitter {
   readonly #dialect: Dialect
@@ -145,7 +146,7 @@ export class RecordSplitter {
   }
 
   #carry(text: string): void {
-    this.#carriedBytes += Buffer.byteLength(text)
+    this.#carriedBytes += utf8.encode(text).length
     if (this.#isHeader && this.#carriedBytes > maxHeaderBytes)
       this.#refuse(`the header is longer than ${maxHeaderBytes} bytes; shorten the names of its columns`)
     if (this.#carriedBytes > maxRecordBytes)
@@ -155,4 +156,24 @@ export class RecordSplitter {
   #refuse(message: string): never {
     throw new CsvFault({ line: this.#record.line, message })
   }
+}
+
+/** Throws CsvFault, after it has given the records that stand before the fault. */
+export async function* splitRecords(
+  pieces: AsyncIterable<string>,
+  dialect: Dialect,
+): AsyncGenerator<CsvRecord[]> {
+  const records: CsvRecord[] = []
+  const splitter = new RecordSplitter(dialect, (record) => records.push(record))
+  try {
+    for await (const text of pieces) {
+      splitter.write(text)
+      yield records.splice(0)
+    }
+    splitter.end()
+  } catch (error) {
+    yield records
+    throw error
+  }
+  yield records
 }

@@ -3,7 +3,7 @@ import { StringDecoder } from 'node:string_decoder'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { maxRecordBytes, sliceBytes } from '../problems/limits.ts'
 import { datasetMalformed } from '../problems/line-problem.ts'
-import { RecordSplitter, type CsvRecord, type Dialect } from './record-splitter.ts'
+import { splitRecords, type CsvRecord, type Dialect } from './record-splitter.ts'
 import { TextCheck } from './text-check.ts'
 
 /** UTF-8 text without its byte order mark. Throws VALIDATION_DATASET_MALFORMED for other bytes. */
@@ -26,24 +26,8 @@ export async function* textPieces(chunks: AsyncIterable<Buffer>): AsyncGenerator
 }
 
 /** Throws CsvFault, after it has given the records that stand before the fault. */
-export async function* readRecords(
-  chunks: AsyncIterable<Buffer>,
-  dialect: Dialect,
-): AsyncGenerator<CsvRecord[]> {
-  const records: CsvRecord[] = []
-  const splitter = new RecordSplitter(dialect, (record) => records.push(record))
-  try {
-    for await (const text of textPieces(chunks)) {
-      splitter.write(text)
-      yield records.splice(0)
-    }
-    splitter.end()
-  } catch (error) {
-    yield records
-    throw error
-  }
-  yield records
-}
+export const readRecords = (chunks: AsyncIterable<Buffer>, dialect: Dialect): AsyncGenerator<CsvRecord[]> =>
+  splitRecords(textPieces(chunks), dialect)
 
 /** Writes records as CSV. A record without cells is an empty line. */
 export async function* writeRecords(

@@ -25,6 +25,9 @@ const unreadable = [
   ['UTF-32 text', /^(?:fffe0000|0000feff)/],
 ] as const
 
+export const hexOf = (bytes: Uint8Array): string =>
+  Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')
+
 export const notReadable = (what: string) =>
   datasetMalformed([
     {
@@ -35,8 +38,8 @@ export const notReadable = (what: string) =>
   ])
 
 /** Throws VALIDATION_DATASET_MALFORMED for a format that is known and not read. */
-export function kindOf(head: Buffer): 'gzip' | 'zip' | 'parquet' | 'text' {
-  const hex = head.toString('hex')
+export function kindOf(head: Uint8Array): 'gzip' | 'zip' | 'parquet' | 'text' {
+  const hex = hexOf(head)
   const known = signatures.find(([, pattern]) => pattern.test(hex))
   if (known !== undefined) return known[0]
   const other = unreadable.find(([, pattern]) => pattern.test(hex))
@@ -45,8 +48,8 @@ export function kindOf(head: Buffer): 'gzip' | 'zip' | 'parquet' | 'text' {
 }
 
 /** As {@link kindOf}, for UTF-8 text. */
-export function kindOfText(head: Buffer): 'csv' | 'jsonl' {
-  const text = head.toString().trimStart()
+export function kindOfText(head: Uint8Array): 'csv' | 'jsonl' {
+  const text = new TextDecoder().decode(head).trimStart()
   if (/^\[\s*[{[]/.test(text)) throw notReadable('one JSON array, not an object on each line')
   if (/^<(?:\?xml|!doctype|html|table)\b/i.test(text)) throw notReadable('HTML or XML')
   if (text.startsWith('version https://git-lfs')) throw notReadable('a Git LFS pointer, not the data')

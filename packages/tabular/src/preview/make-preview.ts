@@ -32,6 +32,7 @@ interface ReadSample {
   readonly isWhole: boolean
 }
 
+/** The first rows of a data set's file. Blocks while it reads: only decoder processes use it. */
 const readSample = (file: string, dataset: DatasetRecord): Promise<ReadSample> =>
   dataset.format === 'csv' ? readCsv(file, dataset) : readParquet(file)
 

@@ -1,4 +1,4 @@
-import { longestColumnName } from '@celeriac/contracts'
+import { longestColumnName } from '@celeriac/core'
 
 export const maxColumns = 10_000
 /** Operators read blocks of up to this size, which must hold a record. */
