@@ -35,7 +35,7 @@ async function packEntries(
 ): Promise<void> {
   for await (const { path, size, content } of entries) {
     // Only a pax header declares its encoding. Readers decode a plain header in their own locale.
-    const pax = /^[\x20-\x7e]{1,100}$/.test(path) ? {} : { path }
+    const pax: Record<string, string> = /^[\x20-\x7e]{1,100}$/.test(path) ? {} : { path }
     const body = archive.add({ name: path, size, mtime: new Date(0), pax }).getWriter()
     let sent = 0
     for await (const chunk of content) {

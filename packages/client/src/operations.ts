@@ -87,6 +87,7 @@ export const operations = {
   previewDataset: ['GET /datasets/{id}/preview', 'datasetPreview', { query: 'datasetPreviewQuery' }],
   deleteDataset: ['DELETE /datasets/{id}', 'removedDataset'],
   listAlgorithms: ['GET /algorithms', 'algorithmList', { query: 'algorithmsQuery' }],
+  getAlgorithmValidators: ['GET /algorithms/validators.js', 'file'],
   listModels: ['GET /models', 'modelPage', { query: 'modelsQuery' }],
   getModel: ['GET /models/{name}', 'model', { query: 'modelQuery' }],
   getModelVersion: ['GET /models/{name}/versions/{version}', 'model'],

@@ -36,6 +36,11 @@ export {
   type ManifestCheckOptions,
   type ManifestProblem,
 } from './manifest/check-manifest.ts'
+export {
+  type CompiledSchema,
+  createParamsValidator,
+  type ParamsValidator,
+} from './manifest/create-params-validator.ts'
 export { baseOfManifest, extendManifest } from './manifest/extend-manifest.ts'
 export {
   algorithmCategories,
@@ -50,7 +55,7 @@ export {
   portTypes,
 } from './manifest/manifest.ts'
 export { type ParamViolation, violationsOf } from './manifest/param-violations.ts'
-export { type ParamsValidator, paramsValidatorOf } from './manifest/params-validator.ts'
+export { paramsValidatorOf, writeSchemaModule } from './manifest/params-validator.ts'
 export { type BindingFault, bindParameters, bindPlan } from './parameters/bind-parameters.ts'
 export { fromJson, givenParametersSchema } from './parameters/parameter-value.ts'
 export {

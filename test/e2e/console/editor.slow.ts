@@ -183,3 +183,41 @@ test('names and values full of HTML stay text', async () => {
   expect([...found, ...alerts]).toEqual([])
   await console.close()
 })
+
+test('the page checks parameters by itself when the server does not answer', async () => {
+  const { id } = await registerDag(platform.api, 'checked', creditDocument())
+  const console = await open(id)
+  const { page } = console
+  await page.route('**/api/v1/dags/validate', () => undefined)
+  await operatorNamed(page, 'GBDT').click()
+  // The compiled schemas load in the background, and each change is checked again.
+  let count = 0
+  await expect
+    .poll(
+      async () => {
+        if (await page.getByText(/-\d+ is not allowed/).count()) return true
+        await trees(page).fill(String(--count))
+        return false
+      },
+      { interval: 2_000 },
+    )
+    .toBe(true)
+  expect(await console.findings()).toEqual([])
+  await console.close()
+})
+
+test('the upload dialog renames a column of a file with a title and a repeated name', async () => {
+  const console = await Console.open(browser, { server: platform.schedulers[0]!.url, token: 'test-token' })
+  const page = await console.goto('/datasets')
+  await page.getByRole('button', { name: 'Upload', exact: true }).first().click()
+  const dialog = page.getByRole('dialog')
+  const buffer = Buffer.from('Sales\n\n size ;size;\n1;2;\n3;4;\n')
+  await dialog.locator('input[type=file]').setInputFiles({ name: 'sales.csv', mimeType: 'text/csv', buffer })
+  await dialog.getByText('Rename its 2 columns').click()
+  await dialog.getByRole('textbox', { name: 'size_2' }).fill('weight')
+  await dialog.getByRole('button', { name: 'Upload', exact: true }).click()
+  await page.getByRole('heading', { level: 1, name: 'sales' }).waitFor()
+  await page.getByText('weight', { exact: true }).first().waitFor()
+  expect(console.faults).toEqual([])
+  await console.close()
+})

@@ -1,5 +1,8 @@
 import { algorithmListSchema, algorithmsQuerySchema } from '@celeriac/contracts'
-import { portCoercions, type AlgorithmCatalog } from '@celeriac/dag'
+import { portCoercions, writeSchemaModule, type AlgorithmCatalog } from '@celeriac/dag'
+import { pipeline } from 'node:stream'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { createGzip } from 'node:zlib'
 import { defineRoute, type Route } from '../http/route.ts'
 
 export interface AlgorithmDeps {
@@ -25,4 +28,30 @@ export const algorithmRoutes: readonly Route<AlgorithmDeps>[] = [
       },
     }),
   }),
+  defineRoute({
+    method: 'get',
+    path: '/api/v1/algorithms/validators.js',
+    operationId: 'getAlgorithmValidators',
+    tag: 'algorithms',
+    summary: 'The compiled parameter schemas, for the console. The content may change in any release.',
+    access: 'viewer',
+    answers: { 200: { description: 'A JavaScript module', contentType: 'text/javascript' } },
+    errors: [],
+    handle: ({ headers: asked }, { algorithms }) => {
+      const headers = { 'content-type': 'text/javascript; charset=utf-8', vary: 'accept-encoding' }
+      const code = streamValidators(algorithms)
+      if (!asked['accept-encoding']?.includes('gzip')) return { status: 200, headers, stream: code }
+      // A failure reaches the reader through the compressor.
+      const stream = pipeline(code, createGzip(), () => undefined)
+      return { status: 200, headers: { ...headers, 'content-encoding': 'gzip' }, stream }
+    },
+  }),
 ]
+
+/** The first request compiles every schema, so other work gets a turn between them. */
+async function* streamValidators(algorithms: AlgorithmCatalog): AsyncGenerator<string> {
+  for (const piece of writeSchemaModule(algorithms.all())) {
+    yield piece
+    await nextTurn()
+  }
+}

@@ -189,6 +189,7 @@ export const routeCases: Readonly<Record<string, RouteCase>> = {
     },
     good: () => ({ path: '/api/v1/datasets/4000', status: 200 }),
   },
+  getAlgorithmValidators: { good: () => ({ path: '/api/v1/algorithms/validators.js', status: 200 }) },
   listAlgorithms: { good: () => ({ path: '/api/v1/algorithms?all=true', status: 200 }) },
   listModels: { good: () => ({ path: '/api/v1/models?name=model', status: 200 }) },
   getModel: { good: () => ({ path: '/api/v1/models/model?alias=champion', status: 200 }) },

@@ -1,7 +1,7 @@
 import type { JsonObject } from '@celeriac/core'
 import type { AlgorithmManifest, Problem } from '@celeriac/dag'
 import { applyChanges, changesBetween, type DataChange } from './changes.ts'
-import { createChecker } from './problems.ts'
+import { type CompiledSchemas, checkText } from './problems.ts'
 import { applyEdits, type TextEdit } from './text-edits.ts'
 import { changeText, readText, type TextDocument } from './text-document.ts'
 
@@ -37,7 +37,8 @@ export class TextService {
   #document = empty
   /** What was typed; other than the document's text while that is no YAML. */
   #text = ''
-  #check = createChecker([])
+  #manifests: readonly AlgorithmManifest[] = []
+  #schemas: CompiledSchemas = new Map()
 
   open(text: string): Opened {
     const reading = readText(text)
@@ -64,10 +65,14 @@ export class TextService {
   }
 
   learn(manifests: readonly AlgorithmManifest[]): void {
-    this.#check = createChecker(manifests)
+    this.#manifests = manifests
+  }
+
+  setSchemas(schemas: CompiledSchemas): void {
+    this.#schemas = schemas
   }
 
   check(): readonly Problem[] {
-    return this.#check(this.#text)
+    return checkText(this.#text, this.#manifests, this.#schemas)
   }
 }

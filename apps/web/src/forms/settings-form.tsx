@@ -1,4 +1,4 @@
-import type { JsonObject, JsonValue } from '@celeriac/core'
+import { triggerRules, type JsonObject, type JsonValue } from '@celeriac/core'
 import { useTranslation } from 'react-i18next'
 import type { OperatorSetting } from '../document/commands/index.ts'
 import type { Operator } from '../document/document.ts'
@@ -16,15 +16,6 @@ export interface SettingsFormProps {
   /** Undefined takes it out of the document. */
   readonly onChange: (setting: OperatorSetting, value: JsonValue | undefined) => void
 }
-
-const triggerRules = [
-  'all_success',
-  'all_done',
-  'one_success',
-  'none_failed',
-  'one_failed',
-  'always',
-] as const
 
 export const objectIn = (value: JsonValue | undefined): JsonObject =>
   typeof value === 'object' && value !== null && !Array.isArray(value) ? (value as JsonObject) : {}

@@ -1,9 +1,32 @@
-import { type ParamsValidator, paramsValidatorOf as serversValidatorOf } from '@celeriac/dag'
+import { type AlgorithmManifest, createParamsValidator, paramsValidatorOf } from '@celeriac/dag'
 import type { JsonObject, JsonValue } from '@celeriac/core'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { catalog } from '../../../../packages/dag/test/document/documents.ts'
-import { paramsValidatorOf } from '../../src/document/params-validator.ts'
+import { loadSchemas } from './compiled-schemas.ts'
+
+const labels = { title: 'T', description: 'Ends a script: </script> `${x}` */ \u2028' }
+
+/** A user's manifest, with keywords that no built-in one has. */
+const custom = {
+  ...catalog.get('algo_local_read_file'),
+  algo_name: 'algo_local_custom',
+  params: {
+    type: 'object',
+    additionalProperties: false,
+    $defs: { tree: { type: 'object', additionalProperties: { $ref: '#/$defs/tree' } } },
+    dependentRequired: { step: ['mail'] },
+    properties: {
+      step: { ...labels, type: 'number', multipleOf: 0.1, not: { const: 7 } },
+      mail: { ...labels, type: 'string', format: 'email', maxLength: 2, pattern: '^\\p{L}' },
+      pair: { ...labels, type: 'array', prefixItems: [{ type: 'string' }], uniqueItems: true, maxItems: 1 },
+      tree: { ...labels, type: 'object', $ref: '#/$defs/tree' },
+      shape: { ...labels, type: 'object', enum: [{ a: 1 }], propertyNames: { minLength: 1 } },
+    },
+  },
+} as AlgorithmManifest
+const manifests = [...catalog.all(), custom]
+const schemas = await loadSchemas(manifests)
 
 /** Values that the schema speaks of, and those that it does not expect. */
 const valueFor = (spec: unknown): fc.Arbitrary<JsonValue> => {
@@ -18,30 +41,25 @@ const valueFor = (spec: unknown): fc.Arbitrary<JsonValue> => {
   )
 }
 
-const cases = fc.constantFrom(...catalog.names()).chain((name) => {
-  const specs = Object.entries(catalog.get(name)?.params.properties ?? {})
+const anyManifest = fc.oneof({ arbitrary: fc.constantFrom(...catalog.all()), weight: 5 }, fc.constant(custom))
+const cases = anyManifest.chain((manifest) => {
+  const specs = Object.entries(manifest.params.properties)
   const given = Object.fromEntries(
     [...specs, ['unknwon', {}] as const].map(([param, spec]) => [param, valueFor(spec)]),
   )
-  return fc.record({ name: fc.constant(name), params: fc.record(given, { requiredKeys: [] }) })
-})
-
-/** The order in which things are found does not count: problems are shown in the order of the text. */
-const judged = ({ violations, params }: ReturnType<ParamsValidator['apply']>): object => ({
-  params,
-  violations: violations.toSorted((a, b) => (JSON.stringify(a.path) < JSON.stringify(b.path) ? -1 : 1)),
+  return fc.record({ manifest: fc.constant(manifest), params: fc.record(given, { requiredKeys: [] }) })
 })
 
 test('parameters are judged as by the server, in the same words', () => {
   fc.assert(
-    fc.property(cases, ({ name, params: given }) => {
+    fc.property(cases, ({ manifest, params: given }) => {
       const params = given as JsonObject
-      const manifest = catalog.get(name)
-      if (manifest === undefined) throw new Error(name)
-      const [own, servers] = [paramsValidatorOf(manifest), serversValidatorOf(manifest)]
+      const schema = schemas.get(manifest.algo_name)
+      if (schema === undefined) throw new Error(manifest.algo_name)
+      const [own, servers] = [createParamsValidator(manifest, schema), paramsValidatorOf(manifest)]
       expect(own.defaults).toEqual(servers.defaults)
-      expect(judged(own.apply(params))).toEqual(judged(servers.apply(params)))
+      expect(own.apply(params)).toEqual(servers.apply(params))
     }),
-    { numRuns: 1_000 },
+    { numRuns: 1_200 },
   )
 })

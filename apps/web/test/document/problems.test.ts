@@ -1,9 +1,12 @@
+import { readdirSync, readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { catalog, parse } from '../../../../packages/dag/test/document/documents.ts'
-import { createChecker } from '../../src/document/problems.ts'
+import { checkText } from '../../src/document/problems.ts'
+import { loadSchemas } from './compiled-schemas.ts'
 import { canonical } from './documents.ts'
 
-const check = createChecker(catalog.all())
+const schemas = await loadSchemas(catalog.all())
+const check = (text: string) => checkText(text, catalog.all(), schemas)
 const gbdt = 'algo_local_model_gbdt_111_1517801573063'
 
 test('the page says what the server says', () => {
@@ -45,4 +48,22 @@ test('an input without an edge names its port, and a wrong setting its key', () 
     { code: 'input_unwired', operator_id: 'a', port: { side: 'input', index: 0 } },
     { operator_id: 'a', setting: 'timeout' },
   ])
+})
+
+test('the page says what the server says of every broken document', () => {
+  const directory = new URL('../../../../packages/dag/test/document/broken/', import.meta.url)
+  const names = readdirSync(directory).filter((name) => name.endsWith('.yaml.txt'))
+  expect(names.length).toBeGreaterThan(50)
+  for (const name of names) {
+    const text = readFileSync(new URL(name, directory), 'utf8')
+    const result = parse(text)
+    expect(check(text), name).toEqual(result.ok ? result.warnings : result.problems)
+  }
+})
+
+test('until the schemas have arrived, everything but parameters is checked', () => {
+  const text = canonical.replace('max_depth: 5', 'max_depth: five')
+  expect(checkText(text, catalog.all(), new Map())).toEqual([])
+  const miswired = text.replace('"source_index":1', '"source_index":7')
+  expect(checkText(miswired, catalog.all(), new Map())).toMatchObject([{ code: 'port_out_of_range' }])
 })

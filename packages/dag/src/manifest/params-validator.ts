@@ -1,19 +1,10 @@
-import type { JsonObject, JsonValue } from '@celeriac/core'
-import { Ajv2020, type ValidateFunction } from 'ajv/dist/2020.js'
 import { messageOf } from '@celeriac/core'
+import { Ajv2020, type ValidateFunction } from 'ajv/dist/2020.js'
+import equal from 'ajv/dist/runtime/equal.js'
+import ucs2length from 'ajv/dist/runtime/ucs2length.js'
+import standalone from 'ajv/dist/standalone/index.js'
+import { createParamsValidator, type ParamsValidator } from './create-params-validator.ts'
 import type { AlgorithmManifest } from './manifest.ts'
-import { type ParamViolation, violationsOf } from './param-violations.ts'
-
-/** Parameters of one algorithm: checks them and fills in defaults. */
-export interface ParamsValidator {
-  /** What a parameter is when it is not given; required ones have none. */
-  readonly defaults: JsonObject
-  /**
-   * Checks the parameters. Without violations `params` is what the operator runs with: defaults filled in, flags of
-   * the user interface (`x-ui`) left out. At most one violation per place, the most telling.
-   */
-  apply(params: JsonObject): { readonly violations: readonly ParamViolation[]; readonly params: JsonObject }
-}
 
 // A manifest comes with the Python code that it describes, so compiling its schema adds no trust. Strict mode would
 // refuse the `x-` annotations; unknown keywords are refused by Python's checker and its tests. Optimizing the compiled
@@ -24,10 +15,11 @@ const ajv = new Ajv2020({
   strict: false,
   ownProperties: true,
   formats: { 'dataset-id': true },
-  code: { optimize: false },
+  code: { optimize: false, source: true },
 })
 
-type Compiled = { readonly validator: ParamsValidator } | { readonly fault: string }
+type Compiled =
+  { readonly validate: ValidateFunction; readonly validator: ParamsValidator } | { readonly fault: string }
 const compiled = new WeakMap<AlgorithmManifest, Compiled>()
 
 function compile(manifest: AlgorithmManifest): Compiled {
@@ -37,21 +29,7 @@ function compile(manifest: AlgorithmManifest): Compiled {
   } catch (error) {
     return { fault: messageOf(error) }
   }
-  const specs = Object.entries(manifest.params.properties)
-  const required = new Set(manifest.params.required as readonly string[] | undefined)
-  const defaults = Object.fromEntries(
-    specs.flatMap(([name, spec]): [string, JsonValue][] =>
-      spec.default === undefined || required.has(name) ? [] : [[name, spec.default]],
-    ),
-  )
-  const flags = specs.flatMap(([name, spec]) => (spec['x-ui'] === true ? [name] : []))
-  const apply: ParamsValidator['apply'] = (given) => {
-    const params: Record<string, JsonValue> = { ...defaults, ...given }
-    if (!validate(params)) return { violations: violationsOf(validate.errors ?? [], given), params: {} }
-    for (const flag of flags) delete params[flag]
-    return { violations: [], params }
-  }
-  return { validator: { defaults, apply } }
+  return { validate, validator: createParamsValidator(manifest, validate) }
 }
 
 function compiledOf(manifest: AlgorithmManifest): Compiled {
@@ -74,4 +52,32 @@ export function paramsValidatorOf(manifest: AlgorithmManifest): ParamsValidator 
   const known = compiledOf(manifest)
   if ('fault' in known) throw new TypeError(`${manifest.algo_name}: ${known.fault}`)
   return known.validator
+}
+
+/** Node.js imports a CommonJS module as its `exports` object, and bundlers as its default export. */
+const unwrap = <T extends object>(module: T | { readonly default: T }): T =>
+  'default' in module ? module.default : module
+
+const sourceOf = (module: object): string => Function.prototype.toString.call(unwrap<object>(module))
+
+/**
+ * Writes the compiled schemas as a JavaScript module, one piece per manifest. Its default export maps algorithm names to
+ * `CompiledSchema`s. The console imports it, because its content security policy forbids compiling them in the page.
+ */
+export function* writeSchemaModule(manifests: readonly AlgorithmManifest[]): Generator<string> {
+  // ajv's code is CommonJS and requires two self-contained helpers.
+  yield `const helpers = {
+  'ajv/dist/runtime/equal': ${sourceOf(equal)},
+  'ajv/dist/runtime/ucs2length': ${sourceOf(ucs2length)},
+}
+const require = (name) => ({ default: helpers[name] })
+const schemas = new Map()
+export default schemas
+`
+  for (const manifest of manifests) {
+    const known = compiledOf(manifest)
+    if ('fault' in known) continue
+    const code = unwrap<(ajv: Ajv2020, validate: ValidateFunction) => string>(standalone)(ajv, known.validate)
+    yield `schemas.set(${JSON.stringify(manifest.algo_name)}, ((module) => {${code}\nreturn module.exports})({}))\n`
+  }
 }

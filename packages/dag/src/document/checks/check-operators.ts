@@ -1,7 +1,7 @@
 import { type JsonObject, plainTaskExecutor, type Template } from '@celeriac/core'
 import type { AlgorithmCatalog } from '../../manifest/algorithm-catalog.ts'
 import type { AlgorithmManifest } from '../../manifest/manifest.ts'
-import type { ParamsValidator } from '../../manifest/params-validator.ts'
+import type { ParamsValidator } from '../../manifest/create-params-validator.ts'
 import { show, typeNameOf } from '../../values/show-value.ts'
 import { findTemplates, templateValidator } from '../context/operator-templates.ts'
 import type { ParameterScope } from '../context/parameter-scope.ts'

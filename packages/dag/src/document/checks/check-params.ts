@@ -1,7 +1,7 @@
 import type { JsonObject, JsonValue } from '@celeriac/core'
 import type { AlgorithmManifest, ParamSpec } from '../../manifest/manifest.ts'
 import type { ViolationKind } from '../../manifest/param-violations.ts'
-import type { ParamsValidator } from '../../manifest/params-validator.ts'
+import type { ParamsValidator } from '../../manifest/create-params-validator.ts'
 import type { DocumentPath } from '../problems/document-path.ts'
 import type { ProblemCode } from '../problems/problem.ts'
 import type { ProblemList } from '../problems/problem-list.ts'

@@ -1,0 +1,43 @@
+import type { JsonObject, JsonValue } from '@celeriac/core'
+import type { ErrorObject } from 'ajv/dist/2020.js'
+import type { AlgorithmManifest } from './manifest.ts'
+import { type ParamViolation, violationsOf } from './param-violations.ts'
+
+/** Parameters of one algorithm: checks them and fills in defaults. */
+export interface ParamsValidator {
+  /** What a parameter is when it is not given; required ones have none. */
+  readonly defaults: JsonObject
+  /**
+   * Checks the parameters. Without violations `params` is what the operator runs with: defaults filled in, flags of
+   * the user interface (`x-ui`) left out. At most one violation per place, the most telling.
+   */
+  apply(params: JsonObject): { readonly violations: readonly ParamViolation[]; readonly params: JsonObject }
+}
+
+/** A parameter schema as ajv compiles it. */
+export interface CompiledSchema {
+  (params: JsonObject): boolean
+  readonly errors?: readonly ErrorObject[] | null | undefined
+}
+
+/** This module does not load the compiler, so that the console can use it with the server's compiled schemas. */
+export function createParamsValidator(
+  manifest: AlgorithmManifest,
+  validate: CompiledSchema,
+): ParamsValidator {
+  const specs = Object.entries(manifest.params.properties)
+  const required = new Set(manifest.params.required as readonly string[] | undefined)
+  const defaults = Object.fromEntries(
+    specs.flatMap(([name, spec]): [string, JsonValue][] =>
+      spec.default === undefined || required.has(name) ? [] : [[name, spec.default]],
+    ),
+  )
+  const flags = specs.flatMap(([name, spec]) => (spec['x-ui'] === true ? [name] : []))
+  const apply: ParamsValidator['apply'] = (given) => {
+    const params: Record<string, JsonValue> = { ...defaults, ...given }
+    if (!validate(params)) return { violations: violationsOf(validate.errors ?? [], given), params: {} }
+    for (const flag of flags) delete params[flag]
+    return { violations: [], params }
+  }
+  return { defaults, apply }
+}
