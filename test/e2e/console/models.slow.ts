@@ -74,3 +74,21 @@ test('the iris pages show the flowers, cluster them, and name the cluster of ano
   expect(await console.findings()).toEqual([])
   await console.close()
 })
+
+test('an upload from the browser shows the errors of a bad file, and stores a good one', async () => {
+  const console = await Console.open(browser, { server: platform.schedulers[0]!.url, token: 'test-token' })
+  const page = await console.goto('/datasets')
+  await page.getByRole('button', { name: 'Upload', exact: true }).click()
+  const dialog = page.getByRole('dialog', { name: 'Upload a data set' })
+  const upload = async (text: string) => {
+    const file = { name: 'pairs.csv', mimeType: 'text/csv', buffer: Buffer.from(text) }
+    await dialog.locator('input[type=file]').setInputFiles(file)
+    await dialog.getByRole('button', { name: 'Upload', exact: true }).click()
+  }
+  await upload('a,b\n1,2\n3,4\n5,6,7\n8,9\n')
+  await dialog.getByText('The file has an error').waitFor()
+  await upload('a,b\n1,2\n3,4\n')
+  await page.waitForURL(/\/datasets\/\d+/)
+  await page.getByRole('heading', { name: 'pairs' }).waitFor()
+  await console.close()
+})
