@@ -68,7 +68,7 @@ finish()
 
 async function vitest(chosen, node) {
   if (chosen.length === 0) return
-  const projects = [...new Set(chosen.map(({ part }) => part))].toSorted()
+  const projects = [...new Set(chosen.map(({ part }) => part))]
   const name = `${projects.join(', ')}${node === undefined ? '' : ` on Node.js ${node.version}`}`
   const report = join(reports, `${name.replace(/,? /g, '-')}.json`)
   // What a test starts as `node` is that version too.
