@@ -30,7 +30,8 @@ async function anRpcBackend(): Promise<RpcBackend> {
 test('an rpc client of Celery gets the answer of a worker of ours', async () => {
   const queue = `${peer.rabbit.topology.prefix}tasks-${randomUUID()}`
   await broker.declare({ queues: [{ name: queue, type: 'classic' }] })
-  onTestFinished(() => broker.deleteQueue(queue))
+  // Celery declares an exchange with the name of the queue.
+  onTestFinished(() => peer.rabbit.remove({ queues: [queue], exchanges: [queue] }))
   const taskId = await peer.python.ask<string>('call', { queue })
   const deliveries: Delivery[] = []
   const consumer = await broker.consume({
