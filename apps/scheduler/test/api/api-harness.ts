@@ -34,6 +34,13 @@ import { LiveFeed } from '../../src/live/live-feed.ts'
 import { LivePublisher } from '../../src/live/live-publisher.ts'
 import { TinyEngine } from './tiny-engine.ts'
 
+// The thread that checks large documents must load the sources too.
+const register = join(
+  import.meta.dirname,
+  '../../../../packages/queue/test/worker/plain/register-typescript.mjs',
+)
+const execArgv = ['--conditions=@celeriac/source', '--import', register]
+
 export const token = 'the-token-of-this-test'
 
 /** Of a thousandth of the real cost. */
@@ -107,6 +114,7 @@ export async function startApi(overrides = {}): Promise<Harness> {
   const documents = new DocumentDesk({
     algorithms,
     executors: topology.operatorExecutors,
+    execArgv,
     clock: systemClock,
   })
   const shed = () => Promise.reject(new AppError('PREDICT_SHED', 'nothing serves predictions in this test'))
