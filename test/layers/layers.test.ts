@@ -19,7 +19,7 @@ test.each(workspaces)('%s imports only what is below it and declared', (folder) 
   const { dependencies, devDependencies } = JSON.parse(read(`${folder}/package.json`))
   // The console is bundled, so it needs nothing at run time.
   const declared = Object.keys((folder === 'apps/web' ? devDependencies : dependencies) ?? {})
-  const imports = readdirSync(join(root, folder, 'src'), { recursive: true })
+  const imports = readdirSync(join(root, folder, 'src'), { recursive: true, encoding: 'utf8' })
     .filter((name) => /\.tsx?$/.test(name))
     .map((name) => `${folder}/src/${name}`)
     .flatMap((file) => listImports(read(file)).map((module) => [file, module]))
