@@ -45,7 +45,7 @@ const reserved: [module: RegExp, importers: string[], reason: string][] = [
   [/^express$/, ['apps/'], 'only apps serve HTTP routes'],
   [
     /^@celeriac\/store$/,
-    ['apps/scheduler/', 'apps/cli/', 'packages/queue/src/app/default-backend.ts'],
+    ['apps/scheduler/', 'apps/cli/', 'packages/queue/src/app/app-backend.ts'],
     'workers need no database, and other packages use the Store port',
   ],
   [

@@ -4,19 +4,17 @@ export {
   type DagDocument,
   type DagParseResult,
 } from './document/check-dag-document.ts'
-export { portCoercions, portFit, type PortFit } from './document/checks/port-fit.ts'
-export { shortEdgePorts } from './document/checks/short-edge.ts'
+export { portCoercions, portFit, type PortFit, shortEdgePorts } from './document/checks/ports.ts'
 export { type ColumnGraph, columnsAfter, type Trail, trailTo } from './document/columns/column-trail.ts'
 export type { PortColumn } from './document/columns/port-columns.ts'
 export { type OperatorTrails, readTrails } from './document/columns/read-trails.ts'
 export { renameInCondition } from './document/context/condition-names.ts'
-export { dagNameFault } from './names/dag-name.ts'
+export { dagNameFault, operatorIdFault } from './names/name-faults.ts'
 export { type DatasetUse, datasetUsesOf } from './document/dataset-ids.ts'
 export { dependencyKeys } from './document/document-keys.ts'
 export { dumpCompactDagDocument, dumpDagDocument } from './document/dump-dag-document.ts'
 export { parseDurationMs } from './values/duration.ts'
 export { type DagLimits, defaultDagLimits } from './document/limits.ts'
-export { operatorIdFault } from './names/operator-id.ts'
 export { parseDagDocument, type ParseDagOptions } from './document/parse-dag-document.ts'
 export { ProblemList } from './document/problems/problem-list.ts'
 export {

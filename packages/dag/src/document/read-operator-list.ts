@@ -1,7 +1,7 @@
 import { show, typeNameOf } from '../values/show-value.ts'
 import type { DocumentPath } from './problems/document-path.ts'
 import type { DagLimits } from './limits.ts'
-import { operatorIdFault } from '../names/operator-id.ts'
+import { operatorIdFault } from '../names/name-faults.ts'
 import type { ProblemList } from './problems/problem-list.ts'
 import { converted } from './problems/schema-problems.ts'
 import type { YamlMapping } from './yaml/yaml-tree.ts'

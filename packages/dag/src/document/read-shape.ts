@@ -1,6 +1,6 @@
 import type { DocumentSchedule } from '../schedule/document-schedule.ts'
 import { show, typeNameOf } from '../values/show-value.ts'
-import { dagNameFault } from '../names/dag-name.ts'
+import { dagNameFault } from '../names/name-faults.ts'
 import { type DagSetting, findSetting } from './settings/dag-setting.ts'
 import { checkKeys, dagKeys, documentKeys } from './document-keys.ts'
 import type { DocumentPath } from './problems/document-path.ts'

@@ -1,4 +1,3 @@
-export { noLogs, type LogSink } from './log-sink.ts'
+export { noLogs, type LogSink, logFields } from './running-attempt.ts'
 export { taskWorkerMetricTable } from './metrics.ts'
 export { OperatorExtension, type OperatorOptions } from './operator-extension.ts'
-export { logFields } from './running-attempt.ts'

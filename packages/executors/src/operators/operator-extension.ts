@@ -3,7 +3,7 @@ import type { Executor } from '@celeriac/core'
 import type { WorkerExtension, WorkerNode } from '@celeriac/queue/worker'
 import type { MetricsRegistry } from '@celeriac/runtime'
 import { AssignmentQueue, type PlacementOptions } from './assignment-queue.ts'
-import { noLogs, type LogSink } from './log-sink.ts'
+import { noLogs, type LogSink } from './running-attempt.ts'
 import { taskWorkerMetricTable } from './metrics.ts'
 import { OperatorWorker } from './operator-worker.ts'
 

@@ -11,11 +11,25 @@ import {
   type OperatorAttempt,
   type OutgoingMessage,
   type TaskProgress,
+  type LogLine,
 } from '@celeriac/core'
 import { ReceivedTask, returnUnspent, type WorkerNode } from '@celeriac/queue/worker'
-import type { LogSink } from './log-sink.ts'
 import { outcomeMessage } from './outcome-message.ts'
 import { failedForGood, type Answer, type AttemptCall } from './read-attempt.ts'
+
+/** Where the output of attempts goes. @internal */
+export interface LogSink {
+  /** Takes lines of an attempt, in order. Must not throw and must not block. */
+  append(attempt: OperatorAttempt, lines: readonly LogLine[]): void
+  /**
+   * Resolves when everything appended for the attempt can be read; no more lines follow. Never rejects: a log that
+   * cannot be written does not change the outcome.
+   */
+  close(attempt: OperatorAttempt): Promise<void>
+}
+
+/** Forgets all output. @internal */
+export const noLogs: LogSink = { append: () => {}, close: () => Promise.resolve() }
 
 export interface AttemptDeps extends WorkerNode {
   readonly executor: Executor

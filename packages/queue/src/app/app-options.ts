@@ -7,6 +7,7 @@ import {
   type Clock,
   type ExchangeSpec,
   type QueueSpec,
+  type Declaration,
 } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
 import { z } from 'zod'
@@ -25,6 +26,19 @@ export interface TaskQueue extends Omit<QueueSpec, 'type'> {
   readonly exchange?: ExchangeSpec
   /** This key binds the queue to `exchange`. @default the name of the queue */
   readonly routingKey?: string
+}
+
+/** A queue with the way to it, as callers and workers declare it alike: two who differ are refused by the broker. */
+export function queueDeclaration({ exchange, routingKey, ...queue }: TaskQueue): Declaration {
+  return {
+    queues: [{ type: 'classic', ...queue }],
+    ...(exchange === undefined
+      ? {}
+      : {
+          exchanges: [exchange],
+          bindings: [{ exchange: exchange.name, routingKey: routingKey ?? queue.name, queue: queue.name }],
+        }),
+  }
 }
 
 export interface CeleriacOptions extends Pick<

@@ -4,10 +4,12 @@ import {
   type TaskError,
   type TaskMeta,
   type TaskValue,
+  exceptionOf,
+  exceptionStates,
+  toTaskError,
 } from '@celeriac/celery'
 import { completions } from '../result/completions.ts'
 import type { AnyResult, GetOptions, ResultAccess, RevokeOptions } from './any-result.ts'
-import { valueOfMeta } from './value-of-meta.ts'
 
 /**
  * The result of one task. It cannot be awaited itself, because it has no `then`: `await task.delay(1)` gives it as soon as
@@ -104,4 +106,15 @@ export class AsyncResult<Value = unknown> implements AnyResult<Value> {
   toJSON(): ResultTuple {
     return [[this.id, this.parent?.toJSON() ?? null], null]
   }
+}
+
+/** What a state gives. @throws TaskError of a final state, unless `propagate` is false: then it is given */
+export function valueOfMeta(
+  meta: TaskMeta,
+  { propagate = true }: { readonly propagate?: boolean } = {},
+): unknown {
+  if (!exceptionStates.has(meta.status)) return meta.result
+  const error = toTaskError(exceptionOf(meta), meta.traceback)
+  if (propagate && readyStates.has(meta.status)) throw error
+  return error
 }

@@ -3,8 +3,7 @@ import type { CanvasStep, PublishStep } from '@celeriac/celery'
 import { AppError, type Broker, type Clock, type OutgoingMessage, type QueueSpec } from '@celeriac/core'
 import { Destinations } from '../destinations.ts'
 import type { ResultBackend } from '../result/result-backend.ts'
-import type { TaskQueue } from './app-options.ts'
-import { queueDeclaration } from './queue-declaration.ts'
+import { type TaskQueue, queueDeclaration } from './app-options.ts'
 
 export interface CallPublisherOptions {
   readonly broker: Broker

@@ -10,35 +10,35 @@ import {
   type SignatureOptions,
   type TaskObject,
   type TaskValue,
+  innerNodes,
+  nodeFromDict,
+  type CanvasStep,
+  type Node,
+  type TaskNode,
 } from '@celeriac/celery'
 import { AppError, type Broker, type Clock } from '@celeriac/core'
-import { newId, silentLogger, systemClock, type Logger } from '@celeriac/runtime'
+import { newId, silentLogger, systemClock } from '@celeriac/runtime'
 import { hostname } from 'node:os'
 import { signature, Signature, signatureFromDict } from '../canvas/signature.ts'
 import { ControlClient } from '../control/control-client.ts'
 import { receiveEvents, type EventReceiver, type EventReceiverOptions } from '../events/event-receiver.ts'
-import { backendFromUrl } from '../result/backend-from-url.ts'
 import type { ResultBackend } from '../result/result-backend.ts'
 import { isSharedBackend, recordRevocations } from '../result/revocation-records.ts'
 import { currentHandler } from '../worker/plain/current-task.ts'
 import { dictOf, type SignatureLike, type TaskContext } from '../worker/plain/task-context.ts'
 import type { TaskApp } from '../worker/plain/task-app.ts'
-import { checkOptions, checkTaskOptions, type CeleriacOptions } from './app-options.ts'
+import { checkOptions, checkTaskOptions, type CeleriacOptions, queueDeclaration } from './app-options.ts'
 import type { AnyResult, ResultAccess, RevokeOptions } from './any-result.ts'
 import { AsyncResult } from './async-result.ts'
 import { OnFirstUse } from './on-first-use.ts'
 import { ownConnection } from './own-connection.ts'
-import { defaultBackendUrl, openPgResultStore } from './default-backend.ts'
-import { OwnRpcBackend } from './own-rpc-backend.ts'
+import { backendOf } from './app-backend.ts'
 import { signatureOptionsOf, type ApplyOptions, type CallOptions } from './call-options.ts'
 import { CallPublisher } from './call-publisher.ts'
 import { DeclaredTasks } from './declared-tasks.ts'
-import { GroupResult } from './group-result.ts'
-import { ignoredResults, type IsIgnored } from './ignored-results.ts'
+import { GroupResult, resultOfTuple } from './group-result.ts'
 import { outgoingMessages } from './outgoing-messages.ts'
 import type { TaskSchema } from './parameters.ts'
-import { queueDeclaration } from './queue-declaration.ts'
-import { resultOfTuple } from './result-of-tuple.ts'
 import { Task } from './task.ts'
 import { TaskDeclaration, type TaskDeclarationOptions, type TaskHandler } from './task-declaration.ts'
 
@@ -348,20 +348,6 @@ export class Celeriac {
   }
 }
 
-function backendOf(options: CeleriacOptions, broker: Broker, logger: Logger): ResultBackend {
-  const { openResultStore = openPgResultStore, resultExpires, keyPrefix, clock } = options
-  const { backend = defaultBackendUrl() } = options
-  if (typeof backend !== 'string') return backend
-  const retention =
-    resultExpires === undefined
-      ? {}
-      : { resultExpiresMs: resultExpires === null ? null : resultExpires * 1_000 }
-  if (backend === 'rpc://' && typeof options.broker === 'string')
-    return new OwnRpcBackend({ ...retention, broker, logger })
-  const context = { ...retention, ...defined({ keyPrefix, clock }), broker, logger, openResultStore }
-  return backendFromUrl(backend, context)
-}
-
 /** Workers read control messages in the formats that they read tasks in. */
 const controlSerializer = ({ accept, serializer = 'json' }: CeleriacOptions): string =>
   accept === undefined || accept.includes('json') || accept.includes('application/json') ? 'json' : serializer
@@ -370,3 +356,31 @@ const withArguments = (call: Callable, args: readonly TaskValue[], kwargs: TaskO
   const given = call instanceof Signature ? call : signatureFromDict(dictOf(call))
   return given.clone({ args, kwargs })
 }
+
+/** Tells whether a result goes unstored. `said` is the choice of the call, or null when it leaves that to the task. */
+type IsIgnored = (task: string, said: boolean | null | undefined) => boolean
+
+const none: ReadonlySet<string> = new Set()
+
+/**
+ * Finds the tasks of a plan whose results nobody will store, because waiting for them would never end. That is known when
+ * the call says so, or when this program declares the task.
+ */
+function ignoredResults(steps: readonly CanvasStep[], isIgnored: IsIgnored): ReadonlySet<string> {
+  let ignored: Set<string> | null = null
+  const add = (id: string | null | undefined): void => {
+    if (id) (ignored ??= new Set()).add(id)
+  }
+  for (const step of steps) {
+    if (step.kind !== 'publish') continue
+    const { id, task, ignoreResult, chain, chord } = step.call
+    if (isIgnored(task, ignoreResult)) add(id)
+    for (const dict of [...(chain ?? []), ...(chord === null ? [] : [chord])])
+      for (const { options, task: name } of tasksOf(nodeFromDict(dict)))
+        if (isIgnored(name, options.ignore_result)) add(options.task_id)
+  }
+  return ignored ?? none
+}
+
+const tasksOf = (node: Node): readonly TaskNode[] =>
+  node.kind === 'task' ? [node] : innerNodes(node).flatMap(tasksOf)

@@ -8,7 +8,7 @@ import {
 } from '@celeriac/celery'
 import { completions, type WaitOptions } from '../result/completions.ts'
 import type { AnyResult, GetOptions, ResultAccess, RevokeOptions } from './any-result.ts'
-import { valueOfMeta } from './value-of-meta.ts'
+import { valueOfMeta, AsyncResult } from './async-result.ts'
 
 /** The results of a group, in the order of its members. Has no `then`, as `AsyncResult` has none. */
 export class GroupResult<Value = unknown> implements AnyResult<Value> {
@@ -114,4 +114,21 @@ export class GroupResult<Value = unknown> implements AnyResult<Value> {
   async #metas(): Promise<readonly TaskMeta[]> {
     return [...(await (await this.#access.backend()).find(this.#heard)).values()]
   }
+}
+
+/** The result that Celery writes as a tuple. `ignored`: ids of tasks whose results nobody stores. */
+export function resultOfTuple(
+  [[id, parent], members]: ResultTuple,
+  access: ResultAccess,
+  ignored?: ReadonlySet<string>,
+): AnyResult {
+  const before = parent === null ? null : resultOfTuple(parent, access, ignored)
+  if (members === null) return new AsyncResult(id, access, before, ignored?.has(id))
+  return new GroupResult(
+    id,
+    members.map((member) => resultOfTuple(member, access, ignored)),
+    access,
+    before,
+    ignored,
+  )
 }

@@ -1,5 +1,4 @@
-import type { ResultBackend } from './result-backend.ts'
-import { unsupported } from './unsupported.ts'
+import { type ResultBackend, unsupported } from './result-backend.ts'
 
 /** No results: what is stored is dropped, and whoever asks for a result is told that there is no backend. @internal */
 export function createDisabledBackend(): ResultBackend {

@@ -1,4 +1,5 @@
 import type { ChordPart, ResultTuple, TaskMeta } from '@celeriac/celery'
+import { AppError } from '@celeriac/core'
 
 export type { ChordPart }
 
@@ -69,3 +70,9 @@ export interface ResultBackend {
    */
   removeExpired(): Promise<number>
 }
+
+/** The error of a backend that lacks what a call needs. */
+export const unsupported = (backend: ResultBackendName, what: string): AppError =>
+  new AppError('CONFIG_RESULT_BACKEND', `the result backend does not support ${what}`, {
+    details: { backend, use: 'redis:// or postgres://' },
+  })

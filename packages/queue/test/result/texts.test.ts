@@ -11,7 +11,7 @@ import {
   type TaskValue,
 } from '@celeriac/tasks'
 import { expect, test } from 'vitest'
-import { textOfStored } from '../../src/result/redis/stored-text.ts'
+import { textOfStored } from '../../src/result/redis/redis-backend.ts'
 
 // Integers of so many digits come back as bigint.
 const values = fc

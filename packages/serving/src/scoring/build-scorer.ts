@@ -2,12 +2,10 @@
 import type { CheckedRow, Prediction, RowProblem } from '@celeriac/contracts'
 import { AppError } from '@celeriac/core'
 import { answersOf } from './answers.ts'
-import { kmeansEvaluator } from './kmeans-scorer.ts'
-import { linearEvaluator } from './linear-scorer.ts'
 import { linkOf, widthOf } from './links.ts'
 import { requireSound, type ModelEvaluator } from './model-numbers.ts'
 import { compileSteps, type Registers } from './row-steps.ts'
-import type { ScorerFile } from './scorer-file.ts'
+import type { ScorerFile, NumbersOf } from './scorer-file.ts'
 import type { Scorer } from './scorer.ts'
 import { averagedEvaluator, boostedEvaluator } from './tree-scorer.ts'
 
@@ -116,6 +114,50 @@ function evaluatorOf({ model, features }: ScorerFile): ModelEvaluator {
       return averagedEvaluator(model, features.length)
     case 'kmeans':
       return kmeansEvaluator(model, features.length)
+  }
+}
+
+/** Weighted sums of the features, one per output. */
+function linearEvaluator(model: NumbersOf<'linear'>, features: number): ModelEvaluator {
+  const { outputs: count } = model
+  requireSound(model.coefficients.length === count * features, 'coefficients')
+  requireSound(model.intercepts.length === count, 'intercepts')
+  const coefficients = Float64Array.from(model.coefficients)
+  const intercepts = Float64Array.from(model.intercepts)
+  return {
+    below: Infinity,
+    bytes: coefficients.byteLength + intercepts.byteLength,
+    evaluate: (row, outputs) => {
+      for (let output = 0, at = 0; output < count; output++) {
+        let sum = 0
+        for (let feature = 0; feature < features; feature++, at++) sum += row[feature]! * coefficients[at]!
+        outputs[output] = sum + intercepts[output]!
+      }
+    },
+  }
+}
+
+/**
+ * Squared distance to each centre, less the square of the row, which is the same for all: the form in which scikit-learn
+ * compares them, so that near ties fall alike.
+ */
+function kmeansEvaluator(model: NumbersOf<'kmeans'>, features: number): ModelEvaluator {
+  const { outputs: count } = model
+  requireSound(model.centres.length === count * features, 'centres')
+  const centres = Float64Array.from(model.centres)
+  const squares = Float64Array.from({ length: count }, (_, centre) =>
+    centres.subarray(centre * features, (centre + 1) * features).reduce((sum, x) => sum + x * x, 0),
+  )
+  return {
+    below: Infinity,
+    bytes: centres.byteLength + squares.byteLength,
+    evaluate: (row, outputs) => {
+      for (let centre = 0, at = 0; centre < count; centre++) {
+        let product = 0
+        for (let feature = 0; feature < features; feature++, at++) product += row[feature]! * centres[at]!
+        outputs[centre] = squares[centre]! - 2 * product
+      }
+    },
   }
 }
 

@@ -4,8 +4,7 @@ import { AppError, partitionOf, type Admitted, type AdmitRequest } from '@celeri
 import { newId, silentLogger } from '@celeriac/runtime'
 import { FakeClock } from '@celeriac/testkit'
 import { expect, onTestFinished, test } from 'vitest'
-import { Admission } from '../../src/runs/admission.ts'
-import type { RunLimits } from '../../src/runs/run-limits.ts'
+import { Admission, type RunLimits } from '../../src/runs/admission.ts'
 
 const topology = buildTopology()
 const limits: RunLimits = { maxOpenRuns: 1_000, maxOpenRunsPerDag: null, maxActiveRuns: 160 }

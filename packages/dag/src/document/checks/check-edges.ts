@@ -8,8 +8,7 @@ import { converted } from '../problems/schema-problems.ts'
 import { tooManyEdges } from '../yaml/count-parts.ts'
 import type { YamlMapping, YamlNode } from '../yaml/yaml-tree.ts'
 import type { CheckedEdge, CheckedEdges, CheckedOperator } from './operator.ts'
-import { listOf } from './port-names.ts'
-import { shortEdgePorts } from './short-edge.ts'
+import { listOf, shortEdgePorts } from './ports.ts'
 
 /** Reads `dag.operator_rels`, who feeds whom by which ports, and `depends_on` of the operators: who only comes first. */
 export function checkEdges(

@@ -3,8 +3,7 @@ import type { InputPort, OutputPort } from '../../manifest/manifest.ts'
 import { show } from '../../values/show-value.ts'
 import type { ProblemList } from '../problems/problem-list.ts'
 import type { CheckedEdge, CheckedEdges, CheckedOperator } from './operator.ts'
-import { portFit } from './port-fit.ts'
-import { listOf, nameOf } from './port-names.ts'
+import { portFit, listOf, nameOf } from './ports.ts'
 
 /**
  * Checks the edges against the ports of the manifests, and that every required input has an edge. The result has the

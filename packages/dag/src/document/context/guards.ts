@@ -1,7 +1,7 @@
 import type { JsonValue, PlanOperator, TriggerRule } from '@celeriac/core'
 import { show } from '../../values/show-value.ts'
 import type { CheckedEdge, CheckedOperator } from '../checks/operator.ts'
-import { operatorIdFault } from '../../names/operator-id.ts'
+import { operatorIdFault } from '../../names/name-faults.ts'
 import type { ProblemList } from '../problems/problem-list.ts'
 import type { DagShape } from '../read-shape.ts'
 import { yaml11Value } from '../../values/yaml11-values.ts'

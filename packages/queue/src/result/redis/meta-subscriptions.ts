@@ -1,7 +1,6 @@
 import type { Clock } from '@celeriac/core'
-import { connectRedis } from './connect-redis.ts'
+import { connectRedis, toRedisError } from './redis-connection.ts'
 import type { RedisClient } from './redis-client.ts'
-import { toRedisError } from './redis-error.ts'
 
 /**
  * One connection for all watches. A channel is subscribed to while its key is wanted.

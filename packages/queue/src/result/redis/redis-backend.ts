@@ -10,18 +10,17 @@ import {
   readyStates,
   type ResultTuple,
   type TaskMeta,
+  decompress,
+  defaultSerializationLimits,
 } from '@celeriac/celery'
 import { AppError, messageOf, type Clock } from '@celeriac/core'
 import { newId, systemClock, type Logger } from '@celeriac/runtime'
 import type { ChordPart, ChordProgress, ResultBackend, StoredResult } from '../result-backend.ts'
 import { chordLeaseMs, resultExpiresMs, type ResultRetention } from '../retention.ts'
 import { Watchers, type OnMeta } from '../watchers.ts'
-import { connectRedis } from './connect-redis.ts'
+import { connectRedis, toRedisError } from './redis-connection.ts'
 import { MetaSubscriptions } from './meta-subscriptions.ts'
 import type { RedisClient, RedisServer } from './redis-client.ts'
-import { toRedisError } from './redis-error.ts'
-import { RedisKeys } from './redis-keys.ts'
-import { textOfStored } from './stored-text.ts'
 
 export interface RedisBackendOptions extends ResultRetention {
   readonly server: RedisServer
@@ -247,4 +246,43 @@ function partsOf(groupId: string, flat: readonly Buffer[]): readonly ChordPart[]
       parts.set(part.taskId, { ...part, groupId, groupIndex: score === 'inf' ? null : Number(score) })
   }
   return [...parts.values()]
+}
+
+/** What Celery 5.7 puts before a compressed result: this, the content type of the compression, and a NUL. */
+const compressedMark = Buffer.from('\0celery-compressed\0')
+
+/**
+ * The text of what lies in redis, decompressed where Celery's `result_compression` is in use.
+ * @throws AppError BROKER_CONTENT_REFUSED, BROKER_MESSAGE_MALFORMED
+ */
+export function textOfStored(stored: Buffer): string {
+  if (!stored.subarray(0, compressedMark.length).equals(compressedMark)) return stored.toString('utf8')
+  const typeEnd = stored.indexOf(0, compressedMark.length)
+  const contentType = stored.toString('utf8', compressedMark.length, Math.max(typeEnd, compressedMark.length))
+  const body = decompress(stored.subarray(typeEnd + 1), contentType, defaultSerializationLimits.maxBytes)
+  return new TextDecoder().decode(body)
+}
+
+/** Celery's names of keys. The channel on which a task's states are published is named like its key. */
+class RedisKeys {
+  readonly #prefix: string
+
+  /** @param prefix Celery's `global_keyprefix`: it gets an underscore unless it ends with one of `:_-.` */
+  constructor(prefix = '') {
+    this.#prefix = prefix === '' || /[:_\-.]$/.test(prefix) ? prefix : `${prefix}_`
+  }
+
+  task(taskId: string): string {
+    return `${this.#prefix}celery-task-meta-${taskId}`
+  }
+
+  group(groupId: string): string {
+    return `${this.#prefix}celery-taskset-meta-${groupId}`
+  }
+
+  /** The keys of a chord, as the scripts want them. */
+  chord(groupId: string): readonly string[] {
+    const group = this.group(groupId)
+    return ['.j', '.s', '.t', '.d', '.c', ''].map((suffix) => group + suffix)
+  }
 }

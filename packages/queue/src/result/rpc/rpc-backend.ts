@@ -10,9 +10,8 @@ import {
   type OutgoingMessage,
 } from '@celeriac/core'
 import { newId, type Logger } from '@celeriac/runtime'
-import type { ChordProgress, ResultBackend, StoredResult } from '../result-backend.ts'
+import { type ChordProgress, type ResultBackend, type StoredResult, unsupported } from '../result-backend.ts'
 import { resultExpiresMs, type ResultRetention } from '../retention.ts'
-import { unsupported } from '../unsupported.ts'
 import { Watchers, type OnMeta } from '../watchers.ts'
 import { ArrivedMetas } from './arrived-metas.ts'
 

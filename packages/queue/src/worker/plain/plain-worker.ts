@@ -1,5 +1,6 @@
 import { decodeTaskCall, pythonRepr, type TaskCall } from '@celeriac/celery'
-import type { Delivery, JsonObject } from '@celeriac/core'
+import type { Delivery, JsonObject, Instant } from '@celeriac/core'
+import { RecentMap } from '@celeriac/runtime'
 import { Destinations } from '../../destinations.ts'
 import { hasRevocationRecord, isSharedBackend } from '../../result/revocation-records.ts'
 import type { Room } from '../delivery/paced-consumer.ts'
@@ -17,7 +18,6 @@ import { HeldTasks } from './held-tasks.ts'
 import { createTaskMeters, type PlainTaskMetrics } from './metrics.ts'
 import { attemptOf, type PlainTask } from './plain-task.ts'
 import type { PlainTasksOptions } from './plain-tasks-options.ts'
-import { PostponedTasks } from './postponed-tasks.ts'
 import { Quarantine } from './quarantine.ts'
 import { RateLimits } from './rate-limit.ts'
 import type { TaskRegistry } from './registered-task.ts'
@@ -289,5 +289,28 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
       hard: call.timelimit[0] ?? set?.hard ?? task.options.timeLimit ?? timeLimit,
       soft: call.timelimit[1] ?? set?.soft ?? task.options.softTimeLimit ?? softTimeLimit,
     })
+  }
+}
+
+/** Older ones can be forgotten, because the tasks themselves are at the broker. */
+const remembered = 1_000
+
+/** Tasks that this node has sent back to the broker until they are due, as `inspect scheduled` shows them. */
+export class PostponedTasks {
+  readonly #byId = new RecentMap<string, { readonly dueAt: Instant; readonly shown: JsonObject }>(remembered)
+
+  add(id: string, dueAt: Instant, shown: JsonObject): void {
+    this.#byId.set(id, { dueAt, shown })
+  }
+
+  /** The task does not wait at the broker after all. */
+  delete(id: string): void {
+    this.#byId.delete(id)
+  }
+
+  /** Lists those that are not due yet. */
+  list(now: Instant): readonly JsonObject[] {
+    for (const [id, { dueAt }] of this.#byId) if (dueAt <= now) this.#byId.delete(id)
+    return [...this.#byId.values()].map(({ shown }) => shown)
   }
 }

@@ -1,6 +1,6 @@
 /** Entry of a child process or thread of a pool: loads the modules with the tasks, then runs one handler at a time. */
 import process from 'node:process'
-import { parentPort } from 'node:worker_threads'
+import { parentPort, Worker } from 'node:worker_threads'
 import { NotRegistered, wordsOf, type ResultTuple } from '@celeriac/celery'
 import { AppError } from '@celeriac/core'
 import { containHandlerErrors, type RunningHandler } from '../plain/current-task.ts'
@@ -17,7 +17,6 @@ import {
 } from './child-protocol.ts'
 import { abortReason, jobContext } from './job-context.ts'
 import { JobSignal } from './job-signal.ts'
-import { endWithParent } from './parent-watch.ts'
 import type { JobHost } from './task-pool.ts'
 
 const send = (frame: FromChild): void => {
@@ -125,4 +124,15 @@ if (parentPort === null) {
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT']) process.on(signal, () => undefined)
 } else {
   parentPort.on('message', (text) => onFrame(decodeFrame(String(text))))
+}
+
+/**
+ * Ends this process when its parent is gone. An idle child hears so by its channel; one that only computes hears nothing,
+ * and would go on for nobody. Hence a thread: the handler may keep the main one busy for ever.
+ */
+function endWithParent(): void {
+  const watch = `setInterval(() => {
+    if (process.ppid !== ${process.ppid}) process.kill(process.pid, 'SIGKILL')
+  }, 1_000)`
+  new Worker(watch, { eval: true, execArgv: [], env: {}, name: 'parent-watch' }).unref()
 }

@@ -1,4 +1,6 @@
 import { SoftTimeLimitExceeded, TaskRevokedError } from '@celeriac/celery'
+import { AppError } from '@celeriac/core'
+import { z } from 'zod'
 import { callSettings } from '../../canvas/call-settings.ts'
 import {
   dictOf,
@@ -6,8 +8,8 @@ import {
   RetryRequested,
   type TaskContext,
   type TaskRequest,
+  type RetryOptions,
 } from '../plain/task-context.ts'
-import { retryOptions } from '../plain/retry-options.ts'
 import type { JobSignal } from './job-signal.ts'
 import type { JobHost, KillReason } from './task-pool.ts'
 
@@ -29,6 +31,28 @@ const loggerProperty: PropertyDescriptor = {
   get(this: { readonly [hostKey]: JobHost }): TaskContext['logger'] {
     return this[hostKey].logger
   },
+}
+
+const retrySchema = z.strictObject({
+  countdown: z.number().optional(),
+  eta: z.date().optional(),
+  cause: z.unknown().optional(),
+  maxRetries: z.int().nonnegative().nullish(),
+  args: z.array(z.unknown()).optional(),
+  kwargs: z.record(z.string(), z.unknown()).optional(),
+  options: z.record(z.string(), z.unknown()).optional(),
+})
+
+/** What a handler asks for with `ctx.retry`. @throws AppError CONFIG_INVALID: a retry that is not as it was meant */
+function retryOptions(given: RetryOptions = {}): RetryOptions {
+  const parsed = retrySchema.safeParse(given)
+  if (!parsed.success)
+    throw new AppError('CONFIG_INVALID', 'the retry options are invalid', {
+      details: {
+        problems: parsed.error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`),
+      },
+    })
+  return given.options === undefined ? given : { ...given, options: callSettings(given.options) }
 }
 
 const retry: TaskContext['retry'] = (options) => {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { TaskCall } from '@celeriac/celery'
-import { derivedIds } from '../../../src/worker/plain/derived-ids.ts'
+import { derivedIds } from '../../../src/worker/plain/step-runner.ts'
 import { HeldTasks } from '../../../src/worker/plain/held-tasks.ts'
 import { keyOf } from '../../../src/worker/plain/plain-task.ts'
 import type { TaskOptions } from '../../../src/worker/plain/registered-task.ts'

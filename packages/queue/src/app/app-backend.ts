@@ -1,0 +1,53 @@
+import { defined } from '@celeriac/celery'
+import type { Broker } from '@celeriac/core'
+import type { Logger } from '@celeriac/runtime'
+import { readVariable } from '@celeriac/runtime/config'
+import { type OpenResultStore, backendFromUrl } from '../result/backend-from-url.ts'
+import type { ResultBackend } from '../result/result-backend.ts'
+import { RpcBackend, type RpcBackendOptions } from '../result/rpc/rpc-backend.ts'
+import type { CeleriacOptions } from './app-options.ts'
+
+/** The result backend that the options of an application name. */
+export function backendOf(options: CeleriacOptions, broker: Broker, logger: Logger): ResultBackend {
+  const { openResultStore = openPgResultStore, resultExpires, keyPrefix, clock } = options
+  const { backend = defaultBackendUrl() } = options
+  if (typeof backend !== 'string') return backend
+  const retention =
+    resultExpires === undefined
+      ? {}
+      : { resultExpiresMs: resultExpires === null ? null : resultExpires * 1_000 }
+  if (backend === 'rpc://' && typeof options.broker === 'string')
+    return new OwnRpcBackend({ ...retention, broker, logger })
+  const context = { ...retention, ...defined({ keyPrefix, clock }), broker, logger, openResultStore }
+  return backendFromUrl(backend, context)
+}
+
+/**
+ * Where results live when the application does not say: in the database of the platform, where there is one; else they
+ * come back to the caller.
+ */
+const defaultBackendUrl = (): string => {
+  const url = readVariable(process.env, 'CELERIAC_DATABASE_URL')
+  return url === undefined || url === '' ? 'rpc://' : url
+}
+
+/** Loaded on demand: with another backend an application needs no database driver. */
+const openPgResultStore: OpenResultStore = async (options) => {
+  const { createPgTaskResultStore } = await import('@celeriac/store')
+  return createPgTaskResultStore(options)
+}
+
+/** An `rpc://` backend that connects its application: a worker that starts it has a way to answer. */
+class OwnRpcBackend extends RpcBackend {
+  readonly #broker: RpcBackendOptions['broker']
+
+  constructor(options: RpcBackendOptions) {
+    super(options)
+    this.#broker = options.broker
+  }
+
+  override async start(): Promise<void> {
+    await this.#broker.start()
+    await super.start()
+  }
+}
