@@ -31,12 +31,17 @@ export interface ControlMessage {
   readonly replyTo: { readonly exchange: string; readonly routingKey: string } | null
 }
 
-const encodeBroadcast = (exchange: string, method: string, given: JsonObject): OutgoingMessage => ({
+/** The address and content type of a JSON message for every queue of a fanout exchange, of which there may be none. */
+export const jsonBroadcast = (exchange: string): Omit<OutgoingMessage, 'body'> => ({
   exchange,
   routingKey: '',
   mandatory: false,
   contentType: 'application/json',
   contentEncoding: 'utf-8',
+})
+
+const encodeBroadcast = (exchange: string, method: string, given: JsonObject): OutgoingMessage => ({
+  ...jsonBroadcast(exchange),
   headers: { clock: 0, expires: 0 },
   body: encodeJsonBody({ method, arguments: given, destination: null, pattern: null, matcher: null }),
 })

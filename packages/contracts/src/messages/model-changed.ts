@@ -1,3 +1,4 @@
+import { jsonBroadcast } from '@celeriac/celery/protocol'
 import type { Delivery, OutgoingMessage } from '@celeriac/core'
 import { z } from 'zod'
 import { decodeJson, encodeJson, parseWith } from './json-body.ts'
@@ -17,12 +18,8 @@ export type ModelChanged = z.output<typeof modelChangedSchema>
 
 /** A broadcast to all schedulers and predict workers. Neither mandatory nor persistent: what is lost is found again. */
 export const encodeModelChanged = (exchange: string, change: ModelChanged): OutgoingMessage => ({
-  exchange,
-  routingKey: '',
-  mandatory: false,
+  ...jsonBroadcast(exchange),
   persistent: false,
-  contentType: 'application/json',
-  contentEncoding: 'utf-8',
   type: modelChangedMessageType,
   body: encodeJson(change),
 })

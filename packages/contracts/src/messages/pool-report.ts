@@ -1,3 +1,4 @@
+import { jsonBroadcast } from '@celeriac/celery/protocol'
 import { isAppError, type Delivery, type Demand, type OutgoingMessage } from '@celeriac/core'
 import { z } from 'zod'
 import { decodeJson, encodeJson } from './json-body.ts'
@@ -50,11 +51,7 @@ const reportSchema = z.object({
 })
 
 export const encodePoolReport = (exchange: string, report: PoolReport): OutgoingMessage => ({
-  exchange,
-  routingKey: '',
-  mandatory: false,
-  contentType: 'application/json',
-  contentEncoding: 'utf-8',
+  ...jsonBroadcast(exchange),
   type: poolReportType,
   body: encodeJson(report),
 })

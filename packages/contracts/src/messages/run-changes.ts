@@ -1,3 +1,4 @@
+import { jsonBroadcast } from '@celeriac/celery/protocol'
 import type { Delivery, OutgoingMessage } from '@celeriac/core'
 import { z } from 'zod'
 import { operatorChangeSchema, runChangeSchema } from '../http/run-events.ts'
@@ -20,17 +21,9 @@ const bodySchema = z.object({ runs: z.array(z.looseObject({ run: z.looseObject({
  * the database. `body` is JSON, `{"runs": [RunChanges, …]}`; the sender sees to its size.
  */
 export const encodeRunChanges = (exchange: string, body: Uint8Array): OutgoingMessage => ({
-  ...broadcast(exchange),
+  ...jsonBroadcast(exchange),
   type: runChangesMessageType,
   body,
-})
-
-const broadcast = (exchange: string) => ({
-  exchange,
-  routingKey: '',
-  mandatory: false,
-  contentType: 'application/json',
-  contentEncoding: 'utf-8',
 })
 
 export const isRunChanges = (delivery: Delivery): boolean => delivery.type === runChangesMessageType
@@ -47,7 +40,7 @@ const watchedSchema = z.object({ runs: z.array(z.string()) })
 
 /** Asks all schedulers to broadcast the changes of these runs for a while; to be said again before that ends. */
 export const encodeRunsWatched = (exchange: string, runIds: readonly string[]): OutgoingMessage => ({
-  ...broadcast(exchange),
+  ...jsonBroadcast(exchange),
   type: runsWatchedMessageType,
   body: encodeJson({ runs: [...runIds] }),
 })

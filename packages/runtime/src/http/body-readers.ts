@@ -129,9 +129,10 @@ const tooLarge = (maxBytes: number): AppError =>
 
 const decoder = new TextDecoder('utf-8', { fatal: true })
 
-function decodeUtf8(bytes: Buffer): string {
+/** The text of a body. Throws VALIDATION_BODY_INVALID. */
+export function decodeUtf8(bytes: Uint8Array): string {
   // Of ASCII all decoders make the same, and this one is the fastest.
-  if (isAscii(bytes)) return bytes.toString('latin1')
+  if (isAscii(bytes)) return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1')
   try {
     return decoder.decode(bytes)
   } catch (cause) {
@@ -139,15 +140,19 @@ function decodeUtf8(bytes: Buffer): string {
   }
 }
 
-function parseJson(text: string, isSecret = false): JsonValue {
+/** Throws VALIDATION_BODY_INVALID. */
+export function parseJson(text: string, isSecret = false): JsonValue {
   try {
     return JSON.parse(text) as JsonValue
   } catch (cause) {
     // What the parser says quotes the text.
     if (isSecret) throw new AppError('VALIDATION_BODY_INVALID', 'the request body is not JSON')
-    throw new AppError('VALIDATION_BODY_INVALID', 'the request body is not JSON', {
-      cause,
-      details: { reason: cause instanceof Error ? cause.message.slice(0, 200) : '' },
-    })
+    throw bodyNotJson(cause)
   }
 }
+
+export const bodyNotJson = (cause: unknown): AppError =>
+  new AppError('VALIDATION_BODY_INVALID', 'the request body is not JSON', {
+    cause,
+    details: { reason: cause instanceof Error ? cause.message.slice(0, 200) : '' },
+  })

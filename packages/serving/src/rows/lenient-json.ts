@@ -1,5 +1,4 @@
-import { AppError } from '@celeriac/core'
-import { checkJsonDepth, decodeUtf8 } from '@celeriac/runtime/http'
+import { bodyNotJson, checkJsonDepth, decodeUtf8 } from '@celeriac/runtime/http'
 
 /**
  * JSON as Python writes it: `NaN` and `Infinity`, which JSON has not, are what pandas and numpy make of missing and
@@ -21,10 +20,7 @@ function parseText(text: string): unknown {
     } catch {
       // The first complaint is about what was sent.
     }
-    throw new AppError('VALIDATION_BODY_INVALID', 'the request body is not JSON', {
-      cause,
-      details: { reason: cause instanceof Error ? cause.message.slice(0, 200) : '' },
-    })
+    throw bodyNotJson(cause)
   }
 }
 

@@ -1,7 +1,7 @@
 import { documentBodySchema, type ProblemView } from '@celeriac/contracts'
 import { AppError } from '@celeriac/core'
 import { decodeText, unreadableText, type Problem } from '@celeriac/dag'
-import { checkInput } from '@celeriac/runtime/http'
+import { checkInput, parseJson } from '@celeriac/runtime/http'
 
 /** A DAG document as it came in: not looked at yet, because that takes long when it is large. */
 export interface SentDocument {
@@ -29,18 +29,6 @@ export function readSentDocument(sent: SentDocument): { readonly source: string;
   if (!sent.isEnclosed) return { source: decoded.text }
   const { source, name } = checkInput(documentBodySchema, parseJson(decoded.text), 'body')
   return { source, ...(name === undefined ? {} : { name }) }
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text)
-  } catch (cause) {
-    const reason = cause instanceof Error ? cause.message.slice(0, 200) : ''
-    throw new AppError('VALIDATION_BODY_INVALID', 'the request body is not JSON', {
-      cause,
-      details: { reason },
-    })
-  }
 }
 
 /** A problem of a document as clients see it. */

@@ -14,3 +14,13 @@ export function formatPath(path: DocumentPath): string {
   }
   return text
 }
+
+/** The value at the end of a path. Undefined if a step is missing or only inherited. */
+export function valueAt(root: unknown, path: DocumentPath): unknown {
+  let current = root
+  for (const step of path) {
+    if (typeof current !== 'object' || current === null || !Object.hasOwn(current, step)) return undefined
+    current = (current as Readonly<Record<string, unknown>>)[step]
+  }
+  return current
+}

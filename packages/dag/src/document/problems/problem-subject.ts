@@ -1,4 +1,4 @@
-import type { DocumentPath } from './document-path.ts'
+import { type DocumentPath, valueAt } from './document-path.ts'
 import type { ProblemSubject } from './problem.ts'
 
 /** A longer text names nothing, and would be repeated in every problem. */
@@ -34,12 +34,3 @@ function subjectOfEdge(source: string, path: DocumentPath, document: unknown): P
     return { operator_id: source }
   return { operator_id: target, ...(key === 'target_index' && portAt('input')) }
 }
-
-const valueAt = (root: unknown, path: DocumentPath): unknown =>
-  path.reduce(
-    (value, step) =>
-      typeof value === 'object' && value !== null && Object.hasOwn(value, step)
-        ? (value as Record<string, unknown>)[step]
-        : undefined,
-    root,
-  )

@@ -1,7 +1,7 @@
 import type { JsonValue } from '@celeriac/core'
 import type { z } from 'zod'
 import { show, typeNameOf } from '../../values/show-value.ts'
-import type { DocumentPath } from './document-path.ts'
+import { type DocumentPath, valueAt } from './document-path.ts'
 import type { ProblemList } from './problem-list.ts'
 
 type Issue = z.core.$ZodIssue
@@ -32,19 +32,10 @@ export function checkSchema<S extends z.ZodType>(
   return null
 }
 
-function valueAt(value: JsonValue, steps: readonly PropertyKey[]): JsonValue | undefined {
-  let current: JsonValue | undefined = value
-  for (const step of steps) {
-    if (typeof current !== 'object' || current === null || !Object.hasOwn(current, step)) return undefined
-    current = (current as Readonly<Record<PropertyKey, JsonValue>>)[step]
-  }
-  return current
-}
-
 function addIssue(issue: Issue, value: JsonValue, base: DocumentPath, problems: ProblemList): void {
   const steps = issue.path as readonly (string | number)[]
   const path = [...base, ...steps]
-  const given = valueAt(value, steps)
+  const given = valueAt(value, steps) as JsonValue | undefined
   const name = String(steps.at(-1) ?? base.at(-1) ?? 'the value')
   if (given === undefined) {
     problems.add({ code: 'missing_key', message: `${name} is required`, path })
