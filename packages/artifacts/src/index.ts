@@ -24,7 +24,7 @@ export { type ArtifactStore, guard, walk } from './artifact-store.ts'
 export { type IncomingFile, receiveFile, type WrittenFile } from './dataset-files.ts'
 export { deploymentArchive, findDeploymentFiles } from './deployment-archive.ts'
 export { type JobFile, JobFolder } from './job-folder.ts'
-export { attemptTag, createLogWriter, type LogWriter, type LogWriterOptions } from './logs/log-writer.ts'
+export { createLogWriter, type LogWriter, type LogWriterOptions } from './logs/log-writer.ts'
 export {
   type LogPage,
   type LogPageQuery,

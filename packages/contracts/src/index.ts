@@ -59,7 +59,6 @@ export {
   type DecodedText,
   type DocumentSchedule,
   type ScheduleSettingsInput,
-  timeZoneWarning,
   dueTimesOf,
   catchUpKinds,
   scheduleDefaults,

@@ -55,7 +55,6 @@ export {
 export { type ParamViolation, violationsOf } from './manifest/param-violations.ts'
 export { paramsValidatorOf, writeSchemaModule } from './manifest/params-validator.ts'
 export { type BindingFault, bindParameters, bindPlan } from './parameters/bind-parameters.ts'
-export { fromJson, givenParametersSchema } from './parameters/parameter-value.ts'
 export {
   cpuForm,
   isLabelText,
@@ -69,12 +68,7 @@ export {
 export type { DocumentSchedule, ScheduleSettingsInput } from './schedule/document-schedule.ts'
 export { dueTimesOf } from './schedule/due-times.ts'
 export { runTimes, type Timetable, timetableOf } from './schedule/run-times.ts'
-export {
-  catchUpKinds,
-  scheduleDefaults,
-  scheduleSettingFields,
-  scheduleSettingsWithDefaults,
-} from './schedule/schedule-settings.ts'
+export { catchUpKinds, scheduleDefaults } from './schedule/schedule-settings.ts'
 export { type ScheduleSpec, scheduleSpecSchema, storedScheduleSpecSchema } from './schedule/schedule-spec.ts'
 export { timeZoneWarning } from './schedule/time-zone-name.ts'
 export { show } from './values/show-value.ts'

@@ -1,8 +1,6 @@
 import { paramsValidatorOf } from '../manifest/params-validator.ts'
 import { checkDagDocument, type CheckDagOptions, type DagParseResult } from './check-dag-document.ts'
 
-export type { DagParseResult } from './check-dag-document.ts'
-
 export type ParseDagOptions = Omit<CheckDagOptions, 'validatorOf'>
 
 /**
