@@ -38,10 +38,6 @@ export class ResidentModels<T> {
     return this.#models.has(uri)
   }
 
-  bytesOf(uri: string): number | undefined {
-    return this.#models.get(uri)?.bytes
-  }
-
   /** The model, which counts as used now. */
   use(uri: string): T | undefined {
     const resident = this.#models.get(uri)
