@@ -1,4 +1,5 @@
 import type { Command } from 'commander'
+import { once } from 'node:events'
 import { clientConfigSchema } from './config.ts'
 import type { ExitReason } from './exit-codes.ts'
 import type { Io } from './io.ts'
@@ -49,4 +50,9 @@ export function printResult(
   if (json === true) return printJson(io, value)
   const text = describe()
   for (const line of typeof text === 'string' ? [text] : text) io.out(line)
+}
+
+/** Resolves when the user presses Ctrl-C. */
+export async function untilAborted(signal: AbortSignal): Promise<void> {
+  if (!signal.aborted) await once(signal, 'abort')
 }

@@ -2,9 +2,7 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { z } from 'zod'
 import { CliFault } from '../cli-fault.ts'
-import { jsonOf } from './json-of.ts'
-import { writeOwnerFile } from './owner-file.ts'
-import { userFolder } from './user-folder.ts'
+import { jsonOf, writeOwnerFile, userFolder } from './user-files.ts'
 
 const contextSchema = z.object({
   server: z.string(),

@@ -1,8 +1,7 @@
 import { readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { z } from 'zod'
-import { jsonOf } from './json-of.ts'
-import { writeOwnerFile } from './owner-file.ts'
+import { jsonOf, writeOwnerFile } from './user-files.ts'
 
 const loginFileSchema = z.object({
   server: z.string(),

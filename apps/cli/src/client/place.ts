@@ -4,7 +4,7 @@ import type { RemoteFlags } from '../cli.ts'
 import { CliFault, usageFault } from '../cli-fault.ts'
 import { clientConfigSchema, readSettings } from '../config.ts'
 import { readContexts, type Context, type Contexts } from './contexts-file.ts'
-import { userFolder } from './user-folder.ts'
+import { userFolder } from './user-files.ts'
 
 /** The server that a command talks to, and where what it needs for that is kept. */
 export interface Place {

@@ -4,8 +4,7 @@ import { Option } from 'commander'
 import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { backfillSummary, backfillTable } from '../output/backfill-lines.ts'
-import { paramOption, type ParamFlags } from './param-option.ts'
-import { wholeNumber } from './runs.ts'
+import { paramOption, type ParamFlags, wholeNumber } from './options.ts'
 import { whenOf, type AddFlags } from './schedule-body.ts'
 
 interface BackfillFlags

@@ -5,7 +5,7 @@ import { join, resolve } from 'node:path'
 import type { BackupProgress } from '../backup/backup.ts'
 import type { Backup } from '../backup/manifest.ts'
 import { CliFault } from '../cli-fault.ts'
-import { printJson, printResult, withJson, type AddCommands } from '../cli.ts'
+import { printResult, withJson, type AddCommands } from '../cli.ts'
 import { readSettings } from '../config.ts'
 import type { Io } from '../io.ts'
 import { closeNewFiles } from '../services/data-directory.ts'
@@ -45,11 +45,10 @@ export const backupCommands: AddCommands = (program, { io }) => {
     .argument('<folder>', 'a folder created by `celeriac backup`')
     .action(async (folder: string, flags: Flags) => {
       const backup = await carryOut('restoreBackup', folder, flags, io)
-      if (flags['json'] === true) printJson(io, backup)
-      else {
-        io.out(`restored ${sizeText(backup)}, as of ${backup.created_at}`)
-        io.out('next: celeriac migrate, then start the services')
-      }
+      printResult(io, flags, backup, () => [
+        `restored ${sizeText(backup)}, as of ${backup.created_at}`,
+        'next: celeriac migrate, then start the services',
+      ])
     })
 }
 

@@ -4,7 +4,7 @@ import { withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { writeWhole } from '../client/download-file.ts'
 import { collect } from '../setting-options.ts'
-import { wholeNumber } from './runs.ts'
+import { wholeNumber } from './options.ts'
 import { showSubmitted } from './train.ts'
 
 interface BatchFlags extends RemoteFlags {

@@ -1,5 +1,5 @@
 import { Argument, type Command, type Option } from 'commander'
-import { printJson, withJson, type AddCommands } from '../cli.ts'
+import { withJson, type AddCommands, printResult } from '../cli.ts'
 
 const shells = ['bash', 'zsh', 'fish'] as const
 type Shell = (typeof shells)[number]
@@ -11,10 +11,9 @@ export const completionCommand: AddCommands = (program, { io }) => {
       'print a shell completion script; in ~/.bashrc or ~/.zshrc: eval "$(celeriac completion bash)"',
     )
     .addArgument(new Argument('<shell>', 'the shell').choices([...shells]))
-    .action((shell: Shell, { json }: { readonly json?: boolean }) => {
+    .action((shell: Shell, flags: { readonly json?: boolean }) => {
       const script = scripts[shell](program)
-      if (json === true) printJson(io, { shell, script })
-      else io.out(script)
+      printResult(io, flags, { shell, script }, () => script)
     })
 }
 

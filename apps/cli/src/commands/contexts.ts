@@ -1,29 +1,25 @@
 import { resolve } from 'node:path'
-import { printJson, withJson, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
+import type { z } from 'zod'
+import { printJson, withJson, withServer, type AddCommands, type RemoteFlags, printResult } from '../cli.ts'
 import { usageFault } from '../cli-fault.ts'
 import { readContexts, writeContexts, type Contexts } from '../client/contexts-file.ts'
 import { findContext } from '../client/place.ts'
 import { clientConfigSchema, readSettings } from '../config.ts'
 import type { Io } from '../io.ts'
 import { renderTable } from '../output/table.ts'
+import type { contextSchema } from '../json-schemas.ts'
 
-interface ContextRow {
-  readonly name: string
-  readonly server: string
-  readonly data_dir: string | null
-  readonly is_current: boolean
-}
+type ContextRow = z.output<typeof contextSchema>
 
 export const contextCommands: AddCommands = (program, { io }) => {
   const context = program.command('context').description('manage named servers, and choose the default one')
 
   withJson(context.command('list'))
     .description('list the named servers')
-    .action(async ({ json }: RemoteFlags) => {
+    .action(async (flags: RemoteFlags) => {
       const rows = rowsOf(await readContexts())
-      if (json === true) printJson(io, { items: rows })
-      else
-        io.out(contextTable(rows, io) || 'no contexts; add one with celeriac context add NAME --server URL')
+      const none = 'no contexts; add one with celeriac context add NAME --server URL'
+      printResult(io, flags, { items: rows }, () => contextTable(rows, io) || none)
     })
 
   withServer(context.command('add'))
@@ -57,17 +53,13 @@ export const contextCommands: AddCommands = (program, { io }) => {
   withJson(context.command('remove'))
     .description('remove a context; your login to its server is kept')
     .argument('<name>', 'name of the context')
-    .action(async (name: string, { json }: RemoteFlags) => {
+    .action(async (name: string, flags: RemoteFlags) => {
       const before = await readContexts()
       findContext(before, name)
       const { [name]: _removed, ...contexts } = before.contexts
       await writeContexts({ current: before.current === name ? null : before.current, contexts })
-      if (json === true)
-        printJson(
-          io,
-          rowsOf(before).find((row) => row.name === name),
-        )
-      else io.out(`forgot ${name}`)
+      const removed = rowsOf(before).find((row) => row.name === name)
+      printResult(io, flags, removed, () => `forgot ${name}`)
     })
 }
 

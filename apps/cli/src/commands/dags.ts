@@ -8,22 +8,18 @@ import { planTable } from '../output/plan-table.ts'
 import { problemLines } from '../output/problem-lines.ts'
 import { documentScheduleLine } from '../output/schedule-tables.ts'
 import { renderTable } from '../output/table.ts'
-import { withPage, type PageFlags } from './page-options.ts'
-import { paramOption, type ParamFlags } from './param-option.ts'
-import { poolOption, priorityOption } from './pool-options.ts'
+import { withPage, type PageFlags, paramOption, poolOption, priorityOption, wholeNumber } from './options.ts'
 import { readInput } from './read-input.ts'
-import { selectionOf, withSelection, type SelectionFlags } from './selection-options.ts'
-import { showSubmittedRun, wholeNumber } from './runs.ts'
+import { selectionOf, withSelection } from './selection-options.ts'
+import { showSubmittedRun, type SubmitFlags } from './runs.ts'
 
 interface VersionFlags extends RemoteFlags {
   readonly version?: number
 }
 
-interface RunFlags extends VersionFlags, ParamFlags, SelectionFlags {
-  readonly watch?: boolean
-  readonly idempotencyKey?: string
-  readonly pool?: string
-  readonly priority?: number
+interface RegisterFlags extends RemoteFlags {
+  readonly name?: string
+  readonly baseVersion?: number
 }
 
 const dagArgument = ['<dag>', 'name or id of the DAG'] as const
@@ -78,27 +74,22 @@ export const dagCommands: AddCommands = (program, cli) => {
       'fail unless this is still the newest version; 0 requires a new DAG',
       wholeNumber,
     )
-    .action(
-      async (
-        file: string,
-        flags: RemoteFlags & { readonly name?: string; readonly baseVersion?: number },
-      ) => {
-        const client = await connect(flags)
-        const document = await readInput(file)
-        const query = { name: flags.name, base_version: flags.baseVersion }
-        const registered = await aboutFile(file, client.registerDag(document, query))
-        if (flags.json === true) {
-          printJson(io, registered)
-          return
-        }
-        for (const line of problemLines(registered.warnings, file, io)) io.err(line)
-        const schedule = documentScheduleLine(registered.schedule)
-        if (schedule !== null) io.err(schedule)
-        const { name, version, is_new: isNew } = registered
-        io.out(`${name} v${version}${isNew ? '' : ' (unchanged)'}`)
-        io.out(`run it with: celeriac dags run ${name}`)
-      },
-    )
+    .action(async (file: string, flags: RegisterFlags) => {
+      const client = await connect(flags)
+      const document = await readInput(file)
+      const query = { name: flags.name, base_version: flags.baseVersion }
+      const registered = await aboutFile(file, client.registerDag(document, query))
+      if (flags.json === true) {
+        printJson(io, registered)
+        return
+      }
+      for (const line of problemLines(registered.warnings, file, io)) io.err(line)
+      const schedule = documentScheduleLine(registered.schedule)
+      if (schedule !== null) io.err(schedule)
+      const { name, version, is_new: isNew } = registered
+      io.out(`${name} v${version}${isNew ? '' : ' (unchanged)'}`)
+      io.out(`run it with: celeriac dags run ${name}`)
+    })
 
   withSelection(withServer(dags.command('run')))
     .description('run a registered DAG')
@@ -109,7 +100,7 @@ export const dagCommands: AddCommands = (program, cli) => {
     .addOption(poolOption())
     .addOption(priorityOption())
     .option('--idempotency-key <key>', 'submitting again with the same key starts nothing new')
-    .action(async (name: string, flags: RunFlags) => {
+    .action(async (name: string, flags: VersionFlags & SubmitFlags) => {
       const client = await connect(flags)
       const body = { version: flags.version, parameters: flags.param, ...(await selectionOf(client, flags)) }
       if (flags.plan === true) {

@@ -17,7 +17,7 @@ import type { Io } from '../io.ts'
 import { localTime } from '../output/duration.ts'
 import { renderTable } from '../output/table.ts'
 import { collect } from '../setting-options.ts'
-import { wholeNumber } from './runs.ts'
+import { wholeNumber } from './options.ts'
 
 interface GenerateFlags {
   readonly json?: boolean
@@ -69,15 +69,10 @@ export const datasetCommands: AddCommands = (program, { io }) => {
     .action(async (id: number, flags: RemoteFlags) => {
       const client = await connect(flags)
       const dataset = await client.getDataset(id)
-      if (flags.json === true) printJson(io, dataset)
-      else {
-        const parts = [
-          datasetTable([dataset], io),
-          columnTable(dataset, io),
-          readingLines(dataset, io).join('\n'),
-        ]
-        io.out(parts.join('\n\n').trimEnd())
-      }
+      printResult(io, flags, dataset, () => {
+        const reading = readingLines(dataset, io).join('\n')
+        return [datasetTable([dataset], io), columnTable(dataset, io), reading].join('\n\n').trimEnd()
+      })
     })
 
   withServer(datasets.command('remove'))

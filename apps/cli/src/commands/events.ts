@@ -1,9 +1,9 @@
-import { withJson, type AddCommands } from '../cli.ts'
+import { withJson, type AddCommands, untilAborted } from '../cli.ts'
 import { taskClientConfigSchema } from '../config.ts'
 import { withSettings } from '../setting-options.ts'
 import { countOption } from '../tasks/target-options.ts'
 import { withTaskApp } from '../tasks/task-app.ts'
-import { EventLines, eventScreenOutlet, interrupted } from '../watch/event-outlet.ts'
+import { EventLines, eventScreenOutlet } from '../watch/event-outlet.ts'
 
 interface EventFlags {
   readonly enable?: boolean
@@ -37,7 +37,7 @@ export const eventsCommand: AddCommands = (program, cli) => {
             },
           })
           if (enable) await app.control.enableEvents()
-          await Promise.race([hasEnough, interrupted(signal)])
+          await Promise.race([hasEnough, untilAborted(signal)])
           await receiver.stop()
         })
       } finally {

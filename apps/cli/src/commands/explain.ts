@@ -6,7 +6,7 @@ import type { Io } from '../io.ts'
 import { oneLine } from '../output/legible.ts'
 import { stateColumn, stateSign, stateStyle } from '../output/state-style.ts'
 import { renderTable } from '../output/table.ts'
-import { wholeNumber } from './runs.ts'
+import { wholeNumber } from './options.ts'
 
 interface ExplainFlags extends RemoteFlags {
   readonly limit: number

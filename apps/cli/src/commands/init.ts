@@ -2,7 +2,7 @@ import { Argument } from 'commander'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
-import { printJson, withJson, type AddCommands } from '../cli.ts'
+import { withJson, type AddCommands, printResult } from '../cli.ts'
 import { refuseExisting, shellWord, writeNewFile } from './new-file.ts'
 
 const folder = join(import.meta.dirname, '../../templates')
@@ -31,11 +31,7 @@ export const initCommand: AddCommands = (program, { io }) => {
       refuseExisting(data)
       await writeNewFile(document, await readFile(join(folder, `${name}.yaml`)))
       await writeNewFile(data, gunzipSync(await readFile(join(folder, `${sample}.csv.gz`))))
-      if (flags.json === true) {
-        printJson(io, { document, data, dataset_id: id })
-        return
-      }
-      for (const line of [
+      printResult(io, flags, { document, data, dataset_id: id }, () => [
         `wrote ${document} and ${data}`,
         '',
         'Next, with a platform running (celeriac standalone, in another terminal):',
@@ -44,6 +40,5 @@ export const initCommand: AddCommands = (program, { io }) => {
         '',
         'For your own data, change data_id and the column names in the document.',
       ])
-        io.out(line)
     })
 }

@@ -5,7 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { withServer, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { runArgument, runIdOf } from '../client/run-reference.ts'
-import { wholeNumber } from './runs.ts'
+import { wholeNumber } from './options.ts'
 
 interface LogFlags extends RemoteFlags {
   readonly follow?: boolean

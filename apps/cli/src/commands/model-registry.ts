@@ -8,8 +8,7 @@ import { asFileName, writeWhole } from '../client/download-file.ts'
 import { driftLines } from '../output/drift-lines.ts'
 import { oneLine } from '../output/legible.ts'
 import { changeTable, modelLines, stateLines } from '../output/model-tables.ts'
-import { withPage, type PageFlags } from './page-options.ts'
-import { wholeNumber } from './runs.ts'
+import { withPage, type PageFlags, wholeNumber } from './options.ts'
 
 interface VersionFlags extends RemoteFlags {
   readonly version?: number

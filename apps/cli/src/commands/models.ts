@@ -10,7 +10,7 @@ import { collect } from '../setting-options.ts'
 import { addRegisterCommand } from './model-register.ts'
 import { addRegistryCommands } from './model-registry.ts'
 import { jsonOption, readInput } from './read-input.ts'
-import { wholeNumber } from './runs.ts'
+import { wholeNumber } from './options.ts'
 
 interface PredictFlags extends RemoteFlags {
   readonly row: readonly string[]

@@ -5,7 +5,7 @@ import { printResult, withServer, type AddCommands, type RemoteFlags } from '../
 import { connect } from '../client/connect.ts'
 import { runIdOf } from '../client/run-reference.ts'
 import { notificationLines, targetTable } from '../output/notification-tables.ts'
-import { withPage, type PageFlags } from './page-options.ts'
+import { withPage, type PageFlags } from './options.ts'
 
 interface ListFlags extends PageFlags {
   readonly state?: string

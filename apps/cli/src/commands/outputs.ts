@@ -1,5 +1,6 @@
 import { downloadFormats, type OutputView } from '@celeriac/contracts/http'
 import { Option, type Command } from 'commander'
+import type { z } from 'zod'
 import { printJson, printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { asFileName, writeWhole } from '../client/download-file.ts'
@@ -7,7 +8,8 @@ import { runArgument, runIdOf } from '../client/run-reference.ts'
 import type { Io } from '../io.ts'
 import { renderTable } from '../output/table.ts'
 import { cellText } from '../output/cell-text.ts'
-import { wholeNumber } from './runs.ts'
+import type { outputListSchema } from '../json-schemas.ts'
+import { wholeNumber } from './options.ts'
 
 interface OutputFlags extends RemoteFlags {
   readonly port: number
@@ -92,13 +94,7 @@ export const outputCommands: AddCommands = (program, { io }) => {
     })
 }
 
-interface WrittenOutput {
-  readonly operator: string
-  readonly port: number
-  readonly type: string
-  readonly rows: number | null
-  readonly uri: string
-}
+type WrittenOutput = z.output<typeof outputListSchema>['items'][number]
 
 const listTable = (outputs: readonly WrittenOutput[], io: Io): string =>
   renderTable<WrittenOutput>(

@@ -1,7 +1,7 @@
-import { printJson, withJson, type AddCommands } from '../cli.ts'
+import { withJson, type AddCommands, printResult } from '../cli.ts'
 import { usageFault } from '../cli-fault.ts'
 import { taskClientConfigSchema } from '../config.ts'
-import { renderTable } from '../output/table.ts'
+import { renderTable, type Column } from '../output/table.ts'
 import { withSettings } from '../setting-options.ts'
 import { withTaskApp } from '../tasks/task-app.ts'
 
@@ -9,6 +9,11 @@ interface PurgeFlags {
   readonly force?: boolean
   readonly json?: boolean
 }
+
+const columns: readonly Column<{ queue: string; messages: number }>[] = [
+  { title: 'queue', value: ({ queue }) => queue },
+  { title: 'dropped', align: 'right', value: ({ messages }) => String(messages) },
+]
 
 export const purgeCommand: AddCommands = (program, { io }) => {
   withSettings(withJson(program.command('purge')), taskClientConfigSchema)
@@ -27,17 +32,6 @@ export const purgeCommand: AddCommands = (program, { io }) => {
           [...new Set(queues)].map(async (queue) => ({ queue, messages: await app.purge([queue]) })),
         ),
       )
-      if (flags.json === true) printJson(io, { queues: purged })
-      else
-        io.out(
-          renderTable(
-            [
-              { title: 'queue', value: ({ queue }) => queue },
-              { title: 'dropped', align: 'right', value: ({ messages }) => String(messages) },
-            ],
-            purged,
-            io,
-          ),
-        )
+      printResult(io, flags, { queues: purged }, () => renderTable(columns, purged, io))
     })
 }

@@ -1,7 +1,7 @@
 import type { Client, QueryOf } from '@celeriac/client'
 import type { RunView, SubmittedRunView } from '@celeriac/contracts/http'
 import { runStates } from '@celeriac/core'
-import { InvalidArgumentError, Option } from 'commander'
+import { Option } from 'commander'
 import { printJson, printResult, withServer, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { runArgument, runIdOf } from '../client/run-reference.ts'
@@ -13,33 +13,30 @@ import { problemLines } from '../output/problem-lines.ts'
 import { contextLines, failureLines, operatorTable, runHeadline, runListTable } from '../output/run-table.ts'
 import { documentScheduleLine } from '../output/schedule-tables.ts'
 import { followRun } from '../watch/watch-run.ts'
-import { paramOption, type ParamFlags } from './param-option.ts'
-import { poolOption, priorityOption } from './pool-options.ts'
+import {
+  paramOption,
+  type ParamFlags,
+  poolOption,
+  priorityOption,
+  wholeNumber,
+  type PageFlags,
+} from './options.ts'
 import { readInput } from './read-input.ts'
 import { selectionOf, withSelection, type SelectionFlags } from './selection-options.ts'
 
-interface RunFlags extends RemoteFlags, ParamFlags, SelectionFlags {
+export interface SubmitFlags extends RemoteFlags, ParamFlags, SelectionFlags {
   readonly watch?: boolean
-  readonly name?: string
   readonly idempotencyKey?: string
   readonly pool?: string
   readonly priority?: number
 }
 
-interface ListFlags extends RemoteFlags {
+interface ListFlags extends PageFlags {
   readonly dag?: string
   readonly submittedBy?: string
   readonly from?: string
   readonly until?: string
-  readonly limit: number
-  readonly cursor?: string
   readonly state?: string
-}
-
-export const wholeNumber = (text: string): number => {
-  const value = Number(text)
-  if (Number.isInteger(value) && value >= 0) return value
-  throw new InvalidArgumentError('expected a whole number')
 }
 
 export const runCommands: AddCommands = (program, cli) => {
@@ -53,7 +50,7 @@ export const runCommands: AddCommands = (program, cli) => {
     .addOption(poolOption())
     .addOption(priorityOption())
     .option('--idempotency-key <key>', 'submitting again with the same key starts nothing new')
-    .action(async (file: string, flags: RunFlags) => {
+    .action(async (file: string, flags: SubmitFlags & { readonly name?: string }) => {
       const client = await connect(flags)
       const document = await readInput(file)
       const query = { name: flags.name, parameters: flags.param, ...(await selectionOf(client, flags)) }
@@ -100,7 +97,7 @@ export const runCommands: AddCommands = (program, cli) => {
     .description('show a run and its operators')
     .argument(...runArgument)
     .option('-w, --watch', 'follow the run until it finishes; exit code 1 unless it succeeds')
-    .action(async (given: string, flags: RunFlags) => {
+    .action(async (given: string, flags: SubmitFlags) => {
       const client = await connect(flags)
       const runId = await runIdOf(client, given)
       if (flags.watch === true) {

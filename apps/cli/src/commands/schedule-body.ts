@@ -1,7 +1,7 @@
 import type { z } from 'zod'
 import type { putScheduleBodySchema } from '@celeriac/contracts'
 import { usageFault } from '../cli-fault.ts'
-import type { ParamFlags } from './param-option.ts'
+import type { ParamFlags } from './options.ts'
 import { jsonOption } from './read-input.ts'
 
 /** Options of `schedules add`. What they mean is for the server to check; here only which of them go together. */

@@ -4,9 +4,7 @@ import { Option, type Command } from 'commander'
 import { printJson, printResult, withServer, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { firingTable, scheduleLines, scheduleTable, zoneOf } from '../output/schedule-tables.ts'
-import { withPage, type PageFlags } from './page-options.ts'
-import { paramOption } from './param-option.ts'
-import { wholeNumber } from './runs.ts'
+import { withPage, type PageFlags, paramOption, wholeNumber } from './options.ts'
 import { scheduleBody, type AddFlags } from './schedule-body.ts'
 
 export const scheduleCommands: AddCommands = (program, cli) => {
@@ -73,10 +71,7 @@ export const scheduleCommands: AddCommands = (program, cli) => {
       const client = await connect(flags)
       const { limit, cursor } = flags
       const page = await client.listFirings(name, { limit, cursor })
-      if (flags.json === true) {
-        printJson(io, page)
-        return
-      }
+      if (flags.json === true) return printJson(io, page)
       const zone = zoneOf(await client.getSchedule(name))
       io.out(firingTable(page.items, zone, io) || 'not fired yet')
     })

@@ -2,13 +2,12 @@ import type { Client } from '@celeriac/client'
 import type { SelectionRequest } from '@celeriac/contracts/http'
 import { Option, type Command } from 'commander'
 import { runIdOf } from '../client/run-reference.ts'
+import { collect } from '../setting-options.ts'
 
 export interface SelectionFlags extends Omit<SelectionRequest, 'move_aliases'> {
   readonly moveAliases?: boolean
   readonly plan?: boolean
 }
-
-const collect = (id: string, earlier: readonly string[] = []): string[] => [...earlier, id]
 
 export const withSelection = (command: Command): Command =>
   command

@@ -13,6 +13,7 @@ import type { MigrationStatus } from '@celeriac/store'
 import type { RunningWorker } from '@celeriac/worker'
 import { workerConfigSchema } from '@celeriac/worker/config'
 import { join } from 'node:path'
+import { brokerUrlSetting, optionalSetting } from '@celeriac/runtime/config'
 import { printJson, printJsonLine, printResult, withJson, type AddCommands, type Cli } from '../cli.ts'
 import { createCheckedClient } from '../client/api-client.ts'
 import { readSettings } from '../config.ts'
@@ -27,7 +28,6 @@ import { preparePython } from '../services/prepare-python.ts'
 import { serviceLogger } from '../services/process-logger.ts'
 import { withSettings } from '../setting-options.ts'
 import { standaloneConfigSchema } from '../services/standalone-config.ts'
-import { readWorkerSettings } from '../services/worker-settings.ts'
 import { cliVersion } from '../version.ts'
 
 type Flags = Readonly<Record<string, unknown>>
@@ -51,10 +51,8 @@ export const serviceCommands: AddCommands = (program, cli) => {
       const { services, entrance } = await buildPlatform(config, logger)
       await run(services, logger, cli, () => {
         const { url, token } = entrance()
-        if (flags['json'] === true) {
-          printJsonLine(io, readyReport('standalone', { url, tokenFile: token.file }))
-          return
-        }
+        if (flags['json'] === true)
+          return printJsonLine(io, readyReport('standalone', url, { token_file: token.file }))
         io.out(`celeriac ${cliVersion} is ready at ${url}`)
         io.out(`  database: ${config.databaseUrl === null ? `PGlite in ${config.dataDir}` : 'PostgreSQL'}`)
         io.out(`  broker:   ${config.amqpUrl === null ? 'in memory' : 'RabbitMQ'}`)
@@ -104,10 +102,8 @@ export const serviceCommands: AddCommands = (program, cli) => {
       ]
       await run(services, logger, cli, () => {
         const { url, token } = scheduler.entrance()
-        if (flags['json'] === true) {
-          printJsonLine(io, readyReport('scheduler', { url, tokenFile: token.file }))
-          return
-        }
+        if (flags['json'] === true)
+          return printJsonLine(io, readyReport('scheduler', url, { token_file: token.file }))
         io.out(`scheduler is ready at ${url}`)
         printToken(token, io)
       })
@@ -140,10 +136,8 @@ export const serviceCommands: AddCommands = (program, cli) => {
       }
       await run([service], logger, cli, () => {
         const metrics = worker?.url ?? null
-        if (flags['json'] === true) {
-          printJsonLine(io, readyReport('worker', { url: metrics, name: worker?.nodeName }))
-          return
-        }
+        if (flags['json'] === true)
+          return printJsonLine(io, readyReport('worker', metrics, { name: worker?.nodeName ?? null }))
         io.out(
           `worker ${worker?.nodeName ?? ''} is ready${metrics === null ? '' : `, metrics at ${metrics}/metrics`}`,
         )
@@ -192,21 +186,15 @@ const endSoon = (): void => void setTimeout(() => process.exit(), 1_000).unref()
 /** See `readySchema` of `json-output.ts`. */
 const readyReport = (
   service: string,
-  {
-    url,
-    name,
-    tokenFile,
-  }: {
-    readonly url: string | null
-    readonly name?: string | undefined
-    readonly tokenFile?: string | null
-  },
+  url: string | null,
+  more: { name?: string | null; token_file?: string | null },
 ) => ({
   service,
   version: cliVersion,
   url,
-  name: name ?? null,
-  token_file: tokenFile ?? null,
+  name: null,
+  token_file: null,
+  ...more,
 })
 
 async function run(
@@ -250,3 +238,14 @@ const aheadText = ({ unknown, breaking }: MigrationStatus): string =>
             `${name} (${breaking.includes(name) ? 'breaking: this version is refused' : 'compatible'})`,
         )
         .join(', ')}`
+
+const withOptionalBroker = {
+  ...workerConfigSchema,
+  amqpUrl: optionalSetting({ type: brokerUrlSetting(), env: 'CELERIAC_AMQP_URL', description: 'RabbitMQ.' }),
+}
+
+/** Reads a worker's settings. With `--import` the broker may be missing, because the application can name it. */
+async function readWorkerSettings(flags: Readonly<Record<string, unknown>>) {
+  const loaded = await readSettings(withOptionalBroker, flags).catch(() => null)
+  return loaded !== null && loaded.config.import.length > 0 ? loaded : readSettings(workerConfigSchema, flags)
+}

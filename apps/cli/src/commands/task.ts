@@ -5,7 +5,7 @@ import { connect } from '../client/connect.ts'
 import { taskArgument, taskIdOf } from '../client/run-reference.ts'
 import { taskLines } from '../output/task-lines.ts'
 import { printLog } from './logs.ts'
-import { wholeNumber } from './runs.ts'
+import { wholeNumber } from './options.ts'
 import { followTask } from './train.ts'
 
 /** How often a plain task is asked for; its worker tells nobody but the database. */

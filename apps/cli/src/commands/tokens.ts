@@ -4,8 +4,7 @@ import { Option } from 'commander'
 import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { tokenTable } from '../output/account-tables.ts'
-import { withPage, type PageFlags } from './page-options.ts'
-import { wholeNumber } from './runs.ts'
+import { withPage, type PageFlags, wholeNumber } from './options.ts'
 
 interface CreateFlags extends RemoteFlags {
   readonly scope?: readonly TokenScope[]

@@ -9,7 +9,7 @@ import { endLines, taskLines } from '../output/task-lines.ts'
 import { collect } from '../setting-options.ts'
 import { followRun } from '../watch/watch-run.ts'
 import { refuseExisting, shellWord, writeNewFile } from './new-file.ts'
-import { wholeNumber } from './runs.ts'
+import { wholeNumber } from './options.ts'
 
 interface TrainFlags extends RemoteFlags {
   readonly algorithm: string

@@ -4,9 +4,9 @@ import { roles } from '@celeriac/core'
 import { Argument, Option } from 'commander'
 import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
-import { userTable } from '../output/account-tables.ts'
+import { userTable, auditTable } from '../output/account-tables.ts'
 import { passwordOf } from './login.ts'
-import { withPage, type PageFlags } from './page-options.ts'
+import { withPage, type PageFlags } from './options.ts'
 
 export const userCommands: AddCommands = (program, cli) => {
   const { io } = cli
@@ -64,5 +64,15 @@ export const userCommands: AddCommands = (program, cli) => {
     .argument('<username>', 'name or id of the user')
     .action(async (username: string, flags: RemoteFlags) => {
       await change(username, { password: await passwordOf(cli, `new password for ${username}: `) }, flags)
+    })
+}
+
+export const auditCommand: AddCommands = (program, { io }) => {
+  withPage(withServer(program.command('audit')))
+    .description('show the audit log, newest first (admin only)')
+    .action(async (flags: PageFlags) => {
+      const { limit, cursor } = flags
+      const page = await (await connect(flags)).listAudit({ limit, cursor })
+      printResult(io, flags, page, () => auditTable(page.items, io) || 'nothing yet')
     })
 }

@@ -7,7 +7,8 @@ import type { OutputView, RunView } from '@celeriac/contracts'
 import { pythonCommand } from '@celeriac/worker'
 import { mkdir, readFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
-import { printJson, type Cli } from '../cli.ts'
+import type { z } from 'zod'
+import { printJson, type Cli, untilAborted } from '../cli.ts'
 import { CliFault } from '../cli-fault.ts'
 import { createCheckedClient } from '../client/api-client.ts'
 import { processEnv } from '../config.ts'
@@ -25,6 +26,7 @@ import { preparePython } from '../services/prepare-python.ts'
 import { processLogger } from '../services/process-logger.ts'
 import type { StandaloneConfig } from '../services/standalone-config.ts'
 import { watchRun } from '../watch/watch-run.ts'
+import type { demoSchema } from '../json-schemas.ts'
 import { breastCancerDatasetId, exportBreastCancer } from './breast-cancer.ts'
 
 /** Beside the packages, in the repository and in the image. */
@@ -76,12 +78,6 @@ export async function runDemo(
   io.out(`to see the results in the console:\n  ${celeriacHere()} standalone --data-dir ${config.dataDir}`)
 }
 
-const untilAborted = (signal: AbortSignal): Promise<void> =>
-  new Promise((resolve) => {
-    if (signal.aborted) resolve()
-    else signal.addEventListener('abort', () => resolve(), { once: true })
-  })
-
 /** Who starts us by npx has no `celeriac` on the PATH. */
 const celeriacHere = (): string => (processEnv()['npm_command'] === 'exec' ? 'npx celeriac' : 'celeriac')
 
@@ -104,14 +100,7 @@ async function runDocument(client: Client, { io, signal }: Cli): Promise<RunView
   return run
 }
 
-interface HeldOutAnswer {
-  readonly model: string
-  readonly version: number
-  readonly prediction: unknown
-  readonly probability: number | null
-  readonly truth: unknown
-  readonly took_ms: number
-}
+type HeldOutAnswer = z.output<typeof demoSchema>['predictions'][number]
 
 interface HeldOutPredictions {
   readonly row: Readonly<Record<string, unknown>>

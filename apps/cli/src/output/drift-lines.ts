@@ -1,6 +1,5 @@
 import type { ModelDriftView } from '@celeriac/contracts'
-import type { TableRoom } from './table.ts'
-import { renderTable } from './table.ts'
+import { type TableRoom, renderTable } from './table.ts'
 
 type Bin = ModelDriftView['bins'][number]
 

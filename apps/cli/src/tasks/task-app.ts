@@ -4,13 +4,11 @@ import { readSettings, taskClientConfigSchema } from '../config.ts'
 /** Lets `work` talk to the workers that flags, environment or file name, and disconnects. */
 export async function withTaskApp<Result>(
   flags: Readonly<Record<string, unknown>>,
-  work: (app: Celeriac, prefix: string) => Promise<Result>,
+  work: (app: Celeriac) => Promise<Result>,
 ): Promise<Result> {
   const { config } = await readSettings(taskClientConfigSchema, flags)
   const { amqpUrl, queuePrefix } = config
-  return withApp({ broker: amqpUrl, prefix: queuePrefix, backend: 'disabled://' }, (app) =>
-    work(app, queuePrefix),
-  )
+  return withApp({ broker: amqpUrl, prefix: queuePrefix, backend: 'disabled://' }, work)
 }
 
 export async function withApp<Result>(

@@ -1,6 +1,4 @@
-import { once } from 'node:events'
-import type { CeleryEvent } from '@celeriac/tasks'
-import { ClusterState } from '@celeriac/tasks'
+import { type CeleryEvent, ClusterState } from '@celeriac/tasks'
 import { createLogUpdate } from 'log-update'
 import { printJsonLine } from '../cli.ts'
 import type { Io } from '../io.ts'
@@ -73,9 +71,4 @@ export class EventLines implements EventOutlet {
     }
     this.#printing = null
   }
-}
-
-/** Resolves when the user presses Ctrl-C. */
-export const interrupted = async (signal: AbortSignal): Promise<void> => {
-  if (!signal.aborted) await once(signal, 'abort')
 }
