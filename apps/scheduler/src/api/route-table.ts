@@ -1,7 +1,7 @@
 import type { Route, BoundRoute } from '../http/route.ts'
 import { algorithmRoutes } from '../dags/algorithm-routes.ts'
 import { articlesAuthRoutes } from '../iris/auth-routes.ts'
-import { auditRoutes } from '../accounts/routes/audit.ts'
+import { auditRoutes, userRoutes } from '../accounts/routes/users.ts'
 import { authRoutes } from '../accounts/routes/auth.ts'
 import { trainRoutes } from '../tasks/train-routes.ts'
 import { dagRoutes } from '../dags/routes.ts'
@@ -34,7 +34,6 @@ import { scheduleRoutes } from '../schedules/routes.ts'
 import { sessionRoutes } from '../accounts/routes/session.ts'
 import { taskRoutes } from '../tasks/routes.ts'
 import { tokenRoutes } from '../accounts/routes/tokens.ts'
-import { userRoutes } from '../accounts/routes/users.ts'
 
 /** The routes of each feature, in the order of matching and of the OpenAPI document. */
 const features = {

@@ -1,3 +1,4 @@
+import type { RetentionView } from '@celeriac/contracts'
 import type { RetentionCounts } from '@celeriac/core'
 import type { MetricsOf, MetricTable } from '@celeriac/runtime'
 
@@ -43,16 +44,24 @@ export const retentionMetricTable = {
 
 export type RetentionMetrics = MetricsOf<typeof retentionMetricTable>
 
+export const countsView = (
+  counts: RetentionCounts,
+): Record<keyof NonNullable<RetentionView['removed']>, number> => ({
+  runs: counts.runs,
+  operator_tasks: counts.operatorTasks,
+  logs: counts.logs,
+  artifacts: counts.artifacts,
+  task_results: counts.taskResults,
+  audit_entries: counts.auditEntries,
+  model_versions: counts.modelVersions,
+  dag_versions: counts.dagVersions ?? 0,
+  notifications: counts.notifications ?? 0,
+  uploads: counts.uploads ?? 0,
+  files: counts.files,
+  files_failed: counts.filesFailed,
+})
+
 export function countRemoved({ removed }: RetentionMetrics, counts: RetentionCounts): void {
-  removed.inc({ kind: 'runs' }, counts.runs)
-  removed.inc({ kind: 'operator_tasks' }, counts.operatorTasks)
-  removed.inc({ kind: 'logs' }, counts.logs)
-  removed.inc({ kind: 'artifacts' }, counts.artifacts)
-  removed.inc({ kind: 'task_results' }, counts.taskResults)
-  removed.inc({ kind: 'audit_entries' }, counts.auditEntries)
-  removed.inc({ kind: 'model_versions' }, counts.modelVersions)
-  removed.inc({ kind: 'dag_versions' }, counts.dagVersions ?? 0)
-  removed.inc({ kind: 'notifications' }, counts.notifications ?? 0)
-  removed.inc({ kind: 'uploads' }, counts.uploads ?? 0)
-  removed.inc({ kind: 'files' }, counts.files)
+  const byKind = countsView(counts)
+  for (const kind of retentionMetricTable.removed.labels.kind) removed.inc({ kind }, byKind[kind])
 }

@@ -101,20 +101,27 @@ export class RetentionPass {
   }
 
   async run(): Promise<void> {
+    const { store, batches } = this.#deps
+    const { modelVersions, runs, logs, artifacts, audit } = this.#limits
     // First: the runs that they came from go with the others then.
-    if (this.#limits.modelVersions !== null) await this.#deleteModelVersions(this.#limits.modelVersions)
-    if (this.#limits.runs !== null) {
-      await this.#retireRuns(this.#limits.runs)
-      await this.#retireDagVersions(this.#limits.runs)
-      await this.#deleteNotifications(this.#limits.runs)
+    if (modelVersions !== null) await this.#deleteModelVersions(modelVersions)
+    if (runs !== null) {
+      await this.#retireRuns(runs)
+      await this.#retireDagVersions(runs)
+      await this.#deleteAll('notifications', () =>
+        store.deleteOldNotifications({ madeBefore: runs, limit: batches.runs }),
+      )
     }
-    if (this.#limits.logs !== null) await this.#retireFiles('logs', this.#limits.logs)
-    if (this.#limits.artifacts !== null) await this.#retireFiles('artifacts', this.#limits.artifacts)
-    await this.#deleteTaskResults()
-    if (this.#limits.audit !== null) await this.#deleteAudit(this.#limits.audit)
+    if (logs !== null) await this.#retireFiles('logs', logs)
+    if (artifacts !== null) await this.#retireFiles('artifacts', artifacts)
+    await this.#deleteAll('taskResults', () => store.deleteExpiredTaskResults({ limit: batches.taskResults }))
+    if (audit !== null)
+      await this.#deleteAll('auditEntries', () =>
+        store.deleteOldAudit({ madeBefore: audit, limit: batches.auditEntries }),
+      )
     await this.#removeFiles()
     // A copy of a database that uses the storage of the original is started with this limit off.
-    if (this.#limits.runs === null) return
+    if (runs === null) return
     await this.#removeLooseFiles('run', looseForMs)
     const { datasetFilesMs = null } = this.#deps.policy
     if (datasetFilesMs !== null) await this.#removeLooseFiles('dataset', datasetFilesMs)
@@ -177,11 +184,11 @@ export class RetentionPass {
     } while (after !== null)
   }
 
-  async #deleteNotifications(madeBefore: number): Promise<void> {
-    const { store, batches, breathe } = this.#deps
-    for (let deleted = 1; deleted > 0; await breathe()) {
-      deleted = await store.deleteOldNotifications({ madeBefore, limit: batches.runs })
-      this.#counts.notifications += deleted
+  /** Deletes batch after batch, until one is empty. */
+  async #deleteAll(kind: keyof Counts, deleteBatch: () => Promise<number>): Promise<void> {
+    for (let deleted = 1; deleted > 0; await this.#deps.breathe()) {
+      deleted = await deleteBatch()
+      this.#counts[kind] += deleted
     }
   }
 
@@ -209,22 +216,6 @@ export class RetentionPass {
       const batch = await store.retireFiles({ kind, finishedBefore, limit: batches.runs })
       this.#counts[kind] += batch.runs
       isDone = batch.isDone
-    }
-  }
-
-  async #deleteTaskResults(): Promise<void> {
-    const { store, batches, breathe } = this.#deps
-    for (let deleted = 1; deleted > 0; await breathe()) {
-      deleted = await store.deleteExpiredTaskResults({ limit: batches.taskResults })
-      this.#counts.taskResults += deleted
-    }
-  }
-
-  async #deleteAudit(madeBefore: number): Promise<void> {
-    const { store, batches, breathe } = this.#deps
-    for (let deleted = 1; deleted > 0; await breathe()) {
-      deleted = await store.deleteOldAudit({ madeBefore, limit: batches.auditEntries })
-      this.#counts.auditEntries += deleted
     }
   }
 

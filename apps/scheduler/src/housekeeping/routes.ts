@@ -5,10 +5,10 @@ import {
   type RetentionPreviewView,
   type RetentionView,
 } from '@celeriac/contracts'
-import type { RetentionCounts } from '@celeriac/core'
 import type { RetentionPolicy } from './retention-policy.ts'
 import { defineRoute, type Route } from '../http/route.ts'
 import type { Retention } from './retention.ts'
+import { countsView } from './retention-metrics.ts'
 
 const path = '/api/v1/retention'
 
@@ -93,19 +93,4 @@ const policyView = (policy: RetentionPolicy): RetentionView['policy'] => ({
   artifacts_s: secondsOf(policy.artifactsMs),
   audit_s: secondsOf(policy.auditMs),
   model_versions_s: secondsOf(policy.modelVersionsMs),
-})
-
-const countsView = (counts: RetentionCounts): NonNullable<RetentionView['removed']> => ({
-  runs: counts.runs,
-  operator_tasks: counts.operatorTasks,
-  logs: counts.logs,
-  artifacts: counts.artifacts,
-  task_results: counts.taskResults,
-  audit_entries: counts.auditEntries,
-  model_versions: counts.modelVersions,
-  dag_versions: counts.dagVersions ?? 0,
-  notifications: counts.notifications ?? 0,
-  uploads: counts.uploads ?? 0,
-  files: counts.files,
-  files_failed: counts.filesFailed,
 })

@@ -19,6 +19,7 @@ import { modelChangeView, modelRouteView, modelView } from '@celeriac/workflows'
 import { given, pageView } from '../http/page-view.ts'
 import { defineRoute, type Route } from '../http/route.ts'
 import { modelParams, modelVersionParams } from '../http/path-params.ts'
+import { modelAddress } from '../predict/model-setting.ts'
 
 export interface ModelDeps {
   readonly store: Store
@@ -140,11 +141,7 @@ export async function findModelVersion(
   { name, version, alias }: ModelVersionName,
   store: Store,
 ): Promise<ModelVersionRecord> {
-  const model = await store.findModelVersion({
-    name,
-    ...(version === undefined ? {} : { version }),
-    ...(alias === undefined ? {} : { alias }),
-  })
+  const model = await store.findModelVersion(modelAddress(name, version, alias))
   if (model !== null) return model
   throw new AppError('NOT_FOUND_MODEL', 'there is no such model or model version', {
     details: { name, version: version ?? null, alias: alias ?? null },

@@ -34,6 +34,7 @@ import {
   stickyKeyOf,
   type PredictDeps,
 } from './requests.ts'
+import { modelAddress } from './model-setting.ts'
 
 const mlflowRoute = { tag: 'inference', errorForm: mlflowErrorForm } as const
 const statusRoute = { ...mlflowRoute, method: 'get', access: 'public', errors: [] } as const
@@ -75,7 +76,7 @@ export const mlflowRoutes: readonly Route<MlflowDeps>[] = [
       if (asked !== undefined) predictions.refuse(asked, timeoutSOf(headers, timeout) * 1_000)
     },
     handle({ query: { model: name, version, alias, timeout }, body, headers, request }, deps) {
-      const address = name === undefined ? deps.invocationsModel : { name, ...named({ version, alias }) }
+      const address = name === undefined ? deps.invocationsModel : modelAddress(name, version, alias)
       if (address === null)
         throw invalidInput('the request does not specify a model', [
           fieldProblem('query.model', 'expected a model name, because CELERIAC_INVOCATIONS_MODEL is not set'),
@@ -92,11 +93,7 @@ export const mlflowRoutes: readonly Route<MlflowDeps>[] = [
     query: predictQuerySchema,
     ...refusalsByModel,
     handle({ params: { name }, query: { version, alias, timeout }, body, headers, request }, deps) {
-      return invoke(
-        { name, ...named({ version, alias }) },
-        { body, headers, request, timeoutS: timeout },
-        deps,
-      )
+      return invoke(modelAddress(name, version, alias), { body, headers, request, timeoutS: timeout }, deps)
     },
   }),
   ...(['/ping', '/health'] as const).map((path) =>
@@ -118,11 +115,6 @@ export const mlflowRoutes: readonly Route<MlflowDeps>[] = [
     handle: (_input, { version }) => ({ status: 200, headers: plain, body: version }),
   }),
 ]
-
-const named = ({ version, alias }: { version?: number | undefined; alias?: string | undefined }) => ({
-  ...(version === undefined ? {} : { version }),
-  ...(alias === undefined ? {} : { alias }),
-})
 
 interface InvocationCall {
   readonly body: Invocation | LargeBody<Invocation>

@@ -10,9 +10,12 @@ export const modelSetting = (): z.ZodType<string> =>
 /** Which model a setting of that type means. */
 export function parseModelSetting(text: string): ModelAddress {
   const [, name = text, version, alias] = pattern.exec(text.trim()) ?? []
-  return {
-    name,
-    ...(version === undefined ? {} : { version: Number(version) }),
-    ...(alias === undefined ? {} : { alias }),
-  }
+  return modelAddress(name, version === undefined ? undefined : Number(version), alias)
 }
+
+/** An address with only the parts that were given. */
+export const modelAddress = (name: string, version?: number, alias?: string): ModelAddress => ({
+  name,
+  ...(version === undefined ? {} : { version }),
+  ...(alias === undefined ? {} : { alias }),
+})

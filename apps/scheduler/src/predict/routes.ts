@@ -19,6 +19,8 @@ import {
   stickyKeyOf,
   predictHeaderSpec,
 } from './requests.ts'
+import { scoringErrors } from './error-forms.ts'
+import { modelAddress } from './model-setting.ts'
 
 export const predictRoutes: readonly Route<PredictDeps>[] = [
   defineRoute({
@@ -45,27 +47,15 @@ export const predictRoutes: readonly Route<PredictDeps>[] = [
     },
     body: predictBody,
     answers: { 200: { description: 'One prediction per row, in order', schema: predictionSchema } },
-    errors: [
-      'NOT_FOUND_MODEL',
-      'CONFLICT_MODEL_ARCHIVED',
-      'TASK_ARTIFACT_NOT_FOUND',
-      'VALIDATION_ROW_INVALID',
-      'PREDICT_DEADLINE',
-      'PREDICT_SHED',
-    ],
+    errors: scoringErrors,
     ...refusalsByModel,
     async handle({ params: { name }, query, body, headers, request }, deps) {
       // The deadline counts from the request's arrival: finding the model is part of the caller's wait.
       const startedAt = deps.clock.now()
-      const { version, alias } = query
       const stickyKey = stickyKeyOf(headers)
       const deadlineFor = (timeoutS: number | undefined): number =>
         startedAt + timeoutSOf(headers, query.timeout, timeoutS) * 1_000
-      const address = {
-        name,
-        ...(version === undefined ? {} : { version }),
-        ...(alias === undefined ? {} : { alias }),
-      }
+      const address = modelAddress(name, query.version, query.alias)
       const { predictions } = deps
       const opened = openBody(
         body,

@@ -2,6 +2,7 @@ import { readLogPage, readLogTail, type ArtifactLayout } from '@celeriac/artifac
 import { logPageSchema, logsQuerySchema, type LogPageView } from '@celeriac/contracts'
 import { AppError, isFinalTaskState, type Store } from '@celeriac/core'
 import { isoOf } from '@celeriac/runtime'
+import type { z } from 'zod'
 import { defineRoute, type Route } from '../http/route.ts'
 import { findOperatorTask } from './operator-task.ts'
 import { operatorParams } from '../http/path-params.ts'
@@ -30,17 +31,10 @@ export const logRoutes: readonly Route<LogDeps>[] = [
   }),
 ]
 
-interface LogQuery {
-  readonly offset: number
-  readonly before?: number | 'end' | undefined
-  readonly limit: number
-  readonly attempt?: number | undefined
-}
-
 /** Throws NOT_FOUND_RUN, NOT_FOUND_OPERATOR, NOT_FOUND_OUTPUT. */
 export async function readLogs(
   params: { readonly id: string; readonly operator: string },
-  query: LogQuery,
+  query: z.output<typeof logsQuerySchema>,
   deps: LogDeps,
 ): Promise<LogPageView> {
   // The state is read before the file: a worker writes its last line before it reports the end, so that an end seen

@@ -15,6 +15,9 @@ import { outputParams } from '../http/path-params.ts'
 
 const previewSchema = z.object({ columns: z.array(z.string()), rows: z.array(z.array(z.unknown())) })
 
+const outputErrors = ['NOT_FOUND_RUN', 'NOT_FOUND_OPERATOR', 'NOT_FOUND_OUTPUT'] as const
+const tableErrors = [...outputErrors, 'LIMIT_DOCUMENTS', 'VALIDATION_DECODING_LIMIT'] as const
+
 export interface OutputDeps {
   readonly store: Store
   readonly artifacts: ArtifactLayout
@@ -30,7 +33,7 @@ export const outputRoutes: readonly Route<OutputDeps>[] = [
     access: 'viewer',
     params: outputParams,
     answers: { 200: { description: 'The output', schema: outputSchema } },
-    errors: ['NOT_FOUND_RUN', 'NOT_FOUND_OPERATOR', 'NOT_FOUND_OUTPUT'],
+    errors: outputErrors,
     async handle({ params }, { store, artifacts }) {
       const { operator, task } = await findOperatorTask(params, { store })
       const artifact = task.result?.outputs[String(params.port)]
@@ -67,13 +70,7 @@ export const outputRoutes: readonly Route<OutputDeps>[] = [
     params: outputParams,
     query: tableRowsQuerySchema,
     answers: { 200: { description: 'The rows', schema: tableRowsSchema } },
-    errors: [
-      'NOT_FOUND_RUN',
-      'NOT_FOUND_OPERATOR',
-      'NOT_FOUND_OUTPUT',
-      'LIMIT_DOCUMENTS',
-      'VALIDATION_DECODING_LIMIT',
-    ],
+    errors: tableErrors,
     async handle({ params, query }, { store, artifacts }) {
       const details = { run_id: params.id, operator_id: params.operator, port: params.port }
       const { uri, rows } = await findTable(params, details, { store })
@@ -107,13 +104,7 @@ export const outputRoutes: readonly Route<OutputDeps>[] = [
     params: outputParams,
     query: downloadQuerySchema,
     answers: { 200: { description: 'The file', contentType: 'application/octet-stream' } },
-    errors: [
-      'NOT_FOUND_RUN',
-      'NOT_FOUND_OPERATOR',
-      'NOT_FOUND_OUTPUT',
-      'LIMIT_DOCUMENTS',
-      'VALIDATION_DECODING_LIMIT',
-    ],
+    errors: tableErrors,
     async handle({ params, query: { format } }, { store, artifacts }) {
       const details = { run_id: params.id, operator_id: params.operator, port: params.port, format }
       const { uri } = await findTable(params, details, { store })

@@ -126,8 +126,7 @@ export const runRoutes: readonly Route<RunDeps>[] = [
     takesWork: true,
     async handle({ params, body, headers, caller }, deps) {
       const idempotencyKey = idempotencyKeyOf(headers)
-      const { version } = body
-      const { pool, priority } = body
+      const { version, pool, priority } = body
       await requirePool(pool, deps.store)
       const dag = await findDag({ idOrName: params.id, ...(version === undefined ? {} : { version }) }, deps)
       const submittedBy = nameOf(caller)
@@ -186,22 +185,13 @@ export const runRoutes: readonly Route<RunDeps>[] = [
 ]
 
 async function listQueryOf(query: z.output<typeof runsQuerySchema>, deps: RunDeps) {
-  const {
-    state: states,
-    id_prefix: idPrefix,
-    dag,
-    submitted_by: submittedBy,
-    from,
-    until,
-    limit,
-    cursor,
-  } = query
+  const { dag, from, until } = query
   return {
-    limit,
-    cursor,
-    states,
-    idPrefix,
-    submittedBy,
+    limit: query.limit,
+    cursor: query.cursor,
+    states: query.state,
+    idPrefix: query.id_prefix,
+    submittedBy: query.submitted_by,
     dagId: dag === undefined ? undefined : (await findDag({ idOrName: dag }, deps)).dagId,
     from: from === undefined ? undefined : Date.parse(from),
     until: until === undefined ? undefined : Date.parse(until),

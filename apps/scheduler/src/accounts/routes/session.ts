@@ -3,6 +3,7 @@ import { AppError, isAppError } from '@celeriac/core'
 import { isoOf } from '@celeriac/runtime'
 import { jsonBody } from '@celeriac/runtime/http'
 import type { IncomingMessage } from 'node:http'
+import type { z } from 'zod'
 import { sessionMs, type Accounts } from '../accounts.ts'
 import type { Caller } from '../../http/caller.ts'
 import { authorizationOf, isOwnPage, sessionCookie } from '../session-cookie.ts'
@@ -100,15 +101,8 @@ export const sessionRoutes: readonly Route<SessionDeps>[] = [
   }),
 ]
 
-interface Given {
-  readonly username?: string | undefined
-  readonly password?: string | undefined
-  readonly token?: string | undefined
-  readonly link?: string | undefined
-}
-
 async function openSession(
-  { username, password, token, link }: Given,
+  { username, password, token, link }: z.output<typeof createSessionBodySchema>,
   origin: { readonly address: string },
   accounts: Accounts,
 ): Promise<string> {

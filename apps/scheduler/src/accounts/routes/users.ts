@@ -4,11 +4,13 @@ import {
   patchUserBodySchema,
   userPageSchema,
   userSchema,
+  auditPageSchema,
 } from '@celeriac/contracts'
 import { jsonBody } from '@celeriac/runtime/http'
+import type { Store } from '@celeriac/core'
 import { given, pageView } from '../../http/page-view.ts'
 import { defineRoute, type Route } from '../../http/route.ts'
-import { userView } from '../views.ts'
+import { userView, auditView } from '../views.ts'
 import { known, type AccountDeps } from './auth.ts'
 import { userParams } from '../../http/path-params.ts'
 
@@ -59,6 +61,27 @@ export const userRoutes: readonly Route<AccountDeps>[] = [
     async handle({ params, body, caller, address }, { accounts }) {
       const user = await accounts.updateUser(params.id, body, known(caller), { address })
       return { status: 200, body: userView(user) }
+    },
+  }),
+]
+
+export interface AuditDeps {
+  readonly store: Pick<Store, 'listAudit'>
+}
+
+export const auditRoutes: readonly Route<AuditDeps>[] = [
+  defineRoute({
+    method: 'get',
+    path: '/api/v1/audit',
+    operationId: 'listAudit',
+    tag: 'accounts',
+    summary: 'Lists who did what, newest first.',
+    access: 'admin',
+    query: pageQuerySchema,
+    answers: { 200: { description: 'A page of the audit log', schema: auditPageSchema } },
+    errors: [],
+    async handle({ query }, { store }) {
+      return { status: 200, body: pageView(await store.listAudit(given(query)), auditView) }
     },
   }),
 ]
