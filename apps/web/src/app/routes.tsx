@@ -6,8 +6,10 @@ import {
   lazyRouteComponent,
   parseSearchWith,
   stringifySearchWith,
+  Link,
 } from '@tanstack/react-router'
-import { NotFound } from './not-found.tsx'
+import { useTranslation } from 'react-i18next'
+import { Page } from '../ui/page.tsx'
 import { readSearch } from './search.ts'
 import { Shell } from './shell.tsx'
 
@@ -53,4 +55,13 @@ declare module '@tanstack/react-router' {
   interface Register {
     router: typeof router
   }
+}
+
+function NotFound() {
+  const { t } = useTranslation()
+  return (
+    <Page title={t('notFound')}>
+      <Link to="/">{t('nav.home')}</Link>
+    </Page>
+  )
 }

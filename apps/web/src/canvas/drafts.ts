@@ -33,3 +33,11 @@ export const dropDraft = (key: string): Promise<void> =>
   Promise.resolve()
     .then(() => del(key, open()))
     .catch(() => undefined)
+
+/** A text as the draft of the document that has no name yet. */
+export const openAsNew = (user: string, text: string): Promise<boolean> =>
+  keepDraft(draftKey(user, 'new'), {
+    content: { text, typed: [], history: { done: [], undone: [], nextId: 1 } },
+    baseVersion: 0,
+    at: new Date().toISOString(),
+  })

@@ -15,7 +15,6 @@ import { fileTypes, nameOfFile, renamed } from './file-names.ts'
 import { Progress } from './progress.tsx'
 import { ReadingFields } from './reading-fields.tsx'
 import { headerOptionsOf, textsOf, type OptionTexts } from './reading-options.ts'
-import { RenameColumns } from './rename-columns.tsx'
 import { uploadDataset } from './upload-dataset.ts'
 import { UploadFaults } from './upload-faults.tsx'
 import styles from './upload.module.css'
@@ -135,5 +134,31 @@ export function UploadDialog({ opened, onClose }: { readonly opened: Opened; rea
         <UploadFaults error={error} />
       </Stack>
     </Dialog>
+  )
+}
+
+interface RenameColumnsProps {
+  readonly columns: readonly string[]
+  /** Name in the file → name that is wanted. */
+  readonly names: Readonly<Record<string, string>>
+  readonly onChange: (names: Readonly<Record<string, string>>) => void
+}
+
+function RenameColumns({ columns, names, onChange }: RenameColumnsProps) {
+  const { t } = useTranslation('data')
+  return (
+    <details className={styles['rename']}>
+      <summary>{t('upload.rename', { count: columns.length })}</summary>
+      <div>
+        {columns.map((column, index) => (
+          <TextField
+            key={index}
+            label={column}
+            value={names[column] ?? column}
+            onChange={(name) => onChange({ ...names, [column]: name })}
+          />
+        ))}
+      </div>
+    </details>
   )
 }

@@ -14,7 +14,7 @@ import { When } from '../../ui/format.tsx'
 import { Page } from '../../ui/page.tsx'
 import { State } from '../../ui/state.tsx'
 import { Table } from '../../ui/table.tsx'
-import { openAsNew } from '../../canvas/open-as-new.ts'
+import { openAsNew } from '../../canvas/drafts.ts'
 import { useStartRun } from '../../run/start/use-start-run.tsx'
 import styles from './dags.module.css'
 

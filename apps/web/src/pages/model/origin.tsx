@@ -1,14 +1,17 @@
 import type { ModelView } from '@celeriac/contracts/http'
 import { Link } from '@tanstack/react-router'
 import { useTranslation } from 'react-i18next'
+import type { JsonObject } from '@celeriac/core'
 import { useAlgorithmName, useAlgorithms } from '../../api/algorithms.ts'
 import { useDataset } from '../../learn/dataset-select.tsx'
 import { deployedText } from '../../learn/model-lines.ts'
 import { inputsOf } from '../../learn/signature.ts'
-import { useTrainingData } from '../../learn/use-training-data.ts'
 import { When } from '../../ui/format.tsx'
 import { Facts, Stack } from '../../ui/page.tsx'
 import { Table } from '../../ui/table.tsx'
+import { requests } from '../../api/client.ts'
+import { useRead } from '../../api/queries.ts'
+import { readDocument } from '../../document/document.ts'
 import styles from './model.module.css'
 
 /** Where a version came from, what it asks for and how it is served. */
@@ -91,3 +94,16 @@ const Values = ({ values }: { readonly values: readonly (readonly [string, unkno
     ))}
   </dl>
 )
+
+/** Ids of the data sets that a run read, by its document. None while that is read, or when the run is gone. */
+function useTrainingData(runId: string): readonly number[] {
+  const { data: run } = useRead(requests.getRun(runId))
+  const { data: dag } = useRead(requests.getDagVersion(run?.dag_id ?? '', run?.dag_version ?? 0), {
+    isOff: run === undefined,
+  })
+  if (dag === undefined) return []
+  const ids = [...readDocument(dag.document as JsonObject).operators.values()].map(({ params }) =>
+    Number(params['data_id'] ?? 0),
+  )
+  return [...new Set(ids)].filter((id) => id > 0)
+}

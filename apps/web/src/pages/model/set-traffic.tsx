@@ -1,4 +1,4 @@
-import type { ModelRouteView, ModelTrafficBody } from '@celeriac/contracts/http'
+import type { ModelRouteView, ModelTrafficBody, ModelView } from '@celeriac/contracts/http'
 import { Split } from 'lucide-react'
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
@@ -6,7 +6,6 @@ import { api } from '../../api/client.ts'
 import { ActButton } from '../../learn/act-button.tsx'
 import { Select, TextField } from '../../ui/fields.tsx'
 import styles from './model.module.css'
-import type { TrafficProps } from './traffic-props.ts'
 
 interface Share {
   /** Empty: none. */
@@ -77,4 +76,9 @@ export function SetTraffic({ route, versions }: TrafficProps) {
       {fields('shadow', shadow, setShadow)}
     </ActButton>
   )
+}
+
+export interface TrafficProps {
+  readonly route: ModelRouteView
+  readonly versions: readonly ModelView[]
 }

@@ -1,8 +1,7 @@
 import { useTranslation } from 'react-i18next'
 import { useFormats } from '../../ui/format.tsx'
 import { Card } from '../../ui/page.tsx'
-import { SetTraffic } from './set-traffic.tsx'
-import type { TrafficProps } from './traffic-props.ts'
+import { SetTraffic, type TrafficProps } from './set-traffic.tsx'
 import styles from './model.module.css'
 
 /** Who answers requests that name no version. */

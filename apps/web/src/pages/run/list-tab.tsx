@@ -8,7 +8,6 @@ import { TextField } from '../../ui/fields.tsx'
 import { Took, useFormats, When } from '../../ui/format.tsx'
 import { State } from '../../ui/state.tsx'
 import { Table } from '../../ui/table.tsx'
-import type { ChooseProps } from './choose-props.ts'
 import styles from './run.module.css'
 
 const urgency: readonly OperatorTaskView['state'][] = [
@@ -98,4 +97,10 @@ export function ListTab({ run, titleOf, chosen, choose }: ListTabProps) {
       )}
     </div>
   )
+}
+
+/** The operator of a run that is looked at, which all tabs share. */
+export interface ChooseProps {
+  readonly chosen: string
+  readonly choose: (id: string) => void
 }

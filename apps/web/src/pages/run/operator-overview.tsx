@@ -1,9 +1,10 @@
 import type { OperatorTaskView, RunView } from '@celeriac/contracts/http'
 import { useTranslation } from 'react-i18next'
+import type { RemoteJob } from '@celeriac/core'
+import { ExternalLink } from 'lucide-react'
 import { useSearchState } from '../../app/search.ts'
 import { Failure } from '../../run/failure.tsx'
 import { Measures } from '../../report/measure-list.tsx'
-import { JobLink } from '../../run/job-link.tsx'
 import { endOf, isFinalOperator } from '../../run/run-changes.ts'
 import { Warnings } from '../../run/warnings.tsx'
 import { WhyOperator } from '../../run/why.tsx'
@@ -134,5 +135,15 @@ function Attempts({
         ]}
       />
     </section>
+  )
+}
+
+/** The job's own page on its compute platform. The address comes from a worker, so only a web address becomes a link. */
+function JobLink({ job: { platform, id, url } }: { readonly job: RemoteJob }) {
+  if (url === null || !/^https?:\/\//i.test(url)) return id ?? '–'
+  return (
+    <a href={url} target="_blank" rel="noopener noreferrer">
+      {id ?? platform} <ExternalLink size={13} aria-hidden />
+    </a>
   )
 }

@@ -1,6 +1,6 @@
 import type { RunView } from '@celeriac/contracts/http'
 import { Link, useParams } from '@tanstack/react-router'
-import { useMemo, type KeyboardEvent } from 'react'
+import { useMemo, type KeyboardEvent, useEffect, useRef, useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { useSearchState } from '../../app/search.ts'
 import { DagGraph } from '../../graph/dag-graph.tsx'
@@ -13,10 +13,9 @@ import { Loaded } from '../../ui/loaded.tsx'
 import { Page } from '../../ui/page.tsx'
 import { State } from '../../ui/state.tsx'
 import { Tabs } from '../../ui/tabs.tsx'
-import { Announcer } from './announcer.tsx'
+import { countStates } from '../../run/run-changes.ts'
 import { ExplainTab } from './explain-tab.tsx'
-import type { ChooseProps } from './choose-props.ts'
-import { ListTab } from './list-tab.tsx'
+import { type ChooseProps, ListTab } from './list-tab.tsx'
 import { OperatorPanel } from './operator-panel.tsx'
 import { RunActions } from './run-actions.tsx'
 import { RunFacts } from './run-facts.tsx'
@@ -134,3 +133,28 @@ function LiveGraph({
   )
 }
 const nothing: ReadonlySet<string> = new Set()
+
+const everyMs = 5_000
+
+/** Tells screen readers how the run stands, when that has changed, every five seconds at most. */
+function Announcer({ run }: { readonly run: RunView }) {
+  const { t } = useTranslation()
+  const counts = Object.entries(countStates(run.operators))
+    .map(([state, count]) => `${count} ${t(`state.${state as RunView['operators'][number]['state']}`)}`)
+    .join(', ')
+  const text = `${run.dag_name} ${t(`state.${run.state}`)}: ${counts}`
+  const latest = useRef(text)
+  const [said, setSaid] = useState('')
+  useEffect(() => {
+    latest.current = text
+  }, [text])
+  useEffect(() => {
+    const timer = setInterval(() => setSaid(latest.current), everyMs)
+    return () => clearInterval(timer)
+  }, [])
+  return (
+    <div aria-live="polite" className="unseen">
+      {said}
+    </div>
+  )
+}
