@@ -25,8 +25,18 @@ export {
   unreadableText,
 } from './document/problems/problem.ts'
 export { deadlineRule, parseDeadlineMs } from './document/settings/read-notify.ts'
+export { composeYaml } from './document/yaml/compose-yaml.ts'
 export { readYaml } from './document/yaml/read-yaml.ts'
 export { scalarValue } from './document/yaml/scalars.ts'
+export type {
+  Punctuation,
+  ScalarForm,
+  YamlEntry,
+  YamlMapping,
+  YamlNode,
+  YamlScalar,
+  YamlSequence,
+} from './document/yaml/yaml-tree.ts'
 export { type AlgorithmCatalog, createAlgorithmCatalog } from './manifest/algorithm-catalog.ts'
 export {
   checkManifest,

@@ -1,12 +1,19 @@
 import type { JsonObject } from '@celeriac/core'
-import { defaultDagLimits, dumpDagDocument, type Problem, ProblemList, readYaml } from '@celeriac/dag'
+import {
+  composeYaml,
+  defaultDagLimits,
+  dumpDagDocument,
+  type Problem,
+  ProblemList,
+  readYaml,
+  type YamlNode,
+} from '@celeriac/dag'
 import { type Event, EVENT_ID, parseEvents } from 'js-yaml'
 import { isEqual, isObject } from './json.ts'
 import { applyEdits, type TextEdit } from './text-edits.ts'
-import { composeTree } from './yaml/compose-tree.ts'
 import { editsFor } from './yaml/edits.ts'
 import { printEntries, writingOf } from './yaml/print.ts'
-import type { YamlNode } from './yaml/tree.ts'
+import { punctuationOf } from './yaml/source.ts'
 
 /** A text that is YAML, and what it says. */
 export interface TextDocument {
@@ -36,7 +43,17 @@ export function readText(text: string): TextReading {
     events.some((event, at) => event.type === EVENT_ID.ALIAS || (event.type === EVENT_ID.DOCUMENT && at > 0))
   const fault = isUnusual ? faultOf(text) : null
   if (fault !== null) return { ok: false, fault }
-  const { root, brokenAliases } = composeTree(text, events)
+  // Other problems are passed over, so that a canvas can show the rest.
+  const codes: string[] = []
+  const problems = {
+    add: ({ code }: Pick<Problem, 'code'>) => void codes.push(code),
+    spoil: () => undefined,
+    nearest: () => undefined,
+    isFull: false,
+  }
+  const root = composeYaml(text, events, defaultDagLimits, problems, punctuationOf(text))
+  if (codes.some((code) => fatal.has(code))) return { ok: false, fault: unreadable }
+  const brokenAliases = codes.filter((code) => code === 'unknown_alias' || code === 'recursive_alias').length
   const data = root?.value ?? {}
   if (!isObject(data)) return { ok: false, fault: noMapping }
   return { ok: true, document: { text, data, root: root?.value === null ? null : root, brokenAliases } }

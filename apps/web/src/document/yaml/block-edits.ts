@@ -1,17 +1,17 @@
 import type { JsonObject, JsonValue } from '@celeriac/core'
+import type { YamlEntry, YamlSequence, YamlMapping, YamlNode } from '@celeriac/dag'
 import type { Editing } from './editing.ts'
 import { planMapping } from './mapping-plan.ts'
 import { matchItems } from './match-items.ts'
 import { printBlock, printEntry, printKey } from './print.ts'
 import { afterBreak, columnOf, isBlank, lineEnd, lineStart, nextMeaning } from './source.ts'
-import type { YamlEntry, YamlList, YamlMapping, YamlNode } from './tree.ts'
 
 /** Changes a mapping with a key per line. */
 export function changeBlockMapping(editing: Editing, node: YamlMapping, wanted: JsonObject): boolean {
   const { text, edits, writing } = editing
   const { kept, removed, added, renamed } = planMapping(node, wanted)
   const [first] = kept
-  const [firstWritten] = [...node.merges, ...node.entries.values()].toSorted(
+  const [firstWritten] = [...node.merges, ...node.written.values()].toSorted(
     (a, b) => a.keyStart - b.keyStart,
   )
   if (first === undefined || firstWritten === undefined) return false
@@ -28,7 +28,7 @@ export function changeBlockMapping(editing: Editing, node: YamlMapping, wanted: 
     if (!isBlank(text, line, entry.keyStart)) return false
     removeLines(editing, line, end)
   }
-  const samples = added.length === 0 ? [] : [...node.entries.values()]
+  const samples = added.length === 0 ? [] : [...node.written.values()]
   for (const { name, value, after } of added) {
     const sample =
       samples.findLast((entry) => kindOf(value) === entry.node.kind && !entry.node.isAlias) ?? null
@@ -45,7 +45,7 @@ export function changeBlockMapping(editing: Editing, node: YamlMapping, wanted: 
 }
 
 const kindOf = (value: JsonValue): YamlNode['kind'] =>
-  Array.isArray(value) ? 'list' : typeof value === 'object' && value !== null ? 'mapping' : 'scalar'
+  Array.isArray(value) ? 'sequence' : typeof value === 'object' && value !== null ? 'mapping' : 'scalar'
 
 const endOf = ({ colonEnd, node }: YamlEntry): number => Math.max(colonEnd, node.end)
 
@@ -94,10 +94,10 @@ function changeValue(editing: Editing, entry: YamlEntry, value: JsonValue, colum
 }
 
 const sizeOf = (node: YamlNode): number =>
-  node.kind === 'list' ? node.items.length : node.kind === 'mapping' ? node.entries.size : 0
+  node.kind === 'sequence' ? node.items.length : node.kind === 'mapping' ? node.written.size : 0
 
 /** Changes a list with a dash per item. */
-export function changeBlockList(editing: Editing, node: YamlList, wanted: readonly JsonValue[]): boolean {
+export function changeBlockList(editing: Editing, node: YamlSequence, wanted: readonly JsonValue[]): boolean {
   const { text, edits, writing } = editing
   const column = columnOf(text, node.start)
   const matches = matchItems(node.value, wanted)

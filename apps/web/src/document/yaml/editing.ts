@@ -1,7 +1,7 @@
 import type { JsonValue } from '@celeriac/core'
+import type { YamlNode } from '@celeriac/dag'
 import type { EditList } from './edit-list.ts'
 import type { FlowStyle, Writing } from './print.ts'
-import type { YamlNode } from './tree.ts'
 
 /** What the changes of one text share. */
 export interface Editing {

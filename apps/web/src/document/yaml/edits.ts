@@ -1,4 +1,5 @@
 import type { JsonObject, JsonValue } from '@celeriac/core'
+import type { YamlNode, YamlScalar } from '@celeriac/dag'
 import { isEqual, isList, isObject } from '../json.ts'
 import type { TextEdit } from '../text-edits.ts'
 import { changeBlockList, changeBlockMapping } from './block-edits.ts'
@@ -7,7 +8,6 @@ import type { Editing } from './editing.ts'
 import { changeFlowList, changeFlowMapping } from './flow-edits.ts'
 import { printBlockText } from './print-block-text.ts'
 import { flowStyleOf, printLike, writingOf } from './print.ts'
-import type { YamlNode, YamlScalar } from './tree.ts'
 
 /** The smallest edits that make the text say `wanted`; null when it cannot be done without writing it anew. */
 export function editsFor(text: string, root: YamlNode, wanted: JsonObject): readonly TextEdit[] | null {

@@ -1,10 +1,10 @@
 import type { JsonObject, JsonValue } from '@celeriac/core'
+import type { YamlSequence, YamlMapping } from '@celeriac/dag'
 import type { Editing } from './editing.ts'
 import { planMapping } from './mapping-plan.ts'
 import { matchItems } from './match-items.ts'
 import { type FlowStyle, flowStyleOf, printFlow, printLike, printKey } from './print.ts'
 import { lineStart, nextMeaning } from './source.ts'
-import type { YamlList, YamlMapping } from './tree.ts'
 
 /** A part of a flow collection as it stands in the text. */
 interface Part {
@@ -18,7 +18,7 @@ interface NewPart {
   readonly text: string
 }
 
-export function changeFlowList(editing: Editing, node: YamlList, wanted: readonly JsonValue[]): boolean {
+export function changeFlowList(editing: Editing, node: YamlSequence, wanted: readonly JsonValue[]): boolean {
   // An empty list tells nothing of how its owner would fill it.
   if (node.items.length === 0) return false
   const style = styleIn(editing, node)
@@ -44,7 +44,7 @@ export function changeFlowList(editing: Editing, node: YamlList, wanted: readonl
 export function changeFlowMapping(editing: Editing, node: YamlMapping, wanted: JsonObject): boolean {
   const { edits } = editing
   const style = styleIn(editing, node)
-  const entries = [...node.merges, ...node.entries.values()].toSorted((a, b) => a.keyStart - b.keyStart)
+  const entries = [...node.merges, ...node.written.values()].toSorted((a, b) => a.keyStart - b.keyStart)
   if (entries.length === 0) return false
   const parts = entries.map((entry) => ({
     start: entry.keyStart,
@@ -70,7 +70,7 @@ export function changeFlowMapping(editing: Editing, node: YamlMapping, wanted: J
   return changeParts(editing, node, parts, kept, added, style)
 }
 
-function styleIn({ text, flow, isJson }: Editing, node: YamlList | YamlMapping): FlowStyle | null {
+function styleIn({ text, flow, isJson }: Editing, node: YamlSequence | YamlMapping): FlowStyle | null {
   const style = flowStyleOf(text, node) ?? flow
   return isJson && style !== null ? { ...style, isJson, padding: '' } : style
 }
@@ -78,7 +78,7 @@ function styleIn({ text, flow, isJson }: Editing, node: YamlList | YamlMapping):
 /** What parts are separated by, line breaks included. */
 function separatorOf(
   text: string,
-  node: YamlList | YamlMapping,
+  node: YamlSequence | YamlMapping,
   parts: readonly Part[],
   style: FlowStyle | null,
 ): string {
@@ -96,14 +96,14 @@ function separatorOf(
 /** In JSON with a value per line new values are written so too. */
 function printPart(
   editing: Editing,
-  node: YamlList | YamlMapping,
+  node: YamlSequence | YamlMapping,
   parts: readonly Part[],
   value: JsonValue,
   style: FlowStyle | null,
 ): string {
   const { text, writing } = editing
   if (typeof value !== 'object' || value === null) {
-    const first = node.kind === 'list' ? node.items[0] : undefined
+    const first = node.kind === 'sequence' ? node.items[0] : undefined
     const isQuoted = style?.isJson !== true && first?.kind === 'scalar' && !first.isAlias
     return isQuoted ? printLike(value, first.form) : printFlow(value, style)
   }
@@ -117,7 +117,7 @@ function printPart(
 
 function changeParts(
   { text, edits }: Editing,
-  node: YamlList | YamlMapping,
+  node: YamlSequence | YamlMapping,
   parts: readonly Part[],
   kept: ReadonlySet<number>,
   added: readonly NewPart[],

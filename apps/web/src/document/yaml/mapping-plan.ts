@@ -1,6 +1,6 @@
 import type { JsonObject, JsonValue } from '@celeriac/core'
+import type { YamlEntry, YamlMapping } from '@celeriac/dag'
 import { isEqual } from '../json.ts'
-import type { YamlEntry, YamlMapping } from './tree.ts'
 
 export interface AddedKey {
   readonly name: string
@@ -22,18 +22,18 @@ export function planMapping(node: YamlMapping, wanted: JsonObject): MappingPlan 
   // What `<<` brings in cannot be left out or be without its anchor: then its keys are written out.
   const isMergeOver =
     node.merges.some(({ node: source }) => source.kind === 'scalar') ||
-    Object.keys(node.value).some((name) => !node.entries.has(name) && !Object.hasOwn(wanted, name))
+    Object.keys(node.value).some((name) => !node.written.has(name) && !Object.hasOwn(wanted, name))
   const merged = isMergeOver ? {} : node.value
-  const removed = [...node.entries.values()].filter(({ name }) => !Object.hasOwn(wanted, name))
+  const removed = [...node.written.values()].filter(({ name }) => !Object.hasOwn(wanted, name))
   const isAdded = ([name, value]: [string, JsonValue]): boolean =>
-    !node.entries.has(name) && !(Object.hasOwn(merged, name) && isEqual(merged[name], value))
+    !node.written.has(name) && !(Object.hasOwn(merged, name) && isEqual(merged[name], value))
   const entries = Object.entries(wanted)
   const renamed = renamedIn(node, removed, entries.filter(isAdded), Object.keys(wanted))
   const added: AddedKey[] = []
   let after: YamlEntry | null = isMergeOver ? null : (node.merges.at(-1) ?? null)
   for (const entry of entries) {
     const [name, value] = entry
-    const own = name === renamed?.name ? renamed.entry : node.entries.get(name)
+    const own = name === renamed?.name ? renamed.entry : node.written.get(name)
     if (own !== undefined) after = own
     else if (isAdded(entry)) added.push({ name, value, after })
   }
@@ -41,7 +41,7 @@ export function planMapping(node: YamlMapping, wanted: JsonObject): MappingPlan 
     ...removed.filter((entry) => entry !== renamed?.entry),
     ...(isMergeOver ? node.merges : []),
   ])
-  const all = [...node.merges, ...node.entries.values()].toSorted((a, b) => a.keyStart - b.keyStart)
+  const all = [...node.merges, ...node.written.values()].toSorted((a, b) => a.keyStart - b.keyStart)
   return { kept: all.filter((entry) => !gone.has(entry)), removed: gone, added, renamed }
 }
 
@@ -55,7 +55,7 @@ function renamedIn(
   const [[entry, second], [next, third]] = [removed, added]
   if (entry === undefined || next === undefined || second !== undefined || third !== undefined) return null
   const [name, value] = next
-  const before = [...node.entries.keys()]
+  const before = [...node.written.keys()]
   const isSamePlace = before[before.indexOf(entry.name) - 1] === names[names.indexOf(name) - 1]
   return isSamePlace && isEqual(entry.node.value, value) ? { entry, name } : null
 }

@@ -1,7 +1,7 @@
 import type { JsonValue } from '@celeriac/core'
+import type { YamlScalar } from '@celeriac/dag'
 import type { EditList } from './edit-list.ts'
 import { afterBreak, columnOf, lineEnd, lineStart } from './source.ts'
-import type { YamlScalar } from './tree.ts'
 
 /** Texts that `|` can hold: no blank at the beginning, no line breaks beyond one at the end, nothing unprintable. */
 const fitsLiteral = /^[^\s\p{Cc}\u0085\u2028\u2029\uFEFF](?:[^\p{Cc}\u0085\u2028\u2029\uFEFF]|[\t\n])*$/u

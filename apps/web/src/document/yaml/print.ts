@@ -1,8 +1,8 @@
 import type { JsonValue } from '@celeriac/core'
+import type { ScalarForm, YamlEntry, YamlNode } from '@celeriac/dag'
 import { dump } from 'js-yaml'
 import { isList, isObject } from '../json.ts'
 import { columnOf } from './source.ts'
-import type { ScalarForm, YamlEntry, YamlNode } from './tree.ts'
 
 /** How flow collections are written nearby. */
 export interface FlowStyle {
@@ -51,8 +51,8 @@ export function printLike(value: JsonValue, form: ScalarForm): string {
 /** The style of the first flow collection in a node that tells; null without any. */
 export function flowStyleOf(text: string, node: YamlNode | null): FlowStyle | null {
   if (node === null || node.kind === 'scalar' || node.isAlias) return null
-  const parts = node.kind === 'list' ? node.items : [...node.entries.values()].map((entry) => entry.node)
-  const [first, second] = node.kind === 'mapping' ? [...node.entries.values()] : []
+  const parts = node.kind === 'sequence' ? node.items : [...node.written.values()].map((entry) => entry.node)
+  const [first, second] = node.kind === 'mapping' ? [...node.written.values()] : []
   if (node.kind === 'mapping' && node.isFlow && first !== undefined)
     return mappingStyle(text, node.start, first, second)
   for (const part of parts.slice(0, 3)) {
@@ -60,7 +60,7 @@ export function flowStyleOf(text: string, node: YamlNode | null): FlowStyle | nu
     if (style !== null) return style
   }
   const [one, two] = parts
-  if (node.kind !== 'list' || !node.isFlow || one === undefined) return null
+  if (node.kind !== 'sequence' || !node.isFlow || one === undefined) return null
   const comma = two === undefined ? ', ' : text.slice(one.end, two.outer)
   const isJson = one.kind === 'scalar' && one.form === 'double'
   return { ...usualFlow, isJson, comma: /^,[ \t]*$/.test(comma) ? comma : ', ' }
@@ -113,12 +113,12 @@ export function printBlock(
   if (isScalar(value)) return { beside: printScalar(value) }
   const isEmpty = Object.keys(value as object).length === 0
   const isLikeFlow = sample !== null && sample.kind !== 'scalar' && sample.isFlow
-  const isBlockLike = sample?.kind === 'list' && !sample.isFlow
+  const isBlockLike = sample?.kind === 'sequence' && !sample.isFlow
   const isShort = isList(value) && !isBlockLike && value.every(isFlat)
   if (isEmpty || isLikeFlow || isShort) return { beside: printFlow(value, flowStyleOf(writing.text, sample)) }
   if (!isList(value))
     return { below: printEntries(value as { readonly [key: string]: JsonValue }, sample, writing) }
-  const itemSample = sample?.kind === 'list' ? (sample.items[0] ?? null) : null
+  const itemSample = sample?.kind === 'sequence' ? (sample.items[0] ?? null) : null
   return {
     below: value.flatMap((item) => {
       const printed = printBlock(item, itemSample, writing)
@@ -133,7 +133,7 @@ export function printEntries(
   sample: YamlNode | null,
   writing: Writing,
 ): readonly string[] {
-  const known = sample?.kind === 'mapping' ? sample.entries : undefined
+  const known = sample?.kind === 'mapping' ? sample.written : undefined
   return Object.entries(entries).flatMap(([key, value]) =>
     printEntry(key, value, known?.get(key) ?? null, writing),
   )
@@ -167,7 +167,7 @@ export function writingOf(text: string, root: YamlNode | null): Writing {
 
 function indentIn(text: string, node: YamlNode | null): number {
   if (node?.kind !== 'mapping' || node.isFlow) return 2
-  for (const { keyStart, node: inner } of node.entries.values()) {
+  for (const { keyStart, node: inner } of node.written.values()) {
     if (inner.kind !== 'mapping' || inner.isFlow || inner.isAlias) continue
     const width = columnOf(text, inner.start) - columnOf(text, keyStart)
     if (width > 0 && width <= 8) return width

@@ -1,17 +1,19 @@
 import type { JsonValue } from '@celeriac/core'
 import {
   type AliasEvent,
+  COLLECTION_STYLE,
   type Event,
   EVENT_ID,
   getScalarValue,
   type MappingEvent,
+  SCALAR_STYLE,
   type ScalarEvent,
   type SequenceEvent,
 } from 'js-yaml'
 import type { DagLimits } from '../limits.ts'
 import type { ProblemList, ProblemReport } from '../problems/problem-list.ts'
 import { scalarOffset, scalarValue, unstorable, unsupportedTagOf } from './scalars.ts'
-import type { YamlEntry, YamlNode } from './yaml-tree.ts'
+import type { Punctuation, ScalarForm, Span, YamlEntry, YamlNode } from './yaml-tree.ts'
 
 /**
  * Builds the tree of a document from js-yaml's events. Compared with js-yaml's own constructor it keeps the place of
@@ -19,60 +21,92 @@ import type { YamlEntry, YamlNode } from './yaml-tree.ts'
  *
  * Aliases share the node that they repeat, so a small text can stand for a huge document. Each node carries the size
  * and height that it has when written out; both are checked at each alias, before anything walks the tree.
+ *
+ * Nodes are written out field by field: a large document has 100,000 of them, and spreading costs several times as much.
  */
 
-interface FrameFacts {
+interface Key extends Span {
+  /** Null when the pair is left out because of its key. */
+  readonly name: string | null
   readonly at: number
-  readonly anchor: string | null
+}
+
+/** A collection that is being read. */
+interface Frame {
+  readonly event: SequenceEvent | MappingEvent
   /** True for a collection in the place of a key: read, reported, and left out. */
   readonly isKey: boolean
+  readonly parts: SequenceParts | MappingParts
+  /** Set between a key and its value. */
+  key: Key | null
+  end: number
   weight: number
   height: number
 }
 
-interface SequenceFrame extends FrameFacts {
+interface SequenceParts {
   readonly kind: 'sequence'
   readonly items: YamlNode[]
-  readonly values: JsonValue[]
+  readonly value: JsonValue[]
 }
 
-interface MappingFrame extends FrameFacts {
+interface MappingParts {
   readonly kind: 'mapping'
   readonly entries: Map<string, YamlEntry>
-  readonly values: Record<string, JsonValue>
-  /** Keys that came in by `<<`: one that is written out takes their place, wherever it stands. */
-  merged: Set<string> | null
-  /** Set between a key and its value; `name` is null when the pair is left out because of its key. */
-  key: { readonly name: string | null; readonly at: number } | null
+  readonly value: Record<string, JsonValue>
+  /** The same map as `entries` until a `<<` is read. A written key replaces a merged one, wherever it stands. */
+  written: Map<string, YamlEntry>
+  merges: YamlEntry[] | null
 }
 
-type Frame = SequenceFrame | MappingFrame
+type ProblemSink = Pick<ProblemList, 'add' | 'spoil' | 'nearest' | 'isFull'>
+
+const forms: Readonly<Record<number, ScalarForm>> = {
+  [SCALAR_STYLE.PLAIN]: 'plain',
+  [SCALAR_STYLE.SINGLE_QUOTED]: 'single',
+  [SCALAR_STYLE.DOUBLE_QUOTED]: 'double',
+  [SCALAR_STYLE.LITERAL_BLOCK]: 'literal',
+  [SCALAR_STYLE.FOLDED_BLOCK]: 'folded',
+}
+
+const noMerges: readonly YamlEntry[] = []
+
+const noPunctuation: Punctuation = {
+  colonEnd: (keyEnd) => keyEnd,
+  bracketEnd: (lastValueEnd) => lastValueEnd,
+  blockScalar: ({ valueStart, valueEnd }) => ({ start: valueStart, end: valueEnd }),
+}
 
 /** Reads one document; null when a problem leaves nothing to go on with. */
 export function composeYaml(
   source: string,
   events: readonly Event[],
   limits: DagLimits,
-  problems: ProblemList,
+  problems: ProblemSink,
+  punctuation: Punctuation = noPunctuation,
 ): YamlNode | null {
-  return new Composer(source, limits, problems).compose(events)
+  return new Composer(source, limits, problems, punctuation).compose(events)
 }
 
 class Composer {
   readonly #source: string
   readonly #limits: DagLimits
-  readonly #problems: ProblemList
+  readonly #problems: ProblemSink
+  readonly #punctuation: Punctuation
   readonly #frames: Frame[] = []
   readonly #anchors = new Map<string, YamlNode>()
   readonly #openAnchors = new Set<string>()
+  /** The last of the frames. */
+  #frame: Frame | undefined
   #root: YamlNode | null = null
   #aliases = 0
   #isHopeless = false
 
-  constructor(source: string, limits: DagLimits, problems: ProblemList) {
+  constructor(source: string, limits: DagLimits, problems: ProblemSink, punctuation: Punctuation) {
     this.#source = source
     this.#limits = limits
     this.#problems = problems
+    this.#punctuation = punctuation
   }
 
   compose(events: readonly Event[]): YamlNode | null {
@@ -101,60 +135,86 @@ class Composer {
 
   #scalar(event: ScalarEvent): void {
     const at = scalarOffset(this.#source, event) ?? this.#fallbackOffset()
+    const form = event.valueStart < 0 ? 'empty' : (forms[event.style] ?? 'plain')
+    let { valueStart: start, valueEnd: end } = event
+    if (form === 'empty') start = end = Math.max(event.anchorEnd, event.tagEnd, this.#emptyPlace())
+    else if (form === 'single' || form === 'double') {
+      start -= 1
+      end += 1
+    } else if (form !== 'plain') ({ start, end } = this.#punctuation.blockScalar(event))
     if (this.#awaitsKey()) {
-      this.#startPair(getScalarValue(this.#source, event), at)
+      this.#startPair(getScalarValue(this.#source, event), at, start, end)
       return
     }
-    const read = scalarValue(this.#source, event)
-    if (read.problem !== null) this.#addUnreadable({ ...read.problem, path: this.#path(), offset: at })
-    const weight = typeof read.value === 'string' ? read.value.length + 1 : 4
-    this.#add({ kind: 'scalar', at, value: read.value, weight, height: 1 }, this.#anchorOf(event))
+    const { value, problem } = scalarValue(this.#source, event)
+    if (problem !== null) this.#addUnreadable({ ...problem, path: this.#path(), offset: at })
+    const weight = typeof value === 'string' ? value.length + 1 : 4
+    const outer = outerStart(event, start)
+    this.#add(
+      { kind: 'scalar', at, start, end, outer, isAlias: false, value, weight, height: 1, form },
+      this.#anchorOf(event),
+    )
+  }
+
+  /** Where a value would stand that is not there. */
+  #emptyPlace(): number {
+    const frame = this.#frame
+    if (frame === undefined) return 0
+    return frame.key === null ? frame.end : this.#punctuation.colonEnd(frame.key.end)
   }
 
   #open(event: SequenceEvent | MappingEvent): void {
+    const { start } = event
     const unsupported = unsupportedTagOf(this.#source, event)
     if (unsupported !== null) {
       this.#addUnreadable({ ...unsupported, path: this.#path(), offset: event.tagStart })
     }
     const isKey = this.#awaitsKey()
-    if (isKey) this.#startPair(null, event.start)
+    if (isKey) this.#startPair(null, start, start, start)
     const anchor = this.#anchorOf(event)
     if (anchor !== null) this.#openAnchors.add(anchor)
-    const at = event.start
-    // Written out twice instead of spread: this runs once per collection.
-    this.#frames.push(
-      event.type === EVENT_ID.SEQUENCE
-        ? { kind: 'sequence', at, anchor, isKey, weight: 2, height: 0, items: [], values: [] }
-        : {
-            kind: 'mapping',
-            at,
-            anchor,
-            isKey,
-            weight: 2,
-            height: 0,
-            entries: new Map(),
-            values: {},
-            merged: null,
-            key: null,
-          },
-    )
+    const entries = event.type === EVENT_ID.MAPPING ? new Map<string, YamlEntry>() : null
+    const parts: Frame['parts'] =
+      entries === null
+        ? { kind: 'sequence', items: [], value: [] }
+        : { kind: 'mapping', entries, written: entries, merges: null, value: {} }
+    this.#frame = { event, isKey, parts, key: null, end: start + 1, weight: 2, height: 0 }
+    this.#frames.push(this.#frame)
   }
 
   #close(): void {
     const frame = this.#frames.pop()
     if (frame === undefined) return // the end of the document
-    const { at, weight, anchor } = frame
+    this.#frame = this.#frames.at(-1)
+    const { event, parts, weight } = frame
+    const at = event.start
+    const isFlow = event.style === COLLECTION_STYLE.FLOW
+    const end = isFlow ? this.#punctuation.bracketEnd(frame.end) : frame.end
+    const outer = outerStart(event, at)
     const height = frame.height + 1
-    const node: YamlNode =
-      frame.kind === 'sequence'
-        ? { kind: 'sequence', at, value: frame.values, weight, height, items: frame.items }
-        : { kind: 'mapping', at, value: frame.values, weight, height, entries: frame.entries }
+    const anchor = this.#anchorOf(event)
     if (anchor !== null) this.#openAnchors.delete(anchor)
-    if (!frame.isKey) this.#add(node, anchor)
+    if (frame.isKey && this.#frame !== undefined) this.#frame.key = { name: null, at, start: at, end }
+    else if (parts.kind === 'sequence') {
+      const { kind, value, items } = parts
+      this.#add(
+        { kind, at, start: at, end, outer, isAlias: false, value, weight, height, isFlow, items },
+        anchor,
+      )
+    } else {
+      const { kind, value, entries, written } = parts
+      const merges = parts.merges ?? noMerges
+      // prettier-ignore
+      this.#add(
+        { kind, at, start: at, end, outer, isAlias: false, value, weight, height, isFlow, entries, written, merges },
+        anchor,
+      )
+    }
   }
 
   #alias(event: AliasEvent): void {
     const at = event.anchorStart - 1
+    const place = { at, start: at, end: event.anchorEnd, outer: at, isAlias: true }
     const name = this.#source.slice(event.anchorStart, event.anchorEnd)
     this.#aliases += 1
     if (this.#aliases > this.#limits.aliases) {
@@ -165,20 +225,15 @@ class Composer {
       )
       return
     }
-    const target = this.#anchors.get(name)
-    if (target === undefined || this.#openAnchors.has(name)) {
-      this.#unknownAlias(name, at)
-      return
-    }
-    if (this.#awaitsKey()) {
-      this.#startPair(target.kind === 'scalar' ? String(target.value) : null, at)
-      return
-    }
-    if (this.#frames.length + target.height > this.#limits.depth) {
+    const target = this.#openAnchors.has(name) ? undefined : this.#anchors.get(name)
+    if (target === undefined) this.#unknownAlias(name, at)
+    if (this.#awaitsKey())
+      this.#startPair(target?.kind === 'scalar' ? String(target.value) : null, at, at, place.end)
+    else if (target === undefined)
+      this.#add({ kind: 'scalar', ...place, value: null, weight: 4, height: 1, form: 'plain' }, null)
+    else if (this.#frames.length + target.height > this.#limits.depth)
       this.#giveUp('too_deep', `alias *${name} nests deeper than ${this.#limits.depth} levels`, at)
-      return
-    }
-    this.#add({ ...target, at }, null)
+    else this.#add({ ...target, ...place }, null)
   }
 
   #unknownAlias(name: string, at: number): void {
@@ -193,51 +248,26 @@ class Composer {
       offset: at,
       suggestion: suggestion === undefined ? undefined : `*${suggestion}`,
     })
-    if (this.#awaitsKey()) this.#startPair(null, at)
-    else this.#add({ kind: 'scalar', at, value: null, weight: 4, height: 1 }, null)
   }
 
   #awaitsKey(): boolean {
-    const frame = this.#frames.at(-1)
-    return frame?.kind === 'mapping' && frame.key === null
+    return this.#frame?.parts.kind === 'mapping' && this.#frame.key === null
   }
 
-  #startPair(name: string | null, at: number): void {
-    const frame = this.#frames.at(-1)
-    if (frame?.kind !== 'mapping') return
-    const usable = name !== null && this.#isUsableKey(frame, name, at)
-    if (name === null)
-      this.#problems.add({
-        code: 'invalid_key',
-        message: 'a key must be a plain name',
-        path: this.#path(),
-        offset: at,
-      })
-    frame.key = { name: usable ? name : null, at }
+  #startPair(name: string | null, at: number, start: number, end: number): void {
+    const frame = this.#frame
+    if (frame?.parts.kind !== 'mapping') return
+    const problem = checkKey(name, frame.parts)
+    if (problem !== null)
+      this.#problems.add({ ...problem, path: this.#path().concat(name ?? []), offset: at })
+    frame.key = { name: problem === null ? name : null, at, start, end }
     frame.weight += (name?.length ?? 0) + 1
-  }
-
-  #isUsableKey(frame: MappingFrame, name: string, at: number): boolean {
-    const refuse = (code: 'duplicate_key' | 'invalid_key' | 'invalid_character', message: string): false => {
-      this.#problems.add({ code, message, path: [...this.#path(), name], offset: at })
-      return false
-    }
-    if (frame.entries.has(name) && frame.merged?.has(name) !== true)
-      return refuse('duplicate_key', `the key ${JSON.stringify(name.slice(0, 80))} appears twice; keep one`)
-    if (name === '__proto__') return refuse('invalid_key', 'the key __proto__ is reserved')
-    if (unstorable.test(name)) {
-      return refuse(
-        'invalid_character',
-        'a key contains a NUL or an unpaired surrogate; remove the character',
-      )
-    }
-    return true
   }
 
   /** Puts a complete node into the collection that is being read. */
   #add(node: YamlNode, anchor: string | null): void {
     if (anchor !== null) this.#anchors.set(anchor, node)
-    const frame = this.#frames.at(-1)
+    const frame = this.#frame
     if (frame === undefined) {
       this.#root ??= node
       return
@@ -253,25 +283,37 @@ class Composer {
       )
       return
     }
-    if (frame.kind === 'sequence') {
-      frame.items.push(node)
-      frame.values.push(node.value)
+    const { key, parts } = frame
+    if (parts.kind === 'sequence') {
+      frame.end = node.end
+      parts.items.push(node)
+      parts.value.push(node.value)
       return
     }
-    const key = frame.key
     frame.key = null
-    if (key === null || key.name === null) return
-    if (key.name === '<<') {
-      this.#merge(frame, node)
+    if (key === null) return
+    const colonEnd = this.#punctuation.colonEnd(key.end)
+    frame.end = Math.max(colonEnd, node.end)
+    const { name } = key
+    if (name === null) return
+    const entry = { name, keyAt: key.at, keyStart: key.start, keyEnd: key.end, colonEnd, node }
+    if (name === '<<') {
+      this.#merge(parts, entry)
       return
     }
-    frame.merged?.delete(key.name)
-    frame.entries.set(key.name, { keyAt: key.at, node })
-    frame.values[key.name] = node.value
+    parts.entries.set(name, entry)
+    if (parts.merges !== null) parts.written.set(name, entry)
+    parts.value[name] = node.value
   }
 
   /** `<<: *defaults`, or a list of such: their keys, as far as none of the name is there. Earlier ones come first. */
-  #merge(frame: MappingFrame, node: YamlNode): void {
+  #merge(parts: MappingParts, merge: YamlEntry): void {
+    if (parts.merges === null) {
+      parts.merges = []
+      parts.written = new Map(parts.entries)
+    }
+    parts.merges.push(merge)
+    const { node } = merge
     for (const source of node.kind === 'sequence' ? node.items : [node]) {
       if (source.kind !== 'mapping') {
         const message = '<< merges the keys of a mapping, or of a list of mappings: << : *defaults'
@@ -279,11 +321,9 @@ class Composer {
         continue
       }
       for (const [name, entry] of source.entries) {
-        if (frame.entries.has(name)) continue
-        frame.merged ??= new Set()
-        frame.merged.add(name)
-        frame.entries.set(name, entry)
-        frame.values[name] = entry.node.value
+        if (parts.entries.has(name)) continue
+        parts.entries.set(name, entry)
+        parts.value[name] = entry.node.value
       }
     }
   }
@@ -300,14 +340,13 @@ class Composer {
 
   /** Empty nodes have no place of their own: they are where their key is. */
   #fallbackOffset(): number {
-    const frame = this.#frames.at(-1)
-    return frame?.kind === 'mapping' ? (frame.key?.at ?? frame.at) : (frame?.at ?? 0)
+    return this.#frame?.key?.at ?? this.#frame?.event.start ?? 0
   }
 
   #path(): (string | number)[] {
-    return this.#frames.flatMap((frame): (string | number)[] => {
-      if (frame.kind === 'sequence') return [frame.items.length]
-      return frame.key?.name == null ? [] : [frame.key.name]
+    return this.#frames.flatMap(({ parts, key }): (string | number)[] => {
+      if (parts.kind === 'sequence') return [parts.items.length]
+      return key?.name == null ? [] : [key.name]
     })
   }
 
@@ -320,3 +359,27 @@ class Composer {
     this.#isHopeless = true
   }
 }
+
+function checkKey(
+  name: string | null,
+  { written }: MappingParts,
+): Pick<ProblemReport, 'code' | 'message'> | null {
+  if (name === null) return { code: 'invalid_key', message: 'a key must be a plain name' }
+  if (written.has(name))
+    return {
+      code: 'duplicate_key',
+      message: `the key ${JSON.stringify(name.slice(0, 80))} appears twice; keep one`,
+    }
+  if (name === '__proto__') return { code: 'invalid_key', message: 'the key __proto__ is reserved' }
+  if (!unstorable.test(name)) return null
+  return {
+    code: 'invalid_character',
+    message: 'a key contains a NUL or an unpaired surrogate; remove the character',
+  }
+}
+
+/** Where the anchor or the tag of a node begins, if it has one. */
+const outerStart = (
+  { anchorStart, tagStart }: ScalarEvent | SequenceEvent | MappingEvent,
+  start: number,
+): number => Math.min(start, anchorStart > 0 ? anchorStart - 1 : start, tagStart >= 0 ? tagStart : start)

@@ -1,12 +1,21 @@
-import type { JsonValue } from '@celeriac/core'
+import type { JsonObject, JsonValue } from '@celeriac/core'
+import type { ScalarEvent } from 'js-yaml'
 import type { DocumentPath } from '../problems/document-path.ts'
 
 /** A YAML node with its place in the source. Collections that are aliased are shared between their places. */
 export type YamlNode = YamlScalar | YamlSequence | YamlMapping
 
 interface NodeFacts {
-  /** Offset of the first character in the source. */
+  /** Offset that problems point at: the first character, or the key if the node is empty. */
   readonly at: number
+  /** Of the value itself: its quote, bracket or first character. Where an empty one would begin. */
+  readonly start: number
+  /** After its last character. */
+  readonly end: number
+  /** Where its anchor or tag begins; `start` without. */
+  readonly outer: number
+  /** It repeats another node (`*name`): its parts stand elsewhere. */
+  readonly isAlias: boolean
   readonly value: JsonValue
   /** Characters of the node once all aliases are written out. */
   readonly weight: number
@@ -14,24 +23,58 @@ interface NodeFacts {
   readonly height: number
 }
 
+export type ScalarForm = 'plain' | 'single' | 'double' | 'literal' | 'folded' | 'empty'
+
 export interface YamlScalar extends NodeFacts {
   readonly kind: 'scalar'
   readonly value: string | number | boolean | null
+  readonly form: ScalarForm
 }
 
 export interface YamlSequence extends NodeFacts {
   readonly kind: 'sequence'
+  readonly value: readonly JsonValue[]
+  readonly isFlow: boolean
   readonly items: readonly YamlNode[]
 }
 
 export interface YamlEntry {
+  readonly name: string
   readonly keyAt: number
+  readonly keyStart: number
+  readonly keyEnd: number
+  /** After the colon; the end of the key where there is none. */
+  readonly colonEnd: number
   readonly node: YamlNode
 }
 
 export interface YamlMapping extends NodeFacts {
   readonly kind: 'mapping'
+  readonly value: JsonObject
+  readonly isFlow: boolean
+  /** All entries, including those that `<<` brings in. */
   readonly entries: ReadonlyMap<string, YamlEntry>
+  /** What is written here, by name, in the order of the text. */
+  readonly written: ReadonlyMap<string, YamlEntry>
+  /** The `<<` entries themselves. */
+  readonly merges: readonly YamlEntry[]
+}
+
+export interface Span {
+  readonly start: number
+  readonly end: number
+}
+
+/**
+ * Finds the punctuation that the parser's events leave out. Only an editor needs it. Without it, `start`, `end` and
+ * `colonEnd` cover the values alone, and the server is spared a second scan of the text.
+ */
+export interface Punctuation {
+  colonEnd(keyEnd: number): number
+  /** After the closing bracket of a flow collection. */
+  bracketEnd(lastValueEnd: number): number
+  /** From the `|` or `>` to the end of the text. */
+  blockScalar(event: ScalarEvent): Span
 }
 
 /** Offset of the node at `path`, or of its key; of the nearest ancestor that exists when the path leads nowhere. */
