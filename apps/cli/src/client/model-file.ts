@@ -29,7 +29,7 @@ export async function openModelFile(path: string): Promise<ModelFile> {
     const entry = await stat(join(path, name))
     if (entry.isFile()) sizes.set(name, entry.size)
   }
-  const { tarArchive } = await import('@celeriac/scheduler')
+  const { tarArchive } = await import('@celeriac/artifacts')
   const bytes = [...sizes.values()].reduce((sum, size) => sum + size, 0)
   return { bytes, isSizeExact: false, chunks: () => tarArchive(entriesOf(path, sizes)) }
 }
