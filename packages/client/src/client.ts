@@ -45,7 +45,8 @@ export function createClient(options: ClientOptions): Client {
       for (let { query = {} } = request; ;) {
         const { items, next_cursor: cursor } = await transport.send({ ...request, query }, call)
         yield* items
-        if (cursor === null) return
+        // Lists without pages, such as the pools, have no `next_cursor`.
+        if (typeof cursor !== 'string') return
         query = { ...query, cursor }
       }
     },

@@ -99,6 +99,14 @@ test('pages are fetched only when their items are needed', async () => {
   expect(asked[1].url).toBe('/ml/api/v1/runs?limit=2&cursor=next')
 })
 
+test('paginate ends after a list that has no pages', async () => {
+  const { client, asked } = await setup((response) => void response.end('{"items":[1]}'))
+  const pools = client.paginate(requests.listPools())
+  expect(await pools.next()).toEqual({ done: false, value: 1 })
+  expect(await pools.next()).toEqual({ done: true, value: undefined })
+  expect(asked).toHaveLength(1)
+})
+
 test.each([
   [502, '<html>', 'UNKNOWN'],
   [500, 'null', 'UNKNOWN'],
