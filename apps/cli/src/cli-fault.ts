@@ -68,6 +68,8 @@ function faultOfApiError({ status, body, code: ownCode, message, cause }: ApiErr
       cause,
     })
   if (ownCode === 'INVALID_PATH') return new CliFault('notFound', message)
+  if (['INVALID_HEADER', 'UNREADABLE_UPLOAD'].includes(ownCode))
+    return new CliFault('usage', message, { cause })
   const parsed = problemDetailsSchema.safeParse(body)
   if (!parsed.success)
     return new CliFault(reasonOfStatus(status), `the server returned ${status} with no error message`)

@@ -4,7 +4,7 @@ import type { ProblemDetails, ProblemView } from '@celeriac/contracts/http'
 export class ApiError extends Error {
   override readonly name = 'ApiError'
   readonly status: number
-  /** The server's error code, or `NETWORK`, `INVALID_PATH`, `UNEXPECTED_RESPONSE` or `UNKNOWN` from the client. */
+  /** The server's error code, or one of the client's own, such as `NETWORK` or `UNEXPECTED_RESPONSE`. */
   readonly code: string
   readonly problems: readonly ProblemView[]
   readonly details: Readonly<Record<string, unknown>>

@@ -122,6 +122,11 @@ export class Transport {
     if (request.body !== undefined) headers['content-type'] = request.contentType ?? 'application/json'
     if (options.idempotencyKey !== undefined) headers['idempotency-key'] = options.idempotencyKey
     for (const [name, value] of Object.entries(options.headers ?? {})) headers[name.toLowerCase()] = value
+    const unsendable = Object.keys(headers).find((name) => /[^\t\x20-\xff]/.test(headers[name]?.trim() ?? ''))
+    if (unsendable !== undefined) {
+      const detail = `the ${unsendable} header cannot carry line breaks or non-Latin characters`
+      throw new ApiError(400, { code: 'INVALID_HEADER', detail })
+    }
     const response = await this.#transmit(request, options, { method: request.method, headers, signal })
     if (response.status >= 400) {
       const problem = parseJson(await response.text())
@@ -152,7 +157,10 @@ export class Transport {
       total,
       onProgress,
     )
-    return fetch(url, { ...init, body: chunks, duplex: 'half' } as unknown as RequestInit)
+    return fetch(url, { ...init, body: chunks, duplex: 'half' } as unknown as RequestInit).catch(
+      // fetch wraps the failure of a body in its own error.
+      (error: Error) => Promise.reject(error.cause instanceof ApiError ? error.cause : error),
+    )
   }
 }
 

@@ -1,3 +1,5 @@
+import { ApiError } from './api-error.ts'
+
 export type UploadListener = (progress: { readonly sent: number; readonly total: number | undefined }) => void
 
 /** Browsers use XMLHttpRequest for progress, because their `fetch` does not report how much of a body was sent. */
@@ -27,9 +29,14 @@ export async function* reportProgress(
   onProgress: UploadListener | undefined,
 ): AsyncGenerator<Uint8Array> {
   let sent = 0
-  for await (const chunk of chunks) {
-    yield chunk
-    sent += chunk.length
-    onProgress?.({ sent, total })
+  try {
+    for await (const chunk of chunks) {
+      yield chunk
+      sent += chunk.length
+      onProgress?.({ sent, total })
+    }
+  } catch (cause) {
+    const detail = `cannot read the data to upload (${String(cause)})`
+    throw new ApiError(400, { code: 'UNREADABLE_UPLOAD', detail }, { cause })
   }
 }

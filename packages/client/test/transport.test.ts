@@ -8,10 +8,13 @@ import { ApiError, createClient, requests } from '../src/index.ts'
 async function setup(respond = (response, _request) => void response.end('{}'), options = {}) {
   const asked = []
   const server = createServer((request, response) => {
-    void text(request).then((body) => {
-      asked.push({ method: request.method, url: request.url, headers: request.headers, body })
-      respond(response, request)
-    })
+    void text(request).then(
+      (body) => {
+        asked.push({ method: request.method, url: request.url, headers: request.headers, body })
+        respond(response, request)
+      },
+      () => response.destroy(),
+    )
   }).listen(0, '127.0.0.1')
   await once(server, 'listening')
   const close = () => {
@@ -166,4 +169,23 @@ test('waiting for a task outlasts a server that restarts', async () => {
     response.writeHead(status).end(JSON.stringify(body))
   })
   expect(await client.waitForTask('id')).toEqual({ state: 'FAILURE' })
+})
+
+test('a key that no header can carry is named as the cause', async () => {
+  const { client, asked } = await setup()
+  await expect(client.runDag('d', {}, { idempotencyKey: '键' })).rejects.toMatchObject({
+    code: 'INVALID_HEADER',
+    message: 'the idempotency-key header cannot carry line breaks or non-Latin characters',
+  })
+  expect(asked).toEqual([])
+})
+
+test('an upload whose source fails reports that failure, not a network error', async () => {
+  const { client } = await setup()
+  const cause = new Error('the disk is gone')
+  async function* source() {
+    yield new Uint8Array(1)
+    throw cause
+  }
+  await expect(client.uploadDataset(source(), {})).rejects.toMatchObject({ code: 'UNREADABLE_UPLOAD', cause })
 })
