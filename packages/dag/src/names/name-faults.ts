@@ -21,6 +21,7 @@ export function operatorIdFault(id: string): string | null {
   if (id === '.' || id === '..') return 'is reserved'
   if (unusableInPath.test(id)) return 'must not contain a slash, a backslash or a control character'
   if (id === '__proto__') return 'is reserved'
+  if (id.length * 3 <= longestIdBytes) return null
   const bytes = encoder.encode(id).length
   return bytes > longestIdBytes ? `must have at most ${longestIdBytes} bytes, has ${bytes}` : null
 }

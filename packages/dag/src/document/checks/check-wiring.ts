@@ -31,17 +31,17 @@ export function checkWiring(
     const ports = wired.get(operator)
     // The edges of an operator that is not listed probably name it as it should be listed.
     if (operator.ordinal >= 0) reportUnwired(operator, ports, spokenFor.get(operator), problems)
-    inputs.set(operator, planInputs(ports))
+    if (ports !== undefined) inputs.set(operator, planInputs(ports))
   }
   return inputs
 }
 
-const planInputs = (ports: ReadonlyMap<number, readonly CheckedEdge[]> | undefined): readonly PlanInput[] =>
-  [...(ports ?? [])]
-    .toSorted(([a], [b]) => a - b)
-    .flatMap(([port, edges]) =>
-      edges.map((edge) => ({ port, from: edge.from.ordinal, fromPort: edge.fromPort })),
-    )
+function planInputs(ports: ReadonlyMap<number, readonly CheckedEdge[]>): readonly PlanInput[] {
+  const inputs: PlanInput[] = []
+  for (const [port, edges] of ports)
+    for (const { from, fromPort } of edges) inputs.push({ port, from: from.ordinal, fromPort })
+  return inputs.length > 1 ? inputs.toSorted((a, b) => a.port - b.port) : inputs
+}
 
 const onlyIndex = (ports: readonly { readonly index: number }[]): string | undefined =>
   ports.length === 1 ? String(ports[0]?.index) : undefined

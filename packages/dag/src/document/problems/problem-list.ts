@@ -59,6 +59,7 @@ export class ProblemList {
 
   /** True when a value at or below `path` could not be read. */
   isSpoiled(path: DocumentPath): boolean {
+    if (this.#spoiled.size === 0) return false
     const place = formatPath(path)
     return this.#spoiled.has(`at ${place}`) || this.#spoiled.has(`below ${place}`)
   }

@@ -96,6 +96,7 @@ class Composer {
   readonly #frames: Frame[] = []
   readonly #anchors = new Map<string, YamlNode>()
   readonly #openAnchors = new Set<string>()
+  readonly #names = new Map<string, string>()
   /** The last of the frames. */
   #frame: Frame | undefined
   #root: YamlNode | null = null
@@ -143,7 +144,7 @@ class Composer {
       end += 1
     } else if (form !== 'plain') ({ start, end } = this.#punctuation.blockScalar(event))
     if (this.#awaitsKey()) {
-      this.#startPair(getScalarValue(this.#source, event), at, start, end)
+      this.#startPair(this.#intern(getScalarValue(this.#source, event)), at, start, end)
       return
     }
     const { value, problem } = scalarValue(this.#source, event)
@@ -154,6 +155,13 @@ class Composer {
       { kind: 'scalar', at, start, end, outer, isAlias: false, value, weight, height: 1, form },
       this.#anchorOf(event),
     )
+  }
+
+  /** Most keys repeat. One string for each name is hashed once, and leaves the collector less to copy. */
+  #intern(name: string): string {
+    const known = this.#names.get(name)
+    if (known === undefined) this.#names.set(name, name)
+    return known ?? name
   }
 
   /** Where a value would stand that is not there. */
