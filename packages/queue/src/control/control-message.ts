@@ -1,5 +1,11 @@
 /** Messages of kombu's pidbox, from the asking side. */
-import { createSerializers, serializerNames, type TaskObject, type TaskValue } from '@celeriac/celery'
+import {
+  createSerializers,
+  isTaskObject,
+  serializerNames,
+  type TaskObject,
+  type TaskValue,
+} from '@celeriac/celery'
 import { AppError, type Delivery, type JsonObject, type OutgoingMessage } from '@celeriac/core'
 
 const { encode, decode } = createSerializers({ accept: serializerNames, nonFinite: 'write' })
@@ -67,12 +73,7 @@ export interface ControlReply {
 export function decodeControlReply({ body, contentType, headers = {} }: Delivery): ControlReply {
   const { ticket, clock }: JsonObject = headers
   const answers = decode(body, contentType)
-  if (typeof ticket !== 'string' || !isObject(answers))
+  if (typeof ticket !== 'string' || !isTaskObject(answers))
     throw new AppError('BROKER_MESSAGE_MALFORMED', 'a reply to remote control has no ticket or no nodes')
   return { ticket, clock: typeof clock === 'number' ? clock : null, answers: Object.entries(answers) }
 }
-
-const isObject = (value: TaskValue): value is TaskObject =>
-  typeof value === 'object' &&
-  value !== null &&
-  (Object.getPrototypeOf(value) === Object.prototype || Object.getPrototypeOf(value) === null)
