@@ -1,3 +1,4 @@
+import { useTranslation } from 'react-i18next'
 import { requests } from './client.ts'
 import { keyOf, useRead } from './queries.ts'
 
@@ -11,4 +12,10 @@ export type Role = keyof typeof ranks
 export function useMay(role: Role): boolean {
   const caller = useSession().data?.caller
   return caller !== null && caller !== undefined && ranks[caller.role] >= ranks[role]
+}
+
+/** The reason to show on a control that needs this role; null if the person has it. */
+export function useWhyNot(role: Role): string | null {
+  const { t } = useTranslation()
+  return useMay(role) ? null : t('needsRole', { role })
 }

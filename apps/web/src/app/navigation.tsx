@@ -15,7 +15,6 @@ import {
   Settings2,
   ShieldCheck,
   Sparkles,
-  type LucideIcon,
 } from 'lucide-react'
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
@@ -25,26 +24,7 @@ import { AccountMenu } from './account-menu.tsx'
 import styles from './navigation.module.css'
 import { PreferencesDialog } from './preferences-dialog.tsx'
 
-type Entry = readonly [
-  to: string,
-  name:
-    | 'home'
-    | 'dags'
-    | 'runs'
-    | 'schedules'
-    | 'data'
-    | 'train'
-    | 'models'
-    | 'predict'
-    | 'workers'
-    | 'admin'
-    | 'iris',
-  icon: LucideIcon,
-]
-const groups: readonly (readonly [
-  title: 'compose' | 'learn' | 'operate' | null,
-  entries: readonly Entry[],
-])[] = [
+const groups = [
   [null, [['/', 'home', House]]],
   [
     'compose',
@@ -71,7 +51,7 @@ const groups: readonly (readonly [
       ['/admin', 'admin', ShieldCheck],
     ],
   ],
-]
+] as const
 
 export function Navigation({ caller }: { readonly caller: CallerView | null }) {
   const { t } = useTranslation()
@@ -86,7 +66,7 @@ export function Navigation({ caller }: { readonly caller: CallerView | null }) {
       </div>
       <div className={styles['groups']}>
         {groups.map(([title, entries]) => (
-          <ul key={title}>
+          <ul key={title} className="plain-list">
             {title !== null && <li className={styles['title']}>{t(`nav.${title}`)}</li>}
             {entries.map(([to, name, Icon]) => (
               <li key={to}>

@@ -10,6 +10,7 @@ import { firstFit, fitsWith, reachedFrom } from '../document/ports.ts'
 import { operatorSize } from '../graph/graph-data.ts'
 import type { PortPlace } from '../graph/port.tsx'
 import type { Editor, Popup } from './editor-state.ts'
+import { boxOf } from './navigate.ts'
 import type { PaletteEntry } from './palette-entries.ts'
 
 type Place = Omit<Extract<Popup, { readonly kind: 'add' }>, 'kind' | 'screen'>
@@ -44,17 +45,8 @@ export function addEntry(editor: Editor, entry: PaletteEntry, place: Place = { a
   editor.change(() => wired(after, manifests, { id, only, place }))
   editor.select([id])
   const view = editor.host.view()
-  const own = editor.store.getState().document.operators.get(id)
-  if (view !== null && own?.at != null) {
-    const box = {
-      id,
-      title: '',
-      subtitle: '',
-      category: 'unknown',
-      at: own.at,
-      inputs: [],
-      outputs: [],
-    } as const
+  const box = boxOf(editor, id)
+  if (view !== null && box !== null) {
     view.reveal(box)
     view.focus(id)
   }

@@ -1,18 +1,19 @@
 import { useCallback, useMemo } from 'react'
 import { useTranslation } from 'react-i18next'
-import { useAlgorithmName, useAlgorithms } from '../api/algorithms.ts'
+import { useAlgorithms } from '../api/algorithms.ts'
 import { categoryIcons } from '../graph/operator-node.tsx'
 import { addEntry } from './add-entry.ts'
 import { useEditor, type Popup } from './editor-state.ts'
 import { findEntries, idOfEntry, type Wanted } from './palette-entries.ts'
+import { useEntryText } from './palette.tsx'
 import { SearchPopup, type Found } from './search-popup.tsx'
 
 /** The palette's search where one is: a double-click, a dropped edge, a key. */
 export function AddPopup({ popup }: { readonly popup: Extract<Popup, { kind: 'add' }> }) {
-  const { t, i18n } = useTranslation('editor')
+  const { t } = useTranslation('editor')
   const editor = useEditor()
   const algorithms = useAlgorithms()
-  const nameOf = useAlgorithmName()
+  const textOf = useEntryText()
   const { from, into } = popup
   const wanted = useMemo((): Wanted => {
     const portOf = (operator: string, side: 'inputs' | 'outputs', index: number | null) => {
@@ -32,30 +33,15 @@ export function AddPopup({ popup }: { readonly popup: Extract<Popup, { kind: 'ad
   const find = useCallback(
     (search: string): readonly Found[] =>
       findEntries(algorithms, { search, wanted }).map((entry): Found => {
+        const { name, about, category } = textOf(entry)
+        const texts =
+          entry.kind === 'task'
+            ? { label: entry.name ?? name, detail: entry.name === null ? '' : name }
+            : { label: name, detail: t(`category.${category}`) }
         const act = (): void => addEntry(editor, entry, popup)
-        const id = idOfEntry(entry)
-        if (entry.kind === 'task')
-          return {
-            id,
-            act,
-            label: entry.name ?? t('palette.task'),
-            detail: entry.name === null ? '' : t('palette.task'),
-            about: t('palette.taskMore'),
-            icon: categoryIcons.task,
-            tone: 'task',
-          }
-        const { manifest } = entry
-        return {
-          id,
-          act,
-          label: nameOf(manifest),
-          detail: t(`category.${manifest.category}`),
-          about: `${manifest.algo_name}: ${i18n.language === 'zh' ? manifest.cn_description : manifest.description}`,
-          icon: categoryIcons[manifest.category],
-          tone: manifest.category,
-        }
+        return { id: idOfEntry(entry), ...texts, about, icon: categoryIcons[category], tone: category, act }
       }),
-    [algorithms, wanted, editor, popup, nameOf, t, i18n.language],
+    [algorithms, wanted, editor, popup, textOf, t],
   )
   return (
     <SearchPopup

@@ -56,14 +56,14 @@ function pasteText(editor: Editor, text: string, at?: Point): boolean {
   return true
 }
 
-const isText = (target: EventTarget | null): boolean =>
+export const isField = (target: EventTarget | null): boolean =>
   target instanceof Element && target.closest('input, textarea, select, [contenteditable=true]') !== null
 
 /** Copy, cut and paste as everywhere else, unless a field or marked text has them. */
 export function useClipboard(editor: Editor, pointer: () => Point | undefined): void {
   useEffect(() => {
     const isOurs = ({ target }: Event): boolean =>
-      !isText(target) && document.querySelector('[role=dialog]') === null
+      !isField(target) && document.querySelector('[role=dialog]') === null
     const copy = (event: ClipboardEvent): void => {
       const { document: own, selected, readOnly, fault } = editor.store.getState()
       if (!isOurs(event) || selected.size === 0 || window.getSelection()?.isCollapsed === false) return

@@ -88,7 +88,7 @@ export function DocumentPanel({ name }: DocumentPanelProps) {
           onChange={(key, value) => editor.change((now) => setKey(now, key, value), key)}
         />
       </fieldset>
-      <p className={styles['about']}>{t('dag.hint')}</p>
+      <p className="hint">{t('dag.hint')}</p>
     </section>
   )
 }

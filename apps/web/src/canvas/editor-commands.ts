@@ -26,11 +26,10 @@ import {
   Workflow,
   type LucideIcon,
 } from 'lucide-react'
-import { align } from './align.ts'
 import { copySelected, duplicateSelected, pasteCopied, removeSelected } from './clipboard.ts'
 import type { Editor, EditorState } from './editor-state.ts'
 import { layOut } from './lay-out.ts'
-import { fitAll, go, keepThisView, move, selectReached } from './navigate.ts'
+import { align, fitAll, go, keepThisView, move, selectReached } from './navigate.ts'
 
 /** Why something cannot be done now: a key below `why`. */
 export type WhyNotNow =

@@ -19,26 +19,23 @@ export interface EditorViewsProps {
 export function EditorViews({ shown, onReady }: EditorViewsProps) {
   const { t } = useTranslation('editor')
   const fault = useEditorState((state) => state.fault)
+  const alert = fault !== null && (
+    <p className={styles['fault']} role="alert">
+      {t('text.broken', fault)}
+    </p>
+  )
   return (
     <div className={styles['views']}>
       {(shown === 'canvas' || shown === 'split') && (
         <div className={styles['view']}>
-          {fault !== null && (
-            <p className={styles['fault']} role="alert">
-              {t('text.broken', fault)}
-            </p>
-          )}
+          {alert}
           <Canvas onReady={onReady} />
         </div>
       )}
       {shown === 'list' && <OperatorList />}
       {(shown === 'text' || shown === 'split') && (
         <div className={styles['view']}>
-          {fault !== null && shown === 'text' && (
-            <p className={styles['fault']} role="alert">
-              {t('text.broken', fault)}
-            </p>
-          )}
+          {shown === 'text' && alert}
           <YamlPanel />
         </div>
       )}

@@ -7,7 +7,7 @@ import styles from './keys-dialog.module.css'
 export function KeysDialog({ onClose }: { readonly onClose: () => void }) {
   const { t } = useTranslation('editor')
   return (
-    <Dialog title={t('command.keys')} isOpen onClose={onClose} size="large">
+    <Dialog title={t('command.keys')} onClose={onClose} size="large">
       <div className={styles['groups']}>
         {(['edit', 'view', 'document'] as const).map((group) => (
           <section key={group}>

@@ -1,5 +1,6 @@
 import { useLayoutEffect } from 'react'
 import { preferences } from '../app/preferences.ts'
+import { isField } from './clipboard.ts'
 import { editorCommands } from './editor-commands.ts'
 import type { Editor } from './editor-state.ts'
 
@@ -36,8 +37,6 @@ const isForFields = (combination: string): boolean => /^Mod\+(S|K|Enter|Z|Shift\
 
 const isCanvas = (target: EventTarget | null): boolean =>
   target === document.body || (target instanceof Element && target.closest('[data-canvas]') !== null)
-const isField = (target: EventTarget | null): boolean =>
-  target instanceof Element && target.closest('input, textarea, select, [contenteditable=true]') !== null
 
 export function useKeys(editor: Editor): void {
   // Keys count from the moment the canvas can be seen.

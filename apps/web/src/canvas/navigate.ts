@@ -1,4 +1,4 @@
-import { keepView, moveOperators } from '../document/commands/index.ts'
+import { keepView, moveOperators, placeOperators } from '../document/commands/index.ts'
 import type { Point } from '../document/document.ts'
 import { reachedFrom } from '../document/ports.ts'
 import type { GraphOperator } from '../graph/graph-data.ts'
@@ -78,3 +78,17 @@ function neighbourOf(editor: Editor, id: string, direction: Direction): string |
   }
   return best?.id
 }
+
+/** Below each other (`x`) or side by side (`y`), at the place of the first of them. */
+export const align =
+  (axis: 'x' | 'y') =>
+  (editor: Editor): void => {
+    const places = [...editor.store.getState().selected].flatMap((id): [string, Point][] => {
+      const at = boxOf(editor, id)?.at
+      return at === undefined ? [] : [[id, at]]
+    })
+    const least = Math.min(...places.map(([, at]) => at[axis]))
+    editor.change((document) =>
+      placeOperators(document, new Map(places.map(([id, at]) => [id, { ...at, [axis]: least }]))),
+    )
+  }

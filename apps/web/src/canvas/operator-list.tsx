@@ -106,8 +106,8 @@ function Cells({ operator }: { readonly operator: Operator }) {
           onDoubleClick={() => editor.host.openForm()}
         >
           <Icon size={16} aria-hidden />
-          <strong>{title}</strong>
-          <small>{what === title ? id : `${what} · ${id}`}</small>
+          <strong className="ellipsis">{title}</strong>
+          <small className="ellipsis">{what === title ? id : `${what} · ${id}`}</small>
         </button>
       </span>
       <span role="cell" className={styles['inputs']}>

@@ -86,9 +86,7 @@ export function OperatorPanel({
         <h2>{titles.operator(id)}</h2>
         {what !== titles.operator(id) && <p title={algoName ?? ''}>{what}</p>}
         {manifest !== undefined && (
-          <p className={styles['about']}>
-            {i18n.language === 'zh' ? manifest.cn_description : manifest.description}
-          </p>
+          <p className="hint">{i18n.language === 'zh' ? manifest.cn_description : manifest.description}</p>
         )}
       </header>
       <FaultLines faults={others} />

@@ -1,4 +1,4 @@
-import { type AlgorithmCategory, type AlgorithmManifest, type PortType, portCoercions } from '@celeriac/dag'
+import { algorithmCategories, portCoercions, type AlgorithmManifest, type PortType } from '@celeriac/dag'
 import { isOnSpark } from '../api/algorithm-names.ts'
 import type { Algorithms } from '../api/algorithms.ts'
 
@@ -6,18 +6,6 @@ import type { Algorithms } from '../api/algorithms.ts'
 export type PaletteEntry =
   | { readonly kind: 'algorithm'; readonly manifest: AlgorithmManifest }
   | { readonly kind: 'task'; readonly name: string | null }
-
-/** In the order in which work is done. */
-export const categories: readonly AlgorithmCategory[] = [
-  'read',
-  'preprocess',
-  'feature',
-  'train',
-  'predict',
-  'evaluate',
-  'deploy',
-  'test',
-]
 
 export const idOfEntry = (entry: PaletteEntry): string =>
   entry.kind === 'task' ? 'task' : entry.manifest.algo_name
@@ -77,8 +65,9 @@ export function findEntries(
     .toLowerCase()
     .split(/\s+/)
     .filter((word) => word !== '')
+  // The categories are listed in the order in which work is done.
   const order = (entry: PaletteEntry): number =>
-    entry.kind === 'task' ? categories.length : categories.indexOf(entry.manifest.category)
+    entry.kind === 'task' ? algorithmCategories.length : algorithmCategories.indexOf(entry.manifest.category)
   // Of twins, the one that needs no cluster comes first.
   const needsCluster = (entry: PaletteEntry): number =>
     Number(entry.kind === 'algorithm' && isOnSpark(entry.manifest))

@@ -1,10 +1,10 @@
-import { useMemo, useRef, useState } from 'react'
+import { algorithmCategories } from '@celeriac/dag'
+import { useCallback, useMemo, useRef, useState } from 'react'
 import { useTranslation } from 'react-i18next'
-import type { Algorithms } from '../api/algorithms.ts'
 import { isOnSpark } from '../api/algorithm-names.ts'
-import { useAlgorithmName } from '../api/algorithms.ts'
+import { useAlgorithmName, type Algorithms } from '../api/algorithms.ts'
 import { categoryIcons } from '../graph/operator-node.tsx'
-import { categories, findEntries, idOfEntry, type PaletteEntry } from './palette-entries.ts'
+import { findEntries, idOfEntry, type PaletteEntry } from './palette-entries.ts'
 import styles from './palette.module.css'
 
 /** Type of what is dragged from the palette; its data is the id of the entry. */
@@ -27,7 +27,7 @@ export function Palette({ algorithms, whyNot, onAdd }: PaletteProps) {
   const [search, setSearch] = useState('')
   const frame = useRef<HTMLDivElement>(null)
   const entries = useMemo(() => findEntries(algorithms, { search }), [algorithms, search])
-  const groups = [...categories, 'task' as const, 'spark' as const]
+  const groups = [...algorithmCategories, 'task' as const, 'spark' as const]
     .map((category) => ({
       category,
       items: entries.filter((entry) => groupOf(entry) === category),
@@ -64,8 +64,8 @@ export function Palette({ algorithms, whyNot, onAdd }: PaletteProps) {
           if (key === 'Enter' && search !== '' && first !== undefined && whyNot === null) onAdd(first)
         }}
       />
-      {whyNot !== null && <p className={styles['note']}>{whyNot}</p>}
-      {entries.length === 0 && <p className={styles['note']}>{t('palette.nothing')}</p>}
+      {whyNot !== null && <p className="hint">{whyNot}</p>}
+      {entries.length === 0 && <p className="hint">{t('palette.nothing')}</p>}
       {groups.map(({ category, items }) => (
         <section key={category} aria-label={t(`category.${category}`)}>
           <h3>{t(`category.${category}`)}</h3>
@@ -92,7 +92,7 @@ function Entry({
   readonly isOff: boolean
   readonly onAdd: () => void
 }) {
-  const { name, about, category } = useEntryText(entry)
+  const { name, about, category } = useEntryText()(entry)
   const Icon = categoryIcons[category]
   return (
     <button
@@ -115,12 +115,17 @@ function Entry({
   )
 }
 
-export function useEntryText(entry: PaletteEntry) {
+export function useEntryText() {
   const { t, i18n } = useTranslation('editor')
   const nameOf = useAlgorithmName()
-  if (entry.kind === 'task')
-    return { name: t('palette.task'), about: t('palette.taskMore'), category: 'task' } as const
-  const { manifest } = entry
-  const about = i18n.language === 'zh' ? manifest.cn_description : manifest.description
-  return { name: nameOf(manifest), about: `${manifest.algo_name}: ${about}`, category: manifest.category }
+  return useCallback(
+    (entry: PaletteEntry) => {
+      if (entry.kind === 'task')
+        return { name: t('palette.task'), about: t('palette.taskMore'), category: 'task' } as const
+      const { manifest } = entry
+      const about = i18n.language === 'zh' ? manifest.cn_description : manifest.description
+      return { name: nameOf(manifest), about: `${manifest.algo_name}: ${about}`, category: manifest.category }
+    },
+    [t, i18n.language, nameOf],
+  )
 }

@@ -48,7 +48,7 @@ export function ProblemList({ onShowText }: ProblemListProps) {
             >
               <Icon size={15} aria-label={t(`problems.${problem.severity}`)} />
               <strong>{operator === null ? '' : titles.operator(operator)}</strong>
-              <span>{problemText(problem)}</span>
+              <span className="ellipsis">{problemText(problem)}</span>
               <small>{problem.line !== null && t('problems.line', { line: problem.line })}</small>
             </button>
             {fixed !== null && (

@@ -56,20 +56,21 @@ export function SearchPopup({ label, placeholder, screen, find, onClose }: Searc
     top: screen === null ? 90 : within(screen.y, size.height, window.innerHeight),
     maxHeight: size.height,
   }
-  const choose = (item: Found): void => {
-    if (item.whyNot !== null && item.whyNot !== undefined) return
+  const close = (): void => {
     onClose()
     // Back to where one was, so that what is chosen acts from there.
     if (before.current instanceof HTMLElement) before.current.focus({ preventScroll: true })
+  }
+  const choose = (item: Found): void => {
+    if (item.whyNot !== null && item.whyNot !== undefined) return
+    close()
     item.act()
   }
   const press = (key: string): boolean => {
     if (key === 'ArrowDown') setAt(Math.min(at + 1, found.length - 1))
     else if (key === 'ArrowUp') setAt(Math.max(at - 1, 0))
-    else if (key === 'Escape') {
-      onClose()
-      if (before.current instanceof HTMLElement) before.current.focus({ preventScroll: true })
-    } else if (key === 'Enter') {
+    else if (key === 'Escape') close()
+    else if (key === 'Enter') {
       if (chosen !== undefined) choose(chosen)
     } else return false
     return true
@@ -111,8 +112,8 @@ export function SearchPopup({ label, placeholder, screen, find, onClose }: Searc
             onClick={() => choose(item)}
           >
             {item.icon !== undefined && <item.icon size={16} aria-hidden />}
-            <span>{item.label}</span>
-            <small>{item.whyNot ?? item.detail}</small>
+            <span className="ellipsis">{item.label}</span>
+            <small className="ellipsis">{item.whyNot ?? item.detail}</small>
           </div>
         ))}
         {found.length === 0 && <p className={styles['note']}>{t('search.nothing')}</p>}

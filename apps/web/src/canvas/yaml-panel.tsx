@@ -1,4 +1,4 @@
-import { useEffect, useMemo, useRef, useState } from 'react'
+import { useCallback, useEffect, useRef, useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { useAlgorithmName, useAlgorithms } from '../api/algorithms.ts'
 import { columnsAt } from '../forms/columns-at.ts'
@@ -38,7 +38,7 @@ export function YamlPanel() {
         parent,
         label: t('text.label'),
         text: editor.store.getState().typedText,
-        complete: (context) => completeYaml(context, sources.current()),
+        complete: (context) => completeYaml(context, sources()),
         onType: editor.type,
         onUndo: editor.undo,
         onRedo: editor.redo,
@@ -111,25 +111,20 @@ function useSources() {
   useEffect(() => {
     latest.current = { algorithms, datasets, nameOf }
   })
-  return useMemo(
-    () => ({
-      current: () => {
-        const { document } = editor.store.getState()
-        const now = latest.current
-        return {
-          document,
-          algorithms: now.algorithms,
-          nameOf: (name: string) => {
-            const manifest = now.algorithms.get(name)
-            return manifest === undefined ? '' : now.nameOf(manifest)
-          },
-          columnsOf: (id: string) =>
-            (columnsAt({ document, algorithms: now.algorithms, datasets: now.datasets }, id, 0) ?? []).map(
-              ({ name }) => name,
-            ),
-        }
+  return useCallback(() => {
+    const { document } = editor.store.getState()
+    const now = latest.current
+    return {
+      document,
+      algorithms: now.algorithms,
+      nameOf: (name: string) => {
+        const manifest = now.algorithms.get(name)
+        return manifest === undefined ? '' : now.nameOf(manifest)
       },
-    }),
-    [editor],
-  )
+      columnsOf: (id: string) =>
+        (columnsAt({ document, algorithms: now.algorithms, datasets: now.datasets }, id, 0) ?? []).map(
+          ({ name }) => name,
+        ),
+    }
+  }, [editor])
 }

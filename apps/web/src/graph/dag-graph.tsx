@@ -1,15 +1,19 @@
 import {
   Background,
+  Panel,
   ReactFlow,
   ReactFlowProvider,
-  useStore,
   SelectionMode,
+  useStore,
   type NodeChange,
 } from '@xyflow/react'
+import { Maximize, Minus, Plus } from 'lucide-react'
 import '@xyflow/react/dist/style.css'
 import { useContext, useEffect, useMemo, useState } from 'react'
+import { useTranslation } from 'react-i18next'
 import { usePreferences } from '../app/preferences.ts'
 import type { Edge, Point } from '../document/document.ts'
+import { IconButton } from '../ui/button.tsx'
 import styles from './dag-graph.module.css'
 import { EditingContext, type GraphEditing } from './editing.ts'
 import { operatorSize, type GraphData, type GraphOperator } from './graph-data.ts'
@@ -21,7 +25,6 @@ import { WhyNotContext, type WhyNot } from './port.tsx'
 import { useConnecting } from './use-connecting.ts'
 import { useFirstView } from './use-first-view.ts'
 import { useGraphWindow } from './use-graph-window.ts'
-import { ViewControls } from './view-controls.tsx'
 import { partIn } from './view-window.ts'
 import { idOfEdge, Wire, wireOf, type WireFlowEdge } from './wire.tsx'
 
@@ -237,3 +240,14 @@ const operatorAt = (operators: readonly GraphOperator[], { x, y }: Point): Graph
   operators.findLast(
     ({ at }) => x >= at.x && x <= at.x + operatorSize.width && y >= at.y && y <= at.y + operatorSize.height,
   )
+
+function ViewControls({ view, operators }: Pick<GraphData, 'operators'> & { readonly view: GraphView }) {
+  const { t } = useTranslation()
+  return (
+    <Panel position="bottom-left" className={styles['controls'] ?? ''}>
+      <IconButton icon={Plus} label={t('graph.larger')} onPress={() => view.zoomBy(1.3)} />
+      <IconButton icon={Minus} label={t('graph.smaller')} onPress={() => view.zoomBy(1 / 1.3)} />
+      <IconButton icon={Maximize} label={t('graph.fit')} onPress={() => view.fit(operators)} />
+    </Panel>
+  )
+}

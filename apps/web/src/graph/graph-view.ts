@@ -2,6 +2,7 @@ import { getViewportForBounds, useReactFlow, useStoreApi } from '@xyflow/react'
 import { useMemo } from 'react'
 import type { Point } from '../document/document.ts'
 import { operatorSize, type GraphOperator } from './graph-data.ts'
+import { viewOf } from './use-graph-window.ts'
 import { boundsOf, type Rect } from './view-window.ts'
 
 export const scales = { least: 0.02, most: 2 } as const
@@ -21,7 +22,6 @@ export interface GraphView {
   current(): { readonly at: Point; readonly scale: number }
   /** From the screen to the graph. */
   toGraph(screen: Point): Point
-  toScreen(place: Point): Point
   /** The middle of what is seen, in the graph. */
   middle(): Point
   /** The operator gets the focus of the keyboard, once it is drawn. */
@@ -34,14 +34,7 @@ export function useGraphView(): GraphView {
   const flow = useReactFlow()
   const store = useStoreApi()
   return useMemo(() => {
-    const seen = (): Rect => {
-      const {
-        transform: [x, y, scale],
-        width,
-        height,
-      } = store.getState()
-      return { left: -x / scale, top: -y / scale, right: (width - x) / scale, bottom: (height - y) / scale }
-    }
+    const seen = (): Rect => viewOf(store.getState())
     const middle = (): Point => {
       const { left, top, right, bottom } = seen()
       return { x: (left + right) / 2, y: (top + bottom) / 2 }
@@ -83,7 +76,6 @@ export function useGraphView(): GraphView {
         return { at: { x, y }, scale }
       },
       toGraph: (screen) => flow.screenToFlowPosition(screen),
-      toScreen: (place) => flow.flowToScreenPosition(place),
       middle,
       focus(id) {
         const { domNode } = store.getState()

@@ -80,6 +80,7 @@ export const OperatorNode = memo(function OperatorNode({
   const mark = problems.get(id)
   const count = (mark?.errors ?? 0) + (mark?.warnings ?? 0)
   const Icon = categoryIcons[category]
+  const order = { id: 'order', isConnectable, className: styles['order'] ?? '' }
   return (
     <div
       className={styles['operator']}
@@ -107,20 +108,8 @@ export const OperatorNode = memo(function OperatorNode({
       {outputs.map((port) => (
         <Port key={port.index} operator={id} port={port} count={outputs.length} side="out" />
       ))}
-      <Handle
-        id="order"
-        type="target"
-        isConnectable={isConnectable}
-        position={Position.Left}
-        className={styles['order'] ?? ''}
-      />
-      <Handle
-        id="order"
-        type="source"
-        isConnectable={isConnectable}
-        position={Position.Right}
-        className={styles['order'] ?? ''}
-      />
+      <Handle {...order} type="target" position={Position.Left} />
+      <Handle {...order} type="source" position={Position.Right} />
     </div>
   )
 })

@@ -3,7 +3,6 @@ import { Handle, Position, useConnection } from '@xyflow/react'
 import { createContext, useContext } from 'react'
 import { portShare, type GraphPort } from './graph-data.ts'
 import styles from './port.module.css'
-import { portLetters } from './port-types.ts'
 
 /** One end of an edge that is being drawn. */
 export interface PortPlace {
@@ -58,4 +57,13 @@ export function Port({ operator, port, count, side }: PortProps) {
       return undefined
     return ask(place, { operator, side, index: port.index })
   }
+}
+
+/** Each type has a letter, a shape and a colour of its own (`port.module.css`), so that none of them is needed alone. */
+export const portLetters: Readonly<Record<PortType, string>> = {
+  Table: 'T',
+  Model: 'M',
+  Transform: 'F',
+  Report: 'R',
+  Deployment: 'D',
 }

@@ -11,7 +11,7 @@ export interface GraphWindow {
   readonly area: Rect
 }
 
-const viewOf = ({ transform: [x, y, scale], width, height }: ReactFlowState): Rect => ({
+export const viewOf = ({ transform: [x, y, scale], width, height }: ReactFlowState): Rect => ({
   left: -x / scale,
   top: -y / scale,
   right: (width - x) / scale,

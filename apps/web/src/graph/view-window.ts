@@ -1,16 +1,10 @@
-import type { Edge } from '../document/document.ts'
-import { operatorSize, type GraphOperator } from './graph-data.ts'
+import { operatorSize, type GraphData, type GraphOperator } from './graph-data.ts'
 
 export interface Rect {
   readonly left: number
   readonly top: number
   readonly right: number
   readonly bottom: number
-}
-
-export interface GraphPart {
-  readonly operators: readonly GraphOperator[]
-  readonly edges: readonly Edge[]
 }
 
 export function boundsOf(operators: Iterable<GraphOperator>): Rect | null {
@@ -59,10 +53,10 @@ function crosses(ax: number, ay: number, bx: number, by: number, area: Rect): bo
 
 /** What is drawn when this area is looked at: its operators, the edges through it, and the operators at their ends. */
 export function partIn(
-  { operators, edges }: GraphPart,
+  { operators, edges }: GraphData,
   byId: ReadonlyMap<string, GraphOperator>,
   area: Rect,
-): GraphPart {
+): GraphData {
   const chosen = new Set(operators.filter((operator) => isIn(operator, area)))
   const { width, height } = operatorSize
   const lines = edges.filter(({ source, target }) => {

@@ -1,8 +1,7 @@
 import type { LucideIcon } from 'lucide-react'
 import { useState, type ReactNode } from 'react'
-import { useTranslation } from 'react-i18next'
 import { useChange, type Resource } from '../api/queries.ts'
-import { useMay, type Role } from '../api/session.ts'
+import { useWhyNot, type Role } from '../api/session.ts'
 import { Button, IconButton } from '../ui/button.tsx'
 import { Dialog } from '../ui/dialog.tsx'
 import { Fault } from '../ui/fault.tsx'
@@ -36,11 +35,9 @@ export interface ActButtonProps {
 /** A button that says what it will do before it does it. */
 export function ActButton({ act, changes, role = 'editor', ...props }: ActButtonProps) {
   const { label, icon, title, meaning, whyNot, isDangerous = false, isShort = false } = props
-  const { t } = useTranslation()
-  const isAllowed = useMay(role)
   const [isOpen, setOpen] = useState(false)
   const change = useChange(() => act(), changes)
-  const reason = isAllowed ? whyNot : t('needsRole', { role })
+  const reason = useWhyNot(role) ?? whyNot
   const open = (): void => {
     props.onOpen?.()
     setOpen(true)
@@ -49,7 +46,6 @@ export function ActButton({ act, changes, role = 'editor', ...props }: ActButton
     setOpen(false)
     change.reset()
   }
-  const run = (): void => change.mutate(undefined, { onSuccess: close })
   return (
     <>
       {isShort ? (
@@ -63,18 +59,12 @@ export function ActButton({ act, changes, role = 'editor', ...props }: ActButton
         title={title}
         isOpen={isOpen}
         onClose={close}
-        actions={
-          <>
-            <Button onPress={close}>{t('action.cancel')}</Button>
-            <Button
-              look={isDangerous ? 'danger' : 'main'}
-              isDisabled={change.isPending || props.isIncomplete === true}
-              onPress={run}
-            >
-              {props.confirm ?? label}
-            </Button>
-          </>
-        }
+        confirm={{
+          children: props.confirm ?? label,
+          look: isDangerous ? 'danger' : 'main',
+          isDisabled: change.isPending || props.isIncomplete === true,
+          onPress: () => change.mutate(undefined, { onSuccess: close }),
+        }}
       >
         <Stack>
           <p>{meaning}</p>

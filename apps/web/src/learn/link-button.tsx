@@ -1,7 +1,7 @@
 import { Link, type LinkProps } from '@tanstack/react-router'
 import type { LucideIcon } from 'lucide-react'
 import type { ReactNode } from 'react'
-import styles from './learn.module.css'
+import styles from '../ui/button.module.css'
 
 export interface LinkButtonProps {
   readonly to: LinkProps['to']
@@ -16,7 +16,7 @@ export interface LinkButtonProps {
 export const LinkButton = ({ to, params, search, icon: Icon, look = 'plain', children }: LinkButtonProps) => (
   <Link
     {...({ to, params, search } as LinkProps)}
-    {...{ className: styles['link'] ?? '', 'data-look': look }}
+    {...{ className: styles['button'] ?? '', 'data-look': look }}
   >
     {Icon !== undefined && <Icon size={16} aria-hidden />}
     {children}
@@ -25,7 +25,7 @@ export const LinkButton = ({ to, params, search, icon: Icon, look = 'plain', chi
 
 /** A file that the server sends: the browser saves it, without the page holding it. */
 export const DownloadLink = ({ href, children }: { readonly href: string; readonly children: ReactNode }) => (
-  <a href={href} download className={styles['link']}>
+  <a href={href} download className={styles['button']}>
     {children}
   </a>
 )

@@ -9,7 +9,6 @@ interface ParamSchema {
   readonly default?: unknown
   readonly enum?: readonly unknown[]
   readonly 'x-columns'?: boolean
-  readonly deprecated?: boolean
 }
 
 /** What was typed, by parameter; what is not there has its default. */
@@ -26,8 +25,9 @@ export interface Param {
   readonly choices: readonly string[] | null
 }
 
+/** Columns and target have fields of their own. */
 const schemasOf = ({ params }: AlgorithmManifest): readonly (readonly [string, ParamSchema])[] =>
-  Object.entries((params as { readonly properties?: Readonly<Record<string, ParamSchema>> }).properties ?? {})
+  Object.entries<ParamSchema>(params.properties).filter(([, schema]) => schema['x-columns'] !== true)
 
 /** Text as it is, everything else as JSON; nothing for null. */
 const textOfValue = (value: unknown): string => {
@@ -35,18 +35,15 @@ const textOfValue = (value: unknown): string => {
   return typeof value === 'string' ? value : JSON.stringify(value)
 }
 
-/** Columns and target have fields of their own. */
 export const paramsOf = (manifest: AlgorithmManifest): readonly Param[] =>
-  schemasOf(manifest)
-    .filter(([, schema]) => schema['x-columns'] !== true)
-    .map(([name, schema]) => ({
-      name,
-      title: schema.title ?? name,
-      cnTitle: schema['x-cn-title'] ?? schema.title ?? name,
-      description: schema.description ?? '',
-      usual: textOfValue(usualOf(name, schema)),
-      choices: schema.enum?.map(textOfValue) ?? (schema.type === 'boolean' ? ['true', 'false'] : null),
-    }))
+  schemasOf(manifest).map(([name, schema]) => ({
+    name,
+    title: schema.title ?? name,
+    cnTitle: schema['x-cn-title'] ?? schema.title ?? name,
+    description: schema.description ?? '',
+    usual: textOfValue(usualOf(name, schema)),
+    choices: schema.enum?.map(textOfValue) ?? (schema.type === 'boolean' ? ['true', 'false'] : null),
+  }))
 
 /** The data say whether labels or numbers are to be learnt. */
 const usualOf = (name: string, schema: ParamSchema): unknown =>
@@ -55,7 +52,6 @@ const usualOf = (name: string, schema: ParamSchema): unknown =>
 /** Values that differ from the manifest's defaults. Texts that fit no type go as they are: the server names the fault. */
 export function paramValues(manifest: AlgorithmManifest, texts: ParamTexts): Record<string, unknown> {
   const values = schemasOf(manifest)
-    .filter(([, schema]) => schema['x-columns'] !== true)
     .map(([name, schema]) => {
       const text = texts[name] ?? textOfValue(usualOf(name, schema))
       return [name, valueOf(text.trim(), schema), schema.default ?? null] as const

@@ -21,17 +21,15 @@ export function RowsTable({ label, columns, rows, isEndFirst = false }: RowsTabl
   const places = columns.map((_, index) => index)
   const first = columns.findIndex((name) => name.startsWith('predict_') || name === 'cluster')
   const order = isEndFirst && first > 0 ? [...places.slice(first), ...places.slice(0, first)] : places
-  const numbered = rows.map((cells, index) => ({ cells, index }))
   return (
     <Table
       label={label}
-      rows={numbered}
-      keyOf={({ index }) => String(index)}
+      rows={rows}
       columns={[
-        { title: '#', cell: ({ index }) => index + 1, align: 'end' },
+        { title: '#', cell: (_, index) => index + 1, align: 'end' },
         ...order.map((place) => ({
           title: columns[place],
-          cell: ({ cells }: (typeof numbered)[number]) => shown(cells[place]),
+          cell: (cells: readonly unknown[]) => shown(cells[place]),
           ...(rows.some((cells) => typeof cells[place] === 'number') && { align: 'end' as const }),
         })),
       ]}

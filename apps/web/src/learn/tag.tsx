@@ -9,5 +9,5 @@ export const Tag = ({ children, tone = 'idle' }: { readonly children: ReactNode;
 )
 
 export const Small = ({ children }: { readonly children: ReactNode }) => (
-  <span className={styles['small']}>{children}</span>
+  <span className="hint">{children}</span>
 )

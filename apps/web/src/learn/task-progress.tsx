@@ -4,7 +4,7 @@ import { useTranslation } from 'react-i18next'
 import { useAlgorithmName, useAlgorithms } from '../api/algorithms.ts'
 import { api } from '../api/client.ts'
 import { useChange } from '../api/queries.ts'
-import { useMay } from '../api/session.ts'
+import { useWhyNot } from '../api/session.ts'
 import { errorText } from '../text/server-text.ts'
 import { Button } from '../ui/button.tsx'
 import { Fault } from '../ui/fault.tsx'
@@ -21,7 +21,7 @@ export function TaskProgress({ task }: { readonly task: TaskView }) {
   const { t: common } = useTranslation()
   const algorithms = useAlgorithms()
   const nameOf = useAlgorithmName()
-  const mayCancel = useMay('editor')
+  const whyNot = useWhyNot('editor')
   const cancel = useChange(() => api.cancelTask(task.id), 'tasks')
   const isOver = hasTaskEnded(task)
   return (
@@ -65,7 +65,7 @@ export function TaskProgress({ task }: { readonly task: TaskView }) {
         )}
         {!isOver && (
           <Button
-            whyNot={mayCancel ? null : common('needsRole', { role: 'editor' })}
+            whyNot={whyNot}
             isDisabled={task.is_cancelling || cancel.isPending}
             onPress={() => cancel.mutate(undefined)}
           >

@@ -24,8 +24,7 @@ export interface TrainingChoice {
   readonly params: ParamTexts
 }
 
-export const isSupervised = ({ params }: AlgorithmManifest): boolean =>
-  'y_col' in ((params as { readonly properties?: object }).properties ?? {})
+export const isSupervised = ({ params }: AlgorithmManifest): boolean => 'y_col' in params.properties
 
 /** The last column: by custom it is the one to be predicted. */
 export const usualTarget = (columns: readonly Column[]): string | null => columns.at(-1)?.name ?? null

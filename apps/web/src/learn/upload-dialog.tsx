@@ -5,18 +5,20 @@ import { FileUp } from 'lucide-react'
 import { useEffect, useRef, useState } from 'react'
 import { DropZone, FileTrigger, type DropZoneProps } from 'react-aria-components'
 import { useTranslation } from 'react-i18next'
+import { ApiError } from '../api/client.ts'
 import { refresh } from '../api/queries.ts'
+import { problemText } from '../text/server-text.ts'
 import { Button } from '../ui/button.tsx'
 import { Dialog } from '../ui/dialog.tsx'
+import { Fault } from '../ui/fault.tsx'
 import { TextField } from '../ui/fields.tsx'
 import { useFormats } from '../ui/format.tsx'
 import { Stack } from '../ui/page.tsx'
-import { fileTypes, nameOfFile, renamed } from './file-names.ts'
+import { Table } from '../ui/table.tsx'
 import { Progress } from './progress.tsx'
 import { ReadingFields } from './reading-fields.tsx'
 import { headerOptionsOf, textsOf, type OptionTexts } from './reading-options.ts'
-import { uploadDataset } from './upload-dataset.ts'
-import { UploadFaults } from './upload-faults.tsx'
+import { fileTypes, nameOfFile, renamed, uploadDataset } from './upload-dataset.ts'
 import styles from './upload.module.css'
 
 /** With a file that was dropped, or the data set whose place the new file takes. */
@@ -94,7 +96,6 @@ export function UploadDialog({ opened, onClose }: { readonly opened: Opened; rea
   return (
     <Dialog
       title={replaces === undefined ? t('upload.title') : t('upload.replace', { name: replaces.name })}
-      isOpen
       onClose={onClose}
       size={error === null ? 'small' : 'large'}
       actions={
@@ -160,5 +161,29 @@ function RenameColumns({ columns, names, onChange }: RenameColumnsProps) {
         ))}
       </div>
     </details>
+  )
+}
+
+/** What is wrong with a file: where it stands, what it is, how it is mended. */
+function UploadFaults({ error }: { readonly error: unknown }) {
+  const { t } = useTranslation('data')
+  const problems = error instanceof ApiError ? error.problems : []
+  if (!problems.some(({ line }) => line !== null)) return <Fault error={error} />
+  return (
+    <Stack>
+      <p role="alert">
+        <strong>{t('upload.faults', { count: problems.length })}</strong>
+      </p>
+      <Table
+        label={t('upload.faults', { count: problems.length })}
+        rows={problems}
+        columns={[
+          { title: t('fault.line'), cell: ({ line }) => line ?? '–', align: 'end', width: '60px' },
+          { title: t('fault.column'), cell: ({ path }) => path || '–' },
+          { title: t('fault.what'), cell: problemText },
+          { title: t('fault.mend'), cell: ({ suggestion }) => suggestion ?? '–' },
+        ]}
+      />
+    </Stack>
   )
 }

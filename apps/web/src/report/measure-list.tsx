@@ -3,13 +3,10 @@ import { useFormats } from '../ui/format.tsx'
 import styles from './report.module.css'
 import { isKnownMeasure, measuresOf } from './measures.ts'
 
-export interface MeasuresProps {
-  readonly metrics: Readonly<Record<string, unknown>>
-  /** Of those that say how good it is. The rest is folded. */
-  readonly most?: number
-}
+/** Of those that say how good it is. The rest is folded. */
+const most = 8
 
-export function Measures({ metrics, most = 8 }: MeasuresProps) {
+export function Measures({ metrics }: { readonly metrics: Readonly<Record<string, unknown>> }) {
   const { t } = useTranslation('models')
   const { number } = useFormats()
   const all = measuresOf(metrics)
@@ -21,7 +18,7 @@ export function Measures({ metrics, most = 8 }: MeasuresProps) {
           key={name}
           title={`${name} = ${value}${isKnownMeasure(name) ? `\n${t(`meaning.${name}`)}` : ''}`}
         >
-          <dt>{isKnownMeasure(name) ? t(`measure.${name}`) : name}</dt>
+          <dt className="ellipsis">{isKnownMeasure(name) ? t(`measure.${name}`) : name}</dt>
           <dd>{number(value)}</dd>
         </div>
       ))}

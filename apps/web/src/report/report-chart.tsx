@@ -93,16 +93,14 @@ function Matrix({ chart, title }: { readonly chart: MatrixChart; readonly title:
 function Cells({ chart, title }: { readonly chart: TableChart; readonly title: string }) {
   const words = useChartWords()
   const { number } = useFormats()
-  const rows = chart.rows.map((cells, index) => ({ key: String(index), cells }))
   return (
-    <Table<(typeof rows)[number]>
+    <Table
       label={title}
-      rows={rows}
-      keyOf={({ key }) => key}
+      rows={chart.rows}
       columns={chart.columns.map((name, index) => ({
         title: words('axis', name),
         ...(typeof chart.rows[0]?.[index] === 'number' ? { align: 'end' as const } : {}),
-        cell: ({ cells }) => {
+        cell: (cells: readonly unknown[]) => {
           const value = cells[index]
           return typeof value === 'number' ? number(value) : value === null ? '–' : valueText(value)
         },

@@ -9,12 +9,12 @@ import styles from './failure.module.css'
 export type TaskFailure = NonNullable<OperatorTaskView['error']>
 
 /** What an attempt failed of: the message first, then what usually helps, then where it was in the code. */
-export function Failure({ error, title }: { readonly error: TaskFailure; readonly title?: string }) {
+export function Failure({ error }: { readonly error: TaskFailure }) {
   const { t } = useTranslation('runs')
   const help = useNamedText()('help', error.code)
   const { traceback } = error
   return (
-    <section className={styles['failure']} aria-label={title ?? error.code}>
+    <section className={styles['failure']} aria-label={error.code}>
       <header>
         <XCircle size={17} aria-hidden />
         <div>

@@ -19,24 +19,14 @@ export interface Parameter {
   readonly mapping: Mapping | null
 }
 
-type Schema = { readonly properties?: Readonly<Record<string, { readonly default?: JsonValue }>> }
-
-export const defaultsOf = (
-  manifest: AlgorithmManifest | undefined,
-): ReadonlyMap<string, JsonValue | undefined> =>
-  new Map(
-    Object.entries((manifest?.params as Schema | undefined)?.properties ?? {}).map(
-      ([name, { default: value }]) => [name, value],
-    ),
-  )
-
 /** All parameters that an operator ran with: written ones first, then the defaults of its algorithm. */
 export function parametersOf(
   written: JsonObject,
   manifest: AlgorithmManifest | undefined,
   compat: OperatorTaskView['compat'] = [],
 ): readonly Parameter[] {
-  const defaults = defaultsOf(manifest)
+  const specs = Object.entries(manifest?.params.properties ?? {})
+  const defaults = new Map(specs.map(([name, spec]) => [name, spec['default']]))
   const mappings = new Map(compat.map((each) => [String(each['param']), each as unknown as Mapping]))
   const names = [...new Set([...Object.keys(written), ...mappings.keys(), ...defaults.keys()])]
   return names.map((name) => {

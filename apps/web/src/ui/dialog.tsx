@@ -2,20 +2,23 @@ import { X } from 'lucide-react'
 import type { ReactNode } from 'react'
 import { Dialog as AriaDialog, Heading, Modal, ModalOverlay } from 'react-aria-components'
 import { useTranslation } from 'react-i18next'
-import { IconButton } from './button.tsx'
+import { Button, IconButton, type ButtonProps } from './button.tsx'
 import styles from './dialog.module.css'
 
 export interface DialogProps {
   readonly title: string
-  readonly isOpen: boolean
+  readonly isOpen?: boolean
   readonly onClose: () => void
   readonly children: ReactNode
   /** Buttons, the main one last. */
   readonly actions?: ReactNode
+  /** The button that answers the question. It comes last, and a Cancel button comes first. */
+  readonly confirm?: ButtonProps
   readonly size?: 'small' | 'large'
 }
 
-export function Dialog({ title, isOpen, onClose, children, actions, size = 'small' }: DialogProps) {
+export function Dialog(props: DialogProps) {
+  const { title, isOpen = true, onClose, children, actions, confirm, size = 'small' } = props
   const { t } = useTranslation()
   return (
     <ModalOverlay
@@ -31,7 +34,13 @@ export function Dialog({ title, isOpen, onClose, children, actions, size = 'smal
             <IconButton icon={X} label={t('action.close')} onPress={onClose} />
           </header>
           <div className={styles['body']}>{children}</div>
-          {actions !== undefined && <footer className={styles['footer']}>{actions}</footer>}
+          {(actions !== undefined || confirm !== undefined) && (
+            <footer className={styles['footer']}>
+              {confirm !== undefined && <Button onPress={onClose}>{t('action.cancel')}</Button>}
+              {actions}
+              {confirm !== undefined && <Button look="main" {...confirm} />}
+            </footer>
+          )}
         </AriaDialog>
       </Modal>
     </ModalOverlay>

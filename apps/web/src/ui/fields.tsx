@@ -40,7 +40,6 @@ export interface TextFieldProps extends FieldProps {
   readonly isMono?: boolean
   readonly autoComplete?: string
   readonly autoFocus?: boolean
-  readonly onBlur?: () => void
 }
 
 export function TextField(props: TextFieldProps) {
@@ -58,7 +57,7 @@ export function TextField(props: TextFieldProps) {
       <Label className={styles['label'] ?? ''}>{label}</Label>
       {lines === undefined ? <Input {...input} /> : <TextArea {...input} rows={lines} />}
       {hint !== undefined && (
-        <Text slot="description" className={styles['hint'] ?? ''}>
+        <Text slot="description" className="hint">
           {hint}
         </Text>
       )}
@@ -103,7 +102,7 @@ export function Select<Value extends string>(props: SelectProps<Value>) {
         <ChevronDown size={15} aria-hidden />
       </Button>
       {hint !== undefined && (
-        <Text slot="description" className={styles['hint'] ?? ''}>
+        <Text slot="description" className="hint">
           {hint}
         </Text>
       )}

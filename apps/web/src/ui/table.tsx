@@ -3,7 +3,7 @@ import styles from './table.module.css'
 
 export interface Column<Row> {
   readonly title: ReactNode
-  readonly cell: (row: Row) => ReactNode
+  readonly cell: (row: Row, place: number) => ReactNode
   readonly align?: 'end'
   /** CSS width; the others share what is left. */
   readonly width?: string
@@ -16,7 +16,8 @@ export interface TableProps<Row> {
   readonly label: string
   readonly columns: readonly Column<Row>[]
   readonly rows: readonly Row[]
-  readonly keyOf: (row: Row) => string
+  /** Default: the row's place. */
+  readonly keyOf?: (row: Row) => string
   /** Said in place of the rows when there are none. */
   readonly empty?: ReactNode
   readonly isSelected?: (row: Row) => boolean
@@ -38,10 +39,10 @@ export function Table<Row>({ label, columns, rows, keyOf, empty, isSelected }: T
           </tr>
         </thead>
         <tbody>
-          {rows.map((row) => (
-            <tr key={keyOf(row)} data-selected={isSelected?.(row) || undefined}>
+          {rows.map((row, place) => (
+            <tr key={keyOf?.(row) ?? place} data-selected={isSelected?.(row) || undefined}>
               {columns.map(({ cell, align, isCut }, index) => {
-                const content = cell(row)
+                const content = cell(row, place)
                 const whole = isCut === true && typeof content === 'string' ? content : undefined
                 return (
                   <td key={index} data-align={align} data-cut={isCut || undefined} title={whole}>

@@ -1,7 +1,8 @@
 /** The palette and the forms with the manifests that are shipped, however many there are. */
+import { algorithmCategories } from '@celeriac/dag'
 import { expect, test } from 'vitest'
 import { catalog } from '../../../../packages/dag/test/document/documents.ts'
-import { categories, findEntries, idOfEntry } from '../../src/canvas/palette-entries.ts'
+import { findEntries, idOfEntry } from '../../src/canvas/palette-entries.ts'
 import { kindOf } from '../../src/forms/param-kind.ts'
 
 const algorithms = new Map(catalog.all().map((manifest) => [manifest.algo_name, manifest]))
@@ -9,7 +10,7 @@ const found = (search: string): string[] => findEntries(algorithms, { search }).
 
 test('every algorithm has a group, and is found by both of its names', () => {
   for (const manifest of catalog.all().filter(({ hidden }) => !hidden)) {
-    expect(categories).toContain(manifest.category)
+    expect(algorithmCategories).toContain(manifest.category)
     expect(found(manifest.en_name)).toContain(manifest.algo_name)
     expect(found(manifest.cn_name)).toContain(manifest.algo_name)
   }

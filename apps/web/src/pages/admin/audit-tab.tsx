@@ -1,9 +1,9 @@
 import { useTranslation } from 'react-i18next'
 import { requests } from '../../api/client.ts'
 import { usePages } from '../../api/queries.ts'
-import { Button } from '../../ui/button.tsx'
 import { Fault } from '../../ui/fault.tsx'
 import { When } from '../../ui/format.tsx'
+import { More } from '../../ui/loaded.tsx'
 import { Stack } from '../../ui/page.tsx'
 import { Table } from '../../ui/table.tsx'
 
@@ -36,9 +36,7 @@ export function AuditTab() {
           },
         ]}
       />
-      {entries.hasNextPage && (
-        <Button onPress={() => void entries.fetchNextPage()}>{common('action.more')}</Button>
-      )}
+      <More of={entries} />
     </Stack>
   )
 }

@@ -22,7 +22,6 @@ export function NewToken({ onClose }: { readonly onClose: () => void }) {
   return (
     <Dialog
       title={t('tokens.new')}
-      isOpen
       onClose={onClose}
       actions={
         secret === undefined ? (

@@ -7,6 +7,7 @@ import { ActButton } from '../../learn/act-button.tsx'
 import { Button } from '../../ui/button.tsx'
 import { Fault } from '../../ui/fault.tsx'
 import { When } from '../../ui/format.tsx'
+import { More } from '../../ui/loaded.tsx'
 import { Row, Stack } from '../../ui/page.tsx'
 import { Table } from '../../ui/table.tsx'
 import { NewToken } from './new-token.tsx'
@@ -65,9 +66,7 @@ export function TokensTab({ isOfAll = false }: { readonly isOfAll?: boolean }) {
           },
         ]}
       />
-      {tokens.hasNextPage && (
-        <Button onPress={() => void tokens.fetchNextPage()}>{common('action.more')}</Button>
-      )}
+      <More of={tokens} />
       {isAdding && <NewToken onClose={() => setAdding(false)} />}
     </Stack>
   )

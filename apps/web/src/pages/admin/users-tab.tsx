@@ -10,6 +10,7 @@ import { Dialog } from '../../ui/dialog.tsx'
 import { Fault } from '../../ui/fault.tsx'
 import { Select, TextField } from '../../ui/fields.tsx'
 import { When } from '../../ui/format.tsx'
+import { More } from '../../ui/loaded.tsx'
 import { Row, Stack } from '../../ui/page.tsx'
 import { Table } from '../../ui/table.tsx'
 
@@ -69,9 +70,7 @@ export function UsersTab() {
           },
         ]}
       />
-      {users.hasNextPage && (
-        <Button onPress={() => void users.fetchNextPage()}>{common('action.more')}</Button>
-      )}
+      <More of={users} />
       {isAdding && <NewUser onClose={() => setAdding(false)} />}
     </Stack>
   )
@@ -89,20 +88,12 @@ function NewUser({ onClose }: { readonly onClose: () => void }) {
   return (
     <Dialog
       title={t('users.new')}
-      isOpen
       onClose={onClose}
-      actions={
-        <>
-          <Button onPress={onClose}>{common('action.cancel')}</Button>
-          <Button
-            look="main"
-            isDisabled={add.isPending}
-            onPress={() => add.mutate(undefined, { onSuccess: onClose })}
-          >
-            {common('action.save')}
-          </Button>
-        </>
-      }
+      confirm={{
+        children: common('action.save'),
+        isDisabled: add.isPending,
+        onPress: () => add.mutate(undefined, { onSuccess: onClose }),
+      }}
     >
       <Stack>
         <TextField

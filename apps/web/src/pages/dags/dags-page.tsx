@@ -5,7 +5,7 @@ import { useTranslation } from 'react-i18next'
 import { requests } from '../../api/client.ts'
 import { usePages } from '../../api/queries.ts'
 import { nameOfCaller } from '../../app/account-menu.tsx'
-import { useSession, useMay } from '../../api/session.ts'
+import { useSession, useWhyNot } from '../../api/session.ts'
 import { useSearchState } from '../../app/search.ts'
 import { Button } from '../../ui/button.tsx'
 import { Fault } from '../../ui/fault.tsx'
@@ -16,6 +16,7 @@ import { State } from '../../ui/state.tsx'
 import { Table } from '../../ui/table.tsx'
 import { openAsNew } from '../../canvas/drafts.ts'
 import { useStartRun } from '../../run/start/use-start-run.tsx'
+import { More } from '../../ui/loaded.tsx'
 import styles from './dags.module.css'
 
 /** All DAGs by their newest version. */
@@ -23,13 +24,12 @@ export function DagsPage() {
   const { t } = useTranslation('dags')
   const { t: common } = useTranslation()
   const navigate = useNavigate()
-  const mayEdit = useMay('editor')
+  const whyNot = useWhyNot('editor')
   const caller = useSession().data?.caller
   const [search, setSearch] = useSearchState<string>('search', '')
   const dags = usePages(requests.listDags({ search: search.trim() }), { everyMs: 5_000 })
   const run = useStartRun()
   const file = useRef<HTMLInputElement>(null)
-  const whyNot = mayEdit ? null : common('needsRole', { role: 'editor' })
   const openFile = async (given: File): Promise<void> => {
     await openAsNew(caller === null || caller === undefined ? '' : nameOfCaller(caller), await given.text())
     await navigate({ to: '/dags/$dag', params: { dag: 'new' } })
@@ -116,7 +116,7 @@ export function DagsPage() {
           ]}
         />
       )}
-      {dags.hasNextPage && <Button onPress={() => void dags.fetchNextPage()}>{common('action.more')}</Button>}
+      <More of={dags} />
       {run.dialog}
     </Page>
   )

@@ -3,7 +3,7 @@ import { useNavigate, useParams } from '@tanstack/react-router'
 import { FileUp, GraduationCap } from 'lucide-react'
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
-import { useMay } from '../../api/session.ts'
+import { useWhyNot } from '../../api/session.ts'
 import { useSearchState } from '../../app/search.ts'
 import { profileOf, useDatasetPreview } from '../../learn/dataset-preview.ts'
 import { useDataset } from '../../learn/dataset-select.tsx'
@@ -35,8 +35,7 @@ function Dataset({ dataset }: { readonly dataset: DatasetView }) {
   const { t: common } = useTranslation()
   const { number, bytes } = useFormats()
   const navigate = useNavigate()
-  const mayReplace = useMay('editor')
-  const whyNot = mayReplace ? null : common('needsRole', { role: 'editor' })
+  const whyNot = useWhyNot('editor')
   const [replacing, setReplacing] = useState<Opened | null>(null)
   const [tab, setTab] = useSearchState<'columns' | 'explore' | 'rows'>('tab', 'columns')
   const preview = useDatasetPreview(dataset.id)

@@ -8,7 +8,7 @@ import { Button } from '../../ui/button.tsx'
 import { useFormats } from '../../ui/format.tsx'
 import { Card, Row, Stack } from '../../ui/page.tsx'
 import styles from './dataset.module.css'
-import { TwoColumns } from './two-columns.tsx'
+import { TwoColumns, type PreviewProps } from './two-columns.tsx'
 
 /** More labels are not read. */
 const mostLabels = 7
@@ -17,13 +17,7 @@ const mostLabels = 7
 const step = 24
 
 /** The values of each column, and of two beside each other. */
-export function Explore({
-  preview,
-  total,
-}: {
-  readonly preview: DatasetPreviewView
-  readonly total: number
-}) {
+export function Explore({ preview, total }: PreviewProps) {
   const { t } = useTranslation('data')
   const { t: common } = useTranslation()
   const { number } = useFormats()

@@ -13,14 +13,13 @@ import { useFormats } from '../../ui/format.tsx'
 import { Card } from '../../ui/page.tsx'
 import styles from './dataset.module.css'
 
-/** The columns are in the address: a picture can be sent to somebody. */
-export function TwoColumns({
-  preview,
-  total,
-}: {
+export interface PreviewProps {
   readonly preview: DatasetPreviewView
   readonly total: number
-}) {
+}
+
+/** The columns are in the address: a picture can be sent to somebody. */
+export function TwoColumns({ preview, total }: PreviewProps) {
   const { t } = useTranslation('data')
   const { number } = useFormats()
   const { columns, rows } = preview

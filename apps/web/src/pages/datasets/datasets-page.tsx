@@ -13,7 +13,8 @@ import { droppedFile, UploadDialog, type Opened } from '../../learn/upload-dialo
 import { Button } from '../../ui/button.tsx'
 import { Fault } from '../../ui/fault.tsx'
 import { useFormats, When } from '../../ui/format.tsx'
-import { Page, Row } from '../../ui/page.tsx'
+import { More } from '../../ui/loaded.tsx'
+import { Page } from '../../ui/page.tsx'
 import { Table } from '../../ui/table.tsx'
 import styles from './datasets.module.css'
 
@@ -23,7 +24,8 @@ export function DatasetsPage() {
   const { bytes, number } = useFormats()
   const mayUpload = useMay('editor')
   const [upload, setUpload] = useState<Opened | null>(null)
-  const { items, data, error, refetch, hasNextPage, fetchNextPage } = usePages(requests.listDatasets())
+  const datasets = usePages(requests.listDatasets())
+  const { items, data, error, refetch } = datasets
   const whyNot = mayUpload ? null : common('needsRole', { role: 'editor' })
   return (
     <Page
@@ -89,11 +91,7 @@ export function DatasetsPage() {
         )}
         {data !== undefined && mayUpload && <Small>{t('upload.drop')}</Small>}
       </DropZone>
-      {hasNextPage && (
-        <Row>
-          <Button onPress={() => void fetchNextPage()}>{common('action.more')}</Button>
-        </Row>
-      )}
+      <More of={datasets} isCompact />
       {upload !== null && <UploadDialog opened={upload} onClose={() => setUpload(null)} />}
     </Page>
   )

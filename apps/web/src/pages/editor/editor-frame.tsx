@@ -1,7 +1,7 @@
 import { ChevronDown, PanelLeftClose, PanelLeftOpen } from 'lucide-react'
 import { useEffect, useRef, useState } from 'react'
 import { useTranslation } from 'react-i18next'
-import { useMay } from '../../api/session.ts'
+import { useWhyNot } from '../../api/session.ts'
 import { useAlgorithms } from '../../api/algorithms.ts'
 import { addEntry } from '../../canvas/add-entry.ts'
 import { DocumentPanel } from '../../canvas/document-panel.tsx'
@@ -22,7 +22,7 @@ import styles from './editor.module.css'
 import { HeaderActions } from './header-actions.tsx'
 import { SaveDialogs } from './save-dialogs.tsx'
 import type { Saved } from './saved.ts'
-import { useDraft } from './use-draft.ts'
+import { useDraft, type DraftState } from './use-draft.ts'
 import { useFiles } from './use-files.ts'
 import { useSaving } from './use-saving.ts'
 import { useTabLock } from './use-tab-lock.ts'
@@ -54,10 +54,8 @@ export interface EditorFrameProps extends OpenEditorProps {
 export function EditorFrame(props: EditorFrameProps) {
   const { user, opened, draft, newest, shown, onActions, onReady, onFirstSave } = props
   const { t } = useTranslation('editor')
-  const { t: common } = useTranslation()
   const editor = useEditor()
   const algorithms = useAlgorithms()
-  const mayEdit = useMay('editor')
   const saving = useSaving({ editor, opened, draft, user, ...(onFirstSave && { onFirstSave }) })
   const { saved } = saving
   const key = draftKey(user, saved.id ?? 'new')
@@ -69,7 +67,7 @@ export function EditorFrame(props: EditorFrameProps) {
   const isPaletteOpen = paletteWish ?? (shown !== 'split' || window.innerWidth >= 1_600)
   const [versionShown, setVersionShown] = useState<number | 'newest' | null>(null)
   const form = useRef<HTMLElement>(null)
-  const readOnly = !mayEdit ? common('needsRole', { role: 'editor' }) : lock.isOurs ? null : t('tab.other')
+  const readOnly = useWhyNot('editor') ?? (lock.isOurs ? null : t('tab.other'))
   useValidation(editor)
   useKeys(editor)
   useEffect(() => editor.set({ readOnly }), [editor, readOnly])
@@ -102,7 +100,7 @@ export function EditorFrame(props: EditorFrameProps) {
         lock={lock}
         onCompare={(version) => setVersionShown(version)}
       />
-      <div className={styles['frame']} data-shown={shown}>
+      <div className={styles['frame']}>
         {shown !== 'text' && (
           <aside className={styles['side']} data-closed={!isPaletteOpen || undefined}>
             <IconButton
@@ -142,18 +140,14 @@ export function EditorFrame(props: EditorFrameProps) {
   )
 }
 
-function SavedAs({
-  state,
-  version,
-}: {
-  readonly state: 'saved' | 'draft' | 'unkept'
-  readonly version: number
-}) {
+const savedTones = { saved: 'idle', draft: 'warn', unkept: 'bad' } as const
+
+function SavedAs({ state, version }: { readonly state: DraftState; readonly version: number }) {
   const { t } = useTranslation('editor')
   const text =
     state !== 'saved' ? t(`draft.${state}`) : version === 0 ? t('draft.none') : t('draft.saved', { version })
   return (
-    <span role="status" className={styles['saved']} data-state={state}>
+    <span role="status" className={styles['saved']} data-tone={savedTones[state]}>
       {text}
     </span>
   )
@@ -178,8 +172,9 @@ function Problems({ shown }: { readonly shown: Shown }) {
     <section className={styles['problems']} aria-label={t('problems.title')}>
       <button
         type="button"
+        className="bare-button"
         aria-expanded={isOpen}
-        data-tone={errors > 0 ? 'bad' : problems.length > 0 ? 'warn' : 'good'}
+        data-tone={errors > 0 ? 'bad' : problems.length > 0 ? 'warn' : 'idle'}
         onClick={() => setOpen(!isOpen)}
       >
         <ChevronDown size={15} aria-hidden data-closed={!isOpen || undefined} />

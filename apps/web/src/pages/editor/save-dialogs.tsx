@@ -19,6 +19,10 @@ export function SaveDialogs({
   const save = (): void => {
     if (name.trim() !== '') void saving.save(name.trim())
   }
+  const compare = (): void => {
+    saving.forget()
+    onCompare()
+  }
   return (
     <>
       {saving.valuesDialog}
@@ -26,14 +30,7 @@ export function SaveDialogs({
         title={t('save.title')}
         isOpen={saving.isNaming}
         onClose={saving.forget}
-        actions={
-          <>
-            <Button onPress={saving.forget}>{common('action.cancel')}</Button>
-            <Button look="main" isDisabled={name.trim() === ''} onPress={save}>
-              {common('action.save')}
-            </Button>
-          </>
-        }
+        confirm={{ children: common('action.save'), isDisabled: name.trim() === '', onPress: save }}
       >
         <form
           onSubmit={(event) => {
@@ -54,24 +51,8 @@ export function SaveDialogs({
         title={t('save.conflict')}
         isOpen={saving.hasConflict}
         onClose={saving.forget}
-        actions={
-          <>
-            <Button onPress={saving.forget}>{common('action.cancel')}</Button>
-            {saving.saved.id !== null && (
-              <Button
-                onPress={() => {
-                  saving.forget()
-                  onCompare()
-                }}
-              >
-                {t('compare.action')}
-              </Button>
-            )}
-            <Button look="danger" onPress={() => void saving.saveOver()}>
-              {t('save.over')}
-            </Button>
-          </>
-        }
+        actions={saving.saved.id !== null && <Button onPress={compare}>{t('compare.action')}</Button>}
+        confirm={{ children: t('save.over'), look: 'danger', onPress: () => void saving.saveOver() }}
       >
         <p>{t('save.conflictMore')}</p>
       </Dialog>

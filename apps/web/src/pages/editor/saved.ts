@@ -15,8 +15,7 @@ export interface Saved {
 }
 
 /** The first change writes the outline. */
-export const newText = ''
-export const nothingSaved: Saved = { id: null, name: null, version: 0, text: newText }
+export const nothingSaved: Saved = { id: null, name: null, version: 0, text: '' }
 
 export const savedOf = ({ id, name, version, source, document }: DagView): Saved => ({
   id,

@@ -6,7 +6,7 @@ import { Button } from '../../ui/button.tsx'
 import { Dialog } from '../../ui/dialog.tsx'
 import { Fault } from '../../ui/fault.tsx'
 import { When } from '../../ui/format.tsx'
-import { Loaded } from '../../ui/loaded.tsx'
+import { Loaded, More } from '../../ui/loaded.tsx'
 import { Comparison } from './comparison.tsx'
 import styles from './editor.module.css'
 
@@ -22,15 +22,14 @@ export interface VersionsDialogProps {
 /** All versions of a DAG, each compared with what is open. */
 export function VersionsDialog({ dag, text, version, onOpen, onClose }: VersionsDialogProps) {
   const { t } = useTranslation('editor')
-  const { t: common } = useTranslation()
   const versions = usePages(requests.listDagVersions(dag, { limit: 50 }))
   const [chosen, setChosen] = useState(version ?? null)
   const shown = chosen ?? versions.items[0]?.version ?? null
   return (
-    <Dialog title={t('command.versions')} isOpen onClose={onClose} size="large">
+    <Dialog title={t('command.versions')} onClose={onClose} size="large">
       <Fault error={versions.error} />
       <div className={styles['versions']}>
-        <ul aria-label={t('command.versions')}>
+        <ul className="plain-list" aria-label={t('command.versions')}>
           {versions.items.map(({ version: number, created_at: created }) => (
             <li key={number}>
               <button type="button" aria-pressed={number === shown} onClick={() => setChosen(number)}>
@@ -39,9 +38,7 @@ export function VersionsDialog({ dag, text, version, onOpen, onClose }: Versions
               </button>
             </li>
           ))}
-          {versions.hasNextPage && (
-            <Button onPress={() => void versions.fetchNextPage()}>{common('action.more')}</Button>
-          )}
+          <More of={versions} />
         </ul>
         {shown !== null && (
           <Version

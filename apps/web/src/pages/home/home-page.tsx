@@ -1,5 +1,6 @@
 import type { CallerView, ListedDagView } from '@celeriac/contracts/http'
 import { Link } from '@tanstack/react-router'
+import { BrainCircuit, Database, Flower2, Network } from 'lucide-react'
 import { useTranslation } from 'react-i18next'
 import { requests } from '../../api/client.ts'
 import { useRead } from '../../api/queries.ts'
@@ -9,7 +10,6 @@ import { RunTable } from '../../run/run-table.tsx'
 import { Loaded } from '../../ui/loaded.tsx'
 import { Card, Page } from '../../ui/page.tsx'
 import { DagList } from './dag-list.tsx'
-import { FirstSteps } from './first-steps.tsx'
 import { Fleet } from './fleet.tsx'
 import styles from './home.module.css'
 
@@ -95,5 +95,36 @@ function OwnDags({ dags, caller }: { readonly dags: readonly ListedDagView[]; re
     >
       <DagList dags={(mine.length === 0 ? dags : mine).slice(0, 8)} />
     </Card>
+  )
+}
+
+const steps = [
+  { to: '/datasets', name: 'data', icon: Database },
+  { to: '/train', name: 'train', icon: BrainCircuit },
+  { to: '/dags', name: 'dag', icon: Network },
+  { to: '/iris', name: 'iris', icon: Flower2 },
+] as const
+
+/** For an installation in which nothing has been made yet. */
+function FirstSteps() {
+  const { t } = useTranslation('runs')
+  return (
+    <>
+      <p>{t('first.intro')}</p>
+      <ol className={styles['steps']}>
+        {steps.map(({ to, name, icon: Icon }) => (
+          <li key={name}>
+            <Link to={to}>
+              <Icon size={22} aria-hidden />
+              <strong>{t(`first.${name}`)}</strong>
+              <span>{t(`first.${name}Text`)}</span>
+            </Link>
+          </li>
+        ))}
+      </ol>
+      <p>
+        {t('first.demo')} <code>celeriac demo</code>
+      </p>
+    </>
   )
 }

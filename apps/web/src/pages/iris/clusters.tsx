@@ -5,7 +5,7 @@ import { useTranslation } from 'react-i18next'
 import { irisRequests } from './iris-requests.ts'
 import { api } from '../../api/client.ts'
 import { useChange, useRead } from '../../api/queries.ts'
-import { useMay } from '../../api/session.ts'
+import { useWhyNot } from '../../api/session.ts'
 import { useSearchState } from '../../app/search.ts'
 import { irisFault, irisRest, measures } from '../../learn/iris.ts'
 import { TaskProgress } from '../../learn/task-progress.tsx'
@@ -16,19 +16,18 @@ import { TextField } from '../../ui/fields.tsx'
 import { Loaded } from '../../ui/loaded.tsx'
 import { Card, Row, Stack } from '../../ui/page.tsx'
 import { Table, type Column } from '../../ui/table.tsx'
-import { FlowerScatters } from './flower-scatters.tsx'
+import { FlowerScatters } from './explore-flowers.tsx'
 
 export function Clusters() {
   const { t } = useTranslation('iris')
-  const { t: common } = useTranslation()
   const [count, setCount] = useState('3')
   const [taskId, setTaskId] = useSearchState<string>('task', '')
   const task = useTask(taskId === '' ? null : taskId)
-  const mayTrain = useMay('editor')
+  const whyNot = useWhyNot('editor')
   const train = useChange(() => api.send(irisRequests.train({ cluster_number: count })), 'runs')
   const submit = (event: FormEvent): void => {
     event.preventDefault()
-    if (mayTrain) train.mutate(undefined, { onSuccess: ({ train_task_id: id }) => setTaskId(id) })
+    if (whyNot === null) train.mutate(undefined, { onSuccess: ({ train_task_id: id }) => setTaskId(id) })
   }
   return (
     <Stack>
@@ -44,13 +43,7 @@ export function Clusters() {
                 if (train.isError) train.reset()
               }}
             />
-            <Button
-              type="submit"
-              look="main"
-              icon={Shapes}
-              isDisabled={train.isPending}
-              whyNot={mayTrain ? null : common('needsRole', { role: 'editor' })}
-            >
+            <Button type="submit" look="main" icon={Shapes} isDisabled={train.isPending} whyNot={whyNot}>
               {t('start')}
             </Button>
           </Row>
@@ -63,7 +56,7 @@ export function Clusters() {
   )
 }
 
-type ClusteredRow = IrisTrainingView['result'][number] & { readonly place: number }
+type ClusteredRow = IrisTrainingView['result'][number]
 
 function Clustered({ taskId }: { readonly taskId: string }) {
   const { t } = useTranslation('iris')
@@ -75,10 +68,9 @@ function Clustered({ taskId }: { readonly taskId: string }) {
           <FlowerScatters rows={result} colour="cluster" />
           <Table
             label={t('clusters')}
-            rows={result.map((row, index): ClusteredRow => ({ ...row, place: index + 1 }))}
-            keyOf={({ place }) => String(place)}
+            rows={result}
             columns={[
-              { title: '#', cell: ({ place }) => place, align: 'end', width: '60px' },
+              { title: '#', cell: (_, place) => place + 1, align: 'end', width: '60px' },
               ...measures.map((name): Column<ClusteredRow> => ({
                 title: t(name),
                 cell: (row) => row[name],

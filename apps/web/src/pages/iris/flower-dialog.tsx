@@ -5,7 +5,6 @@ import { irisRequests } from './iris-requests.ts'
 import { api } from '../../api/client.ts'
 import { useChange } from '../../api/queries.ts'
 import { irisFault, irisRest, measures, noFlower, textsOf, type FlowerTexts } from '../../learn/iris.ts'
-import { Button } from '../../ui/button.tsx'
 import { Dialog } from '../../ui/dialog.tsx'
 import { Fault } from '../../ui/fault.tsx'
 import { TextField } from '../../ui/fields.tsx'
@@ -33,16 +32,13 @@ export function FlowerDialog({ row, onClose }: FlowerDialogProps) {
   return (
     <Dialog
       title={row === null ? t('add') : t('edit', { id: row.id })}
-      isOpen
       onClose={onClose}
-      actions={
-        <>
-          <Button onPress={onClose}>{common('action.cancel')}</Button>
-          <Button look="main" type="submit" form="flower" isDisabled={save.isPending}>
-            {common('action.save')}
-          </Button>
-        </>
-      }
+      confirm={{
+        children: common('action.save'),
+        type: 'submit',
+        form: 'flower',
+        isDisabled: save.isPending,
+      }}
     >
       <form id="flower" className={styles['fields']} onSubmit={submit}>
         {[...measures, 'category' as const].map((name, index) => (

@@ -4,7 +4,7 @@ import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { irisRequests } from './iris-requests.ts'
 import { api } from '../../api/client.ts'
-import { useMay } from '../../api/session.ts'
+import { useWhyNot } from '../../api/session.ts'
 import { ActButton } from '../../learn/act-button.tsx'
 import { measures } from '../../learn/iris.ts'
 import { Button, IconButton } from '../../ui/button.tsx'
@@ -21,7 +21,7 @@ export function Flowers({ rows }: { readonly rows: readonly IrisView[] }) {
   const { t } = useTranslation('iris')
   const { t: common } = useTranslation()
   const { number } = useFormats()
-  const whyNot = useMay('editor') ? null : common('needsRole', { role: 'editor' })
+  const whyNot = useWhyNot('editor')
   const [edited, setEdited] = useState<IrisView | 'new' | null>(null)
   const [sought, setSought] = useState('')
   const [most, setMost] = useState(step)

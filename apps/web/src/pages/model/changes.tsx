@@ -2,10 +2,9 @@ import type { ModelChangeView } from '@celeriac/contracts/http'
 import { useTranslation } from 'react-i18next'
 import { requests } from '../../api/client.ts'
 import { usePages } from '../../api/queries.ts'
-import { Button } from '../../ui/button.tsx'
 import { When } from '../../ui/format.tsx'
-import { Loaded } from '../../ui/loaded.tsx'
-import { Row, Stack } from '../../ui/page.tsx'
+import { Loaded, More } from '../../ui/loaded.tsx'
+import { Stack } from '../../ui/page.tsx'
 import { Table } from '../../ui/table.tsx'
 
 /** What happened to a model, and who did it. */
@@ -47,11 +46,7 @@ export function Changes({ name }: { readonly name: string }) {
               { title: common('column.by'), cell: ({ actor }) => actor ?? '–' },
             ]}
           />
-          {changes.hasNextPage && (
-            <Row>
-              <Button onPress={() => void changes.fetchNextPage()}>{common('action.more')}</Button>
-            </Row>
-          )}
+          <More of={changes} isCompact />
         </Stack>
       )}
     </Loaded>

@@ -7,9 +7,8 @@ import { useSearchState } from '../../app/search.ts'
 import { ActButton } from '../../learn/act-button.tsx'
 import { LinkButton } from '../../learn/link-button.tsx'
 import { Tag } from '../../learn/tag.tsx'
-import { Button } from '../../ui/button.tsx'
-import { Loaded } from '../../ui/loaded.tsx'
-import { Page, Row, Stack } from '../../ui/page.tsx'
+import { Loaded, More } from '../../ui/loaded.tsx'
+import { Page, Stack } from '../../ui/page.tsx'
 import { Tabs } from '../../ui/tabs.tsx'
 import { Changes } from './changes.tsx'
 import { Traffic } from './traffic.tsx'
@@ -18,7 +17,6 @@ import { VersionsTable } from './versions-table.tsx'
 
 export function ModelPage() {
   const { t } = useTranslation('models')
-  const { t: common } = useTranslation()
   const { model: name } = useParams({ from: '/models/$model' })
   const route = useRead(requests.getModelRoute(name), { everyMs: 10_000 })
   const versions = usePages(requests.listModels({ name, limit: 50 }))
@@ -68,13 +66,7 @@ export function ModelPage() {
                         chosen={chosen?.version}
                         onChoose={(next) => setVersion(String(next))}
                       />
-                      {versions.hasNextPage && (
-                        <Row>
-                          <Button onPress={() => void versions.fetchNextPage()}>
-                            {common('action.more')}
-                          </Button>
-                        </Row>
-                      )}
+                      <More of={versions} isCompact />
                       {chosen !== undefined && <VersionDetails key={chosen.version} model={chosen} />}
                     </Stack>
                   )}

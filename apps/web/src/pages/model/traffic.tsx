@@ -1,7 +1,12 @@
+import type { ModelRouteView, ModelTrafficBody, ModelView } from '@celeriac/contracts/http'
+import { Split } from 'lucide-react'
+import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
+import { api } from '../../api/client.ts'
+import { ActButton } from '../../learn/act-button.tsx'
+import { Select, TextField } from '../../ui/fields.tsx'
 import { useFormats } from '../../ui/format.tsx'
 import { Card } from '../../ui/page.tsx'
-import { SetTraffic, type TrafficProps } from './set-traffic.tsx'
 import styles from './model.module.css'
 
 /** Who answers requests that name no version. */
@@ -31,4 +36,80 @@ export function Traffic({ route, versions }: TrafficProps) {
       )}
     </Card>
   )
+}
+
+interface Share {
+  /** Empty: none. */
+  readonly version: string
+  readonly percent: string
+}
+
+const shareOf = (share: ModelRouteView['canary']): Share =>
+  share === null
+    ? { version: '', percent: '10' }
+    : { version: String(share.version), percent: String(share.percent) }
+
+const wantedOf = ({ version, percent }: Share): ModelTrafficBody['canary'] =>
+  version === '' ? null : { version: Number(version), percent: Number(percent) }
+
+const isShare = ({ version, percent }: Share): boolean =>
+  version === '' || (percent.trim() !== '' && Number(percent) >= 0 && Number(percent) <= 100)
+
+function SetTraffic({ route, versions }: TrafficProps) {
+  const { t } = useTranslation('models')
+  const { t: common } = useTranslation()
+  const [canary, setCanary] = useState(() => shareOf(route.canary))
+  const [shadow, setShadow] = useState(() => shareOf(route.shadow))
+  const choices = [
+    { value: '', label: common('none') },
+    ...versions
+      .filter(({ archived_at: archived }) => archived === null)
+      .map(({ version, aliases }) => ({
+        value: String(version),
+        label: t('version', { version }),
+        detail: aliases.join(', '),
+      })),
+  ]
+  const fields = (kind: 'canary' | 'shadow', share: Share, set: (share: Share) => void) => (
+    <div className={styles['share']}>
+      <Select
+        label={t(`traffic.${kind}Label`)}
+        hint={t(`traffic.${kind}Hint`)}
+        value={share.version}
+        choices={choices}
+        onChange={(version) => set({ ...share, version })}
+      />
+      <TextField
+        label={t('traffic.percent')}
+        value={share.percent}
+        isDisabled={share.version === ''}
+        fault={isShare(share) ? null : t('traffic.noPercent')}
+        onChange={(percent) => set({ ...share, percent })}
+      />
+    </div>
+  )
+  return (
+    <ActButton
+      label={t('traffic.set')}
+      confirm={common('action.apply')}
+      icon={Split}
+      title={t('traffic.setTitle', { name: route.name })}
+      meaning={t('traffic.meaning')}
+      changes="models"
+      isIncomplete={!isShare(canary) || !isShare(shadow)}
+      onOpen={() => {
+        setCanary(shareOf(route.canary))
+        setShadow(shareOf(route.shadow))
+      }}
+      act={() => api.setModelTraffic(route.name, { canary: wantedOf(canary), shadow: wantedOf(shadow) })}
+    >
+      {fields('canary', canary, setCanary)}
+      {fields('shadow', shadow, setShadow)}
+    </ActButton>
+  )
+}
+
+export interface TrafficProps {
+  readonly route: ModelRouteView
+  readonly versions: readonly ModelView[]
 }

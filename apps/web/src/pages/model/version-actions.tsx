@@ -15,14 +15,17 @@ export function VersionActions({ model }: { readonly model: ModelView }) {
   const { name, version, aliases, archived_at: archived } = model
   const [alias, setAlias] = useState('')
   const what = { name, version }
+  const textsOf = (action: 'promote' | 'alias' | 'archive' | 'restore') => ({
+    label: t(`${action}.button`),
+    title: t(`${action}.title`, what),
+    meaning: t(`${action}.meaning`),
+  })
   const whenArchived = archived === null ? null : t('isArchived')
   return (
     <>
       <ActButton
-        label={t('promote.button')}
+        {...textsOf('promote')}
         icon={Crown}
-        title={t('promote.title', what)}
-        meaning={t('promote.meaning')}
         whyNot={aliases.includes('champion') ? t('promote.isChampion') : whenArchived}
         act={() => api.promoteModel(name, { version })}
         changes="models"
@@ -30,10 +33,8 @@ export function VersionActions({ model }: { readonly model: ModelView }) {
         <ServingFindings model={model} />
       </ActButton>
       <ActButton
-        label={t('alias.button')}
+        {...textsOf('alias')}
         icon={TagIcon}
-        title={t('alias.title', what)}
-        meaning={t('alias.meaning')}
         whyNot={whenArchived}
         isIncomplete={!/\D/.test(alias.trim())}
         act={() => api.setModelAlias(name, alias.trim(), { version })}
@@ -66,20 +67,16 @@ export function VersionActions({ model }: { readonly model: ModelView }) {
       </DownloadLink>
       {archived === null ? (
         <ActButton
-          label={t('archive.button')}
+          {...textsOf('archive')}
           icon={Archive}
-          title={t('archive.title', what)}
-          meaning={t('archive.meaning')}
           whyNot={aliases.length > 0 ? t('archive.inUse', { aliases: aliases.join(', ') }) : null}
           act={() => api.archiveModelVersion(name, version)}
           changes="models"
         />
       ) : (
         <ActButton
-          label={t('restore.button')}
+          {...textsOf('restore')}
           icon={ArchiveRestore}
-          title={t('restore.title', what)}
-          meaning={t('restore.meaning')}
           act={() => api.restoreModelVersion(name, version)}
           changes="models"
         />

@@ -9,10 +9,10 @@ import { LinkButton } from '../../learn/link-button.tsx'
 import { isKnownMeasure, measuresOf } from '../../report/measures.ts'
 import { deployedText, modelLines, type ModelLine } from '../../learn/model-lines.ts'
 import { Small, Tag } from '../../learn/tag.tsx'
-import { Button } from '../../ui/button.tsx'
 import { Fault } from '../../ui/fault.tsx'
 import { useFormats, When } from '../../ui/format.tsx'
-import { Page, Row } from '../../ui/page.tsx'
+import { More } from '../../ui/loaded.tsx'
+import { Page } from '../../ui/page.tsx'
 import { Table } from '../../ui/table.tsx'
 
 export function ModelsPage() {
@@ -91,11 +91,7 @@ export function ModelsPage() {
           ]}
         />
       )}
-      {pages.hasNextPage && (
-        <Row>
-          <Button onPress={() => void pages.fetchNextPage()}>{common('action.more')}</Button>
-        </Row>
-      )}
+      <More of={pages} isCompact />
     </Page>
   )
 }

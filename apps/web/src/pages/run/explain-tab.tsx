@@ -1,4 +1,3 @@
-import type { RunView } from '@celeriac/contracts/http'
 import { useTranslation } from 'react-i18next'
 import { requests } from '../../api/client.ts'
 import { useRead } from '../../api/queries.ts'
@@ -9,16 +8,11 @@ import { Loaded } from '../../ui/loaded.tsx'
 import { Card } from '../../ui/page.tsx'
 import { State } from '../../ui/state.tsx'
 import { Table } from '../../ui/table.tsx'
+import type { RunFactsProps } from './run-facts.tsx'
 import styles from './run.module.css'
 
 /** Why the run, and each operator that has not succeeded, is where it is. */
-export function ExplainTab({
-  run,
-  choose,
-}: {
-  readonly run: RunView
-  readonly choose: (id: string) => void
-}) {
+export function ExplainTab({ run, choose }: RunFactsProps) {
   const { t } = useTranslation(['runs', 'common'])
   const explanation = useRead(
     requests.explainRun(run.id, { limit: 200 }),

@@ -82,13 +82,7 @@ function Waited({ operator }: { readonly operator: OperatorTaskView }) {
   return <Took from={from} to={to ?? (isFinalOperator(state) ? from : null)} />
 }
 
-function Attempts({
-  operator: { attempts },
-  showLog,
-}: {
-  readonly operator: OperatorTaskView
-  readonly showLog: () => void
-}) {
+function Attempts({ operator: { attempts }, showLog }: Omit<OperatorOverviewProps, 'run'>) {
   const { t } = useTranslation(['runs', 'common'])
   const [, setAttempt] = useSearchState<string>('attempt', 'latest')
   return (

@@ -49,7 +49,9 @@ export function OperatorPanel({ run, operator, graph, onClose }: OperatorPanelPr
       <header className={styles['panelHeader']}>
         <div>
           <h2>{title}</h2>
-          <code title={id}>{id}</code>
+          <code className="ellipsis" title={id}>
+            {id}
+          </code>
         </div>
         <State state={operator.state} />
         <MenuButton

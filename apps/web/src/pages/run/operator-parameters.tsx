@@ -32,7 +32,7 @@ export function OperatorParameters({ operator, document, manifest }: OperatorPar
             cell: ({ value, mapping, isDefault }) => (
               <>
                 <span
-                  className={`${styles['value']} ${mapping !== null ? styles['old'] : isDefault ? styles['default'] : ''}`}
+                  className={`${styles['value']} ${mapping !== null ? styles['old'] : isDefault ? 'muted' : ''}`}
                 >
                   {valueText(value)}
                 </span>

@@ -37,7 +37,6 @@ export function PartialRunDialog({ run, operatorId, part, onClose }: PartialRunD
   return (
     <Dialog
       title={t(`part.${part}`)}
-      isOpen
       onClose={onClose}
       actions={
         <Button

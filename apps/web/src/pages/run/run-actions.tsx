@@ -1,7 +1,7 @@
 import type { RunView } from '@celeriac/contracts/http'
 import { Ban, Play, RotateCw } from 'lucide-react'
 import { useTranslation } from 'react-i18next'
-import { useMay } from '../../api/session.ts'
+import { useWhyNot } from '../../api/session.ts'
 import { isFinalRun } from '../../run/run-changes.ts'
 import { useCancelRun, useRerun } from '../../run/run-commands.ts'
 import { useStartRun } from '../../run/start/use-start-run.tsx'
@@ -10,7 +10,7 @@ import { Fault } from '../../ui/fault.tsx'
 
 export function RunActions({ run }: { readonly run: RunView }) {
   const { t } = useTranslation(['runs', 'common'])
-  const whyNot = useMay('editor') ? null : t('common:needsRole', { role: 'editor' })
+  const whyNot = useWhyNot('editor')
   const [cancel, rerun, anew] = [useCancelRun(), useRerun(), useStartRun()]
   if (!isFinalRun(run.state))
     return (

@@ -73,7 +73,7 @@ function RunContext({
         </span>
       )}
       {values.length > 0 && (
-        <code className={styles['values']} title={values.join('\n')}>
+        <code className="ellipsis" title={values.join('\n')}>
           {values.join(' · ')}
         </code>
       )}

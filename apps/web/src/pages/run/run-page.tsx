@@ -12,7 +12,7 @@ import { useRunGraph, type RunGraph } from '../../run/run-graph.ts'
 import { Loaded } from '../../ui/loaded.tsx'
 import { Page } from '../../ui/page.tsx'
 import { State } from '../../ui/state.tsx'
-import { Tabs } from '../../ui/tabs.tsx'
+import { Tabs, type TabsProps } from '../../ui/tabs.tsx'
 import { countStates } from '../../run/run-changes.ts'
 import { ExplainTab } from './explain-tab.tsx'
 import { type ChooseProps, ListTab } from './list-tab.tsx'
@@ -41,27 +41,12 @@ function RunView({ run }: { readonly run: RunView }) {
   const [tab, setTab] = useSearchState<Tab>('tab', 'graph')
   const [chosen, choose] = useSearchState<string>('operator', '')
   const operator = run.operators.find(({ id }) => id === chosen)
-  const views = (loaded: RunGraph) => [
-    {
-      id: 'graph' as const,
-      title: t('tab.graph'),
-      content: () => <LiveGraph run={run} graph={loaded} chosen={chosen} choose={choose} />,
-    },
-    {
-      id: 'gantt' as const,
-      title: t('tab.gantt'),
-      content: () => <Gantt run={run} titleOf={loaded.titleOf} chosen={chosen} choose={choose} />,
-    },
-    {
-      id: 'list' as const,
-      title: t('tab.list'),
-      content: () => <ListTab run={run} titleOf={loaded.titleOf} chosen={chosen} choose={choose} />,
-    },
-    {
-      id: 'explain' as const,
-      title: t('tab.explain'),
-      content: () => <ExplainTab run={run} choose={choose} />,
-    },
+  const shared = { run, chosen, choose }
+  const views = (loaded: RunGraph): TabsProps<Tab>['tabs'] => [
+    { id: 'graph', title: t('tab.graph'), content: () => <LiveGraph {...shared} graph={loaded} /> },
+    { id: 'gantt', title: t('tab.gantt'), content: () => <Gantt {...shared} titleOf={loaded.titleOf} /> },
+    { id: 'list', title: t('tab.list'), content: () => <ListTab {...shared} titleOf={loaded.titleOf} /> },
+    { id: 'explain', title: t('tab.explain'), content: () => <ExplainTab run={run} choose={choose} /> },
   ]
   return (
     <Page
@@ -79,7 +64,7 @@ function RunView({ run }: { readonly run: RunView }) {
     >
       <RunFacts run={run} choose={choose} />
       <Announcer run={run} />
-      <div className={styles['split']} data-has-panel={operator !== undefined || undefined}>
+      <div className={styles['split']}>
         <Loaded from={graph}>
           {(loaded) => (
             <Tabs label={t('tab.label')} value={tab} onChange={setTab} tabs={views(loaded)} isFull />

@@ -5,7 +5,6 @@ import { api, requests } from '../../api/client.ts'
 import { useChange, usePages, useRead } from '../../api/queries.ts'
 import { dagRequest } from '../../run/start/run-values.ts'
 import { ValueFields } from '../../run/start/value-fields.tsx'
-import { Button } from '../../ui/button.tsx'
 import { Dialog } from '../../ui/dialog.tsx'
 import { Select, TextField } from '../../ui/fields.tsx'
 import { useFormats } from '../../ui/format.tsx'
@@ -44,20 +43,12 @@ export function ScheduleDialog({ schedule, onClose }: ScheduleDialogProps) {
   return (
     <Dialog
       title={schedule === null ? t('new') : schedule.name}
-      isOpen
       onClose={onClose}
-      actions={
-        <>
-          <Button onPress={onClose}>{common('action.cancel')}</Button>
-          <Button
-            look="main"
-            isDisabled={save.isPending || form.name === '' || form.dag === ''}
-            onPress={() => save.mutate(undefined, { onSuccess: onClose })}
-          >
-            {common('action.save')}
-          </Button>
-        </>
-      }
+      confirm={{
+        children: common('action.save'),
+        isDisabled: save.isPending || form.name === '' || form.dag === '',
+        onPress: () => save.mutate(undefined, { onSuccess: onClose }),
+      }}
     >
       <Stack>
         <div className={styles['two']}>

@@ -67,7 +67,7 @@ export function SchedulesPage() {
               enabled ? (
                 <When at={due} otherwise={t('ended')} />
               ) : (
-                <span className={styles['off']}>{t('disabled')}</span>
+                <span className="muted">{t('disabled')}</span>
               ),
           },
           {

@@ -1,4 +1,3 @@
-import type { DatasetView } from '@celeriac/contracts/http'
 import { useTranslation } from 'react-i18next'
 import { Checkbox, Select, TextField } from '../../ui/fields.tsx'
 import { Card } from '../../ui/page.tsx'
@@ -6,12 +5,7 @@ import type { PartProps } from './target-card.tsx'
 import styles from './train.module.css'
 
 /** How it is measured, and under which name it answers. */
-export function ModelCard({
-  choice,
-  change,
-  faults,
-  dataset,
-}: PartProps & { readonly dataset: DatasetView }) {
+export function ModelCard({ choice, change, faults, dataset }: PartProps) {
   const { t } = useTranslation('models')
   const model = choice.model ?? dataset.name
   const isShare = Number(choice.test) >= 0 && Number(choice.test) < 100
@@ -44,7 +38,7 @@ export function ModelCard({
   )
 }
 
-function HoldOutChoice({ choice, change, faults, dataset }: PartProps & { readonly dataset: DatasetView }) {
+function HoldOutChoice({ choice, change, faults, dataset }: PartProps) {
   const { t } = useTranslation('models')
   const { holdOut = null } = choice
   const others = dataset.columns.filter(({ name }) => name !== choice.target)

@@ -6,16 +6,15 @@ import type { FieldFaults } from '../../learn/field-faults.ts'
 import { chosenFeatures, isSupervised, type TrainingChoice } from '../../learn/training.ts'
 import { Select } from '../../ui/fields.tsx'
 import { Card } from '../../ui/page.tsx'
-import styles from './train.module.css'
 
 export interface PartProps {
   readonly choice: TrainingChoice
   readonly change: (part: Partial<TrainingChoice>) => void
   readonly faults: FieldFaults
+  readonly dataset: DatasetView
 }
 
 export interface ColumnsPartProps extends PartProps {
-  readonly dataset: DatasetView
   readonly manifest: AlgorithmManifest
 }
 
@@ -41,7 +40,7 @@ export function TargetCard({ choice, change, faults, dataset: { columns }, manif
           onChange={(next) => change({ target: next, features: null })}
         />
       ) : (
-        <p className={styles['hint']}>{t('train.clusters')}</p>
+        <p className="muted">{t('train.clusters')}</p>
       )}
       <ColumnChoice
         label={t('train.features')}

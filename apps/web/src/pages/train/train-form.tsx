@@ -6,7 +6,7 @@ import { useTranslation } from 'react-i18next'
 import { useAlgorithms } from '../../api/algorithms.ts'
 import { api } from '../../api/client.ts'
 import { useChange } from '../../api/queries.ts'
-import { useMay } from '../../api/session.ts'
+import { useWhyNot } from '../../api/session.ts'
 import { DatasetSelect, useDataset } from '../../learn/dataset-select.tsx'
 import { fieldFaults } from '../../learn/field-faults.ts'
 import { LinkButton } from '../../learn/link-button.tsx'
@@ -50,12 +50,11 @@ const fields = [
 
 export function TrainForm({ dataset: id, onDataset, onStarted }: TrainFormProps) {
   const { t } = useTranslation('models')
-  const { t: common } = useTranslation()
   const { data: dataset } = useDataset(id)
   const [choice, setChoice] = useState(initial)
   const algorithms = useAlgorithms()
   const manifest = algorithms.get(choice.algorithm)
-  const mayTrain = useMay('editor')
+  const whyNot = useWhyNot('editor')
   const train = useChange((body: object) => api.train(body as BodyOf<'train'>), 'runs', 'dags')
   const params = manifest === undefined ? [] : paramsOf(manifest).map(({ name }) => `params.${name}`)
   const faults = fieldFaults(train.error, [...fields, ...params])
@@ -67,7 +66,7 @@ export function TrainForm({ dataset: id, onDataset, onStarted }: TrainFormProps)
   const chosen = dataset === undefined ? choice : withDefaults(choice, dataset)
   const submit = (event: FormEvent): void => {
     event.preventDefault()
-    if (dataset === undefined || manifest === undefined || !mayTrain) return
+    if (dataset === undefined || manifest === undefined || whyNot !== null) return
     train.mutate(trainBody(chosen, dataset, manifest), { onSuccess: ({ task_id: task }) => onStarted(task) })
   }
   const part = { choice: chosen, change, faults }
@@ -103,11 +102,11 @@ export function TrainForm({ dataset: id, onDataset, onStarted }: TrainFormProps)
           look="main"
           icon={GraduationCap}
           isDisabled={dataset === undefined || manifest === undefined || train.isPending}
-          whyNot={mayTrain ? null : common('needsRole', { role: 'editor' })}
+          whyNot={whyNot}
         >
           {t('train.submit')}
         </Button>
-        {dataset === undefined && <span className={styles['hint']}>{t('train.chooseFirst')}</span>}
+        {dataset === undefined && <span className="muted">{t('train.chooseFirst')}</span>}
       </div>
       <Fault error={faults.rest} />
     </form>

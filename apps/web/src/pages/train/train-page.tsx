@@ -32,7 +32,7 @@ export function TrainPage() {
         <div ref={results} className={styles['results']}>
           <Card title={t('train.progress')}>
             {taskId === '' ? (
-              <p className={styles['hint']}>{t('train.nothing')}</p>
+              <p className="muted">{t('train.nothing')}</p>
             ) : (
               <Loaded from={task}>{(loaded) => <TaskProgress task={loaded} />}</Loaded>
             )}

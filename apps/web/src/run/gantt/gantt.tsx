@@ -90,7 +90,12 @@ export function Gantt({ run, titleOf, chosen, choose }: GanttProps) {
               >
                 <th scope="row">
                   <State state={row.state} isShort />
-                  <button type="button" onClick={() => choose(row.id)} title={row.id}>
+                  <button
+                    type="button"
+                    className="bare-button ellipsis"
+                    onClick={() => choose(row.id)}
+                    title={row.id}
+                  >
                     {titleOf(row.id)}
                   </button>
                 </th>

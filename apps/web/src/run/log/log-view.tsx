@@ -186,7 +186,7 @@ export function LogView({ run, operator }: LogViewProps) {
           </Button>
         </div>
       )}
-      <small className={styles['foot']} role="status">
+      <small className="muted" role="status">
         {t(isTail ? 'log.lastLines' : 'log.lines', { count: lines.length, shown: number(lines.length) })}
         {' · '}
         {isComplete ? t('log.complete') : isFollowing ? t('log.following') : t('log.goesOn')}

@@ -74,8 +74,8 @@ export function Values({ column, rows }: { readonly column: ColumnProfile; reado
         {top.slice(0, 3).map(([value, count]) => (
           <li key={String(value)}>
             <span style={{ width: `${(count / Math.max(1, rows)) * 100}%` }} />
-            <b>{String(value)}</b>
-            <small>{percent(count / Math.max(1, rows))}</small>
+            <b className="ellipsis">{String(value)}</b>
+            <small className="ellipsis">{percent(count / Math.max(1, rows))}</small>
           </li>
         ))}
       </ul>

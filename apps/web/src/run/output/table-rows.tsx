@@ -1,6 +1,6 @@
 import type { OutputView, TableRowsView } from '@celeriac/contracts/http'
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
-import { ChevronFirst, ChevronLast, ChevronLeft, ChevronRight } from 'lucide-react'
+import { ChevronFirst, ChevronLast, ChevronLeft, ChevronRight, type LucideIcon } from 'lucide-react'
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { api } from '../../api/client.ts'
@@ -51,51 +51,35 @@ function Pager({ page: { offset, rows, total, next_offset: next }, isBusy, goTo 
   const size = next === null ? limit : rows.length
   const [isFirst, isLast] = [offset === 0, next === null]
   const range = { from: number(offset + 1), to: number(offset + rows.length), total: number(total) }
+  const button = (
+    name: 'first' | 'previous' | 'next' | 'last',
+    icon: LucideIcon,
+    isOff: boolean,
+    to: number,
+  ) => <IconButton icon={icon} label={t(`output.page.${name}`)} isDisabled={isOff} onPress={() => goTo(to)} />
   return (
     <div className={styles['pager']}>
       <span role="status">{isBusy ? t('common:loading') : t('output.page.range', range)}</span>
-      <IconButton
-        icon={ChevronFirst}
-        label={t('output.page.first')}
-        isDisabled={isFirst}
-        onPress={() => goTo(0)}
-      />
-      <IconButton
-        icon={ChevronLeft}
-        label={t('output.page.previous')}
-        isDisabled={isFirst}
-        onPress={() => goTo(Math.max(0, offset - size))}
-      />
-      <IconButton
-        icon={ChevronRight}
-        label={t('output.page.next')}
-        isDisabled={isLast}
-        onPress={() => goTo(next ?? offset)}
-      />
-      <IconButton
-        icon={ChevronLast}
-        label={t('output.page.last')}
-        isDisabled={isLast}
-        onPress={() => goTo(Math.floor((total - 1) / size) * size)}
-      />
+      {button('first', ChevronFirst, isFirst, 0)}
+      {button('previous', ChevronLeft, isFirst, Math.max(0, offset - size))}
+      {button('next', ChevronRight, isLast, next ?? offset)}
+      {button('last', ChevronLast, isLast, Math.floor((total - 1) / size) * size)}
     </div>
   )
 }
 
 function Cells({ page }: { readonly page: TableRowsView }) {
   const { t } = useTranslation('runs')
-  const rows = page.rows.map((cells, index) => ({ key: String(page.offset + index), cells }))
   return (
-    <Table<(typeof rows)[number]>
+    <Table
       label={t('output.rows')}
-      rows={rows}
-      keyOf={({ key }) => key}
+      rows={page.rows}
       empty={t('output.noRows')}
       columns={page.columns.map((name, index) => ({
         title: name,
         ...(page.rows.some((cells) => typeof cells[index] === 'number') && { align: 'end' as const }),
-        cell: ({ cells }) =>
-          cells[index] === null ? <i className={styles['null']}>null</i> : valueText(cells[index]),
+        cell: (cells: readonly unknown[]) =>
+          cells[index] === null ? <i className="muted">null</i> : valueText(cells[index]),
       }))}
     />
   )

@@ -1,8 +1,8 @@
-import type { BodyOf } from '@celeriac/client'
-import type { DagView } from '@celeriac/contracts/http'
+import type { ApiRequest, BodyOf } from '@celeriac/client'
+import type { DagView, SubmittedRunView } from '@celeriac/contracts/http'
 import { useNavigate } from '@tanstack/react-router'
 import { useState, type ReactNode } from 'react'
-import { api, type ApiError } from '../../api/client.ts'
+import { api, requests, type ApiError } from '../../api/client.ts'
 import { useChange } from '../../api/queries.ts'
 import { dagRequest, type RunValues } from './run-values.ts'
 import { ValuesDialog } from './values-dialog.tsx'
@@ -30,22 +30,10 @@ export interface RunStarter {
 export function useStartRun(): RunStarter {
   const navigate = useNavigate()
   const [asked, setAsked] = useState<{ readonly dag: DagView; readonly wish: RunWish } | null>(null)
-  const submit = useChange(
-    ({
-      dag,
-      parameters,
-      wish,
-    }: {
-      readonly dag: DagView
-      readonly parameters: RunValues
-      readonly wish: RunWish
-    }) => api.runDag(dag.id, { version: dag.version, parameters, draft: wish.isDraft } as BodyOf<'runDag'>),
-    'runs',
-    'dags',
-  )
+  const submit = useChange((request: ApiRequest<SubmittedRunView>) => api.send(request), 'runs', 'dags')
   const send = (dag: DagView, wish: RunWish, parameters: RunValues): void =>
     submit.mutate(
-      { dag, parameters, wish },
+      requests.runDag(dag.id, { version: dag.version, parameters, draft: wish.isDraft } as BodyOf<'runDag'>),
       { onSuccess: ({ id }) => void navigate({ to: '/runs/$run', params: { run: id } }) },
     )
   const open = useChange(async (wish: RunWish) => {

@@ -2,7 +2,6 @@ import type { DagView } from '@celeriac/contracts/http'
 import { useId, useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import type { ApiError } from '../../api/client.ts'
-import { Button } from '../../ui/button.tsx'
 import { Dialog } from '../../ui/dialog.tsx'
 import { Stack } from '../../ui/page.tsx'
 import { valuesToSend, type RunValues } from './run-values.ts'
@@ -19,23 +18,15 @@ export interface ValuesDialogProps {
 
 /** Asks for the values of a run. */
 export function ValuesDialog({ dag, given, isSent, error, onStart, onClose }: ValuesDialogProps) {
-  const { t } = useTranslation(['runs', 'common'])
+  const { t } = useTranslation('runs')
   const form = useId()
   const [values, setValues] = useState(given)
   const declared = dag.parameters ?? []
   return (
     <Dialog
       title={t('home.run', { name: dag.name })}
-      isOpen
       onClose={onClose}
-      actions={
-        <>
-          <Button onPress={onClose}>{t('common:action.cancel')}</Button>
-          <Button look="main" type="submit" form={form} isDisabled={isSent}>
-            {t('part.start')}
-          </Button>
-        </>
-      }
+      confirm={{ children: t('part.start'), type: 'submit', form, isDisabled: isSent }}
     >
       <form
         id={form}
