@@ -5,7 +5,7 @@ import { isUuid } from './uuid.ts'
 /** What a part of a cursor may be: epoch milliseconds, a UUID, a whole number, or a name. */
 export type CursorKind = 'instant' | 'uuid' | 'integer' | 'text'
 
-type CursorParts<T extends readonly CursorKind[]> = {
+export type CursorParts<T extends readonly CursorKind[]> = {
   -readonly [K in keyof T]: T[K] extends 'uuid' | 'text' ? string : number
 }
 

@@ -1,4 +1,5 @@
 import type { PgDatabase, PgQueryResultHKT } from 'drizzle-orm/pg-core'
+import type { Store, TaskResultStore } from '@celeriac/core'
 
 /** The drizzle query builder, without what differs between drivers. */
 export type Queryable = PgDatabase<PgQueryResultHKT>
@@ -28,6 +29,14 @@ export interface Database {
   /** Runs SQL text of any number of statements in one transaction, for migrations. */
   script<T>(work: (run: RunScript) => Promise<T>): Promise<T>
 }
+
+type Methods = Store & TaskResultStore
+
+/** A method of the ports as a function that takes the database first. Its arguments and result are the port's. */
+export type Operation<Name extends keyof Methods> = (
+  database: Database,
+  ...args: Parameters<Methods[Name]>
+) => ReturnType<Methods[Name]>
 
 export type RunScript = <Row>(text: string, params?: readonly unknown[]) => Promise<readonly Row[]>
 

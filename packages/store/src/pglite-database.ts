@@ -2,9 +2,9 @@ import { isAbsolute, resolve } from 'node:path'
 import { PGlite } from '@electric-sql/pglite'
 import { closeToOthers, makeOwnDirectory } from '@celeriac/runtime'
 import { drizzle } from 'drizzle-orm/pglite'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { lockDataDir, type DataDirLock } from './data-dir-lock.ts'
 import type { Database, Queryable, RunScript, Statement } from './database.ts'
-import { vacuumDueTables } from './embedded-vacuum.ts'
 import { OwnerOnlyFs } from './owner-only-fs.ts'
 
 /** Data in the memory of this process, gone with it. */
@@ -108,4 +108,26 @@ async function openClient(dataDir: string): Promise<PGlite> {
   // Password hashes lie here. A database that was made with open files is closed to others before it is used.
   await closeToOthers(dataDir)
   return PGlite.create({ fs: new OwnerOnlyFs(dataDir) })
+}
+
+/** A crash resets the statistics, so a table of some size with no recorded vacuum is due as well. */
+const dueTables = `
+  select s.relid::regclass::text as name
+  from pg_stat_user_tables s join pg_class c on c.oid = s.relid
+  where s.n_dead_tup > 50 + 0.2 * greatest(c.reltuples, 0)
+     or s.n_mod_since_analyze > 50 + 0.1 * greatest(c.reltuples, 0)
+     or (s.last_vacuum is null and pg_relation_size(c.oid) > 65536)`
+
+/**
+ * Vacuums and analyzes the tables that are due by autovacuum's default thresholds: PGlite runs PostgreSQL in single-user
+ * mode, which has no autovacuum. Other statements run between two tables.
+ */
+async function vacuumDueTables(client: PGlite, shouldContinue: () => boolean): Promise<void> {
+  await client.query('select pg_stat_force_next_flush()')
+  const { rows } = await client.query<{ name: string }>(dueTables)
+  for (const { name } of rows) {
+    await nextTurn()
+    if (!shouldContinue()) return
+    await client.exec(`vacuum (analyze) ${name}`)
+  }
 }

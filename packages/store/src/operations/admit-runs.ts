@@ -1,5 +1,5 @@
-import type { Admitted, AdmitRequest } from '@celeriac/core'
-import type { Database, Statement } from '../database.ts'
+import type { Admitted } from '@celeriac/core'
+import type { Operation, Statement } from '../database.ts'
 
 /**
  * One call of the SQL function `admit_runs` (migrations/*_run_context.sql). Slots are counted from the rows, under an
@@ -10,19 +10,14 @@ import type { Database, Statement } from '../database.ts'
  */
 const statement: Statement = {
   name: 'admit_runs',
-  text: 'select * from admit_runs($1::int, $2::int, $3::int)',
+  text: `
+    select admitted as runs, is_waiting as "isWaiting", active_runs as active, open_runs as open
+    from admit_runs($1::int, $2::int, $3::int)`,
 }
 
-interface Row {
-  readonly admitted: Admitted['runs']
-  readonly is_waiting: boolean
-  readonly active_runs: number
-  readonly open_runs: number
-}
-
-export async function admitRuns(database: Database, request: AdmitRequest): Promise<Admitted> {
+export const admitRuns: Operation<'admitRuns'> = async (database, request) => {
   const { maxActiveRuns, limit, countOpenTo } = request
-  const [row] = await database.call<Row>(statement, [maxActiveRuns, limit, countOpenTo])
+  const [row] = await database.call<Admitted>(statement, [maxActiveRuns, limit, countOpenTo])
   if (row === undefined) throw new Error('a function returned nothing')
-  return { runs: row.admitted, isWaiting: row.is_waiting, active: row.active_runs, open: row.open_runs }
+  return row
 }

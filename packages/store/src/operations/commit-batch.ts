@@ -1,12 +1,5 @@
-import type {
-  AttemptWrite,
-  CommitOutcome,
-  DeploymentWrite,
-  EngineBatch,
-  HeadWrite,
-  TaskWrite,
-} from '@celeriac/core'
-import type { Database, Statement } from '../database.ts'
+import type { AttemptWrite, DeploymentWrite, EngineBatch, HeadWrite, TaskWrite } from '@celeriac/core'
+import type { Operation, Statement } from '../database.ts'
 import { sqlErrorOf } from '../sql-error.ts'
 import { storableJson } from '../storable-json.ts'
 
@@ -45,7 +38,7 @@ const statement: Statement = {
 const fenced = 'ZC001'
 const conflict = 'ZC002'
 
-export async function commitBatch(database: Database, batch: EngineBatch): Promise<CommitOutcome> {
+export const commitBatch: Operation<'commitBatch'> = async (database, batch) => {
   const { fences, heads, tasks, attempts, deployments } = batch
   try {
     await database.call(statement, [

@@ -1,5 +1,5 @@
-import { openRunStates, operatorTaskStates, type OpenWork } from '@celeriac/core'
-import type { Database, Statement } from '../database.ts'
+import { openRunStates, operatorTaskStates } from '@celeriac/core'
+import type { Operation, Statement } from '../database.ts'
 
 const statement: Statement = {
   name: 'count_open_work',
@@ -37,7 +37,7 @@ interface Row {
 }
 
 /** Unfinished runs and all of their operator tasks, by state; a state that none is in counts 0. */
-export async function countOpenWork(database: Database): Promise<OpenWork> {
+export const countOpenWork: Operation<'countOpenWork'> = async (database) => {
   const rows = await database.call<Row>(statement)
   const readyAts = rows.flatMap(({ state, ready_at: at }) =>
     at !== null && (state === 'ready' || state === 'queued') ? [Math.round(at)] : [],

@@ -1,5 +1,5 @@
 import type { OperatorTaskState } from '@celeriac/core'
-import type { Database, Statement } from '../database.ts'
+import type { Operation, Statement } from '../database.ts'
 
 const count: Statement = {
   name: 'count_operator_tasks',
@@ -9,10 +9,7 @@ const count: Statement = {
 }
 
 /** Run → how many of its operator tasks are in each state; states that none is in are left out. */
-export async function countOperatorTasks(
-  database: Database,
-  runIds: readonly string[],
-): Promise<ReadonlyMap<string, Readonly<Partial<Record<OperatorTaskState, number>>>>> {
+export const countOperatorTasks: Operation<'countOperatorTasks'> = async (database, runIds) => {
   if (runIds.length === 0) return new Map()
   type Row = { readonly run_id: string; readonly state: OperatorTaskState; readonly tasks: number }
   const rows = await database.call<Row>(count, [runIds])

@@ -6,13 +6,13 @@ import {
   type RunHead,
   type SubmissionGate,
 } from '@celeriac/core'
-import type { Database, Queryable, Statement } from '../database.ts'
+import { sql } from 'drizzle-orm'
+import type { Operation, Queryable, Statement } from '../database.ts'
 import { inlined, rowsOf } from '../sql-rows.ts'
 import { storableJson, storableText } from '../storable-json.ts'
 import { isUuid } from '../uuid.ts'
 import { openRunLimitReached, reachedLimit } from './open-run-limits.ts'
 import { runHeadColumns, toRunHead, type RunHeadRow } from './run-head.ts'
-import { storeSelection } from './store-selection.ts'
 
 /**
  * Run and operator tasks in one statement: 5,000 rows are made by the server, none of them crosses the wire. A taken id
@@ -93,7 +93,7 @@ type RunStatement = (statement: Statement, params: readonly unknown[]) => Promis
  * Far from every limit that is one statement; else a transaction that counts first.
  * @throws AppError NOT_FOUND_DAG when there is no such DAG version, LIMIT_OPEN_RUNS
  */
-export async function createRun(database: Database, run: NewRun): Promise<CreatedRun> {
+export const createRun: Operation<'createRun'> = async (database, run) => {
   if (!isUuid(run.id)) throw new TypeError(`the id of a run is a UUID in lower case, not ${run.id}`)
   const { dagId, dagVersion, gate = openGate } = run
   if (isUuid(dagId)) {
@@ -142,3 +142,16 @@ const toCreated = (row: CreatedRow, isNew: boolean): CreatedRun => ({
   isNew,
   isAdmitted: row.is_admitted,
 })
+
+/** Belongs in the transaction that inserts the run: an engine that saw the run without it would run every operator. */
+async function storeSelection(db: Queryable, { id, selection, settled = [] }: NewRun): Promise<void> {
+  await rowsOf(db, sql`update runs set selection = ${storableJson(selection)}::jsonb where id = ${id}`)
+  if (settled.length === 0) return
+  await rowsOf(
+    db,
+    sql`
+      update operator_tasks t set state = s.state, attempt = s.attempt, result = s.result, finished_at = now()
+      from json_to_recordset(${storableJson(settled)}::json) as s (ordinal int, state text, attempt int, result jsonb)
+      where t.run_id = ${id} and t.ordinal = s.ordinal`,
+  )
+}

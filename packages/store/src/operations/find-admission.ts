@@ -1,5 +1,5 @@
-import type { AdmissionFacts, Instant } from '@celeriac/core'
-import type { Database, Statement } from '../database.ts'
+import type { Instant } from '@celeriac/core'
+import type { Operation, Statement } from '../database.ts'
 import { isUuid } from '../uuid.ts'
 
 /**
@@ -63,10 +63,7 @@ interface Row {
   readonly claimed_at: Instant | null
 }
 
-export async function findAdmission(
-  database: Database,
-  { runId, maxActiveRuns }: { readonly runId: string; readonly maxActiveRuns: number | null },
-): Promise<AdmissionFacts | null> {
+export const findAdmission: Operation<'findAdmission'> = async (database, { runId, maxActiveRuns }) => {
   if (!isUuid(runId)) return null
   const [row] = await database.call<Row>(statement, [runId, maxActiveRuns])
   if (row === undefined) return null

@@ -1,8 +1,7 @@
 import { and, eq, or, sql } from 'drizzle-orm'
-import type { DagVersionRecord } from '@celeriac/core'
-import type { Database } from '../database.ts'
+import type { Operation } from '../database.ts'
 import { epochMs } from '../schema/columns.ts'
-import { dagVersions, dags } from '../schema/index.ts'
+import { dags, dagVersions } from '../schema/index.ts'
 import { isUuid } from '../uuid.ts'
 
 export const dagVersionColumns = {
@@ -16,17 +15,8 @@ export const dagVersionColumns = {
   createdAt: epochMs(dagVersions.createdAt),
 }
 
-export interface DagVersionQuery {
-  readonly idOrName: string
-  /** Default: the newest. */
-  readonly version?: number
-}
-
-/** An id wins over a DAG that bears this id as its name. */
-export async function findDagVersion(
-  database: Database,
-  { idOrName, version }: DagVersionQuery,
-): Promise<DagVersionRecord | null> {
+/** Without a version, the newest. An id wins over a DAG that bears this id as its name. */
+export const findDagVersion: Operation<'findDagVersion'> = async (database, { idOrName, version }) => {
   const byName = eq(dags.name, idOrName)
   const [found] = await database.query((db) =>
     db

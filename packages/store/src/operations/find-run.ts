@@ -1,8 +1,8 @@
-import type { RunRecord } from '@celeriac/core'
-import type { Database, Statement } from '../database.ts'
+import type { DagPlan } from '@celeriac/core'
+import type { Database, Operation, Statement } from '../database.ts'
+import { PlanCache } from '../plan-cache.ts'
 import { isUuid } from '../uuid.ts'
 import { taskArray, toTask, type TaskRow } from './operator-task-row.ts'
-import { planOfVersion } from './plan-of-version.ts'
 import { runHeadColumns, toRunHead, type RunHeadRow } from './run-head.ts'
 
 /**
@@ -29,7 +29,7 @@ interface RunRow extends RunHeadRow {
   readonly tasks: readonly TaskRow[]
 }
 
-export async function findRun(database: Database, id: string): Promise<RunRecord | null> {
+export const findRun: Operation<'findRun'> = async (database, id) => {
   if (!isUuid(id)) return null
   const [row] = await database.call<RunRow>(runWithTasks, [id])
   if (row === undefined) return null
@@ -52,4 +52,58 @@ export async function findRun(database: Database, id: string): Promise<RunRecord
     plan,
     tasks: row.tasks.map(toTask),
   }
+}
+
+const headOfRun: Statement = {
+  name: 'find_run_head',
+  text: `select ${runHeadColumns} from runs r where r.id = $1`,
+}
+
+export const findRunHead: Operation<'findRunHead'> = async (database, id) => {
+  if (!isUuid(id)) return null
+  const [row] = await database.call<RunHeadRow>(headOfRun, [id])
+  return row === undefined ? null : toRunHead(row)
+}
+
+const versionOfRun: Statement = {
+  name: 'find_version_of_run',
+  text: 'select dag_id, dag_version from runs where id = $1',
+}
+
+const oneTask: Statement = {
+  name: 'find_operator_task',
+  text: `select ${taskArray} as task from operator_tasks t where t.run_id = $1 and t.ordinal = $2`,
+}
+
+/**
+ * Two rows by their keys, whatever the size of the run: followers of a log ask for it again and again. The statements
+ * need no common moment, because a run never changes its DAG version.
+ */
+export const findOperatorTask: Operation<'findOperatorTask'> = async (database, { runId, operatorId }) => {
+  if (!isUuid(runId)) return null
+  const [run] = await database.call<{ dag_id: string; dag_version: number }>(versionOfRun, [runId])
+  if (run === undefined) return null
+  const plan = await planOfVersion(database, run.dag_id, run.dag_version)
+  const operator = plan.operators.find(({ id }) => id === operatorId)
+  if (operator === undefined) return null
+  const [row] = await database.call<{ task: TaskRow }>(oneTask, [runId, operator.ordinal])
+  return row === undefined ? null : { operator, task: toTask(row.task) }
+}
+
+const findPlan: Statement = {
+  name: 'find_plan',
+  text: 'select plan from dag_versions where dag_id = $1 and version = $2',
+}
+
+const caches = new WeakMap<Database, PlanCache>()
+
+/** Reads the plan of a DAG version. A run names that version, so it exists. */
+function planOfVersion(database: Database, dagId: string, version: number): Promise<DagPlan> {
+  const plans = caches.get(database) ?? new PlanCache()
+  caches.set(database, plans)
+  return plans.get(dagId, version, async () => {
+    const [found] = await database.call<{ plan: DagPlan }>(findPlan, [dagId, version])
+    if (found === undefined) throw new Error('a run has no DAG version')
+    return found.plan
+  })
 }

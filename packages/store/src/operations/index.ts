@@ -18,19 +18,14 @@ export {
   updateUser,
 } from './accounts/users.ts'
 export { admitRuns } from './admit-runs.ts'
-export { claimPartition } from './claim-partition.ts'
 export { commitBatch } from './commit-batch.ts'
 export { countOpenWork } from './count-open-work.ts'
 export { countOperatorTasks } from './count-operator-tasks.ts'
-export { createDataset } from './create-dataset.ts'
 export { createRun } from './create-run.ts'
-export { deleteDataset, isDatasetFileUsed } from './delete-dataset.ts'
+export { createDataset, deleteDataset, findDatasets, isDatasetFileUsed, listDatasets } from './datasets.ts'
 export { findAdmission } from './find-admission.ts'
 export { findDagVersion } from './find-dag-version.ts'
-export { findDatasets } from './find-datasets.ts'
-export { findOperatorTask } from './find-operator-task.ts'
-export { findRunHead } from './find-run-head.ts'
-export { findRun } from './find-run.ts'
+export { findOperatorTask, findRun, findRunHead } from './find-run.ts'
 export {
   createIris,
   deleteIris,
@@ -41,23 +36,21 @@ export {
   updateIris,
 } from './iris.ts'
 export { listAttempts } from './list-attempts.ts'
-export { listDagVersions } from './list-dag-versions.ts'
-export { listDags } from './list-dags.ts'
-export { listDatasets } from './list-datasets.ts'
-export { listOpenRuns } from './list-open-runs.ts'
-export { listQueuedRuns } from './list-queued-runs.ts'
+export { listDagVersions, listDags } from './list-dags.ts'
+export { listOpenRuns, listQueuedRuns } from './list-open-runs.ts'
 export { listRuns } from './list-runs.ts'
 export { archiveModelVersion } from './models/archive-model-version.ts'
 export { deleteModelVersion } from './models/delete-model-version.ts'
 export { listDriftCounts, saveDriftCounts } from './models/drift-counts.ts'
 export { findModelRoute } from './models/find-model-route.ts'
-export { findModelVersion } from './models/find-model-version.ts'
-export { listArchivedModelVersions } from './models/list-archived-model-versions.ts'
 export { listModelChanges } from './models/list-model-changes.ts'
-export { listModelRevisions } from './models/list-model-revisions.ts'
-export { listModelVersionHeads } from './models/list-model-version-heads.ts'
-export { listModelVersions } from './models/list-model-versions.ts'
-export { findModel } from './models/model-summary.ts'
+export { findModel, listModelRevisions } from './models/model-summary.ts'
+export {
+  findModelVersion,
+  listArchivedModelVersions,
+  listModelVersionHeads,
+  listModelVersions,
+} from './models/model-versions.ts'
 export { rollbackModel } from './models/rollback-model.ts'
 export { removeModelAlias, setModelAlias } from './models/set-model-alias.ts'
 export { setModelTraffic } from './models/set-model-traffic.ts'
@@ -69,7 +62,7 @@ export {
   settleNotification,
 } from './notifications/outbox.ts'
 export { expireRunDeadlines, setNotificationDefaults } from './notifications/rules.ts'
-export { countRunsByPartition, readPartitionLayout, setPartitionCount } from './partition-layout.ts'
+export { claimPartition, countRunsByPartition, readPartitionLayout, setPartitionCount } from './partitions.ts'
 export { ping } from './ping.ts'
 export { deletePool, listPools, savePools } from './pools.ts'
 export { registerDag } from './register-dag.ts'
@@ -101,4 +94,4 @@ export { claimScheduledTasks, removeScheduledTasks } from './schedules/scheduled
 export { listWaitingFirings, startWaitingFiring } from './schedules/waiting-firings.ts'
 export { createSchedule, deleteSchedule, updateSchedule } from './schedules/write-schedule.ts'
 export { deleteExpiredTaskResults } from './task-results/delete-expired-task-results.ts'
-export { findTaskResults } from './task-results/find-task-results.ts'
+export { findTaskResults } from './task-results/task-results.ts'

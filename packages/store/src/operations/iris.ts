@@ -1,6 +1,6 @@
-import type { IrisChange, IrisRow, NewIris } from '@celeriac/core'
+import type { IrisRow } from '@celeriac/core'
 import { sql } from 'drizzle-orm'
-import type { Database, Statement } from '../database.ts'
+import type { Operation, Statement } from '../database.ts'
 import { inlined, rowsOf } from '../sql-rows.ts'
 
 /** ASCII of "iris": keeps this advisory lock apart from all others. */
@@ -41,19 +41,19 @@ const remove: Statement = {
 }
 
 /** The whole table: `createIris` keeps it small. */
-export const listIris = (database: Database): Promise<readonly IrisRow[]> => database.call<IrisRow>(list)
+export const listIris: Operation<'listIris'> = (database) => database.call<IrisRow>(list)
 
-export async function findIris(database: Database, id: number): Promise<IrisRow | null> {
+export const findIris: Operation<'findIris'> = async (database, id) => {
   if (!isRowId(id)) return null
   const [row] = await database.call<IrisRow>(find, [id])
   return row ?? null
 }
 
-export async function createIris(
-  database: Database,
-  { sepalLen, sepalWidth, petalLen, petalWidth, category }: NewIris,
-  { maxRows }: { readonly maxRows: number },
-): Promise<IrisRow | null> {
+export const createIris: Operation<'createIris'> = async (
+  database,
+  { sepalLen, sepalWidth, petalLen, petalWidth, category },
+  { maxRows },
+) => {
   return database.transaction(async (db) => {
     // One insert at a time, or the last free place could be taken twice. Nothing else waits for it.
     await db.execute(sql`select pg_advisory_xact_lock(${insertLock})`)
@@ -63,7 +63,7 @@ export async function createIris(
   })
 }
 
-export async function updateIris(database: Database, change: IrisChange): Promise<IrisRow | null> {
+export const updateIris: Operation<'updateIris'> = async (database, change) => {
   const { id, sepalLen, sepalWidth, petalLen, petalWidth, category } = change
   if (!isRowId(id)) return null
   const values = [sepalLen, sepalWidth, petalLen, petalWidth, category].map((value) => value ?? null)
@@ -71,7 +71,7 @@ export async function updateIris(database: Database, change: IrisChange): Promis
   return row ?? null
 }
 
-export async function deleteIris(database: Database, id: number): Promise<boolean> {
+export const deleteIris: Operation<'deleteIris'> = async (database, id) => {
   return isRowId(id) && (await database.call(remove, [id])).length > 0
 }
 
@@ -90,15 +90,12 @@ const keepDataset: Statement = {
     on conflict (sha256) do update set dataset_id = excluded.dataset_id`,
 }
 
-export async function findIrisDataset(database: Database, sha256: string): Promise<number | null> {
+export const findIrisDataset: Operation<'findIrisDataset'> = async (database, sha256) => {
   const [row] = await database.call<{ id: number }>(findDataset, [sha256])
   return row?.id ?? null
 }
 
 /** Of two that are kept at once the last one stays; both hold the same rows. */
-export async function keepIrisDataset(
-  database: Database,
-  { sha256, datasetId }: { readonly sha256: string; readonly datasetId: number },
-): Promise<void> {
+export const keepIrisDataset: Operation<'keepIrisDataset'> = async (database, { sha256, datasetId }) => {
   await database.call(keepDataset, [sha256, datasetId])
 }

@@ -1,12 +1,11 @@
 import { asc, eq } from 'drizzle-orm'
-import type { AttemptRecord } from '@celeriac/core'
-import type { Database } from '../database.ts'
+import type { Operation } from '../database.ts'
 import { epochMs, epochMsOrNull } from '../schema/columns.ts'
 import { attempts } from '../schema/index.ts'
 import { isUuid } from '../uuid.ts'
 
 /** Earlier attempts of a run's operator tasks, oldest first; those that ended together by operator and attempt. */
-export async function listAttempts(database: Database, runId: string): Promise<readonly AttemptRecord[]> {
+export const listAttempts: Operation<'listAttempts'> = async (database, runId) => {
   if (!isUuid(runId)) return []
   return database.query((db) =>
     db

@@ -1,18 +1,13 @@
-import { and, desc, eq, ilike, sql } from 'drizzle-orm'
-import type { ListedDag, Page, RunState } from '@celeriac/core'
-import { decodeCursor, encodeCursor } from '../cursor.ts'
-import type { Database } from '../database.ts'
-import { pageSize, toPage } from '../page.ts'
+import { and, desc, eq, ilike, lt, sql } from 'drizzle-orm'
+import type { RunState } from '@celeriac/core'
+import type { Operation } from '../database.ts'
+import { readPageRequest } from '../page.ts'
 import { epochMs, epochMsOrNull, fromEpochMs } from '../schema/columns.ts'
-import { dagVersions, dags, runs } from '../schema/index.ts'
+import { dags, dagVersions, runs } from '../schema/index.ts'
 
 /** DAGs by their newest version, the last registered first. Index: `dags_list`. */
-export async function listDags(
-  database: Database,
-  page: { readonly limit: number; readonly cursor?: string; readonly search?: string },
-): Promise<Page<ListedDag>> {
-  const limit = pageSize(page.limit)
-  const after = page.cursor === undefined ? null : decodeCursor('dags', page.cursor, ['instant', 'uuid'])
+export const listDags: Operation<'listDags'> = async (database, page) => {
+  const { after, rowLimit, toPage } = readPageRequest('dags', ['instant', 'uuid'], page)
   const rows = await database.query((db) => {
     const last = db
       .select({
@@ -51,18 +46,37 @@ export async function listDags(
         ),
       )
       .orderBy(desc(dags.latestAt), desc(dags.id))
-      .limit(limit + 1)
+      .limit(rowLimit)
   })
-  return toPage(
-    rows,
-    limit,
-    ({ lastRunId: id, lastRunState: state, lastRunAt: createdAt, ...dag }) => ({
-      ...dag,
-      lastRun: id === null || state === null || createdAt === null ? null : { id, state, createdAt },
-    }),
-    ({ createdAt, dagId }) => encodeCursor('dags', [createdAt, dagId]),
-  )
+  const listed = rows.map(({ lastRunId: id, lastRunState: state, lastRunAt: createdAt, ...dag }) => ({
+    ...dag,
+    lastRun: id === null || state === null || createdAt === null ? null : { id, state, createdAt },
+  }))
+  return toPage(listed, ({ createdAt, dagId }) => [createdAt, dagId])
 }
 
 /** Signs that stand for others in a pattern stand for themselves in a name. */
 const escaped = (text: string): string => text.replaceAll(/[\\%_]/g, String.raw`\$&`)
+
+/** Versions of a DAG, the highest number first. */
+export const listDagVersions: Operation<'listDagVersions'> = async (database, { dagId, ...page }) => {
+  const { after, rowLimit, toPage } = readPageRequest('dag_versions', ['integer'], page)
+  const rows = await database.query((db) =>
+    db
+      .select({
+        dagId: dags.id,
+        name: dags.name,
+        version: dagVersions.version,
+        contentHash: dagVersions.contentHash,
+        createdAt: epochMs(dagVersions.createdAt),
+      })
+      .from(dagVersions)
+      .innerJoin(dags, eq(dags.id, dagVersions.dagId))
+      .where(
+        and(eq(dagVersions.dagId, dagId), after === null ? undefined : lt(dagVersions.version, after[0])),
+      )
+      .orderBy(desc(dagVersions.version))
+      .limit(rowLimit),
+  )
+  return toPage(rows, ({ version }) => [version])
+}

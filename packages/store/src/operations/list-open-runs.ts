@@ -1,6 +1,6 @@
-import type { Database, Statement } from '../database.ts'
+import type { Operation, Statement } from '../database.ts'
 
-const statement: Statement = {
+const open: Statement = {
   name: 'list_open_runs',
   // The list of states repeats the predicate of the partial index `runs_open`, or the index would not be used.
   text: `
@@ -10,10 +10,31 @@ const statement: Statement = {
 }
 
 /** Ids of the partition's runs that are not final, oldest first; perhaps without those still `queued`. */
-export async function listOpenRuns(
-  database: Database,
-  { partition, startedOnly = false }: { readonly partition: number; readonly startedOnly?: boolean },
-): Promise<readonly string[]> {
-  const rows = await database.call<{ id: string }>(statement, [partition, startedOnly])
+export const listOpenRuns: Operation<'listOpenRuns'> = async (
+  database,
+  { partition, startedOnly = false },
+) => {
+  const rows = await database.call<{ id: string }>(open, [partition, startedOnly])
   return rows.map(({ id }) => id)
+}
+
+const queued: Statement = {
+  name: 'list_queued_runs',
+  // Index: `runs_admitted`, nearly empty at most times, so that the scan every second costs nothing. Each partition is read
+  // by itself and no further than the limit: with all of them in one condition the planner sorts the whole backlog, or
+  // walks through that of somebody else's partitions.
+  text: `
+    select q.id, q.partition
+    from unnest($1::smallint[]) as owned (partition)
+    cross join lateral (
+      select id, partition, created_at from runs
+      where partition = owned.partition and state = 'queued' and admitted_at is not null
+      order by created_at, id limit $2
+    ) q
+    order by q.created_at, q.id limit $2`,
+}
+
+/** Admitted runs that the engine has not taken up, oldest first: the outbox of `run.created`. */
+export const listQueuedRuns: Operation<'listQueuedRuns'> = async (database, query) => {
+  return database.call(queued, [query.partitions, query.limit])
 }

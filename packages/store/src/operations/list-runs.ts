@@ -1,9 +1,8 @@
 import { and, between, desc, eq, gte, inArray, lt, sql, type SQL } from 'drizzle-orm'
 import type { PgColumn } from 'drizzle-orm/pg-core'
-import type { Page, RunListQuery, RunSummary } from '@celeriac/core'
-import { decodeCursor, encodeCursor } from '../cursor.ts'
-import type { Database } from '../database.ts'
-import { pageSize, toPage } from '../page.ts'
+import type { RunListQuery, RunSummary } from '@celeriac/core'
+import type { Database, Operation } from '../database.ts'
+import { readPageRequest } from '../page.ts'
 import { epochMs, epochMsOrNull, fromEpochMs } from '../schema/columns.ts'
 import { dags, runs } from '../schema/index.ts'
 
@@ -13,16 +12,10 @@ type After = readonly [createdAt: number, id: string] | null
  * Runs, newest first. What narrows them most has an index that gives this order: the beginning of an id, the DAG, who
  * submitted them, the state; the rest is looked at row by row. A run added meanwhile moves no page.
  */
-export async function listRuns(database: Database, query: RunListQuery): Promise<Page<RunSummary>> {
-  const limit = pageSize(query.limit)
-  const after = query.cursor === undefined ? null : decodeCursor('runs', query.cursor, ['instant', 'uuid'])
-  const rows = await readRows(database, { ...query, limit: limit + 1 }, after)
-  return toPage(
-    rows,
-    limit,
-    (row) => row,
-    ({ createdAt, id }) => encodeCursor('runs', [createdAt, id]),
-  )
+export const listRuns: Operation<'listRuns'> = async (database, query) => {
+  const { after, rowLimit, toPage } = readPageRequest('runs', ['instant', 'uuid'], query)
+  const rows = await readRows(database, { ...query, limit: rowLimit }, after)
+  return toPage(rows, ({ createdAt, id }) => [createdAt, id])
 }
 
 async function readRows(

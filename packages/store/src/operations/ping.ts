@@ -1,5 +1,5 @@
 import { AppError } from '@celeriac/core'
-import type { Database, Statement } from '../database.ts'
+import type { Operation, Statement } from '../database.ts'
 
 const statement: Statement = {
   name: 'ping_writable',
@@ -8,7 +8,7 @@ const statement: Statement = {
 }
 
 /** Resolves when the database answers and takes writes: one that can only be read is of no use to an engine. */
-export async function ping(database: Database): Promise<void> {
+export const ping: Operation<'ping'> = async (database) => {
   const [row] = await database.ask<{ read_only: string }>(statement)
   if (row?.read_only === 'on') throw new AppError('STORE_UNAVAILABLE', 'the database is read-only')
 }

@@ -1,13 +1,13 @@
 import { eq } from 'drizzle-orm'
-import { poolDefaults, type Pool, type PoolChange } from '@celeriac/core'
-import type { Database } from '../database.ts'
+import { poolDefaults, type Pool } from '@celeriac/core'
+import type { Operation } from '../database.ts'
 import { pools } from '../schema/index.ts'
 
-export function listPools(database: Database): Promise<readonly Pool[]> {
+export const listPools: Operation<'listPools'> = (database) => {
   return database.query((db) => db.select().from(pools))
 }
 
-export function savePools(database: Database, changes: readonly PoolChange[]): Promise<readonly Pool[]> {
+export const savePools: Operation<'savePools'> = (database, changes) => {
   // Rows are locked in the order of their names, so that two imports cannot deadlock.
   const ordered = changes.toSorted((a, b) => (a.name < b.name ? -1 : 1))
   return database.transaction(async (db) => {
@@ -24,7 +24,7 @@ export function savePools(database: Database, changes: readonly PoolChange[]): P
   })
 }
 
-export async function deletePool(database: Database, name: string): Promise<boolean> {
+export const deletePool: Operation<'deletePool'> = async (database, name) => {
   const deleted = await database.query((db) => db.delete(pools).where(eq(pools.name, name)).returning())
   return deleted.length > 0
 }

@@ -7,9 +7,9 @@ import {
   type NewDag,
   type RegisteredDag,
 } from '@celeriac/core'
-import type { Database, Queryable } from '../database.ts'
+import type { Operation, Queryable } from '../database.ts'
 import { epochMs } from '../schema/columns.ts'
-import { dagVersions, dags } from '../schema/index.ts'
+import { dags, dagVersions } from '../schema/index.ts'
 import { rowsOf } from '../sql-rows.ts'
 import { storable } from '../storable-json.ts'
 import { dagVersionColumns } from './find-dag-version.ts'
@@ -19,7 +19,7 @@ import { findDocumentSchedule, setDocumentSchedule } from './schedules/document-
  * Registers a DAG version, unless its content is known under this name; in either case it is the newest from then on, and
  * its schedule counts. A draft is only stored; a DAG that has nothing but drafts has the newest version 0.
  */
-export async function registerDag(database: Database, dag: NewDag): Promise<RegisteredDag> {
+export const registerDag: Operation<'registerDag'> = async (database, dag) => {
   // Most registrations repeat the newest document: those take no lock.
   const repeated = await database.query((db) =>
     dag.isDraft === true ? findDraft(db, dag) : findNewest(db, dag),

@@ -1,20 +1,19 @@
 import { sql } from 'drizzle-orm'
-import type { ResourceDeclaration } from '@celeriac/core'
-import type { Database } from '../database.ts'
+import type { Operation } from '../database.ts'
 import { epochMs, fromEpochMs } from '../schema/columns.ts'
 import { resourceDeclarations } from '../schema/index.ts'
 
-export function listResourceDeclarations(database: Database): Promise<readonly ResourceDeclaration[]> {
+export const listResourceDeclarations: Operation<'listResourceDeclarations'> = (database) => {
   const { executor, declaredAt, hasGpusOrLabels } = resourceDeclarations
   return database.query((db) =>
     db.select({ executor, declaredAt: epochMs(declaredAt), hasGpusOrLabels }).from(resourceDeclarations),
   )
 }
 
-export async function saveResourceDeclaration(
-  database: Database,
-  declaration: ResourceDeclaration,
-): Promise<void> {
+export const saveResourceDeclaration: Operation<'saveResourceDeclaration'> = async (
+  database,
+  declaration,
+) => {
   const { executor, declaredAt, hasGpusOrLabels } = resourceDeclarations
   await database.query((db) =>
     db

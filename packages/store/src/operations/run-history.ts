@@ -1,5 +1,5 @@
-import type { DueSpan, HeldVersion, RunHistoryStore } from '@celeriac/core'
-import type { Database, Statement } from '../database.ts'
+import type { DueSpan, HeldVersion } from '@celeriac/core'
+import type { Operation, Statement } from '../database.ts'
 
 // Indexes: `runs_due` and `runs_list_by_dag`. The second part finds runs without a due time. It looks at a bounded
 // number of rows, which is more than one backfill request creates.
@@ -51,27 +51,24 @@ const heldVersions: Statement = {
     from model_versions where run_id = $1 and deployment -> 'held' is not null order by operator_ordinal, attempt`,
 }
 
-export async function listLatestDueRunIds(
-  database: Database,
-  { dagId, limit, includeDrafts = false }: Parameters<RunHistoryStore['listLatestDueRunIds']>[0],
-): Promise<readonly string[]> {
+export const listLatestDueRunIds: Operation<'listLatestDueRunIds'> = async (
+  database,
+  { dagId, limit, includeDrafts = false },
+) => {
   return (await database.call<{ readonly id: string }>(latestDue, [dagId, limit, includeDrafts])).map(
     ({ id }) => id,
   )
 }
 
-export function listOpenBackfillRuns(
-  database: Database,
-  dagId: string,
-): ReturnType<RunHistoryStore['listOpenBackfillRuns']> {
+export const listOpenBackfillRuns: Operation<'listOpenBackfillRuns'> = (database, dagId) => {
   return database.call(openBackfill, [dagId])
 }
 
-export async function findDeletedDueSpan(database: Database, dagId: string): Promise<DueSpan | null> {
+export const findDeletedDueSpan: Operation<'findDeletedDueSpan'> = async (database, dagId) => {
   const [span] = await database.call<DueSpan>(deletedSpan, [dagId])
   return span ?? null
 }
 
-export function listHeldVersions(database: Database, runId: string): Promise<readonly HeldVersion[]> {
+export const listHeldVersions: Operation<'listHeldVersions'> = (database, runId) => {
   return database.call<HeldVersion>(heldVersions, [runId])
 }

@@ -15,6 +15,9 @@ export const epochMsOrNull = (column: PgColumn | SQL): SQL<Instant | null> =>
     value === null ? null : Number(value),
   )
 
+/** As {@link epochMs}, for a hand-written statement. */
+export const epochMsText = (column: string): string => `round(date_part('epoch', ${column}) * 1000)`
+
 /** Epoch milliseconds as a value to compare with or store in an instant column. */
 export const fromEpochMs = (ms: Instant): SQL => sql`to_timestamp(${ms}::float8 / 1000)::timestamptz(3)`
 

@@ -4,14 +4,13 @@ import { createTestDatabase, type TestDatabase } from '@celeriac/testkit'
 import type { Database } from '../../src/database.ts'
 import { addTaskChordParts } from '../../src/operations/task-results/add-task-chord-parts.ts'
 import { deleteExpiredTaskResults } from '../../src/operations/task-results/delete-expired-task-results.ts'
-import { deleteTaskResults } from '../../src/operations/task-results/delete-task-results.ts'
-import { endTaskChord } from '../../src/operations/task-results/end-task-chord.ts'
+import { endTaskChord, listTaskChordParts } from '../../src/operations/task-results/task-chords.ts'
 import {
+  deleteTaskResults,
   findChangedTaskResults,
   findTaskResults,
-} from '../../src/operations/task-results/find-task-results.ts'
-import { listTaskChordParts } from '../../src/operations/task-results/list-task-chord-parts.ts'
-import { storeTaskResults } from '../../src/operations/task-results/store-task-results.ts'
+  storeTaskResults,
+} from '../../src/operations/task-results/task-results.ts'
 import { bindTaskResultStore } from '../../src/task-result-store.ts'
 import { ExplainedDatabase } from './explained-database.ts'
 

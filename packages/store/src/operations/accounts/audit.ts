@@ -1,9 +1,9 @@
-import type { AuditEntry, Instant, NewAuditEntry, Page, RetentionStore } from '@celeriac/core'
-import { decodeCursor, encodeCursor } from '../../cursor.ts'
-import type { Database, Statement } from '../../database.ts'
-import { pageSize, toPage } from '../../page.ts'
+import type { AuditEntry } from '@celeriac/core'
+import type { Operation, Statement } from '../../database.ts'
+import { readPageRequest } from '../../page.ts'
+import { epochMsText } from '../../schema/columns.ts'
 import { storableJson, storableText } from '../../storable-json.ts'
-import { auditColumns, toAuditEntry, type AuditRow } from './account-rows.ts'
+import { startOfList } from './account-rows.ts'
 
 const insert: Statement = {
   name: 'append_audit',
@@ -15,7 +15,12 @@ const insert: Statement = {
 const page: Statement = {
   name: 'list_audit',
   text: `
-    select ${auditColumns} from audit_log a
+    select a.id, ${epochMsText('a.at')} as at,
+      json_build_object(
+        'kind', a.actor_kind, 'userId', a.actor_user_id, 'tokenId', a.actor_token_id, 'name', a.actor_name
+      ) as actor,
+      a.action, a.outcome, a.target, a.address, a.details
+    from audit_log a
     where (a.at, a.id) < (to_timestamp($1::float8 / 1000)::timestamptz(3), $2::uuid)
     order by a.at desc, a.id desc limit $3`,
 }
@@ -32,7 +37,7 @@ const removeOld: Statement = {
     select count(*)::int as deleted from deleted`,
 }
 
-export async function appendAudit(database: Database, entry: NewAuditEntry): Promise<void> {
+export const appendAudit: Operation<'appendAudit'> = async (database, entry) => {
   const { id, actor, action, outcome, target, address, details } = entry
   await database.call(insert, [
     id,
@@ -48,28 +53,15 @@ export async function appendAudit(database: Database, entry: NewAuditEntry): Pro
   ])
 }
 
-const endOfTime: Instant = Date.UTC(9999, 0, 1)
-const lastUuid = 'ffffffff-ffff-ffff-ffff-ffffffffffff'
-
 /** Entries, the newest first. Index: `audit_log_list`. */
-export async function listAudit(
-  database: Database,
-  query: { readonly limit: number; readonly cursor?: string },
-): Promise<Page<AuditEntry>> {
-  const limit = pageSize(query.limit)
-  const from: readonly [Instant, string] =
-    query.cursor === undefined
-      ? [endOfTime, lastUuid]
-      : decodeCursor('audit', query.cursor, ['instant', 'uuid'])
-  const rows = await database.call<AuditRow>(page, [...from, limit + 1])
-  return toPage(rows, limit, toAuditEntry, ({ at, id }) => encodeCursor('audit', [at, id]))
+export const listAudit: Operation<'listAudit'> = async (database, query) => {
+  const { after, rowLimit, toPage } = readPageRequest('audit', ['instant', 'uuid'], query)
+  const rows = await database.call<AuditEntry>(page, [...(after ?? startOfList), rowLimit])
+  return toPage(rows, ({ at, id }) => [at, id])
 }
 
 /** Index: `audit_log_list`. */
-export async function deleteOldAudit(
-  database: Database,
-  { madeBefore, limit }: Parameters<RetentionStore['deleteOldAudit']>[0],
-): Promise<number> {
+export const deleteOldAudit: Operation<'deleteOldAudit'> = async (database, { madeBefore, limit }) => {
   const [row] = await database.call<{ readonly deleted: number }>(removeOld, [madeBefore, limit])
   return row?.deleted ?? 0
 }

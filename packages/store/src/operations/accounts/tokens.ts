@@ -1,9 +1,19 @@
-import type { Instant, NewToken, Page, TokenRecord, UsableToken } from '@celeriac/core'
-import { decodeCursor, encodeCursor } from '../../cursor.ts'
-import type { Database, Statement } from '../../database.ts'
-import { pageSize, toPage } from '../../page.ts'
+import type { TokenRecord, UsableToken } from '@celeriac/core'
+import type { Database, Operation, Statement } from '../../database.ts'
+import { readPageRequest } from '../../page.ts'
+import { epochMsText } from '../../schema/columns.ts'
 import { isUuid } from '../../uuid.ts'
-import { tokenColumns, toToken, toUser, userColumns, type TokenRow, type UserRow } from './account-rows.ts'
+import { startOfList, userObject } from './account-rows.ts'
+
+/** The table must be called `t`. */
+const tokenColumn = `
+  json_build_object(
+    'id', t.id, 'userId', t.user_id, 'kind', t.kind, 'name', t.name, 'prefix', t.prefix, 'role', t.role, 'scopes', t.scopes,
+    'createdAt', ${epochMsText('t.created_at')}, 'expiresAt', ${epochMsText('t.expires_at')},
+    'lastUsedAt', ${epochMsText('t.last_used_at')}, 'revokedAt', ${epochMsText('t.revoked_at')}
+  ) as token`
+
+type TokenRow = { readonly token: TokenRecord }
 
 const values = `
   $1::uuid as id, $2 as kind, $3 as name, $4 as prefix, $5 as digest, $6 as role,
@@ -17,7 +27,7 @@ const insert: Statement = {
     insert into api_tokens as t (${columns})
     select ${values}
     on conflict (id) do nothing
-    returning ${tokenColumns}`,
+    returning ${tokenColumn}`,
 }
 
 /** The lock makes a change of the password wait, which then ends this token too. */
@@ -29,16 +39,17 @@ const insertOfUser: Statement = {
     where u.id = $9::uuid and u.credential_version = $10::int and not u.is_disabled
     for share of u
     on conflict (id) do nothing
-    returning ${tokenColumns}`,
+    returning ${tokenColumn}`,
 }
 
 /** Both clocks of the answer are the database's: schedulers need not agree on the time. */
 const usable: Statement = {
   name: 'find_token',
   text: `
-    select ${tokenColumns}, ${userColumns}, u.credential_version,
-      date_part('epoch', t.expires_at - now()) * 1000 as remaining_ms,
-      t.last_used_at is null or t.last_used_at < now() - interval '1 minute' as is_touch_due
+    select ${tokenColumn}, case when u.id is not null then ${userObject} end as "user",
+      u.credential_version as "credentialVersion",
+      date_part('epoch', t.expires_at - now()) * 1000 as "remainingMs",
+      t.last_used_at is null or t.last_used_at < now() - interval '1 minute' as "isTouchDue"
     from api_tokens t left join users u on u.id = t.user_id
     where t.digest = $1 and t.revoked_at is null and (t.expires_at is null or t.expires_at > now())
       and u.is_disabled is not true`,
@@ -52,30 +63,30 @@ const touch: Statement = {
     where id = $1::uuid and (last_used_at is null or last_used_at < now() - interval '1 minute')`,
 }
 
-const after = `(t.created_at, t.id) < (to_timestamp($1::float8 / 1000)::timestamptz(3), $2::uuid)`
+const isBeyondCursor = `(t.created_at, t.id) < (to_timestamp($1::float8 / 1000)::timestamptz(3), $2::uuid)`
 const latestFirst = `order by t.created_at desc, t.id desc limit $3`
 const listAll: Statement = {
   name: 'list_tokens',
-  text: `select ${tokenColumns} from api_tokens t where t.kind = 'api' and ${after} ${latestFirst}`,
+  text: `select ${tokenColumn} from api_tokens t where t.kind = 'api' and ${isBeyondCursor} ${latestFirst}`,
 }
 const listOfUser: Statement = {
   name: 'list_tokens_of_user',
   text: `
-    select ${tokenColumns} from api_tokens t
-    where t.kind = 'api' and t.user_id = $4::uuid and ${after} ${latestFirst}`,
+    select ${tokenColumn} from api_tokens t
+    where t.kind = 'api' and t.user_id = $4::uuid and ${isBeyondCursor} ${latestFirst}`,
 }
 const listOfNobody: Statement = {
   name: 'list_tokens_of_nobody',
   text: `
-    select ${tokenColumns} from api_tokens t
-    where t.kind = 'api' and t.user_id is null and ${after} ${latestFirst}`,
+    select ${tokenColumn} from api_tokens t
+    where t.kind = 'api' and t.user_id is null and ${isBeyondCursor} ${latestFirst}`,
 }
 
 const revoke = (name: string, owner: string): Statement => ({
   name,
   text: `
     update api_tokens t set revoked_at = coalesce(t.revoked_at, now()) where t.id = $1::uuid ${owner}
-    returning ${tokenColumns}`,
+    returning ${tokenColumn}`,
 })
 const revokeAny = revoke('revoke_token', '')
 const revokeOfUser = revoke('revoke_token_of_user', 'and t.user_id = $2::uuid')
@@ -111,57 +122,34 @@ const deleteOld: Statement = {
     select count(*)::int as deleted from deleted`,
 }
 
-export async function createToken(database: Database, token: NewToken): Promise<TokenRecord | null> {
+export const createToken: Operation<'createToken'> = async (database, token) => {
   const { id, owner, kind, name, prefix, digest, role, scopes, lifetimeMs } = token
   const params = [id, kind, name, prefix, digest, role, JSON.stringify(scopes), lifetimeMs]
   const [row] =
     owner === null
       ? await database.call<TokenRow>(insert, params)
       : await database.call<TokenRow>(insertOfUser, [...params, owner.userId, owner.credentialVersion])
-  return row === undefined ? null : toToken(row)
+  return row?.token ?? null
 }
 
-type UsableRow = TokenRow & {
-  readonly [Key in keyof UserRow]: UserRow[Key] | null
-} & {
-  readonly credential_version: number | null
-  readonly remaining_ms: number | null
-  readonly is_touch_due: boolean
+export const findToken: Operation<'findToken'> = async (database, digest) => {
+  const [row] = await database.call<UsableToken>(usable, [digest])
+  return row ?? null
 }
 
-export async function findToken(database: Database, digest: string): Promise<UsableToken | null> {
-  const [row] = await database.call<UsableRow>(usable, [digest])
-  if (row === undefined) return null
-  return {
-    token: toToken(row),
-    user: row.user_id === null ? null : toUser(row as UserRow),
-    credentialVersion: row.credential_version,
-    remainingMs: row.remaining_ms,
-    isTouchDue: row.is_touch_due,
-  }
-}
-
-export async function touchToken(database: Database, id: string): Promise<void> {
+export const touchToken: Operation<'touchToken'> = async (database, id) => {
   await database.call(touch, [id])
 }
 
-/** After every instant that a token may have, and within what PostgreSQL and JavaScript both know. */
-const endOfTime: Instant = Date.UTC(9999, 0, 1)
-const lastUuid = 'ffffffff-ffff-ffff-ffff-ffffffffffff'
-
 /** API tokens, the newest first. Indexes: `api_tokens_list`, `api_tokens_of_user`. */
-export async function listTokens(
-  database: Database,
-  query: { readonly ownedBy: string | null; readonly limit: number; readonly cursor?: string },
-): Promise<Page<TokenRecord>> {
-  const limit = pageSize(query.limit)
-  const from: readonly [Instant, string] =
-    query.cursor === undefined
-      ? [endOfTime, lastUuid]
-      : decodeCursor('tokens', query.cursor, ['instant', 'uuid'])
-  const params = [...from, limit + 1]
+export const listTokens: Operation<'listTokens'> = async (database, query) => {
+  const { after, rowLimit, toPage } = readPageRequest('tokens', ['instant', 'uuid'], query)
+  const params = [...(after ?? startOfList), rowLimit]
   const rows = await listRows(database, query.ownedBy, params)
-  return toPage(rows, limit, toToken, ({ created_at: at, id }) => encodeCursor('tokens', [at, id]))
+  return toPage(
+    rows.map(({ token }) => token),
+    ({ createdAt, id }) => [createdAt, id],
+  )
 }
 
 async function listRows(
@@ -174,10 +162,7 @@ async function listRows(
   return database.call<TokenRow>(listOfUser, [...params, ownedBy])
 }
 
-export async function revokeToken(
-  database: Database,
-  { id, ownedBy }: { readonly id: string; readonly ownedBy: string | null },
-): Promise<TokenRecord | null> {
+export const revokeToken: Operation<'revokeToken'> = async (database, { id, ownedBy }) => {
   if (!isUuid(id)) return null
   const [row] =
     ownedBy === 'anyone'
@@ -185,18 +170,15 @@ export async function revokeToken(
       : ownedBy === null
         ? await database.call<TokenRow>(revokeOfNobody, [id])
         : await database.call<TokenRow>(revokeOfUser, [id, ownedBy])
-  return row === undefined ? null : toToken(row)
+  return row?.token ?? null
 }
 
-export async function revokeSessions(database: Database, userId: string): Promise<number> {
+export const revokeSessions: Operation<'revokeSessions'> = async (database, userId) => {
   const [row] = await database.call<{ readonly ended: number }>(endSessions, [userId])
   return row?.ended ?? 0
 }
 
-export async function deleteOldTokens(
-  database: Database,
-  { olderThanMs, limit }: { readonly olderThanMs: number; readonly limit: number },
-): Promise<number> {
+export const deleteOldTokens: Operation<'deleteOldTokens'> = async (database, { olderThanMs, limit }) => {
   const [row] = await database.call<{ readonly deleted: number }>(deleteOld, [olderThanMs, limit])
   return row?.deleted ?? 0
 }

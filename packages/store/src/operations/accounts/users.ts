@@ -1,18 +1,12 @@
-import {
-  AppError,
-  type AccountStore,
-  type NewUser,
-  type Page,
-  type UserChange,
-  type UserRecord,
-  type UserSecret,
-} from '@celeriac/core'
-import { decodeCursor, encodeCursor } from '../../cursor.ts'
-import type { Database, Statement } from '../../database.ts'
-import { pageSize, toPage } from '../../page.ts'
+import { AppError, type UserRecord, type UserSecret } from '@celeriac/core'
+import type { Operation, Statement } from '../../database.ts'
+import { readPageRequest } from '../../page.ts'
 import { inlined, rowsOf } from '../../sql-rows.ts'
 import { isUuid } from '../../uuid.ts'
-import { toUser, userColumns, type UserRow } from './account-rows.ts'
+import { userObject } from './account-rows.ts'
+
+const userColumn = `${userObject} as "user"`
+type UserRow = { readonly user: UserRecord }
 
 const insert: Statement = {
   name: 'insert_user',
@@ -20,10 +14,10 @@ const insert: Statement = {
     insert into users as u (id, username, email, password_hash, role, is_disabled, credential_version, created_at)
     values ($1::uuid, $2, $3, $4, $5, false, 1, now())
     on conflict (lower(username)) do nothing
-    returning ${userColumns}`,
+    returning ${userColumn}`,
 }
 
-const secretColumns = `${userColumns}, u.password_hash, u.credential_version`
+const secretColumns = `${userColumn}, u.password_hash as "passwordHash", u.credential_version as "credentialVersion"`
 const byId: Statement = {
   name: 'find_user_by_id',
   text: `select ${secretColumns} from users u where u.id = $1::uuid`,
@@ -36,7 +30,7 @@ const byName: Statement = {
 // An empty text comes before every name: the first page needs no other statement.
 const page: Statement = {
   name: 'list_users',
-  text: `select ${userColumns} from users u where lower(u.username) > lower($1) order by lower(u.username) limit $2`,
+  text: `select ${userColumn} from users u where lower(u.username) > lower($1) order by lower(u.username) limit $2`,
 }
 
 /** What ends the tokens of the user also makes logins fail that have checked the old password. */
@@ -50,7 +44,7 @@ const update: Statement = {
       password_hash = coalesce($6, u.password_hash),
       credential_version = u.credential_version + case when $7::boolean then 1 else 0 end
     where u.id = $1::uuid
-    returning ${userColumns}`,
+    returning ${userColumn}`,
 }
 
 const endTokens: Statement = {
@@ -83,41 +77,32 @@ const endOtherLogins: Statement = {
 }
 
 /** @throws AppError CONFLICT_USER_EXISTS */
-export async function createUser(database: Database, user: NewUser): Promise<UserRecord> {
+export const createUser: Operation<'createUser'> = async (database, user) => {
   const { id, username, email, passwordHash, role } = user
   const [row] = await database.call<UserRow>(insert, [id, username, email, passwordHash, role])
-  if (row !== undefined) return toUser(row)
+  if (row !== undefined) return row.user
   throw new AppError('CONFLICT_USER_EXISTS', 'a user with this name already exists', {
     details: { username },
   })
 }
 
-export async function findUser(database: Database, idOrName: string): Promise<UserSecret | null> {
+export const findUser: Operation<'findUser'> = async (database, idOrName) => {
   const statement = isUuid(idOrName) ? byId : byName
-  const [row] = await database.call<UserRow & { password_hash: string; credential_version: number }>(
-    statement,
-    [idOrName],
-  )
-  if (row === undefined) return null
-  return {
-    user: toUser(row),
-    passwordHash: row.password_hash,
-    credentialVersion: row.credential_version,
-  }
+  const [row] = await database.call<UserSecret>(statement, [idOrName])
+  return row ?? null
 }
 
 /** Users by name. Index: `users_username_key`. */
-export async function listUsers(
-  database: Database,
-  query: { readonly limit: number; readonly cursor?: string },
-): Promise<Page<UserRecord>> {
-  const limit = pageSize(query.limit)
-  const [after] = query.cursor === undefined ? [''] : decodeCursor('users', query.cursor, ['text'])
-  const rows = await database.call<UserRow>(page, [after, limit + 1])
-  return toPage(rows, limit, toUser, ({ username }) => encodeCursor('users', [username]))
+export const listUsers: Operation<'listUsers'> = async (database, query) => {
+  const { after, rowLimit, toPage } = readPageRequest('users', ['text'], query)
+  const rows = await database.call<UserRow>(page, [after?.[0] ?? '', rowLimit])
+  return toPage(
+    rows.map(({ user }) => user),
+    ({ username }) => [username],
+  )
 }
 
-export async function updateUser(database: Database, change: UserChange): Promise<UserRecord | null> {
+export const updateUser: Operation<'updateUser'> = async (database, change) => {
   const { id, email, role, isDisabled, passwordHash } = change
   if (!isUuid(id)) return null
   const endsTokens = passwordHash !== undefined || isDisabled === true
@@ -134,21 +119,18 @@ export async function updateUser(database: Database, change: UserChange): Promis
     const [row] = await rowsOf<UserRow>(db, inlined(update, params))
     if (row === undefined) return null
     if (endsTokens) await rowsOf(db, inlined(endTokens, [id]))
-    return toUser(row)
+    return row.user
   })
 }
 
-export async function rehashPassword(
-  database: Database,
-  { id, from, to }: { readonly id: string; readonly from: string; readonly to: string },
-): Promise<void> {
+export const rehashPassword: Operation<'rehashPassword'> = async (database, { id, from, to }) => {
   await database.call(rehash, [id, from, to])
 }
 
-export async function changePassword(
-  database: Database,
-  { id, credentialVersion, passwordHash, keptTokenId }: Parameters<AccountStore['changePassword']>[0],
-): Promise<number | null> {
+export const changePassword: Operation<'changePassword'> = async (
+  database,
+  { id, credentialVersion, passwordHash, keptTokenId },
+) => {
   return database.transaction(async (db) => {
     const changed = await rowsOf(db, inlined(change, [id, credentialVersion, passwordHash]))
     if (changed.length === 0) return null

@@ -1,16 +1,16 @@
 import { and, eq, sql } from 'drizzle-orm'
-import { AppError, type ModelRegistry, type ModelVersionRecord } from '@celeriac/core'
-import type { Database, Queryable } from '../../database.ts'
+import { AppError, type ModelVersionRecord } from '@celeriac/core'
+import type { Operation, Queryable } from '../../database.ts'
 import { modelVersions } from '../../schema/index.ts'
 import { changeModel, type Traffic } from './change-model.ts'
 import { modelNotFound } from './model-summary.ts'
-import { modelVersionColumns } from './model-version-columns.ts'
+import { modelVersionColumns } from './model-versions.ts'
 
 /** @throws AppError NOT_FOUND_MODEL, CONFLICT_MODEL_IN_USE */
-export async function archiveModelVersion(
-  database: Database,
-  { name, version, isArchived, actor }: Parameters<ModelRegistry['archiveModelVersion']>[0],
-): Promise<ModelVersionRecord> {
+export const archiveModelVersion: Operation<'archiveModelVersion'> = async (
+  database,
+  { name, version, isArchived, actor },
+) => {
   // The answer is the version as the change left it, whatever happens to it next.
   let answer: ModelVersionRecord | null = null
   await changeModel(database, name, async (db, { canary, shadow }) => {

@@ -1,9 +1,9 @@
 import { and, eq, sql } from 'drizzle-orm'
-import { AppError, type ModelRegistry, type ModelSummary, type ModelVersionRecord } from '@celeriac/core'
-import type { Database, Queryable } from '../../database.ts'
+import { AppError, type ModelSummary, type ModelVersionRecord } from '@celeriac/core'
+import type { Operation, Queryable } from '../../database.ts'
 import { modelVersions } from '../../schema/index.ts'
 import { rowsOf } from '../../sql-rows.ts'
-import { pathToArtifact } from '../delete-dataset.ts'
+import { pathToArtifact } from '../datasets.ts'
 import { rolesOf, versionOf } from './archive-model-version.ts'
 import { changeModel } from './change-model.ts'
 import { rollbackTarget } from './rollback-model.ts'
@@ -14,10 +14,10 @@ const mostRunsNamed = 10
 const deletionLock = 7_162_257_311_364_378_981n
 
 /** @throws AppError NOT_FOUND_MODEL, CONFLICT_MODEL_NOT_ARCHIVED, CONFLICT_MODEL_IN_USE */
-export async function deleteModelVersion(
-  database: Database,
-  { name, version, actor, archivedBefore }: Parameters<ModelRegistry['deleteModelVersion']>[0],
-): Promise<ModelVersionRecord> {
+export const deleteModelVersion: Operation<'deleteModelVersion'> = async (
+  database,
+  { name, version, actor, archivedBefore },
+) => {
   // Before the model is locked, for it reads plans: an archived version is not given to a run that begins meanwhile.
   const runs = await database.query(async (db) => openRunsOf(db, await versionOf(db, name, version)))
   let deleted: ModelVersionRecord | null = null

@@ -1,12 +1,11 @@
 import { and, eq, gte, lt, ne, sql } from 'drizzle-orm'
-import type { ModelRegistry } from '@celeriac/core'
-import type { Database } from '../../database.ts'
+import type { Operation } from '../../database.ts'
 import { driftCounts, modelVersions } from '../../schema/index.ts'
 
-export async function saveDriftCounts(
-  database: Database,
-  { name, version, writer, slice, counts, oldestSlice }: Parameters<ModelRegistry['saveDriftCounts']>[0],
-): Promise<void> {
+export const saveDriftCounts: Operation<'saveDriftCounts'> = async (
+  database,
+  { name, version, writer, slice, counts, oldestSlice },
+) => {
   await database.query(async (db) => {
     // The lock keeps the version from being deleted between this look-up and the foreign key's check.
     await db.execute(sql`
@@ -18,10 +17,10 @@ export async function saveDriftCounts(
   })
 }
 
-export async function listDriftCounts(
-  database: Database,
-  { name, version, oldestSlice, exceptWriter }: Parameters<ModelRegistry['listDriftCounts']>[0],
-): ReturnType<ModelRegistry['listDriftCounts']> {
+export const listDriftCounts: Operation<'listDriftCounts'> = async (
+  database,
+  { name, version, oldestSlice, exceptWriter },
+) => {
   return database.query((db) =>
     db
       .select({ slice: driftCounts.slice, counts: driftCounts.counts })

@@ -1,14 +1,14 @@
 import { and, eq, sql } from 'drizzle-orm'
 import { championAlias, type ModelRoute } from '@celeriac/core'
-import type { Database } from '../../database.ts'
+import type { Operation } from '../../database.ts'
 import { models, modelVersions } from '../../schema/index.ts'
-import { modelVersionColumns } from './model-version-columns.ts'
+import { modelVersionColumns } from './model-versions.ts'
 
 /**
  * In one statement: a route never shows the champion of one moment beside the canary of another. Without a champion, a
  * version held back by `hold_model_version` serves only if the model has no other.
  */
-export async function findModelRoute(database: Database, name: string): Promise<ModelRoute | null> {
+export const findModelRoute: Operation<'findModelRoute'> = async (database, name) => {
   const chosen = sql`lateral (
     select 'primary' as role, null::float8 as percent, coalesce(
       (select a.version from model_aliases a where a.name = ${models.name} and a.alias = ${championAlias}),

@@ -1,18 +1,12 @@
 import { and, desc, eq, lt } from 'drizzle-orm'
-import type { ModelChange, ModelRegistry, Page } from '@celeriac/core'
-import { decodeCursor, encodeCursor } from '../../cursor.ts'
-import type { Database } from '../../database.ts'
-import { pageSize, toPage } from '../../page.ts'
+import type { Operation } from '../../database.ts'
+import { readPageRequest } from '../../page.ts'
 import { epochMs } from '../../schema/columns.ts'
 import { modelChanges } from '../../schema/index.ts'
 
 /** Changes of a model, the newest first. Index: `model_changes_pkey`. */
-export async function listModelChanges(
-  database: Database,
-  query: Parameters<ModelRegistry['listModelChanges']>[0],
-): Promise<Page<ModelChange>> {
-  const limit = pageSize(query.limit)
-  const after = query.cursor === undefined ? null : decodeCursor('model_changes', query.cursor, ['integer'])
+export const listModelChanges: Operation<'listModelChanges'> = async (database, query) => {
+  const { after, rowLimit, toPage } = readPageRequest('model_changes', ['integer'], query)
   const rows = await database.query((db) =>
     db
       .select({
@@ -33,12 +27,7 @@ export async function listModelChanges(
         ),
       )
       .orderBy(desc(modelChanges.revision))
-      .limit(limit + 1),
+      .limit(rowLimit),
   )
-  return toPage(
-    rows,
-    limit,
-    (change) => change,
-    ({ revision }) => encodeCursor('model_changes', [revision]),
-  )
+  return toPage(rows, ({ revision }) => [revision])
 }

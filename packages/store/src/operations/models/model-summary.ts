@@ -1,5 +1,7 @@
 import { AppError, type ModelSummary, type TrafficShare } from '@celeriac/core'
-import type { Database, Queryable, Statement } from '../../database.ts'
+import { inArray } from 'drizzle-orm'
+import type { Operation, Queryable, Statement } from '../../database.ts'
+import { models } from '../../schema/index.ts'
 import { inlined, rowsOf } from '../../sql-rows.ts'
 
 export const modelNotFound = (details: {
@@ -40,7 +42,7 @@ const toSummary = ({ name, revision, latest_version, aliases, traffic }: Summary
   shadow: traffic.shadow ?? null,
 })
 
-export async function findModel(database: Database, name: string): Promise<ModelSummary | null> {
+export const findModel: Operation<'findModel'> = async (database, name) => {
   const [row] = await database.call<SummaryRow>(find, [name])
   return row === undefined ? null : toSummary(row)
 }
@@ -50,4 +52,15 @@ export async function modelSummary(db: Queryable, name: string): Promise<ModelSu
   const [row] = await rowsOf<SummaryRow>(db, inlined(find, [name]))
   if (row === undefined) throw modelNotFound({ name })
   return toSummary(row)
+}
+
+export const listModelRevisions: Operation<'listModelRevisions'> = async (database, names) => {
+  if (names.length === 0) return new Map()
+  const rows = await database.query((db) =>
+    db
+      .select({ name: models.name, revision: models.revision })
+      .from(models)
+      .where(inArray(models.name, [...names])),
+  )
+  return new Map(rows.map(({ name, revision }) => [name, revision]))
 }

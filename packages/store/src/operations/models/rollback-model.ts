@@ -1,13 +1,6 @@
 import { sql } from 'drizzle-orm'
-import {
-  AppError,
-  championAlias,
-  championToRestore,
-  type ModelChangeKind,
-  type ModelRegistry,
-  type ModelSummary,
-} from '@celeriac/core'
-import type { Database, Queryable } from '../../database.ts'
+import { AppError, championAlias, championToRestore, type ModelChangeKind } from '@celeriac/core'
+import type { Operation, Queryable } from '../../database.ts'
 import { rowsOf } from '../../sql-rows.ts'
 import { changeModel, endTraffic, pointAlias, requireServable } from './change-model.ts'
 
@@ -15,10 +8,7 @@ import { changeModel, endTraffic, pointAlias, requireServable } from './change-m
 const mostChanges = 1_000
 
 /** @throws AppError NOT_FOUND_MODEL, CONFLICT_MODEL_NO_PREVIOUS */
-export const rollbackModel = (
-  database: Database,
-  { name, actor }: Parameters<ModelRegistry['rollbackModel']>[0],
-): Promise<ModelSummary> =>
+export const rollbackModel: Operation<'rollbackModel'> = (database, { name, actor }) =>
   changeModel(database, name, async (db, before) => {
     const version = await rollbackTarget(db, name)
     if (version === null)

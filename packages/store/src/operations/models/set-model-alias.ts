@@ -1,5 +1,5 @@
-import { championAlias, type ModelRegistry, type ModelSummary } from '@celeriac/core'
-import type { Database } from '../../database.ts'
+import { championAlias, type ModelSummary } from '@celeriac/core'
+import type { Operation } from '../../database.ts'
 import { changeModel, endTraffic, pointAlias, requireServable } from './change-model.ts'
 import { modelNotFound } from './model-summary.ts'
 
@@ -8,10 +8,10 @@ import { modelNotFound } from './model-summary.ts'
  *
  * @throws AppError NOT_FOUND_MODEL, CONFLICT_MODEL_ARCHIVED
  */
-export const setModelAlias = (
-  database: Database,
-  { name, alias, version, actor, kind = 'alias_set' }: Parameters<ModelRegistry['setModelAlias']>[0],
-): Promise<ModelSummary> =>
+export const setModelAlias: Operation<'setModelAlias'> = (
+  database,
+  { name, alias, version, actor, kind = 'alias_set' },
+) =>
   changeModel(database, name, async (db, before) => {
     await requireServable(db, name, version)
     const previousVersion = aliasOf(before, alias)
@@ -25,10 +25,7 @@ export const setModelAlias = (
   })
 
 /** @throws AppError NOT_FOUND_MODEL: the model, or the alias */
-export const removeModelAlias = (
-  database: Database,
-  { name, alias, actor }: Parameters<ModelRegistry['removeModelAlias']>[0],
-): Promise<ModelSummary> =>
+export const removeModelAlias: Operation<'removeModelAlias'> = (database, { name, alias, actor }) =>
   changeModel(database, name, async (db, before) => {
     const previousVersion = aliasOf(before, alias)
     if (previousVersion === null) throw modelNotFound({ name, alias })

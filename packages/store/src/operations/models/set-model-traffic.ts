@@ -1,12 +1,9 @@
-import type { ModelRegistry, ModelSummary, TrafficShare } from '@celeriac/core'
-import type { Database } from '../../database.ts'
+import type { TrafficShare } from '@celeriac/core'
+import type { Operation } from '../../database.ts'
 import { changeModel, requireServable, writeTraffic } from './change-model.ts'
 
 /** @throws AppError NOT_FOUND_MODEL, CONFLICT_MODEL_ARCHIVED */
-export const setModelTraffic = (
-  database: Database,
-  { name, canary, shadow, actor }: Parameters<ModelRegistry['setModelTraffic']>[0],
-): Promise<ModelSummary> =>
+export const setModelTraffic: Operation<'setModelTraffic'> = (database, { name, canary, shadow, actor }) =>
   changeModel(database, name, async (db, before) => {
     for (const share of [canary, shadow]) if (share !== null) await requireServable(db, name, share.version)
     if (isSame(canary, before.canary) && isSame(shadow, before.shadow)) return null

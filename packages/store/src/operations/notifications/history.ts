@@ -1,19 +1,25 @@
-import { and, desc, eq, sql, type SQL } from 'drizzle-orm'
-import type { NotificationQuery, NotificationRecord, NotificationStore, Page } from '@celeriac/core'
-import { decodeCursor, encodeCursor } from '../../cursor.ts'
-import type { Database } from '../../database.ts'
-import { pageSize, toPage } from '../../page.ts'
-import { fromEpochMs } from '../../schema/columns.ts'
+import { and, desc, eq, getTableColumns, sql } from 'drizzle-orm'
+import type { Operation } from '../../database.ts'
+import { readPageRequest } from '../../page.ts'
+import { epochMs, epochMsOrNull, fromEpochMs } from '../../schema/columns.ts'
 import { notifications } from '../../schema/index.ts'
-import { notificationColumns } from './notification-row.ts'
 
-export async function listNotifications(
-  database: Database,
-  { limit, cursor, state, runId }: NotificationQuery,
-): Promise<Page<NotificationRecord>> {
-  const size = pageSize(limit)
+export const notificationColumns = {
+  ...getTableColumns(notifications),
+  createdAt: epochMs(notifications.createdAt),
+  nextAttemptAt: epochMsOrNull(notifications.nextAttemptAt),
+  finishedAt: epochMsOrNull(notifications.finishedAt),
+}
+
+export const listNotifications: Operation<'listNotifications'> = async (
+  database,
+  { state, runId, ...page },
+) => {
+  const { after, rowLimit, toPage } = readPageRequest('notifications', ['instant', 'uuid'], page)
   const filter = and(
-    cursor === undefined ? undefined : behind(cursor),
+    after === null
+      ? undefined
+      : sql`(${notifications.createdAt}, ${notifications.id}) < (${fromEpochMs(after[0])}, ${after[1]}::uuid)`,
     state === undefined ? undefined : eq(notifications.state, state),
     runId === undefined ? undefined : eq(notifications.runId, runId),
   )
@@ -23,25 +29,15 @@ export async function listNotifications(
       .from(notifications)
       .where(filter)
       .orderBy(desc(notifications.createdAt), desc(notifications.id))
-      .limit(size + 1),
+      .limit(rowLimit),
   )
-  return toPage(
-    rows,
-    size,
-    (row) => row,
-    ({ createdAt, id }) => encodeCursor('notifications', [createdAt, id]),
-  )
+  return toPage(rows, ({ createdAt, id }) => [createdAt, id])
 }
 
-function behind(cursor: string): SQL {
-  const [createdAt, id] = decodeCursor('notifications', cursor, ['instant', 'uuid'])
-  return sql`(${notifications.createdAt}, ${notifications.id}) < (${fromEpochMs(createdAt)}, ${id}::uuid)`
-}
-
-export async function deleteOldNotifications(
-  database: Database,
-  { madeBefore, limit }: Parameters<NotificationStore['deleteOldNotifications']>[0],
-): Promise<number> {
+export const deleteOldNotifications: Operation<'deleteOldNotifications'> = async (
+  database,
+  { madeBefore, limit },
+) => {
   const old = sql`
     select n.id from notifications n where n.created_at < ${fromEpochMs(madeBefore)} and n.state <> 'pending'
     order by n.created_at limit ${limit} for update skip locked`

@@ -1,15 +1,10 @@
 import { and, eq, sql, type SQL } from 'drizzle-orm'
-import type {
-  NotificationBacklog,
-  NotificationOutcome,
-  NotificationRecord,
-  NotificationStore,
-} from '@celeriac/core'
-import type { Database, Statement } from '../../database.ts'
+import type { NotificationBacklog } from '@celeriac/core'
+import type { Operation, Statement } from '../../database.ts'
 import { notifications } from '../../schema/index.ts'
 import { storableText } from '../../storable-json.ts'
 import { isUuid } from '../../uuid.ts'
-import { notificationColumns } from './notification-row.ts'
+import { notificationColumns } from './history.ts'
 
 // The recursion takes one step for each target that has something pending, however much that is.
 const backlog: Statement = {
@@ -32,16 +27,13 @@ const backlog: Statement = {
 /** The column would round to the nearest millisecond, and what is due now might lie in the future. */
 const inMs = (ms: number): SQL => sql`date_trunc('milliseconds', now()) + ${ms}::float8 * interval '1 ms'`
 
-export async function readNotificationBacklog(database: Database): Promise<NotificationBacklog> {
+export const readNotificationBacklog: Operation<'readNotificationBacklog'> = async (database) => {
   const [row] = await database.call<NotificationBacklog>(backlog)
   if (row === undefined) throw new Error('the backlog gave no row')
   return row
 }
 
-export function claimNotifications(
-  database: Database,
-  { target, limit, leaseMs }: Parameters<NotificationStore['claimNotifications']>[0],
-): Promise<readonly NotificationRecord[]> {
+export const claimNotifications: Operation<'claimNotifications'> = (database, { target, limit, leaseMs }) => {
   const due = sql`
     select n.id from notifications n where n.target = ${target} and n.next_attempt_at <= now()
     order by n.next_attempt_at limit ${limit} for update skip locked`
@@ -54,11 +46,11 @@ export function claimNotifications(
   )
 }
 
-export async function settleNotification(
-  database: Database,
-  { id, attempts }: Pick<NotificationRecord, 'id' | 'attempts'>,
-  outcome: NotificationOutcome,
-): Promise<void> {
+export const settleNotification: Operation<'settleNotification'> = async (
+  database,
+  { id, attempts },
+  outcome,
+) => {
   const isCurrent = and(eq(notifications.attempts, attempts), eq(notifications.state, 'pending'))
   await database.query((db) =>
     db
@@ -73,7 +65,7 @@ export async function settleNotification(
   )
 }
 
-export async function resendNotification(database: Database, id: string): Promise<NotificationRecord | null> {
+export const resendNotification: Operation<'resendNotification'> = async (database, id) => {
   if (!isUuid(id)) return null
   const [row] = await database.query((db) =>
     db

@@ -1,5 +1,5 @@
 import type { NotificationRules } from '@celeriac/core'
-import type { Database, Statement } from '../../database.ts'
+import type { Operation, Statement } from '../../database.ts'
 
 // The outer select does not see the update, so it reads the rules that are replaced.
 const setDefaults: Statement = {
@@ -22,18 +22,12 @@ const expire: Statement = {
     from expired e`,
 }
 
-export async function setNotificationDefaults(
-  database: Database,
-  rules: NotificationRules | null,
-): Promise<NotificationRules | null> {
+export const setNotificationDefaults: Operation<'setNotificationDefaults'> = async (database, rules) => {
   const json = rules === null ? null : JSON.stringify(rules)
   const [row] = await database.call<{ readonly rules: NotificationRules | null }>(setDefaults, [json])
   return row?.rules ?? null
 }
 
-export async function expireRunDeadlines(
-  database: Database,
-  { limit }: { readonly limit: number },
-): Promise<number> {
+export const expireRunDeadlines: Operation<'expireRunDeadlines'> = async (database, { limit }) => {
   return (await database.call(expire, [limit])).length
 }

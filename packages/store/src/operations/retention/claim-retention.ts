@@ -1,5 +1,5 @@
-import type { Instant, RetentionCounts, RetentionState, RetentionStore } from '@celeriac/core'
-import type { Database, Statement } from '../../database.ts'
+import type { Instant, RetentionCounts } from '@celeriac/core'
+import type { Operation, Statement } from '../../database.ts'
 import { storableJson } from '../../storable-json.ts'
 
 const read: Statement = {
@@ -51,7 +51,7 @@ interface StateRow {
 }
 
 /** The migration has written the row. */
-export async function readRetention(database: Database): Promise<RetentionState> {
+export const readRetention: Operation<'readRetention'> = async (database) => {
   const [row] = await database.call<StateRow>(read)
   if (row === undefined) throw new Error('the table retention has lost its row')
   return {
@@ -62,17 +62,11 @@ export async function readRetention(database: Database): Promise<RetentionState>
   }
 }
 
-export async function claimRetention(
-  database: Database,
-  { holder, leaseMs, restMs }: Parameters<RetentionStore['claimRetention']>[0],
-): Promise<boolean> {
+export const claimRetention: Operation<'claimRetention'> = async (database, { holder, leaseMs, restMs }) => {
   const rows = await database.call(claim, [holder, leaseMs, restMs])
   return rows.length > 0
 }
 
-export async function endRetention(
-  database: Database,
-  { holder, isSuccess, removed }: Parameters<RetentionStore['endRetention']>[0],
-): Promise<void> {
+export const endRetention: Operation<'endRetention'> = async (database, { holder, isSuccess, removed }) => {
   await database.call(end, [holder, isSuccess, storableJson(removed)])
 }

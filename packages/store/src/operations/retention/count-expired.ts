@@ -1,6 +1,6 @@
 import { sql, type SQL } from 'drizzle-orm'
-import type { ExpiredCounts, Instant, RetentionLimits, RetentionStore } from '@celeriac/core'
-import type { Database } from '../../database.ts'
+import type { ExpiredCounts, Instant, RetentionLimits } from '@celeriac/core'
+import type { Operation } from '../../database.ts'
 import { rowsOf } from '../../sql-rows.ts'
 import { finishedBefore, madeAModel } from './expired-runs.ts'
 
@@ -23,7 +23,7 @@ const archivedBefore = (moment: Instant | null): SQL =>
 const staying = ({ runs }: RetentionLimits): SQL => sql`(not (${expired(runs)}) or ${madeAModel})`
 
 /** Costs in proportion to what has expired: for somebody who asks, not for a metric. */
-export async function countExpired(database: Database, limits: RetentionLimits): Promise<ExpiredCounts> {
+export const countExpired: Operation<'countExpired'> = async (database, limits) => {
   const [row] = await database.query((db) =>
     rowsOf<ExpiredCounts>(
       db,
@@ -66,10 +66,10 @@ export async function countExpired(database: Database, limits: RetentionLimits):
   return row
 }
 
-export async function listExpiredRuns(
-  database: Database,
-  { kind, finishedBefore: moment, limit }: Parameters<RetentionStore['listExpiredRuns']>[0],
-): Promise<readonly string[]> {
+export const listExpiredRuns: Operation<'listExpiredRuns'> = async (
+  database,
+  { kind, finishedBefore: moment, limit },
+) => {
   const condition =
     kind === 'logs'
       ? behindTheMark('logs')

@@ -1,5 +1,5 @@
-import type { FileRemoval, FileRemovalKind, RetentionStore } from '@celeriac/core'
-import type { Database, Statement } from '../../database.ts'
+import type { FileRemovalKind } from '@celeriac/core'
+import type { Operation, Statement } from '../../database.ts'
 
 // The keyset is the index's: those that could not be removed are passed by, and not read again and again.
 const list: Statement = {
@@ -26,10 +26,7 @@ interface RemovalRow {
   readonly retired_at: number
 }
 
-export async function listFileRemovals(
-  database: Database,
-  { limit, after }: Parameters<RetentionStore['listFileRemovals']>[0],
-): ReturnType<RetentionStore['listFileRemovals']> {
+export const listFileRemovals: Operation<'listFileRemovals'> = async (database, { limit, after }) => {
   const rows = await database.call<RemovalRow>(list, [
     limit,
     after?.retiredAt ?? null,
@@ -42,10 +39,7 @@ export async function listFileRemovals(
   }))
 }
 
-export async function forgetFileRemovals(
-  database: Database,
-  removals: readonly FileRemoval[],
-): Promise<void> {
+export const forgetFileRemovals: Operation<'forgetFileRemovals'> = async (database, removals) => {
   if (removals.length === 0) return
   await database.call(forget, [removals.map(({ runId }) => runId), removals.map(({ kind }) => kind)])
 }

@@ -1,5 +1,4 @@
-import type { LooseFile, UnusedStore } from '@celeriac/core'
-import type { Database, Statement } from '../../database.ts'
+import type { Operation, Statement } from '../../database.ts'
 
 const note: Statement = {
   name: 'note_loose_file',
@@ -26,18 +25,13 @@ const forget: Statement = {
   text: `delete from loose_files where key = $1 and noted_at = to_timestamp($2::float8 / 1000)::timestamptz(3)`,
 }
 
-export async function noteLooseFile(database: Database, { key, kind }: LooseFile): Promise<void> {
+export const noteLooseFile: Operation<'noteLooseFile'> = async (database, { key, kind }) => {
   await database.call(note, [key, kind])
 }
 
-export const claimLooseFiles = (
-  database: Database,
-  { kind, ageMs, limit }: Parameters<UnusedStore['claimLooseFiles']>[0],
-): ReturnType<UnusedStore['claimLooseFiles']> => database.call(claim, [ageMs, limit, kind])
+export const claimLooseFiles: Operation<'claimLooseFiles'> = (database, { kind, ageMs, limit }) =>
+  database.call(claim, [ageMs, limit, kind])
 
-export async function forgetLooseFile(
-  database: Database,
-  { key, notedAt }: Parameters<UnusedStore['forgetLooseFile']>[0],
-): Promise<void> {
+export const forgetLooseFile: Operation<'forgetLooseFile'> = async (database, { key, notedAt }) => {
   await database.call(forget, [key, notedAt])
 }

@@ -1,6 +1,6 @@
 import { sql, type SQL } from 'drizzle-orm'
-import type { DagVersionKey, Instant, UnusedStore } from '@celeriac/core'
-import type { Database, Queryable } from '../../database.ts'
+import type { DagVersionKey, Instant } from '@celeriac/core'
+import type { Operation, Queryable } from '../../database.ts'
 import { fromEpochMs } from '../../schema/columns.ts'
 import { rowsOf } from '../../sql-rows.ts'
 import { shortTransaction } from './short-transaction.ts'
@@ -33,10 +33,10 @@ const isUnused = (moment: Instant): SQL => sql`
 const keyColumns = sql`v.dag_id as "dagId", v.version`
 const keyOf = ({ dagId, version }: DagVersionKey): SQL => sql`(${dagId}::uuid, ${version}::int)`
 
-export function retireDagVersions(
-  database: Database,
-  { replacedBefore, after, limit }: Parameters<UnusedStore['retireDagVersions']>[0],
-): ReturnType<UnusedStore['retireDagVersions']> {
+export const retireDagVersions: Operation<'retireDagVersions'> = (
+  database,
+  { replacedBefore, after, limit },
+) => {
   return shortTransaction(database, async (db) => {
     const seen = await rowsOf<DagVersionKey & { readonly isUnused: boolean | null }>(
       db,
@@ -75,7 +75,10 @@ async function retire(db: Queryable, key: DagVersionKey, replacedBefore: Instant
 }
 
 /** Reads all versions, so it is meant for somebody who asks and not for a metric. */
-export async function countUnusedDagVersions(database: Database, replacedBefore: Instant): Promise<number> {
+export const countUnusedDagVersions: Operation<'countUnusedDagVersions'> = async (
+  database,
+  replacedBefore,
+) => {
   const [row] = await database.query((db) =>
     rowsOf<{ readonly count: number }>(
       db,

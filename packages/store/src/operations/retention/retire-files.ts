@@ -1,6 +1,5 @@
 import { sql } from 'drizzle-orm'
-import type { RetentionStore } from '@celeriac/core'
-import type { Database } from '../../database.ts'
+import type { Operation } from '../../database.ts'
 import { rowsOf } from '../../sql-rows.ts'
 import { finishedBefore, madeAModel } from './expired-runs.ts'
 import { shortTransaction } from './short-transaction.ts'
@@ -9,10 +8,10 @@ import { shortTransaction } from './short-transaction.ts'
  * The mark goes on in the transaction that notes the files: neither is there without the other. No run is locked: one
  * that is run again meanwhile finishes later again, and comes up again behind the mark.
  */
-export async function retireFiles(
-  database: Database,
-  { kind, finishedBefore: moment, limit }: Parameters<RetentionStore['retireFiles']>[0],
-): Promise<Awaited<ReturnType<RetentionStore['retireFiles']>>> {
+export const retireFiles: Operation<'retireFiles'> = async (
+  database,
+  { kind, finishedBefore: moment, limit },
+) => {
   const [row] = await shortTransaction(database, (db) =>
     rowsOf<{ readonly seen: number; readonly noted: number }>(
       db,

@@ -1,6 +1,6 @@
 import { sql } from 'drizzle-orm'
-import type { FinishedRunCursor, Instant, RetentionStore } from '@celeriac/core'
-import type { Database } from '../../database.ts'
+import type { FinishedRunCursor, Instant } from '@celeriac/core'
+import type { Operation } from '../../database.ts'
 import { epochMs } from '../../schema/columns.ts'
 import { rowsOf } from '../../sql-rows.ts'
 import { finishedAfter, finishedBefore, madeAModel } from './expired-runs.ts'
@@ -20,10 +20,10 @@ interface Retired {
  * out: a run that is run again just now stays, and whoever runs it again does not wait. Tasks and attempts go by the
  * cascade, which finds them by their keys. The files are noted in the same breath.
  */
-export async function retireRuns(
-  database: Database,
-  { finishedBefore: moment, after, maxRuns, maxTasks }: Parameters<RetentionStore['retireRuns']>[0],
-): Promise<Awaited<ReturnType<RetentionStore['retireRuns']>>> {
+export const retireRuns: Operation<'retireRuns'> = async (
+  database,
+  { finishedBefore: moment, after, maxRuns, maxTasks },
+) => {
   const [row] = await shortTransaction(database, (db) =>
     rowsOf<Retired>(
       db,

@@ -10,7 +10,7 @@ import type {
 import type { Queryable } from '../../database.ts'
 import { rowsOf } from '../../sql-rows.ts'
 import { storableJson } from '../../storable-json.ts'
-import { scheduleColumns, toSchedule, type ScheduleRow } from './schedule-row.ts'
+import { scheduleColumns } from './columns.ts'
 import { changeSchedule, insertSchedule } from './write-schedule.ts'
 
 /**
@@ -24,23 +24,23 @@ export async function setDocumentSchedule(
   dag: Pick<DagVersionRecord, 'dagId' | 'name'>,
   settings: ScheduleSettings | null,
 ): Promise<DocumentScheduleChange | null> {
-  const [row] = await rowsOf<ScheduleRow & { readonly is_same_spec: boolean }>(
+  const [row] = await rowsOf<ScheduleRecord & { readonly is_same_spec: boolean }>(
     db,
     sql`
       select ${sql.raw(scheduleColumns)}, s.spec = ${storableJson(settings?.spec ?? null)}::jsonb as is_same_spec
       from schedules s where s.owner_dag_id = ${dag.dagId}::uuid for update`,
   )
-  if (settings === null) {
-    if (row === undefined) return null
-    await rowsOf(db, sql`delete from schedules where id = ${row.id}::uuid`)
-    return { kind: 'removed', schedule: toSchedule(row) }
-  }
   const target: ScheduleTarget = { kind: 'dag', dag: dag.dagId, version: null }
   if (row === undefined) {
+    if (settings === null) return null
     const schedule = await insertSchedule(db, { ...settings, name: dag.name, target }, dag.dagId)
     return { kind: 'created', schedule }
   }
-  const known = toSchedule(row)
+  const { is_same_spec: isSameSpec, ...known } = row
+  if (settings === null) {
+    await rowsOf(db, sql`delete from schedules where id = ${known.id}::uuid`)
+    return { kind: 'removed', schedule: known }
+  }
   const { id, version, isEnabled } = known
   const changed = await changeSchedule(db, {
     id,
@@ -48,14 +48,14 @@ export async function setDocumentSchedule(
     target,
     settings: {
       ...settings,
-      ...(row.is_same_spec && isDueWithin(known, settings.endAt)
+      ...(isSameSpec && isDueWithin(known, settings.endAt)
         ? { anchorAt: known.anchorAt, nextDueAt: known.nextDueAt }
         : {}),
       isEnabled: isEnabled && settings.isEnabled,
     },
   })
   if (changed === null) throw new Error('a locked schedule was changed')
-  const isSame = row.is_same_spec && JSON.stringify(policyOf(known)) === JSON.stringify(policyOf(changed))
+  const isSame = isSameSpec && JSON.stringify(policyOf(known)) === JSON.stringify(policyOf(changed))
   return { kind: isSame ? 'unchanged' : 'changed', schedule: changed }
 }
 
@@ -68,11 +68,11 @@ const policyOf = ({ catchUp, overlap, overlapLimitMs, endAt }: ScheduleRecord) =
 
 /** The entry that a document of the DAG has brought along. Index: `schedules_owner_dag_key`. */
 export async function findDocumentSchedule(db: Queryable, dagId: string): Promise<ScheduleRecord | null> {
-  const [row] = await rowsOf<ScheduleRow>(
+  const [row] = await rowsOf<ScheduleRecord>(
     db,
     sql`select ${sql.raw(scheduleColumns)} from schedules s where s.owner_dag_id = ${dagId}::uuid`,
   )
-  return row === undefined ? null : toSchedule(row)
+  return row ?? null
 }
 
 const isDueWithin = ({ nextDueAt }: ScheduleRecord, endAt: Instant | null): boolean =>

@@ -1,8 +1,7 @@
-import type { Instant, Page, ScheduleRecord } from '@celeriac/core'
-import { decodeCursor, encodeCursor } from '../../cursor.ts'
-import type { Database, Statement } from '../../database.ts'
-import { pageSize, toPage } from '../../page.ts'
-import { scheduleColumns, toSchedule, type ScheduleRow } from './schedule-row.ts'
+import type { Instant, ScheduleRecord } from '@celeriac/core'
+import type { Operation, Statement } from '../../database.ts'
+import { readPageRequest } from '../../page.ts'
+import { scheduleColumns } from './columns.ts'
 
 const clock: Statement = {
   name: 'read_clock',
@@ -49,48 +48,32 @@ const due: Statement = {
 }
 
 /** The database's time. */
-export async function readClock(database: Database): Promise<Instant> {
+export const readClock: Operation<'readClock'> = async (database) => {
   const [row] = await database.call<{ now: Instant }>(clock)
   if (row === undefined) throw new Error('the database told no time')
   return row.now
 }
 
-export async function findSchedule(database: Database, name: string): Promise<ScheduleRecord | null> {
-  const [row] = await database.call<ScheduleRow>(byName, [name])
-  return row === undefined ? null : toSchedule(row)
+export const findSchedule: Operation<'findSchedule'> = async (database, name) => {
+  const [row] = await database.call<ScheduleRecord>(byName, [name])
+  return row ?? null
 }
 
 /** Entries by name. Index: `schedules_name_key`. */
-export async function listSchedules(
-  database: Database,
-  query: { readonly limit: number; readonly cursor?: string },
-): Promise<Page<ScheduleRecord>> {
-  const limit = pageSize(query.limit)
-  const [after] = query.cursor === undefined ? [''] : decodeCursor('schedules', query.cursor, ['text'])
-  const rows = await database.call<ScheduleRow>(page, [after, limit + 1])
-  return toPage(rows, limit, toSchedule, ({ name }) => encodeCursor('schedules', [name]))
+export const listSchedules: Operation<'listSchedules'> = async (database, query) => {
+  const { after, rowLimit, toPage } = readPageRequest('schedules', ['text'], query)
+  const rows = await database.call<ScheduleRecord>(page, [after?.[0] ?? '', rowLimit])
+  return toPage(rows, ({ name }) => [name])
 }
 
-export async function listDagSchedules(
-  database: Database,
-  { dagId, name }: { readonly dagId: string; readonly name: string },
-): Promise<readonly ScheduleRecord[]> {
-  return (await database.call<ScheduleRow>(ofDag, [dagId, name])).map(toSchedule)
+export const listDagSchedules: Operation<'listDagSchedules'> = (database, { dagId, name }) => {
+  return database.call(ofDag, [dagId, name])
 }
 
 /** Entries that are due, the earliest first, and when the first of the others is. Index: `schedules_due`. */
-export async function listDueSchedules(
-  database: Database,
-  { limit }: { readonly limit: number },
-): Promise<DueSchedules> {
+export const listDueSchedules: Operation<'listDueSchedules'> = async (database, { limit }) => {
   const [row] = await database.call<{ now: Instant; next_due_at: Instant | null }>(nextDue)
   if (row === undefined) throw new Error('the database told no time')
-  const rows = await database.call<ScheduleRow>(due, [row.now, limit])
-  return { now: row.now, nextDueAt: row.next_due_at, schedules: rows.map(toSchedule) }
-}
-
-export interface DueSchedules {
-  readonly now: Instant
-  readonly schedules: readonly ScheduleRecord[]
-  readonly nextDueAt: Instant | null
+  const rows = await database.call<ScheduleRecord>(due, [row.now, limit])
+  return { now: row.now, nextDueAt: row.next_due_at, schedules: rows }
 }

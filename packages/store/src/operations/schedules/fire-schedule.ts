@@ -2,13 +2,12 @@ import { sql } from 'drizzle-orm'
 import {
   decideOverlap,
   maxWaitingFirings,
-  type FireOutcome,
   type FireRequest,
   type FiringRecord,
   type FiringStart,
   type ScheduleRecord,
 } from '@celeriac/core'
-import type { Database, Queryable } from '../../database.ts'
+import type { Operation, Queryable } from '../../database.ts'
 import { rowsOf } from '../../sql-rows.ts'
 import { isUuid } from '../../uuid.ts'
 import { openRunLimitReached } from '../open-run-limits.ts'
@@ -21,7 +20,7 @@ import { fateOfStart, insertFiring, reachedByStart, writeStart, type FiringFate 
  * both of that fail, the id of a firing is made from its due time, and there is one row of an id. A process that dies
  * before the commit leaves everything as it was.
  */
-export async function fireSchedule(database: Database, request: FireRequest): Promise<FireOutcome> {
+export const fireSchedule: Operation<'fireSchedule'> = async (database, request) => {
   if (!isUuid(request.schedule.id)) return { kind: 'taken' }
   return database.transaction(async (db) => {
     if (!(await lockEntry(db, request))) return { kind: 'taken' }

@@ -1,5 +1,5 @@
-import type { DueRun, DueRunsQuery } from '@celeriac/core'
-import type { Database, Statement } from '../../database.ts'
+import type { DueRun } from '@celeriac/core'
+import type { Operation, Statement } from '../../database.ts'
 import { isUuid } from '../../uuid.ts'
 
 /**
@@ -25,9 +25,6 @@ const statement: Statement = {
     order by found.created_at, found.id`,
 }
 
-export async function listDueRuns(
-  database: Database,
-  { dagId, due }: DueRunsQuery,
-): Promise<readonly DueRun[]> {
+export const listDueRuns: Operation<'listDueRuns'> = async (database, { dagId, due }) => {
   return isUuid(dagId) ? database.call<DueRun>(statement, [dagId, JSON.stringify(due)]) : []
 }

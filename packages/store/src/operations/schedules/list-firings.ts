@@ -1,9 +1,8 @@
-import type { FiringRecord, Page } from '@celeriac/core'
-import { decodeCursor, encodeCursor } from '../../cursor.ts'
-import type { Database, Statement } from '../../database.ts'
-import { pageSize, toPage } from '../../page.ts'
+import type { FiringRecord } from '@celeriac/core'
+import type { Operation, Statement } from '../../database.ts'
+import { readPageRequest } from '../../page.ts'
 import { isUuid } from '../../uuid.ts'
-import { firingColumns, toFiring, type FiringRow } from './firing-row.ts'
+import { firingColumns } from './columns.ts'
 
 const firstPage: Statement = {
   name: 'list_firings',
@@ -24,7 +23,7 @@ const laterPage: Statement = {
 const latestFailed: Statement = {
   name: 'find_failed_firings',
   text: `
-    select ${firingColumns}, s.id as owner_id from unnest($1::uuid[]) as s (id)
+    select ${firingColumns} from unnest($1::uuid[]) as s (id)
     cross join lateral (
       select * from schedule_firings where schedule_id = s.id order by due_at desc, id desc limit 1
     ) f
@@ -46,34 +45,24 @@ const deleteOld: Statement = {
 }
 
 /** Firings of an entry, the latest due time first. Index: `schedule_firings_list`. */
-export async function listFirings(
-  database: Database,
-  query: { readonly scheduleId: string; readonly limit: number; readonly cursor?: string },
-): Promise<Page<FiringRecord>> {
-  const limit = pageSize(query.limit)
-  const after = query.cursor === undefined ? null : decodeCursor('firings', query.cursor, ['instant', 'uuid'])
+export const listFirings: Operation<'listFirings'> = async (database, query) => {
+  const { after, rowLimit, toPage } = readPageRequest('firings', ['instant', 'uuid'], query)
   if (!isUuid(query.scheduleId)) return { items: [], cursor: null }
-  const rows = await database.call<FiringRow>(after === null ? firstPage : laterPage, [
+  const rows = await database.call<FiringRecord>(after === null ? firstPage : laterPage, [
     query.scheduleId,
-    limit + 1,
+    rowLimit,
     ...(after ?? []),
   ])
-  return toPage(rows, limit, toFiring, ({ due_at: dueAt, id }) => encodeCursor('firings', [dueAt, id]))
+  return toPage(rows, ({ dueAt, id }) => [dueAt, id])
 }
 
-export async function findFailedFirings(
-  database: Database,
-  scheduleIds: readonly string[],
-): Promise<ReadonlyMap<string, FiringRecord>> {
-  const rows = await database.call<FiringRow & { readonly owner_id: string }>(latestFailed, [scheduleIds])
-  return new Map(rows.map((row) => [row.owner_id, toFiring(row)]))
+export const findFailedFirings: Operation<'findFailedFirings'> = async (database, scheduleIds) => {
+  const rows = await database.call<FiringRecord>(latestFailed, [scheduleIds])
+  return new Map(rows.map((row) => [row.scheduleId, row]))
 }
 
 /** One batch. A due time whose firing is gone is not fired again: entries only go forward. */
-export async function deleteOldFirings(
-  database: Database,
-  { olderThanMs, limit }: { readonly olderThanMs: number; readonly limit: number },
-): Promise<number> {
+export const deleteOldFirings: Operation<'deleteOldFirings'> = async (database, { olderThanMs, limit }) => {
   const [row] = await database.call<{ readonly deleted: number }>(deleteOld, [olderThanMs, limit])
   return row?.deleted ?? 0
 }

@@ -1,5 +1,6 @@
-import type { Instant, ScheduledTask, TaskTarget } from '@celeriac/core'
-import type { Database, Statement } from '../../database.ts'
+import type { ScheduledTask } from '@celeriac/core'
+import type { Operation, Statement } from '../../database.ts'
+import { epochMsText } from '../../schema/columns.ts'
 
 // Index: `scheduled_tasks_claim`, then the key (`in` would read the whole table). A claim that nobody follows up ends by itself: its holder has died.
 const claim: Statement = {
@@ -10,7 +11,7 @@ const claim: Statement = {
       select id from scheduled_tasks where claimed_until <= now()
       order by claimed_until, id limit $1 for update skip locked
     ))
-    returning t.id, t.task, t.schedule_name, round(date_part('epoch', t.created_at) * 1000) as created_at`,
+    returning t.id, t.task, t.schedule_name as "scheduleName", ${epochMsText('t.created_at')} as "createdAt"`,
 }
 
 // The firing may be gone with its entry; then there is nothing left to tell.
@@ -28,36 +29,15 @@ const remove: Statement = {
 }
 
 /** Tasks that wait for their message, for the caller alone until the lease ends; oldest first. */
-export async function claimScheduledTasks(
-  database: Database,
-  { limit, leaseMs }: { readonly limit: number; readonly leaseMs: number },
-): Promise<readonly ScheduledTask[]> {
-  const rows = await database.call<{
-    id: string
-    task: TaskTarget
-    schedule_name: string
-    created_at: Instant
-  }>(claim, [limit, leaseMs])
-  return rows
-    .map((row) => ({
-      id: row.id,
-      task: row.task,
-      scheduleName: row.schedule_name,
-      createdAt: row.created_at,
-    }))
-    .toSorted((a, b) => a.createdAt - b.createdAt)
+export const claimScheduledTasks: Operation<'claimScheduledTasks'> = async (database, { limit, leaseMs }) => {
+  const rows = await database.call<ScheduledTask>(claim, [limit, leaseMs])
+  return rows.toSorted((a, b) => a.createdAt - b.createdAt)
 }
 
-export async function removeScheduledTasks(
-  database: Database,
-  {
-    ids,
-    failures,
-  }: {
-    readonly ids: readonly string[]
-    readonly failures: readonly { readonly id: string; readonly code: string; readonly message: string }[]
-  },
-): Promise<void> {
+export const removeScheduledTasks: Operation<'removeScheduledTasks'> = async (
+  database,
+  { ids, failures },
+) => {
   if (ids.length + failures.length === 0) return
   const failed = failures.map(({ id }) => id)
   await database.call(remove, [

@@ -5,7 +5,7 @@ import { inlined, rowsOf } from '../../sql-rows.ts'
 import { storableJson, storableText } from '../../storable-json.ts'
 import { insertRun, insertRunParams, openGate } from '../create-run.ts'
 import { reachedLimit, type ReachedLimit } from '../open-run-limits.ts'
-import { firingColumns, toFiring, type FiringRow } from './firing-row.ts'
+import { firingColumns } from './columns.ts'
 
 export const kindOf = (schedule: Pick<ScheduleRecord, 'target'>): FiringRecord['kind'] =>
   schedule.target.kind === 'dag' ? 'run' : 'task'
@@ -35,7 +35,7 @@ export async function insertFiring(
   firing: Pick<FiringRecord, 'id' | 'dueAt' | 'cause'>,
   fate: FiringFate,
 ): Promise<FiringRecord | null> {
-  const [row] = await rowsOf<FiringRow>(
+  const [row] = await rowsOf<FiringRecord>(
     db,
     sql`
       insert into schedule_firings as f
@@ -47,19 +47,19 @@ export async function insertFiring(
       on conflict do nothing
       returning ${sql.raw(firingColumns)}`,
   )
-  return row === undefined ? null : toFiring(row)
+  return row ?? null
 }
 
 /** A firing that waited. */
 export async function settleFiring(db: Queryable, firingId: string, fate: FiringFate): Promise<FiringRecord> {
-  const [row] = await rowsOf<FiringRow>(
+  const [row] = await rowsOf<FiringRecord>(
     db,
     sql`
       update schedule_firings f set (state, reason, message, started_at, is_open) = (select ${fateColumns(fate)})
       where f.id = ${firingId}::uuid returning ${sql.raw(firingColumns)}`,
   )
   if (row === undefined) throw new Error('a locked firing is gone')
-  return toFiring(row)
+  return row
 }
 
 /** The limit of open runs that keeps the firing from starting; null: it may start. Holds until the transaction ends. */

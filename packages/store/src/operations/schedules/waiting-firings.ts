@@ -1,17 +1,10 @@
 import { sql } from 'drizzle-orm'
-import {
-  decideOverlap,
-  type ActiveFiring,
-  type FireOutcome,
-  type FiringStart,
-  type WaitingFiring,
-} from '@celeriac/core'
-import type { Database, Statement } from '../../database.ts'
+import { decideOverlap, type ScheduleRecord } from '@celeriac/core'
+import type { Operation, Statement } from '../../database.ts'
 import { rowsOf } from '../../sql-rows.ts'
 import { isUuid } from '../../uuid.ts'
 import { hasEnded, settleActiveFirings } from './active-firings.ts'
-import { firingColumns, toFiring, type FiringRow } from './firing-row.ts'
-import { scheduleColumns, toSchedule, type ScheduleRow } from './schedule-row.ts'
+import { firingColumns, scheduleColumns } from './columns.ts'
 import { fateOfStart, reachedByStart, settleFiring, writeStart } from './start-firing.ts'
 
 /**
@@ -40,38 +33,23 @@ const oldestWaiting: Statement = {
 }
 
 /** Index: `schedule_firings_waiting`, empty at most times. */
-export async function listWaitingFirings(
-  database: Database,
-  { limit }: { readonly limit: number },
-): Promise<readonly WaitingFiring[]> {
-  const rows = await database.call<{
-    firing: FiringRow
-    schedule: ScheduleRow
-    active: readonly ActiveFiring[]
-  }>(oldestWaiting, [limit])
-  return rows.map(({ firing, schedule, active }) => ({
-    firing: toFiring(firing),
-    schedule: toSchedule(schedule),
-    active,
-  }))
+export const listWaitingFirings: Operation<'listWaitingFirings'> = (database, { limit }) => {
+  return database.call(oldestWaiting, [limit])
 }
 
 /** `taken`: it waits no more, something of its entry is active, too many runs are open, or somebody else is at it. */
-export async function startWaitingFiring(
-  database: Database,
-  request: { readonly firingId: string; readonly scheduleId: string; readonly start: FiringStart },
-): Promise<FireOutcome> {
+export const startWaitingFiring: Operation<'startWaitingFiring'> = async (database, request) => {
   const { firingId, scheduleId, start } = request
   if (!isUuid(firingId) || !isUuid(scheduleId)) return { kind: 'taken' }
   return database.transaction(async (db) => {
-    const [row] = await rowsOf<ScheduleRow>(
+    const [schedule] = await rowsOf<ScheduleRecord>(
       db,
       sql`
         select ${sql.raw(scheduleColumns)} from schedules s
         where s.id = ${scheduleId}::uuid and s.is_enabled for update skip locked`,
     )
-    if (row === undefined) return { kind: 'taken' }
-    const schedule = toSchedule(row)
+    if (schedule === undefined) return { kind: 'taken' }
+
     const waits = await rowsOf(
       db,
       sql`select 1 from schedule_firings where id = ${firingId}::uuid and state = 'waiting'`,

@@ -5,13 +5,14 @@ import {
   type NewSchedule,
   type ScheduleRecord,
   type ScheduleSettings,
+  type ScheduleStore,
   type ScheduleTarget,
 } from '@celeriac/core'
-import type { Database, Queryable, Statement } from '../../database.ts'
+import type { Operation, Queryable, Statement } from '../../database.ts'
 import { inlined, rowsOf } from '../../sql-rows.ts'
 import { storableJson } from '../../storable-json.ts'
 import { isUuid } from '../../uuid.ts'
-import { limitOf, scheduleColumns, toSchedule, type ScheduleRow } from './schedule-row.ts'
+import { limitOf, scheduleColumns } from './columns.ts'
 
 const instant = (param: string): string => `to_timestamp(${param}::float8 / 1000)::timestamptz(3)`
 
@@ -62,7 +63,7 @@ const settingParams = (settings: ScheduleSettings, target: ScheduleTarget): read
 ]
 
 /** @throws AppError CONFLICT_SCHEDULE_EXISTS */
-export async function createSchedule(database: Database, schedule: NewSchedule): Promise<ScheduleRecord> {
+export const createSchedule: Operation<'createSchedule'> = async (database, schedule) => {
   return database.query((db) => insertSchedule(db, schedule, null))
 }
 
@@ -73,47 +74,37 @@ export async function insertSchedule(
   ownerDagId: string | null,
 ): Promise<ScheduleRecord> {
   const params = [randomUUID(), schedule.name, ...settingParams(schedule, schedule.target), ownerDagId]
-  const [row] = await rowsOf<ScheduleRow>(db, inlined(insert, params))
-  if (row !== undefined) return toSchedule(row)
+  const [row] = await rowsOf<ScheduleRecord>(db, inlined(insert, params))
+  if (row !== undefined) return row
   throw new AppError('CONFLICT_SCHEDULE_EXISTS', 'a schedule with this name already exists', {
     details: { schedule: schedule.name },
   })
 }
 
-export interface ScheduleChange {
-  readonly id: string
-  readonly fromVersion: number
-  readonly settings: ScheduleSettings
-  readonly target: ScheduleTarget
-}
-
 /** Null, and nothing is written, unless the entry has this version. */
-export async function updateSchedule(
-  database: Database,
-  change: ScheduleChange,
-): Promise<ScheduleRecord | null> {
+export const updateSchedule: Operation<'updateSchedule'> = async (database, change) => {
   if (!isUuid(change.id)) return null
   return database.transaction((db) => changeSchedule(db, change))
 }
 
 export async function changeSchedule(
   db: Queryable,
-  { id, fromVersion, settings, target }: ScheduleChange,
+  { id, fromVersion, settings, target }: Parameters<ScheduleStore['updateSchedule']>[0],
 ): Promise<ScheduleRecord | null> {
   const params = [id, fromVersion, ...settingParams(settings, target)]
-  const [row] = await rowsOf<ScheduleRow>(db, inlined(update, params))
+  const [row] = await rowsOf<ScheduleRecord>(db, inlined(update, params))
   if (row === undefined) return null
   if (!settings.isEnabled) await rowsOf(db, inlined(giveUpWaiting, [id]))
-  return toSchedule(row)
+  return row
 }
 
 /** Firings go with it; runs and the outbox stay. */
-export async function deleteSchedule(database: Database, name: string): Promise<ScheduleRecord | null> {
+export const deleteSchedule: Operation<'deleteSchedule'> = async (database, name) => {
   const [row] = await database.query((db) =>
-    rowsOf<ScheduleRow>(
+    rowsOf<ScheduleRecord>(
       db,
       sql`delete from schedules s where s.name = ${name} returning ${sql.raw(scheduleColumns)}`,
     ),
   )
-  return row === undefined ? null : toSchedule(row)
+  return row ?? null
 }

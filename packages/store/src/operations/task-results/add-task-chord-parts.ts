@@ -1,5 +1,5 @@
-import type { TaskChordCount, TaskChordPart } from '@celeriac/core'
-import type { Database, Statement } from '../../database.ts'
+import type { TaskChordCount } from '@celeriac/core'
+import type { Operation, Statement } from '../../database.ts'
 
 /**
  * Counts header members by the SQL function `add_task_chord_parts` (migrations/0002_task_results.sql).
@@ -25,14 +25,7 @@ interface Row {
   readonly retryAfterMs: number | null
 }
 
-export async function addTaskChordParts(
-  database: Database,
-  batch: {
-    readonly parts: readonly TaskChordPart[]
-    readonly leaseMs: number
-    readonly expiresMs: number | null
-  },
-): Promise<readonly TaskChordCount[]> {
+export const addTaskChordParts: Operation<'addTaskChordParts'> = async (database, batch) => {
   const { parts, leaseMs, expiresMs } = batch
   if (parts.length === 0) return []
   const rows = await database.call<Row>(statement, [

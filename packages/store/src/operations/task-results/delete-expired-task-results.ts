@@ -1,4 +1,4 @@
-import type { Database, Statement } from '../../database.ts'
+import type { Operation, Statement } from '../../database.ts'
 
 // `skip locked`: a row that someone writes just now gets a new time of expiry, and two cleaners do not wait for each other.
 // `any(array(…))`: with `in` a whole table of results without an end would be read.
@@ -23,10 +23,10 @@ const statement: Statement = {
 }
 
 /** One batch; parts go with their chord. Gives how many rows were deleted: 0 = nothing is left. */
-export async function deleteExpiredTaskResults(
-  database: Database,
-  { limit }: { readonly limit: number },
-): Promise<number> {
+export const deleteExpiredTaskResults: Operation<'deleteExpiredTaskResults'> = async (
+  database,
+  { limit },
+) => {
   const [row] = await database.call<{ readonly deleted: number }>(statement, [limit])
   return row?.deleted ?? 0
 }

@@ -1,10 +1,11 @@
 // Each export becomes the method of the TaskResultStore port that has its name.
 export { addTaskChordParts } from './add-task-chord-parts.ts'
 export { deleteExpiredTaskResults } from './delete-expired-task-results.ts'
-export { deleteTaskResults } from './delete-task-results.ts'
-export { endTaskChord } from './end-task-chord.ts'
-export { findChangedTaskResults, findTaskResults } from './find-task-results.ts'
-export { listTaskChordParts } from './list-task-chord-parts.ts'
-export { growTaskChord, setTaskChordSize } from './size-task-chord.ts'
-export { storeTaskResults } from './store-task-results.ts'
+export { endTaskChord, growTaskChord, listTaskChordParts, setTaskChordSize } from './task-chords.ts'
 export { deleteTaskGroup, findTaskGroup, saveTaskGroup } from './task-groups.ts'
+export {
+  deleteTaskResults,
+  findChangedTaskResults,
+  findTaskResults,
+  storeTaskResults,
+} from './task-results.ts'

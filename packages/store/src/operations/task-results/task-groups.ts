@@ -1,4 +1,4 @@
-import type { Database, Statement } from '../../database.ts'
+import type { Operation, Statement } from '../../database.ts'
 
 const save: Statement = {
   name: 'save_task_group',
@@ -13,18 +13,15 @@ const find: Statement = {
 const remove: Statement = { name: 'delete_task_group', text: 'delete from task_groups where group_id = $1' }
 
 /** Keeps a group's result tuple; an earlier one of the same group is replaced. */
-export async function saveTaskGroup(
-  database: Database,
-  group: { readonly groupId: string; readonly result: string; readonly expiresMs: number | null },
-): Promise<void> {
+export const saveTaskGroup: Operation<'saveTaskGroup'> = async (database, group) => {
   await database.call(save, [group.groupId, group.result, group.expiresMs])
 }
 
-export async function findTaskGroup(database: Database, groupId: string): Promise<string | null> {
+export const findTaskGroup: Operation<'findTaskGroup'> = async (database, groupId) => {
   const [row] = await database.call<{ readonly result: string }>(find, [groupId])
   return row?.result ?? null
 }
 
-export async function deleteTaskGroup(database: Database, groupId: string): Promise<void> {
+export const deleteTaskGroup: Operation<'deleteTaskGroup'> = async (database, groupId) => {
   await database.call(remove, [groupId])
 }

@@ -1,6 +1,8 @@
 import { initialLayout, partitionCount, type PartitionLayout } from '@celeriac/core'
-import type { Database, Statement } from '../database.ts'
+import { sql } from 'drizzle-orm'
+import type { Operation, Statement } from '../database.ts'
 import { partitionCountMarker } from '../migration/migrate.ts'
+import { partitions } from '../schema/index.ts'
 
 const readLayout: Statement = {
   name: 'read_partition_layout',
@@ -24,12 +26,12 @@ const shutOutUnaware = `
     aware_epoch = p.epoch + (p.aware_epoch <> p.epoch)::int,
     requires_aware = true`
 
-export async function readPartitionLayout(database: Database): Promise<PartitionLayout> {
+export const readPartitionLayout: Operation<'readPartitionLayout'> = async (database) => {
   const [layout = initialLayout] = await database.call<PartitionLayout>(readLayout, [1])
   return layout
 }
 
-export function setPartitionCount(database: Database, count: number): Promise<PartitionLayout> {
+export const setPartitionCount: Operation<'setPartitionCount'> = (database, count) => {
   return database.script(async (run) => {
     // No engine commits while this lock is awaited or held, so a caller that is frozen or cut off must lose it soon.
     await run(`set local lock_timeout = '5s'; set local idle_in_transaction_session_timeout = '3s'`)
@@ -52,8 +54,26 @@ export function setPartitionCount(database: Database, count: number): Promise<Pa
   })
 }
 
-export function countRunsByPartition(
-  database: Database,
-): Promise<readonly { readonly partition: number; readonly openRuns: number }[]> {
+export const countRunsByPartition: Operation<'countRunsByPartition'> = (database) => {
   return database.call(countRuns)
+}
+
+/**
+ * Raises the partition's epoch. The update waits for every batch that holds the row FOR SHARE (see commit-batch.ts);
+ * once it has returned, no batch of an earlier epoch can commit any more.
+ */
+export const claimPartition: Operation<'claimPartition'> = async (database, claim) => {
+  const next = sql`${partitions.epoch} + 1`
+  const [claimed] = await database.query((db) =>
+    db
+      .insert(partitions)
+      .values({ id: claim.partition, epoch: 1, awareEpoch: 1, owner: claim.owner, claimedAt: sql`now()` })
+      .onConflictDoUpdate({
+        target: partitions.id,
+        set: { epoch: next, awareEpoch: next, owner: claim.owner, claimedAt: sql`now()` },
+      })
+      .returning({ epoch: partitions.epoch }),
+  )
+  if (claimed === undefined) throw new Error('an upsert returned nothing')
+  return claimed
 }

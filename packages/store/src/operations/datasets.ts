@@ -1,0 +1,123 @@
+import { asc, desc, eq, getTableColumns, inArray, sql } from 'drizzle-orm'
+import { AppError, type DatasetReading, type DatasetRecord } from '@celeriac/core'
+import type { PgInsertValue } from 'drizzle-orm/pg-core'
+import { relativeReference } from '@celeriac/artifacts'
+import type { Operation, Queryable } from '../database.ts'
+import { readPageRequest } from '../page.ts'
+import { epochMs, fromEpochMs } from '../schema/columns.ts'
+import { datasets, runs } from '../schema/index.ts'
+import { storable } from '../storable-json.ts'
+
+/** Columns of a data set as the port's record. */
+const datasetColumns = {
+  ...getTableColumns(datasets),
+  // A scheduler that does not know this column leaves it behind when it replaces the file, so a reading names its file.
+  reading: sql<DatasetReading | null>`case when ${datasets.reading} ->> 'sha256' = ${datasets.sha256}
+    then ${datasets.reading} - 'sha256' end`,
+  createdAt: epochMs(datasets.createdAt),
+}
+
+/**
+ * Stores a data set under the id that the user pinned, or else under the next id of the sequence that nobody pinned.
+ * @throws AppError CONFLICT_DATASET_EXISTS when the pinned id is taken and `replace` is false
+ */
+export const createDataset: Operation<'createDataset'> = async (database, dataset) => {
+  const { id, replace, reading = null, ...rest } = dataset
+  const values = {
+    ...rest,
+    rename: storable(rest.rename),
+    columns: storable(rest.columns),
+    reading: reading === null ? null : storable({ ...reading, sha256: rest.sha256 }),
+    createdAt: sql`now()`,
+  }
+  if (id === undefined) return database.query((db) => insertUnderNextId(db, values))
+  const [stored] = await database.query((db) =>
+    replace
+      ? db
+          .insert(datasets)
+          .values({ ...values, id })
+          .onConflictDoUpdate({ target: datasets.id, set: values })
+          .returning(datasetColumns)
+      : insertUnlessTaken(db, { ...values, id }),
+  )
+  if (stored === undefined)
+    throw new AppError('CONFLICT_DATASET_EXISTS', 'a data set with this id already exists', {
+      details: { id },
+    })
+  return stored
+}
+
+type Row = PgInsertValue<typeof datasets>
+
+const insertUnlessTaken = (db: Queryable, row: Row): Promise<DatasetRecord[]> =>
+  db.insert(datasets).values(row).onConflictDoNothing().returning(datasetColumns)
+
+/** The sequence never gives an id twice; ids that users pinned ahead of it are passed over one by one. */
+async function insertUnderNextId(db: Queryable, values: Omit<Row, 'id'>): Promise<DatasetRecord> {
+  for (;;) {
+    const [stored] = await insertUnlessTaken(db, { ...values, id: sql`nextval('datasets_id_seq')` })
+    if (stored !== undefined) return stored
+  }
+}
+
+/** Those of the ids that exist, by id. */
+export const findDatasets: Operation<'findDatasets'> = async (database, ids) => {
+  const known = ids.filter((id) => Number.isSafeInteger(id))
+  if (known.length === 0) return []
+  return database.query((db) =>
+    db.select(datasetColumns).from(datasets).where(inArray(datasets.id, known)).orderBy(asc(datasets.id)),
+  )
+}
+
+/** Data sets, newest first; a replaced one counts as new. Index: `datasets_list`. */
+export const listDatasets: Operation<'listDatasets'> = async (database, page) => {
+  const { after, rowLimit, toPage } = readPageRequest('datasets', ['instant', 'integer'], page)
+  const rows = await database.query((db) =>
+    db
+      .select(datasetColumns)
+      .from(datasets)
+      .where(
+        after === null
+          ? undefined
+          : sql`(${datasets.createdAt}, ${datasets.id}) < (${fromEpochMs(after[0])}, ${after[1]}::bigint)`,
+      )
+      .orderBy(desc(datasets.createdAt), desc(datasets.id))
+      .limit(rowLimit),
+  )
+  return toPage(rows, ({ createdAt, id }) => [createdAt, id])
+}
+
+/** Removes a data set from the list, and gives what it was. Its file is another matter: see `isDatasetFileUsed`. */
+export const deleteDataset: Operation<'deleteDataset'> = async (database, id) => {
+  if (!Number.isSafeInteger(id)) return null
+  const [deleted] = await database.query((db) =>
+    db.delete(datasets).where(eq(datasets.id, id)).returning(datasetColumns),
+  )
+  return deleted ?? null
+}
+
+/**
+ * Whether a data set has this file, or a run was pinned to it and may be run again. Reads every run: nothing but a removal
+ * by hand asks for it.
+ */
+export const isDatasetFileUsed: Operation<'isDatasetFileUsed'> = async (database, uri) => {
+  const key = relativeReference(uri)
+  const hasFile =
+    key === null ? eq(datasets.uri, uri) : sql`right(${datasets.uri}, ${key.length}::int) = ${key}`
+  const [named] = await database.query((db) =>
+    db.select({ id: datasets.id }).from(datasets).where(hasFile).limit(1),
+  )
+  if (named !== undefined) return true
+  const isPinned = sql`jsonb_path_exists(${runs.datasets}, ${pathToArtifact('$.*.uri', uri)}::jsonpath)`
+  const [pinned] = await database.query((db) =>
+    db.select({ id: runs.id }).from(runs).where(isPinned).limit(1),
+  )
+  return pinned !== undefined
+}
+
+/** A JSON path to the values at `path` that name this artifact, under the current artifact root or a former one. */
+export function pathToArtifact(path: string, uri: string): string {
+  const key = relativeReference(uri)
+  const test = key === null ? `== ${JSON.stringify(uri)}` : `like_regex ${JSON.stringify(key)} flag "q"`
+  return `${path} ? (@ ${test})`
+}
