@@ -78,7 +78,7 @@ type ParsedManifest = z.output<typeof manifestSchema>
 export type InputPort = Readonly<ParsedManifest['inputs'][number]>
 export type OutputPort = Readonly<ParsedManifest['outputs'][number]>
 
-/** JSON Schema of one parameter, with the extensions `x-columns`, `x-ui`, `x-rejected` and `x-cn-title`. */
+/** JSON Schema of one parameter, with the extensions `x-columns`, `x-connection`, `x-ui`, `x-rejected` and `x-cn-title`. */
 export interface ParamSpec extends JsonObject {
   readonly type: string | readonly string[]
   readonly title: string

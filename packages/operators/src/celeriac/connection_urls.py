@@ -1,0 +1,96 @@
+"""Reads a connection as people write it. The worker's `connection-url.ts` is its twin; both pass the same cases."""
+
+from __future__ import annotations
+
+import json
+import re
+from pathlib import Path
+from typing import Any
+from urllib.parse import quote, unquote
+
+SCHEMES = {
+    "postgresql": "postgresql",
+    "postgres": "postgresql",
+    "mysql": "mysql",
+    "mariadb": "mysql",
+    "sqlite": "sqlite",
+    "http": "http",
+    "https": "https",
+}
+HOST = r"(?:[\w.%-]*|\[[0-9a-fA-F:.]+\])(?::\d{1,5})?"
+AMBIGUOUS = 'has no clear host and port; percent-encode the password, or write {"url": "…", "password": "…"}'
+
+
+def read_definition(text: str) -> tuple[str, str, dict[str, str]]:
+    """Returns kind, canonical URL and headers. The message of its ValueError quotes nothing of `text`."""
+    text = text.strip()
+    given = _read_json(text) if text.startswith("{") else {"url": text}
+    match = re.fullmatch(r"(jdbc:)?([a-z]+)(?:\+\w+)?:(.*)", given["url"].strip(), re.IGNORECASE)
+    scheme = SCHEMES.get(match[2].lower()) if match else None
+    if match is None or scheme is None or (scheme != "sqlite" and not match[3].startswith("//")):
+        raise ValueError("must be a URL that starts with postgresql://, mysql://, mariadb://, sqlite:/// or https://")
+    headers = dict(given.get("headers", {}))
+    if "token" in given:
+        headers["Authorization"] = f"Bearer {given['token']}"
+    kind = "http" if scheme.startswith("http") else scheme
+    if headers and kind != "http":
+        raise ValueError("has a token or headers, which only HTTP connections take")
+    url = _sqlite_url(match[3], is_jdbc=bool(match[1])) if kind == "sqlite" else _server_url(scheme, match[3], given)
+    return kind, url, headers
+
+
+def _read_json(text: str) -> dict[str, Any]:
+    try:
+        given: dict[str, Any] = json.loads(text)
+    except ValueError:
+        given = {}
+    headers = given.get("headers", {})
+    texts = [value for key, value in given.items() if key != "headers"]
+    is_known = "url" in given and given.keys() <= {"url", "user", "password", "token", "headers"}
+    if is_known and isinstance(headers, dict) and all(isinstance(each, str) for each in [*texts, *headers.values()]):
+        return given
+    raise ValueError('must be a URL, or JSON with "url" and any of "user", "password", "token" and "headers"')
+
+
+def _sqlite_url(rest: str, *, is_jdbc: bool) -> str:
+    """As in SQLAlchemy, three slashes start a relative path and four an absolute one."""
+    path, mark, query = (rest if is_jdbc else rest.removeprefix("///")).partition("?")
+    if path in ("", ":memory:") or (not is_jdbc and not rest.startswith("///")):
+        raise ValueError("must name a file, as in sqlite:////absolute/shop.db or sqlite:///relative/shop.db")
+    return f"sqlite:////{str(Path(path).absolute()).lstrip('/')}{mark}{query}"
+
+
+def _server_url(scheme: str, rest: str, given: dict[str, Any]) -> str:
+    is_http = scheme.startswith("http")
+    location, *queries = re.split(r"\?(?=[\w.-]+=)", rest.removeprefix("//"), maxsplit=1)
+    options = queries[0].split("&") if queries else []
+    # A password may hold any character, so the last @ ends it. Only an HTTP path is likely to hold an @ itself.
+    login, _, place = location.rpartition("@")
+    if is_http and "/" in login:
+        if re.search("[:@]", login.partition("/")[0]):
+            raise ValueError(AMBIGUOUS)
+        login, place = "", location
+    host = place.partition("/")[0]
+    is_host_missing = host == "" and scheme != "postgresql"
+    if not re.fullmatch(rf"{HOST}(?:,{HOST})*", host) or is_host_missing or (login and "@" in "".join(options)):
+        raise ValueError(AMBIGUOUS)
+    user, _, password = login.partition(":")
+    found = {"user": _decode(user), "password": _decode(password)}
+    kept = []
+    for option in options:
+        key, _, value = option.partition("=")
+        if key in found and not is_http:
+            found[key] = _decode(value)
+        else:
+            kept.append(option)
+    user, password = (quote(given.get(key, value), safe="") for key, value in found.items())
+    login = f"{user}:{password}@" if password else f"{user}@" if user else ""
+    return f"{scheme}://{login}{place}{'?' if kept else ''}{'&'.join(kept)}"
+
+
+def _decode(text: str) -> str:
+    """Text that is not valid percent-encoding, such as 100%sure, stands for itself."""
+    try:
+        return text if re.search(r"%(?![0-9a-fA-F]{2})", text) else unquote(text, errors="strict")
+    except UnicodeError:
+        return text

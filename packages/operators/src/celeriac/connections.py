@@ -1,0 +1,126 @@
+"""Named connections: the databases and HTTP servers that workers are configured with, and that documents only name."""
+
+from __future__ import annotations
+
+import base64
+import json
+import os
+import re
+from collections.abc import Collection, Mapping
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import TYPE_CHECKING
+from urllib.parse import SplitResult, parse_qsl, quote, unquote, urlsplit
+
+from .connection_urls import read_definition
+from .errors import InvalidParams, did_you_mean
+
+if TYPE_CHECKING:
+    from .context import Context
+
+PREFIX = "CELERIAC_CONNECTION_"
+DATABASE_KINDS = ("postgresql", "mysql", "sqlite")
+SECRET_OPTION = re.compile(r"pass|pwd|secret|token|credential|sig|auth|(?<!ssl)key$", re.IGNORECASE)
+# Hiding a very short secret would garble every message, and a short one is hidden only as a whole word.
+SHORTEST_SECRET = 4
+SHORTEST_INSIDE_WORDS = 12
+
+
+@dataclass(frozen=True)
+class Connection:
+    """`url` starts with postgresql://, mysql://, sqlite:///, http:// or https://, and its user and password are
+    percent-encoded. `headers` holds the configured HTTP headers, with `Authorization` for a token or a password.
+    """
+
+    name: str
+    kind: str
+    url: str = field(repr=False)
+    headers: Mapping[str, str] = field(default_factory=dict, repr=False, hash=False)
+
+    def __post_init__(self) -> None:
+        if self.kind == "http" and self._parts.username and "authorization" not in map(str.lower, self.headers):
+            basic = base64.b64encode(f"{self.user}:{self.password or ''}".encode()).decode()
+            object.__setattr__(self, "headers", {**self.headers, "Authorization": f"Basic {basic}"})
+
+    @property
+    def _parts(self) -> SplitResult:
+        return urlsplit(self.url)
+
+    @property
+    def user(self) -> str | None:
+        return unquote(self._parts.username) if self._parts.username else None
+
+    @property
+    def password(self) -> str | None:
+        return unquote(self._parts.password) if self._parts.password else None
+
+    @property
+    def options(self) -> dict[str, str]:
+        """The URL's query parameters."""
+        return dict(parse_qsl(self.url.partition("?")[2].replace("+", "%2B"), keep_blank_values=True))
+
+    @property
+    def address(self) -> str:
+        """The URL without its user, password and query."""
+        return f"{self._parts.scheme}://{self._parts.netloc.rpartition('@')[2]}{self._parts.path}"
+
+    @property
+    def path(self) -> Path:
+        """The file of an SQLite database."""
+        return Path(self.url.removeprefix("sqlite:///").partition("?")[0])
+
+    def redact(self, text: str) -> str:
+        """Replaces the connection's secrets, also where they are percent-encoded or quoted."""
+        text = re.sub(r"(://[^\s:/@]*):[^\s/]*@", r"\1:***@", text)
+        secrets = [self.password or "", *(value for key, value in self.options.items() if SECRET_OPTION.search(key))]
+        for name, value in self.headers.items():
+            if SECRET_OPTION.search(name) or name.lower() == "cookie":
+                secrets += [value, value.partition(" ")[2]]
+        forms = {form for s in secrets for form in (s, quote(s, safe=""), repr(s)[1:-1], json.dumps(s)[1:-1])}
+        for form in sorted(forms, key=len, reverse=True):
+            if len(form) >= SHORTEST_INSIDE_WORDS:
+                text = text.replace(form, "***")
+            elif len(form) >= SHORTEST_SECRET:
+                text = re.sub(rf"(?<![A-Za-z0-9]){re.escape(form)}(?![A-Za-z0-9])", "***", text)
+        return text
+
+
+def find_connection(ctx: Context, param: str, kinds: Collection[str]) -> Connection:
+    """The connection that a parameter names. Raises InvalidParams if there is none, or if it is of another kind."""
+    name = str(ctx.params[param]).lower()
+    if not re.fullmatch(r"[a-z][a-z0-9_]*", name):
+        # The value is not quoted, because it may be a URL with a password.
+        raise ctx.invalid(param, f"must be the name of a connection, such as shop for {PREFIX}SHOP on a worker")
+    if ctx.connections is None:
+        connection = read_from_environment(name)
+    else:
+        given = ctx.connections.get(name)
+        connection = Connection(name, **given) if given else None
+    if connection is None:
+        hint = did_you_mean(name, _names_in_environment())
+        raise ctx.invalid(param, f'this worker has no connection "{name}"; set {PREFIX}{name.upper()} on it{hint}')
+    if connection.kind not in kinds:
+        raise ctx.invalid(param, f'connection "{name}" is {connection.kind}; this operator needs {" or ".join(kinds)}')
+    return connection
+
+
+def read_from_environment(name: str) -> Connection | None:
+    """Stock Celery workers hand nothing over, so their operators read the variables themselves."""
+    variable = f"{PREFIX}{name.upper()}"
+    text, file = os.environ.get(variable), os.environ.get(f"{variable}_FILE")
+    if not text and not file:
+        return None
+    try:
+        return Connection(name, *read_definition(text or Path(file or "").read_text(encoding="utf-8")))
+    except OSError as error:
+        problem = f"{variable}_FILE cannot be read: {error.strerror}"
+    except UnicodeError:
+        problem = f"{variable} is not UTF-8 text"
+    except ValueError as error:
+        problem = f"{variable} {error}"
+    # Raised outside the handler, so that no chained exception quotes the value.
+    raise InvalidParams(problem)
+
+
+def _names_in_environment() -> list[str]:
+    return [name.removeprefix(PREFIX).removesuffix("_FILE").lower() for name in os.environ if name.startswith(PREFIX)]
