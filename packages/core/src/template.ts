@@ -3,7 +3,8 @@ import type { Reference } from './run-context.ts'
 
 /** A reference within a text, with the kind of place that it stands in. The place decides how a value is written. */
 export interface Placeholder extends Reference {
-  readonly place: 'whole' | 'text' | 'path' | 'host' | 'url_query' | 'sql_value' | 'sql_string'
+  /** `complement` is like `whole`, but stands for 1 minus the value. */
+  readonly place: 'whole' | 'complement' | 'text' | 'path' | 'host' | 'url_query' | 'sql_value' | 'sql_string'
   /** The SQL is of a dialect whose escapes are not known, so a text that would need one cannot be written. */
   readonly isForeign?: boolean
 }
@@ -18,6 +19,10 @@ export interface Template {
 export const placeholdersOf = ({ parts }: Template): Placeholder[] =>
   parts.filter((part) => typeof part !== 'string')
 
+/** 1 minus a number, rounded so that 1 - 0.7 is 0.3. Other values are left for the schema to judge. */
+export const complementOf = (value: JsonValue): JsonValue =>
+  typeof value === 'number' ? Number((1 - value).toFixed(15)) : value
+
 const itemsOf = (value: JsonValue): readonly JsonValue[] => (Array.isArray(value) ? value : [value])
 const asText = (value: JsonValue): string => (typeof value === 'string' ? value : JSON.stringify(value))
 
@@ -25,6 +30,8 @@ const asText = (value: JsonValue): string => (typeof value === 'string' ? value 
 export function placementFault({ place, isForeign }: Placeholder, value: JsonValue): string | null {
   const items = itemsOf(value)
   const has = (pattern: RegExp): boolean => items.some((item) => pattern.test(asText(item)))
+  if (place === 'complement' && !(typeof value === 'number' && value > 0 && value < 1))
+    return 'is a share, so it must be a number between 0 and 1'
   // Two colons chain URLs in fsspec, and Spark expands patterns in paths.
   if (place === 'path' && has(/(^|\/)\.\.?(\/|$)|::|[%?#*[{\\\p{Cc}]/u))
     return 'is part of a path, so it cannot contain "." or ".." as a segment, a control character, or any of % ? # * [ { \\ ::'
@@ -56,6 +63,7 @@ type ValueOf = (reference: Reference) => JsonValue
 function filled({ parts }: Template, valueOf: ValueOf): JsonValue {
   const [first] = parts
   if (typeof first === 'object' && first.place === 'whole') return valueOf(first)
+  if (typeof first === 'object' && first.place === 'complement') return complementOf(valueOf(first))
   return parts.map((part) => (typeof part === 'string' ? part : written(part, valueOf(part)))).join('')
 }
 

@@ -37,7 +37,7 @@ export type {
   YamlScalar,
   YamlSequence,
 } from './document/yaml/yaml-tree.ts'
-export { type AlgorithmCatalog, createAlgorithmCatalog } from './manifest/algorithm-catalog.ts'
+export { type AlgorithmCatalog, createAlgorithmCatalog, namesLike } from './manifest/algorithm-catalog.ts'
 export {
   checkManifest,
   type ManifestCheck,
@@ -62,6 +62,15 @@ export {
   type PortType,
   portTypes,
 } from './manifest/manifest.ts'
+export {
+  aliasesOf,
+  canonicalParamName,
+  canonicalParams,
+  plainParam,
+  plainParamName,
+  plainParams,
+} from './manifest/param-names.ts'
+export { applyWrittenParams } from './manifest/written-params.ts'
 export { type ParamViolation, violationsOf } from './manifest/param-violations.ts'
 export { paramsValidatorOf, writeSchemaModule } from './manifest/params-validator.ts'
 export { type BindingFault, bindParameters, bindPlan } from './parameters/bind-parameters.ts'

@@ -73,7 +73,7 @@ def test_values_withdrawn_since_2018_are_refused_with_the_reason() -> None:
 @pytest.mark.parametrize(
     ("algo", "given_params", "message"),
     [
-        ("split_data", {"ext1": 1}, "split_type 1 (ratio) needs ext1 between 0 and 1"),
+        ("split_data", {"ext1": 1}, "split_type 1 (ratio) needs a share between 0 and 1"),
         ("split_data", {"ext1": 0.5, "ext2": 3}, "split_type 1 (ratio)"),
         ("split_data", {"split_type": 2, "ext1": "a"}, "split_type 2 (threshold) needs"),
         ("split_data", {"split_type": 3, "ext1": "a", "ext2": 1}, "split_type 3 (modulo) needs"),

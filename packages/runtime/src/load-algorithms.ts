@@ -2,7 +2,7 @@ import { AppError, messageOf } from '@celeriac/core'
 import type { AlgorithmCatalog, AlgorithmManifest } from '@celeriac/dag'
 import { readdir } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
-import type { ManifestFault } from './read-manifest.ts'
+import type { ManifestFault, ReadManifest } from './read-manifest.ts'
 
 /** Directory of the built-in algorithms: the sources of the Python package beside this one. */
 export const builtinAlgorithmsDir = (): string =>
@@ -36,7 +36,12 @@ export async function loadAlgorithms(
     // The tests of contracts compile all that are built in.
     const options = { compileLater: resolve(directory) === builtinAlgorithmsDir() }
     for (const file of await manifestFiles(directory, refusing)) {
-      const read = await readManifest(file, options)
+      const found = await readManifest(file, options)
+      const read =
+        ('manifest' in found &&
+          !options.compileLater &&
+          takenName(file, found.manifest, createAlgorithmCatalog(manifests))) ||
+        found
       if ('manifest' in read) manifests.push(read.manifest)
       else if (onFault === undefined) refusing.push(...read.faults)
       else read.faults.forEach(onFault)
@@ -48,6 +53,19 @@ export async function loadAlgorithms(
     })
   }
   return createAlgorithmCatalog(manifests)
+}
+
+/** A plain name must not change what existing documents mean. */
+function takenName(
+  file: string,
+  { algo_name: algoName, plain_name: name }: AlgorithmManifest,
+  earlier: AlgorithmCatalog,
+): ReadManifest | null {
+  const owner = name === undefined ? undefined : earlier.get(name)?.algo_name
+  if (owner === undefined || owner === algoName) return null
+  return {
+    faults: [{ file, path: 'plain_name', message: `${name} already means ${owner}; choose another name` }],
+  }
 }
 
 async function manifestFiles(directory: string, faults: ManifestFault[]): Promise<readonly string[]> {

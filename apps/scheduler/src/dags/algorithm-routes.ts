@@ -23,7 +23,10 @@ export const algorithmRoutes: readonly Route<AlgorithmDeps>[] = [
     handle: ({ query }, { algorithms }) => ({
       status: 200,
       body: {
-        items: algorithms.all().filter((manifest) => query.all || !manifest.hidden),
+        items: algorithms
+          .all()
+          .filter((manifest) => query.all || !manifest.hidden)
+          .map((manifest) => ({ ...manifest, plain_name: algorithms.plainName(manifest.algo_name) })),
         port_coercions: portCoercions,
       },
     }),

@@ -28,6 +28,7 @@ export const algorithmSchema = named(
   'Algorithm',
   z.looseObject({
     algo_name: z.string(),
+    plain_name: z.string().optional().describe('The name to write in documents. `algo_name` works too.'),
     cn_name: z.string(),
     en_name: z.string(),
     category: z.string(),

@@ -21,7 +21,7 @@ export function compilePlan(
     operators: checked.map((operator, ordinal): PlanOperator => ({
       ordinal,
       id: operator.id,
-      algoName: operator.algoName,
+      algoName: operator.manifest?.algo_name ?? operator.algoName,
       ...(operator.task === null ? {} : { task: operator.task }),
       executor: operator.executor,
       ...(operator.platform === null ? {} : { platform: operator.platform }),

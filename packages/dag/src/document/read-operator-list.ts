@@ -4,7 +4,7 @@ import type { DagLimits } from './limits.ts'
 import { operatorIdFault } from '../names/name-faults.ts'
 import type { ProblemList } from './problems/problem-list.ts'
 import { converted } from './problems/schema-problems.ts'
-import type { YamlMapping } from './yaml/yaml-tree.ts'
+import type { YamlEntry, YamlMapping } from './yaml/yaml-tree.ts'
 
 const listPath = ['dag', 'operator_list'] as const
 
@@ -46,11 +46,37 @@ export function readOperatorList(
       problems.add({ code: 'duplicate_operator', message: `${show(id)} is listed twice`, path })
       continue
     }
-    const fault = operatorIdFault(id)
-    if (fault !== null) {
-      problems.add({ code: 'invalid_operator_id', message: `the operator id ${show(id)} ${fault}`, path })
-    }
+    checkId(id, path, problems)
     listed.set(id, path)
   }
   return listed
+}
+
+/** Without `operator_list`, the operators are those of `operator_details`, in the order in which they are written. */
+export function listDescribedOperators(
+  details: ReadonlyMap<string, YamlEntry>,
+  limits: DagLimits,
+  problems: ProblemList,
+): ReadonlyMap<string, DocumentPath> {
+  const path = ['dag', 'operator_details']
+  if (details.size === 0)
+    problems.add({ code: 'no_operators', message: 'operator_details describes no operator', path })
+  if (details.size > limits.operators) {
+    const message = `${details.size} operators exceed the limit of ${limits.operators}; split the DAG`
+    problems.add({ code: 'too_many_operators', message, path, atKey: true })
+  }
+  const listed = new Map([...details.keys()].map((id) => [id, [...path, id]]))
+  for (const [id, place] of listed) checkId(id, place, problems)
+  return listed
+}
+
+function checkId(id: string, path: DocumentPath, problems: ProblemList): void {
+  const fault = operatorIdFault(id)
+  if (fault === null) return
+  problems.add({
+    code: 'invalid_operator_id',
+    message: `the operator id ${show(id)} ${fault}`,
+    path,
+    atKey: path[1] === 'operator_details',
+  })
 }

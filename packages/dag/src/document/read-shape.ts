@@ -7,7 +7,7 @@ import type { DocumentPath } from './problems/document-path.ts'
 import type { DagLimits } from './limits.ts'
 import type { ProblemList } from './problems/problem-list.ts'
 import { readCache } from './settings/read-cache.ts'
-import { readOperatorList } from './read-operator-list.ts'
+import { listDescribedOperators, readOperatorList } from './read-operator-list.ts'
 import { readPools, type PoolChoices } from './settings/read-pools.ts'
 import { readSchedule } from './settings/read-schedule.ts'
 import type { YamlEntry, YamlMapping, YamlNode } from './yaml/yaml-tree.ts'
@@ -55,7 +55,10 @@ export function readShape(root: YamlNode, limits: DagLimits, problems: ProblemLi
   checkCanvas(dag, ['dag'], problems)
 
   const details = sectionOf(dag, 'operator_details', problems)
-  const list = isPresent(dag, 'operator_list', problems) ? readOperatorList(dag, limits, problems) : null
+  const hasList = dag.entries.has('operator_list')
+  const list = hasList
+    ? readOperatorList(dag, limits, problems)
+    : details && listDescribedOperators(details, limits, problems)
   const setting = (key: string) => findSetting(key, document, dag, problems)
   const writtenSchedule = setting('schedule')
   const parameters = document.entries.get('parameters')?.node

@@ -1,4 +1,5 @@
 import { type AlgorithmManifest, manifestSchema } from './manifest.ts'
+import { listAliases } from './param-names.ts'
 import { paramsValidatorOf, schemaFaultOf } from './params-validator.ts'
 
 export interface ManifestProblem {
@@ -35,10 +36,23 @@ export function checkManifest(
     return { ok: false, problems }
   }
   const manifest = parsed.data as unknown as AlgorithmManifest
+  const repeated = repeatedNames(manifest)
+  if (repeated.length > 0) return { ok: false, problems: repeated }
   if (compileLater) return { ok: true, manifest }
   const fault = schemaFaultOf(manifest)
   const problems = fault === null ? defaultProblems(manifest) : [{ path: 'params', message: fault }]
   return problems.length === 0 ? { ok: true, manifest } : { ok: false, problems }
+}
+
+function repeatedNames(manifest: AlgorithmManifest): readonly ManifestProblem[] {
+  const aliases = listAliases(manifest)
+  const names = [...Object.keys(manifest.params.properties), ...aliases.map(([alias]) => alias)]
+  return aliases
+    .filter(([alias]) => names.indexOf(alias) !== names.lastIndexOf(alias))
+    .map(([alias, { canonical }]) => ({
+      path: `params.properties.${canonical}`,
+      message: `the name ${alias} is used twice; choose another plain name`,
+    }))
 }
 
 /** A default must fit its own parameter; how parameters go together is not its concern. */

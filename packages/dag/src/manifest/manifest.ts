@@ -38,7 +38,11 @@ const outputPort = z.strictObject({
   cn_name: text.optional(),
 })
 
+const paramName = z.string().regex(/^[A-Za-z][A-Za-z0-9_]*$/)
+
 const paramSpec = z.looseObject({
+  'x-plain-name': paramName.optional(),
+  'x-complement-name': paramName.optional(),
   type: z.union([text, z.array(text).min(1)]),
   title: text,
   'x-cn-title': text,
@@ -53,6 +57,11 @@ const numbering = { error: 'ports must be listed in order and numbered 0, 1, 2, 
 export const manifestSchema = z.strictObject({
   manifest_version: z.literal(1),
   algo_name: z.string().regex(/^algo_[a-z0-9]+(_[a-z0-9]+)*$/),
+  /** The name that people write. Default: `algo_name` without `algo_local_`. */
+  plain_name: z
+    .string()
+    .regex(/^(?!algo_)[a-z][a-z0-9_]*$/)
+    .optional(),
   cn_name: text,
   en_name: text,
   category: z.enum(algorithmCategories),
@@ -69,7 +78,7 @@ export const manifestSchema = z.strictObject({
   params: z.looseObject({
     type: z.literal('object'),
     additionalProperties: z.literal(false),
-    properties: z.record(z.string().regex(/^[A-Za-z][A-Za-z0-9_]*$/), paramSpec),
+    properties: z.record(paramName, paramSpec),
     required: z.array(z.string()).optional(),
   }),
 })

@@ -107,7 +107,11 @@ function simpleViolation(error: ErrorObject, params: JsonObject): ParamViolation
   const schema = (error.parentSchema ?? {}) as JsonObject
   switch (error.keyword) {
     case 'additionalProperties':
-      return unknownParam(path, String(error.params.additionalProperty), schema)
+      return unknownParam(
+        path,
+        String(error.params.additionalProperty),
+        Object.keys((schema.properties ?? {}) as JsonObject),
+      )
     case 'required':
       return missingParam(path, String(error.params.missingProperty), schema)
     case 'type':
@@ -131,9 +135,13 @@ function simpleViolation(error: ErrorObject, params: JsonObject): ParamViolation
   }
 }
 
-function unknownParam(path: ParamViolation['path'], name: string, schema: JsonObject): ParamViolation {
-  const known = Object.keys((schema.properties ?? {}) as JsonObject)
-  const suggestion = nearestName(name, known)
+export function unknownParam(
+  path: ParamViolation['path'],
+  name: string,
+  known: readonly string[],
+  spellings = known,
+): ParamViolation {
+  const suggestion = nearestName(name, spellings)
   const hint = suggestion === undefined ? `expected one of ${listOf(known)}` : `did you mean ${suggestion}?`
   return {
     kind: 'unknown',

@@ -91,7 +91,7 @@ def _extended(manifest: dict[str, Any], directory: Path) -> dict[str, Any]:
     base = json.loads((directory / f"{name}.json").read_text(encoding="utf-8-sig"))
     if "extends" in base:
         raise ValueError(f"extends: {name} extends another manifest itself")
-    return _patched(base, {**manifest, "extends": None})
+    return _patched(base, {"plain_name": None, **manifest, "extends": None})
 
 
 def _patched(base: Any, patch: Any) -> Any:

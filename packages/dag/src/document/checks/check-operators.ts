@@ -1,9 +1,10 @@
 import { type JsonObject, plainTaskExecutor, type Template } from '@celeriac/core'
-import type { AlgorithmCatalog } from '../../manifest/algorithm-catalog.ts'
+import { type AlgorithmCatalog, namesLike } from '../../manifest/algorithm-catalog.ts'
 import type { AlgorithmManifest } from '../../manifest/manifest.ts'
 import type { ParamsValidator } from '../../manifest/create-params-validator.ts'
+import { isMapping } from '../../manifest/param-names.ts'
 import { show, typeNameOf } from '../../values/show-value.ts'
-import { findTemplates, templateValidator } from '../context/operator-templates.ts'
+import { canonicalTemplate, findTemplates, templateValidator } from '../context/operator-templates.ts'
 import type { ParameterScope } from '../context/parameter-scope.ts'
 import { checkKeys, operatorKeys } from '../document-keys.ts'
 import type { DocumentPath } from '../problems/document-path.ts'
@@ -37,7 +38,6 @@ export function checkOperators(
   context: OperatorContext,
   problems: ProblemList,
 ): ReadonlyMap<string, CheckedOperator> {
-  const algorithmNames = new Set(context.algorithms.all().flatMap((m) => (m.hidden ? [] : [m.algo_name])))
   const operators = new Map<string, CheckedOperator>()
   const unlistedIds = [...shape.details.keys()].filter((id) => !shape.listed.has(id))
   const undescribedIds = [...shape.listed.keys()].filter((id) => !shape.details.has(id))
@@ -51,7 +51,7 @@ export function checkOperators(
       problems.add({ code: 'missing_details', message, path: listPath, suggestion })
     }
     const entry = { id, ordinal, listPath, node }
-    operators.set(id, checkOperator(entry, context, algorithmNames, problems))
+    operators.set(id, checkOperator(entry, context, problems))
     ordinal += 1
   }
   for (const id of unlistedIds.slice(0, context.limits.operators)) {
@@ -61,7 +61,7 @@ export function checkOperators(
     const message = `${show(id)} is not in operator_list; ${hint}`
     problems.add({ code: 'unlisted_operator', message, path, atKey: true, suggestion })
     const entry = { id, ordinal: -1, listPath: path, node: shape.details.get(id)?.node }
-    operators.set(id, checkOperator(entry, context, algorithmNames, problems))
+    operators.set(id, checkOperator(entry, context, problems))
   }
   return operators
 }
@@ -76,7 +76,6 @@ interface OperatorEntry {
 function checkOperator(
   entry: OperatorEntry,
   context: OperatorContext,
-  algorithmNames: ReadonlySet<string>,
   problems: ProblemList,
 ): CheckedOperator {
   const { id, ordinal, node } = entry
@@ -96,7 +95,7 @@ function checkOperator(
   }
   warnOfTaskKeys(details, path, problems)
   const algoName = readAlgoName(details, path, problems)
-  const manifest = algoName === null ? null : findAlgorithm(algoName, path, context, algorithmNames, problems)
+  const manifest = algoName === null ? null : findAlgorithm(algoName, path, context, problems)
   const executor = settings.executor ?? defaultExecutor(manifest)
   if (settings.executor !== null && !context.executors.includes(settings.executor)) {
     const message = `executor must be one of ${context.executors.join(', ')}; got ${show(settings.executor)}`
@@ -104,7 +103,13 @@ function checkOperator(
     problems.add({ code: 'invalid_value', message, path: [...path, 'executor'], suggestion })
   }
   const templates = manifest === null ? null : templatesOf(details, manifest, path, context, problems)
-  const params = readParams(details, path, { manifest, templates }, context, problems)
+  const params = readParams(
+    details,
+    path,
+    { algoName: algoName ?? '', manifest, templates },
+    context,
+    problems,
+  )
   return {
     id,
     ordinal,
@@ -156,12 +161,11 @@ function findAlgorithm(
   algoName: string,
   path: DocumentPath,
   context: OperatorContext,
-  algorithmNames: ReadonlySet<string>,
   problems: ProblemList,
 ): AlgorithmManifest | null {
   const manifest = context.algorithms.get(algoName)
   if (manifest !== undefined) return manifest
-  const suggestion = problems.nearest(algoName, algorithmNames)
+  const suggestion = problems.nearest(algoName, namesLike(algoName, context.algorithms))
   const hint = suggestion === undefined ? '`celeriac algorithms` lists them' : `did you mean ${suggestion}?`
   const message = `there is no algorithm ${show(algoName)}; ${hint}`
   problems.add({ code: 'unknown_algorithm', message, path: [...path, 'algo_name'], suggestion })
@@ -179,19 +183,22 @@ function templatesOf(
   details: YamlMapping,
   manifest: AlgorithmManifest | null,
   path: DocumentPath,
-  { scope }: OperatorContext,
+  { scope, algorithms }: OperatorContext,
   problems: ProblemList,
 ): readonly Template[] | null {
   if (scope === null) return null
   const templates = findTemplates(details, manifest, { path, scope, problems })
-  return templates.length === 0 ? null : templates
+  if (templates.length === 0) return null
+  const params = details.entries.get('params')?.node.value
+  if (manifest === null || !isMapping(params)) return templates
+  return templates.map((template) => canonicalTemplate(template, manifest, params, algorithms))
 }
 
 function readParams(
   details: YamlMapping,
   path: DocumentPath,
-  { manifest, templates }: Pick<CheckedOperator, 'manifest' | 'templates'>,
-  { limits, validatorOf, scope }: OperatorContext,
+  { algoName, manifest, templates }: Pick<CheckedOperator, 'algoName' | 'manifest' | 'templates'>,
+  { limits, validatorOf, scope, algorithms }: OperatorContext,
   problems: ProblemList,
 ): JsonObject {
   const node = details.entries.get('params')?.node
@@ -208,7 +215,7 @@ function readParams(
   const params = (mapping?.value ?? {}) as JsonObject
   const plain = validatorOf(manifest)
   const validator = templates === null || scope === null ? plain : templateValidator(plain, templates, scope)
-  return checkParams(params, { manifest, validator }, paramsPath, problems)
+  return checkParams(params, { name: algoName, manifest, validator, algorithms }, paramsPath, problems)
 }
 
 /** Labels and the place on the canvas: only the console reads them. */

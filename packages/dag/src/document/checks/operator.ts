@@ -15,6 +15,7 @@ export interface CheckedOperator {
   readonly isPlainTask: boolean
   /** Null for an algorithm. */
   readonly task: PlainTask | null
+  /** As it was written. The manifest has the canonical name. */
   readonly algoName: string
   readonly executor: string
   readonly platform: string | null

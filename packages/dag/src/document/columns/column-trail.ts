@@ -1,6 +1,7 @@
 /** The columns at a port before anything has run. The server and the editor both find them here. */
 import type { JsonObject } from '@celeriac/core'
 import type { AlgorithmManifest } from '../../manifest/manifest.ts'
+import { canonicalParams } from '../../manifest/param-names.ts'
 import { columnRuleOf, keepColumns, type PortColumn, type PortColumns } from './column-rules.ts'
 
 export interface PortOf {
@@ -40,7 +41,7 @@ export function trailTo(graph: ColumnGraph, output: PortOf | undefined): Trail |
     if (manifest === undefined || seen.has(operator) || (type !== 'Table' && type !== 'Model')) return null
     seen.add(operator)
     const { algo_name: algoName, inputs } = manifest
-    const params = withDefaults(manifest, graph.paramsOf(operator))
+    const params = withDefaults(manifest, canonicalParams(manifest, graph.paramsOf(operator)))
     // A model stands for the table that it was fitted on.
     if (type === 'Table' && columnRuleOf(algoName) !== keepColumns) steps.push({ algoName, params })
     const datasetId = datasetIn(manifest, params)

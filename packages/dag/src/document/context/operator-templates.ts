@@ -1,6 +1,8 @@
 import { fillTemplates, placeholdersOf } from '@celeriac/core'
 import type { JsonObject, JsonValue, ParameterType, Reference, Template } from '@celeriac/core'
+import type { AlgorithmCatalog } from '../../manifest/algorithm-catalog.ts'
 import type { AlgorithmManifest } from '../../manifest/manifest.ts'
+import { aliasesOf, canonicalParamName, nestedAlgorithm } from '../../manifest/param-names.ts'
 import type { ParamViolation } from '../../manifest/param-violations.ts'
 import type { ParamsValidator } from '../../manifest/create-params-validator.ts'
 import type { YamlMapping } from '../yaml/yaml-tree.ts'
@@ -41,7 +43,12 @@ export function findTemplates(
         visit(item, [...path, Array.isArray(value) ? Number(key) : key])
     if (typeof value !== 'string' || !mayHoldReference(value)) return
     const at = [...site.path, ...path]
-    const schemas = path.slice(1).reduce(below, withBranches([manifest?.params as JsonObject | undefined]))
+    const steps = path
+      .slice(1)
+      .map((step, depth) =>
+        depth === 0 && manifest !== null ? canonicalParamName(manifest, String(step)) : step,
+      )
+    const schemas = steps.reduce(below, withBranches([manifest?.params as JsonObject | undefined]))
     // A list in this place would bring whole pieces of code as its items.
     const language = languageOf(below(schemas, 0)) === 'text' ? languageOf(schemas) : 'code'
     // Code has braces of its own, and takes no references.
@@ -59,6 +66,30 @@ export function findTemplates(
   for (const key of manifest === null ? ['args', 'kwargs'] : ['params'])
     visit(details.entries.get(key)?.node.value ?? null, [key])
   return templates
+}
+
+/** Points a template that was found in `params` as they are written at the canonical parameter. */
+export function canonicalTemplate(
+  template: Template,
+  manifest: AlgorithmManifest,
+  params: JsonObject,
+  algorithms: AlgorithmCatalog,
+): Template {
+  const [, key, inner, ...rest] = template.path
+  if (typeof key !== 'string') return template
+  const name = canonicalParamName(manifest, key)
+  if (inner !== undefined) {
+    const nested = nestedAlgorithm(manifest, name, params, algorithms)
+    const step = nested === undefined || typeof inner === 'number' ? inner : canonicalParamName(nested, inner)
+    return { ...template, path: ['params', name, step, ...rest] }
+  }
+  const isComplement = aliasesOf(manifest).get(key)?.isComplement === true
+  const parts = template.parts.map((part): Template['parts'][number] =>
+    isComplement && typeof part === 'object' && part.place === 'whole'
+      ? { ...part, place: 'complement' }
+      : part,
+  )
+  return { path: ['params', name], parts }
 }
 
 const standIns: Readonly<Record<ParameterType, JsonValue>> = {

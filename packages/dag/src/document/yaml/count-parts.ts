@@ -30,14 +30,14 @@ export function partsBeyondLimits(
     if (event.type === EVENT_ID.DOCUMENT) continue
     if (event.type === EVENT_ID.POP) {
       depth -= 1
-      const isOperatorList = depth === 2 && sectionOf(levels) === 'operator_list'
-      const operators = isOperatorList && levels[2]?.isMapping === false ? levels[2].items : 0
+      const section = depth === 2 ? sectionOf(levels) : null
+      const operators = countOperators(section, levels[2])
       if (operators > limits.operators * 2) {
         const message = `${operators} operators exceed the limit of ${limits.operators}; split the DAG`
         return {
           code: 'too_many_operators',
           message,
-          path: ['dag', 'operator_list'],
+          path: ['dag', section ?? ''],
           offset: levels[2]?.at ?? 0,
         }
       }
@@ -67,6 +67,12 @@ export function partsBeyondLimits(
     depth += 1
   }
   return null
+}
+
+function countOperators(section: string | null, level: Level | undefined): number {
+  if (section === 'operator_list' && level?.isMapping === false) return level.items
+  // The items of a mapping are its keys and its values.
+  return section === 'operator_details' && level?.isMapping === true ? level.items / 2 : 0
 }
 
 export const tooManyEdges = (limits: DagLimits): string =>
