@@ -115,6 +115,10 @@ class Context:
 
     # Inputs
 
+    def ports(self, side: str) -> list[dict[str, Any]]:
+        """The operator's `inputs` or `outputs`, as a manifest lists them."""
+        return self._manifest[side]
+
     def has_input(self, port: int) -> bool:
         return self.reference(port) is not None
 

@@ -24,6 +24,8 @@ class OperatorError(Exception):
 
     code = "TASK_FAILED"
     retryable = True
+    # Reported in place of the real traceback, for an error in code that the user wrote.
+    user_traceback: str | None = None
 
     def __init__(self, message: str, details: Any = None, **facts: Any) -> None:
         super().__init__(message)
@@ -172,7 +174,7 @@ def _one_line(text: str) -> str:
 
 def _traceback(error: BaseException) -> str:
     try:
-        text = "".join(traceback.format_exception(error))
+        text = getattr(error, "user_traceback", None) or "".join(traceback.format_exception(error))
     except Exception:
         text = "".join(traceback.format_tb(error.__traceback__)) + type(error).__name__
     if len(text) <= TRACEBACK_LIMIT:

@@ -13,6 +13,7 @@ from .cache.attempt import CachedAttempt
 from .cache.key import WatchedContext
 from .context import Context, Reporter
 from .errors import InvalidInput, InvalidParams, OperatorError, Skipped
+from .steps.ports import with_declared_ports
 
 RESULT_LIMIT_BYTES = 64 * 1024
 
@@ -34,6 +35,8 @@ def execute(
     algorithm = registry.find(task["algo_name"])
     manifest = algorithm.manifest
     given = params.prepare(algorithm.name, manifest["params"], task.get("params") or {})
+    manifest = with_declared_ports(manifest, given)
+    algorithm = algorithm._replace(manifest=manifest)
     task = {**task, "output_prefix": choose_prefix(task["output_prefix"], task.get("attempt_id"))}
     task |= references.resolve_all({name: task.get(name) for name in ("inputs", "datasets")}, task.get("artifact_root"))
     earlier = stored_result(task["output_prefix"])

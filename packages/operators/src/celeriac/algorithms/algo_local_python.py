@@ -1,0 +1,82 @@
+"""Runs the user's Python code on DataFrames. See `celeriac.steps`."""
+
+from __future__ import annotations
+
+import contextlib
+from typing import Any
+
+from .. import params as schemas
+from ..artifacts import reports, storage
+from ..context import Context
+from ..errors import did_you_mean
+from ..steps.model_input import open_predictor
+from ..steps.source import Source, read_bundle
+
+
+def run(ctx: Context) -> None:
+    from ..steps.program import Program
+
+    with contextlib.closing(Program(read_source(ctx))) as program:
+        run_once(ctx, program)
+
+
+def read_source(ctx: Context) -> Source:
+    file, bundle = ctx.params["file"], ctx.params["bundle"]
+    if file is not None and bundle is None:
+        raise ctx.invalid("file", "needs a bundle; `celeriac run` and `celeriac dags register` upload one")
+    files = {} if bundle is None else read_bundle(ctx.artifact_root, bundle)
+    if file is not None and file not in files:
+        raise ctx.invalid("file", f'the bundle has no file "{file}"{did_you_mean(file, files)}')
+    values = check_values(ctx)
+    return Source(code=ctx.params["code"], file=file, function=ctx.params["function"], files=files, params=values)
+
+
+def check_values(ctx: Context) -> dict[str, Any]:
+    """`params` with the defaults of `schema`. Values from `${{ }}` are known only now."""
+    schema = ctx.params["schema"] or {}
+    specs = schema.get("properties", {})
+    given: dict[str, Any] = ctx.params["params"]
+    try:
+        problem = next(schemas.check(schema, given, "params"), None)
+    except ValueError as unsupported:
+        raise ctx.invalid("schema", str(unsupported)) from None
+    if problem is not None:
+        raise ctx.invalid(problem.path, problem.message)
+    return {name: spec["default"] for name, spec in specs.items() if "default" in spec} | given
+
+
+def run_once(ctx: Context, program: Any) -> None:
+    """A model cannot repeat this step, so one that is trained downstream takes the columns as they leave it."""
+    inputs, outputs = ctx.ports("inputs"), ctx.ports("outputs")
+    values = {port["name"]: read_input(ctx, port) for port in inputs}
+    ctx.progress(1, 3, "running", at_once=True)
+    results = program.run(values, [(port["name"], port["type"]) for port in outputs])
+    del values
+    ctx.progress(2, 3, "writing", at_once=True)
+    tables = 0
+    for port, result in zip(outputs, results, strict=True):
+        if port["type"] == "Table":
+            ctx.write_table(port["index"], result, facts={"transforms": []})
+            ctx.metric(f"{port['name']}_rows" if tables else "rows", result.num_rows)
+            tables += 1
+        else:
+            texts = [[name, value] for name, value in result.items() if isinstance(value, str)]
+            metrics = {name: value for name, value in result.items() if not isinstance(value, str)}
+            charts = [reports.table("values", "Other values", ["name", "value"], texts)] if texts else []
+            ctx.write_report(port["index"], metrics, charts)
+    if not outputs:
+        # Only an attempt that wrote something is committed, and without a commit a redelivery would run it again.
+        storage.write_bytes(ctx.outputs.place("ran"), b"")
+    ctx.progress(3, 3, "written")
+
+
+def read_input(ctx: Context, port: dict[str, Any]) -> Any:
+    index = port["index"]
+    if not ctx.has_input(index):
+        return None
+    if port["type"] == "Model":
+        tables = [each["index"] for each in ctx.ports("inputs") if each["type"] == "Table"]
+        return open_predictor(ctx, index, [each for each in tables if ctx.has_input(each)])
+    if port["type"] == "Report":
+        return ctx.report_input(index)["metrics"]
+    return ctx.table(index).read(ctx.table(index).schema.names)

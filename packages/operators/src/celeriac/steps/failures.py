@@ -1,0 +1,64 @@
+"""Turns what a step's code raises into one message with the user's file and line, and a traceback of their frames."""
+
+from __future__ import annotations
+
+import contextlib
+import traceback
+from collections.abc import Callable, Iterator
+from pathlib import Path
+
+from ..errors import InvalidParams, OperatorError
+
+_OURS = (str(Path(__file__).parents[1]), "<frozen importlib")
+_IMPORT_MODULE = str(Path("importlib", "__init__.py"))
+LONGEST_LINE = 200
+
+NameFile = Callable[[str], str | None]
+
+
+@contextlib.contextmanager
+def with_user_errors(name_file: NameFile, entry: str) -> Iterator[None]:
+    """`name_file` gives the user's name for a file of theirs. `entry` is blamed if no line of theirs is involved."""
+    try:
+        yield
+    except (OperatorError, MemoryError):
+        raise
+    except (Exception, SystemExit) as error:
+        raise _explain(error, name_file, entry) from (error if isinstance(error, OSError) else None)
+
+
+def _explain(error: BaseException, name_file: NameFile, entry: str) -> OperatorError:
+    summary = traceback.TracebackException.from_exception(error)
+    lines = [(name, frame.lineno, frame.line) for frame in summary.stack if (name := name_file(frame.filename))]
+    cause = f"{type(error).__name__}: {error}".removesuffix(": ")
+    # Another attempt cannot fix these.
+    is_final = isinstance(error, SyntaxError | ImportError | SystemExit)
+    if isinstance(error, SyntaxError) and (name := name_file(error.filename or "")):
+        lines.append((name, error.lineno, error.text))
+        cause, summary.filename = f"{type(error).__name__}: {error.msg}", name
+    elif isinstance(error, ModuleNotFoundError):
+        cause += "; add the package that provides it to requirements, or its file to the bundle"
+    elif isinstance(error, SystemExit):
+        cause = f"the step called sys.exit({error.code!r}); return its outputs, or raise an exception to fail"
+    place = entry
+    if lines:
+        name, number, text = lines[-1]
+        place = f"{name}, line {number}" + (f" (`{text.strip()[:LONGEST_LINE]}`)" if text and text.strip() else "")
+    failure = (InvalidParams if is_final else OperatorError)(f"{place}: {cause}")
+    _keep_user_frames(summary, name_file)
+    failure.user_traceback = "".join(summary.format())
+    return failure
+
+
+def _keep_user_frames(summary: traceback.TracebackException, name_file: NameFile) -> None:
+    """Libraries that the code called stay in the traceback."""
+    summary.stack[:] = [
+        frame
+        for frame in summary.stack
+        if not frame.filename.startswith(_OURS) and not frame.filename.endswith(_IMPORT_MODULE)
+    ]
+    for frame in summary.stack:
+        frame.filename = name_file(frame.filename) or frame.filename
+    for earlier in (summary.__cause__, summary.__context__):
+        if earlier is not None:
+            _keep_user_frames(earlier, name_file)

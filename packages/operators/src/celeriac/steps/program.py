@@ -1,0 +1,184 @@
+"""A step's code, loaded and ready to be called. It takes and returns only Arrow tables and plain values."""
+
+from __future__ import annotations
+
+import contextlib
+import copy
+import datetime
+import inspect
+import pickle
+import re
+from collections.abc import Callable, Iterator
+from typing import Any
+
+import pandas as pd
+import pyarrow as pa
+
+from ..errors import InvalidParams, did_you_mean
+from .failures import with_user_errors
+from .frames import describe_value, to_frame, to_report, to_table
+from .modules import CODE_NAME, UserModules
+from .source import Source
+
+_MOMENT = re.compile(r"((\w+\.)?Optional\[)?(\w+\.)?date(?P<time>time)?(\]| \| None)?")
+
+
+class Model:
+    """A Model input, as the step's code sees it."""
+
+    def __init__(self, predict: Callable[[pa.Table], pa.Table]) -> None:
+        self._predict = predict
+
+    def predict(self, frame: pd.DataFrame) -> pd.DataFrame:
+        """The columns that `algo_local_model_predict` adds, with the index of `frame`."""
+        answers = to_frame(self._predict(to_table(frame, "frame", {})))
+        answers.index = frame.index
+        return answers
+
+
+class Program:
+    """Imports the code. Raises OperatorError with the user's line for whatever that or a later call raises."""
+
+    def __init__(self, source: Source) -> None:
+        self._source, self._entry = source, source["file"] or CODE_NAME
+        self._modules = UserModules(source)
+        self._state: Any = None
+        with self._running():
+            self._module = self._modules.import_entry()
+        self._callable = self._find_callable()
+
+    def close(self) -> None:
+        self._modules.close()
+
+    def has_fit(self) -> bool:
+        return self._callable is None or inspect.isclass(self._callable)
+
+    def run(self, inputs: dict[str, Any], outputs: list[tuple[str, str]]) -> list[Any]:
+        """A table or a report for each (name, type) of `outputs`. A callable among the `inputs` is a model."""
+        tables = [value for value in inputs.values() if isinstance(value, pa.Table)]
+        known = {field.name: field.type for table in reversed(tables) for field in table.schema}
+        values = {
+            name: to_frame(value) if isinstance(value, pa.Table) else Model(value) if callable(value) else value
+            for name, value in inputs.items()
+        }
+        with self._running():
+            returned = self._call(values)
+        return [
+            to_table(value, name, known) if kind == "Table" else to_report(value, name)
+            for (name, kind), value in zip(outputs, _by_port(returned, [name for name, _ in outputs]), strict=True)
+        ]
+
+    def fit(self, table: pa.Table, target: str | None) -> bytes:
+        """Returns the fitted state, which `restore` takes."""
+        import cloudpickle
+
+        frame = to_frame(table)
+        with self._running():
+            fitted = self._callable(**self._keywords()) if self._callable else self._module
+            labels = [frame.pop(target)] if target is not None and len(_positional(fitted.fit)) > 1 else []
+            returned = fitted.fit(frame, *labels, **self._offer_params(fitted.fit))
+            if not self._callable and returned is None:
+                raise InvalidParams(f"{self._entry}: fit returned None; return the state that transform needs")
+            try:
+                return bytes(cloudpickle.dumps(fitted if self._callable else returned))
+            except (pickle.PicklingError, TypeError) as problem:
+                raise InvalidParams(
+                    f"{self._entry}: the fitted state cannot be stored: {problem}; keep files, connections and "
+                    "locks out of it"
+                ) from None
+
+    def restore(self, state: bytes) -> None:
+        with self._running():
+            self._state = pickle.loads(state)
+
+    def transform(self, table: pa.Table, port: str) -> pa.Table:
+        """Applies a fitted step, or a row-wise one whose input is named `port`."""
+        frame = to_frame(table)
+        with self._running():
+            if not self.has_fit():
+                returned = self._call({port: frame})
+            elif self._callable:
+                returned = self._state.transform(frame)
+            else:
+                returned = self._module.transform(frame, self._state, **self._offer_params(self._module.transform))
+        (value,) = _by_port(returned, [port])
+        return to_table(value, port, dict(zip(table.column_names, table.schema.types, strict=True)))
+
+    @contextlib.contextmanager
+    def _running(self) -> Iterator[None]:
+        with self._modules.active(), with_user_errors(self._modules.name_file, self._entry):
+            yield
+
+    def _find_callable(self) -> Any:
+        """The function or class to call. None stands for the module's `fit` and `transform`."""
+        name, members = self._source["function"], vars(self._module)
+        found = members.get(name or "run")
+        # The SDK's decorator wraps a function or class, so that it can also be used inside a DAG.
+        if name is not None and inspect.isclass(wrapped := getattr(found, "__wrapped__", None)):
+            found = wrapped
+        if name is not None and not callable(found):
+            raise InvalidParams(f'{self._entry} has no function or class "{name}"{did_you_mean(name, members)}')
+        if callable(found) and not inspect.isclass(found):
+            return found
+        if not all(callable(getattr(found or self._module, method, None)) for method in ("fit", "transform")):
+            raise InvalidParams(
+                f'{self._entry}: the class "{name}" needs the methods fit(frame) and transform(frame)'
+                if name
+                else f"{self._entry} must define run(inputs, params), or fit(frame) and transform(frame, state); "
+                "to call something else, name it in the parameter function"
+            )
+        return found
+
+    def _call(self, values: dict[str, Any]) -> Any:
+        if self._source["function"] is None:
+            return self._callable(list(values.values()), self._copy_params())
+        declared = inspect.signature(self._callable).parameters
+        if len(values) == 1 and values.keys().isdisjoint(declared):
+            (only,) = values.values()
+            is_taken = only is not None and bool(_positional(self._callable))
+            if is_taken or only is None:
+                return self._callable(*([only] if is_taken else []), **self._keywords())
+        defaults = {name for name, parameter in declared.items() if parameter.default is not parameter.empty}
+        wired = {name: value for name, value in values.items() if value is not None or name not in defaults}
+        return self._callable(**wired, **self._keywords())
+
+    def _copy_params(self) -> dict[str, Any]:
+        """A copy for each call, because a served step is called many times and may change what it gets."""
+        return copy.deepcopy(self._source["params"])
+
+    def _keywords(self) -> dict[str, Any]:
+        """JSON has no dates, so text becomes a `date` or `datetime` where the annotation asks for one."""
+        keywords = self._copy_params()
+        for name, parameter in inspect.signature(self._callable).parameters.items():
+            if isinstance(keywords.get(name), str) and (wanted := _MOMENT.fullmatch(_name_type(parameter.annotation))):
+                moment = datetime.datetime.fromisoformat(keywords[name])
+                keywords[name] = moment if wanted["time"] else moment.date()
+        return keywords
+
+    def _offer_params(self, function: Callable[..., Any]) -> dict[str, Any]:
+        return {"params": self._copy_params()} if "params" in inspect.signature(function).parameters else {}
+
+
+def _name_type(annotation: object) -> str:
+    return annotation.__name__ if isinstance(annotation, type) else str(annotation)
+
+
+def _positional(function: Callable[..., Any]) -> list[str]:
+    parameters = inspect.signature(function).parameters.values()
+    return [each.name for each in parameters if each.kind <= each.POSITIONAL_OR_KEYWORD and each.name != "params"]
+
+
+def _by_port(returned: Any, names: list[str]) -> list[Any]:
+    """Several outputs come as a tuple or list in the order of the ports, or as a dict by their names."""
+    is_named = isinstance(returned, dict) and bool(names) and returned.keys() == set(names)
+    if is_named and (len(names) > 1 or isinstance(returned[names[0]], pd.DataFrame)):
+        return [returned[name] for name in names]
+    is_several = isinstance(returned, tuple) or (
+        isinstance(returned, list) and (len(names) > 1 or any(isinstance(each, pd.DataFrame) for each in returned))
+    )
+    values = list(returned) if is_several else [] if returned is None and not names else [returned]
+    if len(values) != len(names):
+        got = f"{len(values)} values" if is_several else describe_value(returned)
+        wanted = f"the outputs {', '.join(names)}" if names else "no outputs"
+        raise InvalidParams(f"the step returned {got} but has {wanted}; return one value for each, or change outputs")
+    return values
