@@ -74,6 +74,7 @@ export const errorCodes = {
   NOT_FOUND_IRIS: code(404, false, 'No such row of the iris table.'),
   NOT_FOUND_SCHEDULE: code(404, false, 'No such schedule.'),
   NOT_FOUND_POOL: code(404, false, 'No scheduling pool of this name is defined.'),
+  NOT_FOUND_CONNECTION: code(404, false, 'No live worker has a connection of this name.'),
   NOT_FOUND_USER: code(404, false, 'No such user.'),
   NOT_FOUND_NOTIFICATION: code(404, false, 'No such notification, or no such target.'),
   NOT_FOUND_TOKEN: code(404, false, 'No such token, or it belongs to somebody else.'),

@@ -55,6 +55,8 @@ export interface PlanOperator extends PoolChoice {
   readonly platform?: string
   /** Present when the operator asks its worker for resources or labels. */
   readonly resources?: Resources
+  /** Present when it uses connections: the params that name them. */
+  readonly connectionParams?: readonly string[]
   readonly params: JsonObject
   /** Present when params or arguments refer to values of the run; `resolvedOperator` fills them in. */
   readonly templates?: readonly Template[]

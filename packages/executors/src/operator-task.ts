@@ -15,5 +15,6 @@ export const operatorTaskOf = (attempt: OperatorAttempt): JsonObject => ({
   ...(attempt.context !== undefined && { context: attempt.context }),
   ...(attempt.cache && { cache: attempt.cache }),
   ...(attempt.grant && { grant: { milli_cpu: attempt.grant.milliCpu, gpus: attempt.grant.gpus } }),
+  ...(attempt.connections && { connections: attempt.connections }),
   ...(attempt.spark === undefined ? {} : { spark: attempt.spark }),
 })

@@ -49,7 +49,7 @@ export class MisfitWatch {
     if (explained === null || this.#run === null) return
     const idsByCause = new Map<string, string[]>()
     for (const { operator_id: id, reasons } of explained.operators) {
-      const cause = reasons.find(({ code }) => code === 'fits_nowhere')?.message
+      const cause = reasons.find(({ code }) => code === 'fits_nowhere' || code === 'no_connection')?.message
       if (cause === undefined || this.#told.has(id)) continue
       this.#told.add(id)
       idsByCause.set(cause, [...(idsByCause.get(cause) ?? []), id])

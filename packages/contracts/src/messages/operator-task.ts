@@ -31,6 +31,7 @@ const kwargsSchema = z.object({
   datasets: jsonObject.default({}),
   context: contextSchema.optional(),
   resources: optionalResourcesSchema,
+  connection_names: z.array(z.string()).optional(),
   platform: z.string().min(1).optional(),
   work_key: z.string().min(1).optional(),
 })
@@ -53,6 +54,7 @@ export function operatorTaskMessage(
     ...(attempt.context !== undefined && { context: attempt.context }),
     ...(attempt.cache && { cache: attempt.cache }),
     ...(attempt.resources && { resources: resourcesJson(attempt.resources) }),
+    ...(attempt.connectionNames && { connection_names: attempt.connectionNames }),
     ...(attempt.platform === undefined ? {} : { platform: attempt.platform }),
     ...(attempt.workKey === undefined ? {} : { work_key: attempt.workKey }),
   }
@@ -94,6 +96,7 @@ export function operatorAttemptOf(message: TaskMessage): OperatorAttempt {
     ...(kwargs.context !== undefined && { context: kwargs.context }),
     ...(kwargs.cache && { cache: kwargs.cache }),
     ...(kwargs.resources && { resources: resourcesOfJson(kwargs.resources) }),
+    ...(kwargs.connection_names && { connectionNames: kwargs.connection_names }),
     ...(kwargs.platform === undefined ? {} : { platform: kwargs.platform }),
     ...(kwargs.work_key === undefined ? {} : { workKey: kwargs.work_key }),
   }

@@ -37,6 +37,8 @@ export const workerOfferSchema = z.object({
   /** What the worker has in all, and what is neither in use nor kept for an attempt that waits there. */
   capacity: optionalResourcesSchema,
   room: optionalResourcesSchema,
+  /** The kind of each connection that it has, by name. */
+  connections: z.record(name, name).optional(),
   /** The slots of each executor. An executor is left out while it takes nothing. */
   slots: z.record(name, z.object({ all: amount, free: amount })),
   /** The ids of the assigned attempts that wait or run there, or have just ended. */
@@ -45,6 +47,17 @@ export const workerOfferSchema = z.object({
   declined: z.array(name).max(10_000),
 })
 export type WorkerOffer = z.output<typeof workerOfferSchema>
+
+/** The control command by which a scheduler asks workers to try their connections. */
+export const checkConnectionsCommand = 'celeriac_check_connections'
+export const connectionCheckRequestSchema = z.object({
+  names: z.array(name),
+  timeout_s: z.number().positive(),
+})
+/** A worker answers within the requested timeout plus this time, which Python gets to start. */
+export const connectionCheckMarginS = 10
+export const connectionCheckReplySchema = z.array(z.object({ name, ok: z.boolean(), message: z.string() }))
+export type ConnectionCheckReply = z.output<typeof connectionCheckReplySchema>
 
 const assignmentHeader = 'x-celeriac-assignment'
 const termsSchema = z.object({ id: name, executor: name, wait_ms: amount.max(60_000) })

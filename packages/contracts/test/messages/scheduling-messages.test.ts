@@ -107,3 +107,20 @@ test('what pools, placement, run context and cache add is read whole', () => {
   expect(decodeWorkerEvent(read('worker heartbeat'))).toMatchObject(heartbeat)
   expect(decodePoolReport(read('pool report'))).toEqual(report)
 })
+
+test('the names of connections are written and read as in the golden messages, and their secrets never', () => {
+  const named = { ...plainAttempt, connectionNames: ['shop'] }
+  const task = operatorTaskMessage(
+    { ...named, connections: { shop: 'secret' } },
+    { replyTo: 'q', origin: 's' },
+  )
+  const event = { ...heartbeat, offer: { ...heartbeat.offer, connections: { shop: 'postgresql' } } }
+  const written = asGolden({
+    task: encodeTaskMessage(task, 'celeriac.local'),
+    heartbeat: encodeWorkerEvent('celeryev', event, 1_700_000_000_000),
+  })
+  const stored = golden('connections')
+  expect(written).toEqual(stored)
+  expect(operatorAttemptOf(decodeTaskMessage(deliveryOf(stored['task']!)))).toEqual(named)
+  expect(decodeWorkerEvent(deliveryOf(stored['heartbeat']!))).toMatchObject(event)
+})

@@ -14,6 +14,8 @@ export interface Candidate extends Site {
 
 export interface PlacementRequest {
   readonly demand: Resources | null
+  /** Only the given workers will do, even without a demand, so the shared queue is no option. */
+  readonly isRestricted?: boolean
   readonly home: Site | null
   /** How long the operator may wait at each level of locality, and how long it has waited in all. */
   readonly levelWaitMs: number
@@ -47,7 +49,8 @@ const delayedLevels = ['node', 'zone'] as const
 export function chooseWorker(request: PlacementRequest, workers: readonly Candidate[]): WorkerChoice {
   const { demand, home, levelWaitMs, waitedMs } = request
   const able = workers.filter(({ capacity }) => demand === null || timesItFits(demand, capacity) > 0)
-  if (demand !== null && able.length === 0) return { kind: 'fits_nowhere' }
+  const willAnyDo = demand === null && request.isRestricted !== true
+  if (!willAnyDo && able.length === 0) return { kind: 'fits_nowhere' }
   for (const [index, level] of delayedLevels.entries()) {
     // A clock that was set back must not lengthen the wait.
     const leftMs = (index + 1) * levelWaitMs - Math.max(0, waitedMs)
@@ -57,7 +60,7 @@ export function chooseWorker(request: PlacementRequest, workers: readonly Candid
     const assignment = assign(request, near, leftMs)
     if (assignment !== null) return assignment
   }
-  if (demand === null) return { kind: 'shared' }
+  if (willAnyDo) return { kind: 'shared' }
   return assign(request, able, resourceWaitMs) ?? { kind: 'no_room' }
 }
 

@@ -28,6 +28,10 @@ export interface OperatorAttempt {
   readonly platform?: string
   /** What the operator asks of its worker. */
   readonly resources?: Resources
+  /** The connections that the operator names. */
+  readonly connectionNames?: readonly string[]
+  /** Their addresses and secrets, by name. A worker adds them; they are in no message. */
+  readonly connections?: JsonObject
   /** A worker that declares resources adds it; it is in no message. */
   readonly grant?: ResourceGrant
   /**

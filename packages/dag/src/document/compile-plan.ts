@@ -26,6 +26,7 @@ export function compilePlan(
       executor: operator.executor,
       ...(operator.platform === null ? {} : { platform: operator.platform }),
       ...(operator.resources && { resources: operator.resources }),
+      ...findConnectionParams(operator),
       params: operator.params,
       ...(operator.templates !== null && { templates: operator.templates }),
       inputs: inputs.get(operator) ?? [],
@@ -37,6 +38,13 @@ export function compilePlan(
       timeoutMs: operator.timeoutMs,
     })),
   }
+}
+
+function findConnectionParams({ manifest, params }: CheckedOperator): Pick<PlanOperator, 'connectionParams'> {
+  const connectionParams = Object.keys(params).filter(
+    (name) => manifest?.params.properties[name]?.['x-connection'] === true && params[name] !== null,
+  )
+  return connectionParams.length === 0 ? {} : { connectionParams }
 }
 
 const distinct = (numbers: readonly number[]): number[] => [...new Set(numbers)].toSorted((a, b) => a - b)

@@ -1,4 +1,4 @@
-import type { JsonObject, JsonValue } from '@celeriac/core'
+import { isConnectionName, type JsonObject, type JsonValue } from '@celeriac/core'
 import type { ErrorObject } from 'ajv/dist/2020.js'
 import type { AlgorithmManifest } from './manifest.ts'
 import { type ParamViolation, violationsOf } from './param-violations.ts'
@@ -33,11 +33,22 @@ export function createParamsValidator(
     ),
   )
   const flags = specs.flatMap(([name, spec]) => (spec['x-ui'] === true ? [name] : []))
+  const connections = specs.flatMap(([name, spec]) => (spec['x-connection'] === true ? [name] : []))
   const apply: ParamsValidator['apply'] = (given) => {
     const params: Record<string, JsonValue> = { ...defaults, ...given }
     if (!validate(params)) return { violations: violationsOf(validate.errors ?? [], given), params: {} }
+    const violations = connections.flatMap((name) => checkConnectionName(name, params[name]))
+    if (violations.length > 0) return { violations, params: {} }
     for (const flag of flags) delete params[flag]
     return { violations: [], params }
   }
   return { defaults, apply }
+}
+
+/** The value is not quoted, because it may be a URL with a password. */
+function checkConnectionName(param: string, value: JsonValue | undefined): ParamViolation[] {
+  if (typeof value !== 'string' || isConnectionName(value)) return []
+  const message =
+    'must be the name of a connection, such as shop; its URL belongs in CELERIAC_CONNECTION_SHOP on a worker'
+  return [{ kind: 'value', path: [param], message }]
 }

@@ -55,8 +55,9 @@ const coveredElsewhere: readonly ProblemCode[] = [
   'fixed_time_zone',
   'malformed_canvas',
   'plain_braces',
-  // These two need the server, and are tested in apps/scheduler/test/starts.
+  // These need the server, and are tested in apps/scheduler/test/starts.
   'unknown_pool',
+  'unknown_connection',
   'failing_schedule',
 ]
 

@@ -1,5 +1,5 @@
 import { encodeTaskMessage, operatorTaskMessage, plainTaskMessage } from '@celeriac/contracts'
-import { AppError, maxMessageBytes, resolvedOperator } from '@celeriac/core'
+import { AppError, connectionsOf, maxMessageBytes, resolvedOperator } from '@celeriac/core'
 import type { ArtifactRef, JsonObject, OutgoingMessage, Run } from '@celeriac/core'
 import type { EngineDeps } from '../engine-deps.ts'
 
@@ -51,6 +51,7 @@ export function attemptMessage(run: Run, ordinal: number, deps: EngineDeps): Out
         cache: { dag: run.head.dagId, refresh: mustCompute(run, attempt) },
       }),
       ...(operator.resources && { resources: operator.resources }),
+      ...(operator.connectionParams && { connectionNames: connectionsOf(operator, run.head) }),
       ...(operator.platform === undefined ? {} : { platform: operator.platform }),
       // The version of the head stays the same from the start of a run, or of a rerun, until it is cancelled or ends.
       // The creation time tells the run from one with the same id that a restore forgot.

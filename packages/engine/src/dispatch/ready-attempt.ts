@@ -1,4 +1,4 @@
-import type { OperatorTask, PlanOperator, ReadyTask, Run } from '@celeriac/core'
+import { connectionsOf, type OperatorTask, type PlanOperator, type ReadyTask, type Run } from '@celeriac/core'
 import type { Inbox } from '../batch/inbox.ts'
 import type { EngineDeps } from '../engine-deps.ts'
 import type { Ownership } from '../partitions/ownership.ts'
@@ -14,6 +14,8 @@ export interface DispatchDeps extends EngineDeps {
 export interface ReadyAttempt extends ReadyTask {
   readonly run: Run
   readonly operator: PlanOperator
+  /** The connections that its worker must have. */
+  readonly connections: readonly string[]
   readonly attempt: number
   readonly attemptId: string
 }
@@ -27,7 +29,18 @@ export function toAttempt(
   const operator = run.plan.operators[ordinal]
   if (operator === undefined || attemptId === null) return null
   const { executor } = operator
-  return { run, runId: run.head.id, operator, ordinal, executor, attempt, attemptId, readyAt: readyAt ?? 0 }
+  const connections = connectionsOf(operator, run.head)
+  return {
+    run,
+    runId: run.head.id,
+    operator,
+    connections,
+    ordinal,
+    executor,
+    attempt,
+    attemptId,
+    readyAt: readyAt ?? 0,
+  }
 }
 
 /** Finds the attempt's task, unless the attempt was replaced or the run has left this engine. */

@@ -1,5 +1,6 @@
 import { resourcesJson } from '@celeriac/contracts'
 import {
+  connectionsOf,
   fitsInto,
   homeOf,
   localityOf,
@@ -11,7 +12,8 @@ import {
   type ResourceKind,
   type Resources,
 } from '@celeriac/core'
-import type { Offer } from '../dispatch/placement/offers.ts'
+import { hasConnections, type Offer } from '../dispatch/placement/offers.ts'
+import { connectionsInWords, explainNoConnection, waitsForConnection } from './explain-connections.ts'
 import { reason } from './explanation.ts'
 import type { Subject, Told } from './facts.ts'
 import { counted, lasting, listed } from './wording.ts'
@@ -35,15 +37,23 @@ const demandInWords = (demand: Resources): string =>
     ...Object.entries(demand.labels).map(([name, value]) => `the label ${name}=${value}`),
   ])
 
-/** Why a ready operator has no worker yet. Returns null if neither its resources nor its data keep it. */
+/** Why a ready operator has no worker yet. Returns null if its connections, resources and data do not keep it. */
 export function explainPlacement(subject: Subject): Told | null {
   const { operator, task, facts } = subject
   if (facts.offers === undefined || facts.broker !== 'open' || !facts.canHear) return null
-  const offers = facts.offers.serving(operator.executor)
+  const connections = connectionsOf(operator, facts.run.head)
+  const offers = facts.offers.serving(operator.executor).filter((offer) => hasConnections(offer, connections))
+  if (connections.length > 0 && offers.length === 0) return explainNoConnection(connections, subject)
   const holder = offers.find(({ attempts }) => attempts.has(task.attemptId ?? ''))
   const demand = facts.offers.isDeclared(operator.executor, operator.resources)
     ? operator.resources
     : undefined
+  if (
+    demand === undefined &&
+    connections.length > 0 &&
+    offers.every((offer) => freeSlots(offer, operator.executor) === 0)
+  )
+    return waitsForConnection(connections, offers)
   if (demand === undefined) return holder === undefined ? null : waitsForData(subject, holder)
   const able = offers.filter(({ capacity }) => timesItFits(demand, capacity) > 0)
   if (able.length === 0) return fitsNowhere(demand, subject, offers)
@@ -56,8 +66,11 @@ export function explainPlacement(subject: Subject): Told | null {
 
 /** An operator that is not ready yet tells ahead that it fits nowhere, since its upstream may run for hours. */
 export function withMisfit(told: Told, subject: Subject): Told {
-  if (subject.operator.resources === undefined) return told
-  const misfit = explainPlacement(subject)?.reasons.find(({ code }) => code === 'fits_nowhere')
+  const { resources, connectionParams } = subject.operator
+  if (resources === undefined && connectionParams === undefined) return told
+  const misfit = explainPlacement(subject)?.reasons.find(
+    ({ code }) => code === 'fits_nowhere' || code === 'no_connection',
+  )
   return misfit === undefined ? told : { ...told, reasons: [...told.reasons, misfit] }
 }
 
@@ -76,13 +89,17 @@ function fitsNowhere(demand: Resources, { operator, facts }: Subject, offers: re
   )
   const missing =
     closest === undefined
-      ? 'no worker that declares resources is accepting operators'
+      ? offers.length > 0 && operator.connectionParams !== undefined
+        ? 'none of them declares resources'
+        : 'no worker that declares resources is accepting operators'
       : `the closest is ${closest.worker}, which has ${listed(closest.has)}`
   const undeclared = facts
     .consumersOf(facts.queueOf(operator))
     .filter((name) => !facts.offers?.of(name)?.capacity)
   const others = undeclared.length === 0 ? '' : `; nothing is declared by ${listed(undeclared)}`
-  const message = `it needs ${demandInWords(demand)} and fits on no worker of the executor ${executor}: ${missing}${others}`
+  const connections = connectionsOf(operator, facts.run.head)
+  const having = connections.length === 0 ? '' : ` with ${connectionsInWords(connections)}`
+  const message = `it needs ${demandInWords(demand)} and fits on no worker of the executor ${executor}${having}: ${missing}${others}`
   const details = {
     executor,
     needs: resourcesJson(demand),

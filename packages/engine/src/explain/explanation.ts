@@ -20,6 +20,8 @@ export const reasonCodes = {
   trigger_decided: 'Its upstream operators have finished; the engine evaluates its trigger rule shortly.',
   message_not_confirmed: 'It may run; the broker has not confirmed its message yet.',
   fits_nowhere: 'No live worker has the resources or labels that it requests.',
+  no_connection: 'No worker that accepts operators has the connection that it names.',
+  waits_for_connection: 'All workers with its connection are busy.',
   waits_for_resources: 'All workers with the requested resources are busy.',
   waits_for_locality: 'It waits a short time for a worker near its inputs.',
   broker_unreachable: 'The engine has no connection to the broker.',

@@ -110,6 +110,58 @@ test('a worker does not run what it finds in the shared queue and has no resourc
   expect(attempts).toEqual([])
 })
 
+const uses = (connection: string, more = {}) => ({
+  connectionParams: ['connection'],
+  params: { connection },
+  ...more,
+})
+
+test.each([undefined, 'nightly'])(
+  'an operator waits for a worker with its connection, and others pass it (pool: %s)',
+  async (pool) => {
+    const { harness, start, why } = await setup()
+    await harness.startWorker()
+    await start('shop', { connections: { shop: 'mysql' } })
+    const runId = await harness.submit(planOf({ a: [], b: ['a'] }, () => uses('shops', { pool })))
+    await expect
+      .poll(() => why(runId), patience)
+      .toBe(
+        'no worker has the connection shops (did you mean shop?); set CELERIAC_CONNECTION_SHOPS on a worker of the executor local and restart it',
+      )
+    const shape = { a: [], b: [], c: [], d: [], e: [], f: [] }
+    const passing = await harness.waitFor(
+      await harness.submit(planOf(shape, () => uses('Shop', { pool }))),
+      'succeeded',
+    )
+    expect(new Set(passing.tasks.map(({ worker }) => worker))).toEqual(new Set(['shop']))
+    const { attempts } = await start('late', { connections: { shops: 'mysql' } })
+    await harness.waitFor(runId, 'succeeded')
+    expect(attempts.map(({ connectionNames }) => connectionNames)).toEqual([['shops'], ['shops']])
+  },
+)
+
+test('an operator with a connection and resources needs one worker that has both', async () => {
+  const { harness, start, why } = await setup()
+  await start('gpu', has(['0']))
+  await start('shop', { ...has([]), connections: { shop: 'mysql' } })
+  const runId = await harness.submit(planOf({ a: [] }, () => uses('shop', asks({ gpu: 1 })())))
+  await expect
+    .poll(() => why(runId), patience)
+    .toContain(
+      'fits on no worker of the executor local with the connection shop: the closest is shop, which has 0 GPUs',
+    )
+  await start('both', { ...has(['0']), connections: { shop: 'mysql' } })
+  expect((await harness.waitFor(runId, 'succeeded')).tasks).toMatchObject([{ worker: 'both', attempt: 1 }])
+})
+
+test('an operator says so when every worker with its connection is busy', async () => {
+  const { harness, start, why } = await setup()
+  await start('idle', {})
+  await start('shop', { connections: { shop: 'mysql' } }, forEver, 1)
+  const runId = await harness.submit(planOf({ a: [], b: [] }, () => uses('shop')))
+  await expect.poll(() => why(runId, 1), patience).toBe('every worker with the connection shop is busy: shop')
+})
+
 test('a chain stays on the worker that holds its data', async () => {
   const { harness, start } = await setup()
   for (const name of ['a', 'b', 'c']) await start(name, {}, () => heldBy(name), 1)

@@ -7,8 +7,10 @@ import type { OperatorWorker } from './operator-worker.ts'
 import { PlacedAttempts, type WorkerResources } from './placed-attempts.ts'
 
 export interface PlacementOptions extends Omit<Site, 'worker'> {
-  /** With null the worker is assigned operators only because their data is near. */
+  /** With null the worker is assigned operators only for their data or their connections. */
   readonly resources: WorkerResources | null
+  /** The kind of each connection that it has, by name. */
+  readonly connections?: Readonly<Record<string, string>>
 }
 
 const rememberedDeclines = 1_024
@@ -36,11 +38,16 @@ export class AssignmentQueue {
   constructor(node: WorkerNode, options: PlacementOptions) {
     this.#node = node
     this.#options = options
-    this.placed = new PlacedAttempts(options.resources, node.clock, () => this.#tell())
+    this.placed = new PlacedAttempts(
+      options.resources,
+      node.clock,
+      () => this.#tell(),
+      Object.keys(options.connections ?? {}),
+    )
   }
 
   get offer(): WorkerOffer {
-    const { host, zone } = this.#options
+    const { host, zone, connections } = this.#options
     const { capacity, room, waiting, attemptIds } = this.placed
     const slots: WorkerOffer['slots'] = {}
     for (const operators of this.#operators) {
@@ -50,7 +57,7 @@ export class AssignmentQueue {
     }
     const since = this.#node.clock.now() - declineToldMs
     const declined = [...this.#declinedAt].filter(([, at]) => at > since).map(([id]) => id)
-    const offer = { host, zone, slots, attempts: attemptIds, declined }
+    const offer = { host, zone, slots, attempts: attemptIds, declined, ...(connections && { connections }) }
     if (capacity === null) return offer
     return { capacity: resourcesJson(capacity), room: resourcesJson({ ...room, labels: {} }), ...offer }
   }

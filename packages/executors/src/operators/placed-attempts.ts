@@ -38,6 +38,7 @@ const endsListed = { most: 64, forMs: 5_000 }
 export class PlacedAttempts {
   readonly capacity: Resources | null
   readonly #gpus: readonly string[]
+  readonly #connections: readonly string[]
   readonly #clock: Clock
   readonly #onChange: () => void
   readonly #line = new Map<string, Place>()
@@ -45,7 +46,13 @@ export class PlacedAttempts {
   readonly #endedAt = new RecentMap<string, Instant>(endsListed.most)
   readonly #sharedTurns = new Set<Slots>()
 
-  constructor(resources: WorkerResources | null, clock: Clock, onChange: () => void) {
+  constructor(
+    resources: WorkerResources | null,
+    clock: Clock,
+    onChange: () => void,
+    connections: readonly string[] = [],
+  ) {
+    this.#connections = connections
     this.#gpus = resources?.gpus ?? []
     this.capacity = resources === null ? null : { gpu: this.#gpus.length, ...resources }
     this.#clock = clock
@@ -71,7 +78,12 @@ export class PlacedAttempts {
   add(running: RunningAttempt, slots: Slots, waitMs: number): void {
     const demand = this.capacity === null ? noResources : (running.attempt.resources ?? noResources)
     const place = { running, slots, demand }
-    if (timesItFits(demand, this.capacity ?? noResources) > 0) this.#line.set(running.id, place)
+    // An assignment may be meant for an earlier worker of the same name, which had other connections.
+    const isConnected = (running.attempt.connectionNames ?? []).every((name) =>
+      this.#connections.includes(name),
+    )
+    if (isConnected && timesItFits(demand, this.capacity ?? noResources) > 0)
+      this.#line.set(running.id, place)
     const cancel = this.#clock.after(waitMs, () => slots.decline(running))
     running.cancelTimer = () => {
       cancel()

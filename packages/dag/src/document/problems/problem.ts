@@ -48,6 +48,7 @@ export const problemCodes = {
   unusable_notification: warning('A part of notify cannot be read, or names a target that does not exist.'),
   fixed_time_zone: warning('The time zone of the schedule, such as EST, has no daylight saving time.'),
   unknown_pool: warning('The document names a pool that is not defined, so no limit applies to it.'),
+  unknown_connection: warning('No live worker has the connection, so the operator will wait for one.'),
   failing_schedule: warning(
     'A schedule of the DAG cannot start this version, for lack of a data set or a value.',
   ),

@@ -8,14 +8,24 @@ const declaredForMs = 600_000
 
 const hasGpusOrLabels = ({ gpu, labels }: Resources): boolean => gpu > 0 || Object.keys(labels).length > 0
 
-/** Operators that ask the same executor for the same resources form a resource class. */
-export const resourceClassKey = ({ executor, resources }: PlanOperator): string =>
-  JSON.stringify([executor, resources])
+/** An operator, with the connections that it names in its run. */
+export interface Needs {
+  readonly operator: PlanOperator
+  readonly connections: readonly string[]
+}
+
+/** Operators that ask the same executor for the same resources and connections form a resource class. */
+export const resourceClassKey = ({ operator: { executor, resources }, connections }: Needs): string =>
+  JSON.stringify([executor, resources, ...connections])
+
+export const hasConnections = (offer: Offer, names: readonly string[]): boolean =>
+  names.every((name) => offer.connections.includes(name))
 
 /** What a worker said last about its room. */
 export interface Offer extends Site {
   readonly capacity: Resources | null
   readonly room: Amounts
+  readonly connections: readonly string[]
   readonly slots: ReadonlyMap<string, WorkerOffer['slots'][string]>
   readonly attempts: ReadonlySet<string>
   readonly declined: ReadonlySet<string>
@@ -54,6 +64,7 @@ export class Offers {
       zone,
       capacity: declared,
       room: room === undefined ? noResources : resourcesOfJson(room),
+      connections: Object.keys(offer.connections ?? {}),
       slots: new Map(Object.entries(slots)),
       attempts: new Set(offer.attempts),
       declined: new Set(offer.declined),
@@ -94,13 +105,17 @@ export class Offers {
   }
 
   /** Counts how many operators like this one the fleet runs at once. Returns null if only slots limit that. */
-  resourceClassOf(operator: PlanOperator): ResourceClass | null {
-    const { resources, executor } = operator
-    if (resources === undefined || !this.isDeclared(executor, resources)) return null
+  resourceClassOf(needs: Needs): ResourceClass | null {
+    const { resources, executor } = needs.operator
+    const demand = resources !== undefined && this.isDeclared(executor, resources) ? resources : null
+    if (demand === null && needs.connections.length === 0) return null
     let slots = 0
-    for (const offer of this.serving(executor))
-      slots += Math.min(timesItFits(resources, offer.capacity), offer.slots.get(executor)?.all ?? 0)
-    return { key: resourceClassKey(operator), slots }
+    for (const offer of this.serving(executor)) {
+      if (!hasConnections(offer, needs.connections)) continue
+      const fitting = demand === null ? Infinity : timesItFits(demand, offer.capacity)
+      slots += Math.min(fitting, offer.slots.get(executor)?.all ?? 0)
+    }
+    return { key: resourceClassKey(needs), slots }
   }
 
   /**

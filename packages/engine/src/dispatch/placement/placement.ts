@@ -2,7 +2,7 @@ import { chooseWorker, homeOf, localityWaitMs, type Instant } from '@celeriac/co
 import type { Pools } from '../pools/pools.ts'
 import { taskOf, type DispatchDeps, type PassOn, type ReadyAttempt } from '../ready-attempt.ts'
 import { Assignments } from './assignments.ts'
-import { resourceClassKey, type Offers } from './offers.ts'
+import { hasConnections, resourceClassKey, type Offers } from './offers.ts'
 import { PlacementQueues, type PlacementEntry } from './placement-queues.ts'
 
 const roundMs = 100
@@ -11,7 +11,8 @@ const sweepMs = 5_000
 const listenMs = 1_500
 
 /**
- * The place stage. It finds workers for the attempts that ask for resources or whose inputs a host holds.
+ * The place stage. It finds workers for the attempts that ask for resources or connections, or whose inputs a host
+ * holds.
  *
  *   queue ── chooseWorker ─┬─▶ assigned ─┬─▶ the worker leases and starts it
  *     ▲                    │             └─▶ declined, or the worker is gone ─┐
@@ -51,7 +52,7 @@ export class Placement {
 
   /** Keeps the attempts that need a certain worker, and returns those that belong in the shared queue. */
   place(attempts: readonly ReadyAttempt[]): readonly ReadyAttempt[] {
-    if (this.#offers.isEmpty && !attempts.some(asksForResources)) return attempts
+    if (this.#offers.isEmpty && !attempts.some(isDemanding)) return attempts
     return attempts.filter((attempt) => !this.#tryEnqueue(attempt))
   }
 
@@ -69,16 +70,16 @@ export class Placement {
   }
 
   #tryEnqueue(attempt: ReadyAttempt): boolean {
-    const { run, ordinal, operator, executor, attemptId } = attempt
-    if (!asksForResources(attempt) && this.#offers.isEmpty) return false
+    const { run, ordinal, connections, executor, attemptId } = attempt
+    if (!isDemanding(attempt) && this.#offers.isEmpty) return false
     const needsResources = this.#needsResources(attempt)
     if (asksForResources(attempt) && !needsResources) this.#warnOfUndeclared(attempt)
     if (this.#queues.has(attemptId) || this.#assignments.isOpen(attemptId)) return true
     // A job on a compute platform reads from the store, wherever its worker is.
     const home = executor === 'dc' ? null : homeOf(run, ordinal)
-    if (home === null && !needsResources) return false
+    if (home === null && !needsResources && connections.length === 0) return false
     const since = this.#deps.clock.now()
-    this.#queues.add({ ...attempt, resourceClass: resourceClassKey(operator), home, since, declines: 0 })
+    this.#queues.add({ ...attempt, resourceClass: resourceClassKey(attempt), home, since, declines: 0 })
     this.wake()
     return true
   }
@@ -117,11 +118,13 @@ export class Placement {
   /** Assigns the attempt, adds it to `shared`, or drops it. Returns false if it has to stay in its queue. */
   #tryPlace(entry: PlacementEntry, shared: ReadyAttempt[]): boolean {
     const { cache, clock } = this.#deps
-    const { runId, ordinal, attemptId, operator, resourceClass, home, since, declines } = entry
+    const { runId, ordinal, attemptId, operator, connections, resourceClass, home, since, declines } = entry
     // An attempt that its pool has taken back comes again with its next turn.
     if (taskOf(entry, cache)?.state !== 'ready' || this.#pools.holds(runId, ordinal)) return true
     entry.run = cache.get(runId)?.run ?? entry.run
-    const offers = this.#offers.serving(operator.executor)
+    const offers = this.#offers
+      .serving(operator.executor)
+      .filter((offer) => hasConnections(offer, connections))
     // The previous owner of the run may have assigned it.
     const holder = offers.find(({ attempts }) => attempts.has(attemptId))
     if (holder !== undefined) {
@@ -129,9 +132,10 @@ export class Placement {
       return true
     }
     const demand = this.#needsResources(entry) ? (operator.resources ?? null) : null
-    if (demand !== null && this.#assignments.isStalled(resourceClass)) return false
+    const isRestricted = connections.length > 0
+    if ((demand !== null || isRestricted) && this.#assignments.isStalled(resourceClass)) return false
     const levelWaitMs = home === null ? 0 : localityWaitMs(home.bytes, this.#assignments.usualMs(entry))
-    const request = { demand, home, levelWaitMs, waitedMs: clock.now() - since, declines }
+    const request = { demand, isRestricted, home, levelWaitMs, waitedMs: clock.now() - since, declines }
     const choice = chooseWorker(request, this.#assignments.candidates(offers, entry))
     if (choice.kind === 'assigned') this.#assignments.send(entry, choice)
     else if (choice.kind === 'shared') shared.push(entry)
@@ -143,7 +147,13 @@ export class Placement {
     if (this.#isNew || this.#warnedOfEntries.has(entry)) return
     this.#warnedOfEntries.add(entry)
     const { id, executor, resources } = entry.operator
-    const fields = { run_id: entry.runId, operator_id: id, executor, resources }
+    const fields = {
+      run_id: entry.runId,
+      operator_id: id,
+      executor,
+      resources,
+      connections: entry.connections,
+    }
     this.#deps.logger.warn(fields, 'the operator fits on no worker; it waits for one')
   }
 
@@ -156,3 +166,5 @@ export class Placement {
 }
 
 const asksForResources = ({ operator }: ReadyAttempt): boolean => operator.resources !== undefined
+const isDemanding = (attempt: ReadyAttempt): boolean =>
+  asksForResources(attempt) || attempt.connections.length > 0

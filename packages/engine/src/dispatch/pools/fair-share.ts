@@ -103,13 +103,13 @@ export class FairShare {
     return this.queues.meter.measure(this.queues.all().filter(canMove))
   }
 
-  #fitsNowhere({ operator }: PoolQueue): boolean {
-    return this.#capacity.offers.resourceClassOf(operator)?.slots === 0
+  #fitsNowhere(queue: PoolQueue): boolean {
+    return this.#capacity.offers.resourceClassOf(queue)?.slots === 0
   }
 
   #demandOf(queue: PoolQueue): Demand {
     const { pool, operator, entries } = queue
-    const resourceClass = this.#capacity.offers.resourceClassOf(operator)
+    const resourceClass = this.#capacity.offers.resourceClassOf(queue)
     const isBlocked = ({ since }: PoolEntry): boolean => this.#deps.clock.now() - since >= blockedMs
     return {
       executor: operator.executor,

@@ -18,7 +18,7 @@ function setup(slots: number, pools: readonly Pool[] = [], workers = 1) {
   const scheduler = (name: string, partitions = [0, 1, 2, 3, 4, 5, 6, 7]): FairShare => {
     const ownership = new Ownership()
     for (const partition of partitions) ownership.takeOver(partition, 1)
-    const resourceClassOf = ({ resources }) =>
+    const resourceClassOf = ({ operator: { resources } }) =>
       resources === undefined || fleet.fitting === null
         ? null
         : { key: JSON.stringify(resources), slots: fleet.fitting }
