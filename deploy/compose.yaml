@@ -71,6 +71,7 @@ services:
       # Said, not guessed: Node sees the CPUs of the machine, not the limit below.
       CELERIAC_CONCURRENCY: ${CELERIAC_CONCURRENCY:-4}
       CELERIAC_DRAIN_TIMEOUT_S: ${CELERIAC_DRAIN_TIMEOUT_S:-60}
+      CELERIAC_CONNECTIONS: ${CELERIAC_CONNECTIONS:-}
     volumes: ['data:/var/lib/celeriac']
     networks: [services] # no way out; operators that read from elsewhere need `entrance` too
     stop_grace_period: 90s # above the drain timeout, or Docker kills what is draining

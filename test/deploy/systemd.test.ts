@@ -31,7 +31,9 @@ test.runIf(hasSystemd).each(services)('systemd accepts the unit of the %s', (nam
 })
 
 test.each(services)('the unit and the secrets file of the %s set only what it reads', (name, schema) => {
-  const named = (read(`celeriac-${name}.service`) + read(`${name}.env.example`)).match(/CELERIAC_\w+/g)!
+  const named = (read(`celeriac-${name}.service`) + read(`${name}.env.example`)).match(
+    /CELERIAC_(?!CONNECTION_)\w+/g,
+  )!
   expect(Object.values(schema).map(({ env }) => env)).toEqual(expect.arrayContaining(named))
 })
 

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { environmentNames } from '@celeriac/runtime'
+import { environmentNames, isConnectionVariable } from '@celeriac/runtime'
 import { expect, test } from 'vitest'
 // @ts-expect-error a plain script, shared with `npm run docs:reference`
 import { renderReference } from '../../scripts/reference.mjs'
@@ -16,5 +16,5 @@ test("programs of one environment know each other's variables: none is called un
   const documented = pages['reference/configuration.md']?.match(/CELERIAC_[A-Z0-9_]+/g) ?? []
   expect(documented.length).toBeGreaterThan(20)
   const known: readonly string[] = environmentNames
-  expect(documented.filter((name) => !known.includes(name))).toEqual([])
+  expect(documented.filter((name) => !known.includes(name) && !isConnectionVariable(name))).toEqual([])
 })

@@ -2,6 +2,7 @@ import { platformsSetting } from '@celeriac/executors/platforms'
 import {
   httpPortSetting,
   integerSetting,
+  isConnectionVariable,
   listSetting,
   optionalSetting,
   pairsSetting,
@@ -13,8 +14,11 @@ import {
   type ConfigOf,
 } from '@celeriac/runtime'
 import { availableParallelism } from 'node:os'
+import { connectionsSetting } from './connections/connections-setting.ts'
 import { placementSettings } from './placement-settings.ts'
 import { plainTaskSettings } from './plain-task-settings.ts'
+
+export type { Connection } from './connections/connection-url.ts'
 
 /** RabbitMQ's `consumer_timeout`, unless its operator changed it. */
 const brokerTimeoutS = 1_800
@@ -43,6 +47,7 @@ export const workerConfigSchema = {
     description:
       'Compute platforms of the executor dc: kind=url, such as ray=http://head:8265, or JSON of the form {"name": {"kind", "url", "token"}}. Kinds: ray, spark, livy, spark-connect.',
   }),
+  connections: connectionsSetting,
   concurrency: setting({
     type: integerSetting({ min: 1, max: 1_024 }),
     env: 'CELERIAC_CONCURRENCY',
@@ -137,6 +142,7 @@ const withheldVariables = [
 export const inheritedEnvironment = (): Readonly<Record<string, string>> =>
   Object.fromEntries(
     Object.entries(process.env).filter(
-      (entry): entry is [string, string] => entry[1] !== undefined && !withheldVariables.includes(entry[0]),
+      (entry): entry is [string, string] =>
+        entry[1] !== undefined && !withheldVariables.includes(entry[0]) && !isConnectionVariable(entry[0]),
     ),
   )

@@ -1,5 +1,6 @@
 import { totalmem } from 'node:os'
 import type { Topology } from '@celeriac/broker'
+import { checkConnectionsCommand } from '@celeriac/contracts/messages'
 import type { Clock, Executor, JsonObject } from '@celeriac/core'
 import {
   createDcExecutor,
@@ -12,6 +13,8 @@ import {
 import { stopNoticeMs, systemClock, type Logger, type MetricsRegistry } from '@celeriac/runtime'
 import type { TaskWorkerOptions } from '@celeriac/tasks'
 import type { WorkerConfig } from './config.ts'
+import { checkConnections } from './connections/check-connections.ts'
+import { withConnections } from './connections/with-connections.ts'
 import { logLimitsOf, type LogSettings } from './log-limits.ts'
 import { pythonCommand } from './python-command.ts'
 import { executorsByQueue } from './worker-executors.ts'
@@ -21,7 +24,7 @@ export type OperatorSettings = Pick<
   'executor' | 'concurrency' | 'python' | 'algorithmsDir' | 'taskMemoryMib' | 'maxTasksPerChild'
 > &
   Partial<LogSettings> &
-  Partial<Pick<WorkerConfig, 'maxMemoryPerChildMib'>> &
+  Partial<Pick<WorkerConfig, 'maxMemoryPerChildMib' | 'connections'>> &
   Partial<
     Pick<WorkerConfig, 'artifactUrl' | 'dataDir' | 'predictProcesses' | 'predictMemoryMib' | 'platforms'>
   >
@@ -32,6 +35,8 @@ export interface OperatorExecutors {
   readonly predict: NonNullable<TaskWorkerOptions['predict']> | null
   /** The Python pool of operators; null where `local` is not served: it is not started then. */
   readonly pool: LocalExecutor | null
+  /** Commands of remote control that need Python. */
+  readonly commands?: TaskWorkerOptions['commands']
 }
 
 const none: OperatorExecutors = { byQueue: new Map(), predict: null, pool: null }
@@ -81,12 +86,13 @@ export async function operatorExecutors(
         memoryBytes: taskMemoryMib === null ? null : taskMemoryMib * 1_048_576,
       },
     })
-  const local = poolOf('local')
+  const connections = settings.connections ?? {}
+  const local = withConnections(poolOf('local'), connections)
   const { platforms = null } = settings
   // Also without platforms, so that every worker exposes the same series.
   const dc = createDcExecutor({
     platforms: platforms ?? [],
-    createPool: () => poolOf('dc'),
+    createPool: () => withConnections(poolOf('dc'), connections),
     python,
     logger,
     clock,
@@ -117,7 +123,10 @@ export async function operatorExecutors(
   const predict = served.includes('predict')
     ? { queue: topology.executorQueue('predict'), runtime: server, prefetch: predictPrefetch }
     : null
-  return { byQueue, predict, pool: served.includes('local') ? local : null }
+  const commands = {
+    [checkConnectionsCommand]: (given: JsonObject) => checkConnections(given, connections, python),
+  }
+  return { byQueue, predict, commands, pool: served.includes('local') ? local : null }
 }
 
 /** By default only growth counts, or an algorithm that keeps a large model on purpose would load it for every attempt. */

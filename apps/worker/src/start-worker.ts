@@ -108,7 +108,7 @@ export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
           onChange: (why) => worker.setBlocked(why),
         })
   const worker = createTaskWorker({
-    ...(storeGuard === null ? {} : { commands: storeGuard.commands }),
+    commands: { ...storeGuard?.commands, ...operators.commands },
     broker,
     topology,
     executors: operators.byQueue,

@@ -4,7 +4,7 @@ import type { TaskWorkerOptions } from '@celeriac/tasks'
 import { access, constants, mkdir, stat } from 'node:fs/promises'
 import { availableParallelism, hostname, totalmem } from 'node:os'
 import path from 'node:path'
-import { inheritedEnvironment } from './config.ts'
+import { inheritedEnvironment, type WorkerConfig } from './config.ts'
 import { configFault } from './config-fault.ts'
 import { gpusOf, placementSettings, type PlacementSettings } from './placement-settings.ts'
 
@@ -16,21 +16,28 @@ export interface WorkerPlacement {
   readonly host: JsonObject
 }
 
-/** Returns null for a worker that declares nothing and keeps no copies. Rejects with CONFIG_INVALID. */
+/** Returns null for a worker that declares nothing and has no copies or connections. Rejects with CONFIG_INVALID. */
 export async function placementOf(
-  settings: Partial<PlacementSettings>,
+  settings: Partial<PlacementSettings & Pick<WorkerConfig, 'connections'>>,
   worker: string,
 ): Promise<WorkerPlacement | null> {
   const { localDir = null, localDirSize = placementSettings.localDirSize.default, zone = null } = settings
   const resources = resourcesOf(settings)
-  if (resources === null && localDir === null && zone === null) return null
+  const kinds = Object.entries(settings.connections ?? {}).map(([name, { kind }]) => [name, kind] as const)
+  if (resources === null && localDir === null && zone === null && kinds.length === 0) return null
   const host = settings.localHost ?? hostname()
   const copies = localDir && {
     directory: await copiesDirectory(localDir),
     most_bytes: (memoryMibOf(localDirSize) ?? 0) * 2 ** 20,
     site: { worker, host, zone },
   }
-  return { options: { host, zone, resources }, host: { copies, shares_gpus: Boolean(settings.gpus) } }
+  const options = {
+    host,
+    zone,
+    resources,
+    ...(kinds.length > 0 && { connections: Object.fromEntries(kinds) }),
+  }
+  return { options, host: { copies, shares_gpus: Boolean(settings.gpus) } }
 }
 
 function resourcesOf({

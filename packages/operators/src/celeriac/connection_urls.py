@@ -35,6 +35,8 @@ def read_definition(text: str) -> tuple[str, str, dict[str, str]]:
     kind = "http" if scheme.startswith("http") else scheme
     if headers and kind != "http":
         raise ValueError("has a token or headers, which only HTTP connections take")
+    if any(not re.fullmatch(r"[\w-]+", name) or re.search("[^ -~]", value) for name, value in headers.items()):
+        raise ValueError("has a token or header that HTTP cannot send, such as one with a line break")
     url = _sqlite_url(match[3], is_jdbc=bool(match[1])) if kind == "sqlite" else _server_url(scheme, match[3], given)
     return kind, url, headers
 

@@ -3,7 +3,7 @@ import { nearestName } from '@celeriac/dag/names'
 import { type ConfigOf, type ConfigSchema, fileKeyOf, flagOf, type Setting } from './config-schema.ts'
 import { hidePasswords } from './redaction.ts'
 import { environmentNames } from './environment-names.ts'
-import { readVariable, secretFileVariables } from './secret-variables.ts'
+import { isConnectionVariable, readVariable, secretFileVariables } from './secret-variables.ts'
 
 export type ConfigOrigin = 'flag' | 'environment' | 'file' | 'default'
 
@@ -55,6 +55,16 @@ function find(name: string, definition: Setting<unknown>, sources: ConfigSources
   return 'default' in definition ? { origin: 'default', place: 'default', value: definition.default } : null
 }
 
+function findEntries({ entryPrefix }: Setting<unknown>, env: NonNullable<ConfigSources['env']>): Found[] {
+  if (entryPrefix === undefined) return []
+  const given = Object.keys(env).filter((name) => name.startsWith(entryPrefix) && isGiven(env[name]))
+  return given.toSorted().map((place) => {
+    const variable = place.replace(/_FILE$/, '')
+    const key = variable.slice(entryPrefix.length).toLowerCase()
+    return { origin: 'environment', place, value: { [key]: readVariable(env, variable) } }
+  })
+}
+
 /**
  * Reads the settings: flag before environment before file before default.
  * Throws CONFIG_INVALID with every fault in `details.problems`.
@@ -84,6 +94,12 @@ export function loadConfig<const S extends ConfigSchema>(schema: S, sources: Con
     }
     values[name] = parsed === null ? found.value : parsed.data
     origins[name] = found.origin
+    for (const entry of findEntries(definition, sources.env ?? {})) {
+      const { data, error } = definition.type.safeParse(entry.value)
+      if (error === undefined) values[name] = Object.assign({}, values[name], data)
+      else
+        faults.push({ setting: name, source: entry.place, message: faultOf(definition, entry, error.issues) })
+    }
   }
   if (faults.length > 0) {
     throw new AppError('CONFIG_INVALID', 'the configuration is invalid', { details: { problems: faults } })
@@ -127,7 +143,7 @@ function unknownVariables(
     ...secretFileVariables,
   ])
   return Object.keys(env)
-    .filter((name) => name.startsWith('CELERIAC_') && !known.has(name))
+    .filter((name) => name.startsWith('CELERIAC_') && !known.has(name) && !isConnectionVariable(name))
     .toSorted()
     .map((name) => {
       const nearest = nearestName(name, [...known])

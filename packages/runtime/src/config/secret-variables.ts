@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { AppError, messageOf } from '@celeriac/core'
+import { AppError, connectionPrefix, messageOf } from '@celeriac/core'
 
 type Environment = Readonly<Record<string, string | undefined>>
 
@@ -7,6 +7,7 @@ type Environment = Readonly<Record<string, string | undefined>>
 export const secretVariables: readonly string[] = [
   'CELERIAC_AMQP_URL',
   'CELERIAC_API_TOKEN',
+  'CELERIAC_CONNECTIONS',
   'CELERIAC_DATABASE_URL',
   'CELERIAC_NOTIFY_TARGETS',
   'CELERIAC_PLATFORMS',
@@ -16,6 +17,9 @@ export const secretVariables: readonly string[] = [
 
 export const secretFileVariables: readonly string[] = secretVariables.map((name) => `${name}_FILE`)
 
+/** These hold secrets too, and also have a `_FILE` form. */
+export const isConnectionVariable = (name: string): boolean => name.startsWith(connectionPrefix)
+
 /**
  * Reads an environment variable. A secret can also come from the file that `NAME_FILE` names, which is how Docker,
  * Kubernetes and systemd pass secrets.
@@ -23,7 +27,7 @@ export const secretFileVariables: readonly string[] = secretVariables.map((name)
  */
 export function readVariable(env: Environment, name: string): string | undefined {
   const source = `${name}_FILE`
-  const path = secretVariables.includes(name) ? env[source] : undefined
+  const path = secretVariables.includes(name) || isConnectionVariable(name) ? env[source] : undefined
   if (path === undefined || path === '') return env[name]
   const invalid = (message: string): AppError =>
     new AppError('CONFIG_INVALID', `${source} cannot be used`, {

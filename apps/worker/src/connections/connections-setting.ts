@@ -1,0 +1,64 @@
+import { connectionNameForm, connectionPrefix, isConnectionName } from '@celeriac/core'
+import { optionalSetting } from '@celeriac/runtime'
+import { z } from 'zod'
+import { InvalidConnection, readConnection, type Connection } from './connection-url.ts'
+
+export type Connections = Readonly<Record<string, Connection>>
+
+const text = z.string().optional()
+const definitionSchema = z.union([
+  z.string().transform((url) => ({ url })),
+  z.strictObject({
+    url: z.string(),
+    user: text,
+    password: text,
+    token: text,
+    headers: z.record(z.string(), z.string()).optional(),
+  }),
+])
+
+/** The parser's error is dropped, because it quotes the text. */
+function parseIfJson(given: unknown): unknown {
+  if (typeof given !== 'string' || !given.trimStart().startsWith('{')) return given
+  try {
+    return JSON.parse(given)
+  } catch {
+    return undefined
+  }
+}
+
+function readDefinition(given: unknown): Connection {
+  const { data } = definitionSchema.safeParse(parseIfJson(given))
+  if (data !== undefined) return readConnection(data)
+  throw new InvalidConnection(
+    'must be a URL, or JSON with "url" and any of "user", "password", "token" and "headers"',
+  )
+}
+
+const connectionsSchema = z
+  .preprocess(
+    parseIfJson,
+    z.record(z.string(), z.unknown(), { error: 'must be JSON of the form {"name": "url"}' }),
+  )
+  .transform((given, context): Connections => {
+    const connections: Record<string, Connection> = {}
+    for (const [name, definition] of Object.entries(given)) {
+      try {
+        if (isConnectionName(name)) connections[name.toLowerCase()] = readDefinition(definition)
+        else context.addIssue(`the name of a connection must have ${connectionNameForm}`)
+      } catch (error) {
+        if (!(error instanceof InvalidConnection)) throw error
+        context.addIssue(`the connection ${name} ${error.message}`)
+      }
+    }
+    return connections
+  })
+
+export const connectionsSetting = optionalSetting<Connections>({
+  type: connectionsSchema,
+  env: 'CELERIAC_CONNECTIONS',
+  entryPrefix: connectionPrefix,
+  secret: true,
+  description:
+    'Databases and HTTP servers that operators can name, as JSON of the form {"name": "url"}. A variable such as CELERIAC_CONNECTION_SHOP sets one of them.',
+})
