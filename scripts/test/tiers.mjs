@@ -80,6 +80,7 @@ export const tiers = {
     // End-to-end and Celery tests beyond the few that are quick.
     'calling-celery.interop.ts',
     'celery-worker.interop.ts',
+    'connections.e2e.ts',
     'failures.e2e.ts',
     'inference.interop.ts',
     'malformed-messages.e2e.ts',

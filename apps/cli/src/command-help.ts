@@ -217,6 +217,12 @@ export const commandHelp: Readonly<Record<string, CommandHelp>> = {
   'task logs': { group: runs, examples: [`celeriac task logs ${exampleRun} -f --stage train`] },
   workers: { group: fleet, examples: ['celeriac workers'] },
   queues: { group: fleet, examples: ['celeriac queues --json'] },
+  connections: { group: fleet, examples: ['celeriac connections list'] },
+  'connections list': { group: fleet, examples: ['celeriac connections list --json'] },
+  'connections check': {
+    group: fleet,
+    examples: ['celeriac connections check', 'celeriac connections check shop --timeout 30'],
+  },
   backup: { group: services, examples: ['celeriac backup /backups/monday'] },
   restore: { group: services, examples: ['celeriac restore /backups/monday'] },
   pools: { group: services, examples: ['celeriac pools list'] },

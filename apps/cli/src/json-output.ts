@@ -111,6 +111,8 @@ export const jsonOutputs = {
   'task logs': { form: 'lines', schema: local.logLineSchema },
   workers: document(api.workerListSchema),
   queues: document(api.queueListSchema),
+  'connections list': document(api.connectionListSchema),
+  'connections check': document(api.connectionCheckSchema, 'Also printed when a check fails (exit code 1).'),
   'pools list': document(api.poolListSchema),
   'pools set': document(api.poolSchema),
   'pools remove': document(api.poolSchema, 'The pool with its default settings.'),

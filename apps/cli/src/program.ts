@@ -12,6 +12,7 @@ import { contextCommands } from './commands/contexts.ts'
 import { dagCommands } from './commands/dags.ts'
 import { datasetCommands } from './commands/datasets.ts'
 import { explainCommand } from './commands/explain.ts'
+import { connectionCommands } from './commands/connections.ts'
 import { fleetCommands } from './commands/fleet.ts'
 import { initCommand } from './commands/init.ts'
 import { loginCommands } from './commands/login.ts'
@@ -53,6 +54,7 @@ const clientCommands = [
   batchPredictCommand,
   taskCommand,
   fleetCommands,
+  connectionCommands,
   poolCommands,
   retentionCommand,
   notificationCommands,

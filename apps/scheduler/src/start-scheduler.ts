@@ -43,6 +43,7 @@ import { hostname } from 'node:os'
 import { Accounts } from './accounts/accounts.ts'
 import { accountMetricTable } from './accounts/metrics.ts'
 import { OldTokens } from './accounts/old-tokens.ts'
+import { listConnections } from './fleet/connections.ts'
 import { StoreAnnouncer } from './fleet/store-announcer.ts'
 import { Housekeeper } from './housekeeping/housekeeper.ts'
 import { retentionMetricTable } from './housekeeping/retention-metrics.ts'
@@ -202,7 +203,8 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
   const times = defaultHttpTimes
   const http = { clock, newId, logger: logger.child({ component: 'http' }) }
   const changing = { ...http, store, broker, topology }
-  const submitting = { ...changing, algorithms, documents, admission }
+  const connectionNames = (): string[] => listConnections(workers.live()).map(({ name }) => name)
+  const submitting = { ...changing, algorithms, documents, connectionNames, admission }
   const predictionCounts = new PredictionCounts(predictions.gateway, clock)
   const predicting = { ...http, predictions: predictionCounts }
   const readiness = (): Promise<Readiness> =>
@@ -211,7 +213,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
   const api = createApi(
     { ...pipeline, observeRequest: httpMeter(metrics) },
     {
-      dags: { store, algorithms, documents },
+      dags: { store, algorithms, documents, connectionNames },
       runs: { ...submitting, artifacts },
       explain: {
         ...changing,
@@ -248,7 +250,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
         version,
         invocationsModel: invocationsModel === null ? null : parseModelSetting(invocationsModel),
       },
-      fleet: { broker, topology, servedPartitions, workers: () => workers.live() },
+      fleet: { ...changing, clock: systemClock, servedPartitions, workers: () => workers.live() },
       retention: { retention },
       notifications: { store, notifier },
       accounts: { store, accounts, version, isBehindProxy },

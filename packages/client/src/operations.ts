@@ -111,6 +111,8 @@ export const operations = {
     { body: 'mlflowBody', text: 'text/csv', query: 'predictQuery' },
   ],
   listWorkers: ['GET /workers', 'workerList'],
+  listConnections: ['GET /connections', 'connectionList'],
+  checkConnections: ['POST /connections/check', 'connectionCheck', { query: 'connectionCheckQuery' }],
   listQueues: ['GET /queues', 'queueList'],
   getRetention: ['GET /retention', 'retention'],
   previewRetention: ['GET /retention/preview', 'retentionPreview'],

@@ -18,6 +18,7 @@ export {
   modelStateView,
   modelView,
 } from './models/views.ts'
+export { checkConnectionUses, type ConnectionDeps } from './dags/unknown-connections.ts'
 export { readFairSchedulerFile } from './pools/fair-scheduler-file.ts'
 export { poolMetricTable, reportPools } from './pools/metrics.ts'
 export { PoolCatalog } from './pools/pool-catalog.ts'

@@ -14,7 +14,9 @@ import {
 import type { Store } from '@celeriac/core'
 import { columnsAfter, type OperatorTrails, type AlgorithmCatalog } from '@celeriac/dag'
 import {
+  checkConnectionUses,
   checkPools,
+  type ConnectionDeps,
   findDag,
   registerDocument,
   dagSummaryView,
@@ -32,7 +34,7 @@ import { dagParams, dagVersionParams } from '../http/path-params.ts'
 
 const location = 'The DAG version'
 
-export interface DagDeps {
+export interface DagDeps extends ConnectionDeps {
   readonly store: Store
   readonly algorithms: AlgorithmCatalog
   readonly documents: DocumentChecks
@@ -90,8 +92,12 @@ export const dagRoutes: readonly Route<DagDeps>[] = [
     },
     errors: ['LIMIT_DOCUMENTS'],
     async handle({ body }, deps) {
-      const { poolUses = [], ...verdict } = await deps.documents.do('validate', body)
-      const problems = [...verdict.problems, ...(await checkPools(poolUses, deps.store))]
+      const { poolUses = [], connectionUses = [], ...verdict } = await deps.documents.do('validate', body)
+      const problems = [
+        ...verdict.problems,
+        ...(await checkPools(poolUses, deps.store)),
+        ...checkConnectionUses(connectionUses, deps),
+      ]
       return { status: 200, body: { ...verdict, problems } }
     },
   }),

@@ -1,13 +1,24 @@
-import { queueNames, type Topology } from '@celeriac/broker'
-import { queueListSchema, workerListSchema, type WorkerOffer, type WorkerView } from '@celeriac/contracts'
-import type { Broker } from '@celeriac/core'
+import { queueNames } from '@celeriac/broker'
+import {
+  connectionCheckQuerySchema,
+  connectionCheckSchema,
+  connectionListSchema,
+  queueListSchema,
+  workerListSchema,
+  type WorkerOffer,
+  type WorkerView,
+} from '@celeriac/contracts'
 import type { WorkerInfo } from '@celeriac/engine'
 import { isoOf } from '@celeriac/runtime'
 import { defineRoute, type Route } from '../http/route.ts'
+import {
+  checkConnections,
+  listConnections,
+  requireConnection,
+  type ConnectionCheckDeps,
+} from './connections.ts'
 
-export interface FleetDeps {
-  readonly broker: Broker
-  readonly topology: Topology
+export interface FleetDeps extends ConnectionCheckDeps {
   readonly workers: () => readonly WorkerInfo[]
   readonly servedPartitions: () => readonly number[]
 }
@@ -38,6 +49,38 @@ export const fleetRoutes: readonly Route<FleetDeps>[] = [
       return { status: 200, body: { items: depths.map((depth) => ({ ...depth })) } }
     },
   }),
+  defineRoute({
+    method: 'get',
+    path: '/api/v1/connections',
+    operationId: 'listConnections',
+    tag: 'fleet',
+    summary: 'Lists the connections of the live workers, without their addresses and secrets.',
+    access: 'viewer',
+    answers: { 200: { description: 'All connections', schema: connectionListSchema } },
+    errors: [],
+    handle: (_input, { workers }) => ({ status: 200, body: { items: listConnections(workers()) } }),
+  }),
+  defineRoute({
+    method: 'post',
+    path: '/api/v1/connections/check',
+    operationId: 'checkConnections',
+    tag: 'fleet',
+    summary: 'Tries each connection from every worker that has it, and waits for the results.',
+    access: 'editor',
+    audit: {
+      action: 'connection.check',
+      target: (_params, answer) =>
+        [...new Set(connectionCheckSchema.parse(answer).items.map(({ name }) => name))].join(','),
+    },
+    query: connectionCheckQuerySchema,
+    answers: { 200: { description: 'A result per connection and worker', schema: connectionCheckSchema } },
+    errors: ['NOT_FOUND_CONNECTION', 'BROKER_UNAVAILABLE'],
+    async handle({ query: { name, timeout_s: timeoutS } }, deps) {
+      const all = listConnections(deps.workers())
+      const chosen = name === undefined ? all : requireConnection(all, name)
+      return { status: 200, body: { items: await checkConnections(chosen, timeoutS, deps) } }
+    },
+  }),
 ]
 
 const offerView = ({ host, zone, capacity, room }: WorkerOffer): WorkerView['offer'] => ({
@@ -62,5 +105,8 @@ const workerView = (worker: WorkerInfo): WorkerView => ({
   software: worker.software,
   paused: worker.paused,
   offer: worker.offer && offerView(worker.offer),
+  connections:
+    worker.offer?.connections &&
+    Object.entries(worker.offer.connections).map(([name, kind]) => ({ name, kind })),
   last_seen_at: isoOf(worker.lastSeenAt),
 })

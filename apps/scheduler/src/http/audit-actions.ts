@@ -31,6 +31,7 @@ export const auditActions = {
   'model.restore': 'an archived version of a model was restored',
   'model.load': 'predict workers were asked to load a model',
   'model.unload': 'predict workers were asked to drop a model from memory',
+  'connection.check': 'workers were asked to try their connections',
   'notify.test': 'a test message was sent to a target',
   'notify.resend': 'a notification was resent manually',
   'iris.create': 'a row was added to the iris table',

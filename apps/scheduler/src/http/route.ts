@@ -73,7 +73,7 @@ export const routeTags = {
   algorithms: 'Available algorithms: manifests with ports and parameters.',
   models: 'Deployed model versions, and synchronous predictions.',
   inference: 'The same predictions through the Open Inference Protocol V2 and MLflow’s scoring protocol.',
-  fleet: 'Workers and queues as they are now.',
+  fleet: 'Workers, their connections and the queues as they are now.',
   accounts: 'Users, logins, API tokens, and the audit log.',
   notifications: 'Webhook, e-mail and task notifications about runs, and their targets.',
   articles:

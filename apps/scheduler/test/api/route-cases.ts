@@ -345,6 +345,8 @@ export const routeCases: Readonly<Record<string, RouteCase>> = {
     bad: [...notJsonOf(262_144), ['nothing to change', 400, json('{}')]],
   },
   listAudit: { good: () => ({ path: '/api/v1/audit?limit=1', status: 200 }) },
+  listConnections: { good: () => ({ path: '/api/v1/connections', status: 200 }) },
+  checkConnections: { good: () => ({ path: '/api/v1/connections/check', status: 200 }) },
   listQueues: { good: () => ({ path: '/api/v1/queues', status: 200 }) },
   ...inferenceRouteCases,
   ...irisRouteCases,

@@ -4,6 +4,7 @@ import type { JsonValue } from '@celeriac/core'
 import { useTranslation } from 'react-i18next'
 import type { ColumnChoice } from './columns-at.ts'
 import { ColumnsField } from './columns-field.tsx'
+import { ConnectionInput } from './connection-input.tsx'
 import { FieldFrame, type ControlNames, type FieldFault } from './field-frame.tsx'
 import styles from './forms.module.css'
 import {
@@ -82,6 +83,7 @@ function Control(props: ControlProps) {
     onChange: change,
     show: (given: JsonValue) => (given === null ? (standard === null ? '' : 'null') : showValue(given)),
   }
+  if (spec['x-connection'] === true) return <ConnectionInput {...text} />
   const emptyMeans = (given: string): boolean => given.trim() === ''
   switch (kind) {
     case 'switch':

@@ -20,6 +20,8 @@ const offerSchema = z.object({
     .describe('Resources that are neither in use nor reserved for a waiting operator.'),
 })
 
+const connectionKind = z.string().describe('`postgresql`, `mysql`, `sqlite` or `http`.')
+
 export const workerSchema = named(
   'Worker',
   z.object({
@@ -39,12 +41,46 @@ export const workerSchema = named(
       ),
     offer: offerSchema
       .optional()
-      .describe('Absent unless it declares resources, a zone or a local directory.'),
+      .describe('Absent unless it declares resources, a zone, a local directory or connections.'),
+    connections: z
+      .array(z.object({ name: z.string(), kind: connectionKind }))
+      .optional()
+      .describe('Absent if it has none.'),
     last_seen_at: instantSchema,
   }),
 )
 export type WorkerView = z.output<typeof workerSchema>
 export const workerListSchema = named('WorkerList', z.object({ items: z.array(workerSchema) }))
+
+export const connectionListSchema = named(
+  'ConnectionList',
+  z.object({
+    items: z
+      .array(z.object({ name: z.string(), kind: connectionKind, workers: z.array(z.string()) }))
+      .describe('A name is listed once for each kind that workers give it.'),
+  }),
+)
+export type ConnectionView = z.output<typeof connectionListSchema>['items'][number]
+
+export const connectionCheckQuerySchema = z.strictObject({
+  name: z.string().min(1).max(255).optional().describe('The connection to check; default: all.'),
+  timeout_s: z.coerce.number().int().min(1).max(60).default(10).describe('Seconds to wait for each server.'),
+})
+export const connectionCheckSchema = named(
+  'ConnectionCheck',
+  z.object({
+    items: z.array(
+      z.object({
+        name: z.string(),
+        kind: connectionKind,
+        worker: z.string(),
+        ok: z.boolean(),
+        message: z.string().describe('What the server answered, or why it could not be reached.'),
+      }),
+    ),
+  }),
+)
+export type ConnectionCheckView = z.output<typeof connectionCheckSchema>['items'][number]
 
 export const queueListSchema = named(
   'QueueList',

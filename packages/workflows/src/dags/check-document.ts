@@ -15,6 +15,7 @@ import { fieldProblem } from '@celeriac/runtime/http'
 import { createHash } from 'node:crypto'
 import { poolUsesOf, type PoolUse } from '../pools/unknown-pools.ts'
 import { problemView, readSentDocument, type SentDocument } from './sent-document.ts'
+import { connectionUsesOf, type ConnectionUse } from './unknown-connections.ts'
 
 /** What a verdict depends on, besides the document. */
 export interface DocumentRules {
@@ -68,17 +69,22 @@ export function checkDocument(
   }
 }
 
-/** The verdict, and the pools that the caller still has to look up. Throws VALIDATION_BODY_INVALID. */
+/** The verdict, and the pools and connections that the caller still has to look up. Throws VALIDATION_BODY_INVALID. */
 export function validateDocument(
   sent: SentDocument,
   givenName: string | undefined,
   rules: DocumentRules,
-): ValidationView & { readonly poolUses?: readonly PoolUse[] } {
+): ValidationView & {
+  readonly poolUses?: readonly PoolUse[]
+  readonly connectionUses?: readonly ConnectionUse[]
+} {
   try {
     const { source, name, parsed } = parse(sent, givenName, rules)
     const poolUses = poolUsesOf(parsed.plan)
+    const connectionUses = connectionUsesOf(parsed.plan)
     return {
       ...(poolUses.length > 0 && { poolUses }),
+      ...(connectionUses.length > 0 && { connectionUses }),
       valid: true,
       name: name ?? nameByHash(hashOf(source)),
       operator_count: parsed.plan.operators.length,

@@ -13,6 +13,7 @@ import { checkNextFirings, followsNewest } from '../schedules/dag-schedules.ts'
 import { settingsAt } from '../schedules/schedule-times.ts'
 import type { DocumentChecks } from './document-work.ts'
 import { sentText, type SentDocument } from './sent-document.ts'
+import { checkConnectionUses, connectionUsesOf, type ConnectionDeps } from './unknown-connections.ts'
 
 export interface RegisteredDocument extends RegisteredDag {
   readonly operatorCount: number
@@ -36,7 +37,11 @@ type RegisterOptions = Pick<NewDag, 'isMade' | 'isDraft' | 'idempotencyKey'> & {
 export async function registerDocument(
   document: SentDocument | string,
   name: string | undefined,
-  deps: { readonly store: Store; readonly algorithms: AlgorithmCatalog; readonly documents: DocumentChecks },
+  deps: ConnectionDeps & {
+    readonly store: Store
+    readonly algorithms: AlgorithmCatalog
+    readonly documents: DocumentChecks
+  },
   { isMade = false, isDraft = false, idempotencyKey = null, baseVersion }: RegisterOptions = {},
 ): Promise<RegisteredDocument> {
   const { store } = deps
@@ -67,6 +72,7 @@ export async function registerDocument(
     warnings: [
       ...warnings,
       ...(await checkPools(poolUsesOf(version.plan), store)),
+      ...checkConnectionUses(connectionUsesOf(version.plan), deps),
       ...(await checkNextFirings(following, deps)),
     ],
     changedSchedules: replacedVersion === undefined ? [] : following.map((each) => each.name),

@@ -374,6 +374,10 @@ export const schemaExamples: Readonly<Record<string, unknown>> = {
   ...notificationExamples,
   RetentionStarted: { status: 'started' },
   WorkerList: { items: [worker] },
+  ConnectionList: { items: [{ name: 'shop', kind: 'postgresql', workers: [worker.name] }] },
+  ConnectionCheck: {
+    items: [{ name: 'shop', kind: 'postgresql', worker: worker.name, ok: true, message: 'PostgreSQL 16.4' }],
+  },
   QueueList: { items: [{ queue: 'celeriac.local', messages: 3, consumers: 2 }] },
   Health: { status: 'ok', version: '0.1.0' },
   Readiness: { ready: true, checks: { database: 'ok', broker: 'ok' } },

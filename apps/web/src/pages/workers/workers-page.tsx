@@ -34,6 +34,11 @@ export function WorkersPage() {
               { title: t('workers.load'), cell: (worker) => <Load {...worker} /> },
               { title: t('workers.processed'), align: 'end', cell: ({ processed }) => processed ?? '–' },
               { title: t('workers.queues'), cell: ({ queues: names }) => names.join(', ') },
+              {
+                title: t('workers.connections'),
+                cell: ({ connections }) =>
+                  connections?.map(({ name, kind }) => `${name} (${kind})`).join(', ') ?? '–',
+              },
               { title: t('workers.software'), cell: ({ software }) => software ?? '–' },
               { title: t('workers.seen'), cell: ({ last_seen_at: seen }) => <When at={seen} /> },
             ]}
