@@ -49,3 +49,11 @@ def test_an_imported_version_can_only_predict(workspace: Workspace) -> None:
 def test_a_model_that_could_not_be_resolved_fails_the_operator(workspace: Workspace) -> None:
     with pytest.raises(InvalidInput, match='"m/2" was archived when this run was created'):
         workspace.run("algo_local_load_model", {"model": "m/2"}, datasets={"model:m/2": {"problem": "was archived"}})
+
+
+def test_only_a_version_that_does_not_exist_can_be_skipped(workspace: Workspace) -> None:
+    params = {"model": "m@champion", "if_missing": "skip"}
+    result = workspace.run("algo_local_load_model", params, datasets={"model:m@champion": {"problem": "did not exist"}})
+    assert "did not exist" in result.raw["skipped"]
+    with pytest.raises(InvalidInput, match="was archived"):
+        workspace.run("algo_local_load_model", params, datasets={"model:m@champion": {"problem": "was archived"}})

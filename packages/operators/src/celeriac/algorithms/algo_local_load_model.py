@@ -13,6 +13,8 @@ def run(ctx: Context) -> None:
     pin = ctx.datasets.get(f"model:{reference}")
     if pin is None:
         raise ctx.invalid("model", "must be known when the run is created; use a constant or a parameter of the DAG")
+    if pin.get("problem") == "did not exist" and ctx.params["if_missing"] == "skip":
+        ctx.skip(f'the model "{reference}" did not exist when this run was created')
     if "problem" in pin:
         raise InvalidInput(
             f'the model "{reference}" {pin["problem"]} when this run was created; '
