@@ -1,3 +1,4 @@
+import { codeRoles } from '@celeriac/core'
 import {
   booleanSetting,
   choiceSetting,
@@ -62,6 +63,13 @@ export const schedulerConfigSchema = {
     env: 'CELERIAC_REGISTRATION_ROLE',
     default: 'viewer',
     description: 'Role of self-registered users. An editor may also change data, train and run DAGs.',
+  }),
+  codeRole: setting({
+    type: choiceSetting(codeRoles),
+    env: 'CELERIAC_CODE_ROLE',
+    default: 'admin',
+    description:
+      'The least role that may submit code: Python steps, their bundles, and model files whose loading runs code. `none`: nobody. Registered DAGs keep running.',
   }),
   compatDoubleJson: setting({
     type: booleanSetting(),

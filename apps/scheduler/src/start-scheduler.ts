@@ -1,6 +1,6 @@
 import { pathOf, type ArtifactLayout, withResolvedReferences } from '@celeriac/artifacts'
 import { measureBroker, type Topology } from '@celeriac/broker'
-import type { Broker, Role, Store } from '@celeriac/core'
+import type { Broker, CodeRole, Role, Store } from '@celeriac/core'
 import type { AlgorithmCatalog } from '@celeriac/dag'
 import {
   Engine,
@@ -85,6 +85,8 @@ export interface SchedulerParts {
   readonly isRegistrationOpen: boolean
   /** Role of those who do. */
   readonly registeredRole: Role
+  /** The least role that may submit code. Default: admin. */
+  readonly codeRole?: CodeRole
   /** Whether train and predict of the articles' system answer JSON inside of JSON. */
   readonly isArticlesJsonDouble: boolean
   /** Origins whose pages may use the API, or `*`. */
@@ -200,6 +202,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
     metrics: metrics.register(accountMetricTable),
   })
   const { algorithms, artifacts, version, corsOrigins, isBehindProxy, invocationsModel = null } = parts
+  const coding = { artifacts, accounts, codeRole: parts.codeRole ?? 'admin' }
   const times = defaultHttpTimes
   const http = { clock, newId, logger: logger.child({ component: 'http' }) }
   const changing = { ...http, store, broker, topology }
@@ -213,8 +216,9 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
   const api = createApi(
     { ...pipeline, observeRequest: httpMeter(metrics) },
     {
-      dags: { store, algorithms, documents, connectionNames },
-      runs: { ...submitting, artifacts },
+      dags: { ...coding, store, algorithms, documents, connectionNames },
+      bundles: { ...coding, store },
+      runs: { ...submitting, ...coding },
       explain: {
         ...changing,
         view: explainView({ engine, workers, maxActiveRuns: parts.limits.maxActiveRuns }),
@@ -229,7 +233,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
       algorithms: { algorithms },
       models: {
         ...submitting,
-        artifacts,
+        ...coding,
         intake,
         maxModelBytes,
         scores: predictions.scores,
@@ -253,7 +257,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
       fleet: { ...changing, clock: systemClock, servedPartitions, workers: () => workers.live() },
       retention: { retention },
       notifications: { store, notifier },
-      accounts: { store, accounts, version, isBehindProxy },
+      accounts: { ...coding, store, version, isBehindProxy },
       iris: {
         ...submitting,
         ...predicting,

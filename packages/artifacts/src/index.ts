@@ -21,6 +21,7 @@ export {
   pathOf,
 } from './artifact-layout.ts'
 export { type ArtifactStore, guard, walk } from './artifact-store.ts'
+export { bundleBytes, bundleContent, bundleKey, encodeBundle, readBundle } from './bundles.ts'
 export { type IncomingFile, receiveFile, type WrittenFile } from './dataset-files.ts'
 export { deploymentArchive, findDeploymentFiles } from './deployment-archive.ts'
 export { type JobFile, JobFolder } from './job-folder.ts'

@@ -37,6 +37,8 @@ export const operations = {
     'operatorColumns',
     { body: 'documentBody', text: yaml, query: 'operatorColumnsQuery' },
   ],
+  uploadBundle: ['POST /bundles', 'uploadedBundle', { body: 'bundleBody' }],
+  getBundle: ['GET /bundles/{id}', 'bundle'],
   submitRun: ['POST /runs', 'submittedRun', { body: 'documentBody', text: yaml, query: 'submitRunQuery' }],
   runDag: ['POST /dags/{id}/runs', 'submittedRun', { body: 'createRunBody' }],
   listRuns: ['GET /runs', 'runPage', { query: 'runsQuery' }],

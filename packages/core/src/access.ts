@@ -32,3 +32,10 @@ export const mayUse = ({ role, scopes }: Grant, least: Role): boolean =>
 /** True when `inner` allows nothing that `outer` does not. */
 export const isWithin = (inner: Grant, outer: Grant): boolean =>
   isAtLeast(outer.role, inner.role) && inner.scopes.every((scope) => outer.scopes.includes(scope))
+
+/** The least role that may bring code to the workers: a Python step, or a model file whose loading runs code. */
+export const codeRoles = ['admin', 'editor', 'none'] as const
+export type CodeRole = (typeof codeRoles)[number]
+
+export const mayRunCode = (caller: Grant | null, codeRole: CodeRole): boolean =>
+  caller !== null && codeRole !== 'none' && mayUse(caller, codeRole)

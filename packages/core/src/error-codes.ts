@@ -65,6 +65,7 @@ export const errorCodes = {
     'The route exists, but not with this method; `Allow` lists the supported methods.',
   ),
   NOT_FOUND_DAG: code(404, false, 'No such DAG or DAG version.'),
+  NOT_FOUND_BUNDLE: code(404, false, 'No such bundle of Python files.'),
   NOT_FOUND_RUN: code(404, false, 'No such run.'),
   NOT_FOUND_OPERATOR: code(404, false, 'The run has no such operator.'),
   NOT_FOUND_OUTPUT: code(404, false, 'The operator task has no such output, or not yet.'),

@@ -6,10 +6,11 @@ export { DocumentDesk } from './dags/document-desk.ts'
 export type { DocumentChecks } from './dags/document-work.ts'
 export { findDag, registerDocument } from './dags/register-document.ts'
 export type { SentDocument } from './dags/sent-document.ts'
+export { checkBundles, type CodeGate } from './dags/step-code.ts'
 export { dagSummaryView, dagView, listedDagView } from './dags/views.ts'
 export { idOf } from './inputs/dataset-pins.ts'
 export { submitBatchPredict } from './models/batch-predict.ts'
-export { importModel, mayRunCode, refuseImportRerun } from './models/import-model.ts'
+export { importModel, refuseImportRerun } from './models/import-model.ts'
 export { discardUpload, requireWithinLimit } from './models/model-upload.ts'
 export {
   describeMismatches,

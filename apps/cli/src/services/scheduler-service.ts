@@ -44,6 +44,7 @@ export function schedulerService(
         token: token.token,
         isRegistrationOpen: config.registration === 'open',
         registeredRole: config.registrationRole,
+        codeRole: config.codeRole,
         isArticlesJsonDouble: config.compatDoubleJson,
         corsOrigins: config.corsOrigins,
         isBehindProxy: config.trustProxy,

@@ -4,6 +4,7 @@ import { articlesAuthRoutes } from '../iris/auth-routes.ts'
 import { auditRoutes, userRoutes } from '../accounts/routes/users.ts'
 import { authRoutes } from '../accounts/routes/auth.ts'
 import { trainRoutes } from '../tasks/train-routes.ts'
+import { bundleRoutes } from '../dags/bundle-routes.ts'
 import { dagRoutes } from '../dags/routes.ts'
 import { datasetRoutes } from '../datasets/routes.ts'
 import { explainRoutes } from '../runs/explain-routes.ts'
@@ -38,6 +39,7 @@ import { tokenRoutes } from '../accounts/routes/tokens.ts'
 /** The routes of each feature, in the order of matching and of the OpenAPI document. */
 const features = {
   dags: dagRoutes,
+  bundles: bundleRoutes,
   runs: [...runRoutes, ...runPlanRoutes, ...runChangeRoutes],
   explain: explainRoutes,
   runEvents: runEventRoutes,

@@ -14,6 +14,7 @@ import {
 import type { Store } from '@celeriac/core'
 import { columnsAfter, type OperatorTrails, type AlgorithmCatalog } from '@celeriac/dag'
 import {
+  checkBundles,
   checkConnectionUses,
   checkPools,
   type ConnectionDeps,
@@ -28,13 +29,14 @@ import {
   type DocumentChecks,
 } from '@celeriac/workflows'
 import { given, pageView } from '../http/page-view.ts'
+import { openCodeGate, type CodeGateDeps } from './code-gate.ts'
 import { documentBody, uncheckedDocumentBody } from './document-body.ts'
 import { defineRoute, type Route } from '../http/route.ts'
 import { dagParams, dagVersionParams } from '../http/path-params.ts'
 
 const location = 'The DAG version'
 
-export interface DagDeps extends ConnectionDeps {
+export interface DagDeps extends CodeGateDeps, ConnectionDeps {
   readonly store: Store
   readonly algorithms: AlgorithmCatalog
   readonly documents: DocumentChecks
@@ -63,8 +65,11 @@ export const dagRoutes: readonly Route<DagDeps>[] = [
       },
     },
     errors: ['VALIDATION_DAG_INVALID', 'CONFLICT_SCHEDULE_EXISTS', 'CONFLICT_DAG_CHANGED', 'LIMIT_DOCUMENTS'],
-    async handle({ query, body }, deps) {
-      const registered = await registerDocument(body, query.name, deps, { baseVersion: query.base_version })
+    async handle({ query, body, caller, address }, deps) {
+      const registered = await registerDocument(body, query.name, deps, {
+        baseVersion: query.base_version,
+        codeGate: openCodeGate({ caller, address }, deps),
+      })
       const { version, isNew, operatorCount, warnings, schedule } = registered
       return {
         status: isNew ? 201 : 200,
@@ -92,13 +97,20 @@ export const dagRoutes: readonly Route<DagDeps>[] = [
     },
     errors: ['LIMIT_DOCUMENTS'],
     async handle({ body }, deps) {
-      const { poolUses = [], connectionUses = [], ...verdict } = await deps.documents.do('validate', body)
+      const {
+        poolUses = [],
+        connectionUses = [],
+        bundleUses = [],
+        ...verdict
+      } = await deps.documents.do('validate', body)
+      const missing = await checkBundles(bundleUses, deps.artifacts)
       const problems = [
+        ...missing,
         ...verdict.problems,
         ...(await checkPools(poolUses, deps.store)),
         ...checkConnectionUses(connectionUses, deps),
       ]
-      return { status: 200, body: { ...verdict, problems } }
+      return { status: 200, body: { ...verdict, valid: verdict.valid && missing.length === 0, problems } }
     },
   }),
   defineRoute({

@@ -3,14 +3,17 @@
  * replaced or deleted. They are found by notes in the database and never by looking, because the store may be shared.
  * Files of data sets are named after their content, so another installation may use the same one: they go only on request.
  */
-import { type ArtifactLayout, hasFolder } from '@celeriac/artifacts'
-import type { LooseFile, Store } from '@celeriac/core'
+import { type ArtifactLayout, bundleKey, hasFolder, openStore } from '@celeriac/artifacts'
+import type { Instant, LooseFile, Store } from '@celeriac/core'
 import { newId } from '@celeriac/runtime'
 import { discardUpload } from '@celeriac/workflows'
 import { removeUnusedFile } from '../datasets/remove-dataset.ts'
 
 /** No request takes this long from a file to the row that names it. */
 export const looseForMs = 86_400_000
+
+/** A bundle is checked at this interval. It is long, because an unsaved draft in a browser may name the bundle. */
+export const bundleLooseForMs = 30 * looseForMs
 
 /** Every upload passes through this folder. Without it the store is not mounted, and would only seem to be empty. */
 export const hasUploads = (artifacts: ArtifactLayout): Promise<boolean> =>
@@ -24,4 +27,24 @@ export async function removeLooseFile(
   if (kind === 'dataset') return removeUnusedFile(key, { store, artifacts, newId })
   await discardUpload(key, artifacts)
   return true
+}
+
+/**
+ * Removes a bundle that no DAG version names, and returns whether it did. A registration may renew the note at any moment,
+ * so the file is set aside first and deleted only if the note is unchanged. After a crash the next claim puts it back.
+ */
+export async function removeUnusedBundle(
+  note: LooseFile & { readonly isNamed: boolean; readonly notedAt: Instant },
+  { store, artifacts }: { readonly store: Store; readonly artifacts: ArtifactLayout },
+): Promise<boolean> {
+  const [files, key] = [openStore(artifacts.root), bundleKey(note.key)]
+  const aside = `${key}.unused`
+  if (!note.isNamed) {
+    await files.copy(key, aside)
+    await files.delete(key)
+  }
+  const isRemoved = !note.isNamed && (await store.forgetLooseFile(note))
+  if (!isRemoved) await files.copy(aside, key)
+  await files.delete(aside)
+  return isRemoved
 }

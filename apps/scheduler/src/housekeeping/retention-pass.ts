@@ -7,7 +7,7 @@
  * again. Between the deletion of a run and that of its files stands a record in the database: whoever dies there leaves
  * the record, and whoever dies between the files and the record finds nothing to remove the next time.
  */
-import type { ArtifactLayout } from '@celeriac/artifacts'
+import { type ArtifactLayout, openStore } from '@celeriac/artifacts'
 import {
   isAppError,
   type ArchivedVersion,
@@ -21,7 +21,13 @@ import {
   type Store,
 } from '@celeriac/core'
 import { type Logger, isOutage } from '@celeriac/runtime'
-import { hasUploads, looseForMs, removeLooseFile } from './loose-files.ts'
+import {
+  bundleLooseForMs,
+  hasUploads,
+  looseForMs,
+  removeLooseFile,
+  removeUnusedBundle,
+} from './loose-files.ts'
 import type { RetentionPolicy } from './retention-policy.ts'
 import { hasRunFiles, removeRunFiles, type RunFilesDeps } from './run-files.ts'
 
@@ -123,6 +129,7 @@ export class RetentionPass {
     // A copy of a database that uses the storage of the original is started with this limit off.
     if (runs === null) return
     await this.#removeLooseFiles('run', looseForMs)
+    await this.#removeUnusedBundles()
     const { datasetFilesMs = null } = this.#deps.policy
     if (datasetFilesMs !== null) await this.#removeLooseFiles('dataset', datasetFilesMs)
   }
@@ -207,6 +214,27 @@ export class RetentionPass {
         this.#counts.filesFailed += 1
         logger.warn({ err, kind: file.kind, key: file.key }, 'an unused upload could not be removed')
       }
+    }
+  }
+
+  async #removeUnusedBundles(): Promise<void> {
+    const { store, artifacts, batches, logger, breathe } = this.#deps
+    // Without the folder the store is not mounted, or has never had a bundle.
+    for (; (await openStore(artifacts.root).head('bundles')) !== null; await breathe()) {
+      const notes = await store.claimLooseFiles({
+        kind: 'bundle',
+        ageMs: bundleLooseForMs,
+        limit: batches.files,
+      })
+      if (notes.length === 0) return
+      for (const note of notes)
+        try {
+          if (await removeUnusedBundle(note, this.#deps)) this.#counts.uploads += 1
+        } catch (err) {
+          if (isOutage(err)) throw err
+          this.#counts.filesFailed += 1
+          logger.warn({ err, bundle: note.key }, 'an unused bundle could not be removed')
+        }
     }
   }
 

@@ -11,6 +11,8 @@ export const auditActions = {
   'user.update': 'an admin changed a user: role, e-mail, password, disabled',
   'dag.backfill': 'a backfill was planned or submitted',
   'dag.register': 'a DAG version was registered',
+  'code.submit': 'a document with new or changed Python steps was submitted, or refused',
+  'bundle.upload': 'new files for Python steps were uploaded, or refused',
   'run.submit': 'a run was submitted',
   'run.cancel': 'a run was cancelled',
   'run.rerun': 'a run was run again',

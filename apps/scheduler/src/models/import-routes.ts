@@ -1,13 +1,8 @@
+import { mayRunCode, type CodeRole } from '@celeriac/core'
 import type { ArtifactLayout } from '@celeriac/artifacts'
 import { importModelQuerySchema, newModelParamsSchema } from '@celeriac/contracts'
 import { arrivingChunks, requireType, type BodyReader } from '@celeriac/runtime/http'
-import {
-  importModel,
-  mayRunCode,
-  requireWithinLimit,
-  type SubmissionDeps,
-  type Intake,
-} from '@celeriac/workflows'
+import { importModel, requireWithinLimit, type SubmissionDeps, type Intake } from '@celeriac/workflows'
 import { nameOf } from '../http/caller.ts'
 import { idempotencyHeader, idempotencyKeyOf } from '../http/idempotency-key.ts'
 import { defineRoute, type Route } from '../http/route.ts'
@@ -28,6 +23,7 @@ const modelFile: BodyReader<AsyncIterable<Buffer>> = {
 export interface ModelImportDeps extends SubmissionDeps {
   readonly artifacts: ArtifactLayout
   readonly intake: Pick<Intake, 'watch' | 'require'>
+  readonly codeRole: CodeRole
   /** Largest uploaded model. */
   readonly maxModelBytes: number
 }
@@ -41,7 +37,7 @@ export const modelImportRoutes: readonly Route<ModelImportDeps>[] = [
     summary: 'Uploads a model that was trained elsewhere; a run checks it and registers it as a new version.',
     description: [
       'The body is the file, up to 1 GiB: skops, joblib, ONNX, XGBoost, LightGBM, or an MLflow model directory as tar or zip.',
-      'Loading skops and joblib can run code, so the task fails for these unless the caller is an admin.',
+      'Loading skops and joblib can run code, so the task fails for these unless the caller has the role that `CELERIAC_CODE_ROLE` names.',
     ].join('\n'),
     access: 'editor',
     audit: { action: 'run.submit', target: (_params, { run_id: id }) => id },
@@ -64,7 +60,7 @@ export const modelImportRoutes: readonly Route<ModelImportDeps>[] = [
       const maxBytes = deps.maxModelBytes
       requireWithinLimit(Number(headers['content-length'] ?? 0), maxBytes)
       await deps.intake.require()
-      const upload = { chunks: body, maxBytes, mayRunCode: mayRunCode(caller) }
+      const upload = { chunks: body, maxBytes, mayRunCode: mayRunCode(caller, deps.codeRole) }
       const requester = { idempotencyKey: idempotencyKeyOf(headers), submittedBy: nameOf(caller) }
       return accepted(await importModel({ name, query, upload, ...requester }, deps))
     },

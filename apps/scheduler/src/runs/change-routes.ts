@@ -1,5 +1,6 @@
 import type { ArtifactLayout } from '@celeriac/artifacts'
 import { rerunBodySchema, runSchema } from '@celeriac/contracts'
+import type { CodeRole } from '@celeriac/core'
 import { jsonBody } from '@celeriac/runtime/http'
 import {
   requestCancel,
@@ -17,6 +18,7 @@ const accepted = { description: "Accepted; the run's current state", schema: run
 
 export interface RunChangeDeps extends ChangeRunDeps {
   readonly artifacts: ArtifactLayout
+  readonly codeRole: CodeRole
   readonly admission: Pick<Admission, 'gate' | 'kick'>
 }
 

@@ -1,4 +1,3 @@
-import type { ArtifactLayout } from '@celeriac/artifacts'
 import {
   createRunBodySchema,
   runPageSchema,
@@ -32,6 +31,7 @@ import type { z } from 'zod'
 import { given, pageView } from '../http/page-view.ts'
 import { nameOf } from '../http/caller.ts'
 import { selectionErrors } from './plan-routes.ts'
+import { openCodeGate, type CodeGateDeps } from '../dags/code-gate.ts'
 import { documentBody } from '../dags/document-body.ts'
 import { defineRoute, type Route, type RouteAnswer } from '../http/route.ts'
 import { idempotencyHeader, idempotencyKeyOf } from '../http/idempotency-key.ts'
@@ -40,9 +40,7 @@ import { dagParams, runParams } from '../http/path-params.ts'
 
 const submitted = { description: 'The run was accepted', schema: submittedRunSchema, location: 'The run' }
 
-export interface RunDeps extends SubmissionDeps {
-  readonly artifacts: ArtifactLayout
-}
+export type RunDeps = SubmissionDeps & CodeGateDeps
 
 export const runRoutes: readonly Route<RunDeps>[] = [
   defineRoute({
@@ -70,7 +68,7 @@ export const runRoutes: readonly Route<RunDeps>[] = [
       'NOT_FOUND_POOL',
     ],
     takesWork: true,
-    async handle({ query, body, headers, caller }, deps) {
+    async handle({ query, body, headers, caller, address }, deps) {
       const idempotencyKey = idempotencyKeyOf(headers)
       const { pool, priority } = query
       await requirePool(pool, deps.store)
@@ -82,6 +80,7 @@ export const runRoutes: readonly Route<RunDeps>[] = [
           isDraft: query.draft === true,
           idempotencyKey,
           baseVersion: query.base_version,
+          codeGate: openCodeGate({ caller, address }, deps),
         },
       )
       const submittedBy = nameOf(caller)

@@ -178,6 +178,7 @@ export async function startApi(overrides = {}): Promise<Harness> {
     maxModelBytes: 1024 ** 3,
     times: defaultHttpTimes,
     observeRequest: () => {},
+    codeRole: 'admin',
     corsOrigins: [],
     isBehindProxy: false,
     irisTable: store,

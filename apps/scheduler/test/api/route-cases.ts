@@ -1,4 +1,5 @@
 import { newId } from '@celeriac/runtime'
+import { createHash } from 'node:crypto'
 import { ownPassword } from './a-token.ts'
 import { chainDocument, type CallOptions, type Harness } from './api-harness.ts'
 import { asChampion, finishRun } from './finish-run.ts'
@@ -72,6 +73,8 @@ export interface RouteCase {
 const json = (body: string): CallOptions => ({ type: 'application/json', body })
 const yaml = (body: string): CallOptions => ({ type: 'application/yaml', body })
 const csv = (body: string): CallOptions => ({ type: 'text/csv', body })
+
+const bundle = '{"files":{"a.py":""}}'
 
 const notJson = [
   ['half of a JSON text', 400, json('{"half":')],
@@ -253,6 +256,21 @@ export const routeCases: Readonly<Record<string, RouteCase>> = {
       ['no rows', 400, json('{"rows":[]}')],
       ['rows that are numbers', 400, json('{"rows":[1]}')],
     ],
+  },
+  uploadBundle: {
+    good: () => ({
+      path: '/api/v1/bundles',
+      status: 201,
+      options: json(`{"files":{"a.py":"# ${newId()}"}}`),
+    }),
+    bad: [...notJson.filter(([what]) => what !== 'too much'), ['no files', 400, json('{"files":{}}')]],
+  },
+  getBundle: {
+    before: ({ api }) => api.call('POST', '/api/v1/bundles', json(bundle)),
+    good: () => ({
+      path: `/api/v1/bundles/${createHash('sha256').update(bundle).digest('hex')}`,
+      status: 200,
+    }),
   },
   ...poolRouteCases(notJson),
   getRetention: { good: () => ({ path: '/api/v1/retention', status: 200 }) },

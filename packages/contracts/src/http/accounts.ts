@@ -199,6 +199,10 @@ export const sessionSchema = named(
   z.object({
     caller: callerSchema.nullable().describe('The signed-in user, or null.'),
     is_registration_open: z.boolean(),
+    may_submit_code: z
+      .boolean()
+      .optional()
+      .describe('Whether the signed-in user may add or change Python steps.'),
     version: z.string().describe("The platform's version."),
   }),
 )

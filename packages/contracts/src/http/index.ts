@@ -1,6 +1,7 @@
 export * from './accounts.ts'
 export * from './algorithms.ts'
 export * from './backfills.ts'
+export * from './bundles.ts'
 export * from './common.ts'
 export * from './dags.ts'
 export * from './dataset-reading.ts'

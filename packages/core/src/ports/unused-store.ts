@@ -5,9 +5,9 @@ export interface DagVersionKey {
   readonly version: number
 }
 
-/** The folder of a run by the run's id, or the file of a data set by its URI. */
+/** The folder of a run by the run's id, the file of a data set by its URI, or a bundle by its id. */
 export interface LooseFile {
-  readonly kind: 'run' | 'dataset'
+  readonly kind: 'run' | 'dataset' | 'bundle'
   readonly key: string
 }
 
@@ -28,12 +28,12 @@ export interface UnusedStore {
    * of a data set that is deleted or replaced by itself. A second note renews the first.
    */
   noteLooseFile(file: LooseFile): Promise<void>
-  /** Renews and returns notes that are older than `ageMs`. `isNamed` says that the run or a data set has the file. */
+  /** Renews and returns notes that are older than `ageMs`. `isNamed` says that the run, a data set or a DAG version has the file. */
   claimLooseFiles(batch: {
     readonly kind: LooseFile['kind']
     readonly ageMs: number
     readonly limit: number
   }): Promise<readonly (LooseFile & { readonly isNamed: boolean; readonly notedAt: Instant })[]>
-  /** Does nothing if the note was renewed after it was claimed. */
-  forgetLooseFile(file: LooseFile & { readonly notedAt: Instant }): Promise<void>
+  /** Does nothing and returns false if the note was renewed after it was claimed. */
+  forgetLooseFile(file: LooseFile & { readonly notedAt: Instant }): Promise<boolean>
 }

@@ -3,6 +3,7 @@ import type { DocumentSchedule } from '../schedule/document-schedule.ts'
 import type { AlgorithmCatalog } from '../manifest/algorithm-catalog.ts'
 import type { AlgorithmManifest } from '../manifest/manifest.ts'
 import type { ParamsValidator } from '../manifest/create-params-validator.ts'
+import { type BundleUse, listBundleUses } from '../steps/bundle-uses.ts'
 import { checkEdges } from './checks/check-edges.ts'
 import { checkGraph, checkTriggerRules } from './checks/check-graph.ts'
 import { checkOperators } from './checks/check-operators.ts'
@@ -45,6 +46,8 @@ export type DagParseResult =
       readonly schedule: DocumentSchedule | null
       /** Runs of the DAG that may be active at a time; null: no limit. */
       readonly maxActiveRuns: number | null
+      /** Present when Python steps name bundles. */
+      readonly bundleUses?: readonly BundleUse[]
       readonly warnings: readonly Problem[]
     }
   | { readonly ok: false; readonly problems: readonly Problem[] }
@@ -90,6 +93,7 @@ export function checkDagDocument(source: string, options: CheckDagOptions): DagP
   const notify = readNotify(root, options.notifyTargets, problems)
   if (problems.hasErrors) return refused()
   const plan = withPools(compilePlan(operators, inputs, allEdges, cached), shape.pools)
+  const bundleUses = listBundleUses(operators.values(), problems)
   return {
     ok: true,
     document: root.value as DagDocument,
@@ -102,6 +106,7 @@ export function checkDagDocument(source: string, options: CheckDagOptions): DagP
     name: shape.name,
     schedule: shape.schedule,
     maxActiveRuns: shape.maxActiveRuns,
+    ...(bundleUses.length > 0 && { bundleUses }),
     warnings: problems.toProblems(),
   }
 }

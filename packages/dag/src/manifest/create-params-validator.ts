@@ -1,5 +1,7 @@
 import { isConnectionName, type JsonObject, type JsonValue } from '@celeriac/core'
 import type { ErrorObject } from 'ajv/dist/2020.js'
+import { withStepRules } from '../steps/check-step.ts'
+import { pythonStepAlgorithm } from '../steps/python-step.ts'
 import type { AlgorithmManifest } from './manifest.ts'
 import { type ParamViolation, violationsOf } from './param-violations.ts'
 
@@ -42,7 +44,8 @@ export function createParamsValidator(
     for (const flag of flags) delete params[flag]
     return { violations: [], params }
   }
-  return { defaults, apply }
+  const validator = { defaults, apply }
+  return manifest.algo_name === pythonStepAlgorithm ? withStepRules(validator) : validator
 }
 
 /** The value is not quoted, because it may be a URL with a password. */

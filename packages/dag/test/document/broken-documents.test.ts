@@ -59,6 +59,8 @@ const coveredElsewhere: readonly ProblemCode[] = [
   'unknown_pool',
   'unknown_connection',
   'failing_schedule',
+  // See apps/scheduler/test/runs/python-steps.itest.ts.
+  'unknown_bundle',
 ]
 
 test('every problem code is shown by a broken document', () => {

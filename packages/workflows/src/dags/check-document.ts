@@ -6,6 +6,7 @@ import {
   parseDagDocument,
   readTrails,
   type AlgorithmCatalog,
+  type BundleUse,
   type DatasetUse,
   type DocumentSchedule,
   type OperatorTrails,
@@ -38,6 +39,7 @@ export interface CheckedDocument {
   readonly contentHash: string
   readonly maxActiveRuns: number | null
   readonly datasetUses: readonly DatasetUse[]
+  readonly bundleUses: readonly BundleUse[]
   /** When the DAG runs by itself. */
   readonly schedule: DocumentSchedule | null
   readonly warnings: readonly ProblemView[]
@@ -64,12 +66,13 @@ export function checkDocument(
     contentHash,
     maxActiveRuns: parsed.maxActiveRuns,
     datasetUses: datasetUsesOf(parsed.plan, rules.algorithms),
+    bundleUses: parsed.bundleUses ?? [],
     schedule: parsed.schedule,
     warnings: parsed.warnings.map(problemView),
   }
 }
 
-/** The verdict, and the pools and connections that the caller still has to look up. Throws VALIDATION_BODY_INVALID. */
+/** The verdict, and the pools, connections and bundles that the caller still has to look up. Throws VALIDATION_BODY_INVALID. */
 export function validateDocument(
   sent: SentDocument,
   givenName: string | undefined,
@@ -77,6 +80,7 @@ export function validateDocument(
 ): ValidationView & {
   readonly poolUses?: readonly PoolUse[]
   readonly connectionUses?: readonly ConnectionUse[]
+  readonly bundleUses?: readonly BundleUse[]
 } {
   try {
     const { source, name, parsed } = parse(sent, givenName, rules)
@@ -85,6 +89,7 @@ export function validateDocument(
     return {
       ...(poolUses.length > 0 && { poolUses }),
       ...(connectionUses.length > 0 && { connectionUses }),
+      ...(parsed.bundleUses && { bundleUses: parsed.bundleUses }),
       valid: true,
       name: name ?? nameByHash(hashOf(source)),
       operator_count: parsed.plan.operators.length,
@@ -129,7 +134,7 @@ function parse(sent: SentDocument, givenName: string | undefined, rules: Documen
 const hashOf = (source: string): string => createHash('sha256').update(source).digest('hex')
 const nameByHash = (contentHash: string): string => `dag-${contentHash.slice(0, 12)}`
 
-const invalidDag = (problems: readonly ProblemView[]): AppError =>
+export const invalidDag = (problems: readonly ProblemView[]): AppError =>
   new AppError('VALIDATION_DAG_INVALID', 'the DAG document has problems', {
     details: { problems: problems.map((problem) => ({ ...problem })) },
   })

@@ -13,6 +13,7 @@ import { checkNextFirings, followsNewest } from '../schedules/dag-schedules.ts'
 import { settingsAt } from '../schedules/schedule-times.ts'
 import type { DocumentChecks } from './document-work.ts'
 import { sentText, type SentDocument } from './sent-document.ts'
+import { admitSteps, type CodeGate } from './step-code.ts'
 import { checkConnectionUses, connectionUsesOf, type ConnectionDeps } from './unknown-connections.ts'
 
 export interface RegisteredDocument extends RegisteredDag {
@@ -25,13 +26,15 @@ export interface RegisteredDocument extends RegisteredDag {
 
 type RegisterOptions = Pick<NewDag, 'isMade' | 'isDraft' | 'idempotencyKey'> & {
   readonly baseVersion?: number | undefined
+  /** Without it, a document with a Python step is refused. */
+  readonly codeGate?: CodeGate
 }
 
 /**
  * Checks a document, as it was sent or as a text that was made here, and registers it, with its schedule. The one that is
  * submitted last counts, also when it equals an older version; with the idempotency key of a run that exists, the
  * submission is a repetition and changes nothing.
- * Throws VALIDATION_DAG_INVALID with every problem, CONFLICT_SCHEDULE_EXISTS, CONFLICT_DAG_CHANGED, LIMIT_DOCUMENTS; of a document that was made
+ * Throws VALIDATION_DAG_INVALID with every problem, AUTH_FORBIDDEN, CONFLICT_SCHEDULE_EXISTS, CONFLICT_DAG_CHANGED, LIMIT_DOCUMENTS; of a document that was made
  * here, without a schedule, CONFLICT_DAG_SETTINGS.
  */
 export async function registerDocument(
@@ -42,12 +45,14 @@ export async function registerDocument(
     readonly algorithms: AlgorithmCatalog
     readonly documents: DocumentChecks
   },
-  { isMade = false, isDraft = false, idempotencyKey = null, baseVersion }: RegisterOptions = {},
+  { isMade = false, isDraft = false, idempotencyKey = null, baseVersion, codeGate }: RegisterOptions = {},
 ): Promise<RegisteredDocument> {
   const { store } = deps
   const sent = typeof document === 'string' ? sentText(document) : document
-  const { schedule, warnings, documentJson, planJson, operatorCount, datasetUses, ...dag } =
+  const { schedule, warnings, documentJson, planJson, operatorCount, datasetUses, bundleUses, ...dag } =
     await deps.documents.do('check', sent, name)
+  const plan = JSON.parse(planJson) as DagPlan
+  await admitSteps({ name: dag.name, contentHash: dag.contentHash, plan, bundleUses }, codeGate, store)
   const settings =
     schedule === null
       ? null
@@ -55,7 +60,7 @@ export async function registerDocument(
   const registered = await store.registerDag({
     ...dag,
     document: JSON.parse(documentJson) as JsonObject,
-    plan: JSON.parse(planJson) as DagPlan,
+    plan,
     schedule: settings,
     isMade,
     isDraft,

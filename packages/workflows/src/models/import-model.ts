@@ -1,7 +1,15 @@
 /** An uploaded model becomes a run, so that it is loaded by a worker and registered as every other version is. */
 import type { ArtifactLayout } from '@celeriac/artifacts'
 import type { ImportModelQuery, SubmittedTaskView } from '@celeriac/contracts'
-import { AppError, isAppError, type JsonObject, mayUse, type Grant, type Store } from '@celeriac/core'
+import {
+  AppError,
+  isAppError,
+  type CodeRole,
+  type JsonObject,
+  mayRunCode,
+  type Grant,
+  type Store,
+} from '@celeriac/core'
 import type { Intake } from '../runs/intake.ts'
 import type { SubmissionDeps } from '../runs/submit-run.ts'
 import { submitDocument, type Requester } from '../training/submit-training.ts'
@@ -10,16 +18,13 @@ import { discardUpload, storeUpload, type ModelUpload } from './model-upload.ts'
 
 const importAlgorithm = 'algo_local_model_import'
 
-/** Editors choose among the installed algorithms. Bringing code to the workers, as a pickle does, is for admins. */
-export const mayRunCode = (caller: Grant | null): boolean => caller !== null && mayUse(caller, 'admin')
-
 /** A rerun would load the file with the rights of whoever uploaded it. Throws AUTH_FORBIDDEN. */
 export async function refuseImportRerun(
   runId: string,
   caller: Grant | null,
-  { store }: { readonly store: Pick<Store, 'findRun'> },
+  { store, codeRole }: { readonly store: Pick<Store, 'findRun'>; readonly codeRole: CodeRole },
 ): Promise<void> {
-  if (mayRunCode(caller)) return
+  if (mayRunCode(caller, codeRole)) return
   const run = await store.findRun(runId)
   if (run?.plan.operators.some(({ algoName }) => algoName === importAlgorithm) === true)
     throw new AppError(

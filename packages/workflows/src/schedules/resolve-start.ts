@@ -36,7 +36,8 @@ const always =
  */
 export async function findStarter(target: ScheduleTarget, deps: StartDeps): Promise<Starter> {
   // Workers trust the arguments of an operator task, such as the artifact root, because only the engine writes them.
-  if (target.kind === 'task' && target.task === operatorTaskName)
+  // Built-in tasks such as celery.chain send the tasks that their arguments name, so those are searched too.
+  if (target.kind === 'task' && JSON.stringify(target).includes(JSON.stringify(operatorTaskName)))
     return always({
       kind: 'refused',
       code: 'VALIDATION_SCHEDULE_INVALID',

@@ -1,5 +1,5 @@
 import { createSessionBodySchema, sessionLinkSchema, sessionSchema } from '@celeriac/contracts'
-import { AppError, isAppError } from '@celeriac/core'
+import { AppError, isAppError, mayRunCode, type CodeRole } from '@celeriac/core'
 import { isoOf } from '@celeriac/runtime'
 import { jsonBody } from '@celeriac/runtime/http'
 import type { IncomingMessage } from 'node:http'
@@ -15,6 +15,7 @@ const path = '/api/v1/auth/session'
 
 export interface SessionDeps {
   readonly accounts: Accounts
+  readonly codeRole: CodeRole
   readonly version: string
   readonly isBehindProxy: boolean
 }
@@ -123,8 +124,9 @@ async function callerIn(request: IncomingMessage, { accounts }: SessionDeps): Pr
   }
 }
 
-const sessionView = (caller: Caller | null, { accounts, version }: SessionDeps) => ({
+const sessionView = (caller: Caller | null, { accounts, codeRole, version }: SessionDeps) => ({
   caller: caller === null ? null : callerView(caller),
   is_registration_open: accounts.isRegistrationOpen,
+  ...(caller !== null && { may_submit_code: mayRunCode(caller, codeRole) }),
   version,
 })

@@ -5,6 +5,7 @@ import { consoleExamples } from './console.ts'
 import { accountExamples } from './account.ts'
 import { inferenceExamples } from './inference.ts'
 import { irisExamples } from '../../iris/examples.ts'
+import { bundleExamples } from './bundle.ts'
 import { poolExamples } from './pool.ts'
 import { taskExamples } from './task.ts'
 import { modelExamples } from './model.ts'
@@ -338,6 +339,7 @@ export const schemaExamples: Readonly<Record<string, unknown>> = {
   ...consoleExamples,
   ...inferenceExamples,
   ...irisExamples,
+  ...bundleExamples,
   ...poolExamples,
   ...taskExamples,
   Retention: {

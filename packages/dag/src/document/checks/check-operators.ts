@@ -3,6 +3,8 @@ import { type AlgorithmCatalog, namesLike } from '../../manifest/algorithm-catal
 import type { AlgorithmManifest } from '../../manifest/manifest.ts'
 import type { ParamsValidator } from '../../manifest/create-params-validator.ts'
 import { isMapping } from '../../manifest/param-names.ts'
+import { manifestForOperator, pythonStepAlgorithm } from '../../steps/python-step.ts'
+import { withSchemaDefaults } from '../../steps/step-schema.ts'
 import { show, typeNameOf } from '../../values/show-value.ts'
 import { canonicalTemplate, findTemplates, templateValidator } from '../context/operator-templates.ts'
 import type { ParameterScope } from '../context/parameter-scope.ts'
@@ -110,21 +112,28 @@ function checkOperator(
     context,
     problems,
   )
+  const isStep = manifest?.algo_name === pythonStepAlgorithm
   return {
     id,
     ordinal,
     path,
     // An object that begins with a spread and then gains keys is slow to make and to read (ADR 0017).
     ...unreadOperator,
-    manifest,
+    manifest: isStep ? manifestOfStep(manifest, details) : manifest,
     algoName: algoName ?? '',
-    params,
+    params: isStep ? withSchemaDefaults(params) : params,
     templates,
     ...settings,
     executor,
     resources: readResources(details, path, executor, problems),
     platform: readPlatform(details, path, executor, problems),
   }
+}
+
+/** Reads the ports as written, because the check drops all parameters of an operator when one is wrong. */
+function manifestOfStep(manifest: AlgorithmManifest, details: YamlMapping): AlgorithmManifest {
+  const written = details.value['params']
+  return isMapping(written) ? manifestForOperator(manifest, written) : manifest
 }
 
 const plainTaskParts = { isPlainTask: true, executor: plainTaskExecutor } as const

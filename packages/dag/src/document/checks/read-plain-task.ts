@@ -14,6 +14,9 @@ const encoder = new TextEncoder()
 /** What the broker or the platform keeps for itself, as the beginning of a name. */
 const reserved = { task: ['celeriac.'], queue: ['celeriac.', 'amq.'] } as const
 
+/** Celery's built-in tasks that send other tasks. Through them a document could forge an operator's message, with any code. */
+const forwardingTasks = /^celery\.(?:chain|chord|chord_unlock|chunks|group|map|starmap)$/
+
 const present = (details: YamlMapping, key: string): YamlNode | undefined => {
   const node = details.entries.get(key)?.node
   return node?.value === null ? undefined : node
@@ -42,6 +45,14 @@ export function readPlainTask(
     return null
   }
   if (name === null || args === null || kwargs === null || (isQueueGiven && queue === null)) return null
+  if (
+    forwardingTasks.test(name) &&
+    /celeriac\.run_operator|\$\{\{/.test(JSON.stringify([args.value, kwargs.value]))
+  ) {
+    const message = `${name} calls the tasks that its arguments name, so they cannot hold \${{ … }} or celeriac.run_operator; make each task an operator instead`
+    problems.add({ code: 'invalid_value', message, path: [...path, 'task'] })
+    return null
+  }
   return { name, args: args.value as readonly JsonValue[], kwargs: kwargs.value as JsonObject, queue }
 }
 

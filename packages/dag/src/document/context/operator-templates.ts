@@ -5,6 +5,7 @@ import type { AlgorithmManifest } from '../../manifest/manifest.ts'
 import { aliasesOf, canonicalParamName, nestedAlgorithm } from '../../manifest/param-names.ts'
 import type { ParamViolation } from '../../manifest/param-violations.ts'
 import type { ParamsValidator } from '../../manifest/create-params-validator.ts'
+import { pythonStepAlgorithm } from '../../steps/python-step.ts'
 import type { YamlMapping } from '../yaml/yaml-tree.ts'
 import { mayHoldReference, warnOfNearMisses } from './near-misses.ts'
 import type { ParameterScope } from './parameter-scope.ts'
@@ -43,6 +44,12 @@ export function findTemplates(
         visit(item, [...path, Array.isArray(value) ? Number(key) : key])
     if (typeof value !== 'string' || !mayHoldReference(value)) return
     const at = [...site.path, ...path]
+    if (manifest?.algo_name === pythonStepAlgorithm && path[1] !== 'params') {
+      const message = '${{ … }} stays text in code; put it under params, and read the value from there'
+      if (path[1] === 'code' && ownBraces.test(value))
+        site.problems.add({ code: 'plain_braces', message, path: at })
+      return
+    }
     const steps = path
       .slice(1)
       .map((step, depth) =>

@@ -17,6 +17,9 @@ export interface ProblemReport {
   readonly port?: Problem['port']
 }
 
+/** The part of a problem that says where it is. */
+export type ProblemPlace = Omit<Problem, 'code' | 'severity' | 'message' | 'suggestion'>
+
 /** Comparisons of names that one document may cost; beyond it problems come without a suggestion. */
 const comparisonBudget = 200_000
 
@@ -25,7 +28,7 @@ const keptPerListed = 10
 
 /** Collects the problems of one document. */
 export class ProblemList {
-  readonly #source: string
+  readonly #positionOf: (offset: number) => SourcePosition
   readonly #limit: number
   readonly #reports: (ProblemReport & { readonly offset: number })[] = []
   readonly #spoiled = new Set<string>()
@@ -34,7 +37,7 @@ export class ProblemList {
   readonly #counts = { error: 0, warning: 0 }
 
   constructor(source: string, limit: number) {
-    this.#source = source
+    this.#positionOf = sourceLines(source)
     this.#limit = limit
   }
 
@@ -79,6 +82,12 @@ export class ProblemList {
     this.#reports.push({ ...report, offset })
   }
 
+  /** The place of a value, for a problem that is found after the document was read. */
+  locate(path: DocumentPath): ProblemPlace {
+    const offset = this.#root === undefined ? 0 : offsetOf(this.#root, path, 'value')
+    return { ...this.#positionOf(offset), path: formatPath(path), ...subjectAt(path, this.#root?.value) }
+  }
+
   /** The nearest candidate, as long as this document's budget for comparisons lasts. */
   nearest(name: string, candidates: ReadonlySet<string> | readonly string[]): string | undefined {
     this.#comparisons += 'size' in candidates ? candidates.size : candidates.length
@@ -87,12 +96,11 @@ export class ProblemList {
 
   /** All problems in the order of the source; errors first where there are too many. */
   toProblems(): readonly Problem[] {
-    const positionOf = sourceLines(this.#source)
     const toProblem = (report: ProblemReport & { readonly offset: number }): Problem => ({
       code: report.code,
       severity: problemCodes[report.code].severity,
       message: report.message,
-      ...positionOf(report.offset),
+      ...this.#positionOf(report.offset),
       path: formatPath(report.path),
       ...(report.suggestion === undefined ? {} : { suggestion: report.suggestion }),
       ...subjectAt(report.path, this.#root?.value),

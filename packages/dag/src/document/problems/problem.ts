@@ -69,6 +69,9 @@ export const problemCodes = {
   unknown_parameter: error('The algorithm has no such parameter.'),
   missing_parameter: error('A required parameter is missing.'),
   rejected_value: error('A value that older library versions accepted and that has no equivalent today.'),
+  unknown_bundle: error(
+    'A Python step names a bundle that is not stored, or a file that is not in its bundle.',
+  ),
   // Edges
   too_many_edges: error('There are more edges than the limit.'),
   missing_target: error('An edge has no target.'),

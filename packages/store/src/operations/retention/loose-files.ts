@@ -20,9 +20,24 @@ const claim: Statement = {
     end is not null as "isNamed"`,
 }
 
+/** Reads all plans once for the whole batch, and only if a note is due. A run keeps its version, and so its bundles. */
+const claimBundles: Statement = {
+  name: 'claim_loose_bundles',
+  text: `
+    with named as materialized (
+      select distinct jsonb_path_query(plan, '$.operators[*].params.bundle') #>> '{}' as id from dag_versions
+    )
+    update loose_files f set noted_at = now() where key = any(array(
+      select key from loose_files where kind = $3 and noted_at < now() - $1::float8 * interval '1 ms'
+      order by noted_at limit $2 for update skip locked
+    ))
+    returning key, kind, round(date_part('epoch', noted_at) * 1000) as "notedAt",
+      exists (select 1 from named where id = f.key) as "isNamed"`,
+}
+
 const forget: Statement = {
   name: 'forget_loose_file',
-  text: `delete from loose_files where key = $1 and noted_at = to_timestamp($2::float8 / 1000)::timestamptz(3)`,
+  text: `delete from loose_files where key = $1 and noted_at = to_timestamp($2::float8 / 1000)::timestamptz(3) returning key`,
 }
 
 export const noteLooseFile: Operation<'noteLooseFile'> = async (database, { key, kind }) => {
@@ -30,8 +45,7 @@ export const noteLooseFile: Operation<'noteLooseFile'> = async (database, { key,
 }
 
 export const claimLooseFiles: Operation<'claimLooseFiles'> = (database, { kind, ageMs, limit }) =>
-  database.call(claim, [ageMs, limit, kind])
+  database.call(kind === 'bundle' ? claimBundles : claim, [ageMs, limit, kind])
 
-export const forgetLooseFile: Operation<'forgetLooseFile'> = async (database, { key, notedAt }) => {
-  await database.call(forget, [key, notedAt])
-}
+export const forgetLooseFile: Operation<'forgetLooseFile'> = async (database, { key, notedAt }) =>
+  (await database.call(forget, [key, notedAt])).length > 0

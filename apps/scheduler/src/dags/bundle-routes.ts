@@ -1,0 +1,72 @@
+import { bundleKey, encodeBundle, guard, openStore, readBundle } from '@celeriac/artifacts'
+import {
+  bundleBodySchema,
+  bundleIdSchema,
+  bundleSchema,
+  maxBundleBytes,
+  maxBundleFiles,
+  uploadedBundleSchema,
+} from '@celeriac/contracts'
+import { AppError, type Store } from '@celeriac/core'
+import { jsonBody } from '@celeriac/runtime/http'
+import { z } from 'zod'
+import { defineRoute, type Route } from '../http/route.ts'
+import { admitCode, type CodeGateDeps } from './code-gate.ts'
+
+export interface BundleDeps extends CodeGateDeps {
+  readonly store: Pick<Store, 'noteLooseFile'>
+}
+
+const uploaded = { schema: uploadedBundleSchema, location: 'The bundle' }
+
+export const bundleRoutes: readonly Route<BundleDeps>[] = [
+  defineRoute({
+    method: 'post',
+    path: '/api/v1/bundles',
+    operationId: 'uploadBundle',
+    tag: 'dags',
+    summary: 'Stores the files of Python steps; the same files again give the same id.',
+    description: `A bundle has up to ${maxBundleFiles} files and ${maxBundleBytes / 1_048_576} MiB of JSON. A new one needs the role that \`CELERIAC_CODE_ROLE\` names.`,
+    access: 'editor',
+    body: jsonBody(bundleBodySchema, { maxBytes: maxBundleBytes }),
+    answers: {
+      201: { description: 'A new bundle', ...uploaded },
+      200: { description: 'The bundle that already had these files', ...uploaded },
+    },
+    errors: ['AUTH_FORBIDDEN', 'STORE_FULL'],
+    async handle(input, deps) {
+      const { id, paths, json } = encodeBundle(input.body.files)
+      // A known bundle brings no code, so an editor can submit an unchanged project with the same command as its author.
+      const isNew = (await readBundle(deps.artifacts, id)) === null
+      if (isNew) {
+        const summary = 'these files are new or changed Python code'
+        const details = { files: paths.length }
+        await admitCode({ action: 'bundle.upload', target: id, details, summary }, input, deps)
+      }
+      // Retention finds bundles only by this note.
+      await deps.store.noteLooseFile({ kind: 'bundle', key: id })
+      if (isNew) await guard(() => openStore(deps.artifacts.root).put(bundleKey(id), json))
+      return {
+        status: isNew ? 201 : 200,
+        headers: { location: `/api/v1/bundles/${id}` },
+        body: { id, files: paths },
+      }
+    },
+  }),
+  defineRoute({
+    method: 'get',
+    path: '/api/v1/bundles/{id}',
+    operationId: 'getBundle',
+    tag: 'dags',
+    summary: 'The files of a bundle.',
+    access: 'viewer',
+    params: z.object({ id: bundleIdSchema }),
+    answers: { 200: { description: 'The bundle', schema: bundleSchema } },
+    errors: ['NOT_FOUND_BUNDLE'],
+    async handle({ params: { id } }, { artifacts }) {
+      const files = await readBundle(artifacts, id)
+      if (files !== null) return { status: 200, body: { id, files } }
+      throw new AppError('NOT_FOUND_BUNDLE', 'there is no such bundle', { details: { bundle: id } })
+    },
+  }),
+]

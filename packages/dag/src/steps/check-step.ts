@@ -1,0 +1,70 @@
+/** The rules for the parameters of a Python step that its manifest cannot express. */
+import type { JsonObject, JsonValue } from '@celeriac/core'
+import type { ParamsValidator } from '../manifest/create-params-validator.ts'
+import { isMapping } from '../manifest/param-names.ts'
+import type { ParamViolation } from '../manifest/param-violations.ts'
+import { bundlePathFault } from '../names/bundle-paths.ts'
+import { show } from '../values/show-value.ts'
+import { listOrNull } from './python-step.ts'
+import { checkStepSchema, checkStepValues, violation, withSchemaDefaults } from './step-schema.ts'
+
+const maxViolations = 50
+
+/** Adds the rules of Python steps to the validator of their manifest. At each place these take precedence. */
+export const withStepRules = (validator: ParamsValidator): ParamsValidator => ({
+  defaults: validator.defaults,
+  apply(given) {
+    const applied = validator.apply(given)
+    const own: ParamViolation[] = []
+    for (const found of checkStep(given)) if (own.push(found) === maxViolations) break
+    if (own.length === 0) return applied
+    const reported = new Set(own.map(({ path }) => path[0]))
+    const others = applied.violations.filter(({ path }) => path.length > 0 && !reported.has(path[0]))
+    return { violations: [...own, ...others], params: {} }
+  },
+})
+
+function* checkStep(step: JsonObject): Generator<ParamViolation> {
+  yield* checkSource(step)
+  yield* checkPorts(step, 'inputs')
+  yield* checkPorts(step, 'outputs')
+  const { schema } = step
+  if (!isMapping(schema)) return
+  let isSound = true
+  for (const found of checkStepSchema(schema)) {
+    isSound = false
+    yield found
+  }
+  const values = withSchemaDefaults(step)['params'] ?? {}
+  if (isSound && isMapping(values)) yield* checkStepValues(values, schema)
+}
+
+const holdsBraces = (value: JsonValue | undefined): boolean =>
+  (listOrNull(value) ?? [value]).some((item) => typeof item === 'string' && item.includes('${{'))
+
+function* checkSource(step: JsonObject): Generator<ParamViolation> {
+  // Anyone who may start a run chooses its values, so a value must never choose the code.
+  const message = 'cannot hold ${{ … }}; a Python step takes the values of a run only under its params'
+  const braced = ['file', 'bundle', 'function', 'requirements', 'target'].filter((n) => holdsBraces(step[n]))
+  for (const name of braced) yield violation('value', [name], `${name} ${message}`)
+  const { file, bundle = null } = step
+  if (typeof file !== 'string' || braced.includes('file')) return
+  const fault = bundlePathFault(file)
+  if (fault !== null) yield violation('value', ['file'], `file ${fault}; got ${show(file)}`)
+  else if (bundle === null)
+    yield violation(
+      'value',
+      ['file'],
+      'file needs a bundle that holds it; submit the document with celeriac run or celeriac dags register, which pack it, or write the code under code',
+    )
+}
+
+function* checkPorts(step: JsonObject, side: 'inputs' | 'outputs'): Generator<ParamViolation> {
+  const names = new Set<string>()
+  for (const [index, port] of listOrNull(step[side])?.entries() ?? []) {
+    const name = isMapping(port) ? port['name'] : port
+    if (typeof name !== 'string') continue
+    if (names.has(name)) yield violation('value', [side, index], `two ${side} are named ${show(name)}`)
+    names.add(name)
+  }
+}

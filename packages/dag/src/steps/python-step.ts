@@ -1,0 +1,43 @@
+/** A Python step is the one algorithm whose ports and parameters are declared by each operator. */
+import type { DagPlan, JsonObject, JsonValue } from '@celeriac/core'
+import { type AlgorithmManifest, portTypes } from '../manifest/manifest.ts'
+import { isMapping } from '../manifest/param-names.ts'
+
+export const pythonStepAlgorithm = 'algo_local_python'
+
+/** These parameters decide which code runs. Changing one of them submits code. */
+export const codeParams = ['code', 'file', 'bundle', 'function', 'requirements'] as const
+
+export const listOrNull = (value: JsonValue | undefined): readonly JsonValue[] | null =>
+  Array.isArray(value) ? value : null
+
+/** Reads a port as far as possible, so that a mistake in it does not make every edge a problem too. */
+function readPort(written: JsonValue, index: number) {
+  const port: JsonObject = isMapping(written) ? written : { name: written }
+  const name = typeof port['name'] === 'string' ? port['name'] : String(index)
+  const type = portTypes.find((known) => known === port['type']) ?? 'Table'
+  return { index, name, cn_name: name, type, required: port['required'] !== false }
+}
+
+/** The manifest as it applies to one operator: a Python step has the ports, title and description that it declares. */
+export function manifestForOperator(manifest: AlgorithmManifest, params: JsonObject): AlgorithmManifest {
+  if (manifest.algo_name !== pythonStepAlgorithm) return manifest
+  const inputs = listOrNull(params['inputs'])?.map(readPort)
+  const outputs = listOrNull(params['outputs'])?.map(readPort)
+  const { title, description }: JsonObject = isMapping(params['schema']) ? params['schema'] : {}
+  return {
+    ...manifest,
+    ...(typeof title === 'string' && title !== '' && { en_name: title, cn_name: title }),
+    ...(typeof description === 'string' && { description, cn_description: description }),
+    inputs: inputs?.map((port) => ({ ...port, type: [port.type], multiple: false })) ?? manifest.inputs,
+    outputs: outputs?.map(({ required: _required, ...port }) => port) ?? manifest.outputs,
+  }
+}
+
+/** The code of each Python step of a plan, by operator id. Two steps run the same code if their texts are equal. */
+export const listStepCode = ({ operators }: Pick<DagPlan, 'operators'>): ReadonlyMap<string, string> =>
+  new Map(
+    operators
+      .filter(({ algoName }) => algoName === pythonStepAlgorithm)
+      .map(({ id, params }) => [id, JSON.stringify(codeParams.map((name) => params[name] ?? null))]),
+  )
