@@ -3,8 +3,10 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { builtinAlgorithmsDir } from '@celeriac/runtime'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { finalStates } from '../support/api-client.ts'
+import { Console, startBrowser } from '../support/browser.ts'
+import { registerDag } from '../support/editor.ts'
 import { inProcessCli } from '../support/in-process-cli.ts'
 import { Platform } from '../support/platform.ts'
 
@@ -45,7 +47,12 @@ beforeAll(async () => {
   platform = await Platform.create('embedded')
   const algorithms = join(platform.scratchDir, 'algorithms')
   const model = JSON.parse(await readFile(join(builtinAlgorithmsDir(), 'algo_local_test_fail.json'), 'utf8'))
-  const connection = { ...model.params.properties.message, default: 'api', 'x-connection': true }
+  const connection = {
+    ...model.params.properties.message,
+    title: 'Connection',
+    default: 'api',
+    'x-connection': true,
+  }
   const params = { ...model.params, properties: { connection } }
   await mkdir(algorithms)
   await writeFile(join(algorithms, 'algo_careless.py'), careless)
@@ -140,4 +147,17 @@ test('a URL in place of a name is refused without being repeated', async () => {
   const refusal = await platform.api.submit(documentOf(`mysql://u:${mark}@db/shop`)).catch(String)
   expect(refusal).toContain('must be the name of a connection')
   expect(refusal).not.toContain(mark)
+})
+
+test('the console shows the connections of each worker, and suggests them in the editor', async () => {
+  const browser = await startBrowser()
+  onTestFinished(() => browser.close())
+  const { id } = await registerDag(platform.api, 'suggested', documentOf('api'))
+  const console = await Console.open(browser, { server: platform.api.url, token: platform.api.token })
+  const page = await console.goto('/workers')
+  await page.getByRole('cell', { name: 'api (http), stale (http)' }).waitFor()
+  await console.goto(`/dags/${id}`)
+  await page.locator('.react-flow__node').first().click()
+  await page.locator('datalist option[value=stale]').waitFor({ state: 'attached' })
+  expect(await page.getByRole('combobox', { name: 'Connection' }).inputValue()).toBe('api')
 })

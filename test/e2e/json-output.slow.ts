@@ -158,6 +158,9 @@ const cases: readonly [name: Name, args: () => readonly string[], code?: number]
   ['pools remove', () => ['pools', 'remove', 'night']],
   ['workers', () => ['workers']],
   ['queues', () => ['queues']],
+  ['connections list', () => ['connections', 'list']],
+  // No worker has a connection, so nothing passes.
+  ['connections check', () => ['connections', 'check'], 1],
   ['retention --dry-run', () => ['retention', '--dry-run']],
   ['retention', () => ['retention']],
   ['whoami', () => ['whoami']],

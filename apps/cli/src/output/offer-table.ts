@@ -2,7 +2,7 @@ import type { WorkerView } from '@celeriac/contracts/http'
 import type { Io } from '../io.ts'
 import { renderTable } from './table.ts'
 
-type Offer = NonNullable<WorkerView['offer']> & { readonly name: string }
+type Offer = NonNullable<WorkerView['offer']> & Pick<WorkerView, 'name' | 'connections'>
 
 const freeOfAll =
   (kind: keyof NonNullable<Offer['free']>, unit: number) =>
@@ -14,8 +14,11 @@ const labelsOf = ({ labels }: Offer): string =>
     .map(([name, value]) => (value === 'true' ? name : `${name}=${value}`))
     .join(',')
 
+const connectionNames = ({ connections = [] }: Offer): string => connections.map(({ name }) => name).join(',')
+
 /** A table of what the workers offer, or nothing if none of them does. */
 export function offerLines(workers: readonly WorkerView[], io: Io): string[] {
+  const hasConnections = workers.some(({ connections }) => connections !== undefined)
   const table = renderTable<Offer>(
     [
       { title: 'worker', value: ({ name }) => name, shrinksTo: 12 },
@@ -24,8 +27,11 @@ export function offerLines(workers: readonly WorkerView[], io: Io): string[] {
       { title: 'GiB free', align: 'right', value: freeOfAll('memory_mib', 1_024) },
       { title: 'GPUs free', align: 'right', value: freeOfAll('gpu', 1) },
       { title: 'labels', value: labelsOf, shrinksTo: 8 },
+      ...(hasConnections ? [{ title: 'connections', value: connectionNames, shrinksTo: 11 }] : []),
     ],
-    workers.flatMap(({ name, offer }) => (offer === undefined ? [] : [{ name, ...offer }])),
+    workers.flatMap(({ name, offer, connections }) =>
+      offer === undefined ? [] : [{ name, connections, ...offer }],
+    ),
     io,
   )
   return table === '' ? [] : ['', table]

@@ -9,7 +9,7 @@ import {
 import { AppError, type Broker, type Clock } from '@celeriac/core'
 import { nearestName } from '@celeriac/dag/names'
 import type { WorkerInfo } from '@celeriac/engine'
-import { ControlRequests } from '@celeriac/queue'
+import { ControlRequests, type Replies } from '@celeriac/queue'
 import type { Logger } from '@celeriac/runtime'
 
 export interface ConnectionCheckDeps {
@@ -66,9 +66,12 @@ export async function checkConnections(
     clock,
     logger,
   })
-  const replies = await requests
-    .request(checkConnectionsCommand, given, { destination, timeout })
-    .finally(() => requests.stop())
+  let replies: Replies
+  try {
+    replies = await requests.request(checkConnectionsCommand, given, { destination, timeout })
+  } finally {
+    await requests.stop()
+  }
   return connections.flatMap(({ name, kind, workers }) =>
     workers.map((worker) => {
       const results = connectionCheckReplySchema.safeParse(replies.get(worker)).data

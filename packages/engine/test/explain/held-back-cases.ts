@@ -101,5 +101,21 @@ export function heldBackCases(): void {
       'waits_for_resources',
       'fits_nowhere',
     ])
+    const naming = (connection: string, isAccepting = true) => {
+      const named = { connectionParams: ['connection'], params: { connection } }
+      const operators = harness.run.plan.operators.map((operator) => ({ ...operator, ...named }))
+      const having = { ...offer, connections: ['shop'], slots: new Map([['local', { all: 1, free: 0 }]]) }
+      const offers = {
+        of: () => having,
+        serving: () => (isAccepting ? [having] : []),
+        isDeclared: () => false,
+      }
+      const run = { ...recordOf(harness), plan: { operators } }
+      return explain(harness, 'split', { run, offers, consumersOf: () => ['w1'] })
+    }
+    expect([naming('shop'), naming('crm')].flatMap(codes)).toEqual(['waits_for_connection', 'no_connection'])
+    expect(naming('shop', false).summary).toBe(
+      'no worker with the connection shop is accepting operators: w1',
+    )
   })
 }

@@ -3,6 +3,7 @@
 import { portCoercions } from '@celeriac/dag'
 import { consoleExamples } from './console.ts'
 import { accountExamples } from './account.ts'
+import { fleetExamples } from './fleet.ts'
 import { inferenceExamples } from './inference.ts'
 import { irisExamples } from '../../iris/examples.ts'
 import { bundleExamples } from './bundle.ts'
@@ -158,17 +159,6 @@ const algorithm = {
   inputs: [{ index: 0, name: 'table', cn_name: '输入表', type: ['Table'], required: true, multiple: false }],
   outputs: [{ index: 0, name: 'table', cn_name: '输出表', type: 'Table' }],
   params: { type: 'object', properties: { include: { type: 'array', items: { type: 'string' } } } },
-}
-const worker = {
-  name: 'worker-1@host',
-  alive: true,
-  pid: 4_711,
-  queues: ['celeriac.local', 'celeriac.predict'],
-  concurrency: 4,
-  active: 1,
-  processed: 812,
-  software: 'celeriac 0.1.0',
-  last_seen_at: finishedAt,
 }
 const schedule = {
   when: { cron: '0 2 * * *', timezone: 'Europe/Berlin' },
@@ -334,7 +324,6 @@ export const schemaExamples: Readonly<Record<string, unknown>> = {
   DatasetPage: { items: [dataset], next_cursor: null },
   Algorithm: algorithm,
   AlgorithmList: { items: [algorithm], port_coercions: portCoercions },
-  Worker: worker,
   ...accountExamples,
   ...consoleExamples,
   ...inferenceExamples,
@@ -375,12 +364,7 @@ export const schemaExamples: Readonly<Record<string, unknown>> = {
   },
   ...notificationExamples,
   RetentionStarted: { status: 'started' },
-  WorkerList: { items: [worker] },
-  ConnectionList: { items: [{ name: 'shop', kind: 'postgresql', workers: [worker.name] }] },
-  ConnectionCheck: {
-    items: [{ name: 'shop', kind: 'postgresql', worker: worker.name, ok: true, message: 'PostgreSQL 16.4' }],
-  },
-  QueueList: { items: [{ queue: 'celeriac.local', messages: 3, consumers: 2 }] },
+  ...fleetExamples,
   Health: { status: 'ok', version: '0.1.0' },
   Readiness: { ready: true, checks: { database: 'ok', broker: 'ok' } },
   PutScheduleBody: schedule,
