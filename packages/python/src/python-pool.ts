@@ -46,6 +46,7 @@ export class PythonPool extends ProcessPool<PoolChild> {
   /** The children that have connected and were not idle yet, likewise. */
   readonly #unproven = new Map<PoolChild, () => void>()
   #forks = 0
+  #extra = 0
   #cancelOutage: (() => void) | null = null
   #lastError = new AppError('EXECUTOR_UNAVAILABLE', 'no Python process is available')
 
@@ -70,6 +71,17 @@ export class PythonPool extends ProcessPool<PoolChild> {
     const { live } = this
     const busy = live.filter(({ state }) => state === 'busy').length
     return { starting: this.#starting.size, idle: live.length - busy, busy }
+  }
+
+  /** Without the extra processes. */
+  get size(): number {
+    return this.#options.size
+  }
+
+  /** Keeps this many processes beyond `size`. A caller that lowers the number retires a process itself. */
+  setExtra(count: number): void {
+    this.#extra = count
+    this.refill()
   }
 
   get leaks(): readonly Keeper[] {
@@ -103,7 +115,7 @@ export class PythonPool extends ProcessPool<PoolChild> {
 
   protected startMissing(): void {
     const { size, clock, startTimeoutMs } = this.#options
-    while (this.live.length + this.#starting.size < size) {
+    while (this.live.length + this.#starting.size < size + this.#extra) {
       const childId = `c${++this.#forks}`
       if (!this.runner.fork(childId)) return
       const giveUp = (): void => this.#onStartFailed(childId, `not ready within ${startTimeoutMs} ms`)

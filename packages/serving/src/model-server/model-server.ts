@@ -101,6 +101,8 @@ export class ModelServer {
   readonly #routed = new Map<string, readonly string[]>()
   /** Loads ahead of requests, one after the other: of many at once the memory would be taken many times. */
   #preloads: Promise<void> = Promise.resolve()
+  /** Likewise for isolated models. Nothing waits for these, because they may take minutes. */
+  #isolatedPreloads: Promise<void> = Promise.resolve()
 
   constructor(options: ModelServerOptions) {
     const limits = { ...defaultModelServerLimits, ...options.limits }
@@ -203,12 +205,16 @@ export class ModelServer {
     await this.#preloads
   }
 
-  async #preload(uri: string): Promise<void> {
+  async #preload(uri: string, isIsolatedTurn = false): Promise<void> {
     // It may have been told otherwise meanwhile.
     if (!this.#isRouted(uri)) return
     try {
       const deployment = await this.#cache.get(uri)
-      if (deployment.scorer === null) await this.#python.load(deployment)
+      if (deployment.isIsolated === true && !isIsolatedTurn)
+        this.#isolatedPreloads = this.#isolatedPreloads.then(() =>
+          within(preloadMs, this.#preload(uri, true), this.#clock),
+        )
+      else if (deployment.scorer === null) await this.#python.load(deployment)
     } catch (error) {
       // After a stop nothing is routed, and nobody misses the model.
       if (!this.#isRouted(uri)) return

@@ -31,6 +31,10 @@ export function readLoad(end: JobEnd): Ended<LoadAnswer> {
   return read(end, (result) => loadSchema.safeParse(result).data ?? null)
 }
 
+/** The process has ended, or the one that it had started for a model has. Either way it must be replaced. */
+export const isProcessLost = (end: JobEnd): boolean =>
+  end.kind !== 'result' || (end.frame.status === 'FAILURE' && end.frame.error.code === 'TASK_PROCESS_DIED')
+
 function read<T>(end: JobEnd, parse: (result: unknown) => T | null): Ended<T> {
   // What is too large for a frame has reached no process.
   if (end.kind === 'protocol')
@@ -42,7 +46,8 @@ function read<T>(end: JobEnd, parse: (result: unknown) => T | null): Ended<T> {
         details: { exit_code: end.exitCode, signal: end.signal },
       }),
     }
-  if (end.frame.status === 'FAILURE') return { kind: 'refused', error: faultOfChild(end.frame.error) }
+  if (end.frame.status === 'FAILURE')
+    return { kind: isProcessLost(end) ? 'died' : 'refused', error: faultOfChild(end.frame.error) }
   const answer = parse(end.frame.result)
   if (answer !== null) return { kind: 'answer', answer }
   return {

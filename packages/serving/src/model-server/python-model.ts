@@ -6,6 +6,7 @@ import { BatchQueue, type BatchQueueOptions } from './batch-queue.ts'
 /** A model that Python processes answer: its queue, and what is asked of the pool on its behalf at the moment. */
 export class PythonModel {
   readonly uri: string
+  readonly isIsolated: boolean
   /** Rows to warm a process up with; few, since a load holds the process up. */
   readonly warmUp: readonly CheckedRow[]
   readonly queue: BatchQueue
@@ -21,8 +22,9 @@ export class PythonModel {
   bytes = 0
   readonly #loadWaiters: ((error: AppError | null) => void)[] = []
 
-  constructor({ uri, sample }: LoadedDeployment, limits: BatchQueueOptions) {
+  constructor({ uri, sample, isIsolated = false }: LoadedDeployment, limits: BatchQueueOptions) {
     this.uri = uri
+    this.isIsolated = isIsolated
     this.warmUp = sample.slice(0, 3)
     this.queue = new BatchQueue(limits)
   }
@@ -36,8 +38,12 @@ export class PythonModel {
     for (const onEnd of this.#loadWaiters.splice(0)) onEnd(error)
   }
 
+  get isAwaited(): boolean {
+    return !this.queue.isEmpty || this.#loadWaiters.length > 0
+  }
+
   /** Nobody waits for it. */
   get isIdle(): boolean {
-    return this.queue.isEmpty && !this.isLoading && this.#loadWaiters.length === 0
+    return !this.isAwaited && !this.isLoading
   }
 }

@@ -4,9 +4,10 @@ import type { Logger } from '@celeriac/runtime'
 import type { LoadedDeployment } from '../scoring/scorer.ts'
 import { tickMs } from './batch-policy.ts'
 import type { Batch, BatchQueueOptions, QueuedRequest } from './batch-queue.ts'
+import { isGone, IsolatedProcesses } from './isolated-processes.ts'
 import type { ServingMeter } from './metrics.ts'
 import { serverStopped } from './prediction-faults.ts'
-import { readLoad, readPredictions } from './python-answers.ts'
+import { isProcessLost, readLoad, readPredictions } from './python-answers.ts'
 import { PythonModel } from './python-model.ts'
 import { ResidentModels, type ResidencyLimits } from './resident-models.ts'
 
@@ -22,6 +23,7 @@ import { ResidentModels, type ResidencyLimits } from './resident-models.ts'
  *   follow where there is room. What has to leave for it is told to the process with the load.
  * - A new process (the last one died) loads again what is waited for or routed to.
  * - A process that is not done at the last deadline of its batch is given `overrunMs`, then killed.
+ * - An isolated model has one more process, which loads nothing else (`isolated-processes.ts`).
  */
 export interface PythonServingOptions {
   readonly createPool: (listener: { readonly onReady: (child: PoolChild) => void }) => PythonPool
@@ -34,6 +36,8 @@ export interface PythonServingOptions {
 }
 
 const loadTimeoutMs = 60_000
+/** The load may have to install the model's environment. */
+const isolatedLoadTimeoutMs = 30 * 60_000
 /** A model that kills this many processes in a row when it is loaded is given up. */
 const mostDeathsInLoad = 2
 
@@ -44,6 +48,7 @@ export class PythonServing {
   readonly #models = new Map<string, PythonModel>()
   readonly #residents = new Map<PoolChild, Residents>()
   #pool: PythonPool | null = null
+  #isolated: IsolatedProcesses | null = null
   #starting: Promise<void> | null = null
   #isStopped = false
   #jobs = 0
@@ -101,6 +106,12 @@ export class PythonServing {
 
   /** No process keeps the model; who asks for it later has it loaded again. */
   unload(uri: string): void {
+    const model = this.#models.get(uri)
+    if (model?.isIsolated === true) {
+      model.loadEnded(null)
+      this.#isolated?.release(uri)
+      return this.#pump(model)
+    }
     for (const [child, residents] of this.#liveResidents())
       if (residents.remove(uri)) this.#tellToUnload(child, [uri])
   }
@@ -134,6 +145,7 @@ export class PythonServing {
 
   async #start(): Promise<void> {
     const pool = this.#options.createPool({ onReady: (child) => this.#onReady(child) })
+    this.#isolated = new IsolatedProcesses(pool)
     await pool.start()
     this.#pool = pool
   }
@@ -141,8 +153,9 @@ export class PythonServing {
   #onReady(child: PoolChild): void {
     for (const known of this.#residents.keys()) if (isGone(known)) this.#residents.delete(known)
     this.#residents.set(child, new ResidentModels(this.#options.limits.residency))
+    const owner = this.#isolated?.assign(child)
     for (const model of this.#models.values())
-      if (!model.isIdle || this.#options.isRouted(model.uri)) this.#considerLoad(model)
+      if (this.#isHeld(model.uri) && (!model.isIsolated || model.uri === owner)) this.#considerLoad(model)
   }
 
   /** Asks for what the model needs next: a process that has it, for its rows; one that should have it. */
@@ -212,6 +225,7 @@ export class PythonServing {
   }
 
   #considerLoad(model: PythonModel): void {
+    if (model.isIsolated && model.isAwaited) this.#isolated?.reserve(model.uri)
     const accepts = (child: PoolChild): boolean => this.#shouldLoad(child, model)
     if (model.isLoading || ![...this.#residents.keys()].some(accepts)) return
     model.isLoading = true
@@ -229,6 +243,7 @@ export class PythonServing {
   #shouldLoad(child: PoolChild, model: PythonModel): boolean {
     const residents = this.#residents.get(child)
     if (residents === undefined || isGone(child) || residents.has(model.uri)) return false
+    if (this.#isolated?.mayLoad(child, model.isIsolated ? model.uri : null) === false) return false
     return residents.hasRoomFor(model.bytes) || this.#copiesOf(model.uri) === 0
   }
 
@@ -237,7 +252,8 @@ export class PythonServing {
     this.#onEvicted(unload)
     const startedAtMs = performance.now()
     const request = { type: 'load', model_uri: model.uri, unload, warm_up: model.warmUp } as const
-    this.#run(child, request, loadTimeoutMs, (end) => this.#onLoaded(model, child, end, startedAtMs))
+    const patienceMs = model.isIsolated ? isolatedLoadTimeoutMs : loadTimeoutMs
+    this.#run(child, request, patienceMs, (end) => this.#onLoaded(model, child, end, startedAtMs))
   }
 
   #onLoaded(model: PythonModel, child: PoolChild, end: JobEnd, startedAtMs: number): void {
@@ -257,6 +273,8 @@ export class PythonServing {
         model.queue.costs.record({ rows, elapsedMs: seconds * 1_000, waitMs: 0 }, nowMs)
       model.queue.served(nowMs)
       meter?.loaded('python', nowMs - startedAtMs)
+      const trimmed = model.isIsolated ? (this.#isolated?.trim(this.#isHeld) ?? 0) : 0
+      meter?.evicted('python', trimmed)
       model.loadEnded(null)
       // Before another load may evict it again: two models that do not fit together still get on in turns.
       return this.#pump(model, true)
@@ -302,8 +320,8 @@ export class PythonServing {
         onProgress: () => {},
         onEnd: (end) => {
           cancelKill()
-          if (end.kind === 'result') this.#pool?.release(child)
-          else this.#pool?.remove(child)
+          if (isProcessLost(end)) this.#pool?.remove(child)
+          else this.#pool?.release(child)
           onEnd(end)
         },
       })
@@ -329,7 +347,9 @@ export class PythonServing {
   #fail(model: PythonModel, error: AppError): void {
     model.queue.failAll(error)
     model.loadEnded(error)
-    if (model.isIdle && this.#copiesOf(model.uri) === 0) this.#models.delete(model.uri)
+    if (!model.isIdle || this.#copiesOf(model.uri) > 0) return
+    if (model.isIsolated) this.#isolated?.release(model.uri)
+    else this.#models.delete(model.uri)
   }
 
   #copiesOf(uri: string): number {
@@ -344,8 +364,6 @@ export class PythonServing {
 }
 
 type DistributiveOmit<T, K extends PropertyKey> = T extends unknown ? Omit<T, K> : never
-
-const isGone = (child: PoolChild): boolean => child.state === 'dead' || child.state === 'retiring'
 
 const toFault = (error: unknown): AppError =>
   isAppError(error) ? error : new AppError('INTERNAL_ERROR', 'the prediction failed', { cause: error })

@@ -36,6 +36,7 @@ export const deploymentSidecarSchema = z.looseObject({
   name: z.string().min(1),
   signature: modelSignatureSchema,
   tolerance: z.number().nonnegative().default(1e-6),
+  isolated: z.boolean().default(false),
   /** Absent from deployments of earlier releases. */
   scorer: z.object({ file: z.literal('scorer.json').nullable(), reason: z.string().nullable() }).optional(),
 })
@@ -59,9 +60,10 @@ const isObject = (value: unknown): value is object =>
 function isSampleRow(value: unknown): value is SampleRow {
   if (!isObject(value)) return false
   const { input, output } = value as Readonly<Record<string, unknown>>
-  return (
-    isFlat(input) && isObject(output) && Object.values(output).every((part) => isCell(part) || isFlat(part))
-  )
+  // A `python_function` model may answer any JSON value.
+  const isPart = ([name, part]: [string, unknown]): boolean =>
+    name === 'predict_result' || isCell(part) || isFlat(part)
+  return isFlat(input) && isObject(output) && Object.entries(output).every(isPart)
 }
 
 /** `sample.json`: raw rows with Python's answers. */

@@ -37,7 +37,7 @@ export async function loadDeployment(
   const read = async (name: string): Promise<string> => reader.read(uri, name, limitBytes)
   const sidecar = parseArtifact(deploymentSidecarSchema, await read('sidecar.json'), 'sidecar.json')
   const { rows } = parseArtifact(sampleSchema, await read('sample.json'), 'sample.json')
-  const { name, signature, tolerance } = sidecar
+  const { name, signature, tolerance, isolated: isIsolated } = sidecar
   const checked = checkRows(
     signature,
     rows.map(({ input }) => input),
@@ -51,7 +51,7 @@ export async function loadDeployment(
   const served = isSound
     ? await serve(sidecar, sample, read)
     : byPython('rows of the sample do not match the signature', tolerance)
-  return { uri, name, signature, ...served, sample: isSound ? checked.rows : [] }
+  return { uri, name, signature, ...served, isIsolated, sample: isSound ? checked.rows : [] }
 }
 
 async function serve(

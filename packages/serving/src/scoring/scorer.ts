@@ -31,6 +31,8 @@ export interface LoadedDeployment {
   /** Null: Python answers; `report.reason` says why. */
   readonly scorer: Scorer | null
   readonly report: ServingReport
+  /** It runs its author's code, so it gets a Python process of its own. @default false */
+  readonly isIsolated?: boolean
   /** Rows to warm a process up with. */
   readonly sample: readonly CheckedRow[]
 }

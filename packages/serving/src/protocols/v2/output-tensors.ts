@@ -45,7 +45,12 @@ export function outputTensors(
     if (name === 'probabilities') return probabilityTensor(predictions, classNamesOf(deployment, first))
     const values = predictions.map((prediction) => prediction[name] ?? null)
     const datatype = name === 'cluster' ? 'INT64' : outputDatatypeOf(types.get(name) ?? typeof values[0])
-    return { name, datatype, shape: [predictions.length], values }
+    return {
+      name,
+      datatype,
+      shape: [predictions.length],
+      values: datatype === 'BYTES' ? values.map(asText) : values,
+    }
   }
   const known = Object.keys(first)
   const names = requested?.map(({ name }) => name) ?? []
@@ -75,5 +80,10 @@ function probabilityTensor(predictions: readonly Prediction[], classes: readonly
   }
 }
 
-const outputDatatypeOf = (type: string): V2Datatype =>
-  type === 'string' || type === 'boolean' || type === 'datetime' ? datatypeOf(type) : 'FP64'
+function outputDatatypeOf(type: string): V2Datatype {
+  if (type === 'json') return 'BYTES'
+  return type === 'string' || type === 'boolean' || type === 'datetime' ? datatypeOf(type) : 'FP64'
+}
+
+/** A tensor cannot hold the objects and lists that a `python_function` model may answer. */
+const asText = (value: unknown): string => (typeof value === 'string' ? value : JSON.stringify(value))
