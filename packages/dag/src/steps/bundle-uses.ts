@@ -12,8 +12,8 @@ export interface BundleUse {
 
 export function listBundleUses(operators: Iterable<CheckedOperator>, problems: ProblemList): BundleUse[] {
   const uses: BundleUse[] = []
-  for (const { algoName, params, path } of operators) {
-    if (algoName !== pythonStepAlgorithm) continue
+  for (const { manifest, params, path } of operators) {
+    if (manifest?.algo_name !== pythonStepAlgorithm) continue
     const { bundle, file } = params
     if (typeof bundle !== 'string') continue
     uses.push({
