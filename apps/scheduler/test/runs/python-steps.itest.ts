@@ -75,7 +75,7 @@ test('a missing bundle or file is a problem at its line', async () => {
     [{ file: 'a.py', bundle: 'f'.repeat(64) }, 10],
     [{ file: 'b.py', bundle }, 9],
   ] as const) {
-    const problems = [{ code: 'unknown_bundle', line, operator_id: 'step' }]
+    const problems = [{ code: 'unknown_bundle', line }]
     expect(await post('dags', documentOf('missing', step))).toMatchObject({ status: 422, body: { problems } })
     expect((await post('dags/validate', documentOf('missing', step))).body).toMatchObject({
       valid: false,
@@ -124,9 +124,22 @@ test('an editor runs and edits a DAG as long as its code stays, and the audit lo
   expect(outcomes('bundle.upload')).toContain('failed')
 })
 
+test('the values of a run reach only the params of a step, never its code', async () => {
+  const reference = '${{ parameters.x }}'
+  const withValue = (step: Record<string, unknown>) => `parameters: {x: a}\n${documentOf('valued', step)}`
+  for (const step of [{ requirements: [reference] }, { function: reference }, { bundle: reference }])
+    expect((await post('dags', withValue({ code: 'x', ...step }))).status).toBe(422)
+  await post('dags', withValue({ code: reference, params: { x: reference } }))
+  const { plan } = (await api.store.findDagVersion({ idOrName: 'valued' }))!
+  expect(plan.operators.flatMap(({ templates = [] }) => templates.map(({ path }) => path))).toEqual([
+    ['params', 'params', 'x'],
+  ])
+})
+
 test('a schedule cannot forge an operator through a built-in task', async () => {
   const target = { task: 'celery.chain', kwargs: { tasks: [{ task: 'celeriac.run_operator' }] } }
-  const { body } = await post('schedules', { name: 'forged', when: { every: '1h' }, target }, editor)
+  await post('schedules', { name: 'forged', when: { every: '1h' }, target }, editor)
+  const { body } = await post('schedules/forged/trigger', {}, editor)
   expect(body.code).toBe('VALIDATION_SCHEDULE_INVALID')
 })
 
