@@ -93,6 +93,7 @@ const cases: readonly [name: Name, args: () => readonly string[], code?: number]
   ['dags list', () => ['dags', 'list']],
   ['dags versions', () => ['dags', 'versions', 'prints']],
   ['dags show', () => ['dags', 'show', 'prints']],
+  ['dags pull', () => ['dags', 'pull', 'prints', join(platform.dataDir, 'pulled')]],
   ['dags register', () => ['dags', 'register', demo, '--name', 'kept']],
   ['dags run', () => ['dags', 'run', 'prints']],
   ['dags run --plan', () => ['dags', 'run', 'prints', '--plan']],

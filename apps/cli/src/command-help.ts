@@ -75,6 +75,7 @@ export const commandHelp: Readonly<Record<string, CommandHelp>> = {
     group: runs,
     examples: ['celeriac dags show credit', 'celeriac dags show credit --version 2 --source > credit.yaml'],
   },
+  'dags pull': { group: runs, examples: ['celeriac dags pull credit credit-project'] },
   'dags register': { group: runs, examples: ['celeriac dags register examples/demo.yaml'] },
   'dags run': {
     group: runs,

@@ -57,6 +57,7 @@ export const jsonOutputs = {
   'dags list': document(api.dagPageSchema),
   'dags versions': document(api.dagVersionPageSchema),
   'dags show': document(api.dagSchema),
+  'dags pull': document(local.pulledDagSchema),
   'dags register': document(api.registeredDagSchema),
   'dags run': document(api.submittedRunSchema),
   'dags run --plan': document(api.runPlanSchema),

@@ -27,6 +27,14 @@ export const templateSchema = z.object({
   dataset_id: z.int().describe('The id under which the document expects the data.'),
 })
 
+export const pulledDagSchema = z.object({
+  document: z.string(),
+  files: z.array(z.string()).describe('The files of its Python steps.'),
+  notes: z
+    .array(z.string())
+    .describe('Files that were not written, and steps that keep their stored bundle.'),
+})
+
 export const downloadedSchema = z.object({ file: z.string(), bytes: z.int() })
 
 export const outputListSchema = z.object({

@@ -91,6 +91,12 @@ export { catchUpKinds, scheduleDefaults } from './schedule/schedule-settings.ts'
 export { type ScheduleSpec, scheduleSpecSchema, storedScheduleSpecSchema } from './schedule/schedule-spec.ts'
 export { timeZoneWarning } from './schedule/time-zone-name.ts'
 export type { BundleUse } from './steps/bundle-uses.ts'
-export { codeParams, listStepCode, manifestForOperator, pythonStepAlgorithm } from './steps/python-step.ts'
+export {
+  codeParams,
+  isPythonStep,
+  listStepCode,
+  manifestForOperator,
+  pythonStepAlgorithm,
+} from './steps/python-step.ts'
 export { show } from './values/show-value.ts'
 export { type DecodedText, decodeText } from './document/text-encoding.ts'

@@ -1,6 +1,5 @@
 import type { DagSummaryView, DagView } from '@celeriac/contracts/http'
 import { printJson, printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
-import { aboutFile } from '../cli-fault.ts'
 import { connect } from '../client/connect.ts'
 import type { Io } from '../io.ts'
 import { localTime } from '../output/duration.ts'
@@ -8,8 +7,9 @@ import { planTable } from '../output/plan-table.ts'
 import { problemLines } from '../output/problem-lines.ts'
 import { documentScheduleLine } from '../output/schedule-tables.ts'
 import { renderTable } from '../output/table.ts'
+import { submitDocument } from '../steps/submit-document.ts'
+import { shellWord } from './new-file.ts'
 import { withPage, type PageFlags, paramOption, poolOption, priorityOption, wholeNumber } from './options.ts'
-import { readInput } from './read-input.ts'
 import { selectionOf, withSelection } from './selection-options.ts'
 import { showSubmittedRun, type SubmitFlags } from './runs.ts'
 
@@ -26,7 +26,9 @@ const dagArgument = ['<dag>', 'name or id of the DAG'] as const
 
 export const dagCommands: AddCommands = (program, cli) => {
   const { io } = cli
-  const dags = program.command('dags').description('registered DAGs: list, show, versions, register, run')
+  const dags = program
+    .command('dags')
+    .description('registered DAGs: list, show, versions, pull, register, run')
 
   withPage(withServer(dags.command('list')))
     .description('list DAGs with their newest version, newest first')
@@ -65,6 +67,24 @@ export const dagCommands: AddCommands = (program, cli) => {
       else io.out(`${dagTable([dag], io)}\n\n${operatorTable(dag, io)}`)
     })
 
+  withServer(dags.command('pull'))
+    .description("write a DAG's document and the files of its Python steps to a folder")
+    .argument(...dagArgument)
+    .argument('<folder>', 'a new or empty folder')
+    .option('--version <number>', 'an earlier version', wholeNumber)
+    .action(async (name: string, folder: string, flags: VersionFlags) => {
+      const client = await connect(flags)
+      const { version } = flags
+      const dag = await (version === undefined ? client.getDag(name) : client.getDagVersion(name, version))
+      const { pullDag } = await import('../steps/pull-dag.ts')
+      const pulled = await pullDag(dag, folder, client)
+      printResult(io, flags, pulled, () => [
+        ...[pulled.document, ...pulled.files].map((file) => `wrote ${file}`),
+        ...pulled.notes.map((note) => `note: ${note}`),
+        `submit changes with: celeriac dags register ${shellWord(pulled.document)} --name ${shellWord(dag.name)}`,
+      ])
+    })
+
   withServer(dags.command('register'))
     .description('register a DAG document without running it; unchanged content creates no new version')
     .argument('<file>', 'YAML or JSON document; - reads standard input')
@@ -76,9 +96,10 @@ export const dagCommands: AddCommands = (program, cli) => {
     )
     .action(async (file: string, flags: RegisterFlags) => {
       const client = await connect(flags)
-      const document = await readInput(file)
       const query = { name: flags.name, base_version: flags.baseVersion }
-      const registered = await aboutFile(file, client.registerDag(document, query))
+      const registered = await submitDocument(file, { client, io, flags }, (document) =>
+        client.registerDag(document, query),
+      )
       if (flags.json === true) {
         printJson(io, registered)
         return

@@ -5,13 +5,13 @@ import { Option } from 'commander'
 import { printJson, printResult, withServer, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { runArgument, runIdOf } from '../client/run-reference.ts'
-import { aboutFile } from '../cli-fault.ts'
 import { heldVersionLines } from '../output/backfill-lines.ts'
 import { metricsTable } from '../output/metrics-table.ts'
 import { planTable } from '../output/plan-table.ts'
 import { problemLines } from '../output/problem-lines.ts'
 import { contextLines, failureLines, operatorTable, runHeadline, runListTable } from '../output/run-table.ts'
 import { documentScheduleLine } from '../output/schedule-tables.ts'
+import { submitDocument } from '../steps/submit-document.ts'
 import { followRun } from '../watch/watch-run.ts'
 import {
   paramOption,
@@ -21,7 +21,6 @@ import {
   wholeNumber,
   type PageFlags,
 } from './options.ts'
-import { readInput } from './read-input.ts'
 import { selectionOf, withSelection, type SelectionFlags } from './selection-options.ts'
 
 export interface SubmitFlags extends RemoteFlags, ParamFlags, SelectionFlags {
@@ -52,16 +51,16 @@ export const runCommands: AddCommands = (program, cli) => {
     .option('--idempotency-key <key>', 'submitting again with the same key starts nothing new')
     .action(async (file: string, flags: SubmitFlags & { readonly name?: string }) => {
       const client = await connect(flags)
-      const document = await readInput(file)
       const query = { name: flags.name, parameters: flags.param, ...(await selectionOf(client, flags)) }
       if (flags.plan === true) {
-        const plan = await aboutFile(file, client.planRun(document, query))
+        const plan = await submitDocument(file, { client, io, flags }, (document) =>
+          client.planRun(document, query),
+        )
         printResult(io, flags, plan, () => planTable(plan, io))
         return
       }
       const { pool, priority, idempotencyKey } = flags
-      const submitted = await aboutFile(
-        file,
+      const submitted = await submitDocument(file, { client, io, flags }, (document) =>
         client.submitRun(document, { ...query, pool, priority }, { idempotencyKey }),
       )
       if (flags.json !== true) {

@@ -6,6 +6,7 @@ import { readSettings } from '../config.ts'
 import { problemCount, problemLines } from '../output/problem-lines.ts'
 import { installedAlgorithms, manifestFaultLine } from '../installed-algorithms.ts'
 import { withSettings } from '../setting-options.ts'
+import { packSteps } from '../steps/submit-document.ts'
 import { readInputBytes } from './read-input.ts'
 
 /** Settings of this command: what a scheduler's verdict depends on, besides the document. */
@@ -27,11 +28,17 @@ export const validateCommand: AddCommands = (program, { io, end }) => {
         io.err(manifestFaultLine(fault)),
       )
       const decoded = decodeText(bytes)
+      const packed = await packSteps('text' in decoded ? decoded.text : '', file)
       const parsed =
         'problem' in decoded
           ? { ok: false as const, problems: [unreadableText(decoded.problem)] }
-          : parseDagDocument(decoded.text, { algorithms, executors: ['local', 'dc', ...config.executors] })
-      const problems = (parsed.ok ? parsed.warnings : parsed.problems).map(viewOf)
+          : parseDagDocument(packed.text, { algorithms, executors: ['local', 'dc', ...config.executors] })
+      // A file that cannot be packed has no bundle either, which is not worth a second error.
+      const unpacked = new Set(
+        packed.problems.flatMap(({ severity, path }) => (severity === 'error' ? [path] : [])),
+      )
+      const found = (parsed.ok ? parsed.warnings : parsed.problems).filter(({ path }) => !unpacked.has(path))
+      const problems = [...packed.problems, ...packed.relocate(found.map(viewOf))]
       const operatorCount = parsed.ok ? parsed.plan.operators.length : 0
       const operators = `${operatorCount} operator${operatorCount === 1 ? '' : 's'}`
       if (!parsed.ok) end('invalid')

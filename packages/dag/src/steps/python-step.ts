@@ -5,6 +5,10 @@ import { isMapping } from '../manifest/param-names.ts'
 
 export const pythonStepAlgorithm = 'algo_local_python'
 
+/** Takes the name as a document writes it, for callers that have no catalog. */
+export const isPythonStep = (algoName: string | null): boolean =>
+  algoName === 'python' || algoName === pythonStepAlgorithm
+
 /** These parameters decide which code runs. Changing one of them submits code. */
 export const codeParams = ['code', 'file', 'bundle', 'function', 'requirements'] as const
 

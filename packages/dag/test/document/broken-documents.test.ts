@@ -61,6 +61,9 @@ const coveredElsewhere: readonly ProblemCode[] = [
   'failing_schedule',
   // See apps/scheduler/test/runs/python-steps.itest.ts.
   'unknown_bundle',
+  // See apps/cli/test/step-files.test.ts.
+  'unpackable_file',
+  'file_left_out',
 ]
 
 test('every problem code is shown by a broken document', () => {

@@ -72,6 +72,8 @@ export const problemCodes = {
   unknown_bundle: error(
     'A Python step names a bundle that is not stored, or a file that is not in its bundle.',
   ),
+  unpackable_file: error("The command line cannot pack a Python step's file, or a file that the step needs."),
+  file_left_out: warning('The command line did not pack a file that a Python step names.'),
   // Edges
   too_many_edges: error('There are more edges than the limit.'),
   missing_target: error('An edge has no target.'),

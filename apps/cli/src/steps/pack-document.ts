@@ -1,0 +1,49 @@
+import type { BundleFiles, ProblemView } from '@celeriac/contracts'
+import { dirname } from 'node:path'
+import { packStep, type PackedStep } from './pack-step.ts'
+import { normalizePath, ProjectFolder } from './project-folder.ts'
+import { applyEdits, findSteps, moveProblems, pinBundle, type TextEdit } from './written-steps.ts'
+
+export interface PackedDocument {
+  /** The document, with a `bundle` for each step that has a `file`. */
+  readonly text: string
+  readonly bundles: ReadonlyMap<string, { readonly operator: string; readonly files: BundleFiles }>
+  readonly problems: readonly ProblemView[]
+  /** Gives problems of `text` the lines of the user's file. */
+  readonly relocate: (problems: readonly ProblemView[]) => readonly ProblemView[]
+}
+
+/** Each step gets a bundle of its own, so that a change to one step keeps the cached results of the others. */
+export function packDocument(source: string, documentFile: string): PackedDocument {
+  const project = new ProjectFolder(dirname(documentFile))
+  const packedByFile = new Map<string, PackedStep>()
+  const bundles = new Map<string, { operator: string; files: BundleFiles }>()
+  const [problems, edits]: [ProblemView[], TextEdit[]] = [[], []]
+  for (const step of findSteps(source)) {
+    // The validation explains that a reference cannot choose the file.
+    if (step.file === null || step.file.includes('${{')) continue
+    const file = normalizePath(step.file)
+    const report = (severity: ProblemView['severity'], message: string): void => {
+      const code = severity === 'error' ? 'unpackable_file' : 'file_left_out'
+      problems.push({ code, severity, message, suggestion: null, ...step.fileAt })
+    }
+    if (step.bundle !== null) {
+      if (project.find(file) !== null)
+        report(
+          'warning',
+          `the step runs its stored bundle, not the local ${file}; remove bundle to upload the file`,
+        )
+      continue
+    }
+    const packed = packedByFile.get(file) ?? packStep(file, project)
+    packedByFile.set(file, packed)
+    for (const message of packed.errors) report('error', message)
+    for (const message of packed.warnings) report('warning', message)
+    if (packed.bundle === null) continue
+    const { id, files } = packed.bundle
+    if (!bundles.has(id)) bundles.set(id, { operator: step.id, files })
+    edits.push(...pinBundle(source, step, file, id))
+  }
+  const text = applyEdits(source, edits)
+  return { text, bundles, problems, relocate: (found) => moveProblems(found, source, edits) }
+}

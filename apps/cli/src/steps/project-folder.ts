@@ -1,0 +1,79 @@
+/** The folder of a document, and the rules for which of its files may leave this machine. */
+import { existsSync, readdirSync, realpathSync, statSync } from 'node:fs'
+import { isAbsolute, join, posix, relative, sep } from 'node:path'
+
+export interface Entry {
+  /** Relative to the project, with / between folders. */
+  readonly path: string
+  readonly location: string
+  readonly isFolder: boolean
+  readonly bytes: number
+  /** Why it is never packed, as the end of a sentence about it. */
+  readonly refusal: string | null
+}
+
+const secretName =
+  /\.(?:env|pem|key|p12|pfx|jks|keystore|kdbx|keytab|tfvars|tfstate)$|^id_(?:rsa|dsa|ecdsa|ed25519)|^(?:secrets?|credentials?|client_secret[^.]*|token|kubeconfig|pgpass)(?:\.(?:json|ya?ml|toml|ini|cfg|conf|txt|csv))?$|^(?:secrets?|credentials?)\.py$/i
+const generatedName = /^(?:__pycache__|node_modules|site-packages)$/
+
+export class ProjectFolder {
+  readonly #root: string
+  readonly #listings = new Map<string, ReadonlyMap<string, string>>()
+
+  constructor(root: string) {
+    this.#root = realpathSync(root)
+  }
+
+  /** The names in a folder of the project, sorted. */
+  list(folder: string): string[] {
+    return [...this.#listing(join(this.#root, folder)).keys()].toSorted()
+  }
+
+  /** Matches case exactly, as workers do, so that every system packs the same files. */
+  find(path: string): Entry | null {
+    let location = this.#root
+    for (const part of path.split('/')) {
+      const name = this.#listing(location).get(part.normalize('NFC'))
+      if (name === undefined) return null
+      location = join(location, name)
+    }
+    const entry = { path, location, isFolder: false, bytes: 0 }
+    if (!existsSync(location)) return { ...entry, refusal: 'is a broken link' }
+    const stats = statSync(location)
+    const target = relative(this.#root, realpathSync(location)).split(sep)
+    const isOutside = target[0] === '..' || isAbsolute(target.join(sep))
+    const refusal =
+      this.#refuseByName(path.split('/')) ??
+      (isOutside ? "is a link that leaves the document's folder" : this.#refuseByName(target)) ??
+      (stats.isFile() || stats.isDirectory() ? null : 'is not a regular file')
+    return { ...entry, isFolder: stats.isDirectory(), bytes: stats.size, refusal }
+  }
+
+  #refuseByName(parts: readonly string[]): string | null {
+    for (const [index, name] of parts.entries()) {
+      const subject = index === parts.length - 1 ? 'is' : `is in ${name}, which is`
+      if (name.startsWith('.')) return `${subject} hidden`
+      if (secretName.test(name)) return `${subject} named like a secret`
+      if (generatedName.test(name)) return `${subject} generated`
+      const inside = this.#listing(join(this.#root, ...parts.slice(0, index + 1)))
+      if (name !== '' && (inside.has('pyvenv.cfg') || inside.has('conda-meta')))
+        return `${subject} a virtual environment`
+    }
+    return null
+  }
+
+  /** Names on disk by their NFC form, because macOS may store accents decomposed. A file has none. */
+  #listing(location: string): ReadonlyMap<string, string> {
+    let listing = this.#listings.get(location)
+    if (listing === undefined) {
+      const names = existsSync(location) && statSync(location).isDirectory() ? readdirSync(location) : []
+      listing = new Map(names.map((name) => [name.normalize('NFC'), name]))
+      this.#listings.set(location, listing)
+    }
+    return listing
+  }
+}
+
+/** Accepts `./a.py`, `a\b.py` and `folder/`, as people write them. */
+export const normalizePath = (written: string): string =>
+  posix.normalize(written.replaceAll('\\', '/')).replace(/(?<=.)\/$/, '')

@@ -1,0 +1,113 @@
+/** Finds the Python steps in a document's text, and edits their `bundle` without touching anything else. */
+import type { ProblemView } from '@celeriac/contracts'
+import {
+  defaultDagLimits,
+  isPythonStep,
+  ProblemList,
+  readYaml,
+  type YamlEntry,
+  type YamlMapping,
+  type YamlNode,
+} from '@celeriac/dag'
+
+export interface WrittenStep {
+  readonly id: string
+  readonly params: YamlMapping
+  readonly file: string | null
+  readonly bundle: string | null
+  readonly fileAt: ReturnType<ProblemList['locate']>
+}
+
+export interface TextEdit {
+  readonly start: number
+  readonly end: number
+  readonly text: string
+}
+
+const below = (node: YamlNode | null | undefined, key: string): YamlNode | undefined =>
+  node?.kind === 'mapping' ? node.entries.get(key)?.node : undefined
+const textOf = (node: YamlNode | undefined): string | null =>
+  typeof node?.value === 'string' ? node.value : null
+
+/** A text that is not YAML has no steps. The validation says what is wrong with it. */
+export function findSteps(text: string): WrittenStep[] {
+  const problems = new ProblemList(text, defaultDagLimits.problems)
+  const root = readYaml(text, defaultDagLimits, problems)
+  const details = below(below(root, 'dag'), 'operator_details')
+  if (root === null || details?.kind !== 'mapping') return []
+  problems.locateIn(root)
+  return [...details.entries].flatMap(([id, { node }]) => {
+    const params = below(node, 'params')
+    if (!isPythonStep(textOf(below(node, 'algo_name'))) || params?.kind !== 'mapping') return []
+    const fileAt = problems.locate(['dag', 'operator_details', id, 'params', 'file'])
+    return [
+      { id, params, file: textOf(below(params, 'file')), bundle: textOf(below(params, 'bundle')), fileAt },
+    ]
+  })
+}
+
+/** The mapping in which a key is written. It is another one if `<<` brings the key in. */
+function findWritten(node: YamlNode, key: string): { holder: YamlMapping; entry: YamlEntry } | undefined {
+  if (node.kind === 'scalar') return undefined
+  const entry = node.kind === 'mapping' ? node.written.get(key) : undefined
+  if (node.kind === 'mapping' && entry !== undefined) return { holder: node, entry }
+  const merged = node.kind === 'mapping' ? node.merges.map((each) => each.node) : node.items
+  return merged.map((each) => findWritten(each, key)).find((found) => found !== undefined)
+}
+
+const lineStartOf = (text: string, offset: number): number => text.lastIndexOf('\n', offset - 1) + 1
+
+/** Writes `bundle` before `file`, and `file` in its normal form. */
+export function pinBundle(text: string, step: WrittenStep, file: string, id: string): TextEdit[] {
+  const found = findWritten(step.params, 'file')
+  if (found === undefined) return []
+  const { keyStart, node } = found.entry
+  const pair = `${text[keyStart] === '"' ? '"bundle"' : 'bundle'}: "${id}"`
+  const renamed = file === step.file ? [] : [{ start: node.start, end: node.end, text: JSON.stringify(file) }]
+  const unset = found.holder.written.get('bundle')
+  if (unset !== undefined) {
+    const end = Math.max(unset.node.end, text.indexOf(':', unset.keyEnd) + 1)
+    return [{ start: unset.keyStart, end, text: pair }, ...renamed]
+  }
+  const indent = ' '.repeat(keyStart - lineStartOf(text, keyStart))
+  const separator = found.holder.isFlow ? ', ' : `${text.includes('\r\n') ? '\r\n' : '\n'}${indent}`
+  return [{ start: keyStart, end: keyStart, text: pair + separator }, ...renamed]
+}
+
+/** Removes `bundle`. Returns null if other steps may share it through an anchor of its own or a merge. */
+export function unpinBundle(text: string, { params }: WrittenStep): TextEdit | null {
+  const found = findWritten(params, 'bundle')
+  if (found === undefined || found.entry.node.outer < found.entry.node.start) return null
+  if (found.holder.written !== findWritten(params, 'file')?.holder.written) return null
+  const [start, { end }] = [found.entry.keyStart, found.entry.node]
+  const after = (found.holder.isFlow ? /^\s*,\s*/ : /^[^\n]*\n?/).exec(text.slice(end))?.[0]
+  if (after === undefined) return { start: text.lastIndexOf(',', start), end, text: '' }
+  return { start: found.holder.isFlow ? start : lineStartOf(text, start), end: end + after.length, text: '' }
+}
+
+/** Steps that share their parameters through an anchor ask for the same edit. */
+const inOrder = (edits: readonly TextEdit[]): TextEdit[] =>
+  [...new Map(edits.map((edit) => [edit.start, edit])).values()].toSorted((a, b) => a.start - b.start)
+
+export const applyEdits = (text: string, edits: readonly TextEdit[]): string =>
+  inOrder(edits).reduceRight((now, edit) => now.slice(0, edit.start) + edit.text + now.slice(edit.end), text)
+
+/** Moves problems from the edited text to their places in the original. */
+export function moveProblems(
+  problems: readonly ProblemView[],
+  original: string,
+  edits: readonly TextEdit[],
+): ProblemView[] {
+  const lines = applyEdits(original, edits).split('\n')
+  const ordered = inOrder(edits)
+  return problems.map((problem) => {
+    if (problem.line === null) return problem
+    let offset = lines
+      .slice(0, problem.line - 1)
+      .reduce((sum, line) => sum + line.length + 1, (problem.column ?? 1) - 1)
+    for (const { start, end, text } of ordered)
+      if (offset > start) offset = Math.max(start, offset - text.length + end - start)
+    const before = original.slice(0, offset).split('\n')
+    return { ...problem, line: before.length, column: (before.at(-1) ?? '').length + 1 }
+  })
+}
