@@ -47,6 +47,7 @@ ENV NODE_ENV=production \
     PATH=/opt/celeriac/node_modules/.bin:$PATH \
     CELERIAC_PYTHON=/opt/celeriac/.venv/bin/python \
     CELERIAC_DATA_DIR=/var/lib/celeriac \
+    CELERIAC_ENVIRONMENTS_DIR=/var/lib/celeriac/environments \
     CELERIAC_HTTP_HOST=0.0.0.0 \
     CELERIAC_HTTP_PORT=8781
 # `node`, by number: Kubernetes' runAsNonRoot checks numbers only.

@@ -121,9 +121,11 @@ export const tiers = {
     'test_training_progress.py',
     'test_type_check.py',
     'test_validation.py',
+    'test_environments.py > test_each_step_gets_its_own_versions_and_builds_only_once',
+    'test_environments.py > test_limits_cancels_and_kills_leave_no_process_behind',
   ],
   // Quick tests named here leave CI too.
-  full: [],
+  full: ['test_environments.py'],
 }
 
 /** CI repeats these on the other supported major version of Node.js. `test:full` adds all unit and integration tests. */

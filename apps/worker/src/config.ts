@@ -65,6 +65,18 @@ export const workerConfigSchema = {
     env: 'CELERIAC_PYTHON',
     description: 'Python interpreter with the scientific stack; default: the project’s environment.',
   }),
+  environmentsDir: optionalSetting({
+    type: textSetting(),
+    env: 'CELERIAC_ENVIRONMENTS_DIR',
+    description:
+      'Folder for the environments that requirements are installed in; default: `~/.cache/celeriac/environments`.',
+  }),
+  environmentsMib: setting({
+    type: integerSetting({ min: 1, max: 16_777_216 }),
+    env: 'CELERIAC_ENVIRONMENTS_MIB',
+    default: 10_240,
+    description: 'Disk space in MiB for environments; the least recently used ones are deleted beyond it.',
+  }),
   taskMemoryMib: optionalSetting({
     type: integerSetting({ min: 64, max: 16_777_216 }),
     env: 'CELERIAC_TASK_MEMORY_MIB',

@@ -24,7 +24,9 @@ export type OperatorSettings = Pick<
   'executor' | 'concurrency' | 'python' | 'algorithmsDir' | 'taskMemoryMib' | 'maxTasksPerChild'
 > &
   Partial<LogSettings> &
-  Partial<Pick<WorkerConfig, 'maxMemoryPerChildMib' | 'connections'>> &
+  Partial<
+    Pick<WorkerConfig, 'maxMemoryPerChildMib' | 'connections' | 'environmentsDir' | 'environmentsMib'>
+  > &
   Partial<
     Pick<WorkerConfig, 'artifactUrl' | 'dataDir' | 'predictProcesses' | 'predictMemoryMib' | 'platforms'>
   >

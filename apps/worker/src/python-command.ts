@@ -19,12 +19,15 @@ export async function pythonCommand(
     readonly algorithmsDir: string | null
     readonly dataDir?: string
     readonly artifactUrl?: string | null
+    readonly environmentsDir?: string | null
+    readonly environmentsMib?: number
   },
   log: (line: string) => void = () => undefined,
 ): Promise<PythonCommand> {
   const sources = path.resolve(builtinAlgorithmsDir(), '../..')
   const inherited = inheritedEnvironment()
   const dataDir = confinedDataDir(config)
+  const { environmentsDir = null, environmentsMib } = config
   const searched = [sources, inherited['PYTHONPATH']].filter((entry) => entry !== undefined && entry !== '')
   return {
     command: config.python ?? (await interpreter(inherited, log)),
@@ -34,6 +37,8 @@ export async function pythonCommand(
       PYTHONPATH: searched.join(path.delimiter),
       ...(dataDir === null ? {} : { CELERIAC_CONFINED_DATA_DIR: dataDir }),
       ...(config.algorithmsDir === null ? {} : { CELERIAC_ALGORITHMS_DIR: config.algorithmsDir }),
+      ...(environmentsDir === null ? {} : { CELERIAC_ENVIRONMENTS_DIR: path.resolve(environmentsDir) }),
+      ...(environmentsMib === undefined ? {} : { CELERIAC_ENVIRONMENTS_MIB: String(environmentsMib) }),
     },
   }
 }

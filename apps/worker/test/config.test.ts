@@ -14,6 +14,8 @@ test('a worker needs the broker only; the rest has defaults', () => {
     drainTimeoutS: 30,
     handOverAfterS: 600,
     minFreeDiskMib: 256,
+    environmentsDir: null,
+    environmentsMib: 10_240,
     taskMemoryMib: null,
   })
   expect(config.concurrency).toBeGreaterThan(0)

@@ -10,6 +10,7 @@ import pytest
 from hypothesis import HealthCheck, settings
 from threadpoolctl import threadpool_limits
 
+from wheels import index_variables, write_wheel
 from workspace import Workspace
 
 REPOSITORY = Path(__file__).parents[3]
@@ -42,3 +43,24 @@ def data_sets(tmp_path_factory: pytest.TempPathFactory) -> Path:
         elif file.suffix == ".yaml":
             (folder / file.name).write_bytes(file.read_bytes())
     return folder
+
+
+@pytest.fixture(scope="session")
+def wheel_folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """Two versions of `rates`, which depends on `units`. Tests share the environments that are built from it."""
+    folder = tmp_path_factory.mktemp("index") / "wheels"
+    folder.mkdir()
+    write_wheel(folder, "units", "1.0", {"units.py": "ONE = 1"})
+    for version in (2, 3):
+        write_wheel(
+            folder, "rates", f"{version}.0", {"rates.py": f"from units import ONE\nRATE = {version} * ONE"}, ["units"]
+        )
+    return folder
+
+
+@pytest.fixture
+def wheels(wheel_folder: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    """The only source of packages for this test."""
+    for name, value in index_variables(wheel_folder).items():
+        monkeypatch.setenv(name, value)
+    return wheel_folder

@@ -12,7 +12,7 @@ _COMMANDS = {
     **dict.fromkeys(("lightgbm", "xgboost"), "celeriac setup --extra boosting"),
     "onnxruntime": "celeriac setup --extra onnx",
     # A worker that has found scikit-learn in the Python of the system may lack these.
-    **dict.fromkeys(("duckdb", "skops", "yaml"), "celeriac setup"),
+    **dict.fromkeys(("duckdb", "skops", "uv", "yaml"), "celeriac setup"),
 }
 
 

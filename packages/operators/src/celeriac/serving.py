@@ -10,6 +10,7 @@ from typing import Any
 from .artifacts import storage, uris
 from .artifacts.deployments import Deployment
 from .artifacts.models import ModelArtifact
+from .environments import remote_bytes, without_waiting
 
 WARM_UP_SIZES = (1, 1, 2, 3)  # the first call of a process pays for what libraries put off: it is not timed
 
@@ -27,7 +28,8 @@ class LoadedDeployments:
         """The deployment at `uri`. Raises ArtifactNotFound."""
         deployment = self._loaded.get(uri)
         if deployment is None:
-            deployment = self._loaded[uri] = Deployment.load(uri)
+            with without_waiting():
+                deployment = self._loaded[uri] = Deployment.load(uri)
         return deployment
 
     def unload(self, unwanted: Iterable[str]) -> None:
@@ -39,10 +41,10 @@ class LoadedDeployments:
 
         Raises ArtifactNotFound. A warm-up that fails does not: the requests will tell why.
         """
-        before = _resident_bytes()
+        before = _resident_bytes() + remote_bytes()
         model = self.get(uri).model
         # Memory that the process had free already hides some; a model is no smaller than its file, about.
-        grown = max(_resident_bytes() - before, _stored_bytes(model))
+        grown = max(_resident_bytes() + remote_bytes() - before, _stored_bytes(model))
         return {"bytes": grown, "timings": self._timings(uri, warm_up)}
 
     def _timings(self, uri: str, rows: list[Any]) -> list[list[float]]:

@@ -8,15 +8,17 @@ from typing import Any
 from .. import params as schemas
 from ..artifacts import reports, storage
 from ..context import Context
+from ..environments import Callback, prepare
 from ..errors import did_you_mean
 from ..steps.model_input import open_predictor
+from ..steps.placement import open_program
 from ..steps.source import Source, read_bundle
 
 
 def run(ctx: Context) -> None:
-    from ..steps.program import Program
-
-    with contextlib.closing(Program(read_source(ctx))) as program:
+    source, requirements = read_source(ctx), ctx.params["requirements"]
+    environment = prepare(requirements) if requirements else None
+    with contextlib.closing(open_program(environment, source)) as program:
         run_once(ctx, program)
 
 
@@ -50,7 +52,7 @@ def run_once(ctx: Context, program: Any) -> None:
     inputs, outputs = ctx.ports("inputs"), ctx.ports("outputs")
     values = {port["name"]: read_input(ctx, port) for port in inputs}
     ctx.progress(1, 3, "running", at_once=True)
-    results = program.run(values, [(port["name"], port["type"]) for port in outputs])
+    results = program.call("run", values, [(port["name"], port["type"]) for port in outputs])
     del values
     ctx.progress(2, 3, "writing", at_once=True)
     tables = 0
@@ -76,7 +78,7 @@ def read_input(ctx: Context, port: dict[str, Any]) -> Any:
         return None
     if port["type"] == "Model":
         tables = [each["index"] for each in ctx.ports("inputs") if each["type"] == "Table"]
-        return open_predictor(ctx, index, [each for each in tables if ctx.has_input(each)])
+        return Callback(open_predictor(ctx, index, [each for each in tables if ctx.has_input(each)]))
     if port["type"] == "Report":
         return ctx.report_input(index)["metrics"]
     return ctx.table(index).read(ctx.table(index).schema.names)

@@ -8,6 +8,8 @@ from typing import Any
 from .. import registry
 from ..artifacts import references
 from ..context import Context
+from ..environments import prepare
+from ..steps.ports import PYTHON_STEP
 from . import code
 from .contents import Contents, digest
 
@@ -40,6 +42,8 @@ def obstacle(manifest: dict[str, Any], params: dict[str, Any]) -> str | None:
         return "deploying a model is a side effect"
     if manifest.get("category") == "read" and not _dataset_ids(manifest, params):
         return "it reads something other than a data set, which may have changed"
+    if manifest["algo_name"] == PYTHON_STEP and not manifest["outputs"]:
+        return "it has no outputs, so it runs for its side effects"
     return None if manifest.get("deterministic") else f"{manifest['algo_name']} is not deterministic"
 
 
@@ -52,6 +56,8 @@ def inner_obstacle(params: dict[str, Any], inputs: Contents) -> str | None:
     """An algorithm that runs inside another may do so in a fork, where nobody sees the modules that it imports."""
     if not runs_others(params):
         return None
+    if params["refit_steps"] and PYTHON_STEP in inputs.step_algorithms:
+        return "it may run a Python step inside itself"
     trainer = str(params.get("algorithm"))
     own = {name for name in (trainer, *inputs.step_algorithms) if not registry.is_builtin(name)}
     for manifest in registry.manifests(include_hidden=True) if own else []:
@@ -76,6 +82,8 @@ def fields_of(task: dict[str, Any], algorithm: registry.Algorithm, params: dict[
         if given := wired.get(str(port["index"])):
             name = f"inputs.{port['name']}"
             fields[f"{name}.{port['index']}" if name in fields else name] = inputs.digest_of(given)
+    if algorithm.name == PYTHON_STEP and params["requirements"]:
+        fields |= {f"requirements.{name}": each for name, each in prepare(params["requirements"]).versions.items()}
     return fields | code.installed()
 
 

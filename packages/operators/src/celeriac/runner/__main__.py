@@ -5,33 +5,22 @@ One thread, one loop over the socket and the wake-up pipe of SIGCHLD. It exits w
 
 from __future__ import annotations
 
-import os
+from .library_defaults import set_library_defaults
 
-# Read by the libraries when they are imported, so set first; what is set already wins.
-_DEFAULTS = {
-    # One thread per numerical library: the pool has a process per slot already, and results must not depend on the
-    # number of cores.
-    "OMP_NUM_THREADS": "1",
-    "OPENBLAS_NUM_THREADS": "1",
-    "MKL_NUM_THREADS": "1",
-    "LOKY_MAX_CPU_COUNT": "1",
-    # Arrow's own allocators reserve address space in large pieces, which the memory limit would count as used.
-    "ARROW_DEFAULT_MEMORY_POOL": "system",
-    "JE_ARROW_MALLOC_CONF": "background_thread:false",  # a thread that importing pyarrow would start
-}
-for _name, _value in _DEFAULTS.items():
-    os.environ.setdefault(_name, _value)
+set_library_defaults()
 
 import argparse
 import contextlib
 import gc
 import importlib
+import os
 import selectors
 import signal
 import socket
 import sys
 from typing import Any
 
+from ..environments import warm_parents
 from . import descendants
 from .frames import Connection, ProtocolError
 from .supervision import sit_out_stop_signals
@@ -73,6 +62,8 @@ class Parent:
         self._path = path
         self._token = token
         self._children: dict[int, str] = {}
+        self._environments = warm_parents.WarmParents()
+        self._inbox, self._outbox = socket.socketpair(type=socket.SOCK_DGRAM)
 
     def serve(self) -> int:
         if self._is_supervised:
@@ -96,16 +87,19 @@ class Parent:
             end.setblocking(False)
         signal.signal(signal.SIGCHLD, lambda *_: None)
         signal.set_wakeup_fd(writer.fileno(), warn_on_full_buffer=False)
-        own = (reader, writer, control.stream)
+        own = (reader, writer, control.stream, self._inbox)
         with selectors.DefaultSelector() as selector:
             selector.register(control.stream, selectors.EVENT_READ)
             selector.register(reader, selectors.EVENT_READ)
+            selector.register(self._inbox, selectors.EVENT_READ)
             while True:
                 for key, _ in selector.select():
                     if key.fileobj is reader:
                         with contextlib.suppress(BlockingIOError):
                             reader.recv(4096)
                         self._reap(control)
+                    elif key.fileobj is self._inbox:
+                        self._environments.relay(self._inbox)
                     elif not control.fill():
                         return 0
                     else:
@@ -141,6 +135,8 @@ class Parent:
             selector.close()
             for stream in own:
                 stream.close()
+            self._environments.close()
+            warm_parents.send_requests_to(self._outbox)
             from . import child
 
             code = child.main(self._path, self._token, child_id, parent_pid, self._is_supervised)
@@ -160,7 +156,8 @@ class Parent:
                 ended.append(reaped)
         # What a child left behind is ours now. It ends first: who hears of the end may rely on it.
         if ended:
-            descendants.end_all(keep=self._children.keys())
+            self._environments.pids -= {pid for pid, _ in ended}
+            descendants.end_all(keep=self._children.keys() | self._environments.pids)
         for pid, status in ended:
             child_id = self._children.pop(pid, None)
             if child_id is None:

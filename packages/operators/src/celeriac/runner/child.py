@@ -3,22 +3,21 @@
 from __future__ import annotations
 
 import contextlib
-import faulthandler
 import gc
-import logging
 import os
 import socket
 import sys
 import time
-import warnings
-from typing import IO, Any
+from typing import Any
 
+from ..environments import close_remotes
 from ..errors import InvalidParams, describe
 from ..operator_task import execute
 from ..serving import LoadedDeployments
 from . import descendants, limits
 from .frames import Connection, FrameTooLong, ProtocolError, encode
 from .host import Host
+from .output import open_output, reset_warnings
 from .supervision import SupervisedSignals
 
 SENTINEL = "\x00celeriac-end {}\n"
@@ -55,19 +54,10 @@ def _connect(path: str, token: str, child_id: str) -> Connection:
             stream.connect(path)
             stream.sendall(encode("hello", role=role, token=token, child_id=child_id, pid=os.getpid()))
             os.dup2(stream.fileno(), descriptor)
-    # New objects: those of the parent may believe that the descriptor is a file that can seek.
-    sys.stdout = sys.__stdout__ = _text_stream(1)
-    sys.stderr = sys.__stderr__ = _text_stream(2)
-    logging.basicConfig(level=logging.INFO, format="%(levelname)s %(name)s: %(message)s", stream=sys.stderr, force=True)
-    logging.captureWarnings(True)
-    faulthandler.enable(file=2)  # the log of a segmentation fault says where in Python it was
+    open_output()
     control = Connection.open(path)
     control.send("hello", role="control", token=token, child_id=child_id, pid=os.getpid())
     return control
-
-
-def _text_stream(descriptor: int) -> IO[str]:
-    return open(descriptor, "w", buffering=1, encoding="utf-8", errors="backslashreplace", closefd=False)
 
 
 class Child:
@@ -121,6 +111,7 @@ class Child:
         except BaseException as error:
             answer = {"status": "FAILURE", "error": describe(error, memory_limit)}
             error.__traceback__ = None  # frees what the operator's frames hold
+        close_remotes()
         # Libraries that keep processes for later, as joblib does, would find them gone: this one ends as well.
         is_last = (descendants.has_any() and descendants.end_all()) or host.spoils_process()
         if answer["status"] == "FAILURE" and descendants.ever_had_any():
@@ -179,13 +170,3 @@ def _end_of_output(delivery_id: str) -> None:
             view = memoryview(line)
             while view:
                 view = view[os.write(descriptor, view) :]
-
-
-def reset_warnings() -> None:
-    """Each task logs each warning once, whatever earlier tasks of this process logged."""
-    warnings.resetwarnings()
-    warnings.simplefilter("default")
-    warnings.filterwarnings("ignore", category=DeprecationWarning)
-    warnings.filterwarnings("ignore", category=PendingDeprecationWarning)
-    warnings.filterwarnings("ignore", category=ResourceWarning)
-    warnings.onceregistry.clear()

@@ -137,6 +137,17 @@ def memory(limit_bytes: int | None) -> Iterator[None]:
         resource.setrlimit(resource.RLIMIT_AS, (soft, hard))
 
 
+@contextlib.contextmanager
+def lift_memory_limit() -> Iterator[None]:
+    """A process that is started within the block does not inherit the limit of the attempt."""
+    soft, hard = resource.getrlimit(resource.RLIMIT_AS)
+    resource.setrlimit(resource.RLIMIT_AS, (hard, hard))
+    try:
+        yield
+    finally:
+        resource.setrlimit(resource.RLIMIT_AS, (soft, hard))
+
+
 def memory_left() -> int | None:
     """By how many bytes this process may still grow; None without a limit."""
     bound, _ = resource.getrlimit(resource.RLIMIT_AS)

@@ -39,13 +39,17 @@ class Model:
 class Program:
     """Imports the code. Raises OperatorError with the user's line for whatever that or a later call raises."""
 
-    def __init__(self, source: Source) -> None:
+    def __init__(self, source: Source, state: bytes | None = None) -> None:
+        """`state` is what `fit` returned in an earlier Program."""
         self._source, self._entry = source, source["file"] or CODE_NAME
         self._modules = UserModules(source)
         self._state: Any = None
         with self._running():
             self._module = self._modules.import_entry()
         self._callable = self._find_callable()
+        if state is not None:
+            with self._running():
+                self._state = pickle.loads(state)
 
     def close(self) -> None:
         self._modules.close()
@@ -69,7 +73,7 @@ class Program:
         ]
 
     def fit(self, table: pa.Table, target: str | None) -> bytes:
-        """Returns the fitted state, which `restore` takes."""
+        """Returns the fitted state, which a new Program takes."""
         import cloudpickle
 
         frame = to_frame(table)
@@ -86,10 +90,6 @@ class Program:
                     f"{self._entry}: the fitted state cannot be stored: {problem}; keep files, connections and "
                     "locks out of it"
                 ) from None
-
-    def restore(self, state: bytes) -> None:
-        with self._running():
-            self._state = pickle.loads(state)
 
     def transform(self, table: pa.Table, port: str) -> pa.Table:
         """Applies a fitted step, or a row-wise one whose input is named `port`."""

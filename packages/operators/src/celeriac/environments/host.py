@@ -1,0 +1,77 @@
+"""A fork of an environment's warm parent. It holds one object, and answers the calls of its `Remote`."""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import os
+import pkgutil
+import socket
+import sys
+from collections.abc import Callable
+from typing import Any
+
+from ..runner import descendants, limits
+from ..runner.output import open_output, reset_warnings
+from ..runner.supervision import sit_out_stop_signals
+from . import messages
+
+
+def serve(stream: socket.socket, output: list[int], scratch: str, parent_pid: int) -> None:
+    """Returns when the caller has gone."""
+    os.setsid()
+    limits.die_with_parent(parent_pid)
+    descendants.adopt_orphans()
+    sit_out_stop_signals()
+    stream.set_inheritable(False)
+    # A fork of the user's must not keep the stream open, or the caller would not notice a crash.
+    os.register_at_fork(after_in_child=stream.close)
+    for target, descriptor in enumerate(output, start=1):
+        os.dup2(descriptor, target)
+        os.close(descriptor)
+    open_output()
+    reset_warnings()
+    host = _Host(stream, scratch)
+    with contextlib.suppress(ConnectionError):
+        while True:
+            host.answer()
+
+
+class _Host:
+    def __init__(self, stream: socket.socket, scratch: str) -> None:
+        self._stream, self._scratch = stream, scratch
+        self._object: Any = None
+
+    def answer(self) -> None:
+        method, arguments, memory_bytes = messages.receive(self._stream, self._find_callback)
+        try:
+            with limits.memory(None if memory_bytes is None else max(1, memory_bytes)):
+                result = getattr(self._object, method)(*arguments) if method else self._create(*arguments)
+            del arguments
+            self._send("result", result)
+        except BaseException as error:
+            self._send("error", messages.make_portable(error))
+
+    def _create(self, variables: dict[str, str], factory: str, arguments: tuple[Any, ...]) -> int:
+        """The caller's variables include the GPUs and processors that its attempt was granted."""
+        os.environ.update(variables, CELERIAC_SCRATCH_DIR=self._scratch)
+        os.environ["PATH"] = f"{sys.prefix}/bin{os.pathsep}{os.environ.get('PATH', os.defpath)}"
+        before = limits.held_bytes()
+        self._object = pkgutil.resolve_name(factory)(*arguments)
+        return max(0, limits.held_bytes() - before)
+
+    def _find_callback(self, index: int) -> Callable[..., Any]:
+        return functools.partial(self._call_back, index)
+
+    def _call_back(self, index: int, *arguments: Any) -> Any:
+        self._send("callback", (index, arguments))
+        kind, value = messages.receive(self._stream)
+        if kind == "error":
+            raise value
+        return value
+
+    def _send(self, kind: str, value: Any) -> None:
+        for output in (sys.stdout, sys.stderr):
+            with contextlib.suppress(OSError, ValueError):  # The code may have closed them.
+                output.flush()
+        messages.send(self._stream, (kind, value))
