@@ -47,7 +47,7 @@ def test_an_imported_version_can_only_predict(workspace: Workspace) -> None:
 
 
 def test_a_model_that_could_not_be_resolved_fails_the_operator(workspace: Workspace) -> None:
-    with pytest.raises(InvalidInput, match='"m/2" was archived when this run was created'):
+    with pytest.raises(InvalidInput, match='"m/2" was archived when this run started'):
         workspace.run("algo_local_load_model", {"model": "m/2"}, datasets={"model:m/2": {"problem": "was archived"}})
 
 
@@ -57,3 +57,21 @@ def test_only_a_version_that_does_not_exist_can_be_skipped(workspace: Workspace)
     assert "did not exist" in result.raw["skipped"]
     with pytest.raises(InvalidInput, match="was archived"):
         workspace.run("algo_local_load_model", params, datasets={"model:m@champion": {"problem": "was archived"}})
+
+
+def test_rows_get_the_same_scores_raw_prepared_or_with_other_columns(workspace: Workspace) -> None:
+    raw = workspace.table(pa.Table.from_pandas(X.assign(y=IS_WIDE)))
+    scaled = workspace.run("algo_local_standardize", {"exclude": ["y"]}, raw)
+    trained = workspace.run("algo_local_model_2c_l", {"y_col": "y"}, scaled.out()).out()
+    uri = workspace.run("algo_local_model_deploy", {"sample_rows": 2}, trained).out()["uri"]
+    pins = {"model:m": {"name": "m", "version": 1, "uri": uri}}
+    model = workspace.run("algo_local_load_model", {"model": "m"}, datasets=pins).out()
+    served = [answer["predict_probability"] for answer in Deployment.load(uri).predict(X.to_dict("records"))]
+    ids = [2**60 + row for row in range(len(X))]
+    tonight = workspace.table(pa.Table.from_pandas(X.assign(id=ids, note="new").iloc[:, ::-1]))
+    prepared_tonight = workspace.run("algo_local_standardize", {}, tonight, scaled.out(1)).out()
+    scored_before = workspace.run("algo_local_model_predict", {}, tonight, model).out()
+    for table in (scaled.out(), tonight, prepared_tonight, scored_before):
+        scored = workspace.run("algo_local_model_predict", {}, table, model).columns()
+        assert scored["predict_probability"] == pytest.approx(served)
+    assert scored["id"] == ids

@@ -182,6 +182,12 @@ export const runSchema = named(
     ...runFields,
     submitted_by: submitterField,
     context: runContextField,
+    models: z
+      .array(z.object({ reference: z.string(), name: z.string(), version: z.number().int() }))
+      .optional()
+      .describe(
+        'The versions that its `load_model` operators load. They are final once the run has started.',
+      ),
     trigger: z.enum(runTriggers).optional().describe('What started the run.'),
     is_draft: z.boolean().optional().describe('Present for a trial run.'),
     held_versions: z

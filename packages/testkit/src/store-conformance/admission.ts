@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { expect, test } from 'vitest'
 import type { AdmitRequest, DagVersionRecord, RunHead, Store, SubmissionGate } from '@celeriac/core'
+import { aModel } from './model-fixture.ts'
 import { aFireRequest, aSchedule, endRun, fire, found } from './schedule-fixture.ts'
 import { aBatch, aDag, chainPlan, startedHead, type StoreUnderTest } from './store-fixture.ts'
 
@@ -89,6 +90,44 @@ export function exerciseAdmission(use: () => StoreUnderTest): void {
     expect(await queued(store)).toContain(head.id)
     expect(await store.findRunHead(head.id)).toEqual(head)
     expect(await admitted(store, [head.id])).toEqual([])
+  })
+
+  test('a run that waited loads the models of the moment of its admission, and keeps them for a rerun', async () => {
+    const { store } = use()
+    const { dagId, version: dagVersion } = await register(store)
+    const name = await aModel(store, 3)
+    const references = ['@champion', '', '/3', '/1', '@other'].map((end) => `model:${name}${end}`)
+    const datasets = { 7: { uri: 'file:///7' }, ...Object.fromEntries(references.map((key) => [key, {}])) }
+    const run = { dagId, dagVersion, datasets, idempotencyKey: null, gate: waits }
+    const [id, partialId] = [randomUUID(), randomUUID()]
+    await store.createRun({ ...run, id })
+    await store.createRun({ ...run, id: partialId, selection: { from: ['op0'] } })
+    await store.setModelAlias({ name, alias: 'champion', version: 2, actor: 'test', kind: 'promoted' })
+    await store.archiveModelVersion({ name, version: 1, isArchived: true, actor: 'test' })
+    const pinsAtAdmission = async () => {
+      expect(await admitted(store, [id])).toEqual([0])
+      const pins = (await store.findRunHead(id))?.datasets
+      return ['7', ...references].map((key) => pins?.[key])
+    }
+    const pins = [
+      datasets[7],
+      ...[2, 2, 3].map((version) => ({ name, version, uri: 'file:///m' })),
+      { problem: 'was archived' },
+      { problem: 'did not exist' },
+    ]
+    expect(await pinsAtAdmission()).toEqual(pins)
+    expect((await store.findRunHead(partialId))?.datasets).toEqual(datasets)
+
+    await finish(store, id)
+    await store.setModelAlias({ name, alias: 'champion', version: 3, actor: 'test', kind: 'promoted' })
+    await write(store, id, (head) => ({
+      ...head,
+      state: 'queued',
+      version: head.version + 1,
+      startedAt: null,
+      finishedAt: null,
+    }))
+    expect(await pinsAtAdmission()).toEqual(pins)
   })
 
   test('of a DAG with a limit as many are admitted as it has slots, oldest first, and a run that ends makes room', async () => {

@@ -1,8 +1,10 @@
 /**
  * Resolves the models that a plan loads when a run is created. They are stored and sent along with the run's data set
- * pins, so every attempt and every rerun uses the same version, wherever its alias has moved since.
+ * pins, so every attempt and every rerun uses the same version, wherever its alias has moved since. If the run has to
+ * wait, the trigger `runs_pin_models` resolves them again, by the same rules, when it is admitted.
  */
-import type { DagPlan, JsonObject, ModelRegistry } from '@celeriac/core'
+import type { RunView } from '@celeriac/contracts'
+import type { DagPlan, JsonObject, ModelRegistry, RunHead } from '@celeriac/core'
 
 type Registry = Pick<ModelRegistry, 'findModelVersion' | 'findModelRoute'>
 
@@ -25,6 +27,15 @@ export async function pinModels(plan: DagPlan, registry: Registry): Promise<Reco
     pins[key] = await pinModel(key.slice(prefix.length), registry)
   return pins
 }
+
+/** The versions that a run loads, by the reference in its document. Those that could not be resolved are left out. */
+export const listPinnedModels = (pins: RunHead['datasets']): NonNullable<RunView['models']> =>
+  Object.entries(pins).flatMap(([key, pin]) => {
+    const { name, version } = key.startsWith(prefix) ? (pin as JsonObject) : {}
+    return typeof name === 'string' && typeof version === 'number'
+      ? [{ reference: key.slice(prefix.length), name, version }]
+      : []
+  })
 
 async function pinModel(reference: string, registry: Registry): Promise<JsonObject> {
   const [, name = reference, alias, version] = /^(.+?)(?:@([^@/]+)|\/(\d{1,9}))$/.exec(reference) ?? []

@@ -9,6 +9,7 @@ import type {
   TaskFailure,
 } from '@celeriac/core'
 import { isoOf, isoOrNull } from '@celeriac/runtime'
+import { listPinnedModels } from '../inputs/model-pins.ts'
 
 export const runSummaryView = (run: RunSummary): RunSummaryView => ({
   id: run.id,
@@ -37,9 +38,11 @@ export function runView(run: RunRecord, attempts: readonly AttemptRecord[]): Run
     else earlier.push(attempt)
   }
   const idOf = (ordinal: number): string => run.plan.operators[ordinal]?.id ?? String(ordinal)
+  const models = listPinnedModels(run.head.datasets)
   return {
     ...runSummaryView(run),
     ...(run.head.context && { context: run.head.context }),
+    ...(models.length > 0 && { models }),
     trigger: run.head.trigger ?? 'hand',
     ...(run.head.isDraft && { is_draft: true }),
     pool: run.head.pool ?? run.plan.pool,

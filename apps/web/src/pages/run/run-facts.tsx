@@ -49,6 +49,9 @@ export function RunFacts({ run, choose }: RunFactsProps) {
         </span>
       ))}
       {run.context !== undefined && <RunContext {...run.context} />}
+      {run.models?.map(({ reference, version }) => (
+        <code key={reference}>{`${reference} = v${version}`}</code>
+      ))}
       {!isFinalRun(run.state) && run.state !== 'running' && <WhyRun run={run.id} />}
       <FirstFailure run={run} choose={choose} />
       <LastWarning run={run} choose={choose} />

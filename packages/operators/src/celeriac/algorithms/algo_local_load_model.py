@@ -1,4 +1,4 @@
-"""Outputs the registered model version that the scheduler resolved when it created the run."""
+"""Outputs the registered model version that the scheduler resolved when the run started."""
 
 from __future__ import annotations
 
@@ -14,10 +14,10 @@ def run(ctx: Context) -> None:
     if pin is None:
         raise ctx.invalid("model", "must be known when the run is created; use a constant or a parameter of the DAG")
     if pin.get("problem") == "did not exist" and ctx.params["if_missing"] == "skip":
-        ctx.skip(f'the model "{reference}" did not exist when this run was created')
+        ctx.skip(f'the model "{reference}" did not exist when this run started')
     if "problem" in pin:
         raise InvalidInput(
-            f'the model "{reference}" {pin["problem"]} when this run was created; '
+            f'the model "{reference}" {pin["problem"]} when this run started; '
             "check the name with `celeriac models list`, then start a new run"
         )
     deployment = read_sidecar(pin["uri"])
