@@ -35,7 +35,7 @@ export async function renderReference() {
       'Command line: inspect, control, events, call, purge, parked': cli.callConfigSchema,
     }),
     'topology.md': topology(buildTopology(), queueArguments),
-    'algorithms.md': algorithmPages(algorithms),
+    'algorithms.md': algorithmPages(algorithms, await import('@celeriac/dag')),
     'api.md': apiPage(scheduler.openApiDocument(scheduler.routes, cli.cliVersion)),
     'cli.md': await cliPage(cli),
     'json-output.md': jsonOutputPage(cli, contracts),
@@ -164,7 +164,7 @@ function topology(built, queueArguments) {
   return `# Broker topology\n\n${note}\nServices declare this topology when they connect. \`CELERIAC_QUEUE_PREFIX\` is prepended to every name.\n\n## Queues\n\n${table(['queue', 'type', 'arguments'], queues)}\n## Exchanges\n\n${table(['exchange', 'type', 'durable'], exchanges)}\n## Bindings\n\n${table(['exchange', 'queue', 'routing key'], bindings)}`
 }
 
-function algorithmPages(catalog) {
+function algorithmPages(catalog, { canonicalParamName, plainParamName, spellManifest }) {
   const ports = (list) =>
     list
       .map(
@@ -172,18 +172,24 @@ function algorithmPages(catalog) {
           `${index} ${name}: ${[type].flat().join(' or ')}${required === false ? ' (optional)' : ''}`,
       )
       .join('; ') || '–'
+  const fullName = (manifest, key) => {
+    const name = canonicalParamName(manifest, key)
+    if (name === key) return ''
+    return plainParamName(manifest, name) === key ? ` or \`${name}\`` : ` (1 − \`${name}\`)`
+  }
   const parts = catalog
     .all()
     .filter(({ hidden }) => hidden !== true)
-    .toSorted((a, b) => a.algo_name.localeCompare(b.algo_name))
+    .toSorted((a, b) => catalog.plainName(a.algo_name).localeCompare(catalog.plainName(b.algo_name)))
     .map((manifest) => {
-      const rows = Object.entries(manifest.params.properties ?? {}).map(([name, spec]) => [
-        `\`${name}\``,
+      const name = catalog.plainName(manifest.algo_name)
+      const rows = Object.entries(spellManifest(manifest, name).params.properties).map(([key, spec]) => [
+        `\`${key}\`${fullName(manifest, key)}`,
         [spec.type ?? (spec.enum ? 'choice' : 'any')].flat().join(' or '),
         'default' in spec ? `\`${JSON.stringify(spec.default)}\`` : '–',
         [spec.title, spec.description].filter(Boolean).join(': '),
       ])
-      return `## ${manifest.algo_name}\n\n**${manifest.en_name} · ${manifest.cn_name}** (${manifest.category}). ${manifest.description}\n\n- inputs: ${ports(manifest.inputs)}\n- outputs: ${ports(manifest.outputs)}\n\n${table(['parameter', 'type', 'default', 'meaning'], rows)}`
+      return `## ${name}\n\n**${manifest.en_name} · ${manifest.cn_name}** (${manifest.category}). ${manifest.description}\n\n- full name: \`${manifest.algo_name}\`\n- inputs: ${ports(manifest.inputs)}\n- outputs: ${ports(manifest.outputs)}\n\n${table(['parameter', 'type', 'default', 'meaning'], rows)}`
     })
   return `# Algorithms\n\n${note}\nThese are the built-in algorithms, from the manifests in \`packages/operators/src/celeriac/algorithms\`. \`celeriac algorithms\` also lists them.\n\n${parts.join('\n')}`
 }

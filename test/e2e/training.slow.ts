@@ -259,7 +259,7 @@ describe.each<Mode>(['embedded', 'distributed'])('%s', (mode) => {
 
   test('the commands train, watch and download', async () => {
     const trained = await celeriac(
-      'train --algorithm algo_local_model_2c_l --dataset 569 --target diagnosis -p pre_value=malignant',
+      'train --algorithm logistic_regression --dataset 569 --target diagnosis -p positive=malignant',
       '--transform standardize --split 0.25 --deploy by-hand --alias champion --watch',
     )
     expect([trained.code, trained.stdout, trained.stderr]).toEqual([
@@ -276,8 +276,8 @@ describe.each<Mode>(['embedded', 'distributed'])('%s', (mode) => {
     )
     expect([scored.code, scored.stderr]).toEqual([0, ''])
     expect((await readFile(file, 'utf8')).trim().split('\n')).toHaveLength(lines.length + 1)
-    const refused = await celeriac('train --algorithm gbdt --dataset 569 --target diagnosi')
-    expect([refused.code, refused.stderr]).toEqual([4, expect.stringContaining('algo_local_model_gbdt')])
+    const refused = await celeriac('train --algorithm forest --dataset 569 --target diagnosi')
+    expect([refused.code, refused.stderr]).toEqual([4, expect.stringContaining('random_forest')])
     expect(refused.stderr).toContain('diagnosis')
   })
 })

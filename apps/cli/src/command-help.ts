@@ -149,7 +149,7 @@ export const commandHelp: Readonly<Record<string, CommandHelp>> = {
     group: data,
     examples: ['celeriac datasets generate credit-default --rows 1000 -o credit.csv'],
   },
-  algorithms: { group: data, examples: ['celeriac algorithms', 'celeriac algorithms algo_local_model_gbdt'] },
+  algorithms: { group: data, examples: ['celeriac algorithms', 'celeriac algorithms gbdt'] },
   models: { group: data, examples: ['celeriac models --name breast-cancer-gbdt'] },
   'models list': { group: data, examples: ['celeriac models list --name breast-cancer-gbdt'] },
   'models register': {
@@ -201,8 +201,8 @@ export const commandHelp: Readonly<Record<string, CommandHelp>> = {
   train: {
     group: data,
     examples: [
-      'celeriac train --algorithm algo_local_model_gbdt --dataset 569 --target diagnosis --split 0.2 --watch',
-      'celeriac train --algorithm algo_local_kmeans --dataset 4 -p n_clusters=3 --deploy iris --alias champion',
+      'celeriac train --algorithm gbdt --dataset 569 --target diagnosis --split 0.2 --watch',
+      'celeriac train --algorithm kmeans --dataset 4 -p n_clusters=3 --deploy iris --alias champion',
     ],
   },
   'batch-predict': {

@@ -9,6 +9,7 @@ export { type ColumnGraph, columnsAfter, type Trail, trailTo } from './document/
 export type { PortColumn } from './document/columns/port-columns.ts'
 export { type OperatorTrails, readTrails } from './document/columns/read-trails.ts'
 export { renameInCondition } from './document/context/condition-names.ts'
+export { nearestName } from './names/nearest-name.ts'
 export { dagNameFault, operatorIdFault } from './names/name-faults.ts'
 export { type DatasetUse, datasetUsesOf } from './document/dataset-ids.ts'
 export { dependencyKeys } from './document/document-keys.ts'
@@ -62,15 +63,8 @@ export {
   type PortType,
   portTypes,
 } from './manifest/manifest.ts'
-export {
-  aliasesOf,
-  canonicalParamName,
-  canonicalParams,
-  plainParam,
-  plainParamName,
-  plainParams,
-} from './manifest/param-names.ts'
-export { applyWrittenParams } from './manifest/written-params.ts'
+export { canonicalParamName, canonicalParams, plainParamName, plainParams } from './manifest/param-names.ts'
+export { aliasFaults, applyWrittenParams, renameWords, spellManifest } from './manifest/written-params.ts'
 export { type ParamViolation, violationsOf } from './manifest/param-violations.ts'
 export { paramsValidatorOf, writeSchemaModule } from './manifest/params-validator.ts'
 export { type BindingFault, bindParameters, bindPlan } from './parameters/bind-parameters.ts'

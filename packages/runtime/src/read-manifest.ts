@@ -33,6 +33,8 @@ export async function readManifest(file: string, options: ManifestCheckOptions):
   let content: unknown
   try {
     content = await readJson(file)
+    if (typeof content === 'object' && content !== null && !Array.isArray(content))
+      content = { algo_name: basename(file, '.json'), ...content }
     const base = baseOfManifest(content)
     if (base !== undefined)
       content = extendManifest(await readJson(join(dirname(file), `${base}.json`)), content)

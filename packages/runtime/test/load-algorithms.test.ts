@@ -10,6 +10,7 @@ beforeEach(async () => {
 })
 afterEach(() => rm(directory, { recursive: true }))
 
+const shortManifest = join(import.meta.dirname, '../../../test/data/short-manifest.json')
 const builtin = (name: string): string => join(builtinAlgorithmsDir(), `${name}.json`)
 
 test('the built-in algorithms are found, sorted by name', async () => {
@@ -42,9 +43,17 @@ test('of two algorithms with the same name the earlier directory counts', async 
   expect(catalog.get('algo_local_pass_through')?.en_name).toBe('Pass through')
 })
 
+test('a manifest may leave out all but the types of its parameters', async () => {
+  const { given, completed } = JSON.parse(await readFile(shortManifest, 'utf8'))
+  await writeFile(join(directory, 'algo_local_drop_outliers.json'), JSON.stringify(given))
+  const catalog = await loadAlgorithms([directory])
+  const inputs = completed.inputs.map((port) => ({ ...port, type: [port.type] }))
+  expect(catalog.get('drop_outliers')).toMatchObject({ ...completed, inputs })
+})
+
 test('all faults of all manifests are reported at once', async () => {
   await writeFile(join(directory, 'algo_local_a.json'), '{')
-  await writeFile(join(directory, 'algo_local_b.json'), '{}')
+  await writeFile(join(directory, 'algo_local_b.json'), '{"category": "magic"}')
   await cp(builtin('algo_local_pass_through'), join(directory, 'algo_local_c.json'))
   const loading = loadAlgorithms([directory, join(directory, 'nowhere')])
   await expect(loading).rejects.toMatchObject({ code: 'CONFIG_INVALID' })

@@ -19,38 +19,50 @@ interface ListFlags {
 export const algorithmCommands: AddCommands = (program, { io }) => {
   withSettings(withJson(program.command('algorithms')), algorithmsConfigSchema)
     .description('list the algorithms, or describe one (offline)')
-    .argument('[name]', 'algo_name')
+    .argument('[name]', 'plain or full name')
     .option('--all', 'include algorithms meant for tests')
     .action(async (name: string | undefined, flags: ListFlags) => {
       const { config } = await readSettings(algorithmsConfigSchema, { ...flags })
       const catalog = await installedAlgorithms(config.algorithmsDir, (fault) =>
         io.err(manifestFaultLine(fault)),
       )
+      const withPlainName = (manifest: AlgorithmManifest): AlgorithmManifest => ({
+        ...manifest,
+        plain_name: catalog.plainName(manifest.algo_name),
+      })
       if (name === undefined) {
-        const shown = catalog.all().filter((manifest) => flags.all === true || !manifest.hidden)
+        const shown = catalog
+          .all()
+          .filter((manifest) => flags.all === true || !manifest.hidden)
+          .map(withPlainName)
         printResult(io, flags, { items: shown }, () => listTable(shown, io))
         return
       }
       const manifest = catalog.get(name)
-      if (manifest === undefined)
+      const { namesLike, nearestName, spellManifest } = await import('@celeriac/dag')
+      if (manifest === undefined) {
+        const near = nearestName(name, namesLike(name, catalog))
         throw new CliFault('notFound', `there is no algorithm ${name}`, {
-          hint: 'celeriac algorithms lists them',
+          hint: near === undefined ? 'celeriac algorithms lists them' : `did you mean ${near}?`,
         })
-      printResult(io, flags, manifest, () => descriptionLines(manifest, io))
+      }
+      const shown = withPlainName(manifest)
+      printResult(io, flags, shown, () => descriptionLines(spellManifest(shown, name), io))
     })
 }
+
+const nameOf = (manifest: AlgorithmManifest): string => manifest.plain_name ?? manifest.algo_name
 
 const listTable = (manifests: readonly AlgorithmManifest[], io: Io): string =>
   renderTable<AlgorithmManifest>(
     [
-      { title: 'algorithm', value: (manifest) => manifest.algo_name },
-      { title: 'name', value: (manifest) => manifest.en_name, shrinksTo: 8 },
+      { title: 'algorithm', value: nameOf },
       { title: '名称', value: (manifest) => manifest.cn_name, shrinksTo: 8 },
       { title: 'category', value: (manifest) => manifest.category },
       { title: 'inputs', value: (manifest) => inputsOf(manifest), shrinksTo: 6 },
       { title: 'outputs', value: (manifest) => outputsOf(manifest), shrinksTo: 6 },
     ],
-    manifests,
+    manifests.toSorted((a, b) => nameOf(a).localeCompare(nameOf(b))),
     io,
   )
 
@@ -70,9 +82,16 @@ function descriptionLines(manifest: AlgorithmManifest, io: Io): string[] {
     ...manifest.outputs.map((port) => `  out ${port.index}  ${port.name}: ${port.type}`),
   ]
   return [
-    `${io.paint('bold', manifest.algo_name)}  ${manifest.en_name}  ${manifest.cn_name}`,
-    manifest.description,
-    manifest.cn_description,
+    // Chinese texts default to the English ones, which are shown once.
+    [
+      ...new Set([
+        io.paint('bold', nameOf(manifest)),
+        manifest.algo_name,
+        manifest.en_name,
+        manifest.cn_name,
+      ]),
+    ].join('  '),
+    ...new Set([manifest.description, manifest.cn_description]),
     '',
     ...ports,
     '',

@@ -32,7 +32,7 @@ export const datasetCommands: AddCommands = (program, { io }) => {
   const add = withServer(datasets.command('add').alias('upload'))
     .description('upload CSV, TSV, xlsx, JSON lines or Parquet, optionally compressed with gzip or zip')
     .argument('<file>')
-    .option('--id <number>', 'id that documents use as data_id (default: the next free one)', wholeNumber)
+    .option('--id <number>', 'id that documents use as dataset (default: the next free one)', wholeNumber)
     .option('--name <name>', 'default: the file name')
     .option('--rename <old:new>', 'rename a column for all operators; repeatable', collect)
     .addOption(
@@ -93,7 +93,7 @@ export const datasetCommands: AddCommands = (program, { io }) => {
     )
     .argument('<kind>', 'credit-default')
     .option('--file <file>', 'file with the real data, used if it exists', 'UCI_Credit_Card.csv')
-    .option('--id <number>', 'id that documents use as data_id', wholeNumber, 40)
+    .option('--id <number>', 'id that documents use as dataset', wholeNumber, 40)
     .action(async (kind: string, flags: RemoteFlags & { readonly file: string; readonly id: number }) => {
       requireKind(kind)
       const dataset = await provideCreditDefault(await connect(flags), flags, io)

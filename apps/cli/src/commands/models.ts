@@ -32,8 +32,7 @@ export const modelCommands: AddCommands = (program, cli) => {
           io,
           flags,
           page,
-          () =>
-            modelTable(page.items, io) || 'no models; deploy one with an algo_local_model_deploy operator',
+          () => modelTable(page.items, io) || 'no models; deploy one with a deploy operator',
         )
       })
   const models = listing(program.command('models')).description(

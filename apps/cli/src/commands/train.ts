@@ -111,7 +111,7 @@ function trainBody(flags: TrainFlags): object {
   }
 }
 
-/** `max_depth=3` is a number, `penalty=l1` a text, `x_cols=["a"]` a list. */
+/** `max_depth=3` is a number, `penalty=l1` a text, `features=["a"]` a list. */
 function paramOf(text: string): [string, unknown] {
   const end = text.indexOf('=')
   if (end < 1) throw usageFault(`--param is not name=value: ${text.slice(0, 100)}`)

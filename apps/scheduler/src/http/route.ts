@@ -69,7 +69,7 @@ export const routeTags = {
   runs: 'Executions of a DAG version: submit, watch, cancel, run again; logs and outputs of their operators.',
   tasks: 'Training and batch predictions, and every run as a task: state, progress, result.',
   schedules: 'DAGs and plain tasks that are started at set times, and their history.',
-  datasets: 'Files that DAGs read, by number (`data_id`).',
+  datasets: 'Files that DAGs read, by number (`dataset`).',
   algorithms: 'Available algorithms: manifests with ports and parameters.',
   models: 'Deployed model versions, and synchronous predictions.',
   inference: 'The same predictions through the Open Inference Protocol V2 and MLflow’s scoring protocol.',

@@ -1,7 +1,13 @@
 import { championAlias } from '@celeriac/core'
-import { type AlgorithmCatalog, type DagDocument, dumpDagDocument } from '@celeriac/dag'
+import type { AlgorithmCatalog } from '@celeriac/dag'
 import { fieldProblem, invalidInput } from '@celeriac/runtime/http'
-import { registerDocument, submitRun, type SubmissionDeps, documentOf } from '@celeriac/workflows'
+import {
+  type MadeDocument,
+  registerMadeDocument,
+  submitRun,
+  type SubmissionDeps,
+  documentOf,
+} from '@celeriac/workflows'
 import { irisDataset, type IrisDatasetDeps } from './iris-dataset.ts'
 import { distinctRows, irisMeasures } from './iris-rows.ts'
 
@@ -16,7 +22,7 @@ export const irisDocument = (
   clusters: number,
   datasetId: number,
   algorithms: Pick<AlgorithmCatalog, 'get'>,
-): DagDocument =>
+): MadeDocument =>
   documentOf(
     irisModel,
     [
@@ -61,8 +67,7 @@ export async function startIrisTraining(
       fieldProblem('body.cluster_number', `Ensure this value is less than or equal to ${most}.`),
     ])
   const datasetId = await irisDataset(rows, deps)
-  const source = dumpDagDocument(irisDocument(clusters, datasetId, deps.algorithms))
-  const { version } = await registerDocument(source, irisModel, deps, { isMade: true })
+  const { version } = await registerMadeDocument(irisDocument(clusters, datasetId, deps.algorithms), deps)
   const submission = { dag: version, idempotencyKey: null, isVersionExplicit: true, submittedBy }
   const { head } = await submitRun(submission, deps)
   return head.id

@@ -10,3 +10,6 @@ export const englishName = (manifest: AlgorithmManifest): string =>
   marked(manifest.en_name, ' (Spark)', manifest)
 export const chineseName = (manifest: AlgorithmManifest): string =>
   marked(manifest.cn_name, '（Spark）', manifest)
+
+/** The name to write into documents. */
+export const plainName = (manifest: AlgorithmManifest): string => manifest.plain_name ?? manifest.algo_name

@@ -1,6 +1,7 @@
 import type { AlgorithmManifest } from '@celeriac/dag'
 import { useMemo } from 'react'
 import { useTranslation } from 'react-i18next'
+import { ManifestIndex } from '../document/document.ts'
 import { requests } from './client.ts'
 import { chineseName, englishName } from './algorithm-names.ts'
 import { useRead } from './queries.ts'
@@ -12,10 +13,7 @@ const none: Algorithms = new Map()
 export function useAlgorithms(): Algorithms {
   // The HTTP schema describes manifests loosely; the server sends them whole.
   const items = useRead(requests.listAlgorithms({ all: true })).data?.items as AlgorithmManifest[] | undefined
-  return useMemo(
-    () => (items === undefined ? none : new Map(items.map((manifest) => [manifest.algo_name, manifest]))),
-    [items],
-  )
+  return useMemo(() => (items === undefined ? none : new ManifestIndex(items)), [items])
 }
 
 /** The name of an algorithm in the language of the page. The same function as long as the language is. */

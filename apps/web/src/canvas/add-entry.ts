@@ -1,3 +1,4 @@
+import { plainName } from '../api/algorithm-names.ts'
 import {
   addedOperators,
   addOperator,
@@ -31,7 +32,7 @@ export function addEntry(editor: Editor, entry: PaletteEntry, place: Place = { a
     place.at ??
     (near === undefined ? middleOf(editor) : { x: near.x + step.x, y: near.y + step.y })
   const what =
-    entry.kind === 'task' ? { task: entry.name ?? newTask } : { algorithm: entry.manifest.algo_name }
+    entry.kind === 'task' ? { task: entry.name ?? newTask } : { algorithm: plainName(entry.manifest) }
   const after = addOperator(gap?.document ?? document, {
     what,
     title: editor.host.nameOf(entry),

@@ -1,4 +1,6 @@
 import type { Completion, CompletionContext, CompletionResult } from '@codemirror/autocomplete'
+import { spellManifest } from '@celeriac/dag'
+import { plainName } from '../api/algorithm-names.ts'
 import type { Algorithms } from '../api/algorithms.ts'
 import type { DagDocument } from '../document/document.ts'
 
@@ -62,24 +64,38 @@ export function completeYaml(
     [...names].map((label) => ({ label, type }))
 
   if (/algo_name\s*:\s*[\w]*$/.test(before))
-    return result([...algorithms.keys()].map((label) => ({ label, type: 'class', detail: nameOf(label) })))
-  if (/["']?target["']?\s*:\s*["']?[\w.-]*$/.test(before) || /(operator_list|depends_on)\s*:.*$/.test(before))
-    return result(plain(document.operators.keys(), 'variable'))
-
+    return result(
+      [...algorithms.values()].flatMap((manifest) =>
+        [...new Set([plainName(manifest), manifest.algo_name])].map((label, at) => ({
+          label,
+          type: 'class',
+          detail: nameOf(label),
+          boost: -at,
+        })),
+      ),
+    )
   const above = keysAbove(context.state.doc.sliceString(0, line.from), indentOf(line.text))
   const place = above.indexOf('operator_details')
+  // Among an operator's details, `target` is the label column.
+  const isEdge = place === -1 && /["']?target["']?\s*:\s*["']?[\w.-]*$/.test(before)
+  if (isEdge || /(operator_list|depends_on)\s*:.*$/.test(before))
+    return result(plain(document.operators.keys(), 'variable'))
+
   const id = place === -1 ? undefined : above[place + 1]
   if (id === undefined) return null
-  const manifest = algorithms.get(document.operators.get(id)?.algoName ?? '')
+  const { algoName, params } = document.operators.get(id) ?? {}
+  const manifest = algorithms.get(algoName ?? '')
   if (/:\s*\[?[^:]*$/.test(before) && before.includes(':')) return result(plain(columnsOf(id), 'property'))
   if (above[place + 2] === 'params' && manifest !== undefined)
     return result(
-      Object.entries(manifest.params.properties).map(([label, { title }]) => ({
-        label,
-        type: 'property',
-        detail: title,
-        apply: `${label}: `,
-      })),
+      Object.entries(spellManifest(manifest, algoName ?? '', params).params.properties).map(
+        ([label, { title }]) => ({
+          label,
+          type: 'property',
+          detail: title,
+          apply: `${label}: `,
+        }),
+      ),
     )
   return above.length === place + 2
     ? result(detailKeys.map((label) => ({ label, type: 'keyword', apply: `${label}: ` })))

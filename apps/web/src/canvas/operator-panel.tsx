@@ -1,5 +1,6 @@
 import type { DatasetView } from '@celeriac/contracts/http'
 import type { JsonValue } from '@celeriac/core'
+import { spellManifest } from '@celeriac/dag'
 import { useMemo, useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { requests } from '../api/client.ts'
@@ -68,7 +69,9 @@ export function OperatorPanel({
   const faults = useFaults(operator.id)
   const [tab, setTab] = useState<'params' | 'settings' | 'data'>('params')
   const { id, algoName, taskName } = operator
-  const manifest = algorithms.get(algoName ?? '')
+  const found = algorithms.get(algoName ?? '')
+  // The form reads and writes each parameter under the name that this operator uses.
+  const manifest = found && spellManifest(found, algoName ?? '', operator.params)
   const what = taskName !== null ? t('palette.task') : manifest === undefined ? algoName : nameOf(manifest)
   // What is about no field of the form: parameters and keys that nobody knows, edges that are wrong.
   const others = [...faults].flatMap(([field, about]) =>
@@ -107,7 +110,7 @@ export function OperatorPanel({
                 {taskName !== null && <TaskForm operator={operator} faults={faults} onChange={change} />}
                 {taskName === null && manifest !== undefined && (
                   <ParamForm
-                    key={`${id} ${algoName}`}
+                    key={`${id} ${algoName} ${Object.keys(manifest.params.properties).join()}`}
                     manifest={manifest}
                     params={operator.params}
                     columns={columns}
@@ -205,7 +208,9 @@ function Names({
 
 /** Those of the data set itself, for operators that read one; else what arrives at the first input. */
 function columnsFor(sources: Parameters<typeof columnsAt>[0], { id, params }: Operator) {
-  const own = sources.datasets.find((dataset) => String(dataset.id) === showValue(params['data_id']))
+  const own = sources.datasets.find(
+    (dataset) => String(dataset.id) === showValue(params['dataset'] ?? params['data_id']),
+  )
   return own?.columns ?? columnsAt(sources, id, 0)
 }
 
@@ -223,7 +228,7 @@ function useFaults(id: string): ReadonlyMap<string, readonly FieldFault[]> {
       if (problem.operator_id !== id || problem.code === 'input_unwired') continue
       const fixed = text === null ? null : withSuggestion(text, problem)
       const fault: FieldFault = {
-        message: problemText({ ...problem, message: problem.message.replace(/^algo_\w+: /, '') }),
+        message: problemText({ ...problem, message: problem.message.replace(/^\w+: /, '') }),
         isWarning: problem.severity === 'warning',
         fix:
           fixed === null

@@ -1,5 +1,5 @@
 import { algorithmCategories, portCoercions, type AlgorithmManifest, type PortType } from '@celeriac/dag'
-import { isOnSpark } from '../api/algorithm-names.ts'
+import { isOnSpark, plainName } from '../api/algorithm-names.ts'
 import type { Algorithms } from '../api/algorithms.ts'
 
 /** What can be put on the canvas: an algorithm, or a Celery task whose name is typed. */
@@ -26,7 +26,7 @@ function rankOf(entry: PaletteEntry, words: readonly string[]): number | null {
       ? { names: taskWords, more: '' }
       : {
           names:
-            `${entry.manifest.en_name} ${entry.manifest.cn_name} ${entry.manifest.algo_name} ${isOnSpark(entry.manifest) ? 'spark' : ''}`.toLowerCase(),
+            `${entry.manifest.en_name} ${entry.manifest.cn_name} ${entry.manifest.algo_name} ${plainName(entry.manifest)} ${isOnSpark(entry.manifest) ? 'spark' : ''}`.toLowerCase(),
           more: `${entry.manifest.category} ${entry.manifest.cn_category} ${entry.manifest.description} ${entry.manifest.cn_description}`.toLowerCase(),
         }
   if (entry.kind === 'task' && entry.name !== null) return 0

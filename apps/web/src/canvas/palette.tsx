@@ -1,7 +1,7 @@
 import { algorithmCategories } from '@celeriac/dag'
 import { useCallback, useMemo, useRef, useState } from 'react'
 import { useTranslation } from 'react-i18next'
-import { isOnSpark } from '../api/algorithm-names.ts'
+import { isOnSpark, plainName } from '../api/algorithm-names.ts'
 import { useAlgorithmName, type Algorithms } from '../api/algorithms.ts'
 import { categoryIcons } from '../graph/operator-node.tsx'
 import { findEntries, idOfEntry, type PaletteEntry } from './palette-entries.ts'
@@ -124,7 +124,11 @@ export function useEntryText() {
         return { name: t('palette.task'), about: t('palette.taskMore'), category: 'task' } as const
       const { manifest } = entry
       const about = i18n.language === 'zh' ? manifest.cn_description : manifest.description
-      return { name: nameOf(manifest), about: `${manifest.algo_name}: ${about}`, category: manifest.category }
+      return {
+        name: nameOf(manifest),
+        about: `${plainName(manifest)}: ${about}`,
+        category: manifest.category,
+      }
     },
     [t, i18n.language, nameOf],
   )

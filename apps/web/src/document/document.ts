@@ -1,8 +1,28 @@
 import type { JsonObject, JsonValue } from '@celeriac/core'
-import { type AlgorithmManifest, dependencyKeys, shortEdgePorts } from '@celeriac/dag'
+import {
+  type AlgorithmCatalog,
+  type AlgorithmManifest,
+  createAlgorithmCatalog,
+  dependencyKeys,
+  shortEdgePorts,
+} from '@celeriac/dag'
 import { listIn, numberIn, objectIn, textIn } from './json.ts'
 
 export type Manifests = ReadonlyMap<string, AlgorithmManifest>
+
+/** Iterates over full names. `get` takes any name that a document may use. */
+export class ManifestIndex extends Map<string, AlgorithmManifest> {
+  readonly #catalog: AlgorithmCatalog
+
+  constructor(manifests: readonly AlgorithmManifest[]) {
+    super(manifests.map((manifest) => [manifest.algo_name, manifest]))
+    this.#catalog = createAlgorithmCatalog(manifests)
+  }
+
+  override get(name: string): AlgorithmManifest | undefined {
+    return this.#catalog.get(name)
+  }
+}
 
 export interface Point {
   readonly x: number
@@ -12,7 +32,7 @@ export interface Point {
 /** An operator as canvas, form and list see it. */
 export interface Operator {
   readonly id: string
-  /** Null: a plain task, or nothing chosen yet. */
+  /** As it is written, which may be a plain name. Null: a plain task, or nothing chosen yet. */
   readonly algoName: string | null
   /** The Celery task, in place of an algorithm. */
   readonly taskName: string | null
@@ -36,7 +56,7 @@ export interface Edge {
 
 export interface DagDocument {
   readonly name: string | null
-  /** In the order of `operator_list`. */
+  /** In the order of `operator_list`, or else of `operator_details`. */
   readonly operators: ReadonlyMap<string, Operator>
   readonly edges: readonly Edge[]
   readonly data: JsonObject
@@ -82,7 +102,7 @@ const areWiredAlike = (a: JsonObject, b: JsonObject): boolean =>
     dependencyKeys.every((key) => a[key] === b[key]))
 
 export const emptyDocument: DagDocument = readDocument({
-  dag: { operator_list: [], operator_rels: {}, operator_details: {} },
+  dag: { operator_rels: {}, operator_details: {} },
 })
 
 /** What the first reading of a document starts from, so that its short edges find their ports. */

@@ -25,9 +25,8 @@ export function partOf(document: DagDocument, change: IdChange): JsonObject {
       return next === null || changed === null ? [] : [[next, changed]]
     })
   return {
-    operator_list: listIn(dag['operator_list']).flatMap((id) =>
-      typeof id === 'string' ? (change(id) ?? []) : [],
-    ),
+    // An object would put ids such as "7" first.
+    operator_list: [...document.operators.keys()].flatMap((id) => change(id) ?? []),
     operator_rels: Object.fromEntries(
       entries(dag['operator_rels'], (items) => {
         const inner = listIn(items).flatMap(relation)

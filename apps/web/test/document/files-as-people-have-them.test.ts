@@ -142,7 +142,6 @@ test('texts without a document get one below their comments', () => {
   const add = (): DagDocument =>
     addOperator(emptyDocument, { what: { algorithm: 'algo_local_read_file' }, at: { x: 0, y: 0 } })
   const written = `dag:
-  operator_list: [read_file]
   operator_rels: {}
   operator_details:
     read_file:

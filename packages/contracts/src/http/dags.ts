@@ -33,16 +33,26 @@ export const dagDocumentSchema = named(
   z.looseObject({
     name: textSchema(200).nullish().describe('Documents of one name are versions of one DAG.'),
     dag: z.looseObject({
-      operator_list: z.array(operatorIdSchema).describe('All operators, each once.'),
+      operator_list: z
+        .array(operatorIdSchema)
+        .optional()
+        .describe('All operators, each once. Default: those of `operator_details`, in their order.'),
       operator_rels: z
         .record(
           operatorIdSchema,
           z.array(
-            z.object({
-              target: operatorIdSchema,
-              source_index: z.number().int().nonnegative().describe('Output port of the source.'),
-              target_index: z.number().int().nonnegative().describe('Input port of the target.'),
-            }),
+            operatorIdSchema.or(
+              z.object({
+                target: operatorIdSchema,
+                source_index: z
+                  .number()
+                  .int()
+                  .nonnegative()
+                  .optional()
+                  .describe('Output port of the source.'),
+                target_index: z.number().int().nonnegative().optional().describe('Input port of the target.'),
+              }),
+            ),
           ),
         )
         .nullish()
@@ -55,7 +65,9 @@ export const dagDocumentSchema = named(
               .string()
               .min(1)
               .optional()
-              .describe('The algorithm; `GET /api/v1/algorithms` lists them. Required without `task`.'),
+              .describe(
+                'The plain or full name of an algorithm; `GET /api/v1/algorithms` lists them. Required without `task`.',
+              ),
             params: jsonObjectSchema.optional().describe('Parameters of the algorithm.'),
             task: z
               .string()
@@ -68,7 +80,7 @@ export const dagDocumentSchema = named(
             queue: z.string().min(1).max(255).optional().describe('Queue of the task. Default: `celery`.'),
           }),
         )
-        .describe('Describes exactly the operators of the list.'),
+        .describe('The operators, by id.'),
     }),
   }),
 )

@@ -85,7 +85,7 @@ const repeated = z.union([z.string(), z.array(z.string())]).transform((value) =>
 export const uploadQuerySchema = z.strictObject({
   id: countSchema(1)
     .optional()
-    .describe('Pins the id under which DAGs name the data set (`data_id`); the next free one by default.'),
+    .describe('Pins the id under which DAGs name the data set (`dataset`); the next free one by default.'),
   name: textSchema(200).optional().describe("Default: the file's name, else `dataset-<id>`."),
   rename: repeated
     .optional()

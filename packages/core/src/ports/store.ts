@@ -52,6 +52,8 @@ export interface NewDag {
    * CONFLICT_DAG_SETTINGS.
    */
   readonly isMade?: boolean
+  /** The hash of an earlier spelling of this document. A version that has it counts as the same content. */
+  readonly formerContentHash?: string | undefined
   /** Stores the version only: the newest version, the schedule and the limit of the DAG stay as they are. */
   readonly isDraft?: boolean
   /**

@@ -44,7 +44,7 @@ export function readShape(root: YamlNode, limits: DagLimits, problems: ProblemLi
   if (dagNode === undefined) {
     const message = isFlat
       ? 'dag is required: operator_list, operator_rels and operator_details belong under it'
-      : 'dag is required: it holds operator_list, operator_rels and operator_details'
+      : 'dag is required: it holds operator_details and operator_rels'
     problems.add({ code: 'missing_key', message, path: ['dag'] })
     return null
   }
@@ -55,7 +55,7 @@ export function readShape(root: YamlNode, limits: DagLimits, problems: ProblemLi
   checkCanvas(dag, ['dag'], problems)
 
   const details = sectionOf(dag, 'operator_details', problems)
-  const hasList = dag.entries.has('operator_list')
+  const hasList = !isEmptySection(dag, 'operator_list')
   const list = hasList
     ? readOperatorList(dag, limits, problems)
     : details && listDescribedOperators(details, limits, problems)

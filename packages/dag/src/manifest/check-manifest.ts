@@ -1,3 +1,4 @@
+import { completeManifest } from './complete-manifest.ts'
 import { type AlgorithmManifest, manifestSchema } from './manifest.ts'
 import { listAliases } from './param-names.ts'
 import { paramsValidatorOf, schemaFaultOf } from './params-validator.ts'
@@ -25,7 +26,7 @@ export function checkManifest(
   value: unknown,
   { compileLater = false }: ManifestCheckOptions = {},
 ): ManifestCheck {
-  const parsed = manifestSchema.safeParse(value)
+  const parsed = manifestSchema.safeParse(completeManifest(value))
   if (!parsed.success) {
     const problems = parsed.error.issues.map(({ path, message }) => ({
       path: path.join('.'),

@@ -53,7 +53,7 @@ const isNumberedFromZero = (ports: readonly { readonly index: number }[]): boole
   ports.every((port, position) => port.index === position)
 const numbering = { error: 'ports must be listed in order and numbered 0, 1, 2, …' }
 
-/** The JSON file beside an algorithm's Python module. Its twin for Python is `algorithms/manifest.schema.json`. */
+/** A manifest once `completeManifest` has filled in its defaults. Its twin for Python is `algorithms/manifest.schema.json`. */
 export const manifestSchema = z.strictObject({
   manifest_version: z.literal(1),
   algo_name: z.string().regex(/^algo_[a-z0-9]+(_[a-z0-9]+)*$/),

@@ -79,7 +79,7 @@ export function canonicalParams(
 }
 
 /** One canonical parameter as new documents write it. */
-export function plainParam(manifest: WithParams, name: string, value: JsonValue): [string, JsonValue] {
+function plainParam(manifest: WithParams, name: string, value: JsonValue): [string, JsonValue] {
   const complement = textAt(manifest.params.properties[name], 'x-complement-name')
   return complement !== undefined && typeof value === 'number'
     ? [complement, complementOf(value)]
@@ -94,6 +94,9 @@ export const plainParams = (
 ): JsonObject =>
   Object.fromEntries(
     Object.entries(params).map(([name, value]) => {
+      const nested = nestedAlgorithm(manifest, name, params, algorithms)
+      if (nested !== undefined && isMapping(value))
+        return plainParam(manifest, name, plainParams(nested, value, algorithms))
       const isAlgorithm =
         typeof value === 'string' && manifest.params.properties[name]?.['x-algorithm'] === true
       return plainParam(manifest, name, isAlgorithm ? algorithms.plainName(value) : value)

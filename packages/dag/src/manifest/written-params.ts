@@ -4,7 +4,7 @@ import { show } from '../values/show-value.ts'
 import { yaml11Value } from '../values/yaml11-values.ts'
 import type { AlgorithmCatalog } from './algorithm-catalog.ts'
 import type { ParamsValidator } from './create-params-validator.ts'
-import type { AlgorithmManifest } from './manifest.ts'
+import type { AlgorithmManifest, ParamSpec } from './manifest.ts'
 import {
   aliasesOf,
   canonicalParamName,
@@ -47,7 +47,8 @@ function asMeant(params: JsonObject, { params: { properties: specs } }: Algorith
   return meant
 }
 
-function aliasFaults(
+/** Parameters that are given under two names, and complements that are no shares. */
+export function aliasFaults(
   manifest: AlgorithmManifest,
   written: JsonObject,
   algorithms: WrittenAlgorithm['algorithms'] | null,
@@ -79,31 +80,73 @@ const mayBeShare = (value: JsonValue): boolean =>
     ? value > 0 && value < 1
     : value === null || (typeof value === 'string' && value.includes('${{'))
 
-/** Parameters that were not written are named in the style of the rest of the operator. */
+/** Renames the words of a message. Quoted values match as a whole, and so stay as they are. */
+export const renameWords = (text: string, rename: (word: string) => string): string =>
+  text.replaceAll(/"(?:[^"\\]|\\.)*"|\w+/g, rename)
+
+interface Spelling {
+  readonly isPlain: boolean
+  /** The key that this parameter has, or would get, in the operator. */
+  readonly keyOf: (name: string) => string
+  /** Texts speak of the canonical value, so they cannot use the name of its complement. */
+  readonly wordOf: (name: string) => string
+}
+
+/** Parameters that were not written follow the style of the rest of the operator. */
+function readSpelling(manifest: AlgorithmManifest, algoName: string, written: JsonObject): Spelling {
+  const aliases = aliasesOf(manifest)
+  const keys = new Map(Object.keys(written).map((key) => [canonicalParamName(manifest, key), key]))
+  const isPlain = algoName !== manifest.algo_name || Object.keys(written).some((key) => aliases.has(key))
+  const keyOf = (name: string): string => keys.get(name) ?? (isPlain ? plainParamName(manifest, name) : name)
+  const wordOf = (name: string): string =>
+    aliases.get(keyOf(name))?.isComplement === true ? plainParamName(manifest, name) : keyOf(name)
+  return { isPlain, keyOf, wordOf }
+}
+
+/**
+ * The manifest with its parameters under the names that suit an operator, for forms, completion and listings. The result is
+ * for display: its rules between parameters still use canonical names.
+ */
+export function spellManifest(
+  manifest: AlgorithmManifest,
+  algoName: string,
+  written: JsonObject = {},
+): AlgorithmManifest {
+  const { isPlain, wordOf } = readSpelling(manifest, algoName, written)
+  if (!isPlain) return manifest
+  const { properties, required } = manifest.params
+  const specs = Object.entries(properties).flatMap(([name, spec]) => {
+    const complement = spec['x-complement-name']
+    const keys =
+      typeof complement === 'string' && wordOf(name) !== name ? [complement, wordOf(name)] : [wordOf(name)]
+    const overrides = spec['x-alias-specs'] as Readonly<Record<string, JsonObject>> | undefined
+    const description = renameWords(spec.description, wordOf)
+    return keys.map((key): [string, ParamSpec] => [key, { ...spec, description, ...overrides?.[key] }])
+  })
+  const params = {
+    ...manifest.params,
+    properties: Object.fromEntries(specs),
+    ...(Array.isArray(required) && { required: required.map((name) => wordOf(String(name))) }),
+  }
+  return { ...manifest, params }
+}
+
 function respeller(
   written: JsonObject,
   { name: algoName, manifest }: WrittenAlgorithm,
 ): (violation: ParamViolation) => ParamViolation {
-  const aliases = aliasesOf(manifest)
-  const keys = new Map(Object.keys(written).map((key) => [canonicalParamName(manifest, key), key]))
-  const isPlain = algoName !== manifest.algo_name || Object.keys(written).some((key) => aliases.has(key))
-  const spell = (name: string): string => keys.get(name) ?? (isPlain ? plainParamName(manifest, name) : name)
-  // Messages speak of the canonical value, which a complement is not.
-  const inText = (word: string): string =>
-    aliases.get(spell(word))?.isComplement === true ? plainParamName(manifest, word) : spell(word)
+  const { keyOf, wordOf } = readSpelling(manifest, algoName, written)
   return (violation) => {
     const [name, ...below] = violation.path
     if (violation.kind === 'unknown' && below.length === 0) {
-      const canonical = Object.keys(manifest.params.properties)
-      const complements = [...aliases].flatMap(([alias, { isComplement }]) => (isComplement ? [alias] : []))
-      const listed = isPlain ? [...complements, ...canonical.map(inText)] : canonical
-      return unknownParam([], String(name), listed, [...listed, ...aliases.keys(), ...canonical])
+      const listed = Object.keys(spellManifest(manifest, algoName, written).params.properties)
+      const others = [...aliasesOf(manifest).keys(), ...Object.keys(manifest.params.properties)]
+      return unknownParam([], String(name), listed, [...listed, ...others])
     }
     return {
       ...violation,
-      path: typeof name === 'string' ? [spell(name), ...below] : violation.path,
-      // Quoted values match as a whole, and so stay as they are.
-      message: violation.message.replaceAll(/"(?:[^"\\]|\\.)*"|\w+/g, inText),
+      path: typeof name === 'string' ? [keyOf(name), ...below] : violation.path,
+      message: renameWords(violation.message, wordOf),
     }
   }
 }

@@ -57,11 +57,10 @@ test('all faults of a manifest are reported at once', () => {
 })
 
 test('what is missing is called so', () => {
-  const { title: _, ...untitled } = param
-  const params = { type: 'object', properties: { rows: untitled } }
-  expect(problemsOf({ ...manifest, params })).toEqual([
+  const params = { additionalProperties: true }
+  expect(problemsOf({ ...manifest, algo_name: undefined, params })).toEqual([
+    { path: 'algo_name', message: 'is missing (string)' },
     { path: 'params.additionalProperties', message: 'must be false' },
-    { path: 'params.properties.rows.title', message: 'is missing (string)' },
   ])
 })
 

@@ -13,6 +13,7 @@ from .cache.attempt import CachedAttempt
 from .cache.key import WatchedContext
 from .context import Context, Reporter
 from .errors import InvalidInput, InvalidParams, OperatorError, Skipped
+from .plain_names import add_plain_names
 from .steps.ports import with_declared_ports
 
 RESULT_LIMIT_BYTES = 64 * 1024
@@ -79,6 +80,11 @@ def _check_absent_input(ctx: Context, port: dict[str, Any]) -> None:
 
 
 def _computed(algorithm: registry.Algorithm, ctx: Context) -> dict[str, Any]:
-    with ctx:
-        algorithm.run(ctx)
+    try:
+        with ctx:
+            algorithm.run(ctx)
+    except (InvalidParams, InvalidInput) as problem:
+        problem.message = add_plain_names(problem.message, algorithm.manifest)
+        problem.args = (problem.message,)
+        raise
     return strict_json.plain(ctx.result())

@@ -20,6 +20,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from .errors import AlgorithmNotFound, did_you_mean
+from .manifest_defaults import complete_manifest
 
 BUILTIN_DIR = Path(__file__).parent / "algorithms"
 NAME = re.compile(r"algo_[a-z0-9]+(_[a-z0-9]+)*")
@@ -73,12 +74,13 @@ def read_manifest(path: Path) -> dict[str, Any]:
     """The manifest in `path`. Raises AlgorithmNotFound when it is no JSON or names another algorithm."""
     try:
         manifest = json.loads(path.read_text(encoding="utf-8-sig"))
+        manifest = {"algo_name": path.stem, **manifest}
         if "extends" in manifest:
             manifest = _extended(manifest, path.parent)
         if manifest["algo_name"] != path.stem:
             raise ValueError(f'it names "{manifest["algo_name"]}"')
-        manifest["params"]["properties"], manifest["outputs"], manifest["inputs"]
-    except (OSError, ValueError, TypeError, KeyError) as problem:
+        manifest = complete_manifest(manifest)
+    except (OSError, ValueError, TypeError, KeyError, AttributeError) as problem:
         raise AlgorithmNotFound(f"the manifest {path} cannot be used: {problem}") from problem
     return manifest
 

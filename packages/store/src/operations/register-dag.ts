@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto'
-import { and, eq, sql } from 'drizzle-orm'
+import { and, eq, inArray, sql } from 'drizzle-orm'
 import {
   AppError,
   type DagVersionRecord,
@@ -73,7 +73,13 @@ async function findContent(db: Queryable, dag: NewDag): Promise<KnownContent | n
     .select({ ...dagVersionColumns, isNewest: sql<boolean>`${dags.latestVersion} = ${dagVersions.version}` })
     .from(dags)
     .innerJoin(dagVersions, eq(dagVersions.dagId, dags.id))
-    .where(and(eq(dags.name, dag.name), eq(dagVersions.contentHash, dag.contentHash)))
+    .where(
+      and(
+        eq(dags.name, dag.name),
+        inArray(dagVersions.contentHash, [dag.contentHash, dag.formerContentHash ?? dag.contentHash]),
+      ),
+    )
+    .orderBy(dagVersions.version)
   if (found === undefined) return null
   const { isNewest, ...version } = found
   return { version, isNewest }

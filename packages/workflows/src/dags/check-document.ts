@@ -131,7 +131,7 @@ function parse(sent: SentDocument, givenName: string | undefined, rules: Documen
   return { source, name, parsed }
 }
 
-const hashOf = (source: string): string => createHash('sha256').update(source).digest('hex')
+export const hashOf = (source: string): string => createHash('sha256').update(source).digest('hex')
 const nameByHash = (contentHash: string): string => `dag-${contentHash.slice(0, 12)}`
 
 export const invalidDag = (problems: readonly ProblemView[]): AppError =>

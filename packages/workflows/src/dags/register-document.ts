@@ -24,7 +24,7 @@ export interface RegisteredDocument extends RegisteredDag {
   readonly changedSchedules: readonly string[]
 }
 
-type RegisterOptions = Pick<NewDag, 'isMade' | 'isDraft' | 'idempotencyKey'> & {
+type RegisterOptions = Pick<NewDag, 'isMade' | 'formerContentHash' | 'isDraft' | 'idempotencyKey'> & {
   readonly baseVersion?: number | undefined
   /** Without it, a document with a Python step is refused. */
   readonly codeGate?: CodeGate
@@ -45,7 +45,14 @@ export async function registerDocument(
     readonly algorithms: AlgorithmCatalog
     readonly documents: DocumentChecks
   },
-  { isMade = false, isDraft = false, idempotencyKey = null, baseVersion, codeGate }: RegisterOptions = {},
+  {
+    isMade = false,
+    formerContentHash,
+    isDraft = false,
+    idempotencyKey = null,
+    baseVersion,
+    codeGate,
+  }: RegisterOptions = {},
 ): Promise<RegisteredDocument> {
   const { store } = deps
   const sent = typeof document === 'string' ? sentText(document) : document
@@ -63,6 +70,7 @@ export async function registerDocument(
     plan,
     schedule: settings,
     isMade,
+    formerContentHash,
     isDraft,
     idempotencyKey,
     ...(baseVersion === undefined ? {} : { baseVersion }),

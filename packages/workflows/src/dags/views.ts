@@ -1,5 +1,5 @@
 import type { DagSummaryView, DagView, ListedDagView } from '@celeriac/contracts'
-import type { DagListItem, DagPlan, DagVersionRecord, ListedDag, Parameter } from '@celeriac/core'
+import type { DagListItem, DagPlan, DagVersionRecord, JsonObject, ListedDag, Parameter } from '@celeriac/core'
 import { isoOf } from '@celeriac/runtime'
 
 export const dagSummaryView = (dag: DagListItem): DagSummaryView => ({
@@ -19,10 +19,21 @@ export const listedDagView = ({ lastRun, ...dag }: ListedDag): ListedDagView => 
 export const dagView = (dag: DagVersionRecord): DagView => ({
   ...dagSummaryView(dag),
   source: dag.source,
-  document: dag.document,
+  document: inWrittenOrder(dag),
   operators: operatorViews(dag.plan),
   ...(dag.plan.parameters && { parameters: dag.plan.parameters.map(parameterView) }),
 })
+
+/** The database sorts keys, but without `operator_list` the order of `operator_details` is that of the operators. */
+function inWrittenOrder({ document, plan }: DagVersionRecord): JsonObject {
+  const dag = document['dag'] as JsonObject | undefined
+  const details = dag?.['operator_details'] as JsonObject | undefined
+  if (details === undefined || Array.isArray(dag?.['operator_list'])) return document
+  const ordered = plan.operators
+    .filter(({ id }) => Object.hasOwn(details, id))
+    .map(({ id }) => [id, details[id] ?? null] as const)
+  return { ...document, dag: { ...dag, operator_details: Object.fromEntries(ordered) } }
+}
 
 const parameterView = ({
   isRequired,

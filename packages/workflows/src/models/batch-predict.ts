@@ -5,12 +5,13 @@ import {
   type SubmittedTaskView,
 } from '@celeriac/contracts'
 import { AppError, type DatasetRecord, type JsonObject, type ModelVersionRecord } from '@celeriac/core'
-import type { AlgorithmCatalog, DagDocument } from '@celeriac/dag'
+import type { AlgorithmCatalog } from '@celeriac/dag'
 import { nearestName } from '@celeriac/dag/names'
 import type { SubmissionDeps } from '../runs/submit-run.ts'
 import { describeMismatches } from './views.ts'
 import { submitDocument, trainingInvalid, type Requester } from '../training/submit-training.ts'
 import { problemOf } from '../training/training-problems.ts'
+import type { MadeDocument } from '../training/plain-document.ts'
 import { documentOf } from '../training/training-steps.ts'
 
 const algorithm = 'algo_local_model_batch_predict'
@@ -101,7 +102,7 @@ export function batchPredictDocument(
   { name, version, uri }: Pick<ModelVersionRecord, 'name' | 'version' | 'uri'>,
   { dataset, keep, format }: BatchPredictBody,
   algorithms: Pick<AlgorithmCatalog, 'get'>,
-): DagDocument {
+): MadeDocument {
   const params: JsonObject = {
     data_id: dataset,
     deployment: uri,

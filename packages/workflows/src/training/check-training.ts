@@ -95,11 +95,12 @@ function findTrainer(name: string, algorithms: AlgorithmCatalog, report: Report)
   if (manifest?.category === 'train') return manifest
   const trainers = algorithms.all().filter(({ category, hidden }) => category === 'train' && !hidden)
   // Local trainers come first, because they need no cluster.
-  const names = trainers
+  const fullNames = trainers
     .toSorted((a, b) => Number(b.executor === 'local') - Number(a.executor === 'local'))
     .map(({ algo_name: trainer }) => trainer)
-  // `gbdt` is a name too, if not the whole one.
-  const near = names.find((trainer) => trainer.endsWith(`_${name}`)) ?? nearestName(name, names)
+  const names = name.startsWith('algo_') ? fullNames : fullNames.map((full) => algorithms.plainName(full))
+  // `forest` means `algo_local_model_forest`.
+  const near = names[fullNames.indexOf(`algo_local_model_${name}`)] ?? nearestName(name, names)
   const hint = near === undefined ? `trainers are ${names.join(', ')}` : `did you mean ${near}?`
   if (manifest === undefined)
     report('unknown_algorithm', 'algorithm', `there is no algorithm ${JSON.stringify(name)}; ${hint}`, near)

@@ -1,10 +1,13 @@
 import type { ProblemView, SubmittedTaskView, TrainBody } from '@celeriac/contracts'
 import { AppError, isAppError, type DatasetRecord } from '@celeriac/core'
-import { dumpDagDocument, type DagDocument } from '@celeriac/dag'
+import { dumpDagDocument } from '@celeriac/dag'
 import { isoOf } from '@celeriac/runtime'
-import { registerDocument } from '../dags/register-document.ts'
+import { hashOf } from '../dags/check-document.ts'
+import { registerDocument, type RegisteredDocument } from '../dags/register-document.ts'
 import { submitRun, type Submission, type SubmissionDeps } from '../runs/submit-run.ts'
 import { datasetPreviews } from './dataset-previews.ts'
+import { canonicalRequest } from './canonical-request.ts'
+import { type MadeDocument, plainDocument } from './plain-document.ts'
 import { checkTraining } from './check-training.ts'
 import { choosePreparation } from './choose-preparation.ts'
 import type { Sample } from './column-kinds.ts'
@@ -23,17 +26,19 @@ export interface TrainingRequest extends Requester {
 
 /** Throws VALIDATION_TRAINING_INVALID with every problem, and what submitting a document may throw. */
 export async function submitTraining(
-  { body, idempotencyKey, submittedBy }: TrainingRequest,
+  { body: given, idempotencyKey, submittedBy }: TrainingRequest,
   deps: SubmissionDeps,
 ): Promise<SubmittedTaskView> {
+  const { body, problems, respell } = canonicalRequest(given, deps.algorithms)
+  if (problems.length > 0) throw trainingInvalid(problems)
   const [dataset] = await deps.store.findDatasets([body.dataset])
   const checked = checkTraining(body, dataset?.columns ?? null, deps.algorithms)
-  if ('problems' in checked) throw trainingInvalid(checked.problems)
+  if ('problems' in checked) throw trainingInvalid(checked.problems.map(respell))
   const chosen =
     dataset === undefined
       ? checked
       : await choosePreparation({ body, training: checked.training, dataset }, () => sampleOf(dataset))
-  if ('problems' in chosen) throw trainingInvalid(chosen.problems)
+  if ('problems' in chosen) throw trainingInvalid(chosen.problems.map(respell))
   const document = trainDocument(chosen.training, deps.algorithms)
   const aboutData = dataset === undefined ? [] : findDataWarnings(checked.training, dataset)
   const warnings = [...checked.warnings, ...chosen.warnings, ...aboutData]
@@ -61,9 +66,22 @@ export const trainingInvalid = (problems: readonly ProblemView[]): AppError =>
   )
 
 interface Submitted extends Requester {
-  readonly document: DagDocument
+  readonly document: MadeDocument
   readonly warnings: readonly ProblemView[]
   readonly model: SubmittedTaskView['model']
+}
+
+/**
+ * Registers the plain form of a document. A version that an earlier release made of the same request is reused, because
+ * idempotency keys and scheduled DAGs know the request by that version.
+ */
+export function registerMadeDocument(
+  document: MadeDocument,
+  deps: SubmissionDeps,
+): Promise<RegisteredDocument> {
+  const source = dumpDagDocument(plainDocument(document, deps.algorithms, { hasCoordinates: true }))
+  const formerContentHash = hashOf(dumpDagDocument(document))
+  return registerDocument(source, undefined, deps, { isMade: true, formerContentHash })
 }
 
 /** Registers a document that was made here and runs it, as if it had been sent. */
@@ -71,8 +89,7 @@ export async function submitDocument(
   { document, warnings, model, ...requester }: Submitted,
   deps: SubmissionDeps,
 ): Promise<SubmittedTaskView> {
-  const source = dumpDagDocument(document)
-  const { version, warnings: more } = await registerDocument(source, undefined, deps, { isMade: true })
+  const { version, warnings: more } = await registerMadeDocument(document, deps)
   // The document is the request: the same key with another one is a mistake of the caller.
   const { head, isNew } = await submitRun({ dag: version, isVersionExplicit: true, ...requester }, deps)
   const run = await deps.store.findRun(head.id)

@@ -1,6 +1,6 @@
 import type { JsonObject } from '@celeriac/core'
-import type { AlgorithmCatalog, DagDocument } from '@celeriac/dag'
-import { shortSource } from './short-source.ts'
+import { type AlgorithmCatalog, dumpCompactDagDocument } from '@celeriac/dag'
+import { type MadeDocument, plainDocument } from './plain-document.ts'
 import type { Training, TrainingSplit } from './training.ts'
 import { documentOf, type Step } from './training-steps.ts'
 
@@ -17,13 +17,15 @@ const at = (port: number, source: Source): Step['inputs'][number] => ({ port, ..
  * steps are fitted, so that nothing of them gets into the model; `predict` applies the fitted steps to them.
  * The model is deployed when it was evaluated.
  */
-export function trainDocument(training: Training, algorithms: Pick<AlgorithmCatalog, 'get'>): DagDocument {
+export function trainDocument(training: Training, algorithms: Pick<AlgorithmCatalog, 'get'>): MadeDocument {
   return documentOf(`train-${training.name}`, stepsOf(training), algorithms)
 }
 
 /** The same DAG as a text to keep and change. */
-export const trainSource = (training: Training, algorithms: Pick<AlgorithmCatalog, 'get'>): string =>
-  shortSource(`train-${training.name}`, stepsOf(training), algorithms)
+export const trainSource = (training: Training, algorithms: AlgorithmCatalog): string =>
+  dumpCompactDagDocument(
+    plainDocument(trainDocument(training, algorithms), algorithms, { hasCoordinates: false }),
+  )
 
 function stepsOf({
   trainer,

@@ -1,6 +1,11 @@
 import type { ProblemView } from '@celeriac/contracts'
 import type { JsonObject } from '@celeriac/core'
-import { paramsValidatorOf, type AlgorithmManifest, type ParamViolation } from '@celeriac/dag'
+import {
+  applyWrittenParams,
+  paramsValidatorOf,
+  type AlgorithmManifest,
+  type ParamViolation,
+} from '@celeriac/dag'
 
 /** Adds a problem of a training request; `path` is the place in its body. */
 export type Report = (code: string, path: string, message: string, suggestion?: string) => void
@@ -17,7 +22,13 @@ export function checkParams(
   pathOf: (name: string) => string,
   report: Report,
 ): void {
-  for (const { kind, path, message, suggestion } of paramsValidatorOf(manifest).apply(params).violations) {
+  const algorithm = {
+    name: manifest.algo_name,
+    manifest,
+    validator: paramsValidatorOf(manifest),
+    algorithms: new Map(),
+  }
+  for (const { kind, path, message, suggestion } of applyWrittenParams(params, algorithm).violations) {
     // That it is missing was said in the words of the request.
     if (kind === 'missing' && path[0] === 'y_col') continue
     const [name, ...rest] = path

@@ -1,6 +1,7 @@
 /** A training as a list of steps, and the list as a DAG document. */
-import type { JsonObject, JsonValue } from '@celeriac/core'
-import type { AlgorithmCatalog, DagDocument } from '@celeriac/dag'
+import type { JsonObject } from '@celeriac/core'
+import type { AlgorithmCatalog } from '@celeriac/dag'
+import type { MadeDocument, MadeEdge, MadeOperator } from './plain-document.ts'
 
 /** An operator to be, and where its inputs come from. */
 export interface Step {
@@ -15,16 +16,19 @@ export interface Step {
 const columnWidth = 220
 const rowHeight = 120
 
-/** The document of these steps. Steps stand behind those that they read from. */
+/**
+ * The document of these steps. Steps stand behind those that they read from. Earlier releases registered it as it is, and
+ * `registerMadeDocument` finds their versions by its hash, so its spelling must not change.
+ */
 export function documentOf(
   name: string,
   steps: readonly Step[],
   algorithms: Pick<AlgorithmCatalog, 'get'>,
-): DagDocument {
+): MadeDocument {
   const depths = new Map<string, number>()
   const rows = new Map<number, number>()
-  const edges = new Map<string, JsonObject[]>()
-  const details: Record<string, JsonValue> = {}
+  const edges = new Map<string, MadeEdge[]>()
+  const details: Record<string, MadeOperator> = {}
   for (const { id, algorithm, params, inputs } of steps) {
     const depth = Math.max(-1, ...inputs.map(({ from }) => depths.get(from) ?? 0)) + 1
     const row = rows.get(depth) ?? 0

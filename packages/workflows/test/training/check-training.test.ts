@@ -135,8 +135,8 @@ describe('the DAG of a training', () => {
 
 describe('all problems are told at once', () => {
   test('an algorithm that does not exist, and all else that can be said without it', () => {
-    expect(problemsOf({ algorithm: 'gbdt', target: 'defalt', features: ['age', 'incme'] })).toEqual([
-      ['unknown_algorithm', 'algorithm', 'algo_local_model_gbdt'],
+    expect(problemsOf({ algorithm: 'forest', target: 'defalt', features: ['age', 'incme'] })).toEqual([
+      ['unknown_algorithm', 'algorithm', 'random_forest'],
       ['unknown_column', 'target', 'default'],
       ['unknown_column', 'features.1', 'income'],
     ])

@@ -20,11 +20,10 @@ const finishedAt = '2026-11-21T02:50:01.210Z'
 const document = {
   name: 'first',
   dag: {
-    operator_list: ['read', 'select'],
-    operator_rels: { read: [{ target: 'select', source_index: 0, target_index: 0 }] },
+    operator_rels: { read: ['select'] },
     operator_details: {
-      read: { algo_name: 'algo_local_read_file', params: { data_id: 7 } },
-      select: { algo_name: 'algo_local_select_columns', params: { include: ['age', 'balance'] } },
+      read: { algo_name: 'read_file', params: { dataset: 7 } },
+      select: { algo_name: 'select_columns', params: { include: ['age', 'balance'] } },
     },
   },
 }
@@ -38,7 +37,7 @@ export const bodyExamples: Readonly<Record<string, unknown>> = Object.fromEntrie
 const problem = {
   code: 'unknown_parameter',
   severity: 'error',
-  message: 'algo_local_model_2c_l: there is no parameter "solvr"; did you mean solver?',
+  message: 'logistic_regression: there is no parameter "solvr"; did you mean solver?',
   line: 23,
   column: 57,
   path: 'dag.operator_details.fit.params.solvr',

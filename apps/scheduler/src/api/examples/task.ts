@@ -44,7 +44,7 @@ const task = {
 /** By name of the schema. */
 export const taskExamples: Readonly<Record<string, unknown>> = {
   TrainBody: {
-    algorithm: 'algo_local_model_gbdt',
+    algorithm: 'gbdt',
     dataset: 7,
     target: 'diagnosis',
     params: { n_estimators: 100, max_depth: 3 },

@@ -29,14 +29,13 @@ export function changeDag(
   const set = (key: string, value: JsonValue | undefined, old: JsonValue): void => {
     if (value !== undefined && !isEqual(value, old)) changed = withKey(changed, key, value)
   }
-  set('operator_list', after.list, before.list)
+  // The list is optional, and a document without one does not get one.
+  if (Array.isArray(dag['operator_list'])) set('operator_list', after.list, before.list)
   set('operator_rels', after.relations, before.relations)
   set('operator_details', after.details, before.details)
   if (changed === dag) return document
-  // A document without any of them could not be read by the server.
-  for (const [key, empty] of Object.entries({ operator_list: [], operator_rels: {}, operator_details: {} })) {
-    if (!Object.hasOwn(changed, key)) changed = withKey(changed, key, empty)
-  }
+  // A new document gets its edges above its operators, where people write them.
+  if (!Object.hasOwn(dag, 'operator_details')) changed = { operator_rels: {}, ...changed }
   return withData(document, withKey(document.data, 'dag', changed))
 }
 

@@ -1,6 +1,6 @@
 import { type DagDocument, type Point, readDocument } from '../document.ts'
 import { partOf } from '../fragment.ts'
-import { listIn, objectIn } from '../json.ts'
+import { objectIn } from '../json.ts'
 import { changeDag } from './change-dag.ts'
 import { freeId } from './operator-ids.ts'
 import { placeOperators } from './place-operators.ts'
@@ -26,7 +26,7 @@ export function pasteFragment(document: DagDocument, { fragment, at }: Pasting):
   const placed = moved(readDocument({ dag: part }), at)
   const dag = objectIn(placed.data['dag'])
   return changeDag(document, ({ list, relations, details }) => ({
-    list: [...list, ...listIn(dag['operator_list'])],
+    list: [...list, ...ids.values()],
     relations: { ...relations, ...objectIn(dag['operator_rels']) },
     details: { ...details, ...objectIn(dag['operator_details']) },
   }))

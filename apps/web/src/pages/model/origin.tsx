@@ -103,7 +103,7 @@ function useTrainingData(runId: string): readonly number[] {
   })
   if (dag === undefined) return []
   const ids = [...readDocument(dag.document as JsonObject).operators.values()].map(({ params }) =>
-    Number(params['data_id'] ?? 0),
+    Number(params['dataset'] ?? params['data_id'] ?? 0),
   )
   return [...new Set(ids)].filter((id) => id > 0)
 }

@@ -1,5 +1,5 @@
 import type { OperatorTaskView } from '@celeriac/contracts/http'
-import type { AlgorithmManifest } from '@celeriac/dag'
+import { type AlgorithmManifest, spellManifest } from '@celeriac/dag'
 import { useTranslation } from 'react-i18next'
 import type { Operator } from '../../document/document.ts'
 import { parametersOf, valueText, type Mapping, type Parameter } from '../../run/parameters.ts'
@@ -15,7 +15,9 @@ export interface OperatorParametersProps {
 /** Parameters as they ran, and what was made of those that the document has from older libraries. */
 export function OperatorParameters({ operator, document, manifest }: OperatorParametersProps) {
   const { t } = useTranslation('runs')
-  const parameters = parametersOf(document?.params ?? {}, manifest, operator.compat)
+  const { algoName, params = {} } = document ?? {}
+  const spelt = manifest && spellManifest(manifest, algoName ?? manifest.algo_name, params)
+  const parameters = parametersOf(params, spelt, operator.compat)
   const mapped = operator.compat.length
   return (
     <div className={styles['section']}>

@@ -206,7 +206,7 @@ class EdgeReader implements CheckedEdges {
     const operator = this.#operators.get(id)
     if (operator !== undefined) return { operator, probably: null }
     const suggestion = this.#problems.nearest(id, this.#ids)
-    const hint = suggestion === undefined ? 'it is not in operator_list' : `did you mean ${suggestion}?`
+    const hint = suggestion === undefined ? 'it is not in operator_details' : `did you mean ${suggestion}?`
     const message = `there is no operator ${show(id)}; ${hint}`
     this.#problems.add({ code: 'unknown_operator', message, path, atKey, suggestion })
     return { operator: null, probably: this.#operators.get(suggestion ?? '') ?? null }

@@ -11,6 +11,7 @@ from ..artifacts.tables import TableArtifact
 from ..context import Context, Reporter
 from ..default_features import default_features
 from ..errors import did_you_mean
+from ..plain_names import find_full_name
 from ..training import guessed_task
 from .scratch import Reference, Scratch
 
@@ -20,10 +21,12 @@ COLUMN_PARAMS = ("x_cols", "y_col", "pre_value", "weight_col")
 class Trainer:
     def __init__(self, ctx: Context) -> None:
         self._ctx = ctx
-        self.name: str = ctx.params["algorithm"]
         trainers = {each["algo_name"]: each for each in registry.manifests(include_hidden=True) if _trains(each)}
+        # A parameter of the DAG may bring a plain name, which the plan could not resolve.
+        self.name = find_full_name(ctx.params["algorithm"], trainers.values())
         if self.name not in trainers:
-            raise ctx.invalid("algorithm", f'"{self.name}" is no local trainer{did_you_mean(self.name, trainers)}')
+            names = [*trainers, *(each["plain_name"] for each in trainers.values() if "plain_name" in each)]
+            raise ctx.invalid("algorithm", f'"{self.name}" is no local trainer{did_you_mean(self.name, names)}')
         self.schema: dict[str, Any] = trainers[self.name]["params"]
         self._known: dict[str, Any] = self.schema["properties"]
         for place in ("params", "space"):
