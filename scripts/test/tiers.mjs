@@ -18,6 +18,7 @@ export const tiers = {
     'spark.slow.ts > an operator with a session runs on the cluster',
     'editor-building.slow.ts > a DAG is built with the mouse',
     'ledger.chaos.ts',
+    'champion.slow.ts',
     'install.slow.ts > two that need the Python environment',
     'install.slow.ts > the package has the templates',
     'install.slow.ts > a program in TypeScript compiles',

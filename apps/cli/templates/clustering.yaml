@@ -2,7 +2,6 @@
 # Data: UCI 53 (R. A. Fisher, 1936), CC BY 4.0.
 name: flower-clusters
 dag:
-  operator_list: [read, scale, train, evaluate, deploy]
   operator_rels:
     read: [scale]
     scale: [train]
@@ -10,16 +9,16 @@ dag:
     evaluate: [deploy]
   operator_details:
     read:
-      algo_name: algo_local_read_file
-      params: { data_id: 1004 }
+      algo_name: read_file
+      params: { dataset: 1004 }
     scale: # else the column with the largest numbers decides the distances
-      algo_name: algo_local_standardize
+      algo_name: standardize
     train: # learns from the numeric columns
-      algo_name: algo_local_kmeans
+      algo_name: kmeans
       params: { n_clusters: 3, random_state: 0 }
-    evaluate: # label_col is optional: known groups to compare the clusters with
-      algo_name: algo_local_cluster_eval
-      params: { label_col: category }
+    evaluate: # the target is optional: known groups to compare the clusters with
+      algo_name: evaluate_clusters
+      params: { target: category }
     deploy:
-      algo_name: algo_local_model_deploy
+      algo_name: deploy
       params: { name: flower-clusters }

@@ -2,30 +2,29 @@
 # Data: every tenth client of UCI 350 (I-Cheng Yeh, 2009), CC BY 4.0.
 name: credit
 dag:
-  operator_list: [read, split, train, predict, evaluate, deploy]
   operator_rels:
     read: [split]
     split:
-      - { target: train, source_index: 0 } # the share ext1 of the rows
-      - { target: predict, source_index: 1 } # the rest, held out
+      - { target: train, source_index: 0 } # the training rows
+      - { target: predict, source_index: 1 } # the held-out rows
     train: [predict, deploy]
     predict: [evaluate]
     evaluate: [deploy]
   operator_details:
     read:
-      algo_name: algo_local_read_file
-      params: { data_id: 1001 }
+      algo_name: read_file
+      params: { dataset: 1001 }
     split:
-      algo_name: algo_local_split_data
-      params: { ext1: 0.8, stratify: next_month }
+      algo_name: split
+      params: { test: 0.2, stratify: next_month }
     train:
-      algo_name: algo_local_model_gbdt
-      params: { y_col: next_month, n_estimators: 50, random_state: 0 }
+      algo_name: gbdt
+      params: { target: next_month, n_estimators: 50, random_state: 0 }
     predict:
-      algo_name: algo_local_model_predict
+      algo_name: predict
     evaluate:
-      algo_name: algo_local_model_eval
-      params: { y_col: next_month }
+      algo_name: evaluate
+      params: { target: next_month }
     deploy:
-      algo_name: algo_local_model_deploy
+      algo_name: deploy
       params: { name: credit }

@@ -13,15 +13,18 @@ const templates = {
   iris: { sample: 'iris', id: 1002 },
   regression: { sample: 'wine', id: 1003 },
   clustering: { sample: 'iris', id: 1004 },
+  promote: { sample: 'credit', id: 1005 },
+  nightly: { sample: 'credit', id: 1006 },
 } as const
 
 export const initCommand: AddCommands = (program, { io }) => {
   withJson(program.command('init'))
     .description('create a starter DAG document with sample data')
     .addArgument(
-      new Argument('<template>', 'credit is binary classification, iris is multiclass').choices(
-        Object.keys(templates),
-      ),
+      new Argument(
+        '<template>',
+        'credit is binary classification, iris is multiclass, promote retrains against the champion, nightly scores with it',
+      ).choices(Object.keys(templates)),
     )
     .argument('[directory]', 'directory for the two files', '.')
     .action(async (name: keyof typeof templates, directory: string, flags: { readonly json?: boolean }) => {
@@ -38,7 +41,10 @@ export const initCommand: AddCommands = (program, { io }) => {
         `  celeriac datasets add ${shellWord(data)} --id ${id}`,
         `  celeriac run ${shellWord(document)} --watch`,
         '',
-        'For your own data, change data_id and the column names in the document.',
+        ...(name === 'nightly'
+          ? ['It needs the model credit@champion, which the template promote trains.']
+          : []),
+        'For your own data, change dataset and the column names in the document.',
       ])
     })
 }
