@@ -5,16 +5,15 @@ parameters:
   region: eu
   least_orders: { type: integer, default: 3, minimum: 0 }
 dag:
-  operator_list: [orders, summary]
   operator_rels:
     orders: [summary]
   operator_details:
     orders:
-      algo_name: algo_local_sql
+      algo_name: sql
       params:
         query: |
           SELECT ${{ parameters.region }} AS region, DATE ${{ parameters.day }} AS sold_on, range AS amount
           FROM range(isodow(DATE ${{ parameters.day }}))
     summary:
-      algo_name: algo_local_describe
+      algo_name: describe
       when: orders.rows >= parameters.least_orders

@@ -1,31 +1,26 @@
 name: own-executor
 dag:
-  operator_list: [read, split, train, predict, evaluate]
   operator_rels:
-    read:
-      - { target: split, source_index: 0, target_index: 0 }
+    read: [split]
     split:
-      - { target: train, source_index: 0, target_index: 0 }
-      - { target: predict, source_index: 1, target_index: 0 }
-    train:
-      - { target: predict, source_index: 0, target_index: 1 }
-    predict:
-      - { target: evaluate, source_index: 0, target_index: 0 }
+      - { target: train, source_index: 0 }
+      - { target: predict, source_index: 1 }
+    train: [predict]
+    predict: [evaluate]
   operator_details:
     read:
-      algo_name: algo_local_read_file
-      params: { data_id: 569 }
+      algo_name: read_file
+      params: { dataset: 569 }
     split:
-      algo_name: algo_local_split_data
+      algo_name: split
       executor: slow
-      params: { split_type: 1, ext1: 0.8, seed: 7, stratify: diagnosis }
+      params: { test: 0.2, seed: 7, stratify: diagnosis }
     train:
-      algo_name: algo_local_model_gbdt
+      algo_name: gbdt
       executor: slow
-      params: { y_col: diagnosis, pre_value: malignant, n_estimators: 50, random_state: 7 }
+      params: { target: diagnosis, positive: malignant, n_estimators: 50, random_state: 7 }
     predict:
-      algo_name: algo_local_model_predict
-      params: {}
+      algo_name: predict
     evaluate:
-      algo_name: algo_local_model_2c_eval
-      params: { y_col: diagnosis, pre_col: predict_result, pre_value: malignant }
+      algo_name: evaluate_binary
+      params: { target: diagnosis, positive: malignant }

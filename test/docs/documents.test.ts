@@ -15,7 +15,7 @@ const pages = readdirSync(join(root, 'docs'), { recursive: true, encoding: 'utf8
 const documents = ['README.md', ...pages].flatMap((page) =>
   [...readFileSync(join(root, page), 'utf8').matchAll(/^```yaml[^\n]*\n([^]*?)^```$/gm)]
     .map(([, source = '']) => ({ page, source }))
-    .filter(({ source }) => /^dag:\n {2}operator_list:/m.test(source)),
+    .filter(({ source }) => /^dag:\n {2}operator_/m.test(source)),
 )
 
 test('the complete DAG documents in the manual are valid', () => {
