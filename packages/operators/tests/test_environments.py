@@ -11,10 +11,9 @@ from pathlib import Path
 
 import pytest
 
-from celeriac import environments
 from celeriac.environments import UnusableRequirements, prepare
 from celeriac.environments.index_settings import load_index_settings
-from celeriac.errors import OperatorError, PlatformUnavailable, describe
+from celeriac.errors import OperatorError, describe
 from runner_client import SOURCES, RunnerClient
 from wheels import index_variables, write_wheel
 
@@ -162,23 +161,14 @@ def test_the_least_recently_used_environments_are_deleted_unless_they_are_in_use
     assert not unused.exists()
 
 
-def test_recorded_versions_are_installed_again_in_the_background(private_wheels, tmp_path, monkeypatch):
+def test_recorded_versions_are_installed_again_on_another_worker(private_wheels, tmp_path, monkeypatch):
     write_wheel(private_wheels, "moving", "1.0", {"moving.py": ""})
     versions = prepare(["moving"]).versions
     write_wheel(private_wheels, "moving", "2.0", {"moving.py": ""})
     monkeypatch.setenv("CELERIAC_ENVIRONMENTS_DIR", str(tmp_path / "another-worker"))
-
-    def attempt(wanted):
-        try:
-            with environments.without_waiting():
-                return prepare(["moving"], wanted).versions
-        except PlatformUnavailable:
-            return None
-
-    assert attempt(versions) is None
-    assert wait_for(lambda: attempt(versions)) == versions
-    with pytest.raises(OperatorError, match="cannot be installed"):
-        wait_for(lambda: attempt(versions | {"moving": "0.5"}))
+    assert prepare(["moving"], versions).versions == versions
+    with pytest.raises(UnusableRequirements, match="cannot be installed"):
+        prepare(["moving"], versions | {"moving": "0.5"})
 
 
 def test_the_cache_misses_when_code_values_or_resolved_versions_change(

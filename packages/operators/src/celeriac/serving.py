@@ -10,7 +10,7 @@ from typing import Any
 from .artifacts import storage, uris
 from .artifacts.deployments import Deployment
 from .artifacts.models import ModelArtifact
-from .environments import remote_bytes, without_waiting
+from .environments import remote_bytes
 
 WARM_UP_SIZES = (1, 1, 2, 3)  # the first call of a process pays for what libraries put off: it is not timed
 
@@ -28,8 +28,7 @@ class LoadedDeployments:
         """The deployment at `uri`. Raises ArtifactNotFound."""
         deployment = self._loaded.get(uri)
         if deployment is None:
-            with without_waiting():
-                deployment = self._loaded[uri] = Deployment.load(uri)
+            deployment = self._loaded[uri] = Deployment.load(uri)
         return deployment
 
     def unload(self, unwanted: Iterable[str]) -> None:

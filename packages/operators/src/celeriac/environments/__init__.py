@@ -8,7 +8,7 @@ caller ──request──> runner's parent ──> warm parent of the environme
    └────────────────────────────── calls and answers ───────────────────────────────┘
 """
 
-from .environment import Environment, prepare, without_waiting
+from .environment import Environment, prepare
 from .messages import Callback
 from .remote import Remote, close_remotes, remote_bytes
 from .requirements import UnusableRequirements
@@ -21,5 +21,4 @@ __all__ = [
     "close_remotes",
     "prepare",
     "remote_bytes",
-    "without_waiting",
 ]

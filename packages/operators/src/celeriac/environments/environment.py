@@ -3,31 +3,21 @@
 from __future__ import annotations
 
 import contextlib
-import contextvars
 import functools
 import hashlib
 import json
 import os
 import sys
-import threading
-import time
 import weakref
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import IO, Any
 
 from .. import __version__
-from ..errors import OperatorError, PlatformUnavailable
+from ..errors import OperatorError
 from . import build, folders
 from .remote import Remote
 from .requirements import parse_requirements
-
-REBUILD_AFTER_S = 30
-
-_may_wait = contextvars.ContextVar("may_wait", default=True)
-_builders: dict[Path, threading.Thread] = {}
-# The time and the message of the last background build that failed.
-_failures: dict[Path, tuple[float, str]] = {}
 
 
 class Environment:
@@ -56,19 +46,6 @@ def prepare(requirements: Iterable[str], versions: Mapping[str, str] | None = No
     return environment
 
 
-@contextlib.contextmanager
-def without_waiting() -> Iterator[None]:
-    """Within the block, `prepare` leaves a build to a thread and raises PlatformUnavailable until it is done.
-
-    A predict process answers for other models too, and must not stop for minutes.
-    """
-    token = _may_wait.set(False)
-    try:
-        yield
-    finally:
-        _may_wait.reset(token)
-
-
 def _open(requirements: list[str], versions: dict[str, str], *, may_build: bool) -> Environment | None:
     key = json.dumps([requirements, versions, _describe_worker()], sort_keys=True)
     folder = folders.find_root() / hashlib.sha256(key.encode()).hexdigest()[:32]
@@ -83,33 +60,9 @@ def _open(requirements: list[str], versions: dict[str, str], *, may_build: bool)
         stamp = folders.read_stamp(folder)
         if stamp is None and not may_build:
             return None
-        if stamp is None and not _may_wait.get():
-            raise _build_in_background(folder, requirements, versions)
         stamp = stamp or build.build_once(folder, requirements, versions)
         cleanup.pop_all()
         return Environment(folder, stamp, lock)
-
-
-def _build_in_background(folder: Path, requirements: list[str], versions: dict[str, str]) -> OperatorError:
-    """Returns the error for the caller. A failure is reported until a later build succeeds."""
-
-    def run() -> None:
-        try:
-            with folders.mark_in_use(folder):
-                build.build_once(folder, requirements, versions)
-            _failures.pop(folder, None)
-        except Exception as error:
-            _failures[folder] = (time.monotonic(), str(error))
-
-    is_running = folder in _builders and _builders[folder].is_alive()
-    failure = _failures.get(folder)
-    if not is_running and (failure is None or time.monotonic() - failure[0] > REBUILD_AFTER_S):
-        _builders[folder] = threading.Thread(target=run, daemon=True)
-        _builders[folder].start()
-    if failure is not None:
-        return OperatorError(failure[1])
-    names = ", ".join(requirements) or "none"
-    return PlatformUnavailable(f"this worker is installing the model's requirements ({names}); try again shortly")
 
 
 @functools.cache
