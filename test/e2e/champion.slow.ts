@@ -68,7 +68,7 @@ test('only a better model is promoted, and the nightly scores follow it', async 
   const inFullNames = nightly.replace('read_file\n', 'algo_local_read_file\n').replace('dataset:', 'data_id:')
   const after = await succeeded(await submit(inFullNames))
   expect([after.of.clients.reuse?.kind, after.of.score.reuse?.kind]).toEqual(['hit', 'miss'])
-  expect(await celeriac('status', after.id)).toContain('model credit@champion is credit v2')
+  expect(await celeriac('status', after.id)).toMatch(/model credit@champion is credit v2[^]* score +predict /)
 
   await celeriac('rerun', before.id, '--from', 'champion', '--watch')
   const again = await succeeded(before.id)

@@ -55,7 +55,7 @@ test('a version is shown with its lineage and how it is served', async () => {
   for (const line of [
     'model       信用/a, version 3',
     'aliases     blue, champion',
-    'algorithm   algo_local_model_gbdt',
+    'algorithm   gbdt',
     'parameters  max_depth 3',
     'metrics     auc 0.77',
     'inputs      age (number)',

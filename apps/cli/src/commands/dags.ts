@@ -2,6 +2,7 @@ import type { DagSummaryView, DagView } from '@celeriac/contracts/http'
 import { printJson, printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import type { Io } from '../io.ts'
+import { algorithmColumn } from '../output/algorithm-name.ts'
 import { localTime } from '../output/duration.ts'
 import { planTable } from '../output/plan-table.ts'
 import { problemLines } from '../output/problem-lines.ts'
@@ -151,7 +152,7 @@ const operatorTable = ({ operators }: DagView, io: Io): string =>
   renderTable<DagView['operators'][number]>(
     [
       { title: 'operator', value: (operator) => operator.id, shrinksTo: 12 },
-      { title: 'algorithm', value: (operator) => operator.task?.name ?? operator.algo_name, shrinksTo: 12 },
+      algorithmColumn((operator) => operator.task?.name ?? operator.algo_name),
       { title: 'executor', value: (operator) => operator.executor, shrinksTo: 7 },
       { title: 'waits for', value: (operator) => operator.upstream.join(', '), shrinksTo: 12 },
     ],

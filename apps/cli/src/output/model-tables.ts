@@ -1,5 +1,6 @@
 import type { ModelChangeView, ModelRouteView, ModelStateView, ModelView } from '@celeriac/contracts'
 import type { Io } from '../io.ts'
+import { readPlainName } from './algorithm-name.ts'
 import { localTime } from './duration.ts'
 import { oneLine } from './legible.ts'
 import { renderTable } from './table.ts'
@@ -46,7 +47,7 @@ export function modelLines(model: ModelView): readonly string[] {
       `${localTime(model.created_at)}${model.created_by === null ? '' : ` by ${model.created_by}`}`,
     ],
     ['by', `operator ${model.operator_id} of run ${model.run_id}, attempt ${model.attempt}`],
-    ['algorithm', textOf(deployment['algorithm'])],
+    ['algorithm', readPlainName(textOf(deployment['algorithm']))],
     ['parameters', pairs(deployment['params'])],
     ['metrics', pairs(model.metrics)],
     ['data', textOf(deployment['data_hash'])],

@@ -1,5 +1,6 @@
 import type { OperatorTaskView, RunSummaryView, RunView } from '@celeriac/contracts'
 import type { Io } from '../io.ts'
+import { algorithmColumn } from './algorithm-name.ts'
 import { attemptText, elapsedText, localTime } from './duration.ts'
 import { oneLine } from './legible.ts'
 import { signColumn, stateColumn, stateSign, stateStyle } from './state-style.ts'
@@ -52,7 +53,7 @@ export const operatorTable = (run: RunView, now: number, io: Io): string =>
     [
       signColumn(io),
       { title: 'operator', value: (operator) => operator.id, shrinksTo: 16 },
-      { title: 'algorithm', value: (operator) => operator.task ?? operator.algo_name, shrinksTo: 10 },
+      algorithmColumn((operator) => operator.task ?? operator.algo_name),
       stateColumn(io),
       { title: 'try', align: 'right', value: (operator) => String(operator.attempt) },
       {

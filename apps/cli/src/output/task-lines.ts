@@ -1,5 +1,6 @@
 import { isEndTaskState, type TaskStageView, type TaskView } from '@celeriac/contracts/http'
 import type { Io } from '../io.ts'
+import { algorithmColumn } from './algorithm-name.ts'
 import { cellText } from './cell-text.ts'
 import { oneLine } from './legible.ts'
 import { warningLine } from './run-table.ts'
@@ -19,7 +20,7 @@ export function* taskLines(task: TaskView, io: Io): Generator<string> {
     [
       signColumn(io),
       { title: 'stage', value: (stage) => stage.id, shrinksTo: 16 },
-      { title: 'algorithm', value: (stage) => stage.algo_name, shrinksTo: 10 },
+      algorithmColumn((stage) => stage.algo_name),
       stateColumn(io),
       { title: 'try', align: 'right', value: (stage) => String(stage.attempt) },
       { title: '', value: stageNote, shrinksTo: 8 },
