@@ -19,13 +19,13 @@ export const registerDag = (api: ApiClient, name: string, text: string): Promise
 export const newestOf = (api: ApiClient, dag: string): Promise<DagView> =>
   api.json('GET', `/api/v1/dags/${encodeURIComponent(dag)}`)
 
-/** The edges of a document by algorithm: `split_data 0 → model_gbdt 0`. */
-export function edgesOf({ document }: DagView): readonly string[] {
-  const { operator_rels: rels, operator_details: details } = document['dag'] as unknown as {
+/** The edges of a document by algorithm: `split_data 0 → model_gbdt 0`. The plan has full names, however they were written. */
+export function edgesOf({ document, operators }: DagView): readonly string[] {
+  const { operator_rels: rels } = document['dag'] as unknown as {
     operator_rels: Record<string, { target: string; source_index: number; target_index: number }[]>
-    operator_details: Record<string, { algo_name: string }>
   }
-  const nameOf = (id: string): string => details[id]?.algo_name.replace('algo_local_', '') ?? id
+  const nameOf = (id: string): string =>
+    operators.find((operator) => operator.id === id)?.algo_name.replace('algo_local_', '') ?? id
   return Object.entries(rels)
     .flatMap(([source, edges]) =>
       edges.map(

@@ -34,6 +34,14 @@ export function exerciseDags(use: () => StoreUnderTest): void {
     expect(await store.registerDag(dag)).toEqual({ version: first, isNew: false, replacedVersion: 2 })
   })
 
+  test('a version in the former spelling of a document is the existing version', async () => {
+    const { store } = use()
+    const dag = aDag()
+    const { version } = await store.registerDag(dag)
+    const respelt = { ...dag, contentHash: randomUUID(), formerContentHash: dag.contentHash }
+    expect(await store.registerDag(respelt)).toMatchObject({ version, isNew: false })
+  })
+
   test('the same content under another name is another DAG', async () => {
     const { store } = use()
     const dag = aDag()
