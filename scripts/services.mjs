@@ -1,4 +1,4 @@
-// Finds or starts RabbitMQ, PostgreSQL and Redis for the tests: URLs in the environment, then localhost, then installed
+// Finds or starts RabbitMQ, PostgreSQL, Redis and MariaDB: URLs in the environment, then localhost, then installed
 // binaries, then apt-get (root on Debian), else a message with the command to run. Prints nothing when all is there.
 import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync, readdirSync } from 'node:fs'
@@ -7,6 +7,7 @@ import { connect } from 'node:net'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { root } from './install.mjs'
+import { probeMariadb, startMariadb } from './mariadb.mjs'
 
 const require = createRequire(join(root, 'packages', 'testkit', 'package.json'))
 const isRoot = process.getuid?.() === 0
@@ -42,10 +43,21 @@ const services = {
   },
 }
 
+/** The platform itself does not use MariaDB; only the tests of the SQL operators do. */
+const mariadb = {
+  title: 'MariaDB',
+  variable: 'TEST_MYSQL_URL',
+  localhost: 'mysql://root@127.0.0.1:3306',
+  port: 3306,
+  package: 'mariadb-server-core mariadb-client-core',
+  probe: probeMariadb,
+  start: (log) => startMariadb(3306, log),
+}
+
 /** @returns the environment variables that tell the tests where the services are */
-export async function ensureServices({ log = console.error } = {}) {
+export async function ensureServices({ log = console.error, withMariadb = false } = {}) {
   const environment = {}
-  for (const service of Object.values(services))
+  for (const service of [...Object.values(services), ...(withMariadb ? [mariadb] : [])])
     environment[service.variable] = await ensureService(service, log)
   return environment
 }
@@ -67,7 +79,7 @@ async function ensureService(service, log) {
     if (!isRoot || !hasApt) fail(`${service.title} is neither running nor installed.`, service)
     log(`Installing ${service.title} (apt-get install ${service.package}) …`)
     apt(['update', '-qq'])
-    apt(['install', '-y', '-qq', '--no-install-recommends', service.package])
+    apt(['install', '-y', '-qq', '--no-install-recommends', ...service.package.split(' ')])
     if ((await service.probe(service.localhost)) !== null && !service.start(log))
       fail(`${service.title} was installed but cannot be started.`, service)
   }

@@ -33,7 +33,9 @@ build()
 const python = await ensurePython({ root, log: console.error, test: true })
 const { ensureServices } = await import('./services.mjs')
 const { openTestRun } = await import('./test/leftovers.mjs')
-const services = parts.some((part) => part !== 'unit' && part !== 'spark') ? await ensureServices() : null
+const services = parts.some((part) => part !== 'unit' && part !== 'spark')
+  ? await ensureServices({ withMariadb: true })
+  : null
 const tools = ensureTools(has)
 const testRun = services && openTestRun(services)
 const env = {

@@ -4,12 +4,17 @@
 import { execFileSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import pg from 'pg'
+import { queryMariadb } from '../mariadb.mjs'
 
 /**
- * @param {{ TEST_AMQP_URL: string, TEST_DATABASE_URL: string }} services
+ * @param {{ TEST_AMQP_URL: string, TEST_DATABASE_URL: string, TEST_MYSQL_URL?: string }} services
  * @returns {{ env: Record<string, string>, close: () => Promise<string[]> }} `close` deletes and names the leftovers
  */
-export function openTestRun({ TEST_AMQP_URL: amqpUrl, TEST_DATABASE_URL: databaseUrl }) {
+export function openTestRun({
+  TEST_AMQP_URL: amqpUrl,
+  TEST_DATABASE_URL: databaseUrl,
+  TEST_MYSQL_URL: mysqlUrl,
+}) {
   const id = `run${randomBytes(4).toString('hex')}`
   const ownUrl = addVhost(amqpUrl, id)
   return {
@@ -17,6 +22,7 @@ export function openTestRun({ TEST_AMQP_URL: amqpUrl, TEST_DATABASE_URL: databas
     close: async () => [
       ...(ownUrl === null ? [] : deleteVhosts(id)),
       ...(await dropDatabases(databaseUrl, id)),
+      ...(mysqlUrl === undefined ? [] : dropMariadbDatabases(mysqlUrl, id)),
     ],
   }
 }
@@ -77,6 +83,12 @@ async function dropDatabases(url, id) {
   } finally {
     await client.end()
   }
+}
+
+function dropMariadbDatabases(url, id) {
+  const names = queryMariadb(url, 'show databases').filter((name) => name.includes(id))
+  for (const name of names) queryMariadb(url, `drop database \`${name.replaceAll('`', '``')}\``)
+  return names.map((name) => `MariaDB database ${name}`)
 }
 
 function rabbitmqctl(...args) {

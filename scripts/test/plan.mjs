@@ -55,8 +55,9 @@ ${names.map((name) => `                   ${name.padEnd(12)} ${parts[name].what}
   --list         print the selected tests and run none
   --help
 
-Services: TEST_AMQP_URL, TEST_DATABASE_URL and TEST_REDIS_URL name them; without these those on localhost are used, or
-installed and started. TEST_SEED=N draws other examples for the property tests, TEST_SEED=random new ones.`
+Services: TEST_AMQP_URL, TEST_DATABASE_URL, TEST_REDIS_URL and TEST_MYSQL_URL name them; without these those on
+localhost are used, or installed and started.
+TEST_SEED=N draws other examples for the property tests, TEST_SEED=random new ones.`
 
 /**
  * Ends the process where the options ask for help or make no sense.

@@ -1,6 +1,7 @@
 import { createTestDatabase, testAmqpUrl, useTestRabbit } from '@celeriac/testkit'
 import { connect } from 'amqplib'
 import { expect, onTestFinished, test } from 'vitest'
+import { queryMariadb } from '../../scripts/mariadb.mjs'
 import { openTestRun } from '../../scripts/test/leftovers.mjs'
 import { openVhost } from '../soak/src/own-vhost.ts'
 
@@ -10,7 +11,12 @@ test('a run reports and deletes its own leftovers, and nothing of other users of
   const foreign = await rabbit.connection.createChannel()
   await foreign.assertQueue(rabbit.topology.celeryQueue)
 
-  const run = openTestRun({ TEST_AMQP_URL: testAmqpUrl(), TEST_DATABASE_URL: database.url })
+  const mysqlUrl = process.env['TEST_MYSQL_URL'] ?? 'mysql://root@127.0.0.1:3306'
+  const run = openTestRun({
+    TEST_AMQP_URL: testAmqpUrl(),
+    TEST_DATABASE_URL: database.url,
+    TEST_MYSQL_URL: mysqlUrl,
+  })
   const id = run.env.TEST_RUN_ID
   const connection = await connect(run.env.TEST_AMQP_URL)
   const channel = await connection.createChannel()
@@ -21,13 +27,16 @@ test('a run reports and deletes its own leftovers, and nothing of other users of
   await connection.close()
   await openVhost(testAmqpUrl(), `more_${id}`)
   await database.sql(`create database more_${id}`)
+  queryMariadb(mysqlUrl, `create database more_${id}`)
 
   expect(await run.close()).toEqual([
     'queue forgotten',
     'exchange forgotten',
     `virtual host more_${id}`,
     `database more_${id}`,
+    `MariaDB database more_${id}`,
   ])
+  expect(queryMariadb(mysqlUrl, 'show databases')).not.toContain(`more_${id}`)
   await expect(connect(run.env.TEST_AMQP_URL)).rejects.toThrow('ConnectionClose')
   expect(await database.sql('select 1 from pg_database where datname = $1', [`more_${id}`])).toEqual([])
   await foreign.checkQueue(rabbit.topology.celeryQueue)
