@@ -77,10 +77,15 @@ export function fillTemplates<T extends JsonObject>(
   valueOf: ValueOf,
 ): T {
   type Branch = Record<string | number, unknown>
+  // Bound values go into a mapping that the document may have left out. If it is no mapping, validation reports that.
+  const openBranch = (parent: Branch, step: string | number): Branch => {
+    const branch = (parent[step] ??= {})
+    return typeof branch === 'object' ? (branch as Branch) : {}
+  }
   // A copy through JSON also separates what YAML aliases share.
   const copy = JSON.parse(JSON.stringify(details)) as T
   for (const template of templates) {
-    const parent = template.path.slice(0, -1).reduce<Branch>((branch, step) => branch[step] as Branch, copy)
+    const parent = template.path.slice(0, -1).reduce<Branch>((branch, step) => openBranch(branch, step), copy)
     parent[template.path.at(-1) ?? ''] = filled(template, valueOf)
   }
   return copy

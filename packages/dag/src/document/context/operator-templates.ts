@@ -1,4 +1,4 @@
-import { fillTemplates, placeholdersOf } from '@celeriac/core'
+import { fillTemplates, placeholdersOf, referenceName } from '@celeriac/core'
 import type { JsonObject, JsonValue, ParameterType, Reference, Template } from '@celeriac/core'
 import type { AlgorithmCatalog } from '../../manifest/algorithm-catalog.ts'
 import type { AlgorithmManifest } from '../../manifest/manifest.ts'
@@ -68,7 +68,8 @@ export function findTemplates(
       return
     }
     const parts = readTemplate(value, language, { ...site, path: at })
-    if (parts[0] !== value) templates.push({ path, parts })
+    if (language === 'bound') templates.push(...boundValues({ path, parts }))
+    else if (parts[0] !== value) templates.push({ path, parts })
   }
   for (const key of manifest === null ? ['args', 'kwargs'] : ['params'])
     visit(details.entries.get(key)?.node.value ?? null, [key])
@@ -97,6 +98,12 @@ export function canonicalTemplate(
       : part,
   )
   return { path: ['params', name], parts }
+}
+
+/** SQL with bound values stays as written. The value of each reference joins the param `parameters` under its name. */
+function boundValues(template: Template): Template[] {
+  const byName = new Map(placeholdersOf(template).map((each) => [referenceName(each), each]))
+  return [...byName].map(([name, each]) => ({ path: ['params', 'parameters', name], parts: [each] }))
 }
 
 const standIns: Readonly<Record<ParameterType, JsonValue>> = {

@@ -15,14 +15,15 @@ import type { ParameterScope } from './parameter-scope.ts'
 import { type SqlToken, sqlTokens } from './sql-tokens.ts'
 import { placesInText } from './text-places.ts'
 
-/** What a text is to the algorithm that reads it. */
-export type Language = 'text' | 'duckdb' | 'sql' | 'code'
+/** What a text is to the algorithm that reads it. `bound` is SQL whose values the algorithm binds itself. */
+export type Language = 'text' | 'duckdb' | 'sql' | 'bound' | 'code'
 
 export function languageOf(schemas: readonly JsonObject[]): Language {
   const marked = schemas.find((schema) => schema['contentMediaType'] !== undefined)
   if (marked === undefined || marked['contentMediaType'] === 'text/plain') return 'text'
   if (marked['contentMediaType'] !== 'application/sql') return 'code'
-  return marked['x-dialect'] === 'duckdb' ? 'duckdb' : 'sql'
+  const dialect = marked['x-dialect']
+  return dialect === 'duckdb' || dialect === 'bound' ? dialect : 'sql'
 }
 
 export interface TemplateSite {
@@ -50,6 +51,12 @@ export function readTemplate(text: string, language: Language, site: TemplateSit
       return { place: choices !== undefined && (place === 'path' || place === 'host') ? 'text' : place }
     })
   }
+  if (language === 'bound')
+    return sqlTokens(text, true).flatMap((token) =>
+      token.kind === 'comment' && !token.isDoubtful
+        ? [token.text]
+        : split(token.text, site, (declaration) => placeInBoundSql(token, declaration)),
+    )
   const isForeign = language === 'sql'
   const parts = sqlTokens(text, isForeign).flatMap((token) =>
     token.kind === 'comment'
@@ -57,6 +64,18 @@ export function readTemplate(text: string, language: Language, site: TemplateSit
       : split(token.text, site, (declaration) => placeInSql(token, declaration, isForeign)),
   )
   return joined(parts)
+}
+
+/** The algorithm knows the dialect, so it checks the places that are doubtful here. */
+function placeInBoundSql({ kind, text, isDoubtful }: SqlToken, { type }: Declaration): Placement {
+  if (isDoubtful) return { place: 'whole' }
+  if (kind === 'quoted')
+    return {
+      fault: `would be a name in ${show(text)}, and a database binds only values; write it without quotes`,
+    }
+  if (type === 'list' && kind !== 'reference')
+    return { fault: 'is a list; write it without quotes, as in IN (…)' }
+  return { place: 'whole' }
 }
 
 function placeInSql(
