@@ -13,6 +13,7 @@ export const operatorTaskOf = (attempt: OperatorAttempt): JsonObject => ({
   artifact_root: attempt.artifactRoot,
   datasets: attempt.datasets,
   ...(attempt.context !== undefined && { context: attempt.context }),
+  ...(attempt.workKey === undefined ? {} : { work_key: attempt.workKey }),
   ...(attempt.cache && { cache: attempt.cache }),
   ...(attempt.grant && { grant: { milli_cpu: attempt.grant.milliCpu, gpus: attempt.grant.gpus } }),
   ...(attempt.connections && { connections: attempt.connections }),

@@ -55,7 +55,7 @@ export function attemptMessage(run: Run, ordinal: number, deps: EngineDeps): Out
       ...(operator.platform === undefined ? {} : { platform: operator.platform }),
       // The version of the head stays the same from the start of a run, or of a rerun, until it is cancelled or ends.
       // The creation time tells the run from one with the same id that a restore forgot.
-      ...(operator.executor === 'dc'
+      ...(operator.executor === 'dc' || operator.algoName === 'algo_local_write_sql'
         ? { workKey: `${run.head.version}.${state.retries}.${run.head.createdAt}` }
         : {}),
     },

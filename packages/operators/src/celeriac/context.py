@@ -57,6 +57,7 @@ class Context:
         self.run_id: str = task.get("run_id", "")
         self.operator_id: str = task.get("operator_id", "")
         self.attempt: int = task.get("attempt", 1)
+        self.work_key: str | None = task.get("work_key")
         self.algo_name: str = manifest["algo_name"]
         self.datasets: dict[str, dict[str, Any]] = task.get("datasets") or {}
         self.artifact_root: str | None = task.get("artifact_root")
