@@ -10,6 +10,7 @@ import pytest
 from hypothesis import HealthCheck, settings
 from threadpoolctl import threadpool_limits
 
+from sql_servers import Server, open_server
 from wheels import index_variables, write_wheel
 from workspace import Workspace
 
@@ -31,6 +32,19 @@ def one_thread() -> Iterator[None]:
 def workspace(tmp_path: Path) -> Workspace:
     """An empty artifact root and a way to run operators in it."""
     return Workspace(tmp_path)
+
+
+@pytest.fixture(scope="session", params=["postgresql", "mysql", "sqlite"])
+def sql_server(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Server]:
+    with open_server(request.param, tmp_path_factory.mktemp("sql")) as server:
+        yield server
+
+
+@pytest.fixture
+def db(sql_server: Server, workspace: Workspace) -> Server:
+    """An empty database of each kind, which operators know as the connection `shop`."""
+    sql_server.reset(workspace)
+    return sql_server
 
 
 @pytest.fixture(scope="session")

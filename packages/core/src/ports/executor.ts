@@ -37,6 +37,7 @@ export interface OperatorAttempt {
   /**
    * Set for the executor `dc`. Attempts of an operator task share it when one only replaces another whose worker went
    * away, so the later one may adopt the job of the earlier one. A retry and a rerun have another key.
+   * `algo_local_write_sql` gets it too, and reads its parts: the run's version, the retries used, the creation time.
    */
   readonly workKey?: string
   /** The Spark Connect session that Python is to use. A worker adds it; it is in no message. */

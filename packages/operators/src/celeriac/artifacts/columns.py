@@ -79,6 +79,12 @@ def numeric_names(table: pa.Table, without: Iterable[str | None] = ()) -> list[s
 
 def numbers(column: pa.ChunkedArray | pa.Array) -> np.ndarray:
     """A numeric column as float64, shape (rows,); null becomes NaN."""
+    kind = column.type
+    if pa.types.is_decimal128(kind) and 0 <= kind.scale <= kind.precision <= 15:
+        # The digits and the power of ten are both exact doubles, so their quotient is the nearest one.
+        chunks = column.chunks if isinstance(column, pa.ChunkedArray) else [column]
+        whole = pa.decimal128(kind.precision, 0)
+        return numbers(pc.cast(pa.chunked_array([c.view(whole) for c in chunks], whole), pa.int64())) / 10**kind.scale
     if pa.types.is_boolean(column.type):
         column = pc.cast(column, pa.uint8())
     elif pa.types.is_decimal(column.type):  # Arrow's direct cast can miss the nearest double, which a request brings.

@@ -24,6 +24,14 @@ def write_parquet(file: HashedFile, table: pa.Table) -> None:
         pq.write_table(table, file, use_dictionary=packed, compression=dict.fromkeys(packed, "snappy"))
 
 
+def choose_encodings(sample: pa.Table) -> dict[str, Any]:
+    """Options for a file that is written in small parts. Arrow would try a dictionary for every column of each."""
+    columns = dict(zip(sample.column_names, sample.slice(0, SAMPLE_ROWS).columns, strict=True))
+    repeating = [name for name, column in columns.items() if pc.count_distinct(column).as_py() < SAMPLE_ROWS / 2]
+    compression = {name: "none" if _is_measured(column) else "snappy" for name, column in columns.items()}
+    return {"use_dictionary": repeating, "compression": compression}
+
+
 def _is_measured(column: pa.ChunkedArray) -> bool:
     if not pa.types.is_floating(column.type) or len(column) < SAMPLE_ROWS:
         return False

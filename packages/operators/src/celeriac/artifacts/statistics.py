@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import logging
+from decimal import Decimal
 from typing import Any
 
 import numpy as np
@@ -83,6 +84,8 @@ def cell(value: Any) -> Any:
     """A value as JSON. Numbers that JavaScript would round are text: ids must be exact."""
     if type(value) is int and abs(value) > EXACT_UP_TO:
         return str(value)
+    if isinstance(value, Decimal) and value.is_finite() and Decimal(repr(float(value))) != value:
+        return f"{value:f}"
     if isinstance(value, str) and len(value) > PREVIEW_TEXT:
         return value[: PREVIEW_TEXT - 1] + "…"
     try:

@@ -13,7 +13,7 @@ import pyarrow.parquet as pq
 from . import commit, statistics, storage, uris
 from .columns import is_numeric, logical_type, numbers
 from .distribution import moments
-from .parquet_writer import HashedFile
+from .parquet_writer import HashedFile, choose_encodings
 from .tables import SIDECAR_FILE, TABLE_FILE
 
 CSV_FILE = "table.csv"
@@ -22,10 +22,12 @@ CSV_FILE = "table.csv"
 class TableWriter:
     """Writes parts of one schema into the directory `place`. The statistics are those that need no second look."""
 
-    def __init__(self, place: str, schema: pa.Schema, *, with_csv: bool = False) -> None:
+    def __init__(
+        self, place: str, schema: pa.Schema, *, with_csv: bool = False, sample: pa.Table | None = None
+    ) -> None:
         self._place, self._schema = place, schema
         self._file = HashedFile(storage.open_write(uris.join(place, TABLE_FILE)))
-        self._parquet = pq.ParquetWriter(self._file, schema)
+        self._parquet = pq.ParquetWriter(self._file, schema, **({} if sample is None else choose_encodings(sample)))
         self._csv_file = storage.open_write(uris.join(place, CSV_FILE)) if with_csv else None
         self._csv = pacsv.CSVWriter(self._csv_file, schema) if self._csv_file else None
         self._statistics = [_Statistics(field) for field in schema]

@@ -1,0 +1,155 @@
+"""The interface of a database, and the messages for its errors."""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import AbstractContextManager, contextmanager
+from operator import length_hint
+from typing import Any, NamedTuple
+
+import pyarrow as pa
+
+from ..connections import Connection
+from ..errors import InvalidInput, InvalidParams, OperatorError
+from .result_columns import ResultColumn
+from .statement import Statement, Syntax
+from .target import TableName, Target, TargetColumn
+
+PART_BYTES = 8 * 2**20
+PYTHON_CELL_BYTES = 40
+
+# The cells of some rows, column by column.
+Part = Sequence[Any]
+Result = tuple[list[ResultColumn], Iterator[Part]]
+
+
+class Fault(NamedTuple):
+    """A driver's error. `line` is the line of the user's SQL, if the error points at one."""
+
+    message: str
+    is_transient: bool
+    line: int | None = None
+
+
+class Database(ABC):
+    """One session. A session that is not writing has a read-only transaction from the start."""
+
+    syntax: Syntax
+    driver_errors: tuple[type[Exception], ...]
+    name_quote = '"'
+    placeholder = "%s"
+    table_options = ""
+
+    def __init__(self, connection: Connection) -> None:
+        self.connection = connection
+
+    @abstractmethod
+    def connect(self, timeout_s: float, *, is_writing: bool) -> None: ...
+
+    @abstractmethod
+    def interrupt(self) -> None:
+        """Stops the running statement, if there is one. Never raises a driver's error."""
+
+    @abstractmethod
+    def close(self) -> None: ...
+
+    @abstractmethod
+    def read_version(self) -> str: ...
+
+    @abstractmethod
+    def diagnose(self, error: Exception, statement: Statement | None) -> Fault: ...
+
+    @abstractmethod
+    def execute(self, sql: str, *values: Any) -> list[tuple[Any, ...]]:
+        """Runs our own SQL and returns all its rows."""
+
+    @abstractmethod
+    def execute_where(self, start: str, condition: Statement) -> list[tuple[Any, ...]]:
+        """Runs `start WHERE condition`."""
+
+    @abstractmethod
+    def select(self, query: Statement) -> AbstractContextManager[Result]:
+        """Streams the result in parts. Equal results have equal parts, so their files have equal hashes."""
+
+    @abstractmethod
+    def resolve(self, name: TableName) -> Target:
+        """The table that a name means, whether or not it exists."""
+
+    @abstractmethod
+    def lock(self, table: Target) -> None:
+        """Begins a transaction, and waits until no other session of Celeriac writes to the table."""
+
+    @abstractmethod
+    def column_type(self, kind: pa.DataType, *, is_key: bool) -> str:
+        """The SQL type of a new column."""
+
+    @abstractmethod
+    def check_values(self, values: pa.Array, column: TargetColumn) -> None:
+        """Raises ValueError, with the reason, for values that this database would change or refuse obscurely."""
+
+    @abstractmethod
+    def load(self, table: str, names: list[str], batches: Iterable[pa.RecordBatch]) -> None:
+        """Inserts rows. `table` and `names` are quoted."""
+
+    @abstractmethod
+    def create_stage(self, table: Target, select: str) -> str:
+        """Creates a temporary table like the result of `select`, and returns its quoted name."""
+
+    def commit(self) -> None:
+        self.execute("COMMIT")
+
+    @contextmanager
+    def creating(self, table: Target, definition: str) -> Iterator[None]:
+        """Creates a table that stays only if the block succeeds and the transaction is committed."""
+        self.execute(f"CREATE TABLE {self.quote_table(table)} ({definition}){self.table_options}")
+        yield
+
+    def update_from(self, table: str, stage: str, names: list[str], match: str) -> None:
+        """`match` calls the two tables t and s."""
+        assignments = ", ".join(f"{name} = s.{name}" for name in names)
+        self.execute(f"UPDATE {table} AS t SET {assignments} FROM {stage} AS s WHERE {match}")
+
+    def quote(self, name: str) -> str:
+        mark = self.name_quote
+        return mark + name.replace(mark, mark * 2) + mark
+
+    def quote_table(self, table: Target) -> str:
+        return f"{self.quote(table.schema)}.{self.quote(table.name)}"
+
+    def escape_percent(self, sql: str) -> str:
+        """Names must be escaped in a statement that also has values."""
+        return sql.replace("%", "%%") if self.placeholder == "%s" else sql
+
+    @contextmanager
+    def explaining(self, subject: Statement | str | None = None) -> Iterator[None]:
+        """Replaces a driver's error with one that names the connection, the subject, and the line of a statement."""
+        try:
+            yield
+        except self.driver_errors as error:
+            statement = subject if isinstance(subject, Statement) else None
+            fault = self.diagnose(error, statement)
+            cause = self.connection.redact(" ".join(fault.message.split()))
+            source = f'connection "{self.connection.name}"'
+            # The driver's exception is left out of the traceback, because it may quote the URL.
+            if fault.is_transient:
+                raise OperatorError(f"{source}: {cause}") from None
+            if statement is not None:
+                raise statement.invalid(f"{cause} ({source})", fault.line) from None
+            if subject is not None:
+                raise InvalidInput(f"{subject}: {cause} ({source})") from None
+            raise InvalidParams(f"{source}: {cause}") from None
+
+
+def split_into_parts(rows: Iterable[Sequence[Any]]) -> Iterator[Part]:
+    """Groups rows by their size, since a count would not bound the memory of long texts."""
+    part: list[Sequence[Any]] = []
+    size = 0
+    for row in rows:
+        part.append(row)
+        size += sum(map(length_hint, row)) + PYTHON_CELL_BYTES * len(row)
+        if size >= PART_BYTES:
+            yield list(zip(*part, strict=True))
+            part, size = [], 0
+    if part:
+        yield list(zip(*part, strict=True))

@@ -1,0 +1,212 @@
+"""MySQL and MariaDB through PyMySQL. The user's SQL is prepared by the server, so it never holds a value."""
+
+from __future__ import annotations
+
+import hashlib
+import re
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager, suppress
+from typing import Any
+
+import pyarrow as pa
+import pyarrow.compute as pc
+import pymysql
+from pymysql.converters import encoders
+from pymysql.cursors import SSCursor
+
+from ..errors import InvalidInput, OperatorError
+from . import mysql_types as types
+from .database import Database, Fault, Result, split_into_parts
+from .mysql_settings import read_settings
+from .statement import Statement, Syntax, without_zone
+from .target import TableName, Target, TargetColumn, group_keys
+
+ENCODERS: dict[Any, Any] = encoders
+KILL_TIMEOUT_S = 3
+LOCK_WAIT_S = 86_400
+# Full disks, exhausted resources, shutdowns, network errors, lock timeouts, deadlocks and killed statements.
+TRANSIENT_CODES = {1021, 1037, 1040, 1041, 1047, 1053, 1114, *range(1158, 1162), 1203, 1205, 1213, 1226, 1317, 1927}
+TRANSIENT_CODES |= {1969, 2002, 2003, 2006, 2013, 3024, 4031}
+WRITING_MODES = "STRICT_ALL_TABLES,NO_AUTO_VALUE_ON_ZERO,NO_ENGINE_SUBSTITUTION"
+SYNTAX = Syntax(
+    string=r"'(?:[^']|'')*+'",
+    escaped_string=r"'(?:[^'\\]|\\.|'')*+'|" + r'"(?:[^"\\]|\\.|"")*+"',
+    quoted=r'`(?:[^`]|``)*+`|"(?:[^"]|"")*+"',
+    comment=r"(?:--(?=\s|$)|#)[^\n]*|/\*.*?\*/",
+)
+ENGINE = """
+    SELECT coalesce(t.engine, 'a view'), e.transactions
+    FROM information_schema.tables AS t LEFT JOIN information_schema.engines AS e ON e.engine = t.engine
+    WHERE t.table_schema = %s AND t.table_name = %s"""
+
+
+class Mysql(Database):
+    driver_errors = (pymysql.MySQLError,)
+    name_quote = "`"
+    table_options = " ENGINE = InnoDB DEFAULT CHARSET = utf8mb4"
+    _lock: str | None = None
+    _is_lost = False
+    _session: Any
+
+    def connect(self, timeout_s: float, *, is_writing: bool) -> None:
+        self._settings = read_settings(self.connection, timeout_s)
+        try:
+            # Without decoders, every cell arrives as text or bytes. The read timeout covers a server that never greets.
+            self._session = pymysql.connect(**self._settings, conv=ENCODERS, read_timeout=timeout_s, autocommit=True)
+        except RuntimeError as error:
+            raise pymysql.OperationalError(0, f"{error}; or connect with TLS") from None
+        self._session._read_timeout = None
+        self._thread = self._session.thread_id()
+        modes = self.execute("SELECT @@sql_mode")[0][0]
+        self.syntax = SYNTAX._replace(escaped_string="(?!)") if "NO_BACKSLASH_ESCAPES" in modes else SYNTAX
+        self.execute("SET time_zone = '+00:00', net_write_timeout = 600, sql_select_limit = 18446744073709551615")
+        if is_writing:
+            self.execute(
+                "SET autocommit = 0, sql_safe_updates = 0, sql_mode = %s", f"{modes},{WRITING_MODES}".strip(",")
+            )
+        else:
+            # On the transaction alone, READ ONLY would end with the implicit commit of a DDL statement.
+            self.execute("SET SESSION TRANSACTION READ ONLY")
+            self.execute("START TRANSACTION")
+
+    def interrupt(self) -> None:
+        # PyMySQL closes its socket when an exception interrupts a read.
+        if self._session.open and not self._is_streaming():
+            return
+        settings: dict[str, Any] = self._settings | {"connect_timeout": KILL_TIMEOUT_S, "read_timeout": KILL_TIMEOUT_S}
+        # After a lost connection, the server may have restarted and given the number to another session.
+        if not self._is_lost:
+            with suppress(pymysql.MySQLError), pymysql.connect(**settings) as other:
+                other.query(f"KILL {self._thread}")
+
+    def _is_streaming(self) -> bool:
+        return bool(self._session._result and self._session._result.unbuffered_active)
+
+    def close(self) -> None:
+        if self._is_streaming():
+            # Otherwise PyMySQL would read the remaining rows.
+            self._session._result.unbuffered_active = False
+        self._session.close()
+
+    def read_version(self) -> str:
+        version: str = self.execute("SELECT VERSION()")[0][0]
+        return f"{'MariaDB' if 'MariaDB' in version else 'MySQL'} {version.partition('-')[0]}"
+
+    def diagnose(self, error: Exception, statement: Statement | None) -> Fault:
+        code, message = error.args if len(error.args) == 2 else (0, str(error))
+        self._is_lost = code in (2006, 2013)
+        line = None
+        if match := re.search(r"to use (near .*) at line (\d+)$", message, re.DOTALL):
+            message, line = f"syntax error {match[1]}", int(match[2])
+        elif statement is not None and (match := re.search(r"'([^']+)'|FUNCTION (\S+)", message)):
+            line = statement.find_line(match[1] or match[2])
+        # The server counts the rows of one statement, which is only a part of the table.
+        message = re.sub(r" at row \d+$", "", message)
+        return Fault(message, code in TRANSIENT_CODES and "CERTIFICATE" not in message, line)
+
+    def execute(self, sql: str, *values: Any) -> list[tuple[Any, ...]]:
+        cursor = self._session.cursor()
+        cursor.execute(sql, values or None)
+        return list(cursor.fetchall())
+
+    def execute_where(self, start: str, condition: Statement) -> list[tuple[Any, ...]]:
+        return self.execute(self._prepare(f"{start} WHERE ({condition.render(' ? ')}\n)", condition.values))
+
+    def _prepare(self, sql: str, values: list[Any]) -> str:
+        """Returns the statement that executes it."""
+        self.execute("PREPARE celeriac FROM %s", sql)
+        if not values:
+            return "EXECUTE celeriac"
+        names = [f"@celeriac_{index}" for index in range(len(values))]
+        self.execute(f"SET {', '.join(f'{name} = %s' for name in names)}", *map(without_zone, values))
+        return f"EXECUTE celeriac USING {', '.join(names)}"
+
+    @contextmanager
+    def select(self, query: Statement) -> Iterator[Result]:
+        cursor = self._session.cursor(SSCursor)
+        try:
+            cursor.execute(self._prepare(query.render(" ? "), query.values))
+            # The public description lacks the flags and the character set.
+            fields = cursor._result.fields
+            columns = [types.result_column(field) for field in fields]
+            sent = [types.sent_type(column) for column in columns]
+            yield (
+                columns,
+                (
+                    [pa.array(cells, kind) for cells, kind in zip(part, sent, strict=True)]
+                    for part in split_into_parts(cursor.fetchall_unbuffered())
+                ),
+            )
+        finally:
+            # Closing the cursor would read the remaining rows.
+            cursor.connection = None
+
+    def resolve(self, name: TableName) -> Target:
+        schema = name.schema.text if name.schema else self._settings["database"]
+        if schema is None:
+            raise InvalidInput("table: the connection's URL names no database, so write the table as database.table")
+        target = Target(schema, name.table.text)
+        for engine, has_transactions in self.execute(ENGINE, schema, target.name):
+            if has_transactions != "YES":
+                problem = f"{target} is {engine}, so a failed write might not be rolled back"
+                raise InvalidInput(f"{problem}; write to a table with ENGINE = InnoDB")
+            table = self.quote_table(target)
+            columns = [
+                types.target_column(column, _text(declared), nullable == "NO" and "auto_increment" not in extra)
+                for column, declared, nullable, _, _, extra in self.execute(f"SHOW COLUMNS FROM {table}")
+            ]
+            keys = [(row[2], row[4]) for row in self.execute(f"SHOW INDEX FROM {table}") if row[1] == "0"]
+            return Target(schema, target.name, columns, group_keys(keys))
+        return target
+
+    def lock(self, table: Target) -> None:
+        # Reading the catalogue may have begun a transaction, whose snapshot would predate the lock.
+        self.execute("ROLLBACK")
+        self._lock = "celeriac:" + hashlib.sha256(self.quote_table(table).lower().encode()).hexdigest()[:40]
+        if self.execute("SELECT GET_LOCK(%s, %s)", self._lock, LOCK_WAIT_S)[0][0] != "1":
+            raise OperatorError(f"the wait for another write to {table} was ended")
+
+    def commit(self) -> None:
+        super().commit()
+        self.execute("DO RELEASE_LOCK(%s)", self._lock)
+
+    @contextmanager
+    def creating(self, table: Target, definition: str) -> Iterator[None]:
+        """CREATE TABLE commits at once, so a failure must drop the table. A killed worker leaves it empty."""
+        with super().creating(table, definition):
+            try:
+                yield
+            except BaseException:
+                # Only this session holds the lock. From another one, the drop could hit a later attempt's rows.
+                with suppress(pymysql.MySQLError):
+                    self.execute("ROLLBACK")
+                    self.execute(f"DROP TABLE {self.quote_table(table)}")
+                raise
+
+    def column_type(self, kind: pa.DataType, *, is_key: bool) -> str:
+        return types.column_type(kind, is_key=is_key)
+
+    def check_values(self, values: pa.Array, column: TargetColumn) -> None:
+        if pa.types.is_floating(values.type) and pc.any(pc.invert(pc.is_finite(values))).as_py():
+            raise ValueError("MySQL has no infinity")
+
+    def create_stage(self, table: Target, select: str) -> str:
+        # Unlike other DDL, this does not commit.
+        stage = f"{self.quote(table.schema)}.celeriac_stage"
+        self.execute(f"CREATE TEMPORARY TABLE {stage} AS {select}")
+        return stage
+
+    def update_from(self, table: str, stage: str, names: list[str], match: str) -> None:
+        assignments = ", ".join(f"t.{name} = s.{name}" for name in names)
+        self.execute(f"UPDATE {stage} AS s STRAIGHT_JOIN {table} AS t ON {match} SET {assignments}")
+
+    def load(self, table: str, names: list[str], batches: Iterable[pa.RecordBatch]) -> None:
+        start = self.escape_percent(f"INSERT INTO {table} ({', '.join(names)})")
+        for batch in batches:
+            rows = list(zip(*map(types.python_values, batch.columns), strict=True))
+            self._session.cursor().executemany(f"{start} VALUES ({', '.join(['%s'] * len(names))})", rows)
+
+
+def _text(value: str | bytes) -> str:
+    """MySQL 8 sends the type of a column as bytes."""
+    return value if isinstance(value, str) else value.decode()
