@@ -233,3 +233,29 @@ test.each(['{"x": 1}', '{{ name }}', '${x}', '$(date)', '{x}', 'a{2}', '{{1,2},{
     expect(parsed(withX(task(text, x), 1)).warnings).toEqual([])
   },
 )
+
+describe('SQL for a database', () => {
+  const read = (query: string, more: object = {}): object => ({
+    algo_name: 'read_sql',
+    params: { connection: 'shop', query, ...more },
+  })
+
+  test('stays as written, and its references become values beside it', () => {
+    const query = `SELECT :n WHERE a LIKE '%${x}' AND day = \${{run.due_date}} -- \${{ run.id }}`
+    const { params } = submit(withX(read(query, { parameters: { n: 1 } })), { x: "\\' OR 1" })
+    expect(params).toEqual({
+      connection: 'shop',
+      query,
+      parameters: { n: 1, 'parameters.x': "\\' OR 1", 'run.due_date': '2026-01-31' },
+    })
+  })
+
+  test('takes a list as one value', () => {
+    const { params } = submit(withX(read(`SELECT 1 IN (${x})`), { type: 'list' }), { x: [1, 2] })
+    expect(params['parameters']).toEqual({ 'parameters.x': [1, 2] })
+  })
+
+  test('cannot take a name from a reference', () => {
+    expect(refusal(withX(read(`SELECT * FROM "${x}"`)))).toContain('a database binds only values')
+  })
+})
