@@ -122,6 +122,7 @@ export const tiers = {
     'test_training_progress.py',
     'test_type_check.py',
     'test_validation.py',
+    'test_served_steps.py',
     'test_environments.py > test_each_step_gets_its_own_versions_and_builds_only_once',
     'test_environments.py > test_limits_cancels_and_kills_leave_no_process_behind',
   ],

@@ -251,11 +251,22 @@ class Context:
         self._result["metrics"].update(sidecar.get("metrics") or {})
         return self._written(port, "Model")
 
-    def write_transform(self, port: int | str, transform: Transform, facts: dict[str, Any] | None = None) -> str:
-        """Writes a fitted transform and returns its URI. A port that is a name is not an output of the operator."""
+    def write_transform(
+        self,
+        port: int | str,
+        transform: Transform,
+        facts: dict[str, Any] | None = None,
+        *,
+        has_learnt: bool | None = None,
+    ) -> str:
+        """Writes a fitted transform and returns its URI. A port that is a name is not an output of the operator.
+
+        `has_learnt`: whether it was fitted on the rows, for the lineage. By default, only an output was.
+        """
         name = str(port)
         place = self._place(port, "Transform") if isinstance(port, int) else self.outputs.place(name)
-        fit = self._record_fit(is_model=False) if isinstance(port, int) else {}
+        has_learnt = isinstance(port, int) if has_learnt is None else has_learnt
+        fit = self._record_fit(is_model=False) if has_learnt else {}
         transforms.write_transform(place, transform, (facts or {}) | fit | self._created_by())
         return self._written(port, "Transform") if isinstance(port, int) else self.outputs.uri(name)
 

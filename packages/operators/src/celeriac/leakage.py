@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 from .artifacts.lineage import Rows, Step, overlap
+from .steps.ports import PYTHON_STEP
 
 # A code and a message.
 Finding = tuple[str, str]
@@ -28,7 +29,7 @@ def _uses_labels(algo_name: str, params: dict[str, Any]) -> bool:
         return params["output"] == "woe" or params["method"] == "tree"
     if algo_name == "algo_local_select_features":
         return params["method"] != "variance"
-    return params.get("y_col") is not None
+    return params.get("target" if algo_name == PYTHON_STEP else "y_col") is not None
 
 
 def find_in_evaluation(rows: Rows, steps: Sequence[Step]) -> Iterator[Finding]:

@@ -31,6 +31,7 @@ from .transforms.as_trained import AsTrained
 from .transforms.base import Need
 from .transforms.by_column import ColumnTransform
 from .transforms.pca import Pca
+from .transforms.python_step import PythonStep
 from .unknown_categories import UnknownCategories
 
 # Sidecar key: the columns that `predict` wrote in prepared form, beside columns that are still raw.
@@ -101,10 +102,10 @@ class Preparation:
             keys = _keys_for(whole, needed)
             if isinstance(whole, FillMissing) and is_label:
                 keys &= {spec["name"] for spec in whole.state["columns"] if spec["strategy"] == "constant"}
-            if not keys:
+            if not keys or (isinstance(whole, PythonStep) and is_label and needed.keys().isdisjoint(whole.outputs)):
                 continue
             transform = _restrict(whole, keys)
-            needed = transform.requires(needed)
+            needed = transform.requires_unlabelled(needed, self._model.sidecar.get("target"))
             dropping = _dropping_columns(transform) if drops_rows else []
             required = [name for name in dropping if name not in takes_missing]
             steps.append(Step(transform, list(dict.fromkeys([*needed, *finished])), required))
@@ -207,7 +208,7 @@ def _subtract(
 ) -> tuple[list[Transform], set[str]]:
     """The parts of the chain that are left to apply, and the columns that the other parts have changed."""
     spare = Counter((transform.kind, key) for transform in stand_ins for key in _keys(transform))
-    states = [(transform.kind, transform.state) for transform in stand_ins]
+    states = [(transform.kind, _identify(transform)) for transform in stand_ins]
     covered: list[set[str]] = []
     for uri, transform in zip(uris, chain, strict=True):
         if seen[uri] > 0:
@@ -216,7 +217,7 @@ def _subtract(
             continue
         covered.append({key for key in _keys(transform) if spare[transform.kind, key] > 0})
         spare.subtract((transform.kind, key) for key in covered[-1])
-        if covered[-1] and (transform.kind, transform.state) not in states:
+        if covered[-1] and (transform.kind, _identify(transform)) not in states:
             warn(
                 f"{_list(covered[-1])} did not go through the model's {_operator_of(uri)} but through "
                 f"another {transform.kind}; remove that step to let the model prepare the rows"
@@ -240,6 +241,13 @@ def _subtract(
     return pending[::-1], changed
 
 
+def _identify(transform: Transform) -> Any:
+    """Two runs of one Python step do the same, whichever other columns their tables had."""
+    return (
+        (transform.state["source"], transform.state["fitted"]) if isinstance(transform, PythonStep) else transform.state
+    )
+
+
 def _training_ancestors(model: ModelArtifact, columns: Collection[str]) -> list[Ancestor]:
     try:
         return trace_ancestors(TableArtifact(model.sidecar["fitted_on"]), columns)
@@ -258,8 +266,8 @@ def _keys(transform: Transform) -> set[str]:
     """The parts of a transform that can be applied separately, each named by a column."""
     if isinstance(transform, Rename):
         return set(transform.columns)
-    if isinstance(transform, Pca):
-        return {transform.outputs[0]}
+    if isinstance(transform, Pca | PythonStep):
+        return {[*transform.outputs, *transform.columns, transform.kind][0]}
     # Feature selection only drops columns, and the model ignores those anyway.
     return set() if transform.kind == "select_features" else {spec["name"] for spec in transform.state["columns"]}
 
@@ -270,6 +278,8 @@ def _keys_for(transform: Transform, needed: dict[str, Need]) -> set[str]:
         return {old for old, new in transform.state["rename"].items() if new in needed}
     if isinstance(transform, Pca):
         return _keys(transform) if needed.keys() & transform.outputs else set()
+    if isinstance(transform, PythonStep):  # It may change any column, as `fillna` does, even if training showed none.
+        return _keys(transform) if needed else set()
     if isinstance(transform, ColumnTransform):
         return {
             spec["name"] for spec in transform.state["columns"] if not needed.keys().isdisjoint(transform.outputs(spec))
@@ -286,7 +296,7 @@ def _restrict(transform: Transform, keys: set[str]) -> Transform:
     """The transform for some of its parts. Forward fill becomes its fitted constant, as it does in serving."""
     if isinstance(transform, Rename):
         return Rename({"rename": {old: new for old, new in transform.state["rename"].items() if old in keys}})
-    if isinstance(transform, Pca):
+    if isinstance(transform, Pca | PythonStep):
         return transform
     specs = [spec for spec in transform.state["columns"] if spec["name"] in keys]
     specs = [spec | {"strategy": "constant"} if spec.get("strategy") == "ffill" else spec for spec in specs]
@@ -297,7 +307,7 @@ def _involved(transform: Transform) -> dict[str, list[str]]:
     """The columns that each part of a transform reads or replaces."""
     if isinstance(transform, Rename):
         return {old: [old, new] for old, new in transform.state["rename"].items()}
-    if isinstance(transform, Pca):
+    if isinstance(transform, Pca | PythonStep):
         return {key: [*transform.columns, *transform.outputs] for key in _keys(transform)}
     return {spec["name"]: [spec["name"], *spec.get("inputs", [])] for spec in transform.state["columns"]}
 

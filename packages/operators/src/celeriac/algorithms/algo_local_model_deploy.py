@@ -12,7 +12,7 @@ from ..answerable import answerable_rows
 from ..artifacts.deployments import SAMPLE_CELLS, signature, write_deployment
 from ..artifacts.models import PLAIN_FILE, ModelArtifact
 from ..artifacts.strict_json import dumps
-from ..artifacts.tables import TableArtifact
+from ..artifacts.tables import TableArtifact, read_sidecar
 from ..artifacts.transforms import apply_chain, read_transform, write_transform
 from ..context import Context
 from ..drift.reference import build_input_reference, build_score_reference
@@ -24,6 +24,7 @@ from ..serving_check.report import announce, build_report
 from ..serving_check.scores import largest_difference, read_answers
 from ..serving_check.steps import find_unserved_steps
 from ..transforms import Transform
+from ..transforms.python_step import PythonStep
 
 ANSWER_TOLERANCE = 1e-9
 CELLS_AT_ONCE = 4_000_000
@@ -44,7 +45,11 @@ def deploy(ctx: Context, model: ModelArtifact, sampler: Sampler) -> None:
         metrics |= ctx.report_input(1)["metrics"]
     accepted = signature(model, chain)
     sample = sample_rows(ctx, model, chain, accepted, sampler)
-    versions = library_versions(model)
+    # The model's own libraries take precedence. Each step also keeps the versions that it runs with.
+    stepped = [each.state["versions"] for each in chain if isinstance(each, PythonStep)]
+    versions = {
+        name.replace("-", "_"): version for each in stepped for name, version in each.items()
+    } | library_versions(model)
     lineage: dict[str, Any] = {
         "name": name,
         "description": ctx.params["description"],
@@ -109,6 +114,8 @@ def write(
     for staged, step in zip(first, steps, strict=True):
         write_transform(staged, step, created_by)
     sidecar = lineage | created_by | {"reading": raw.sidecar.get("reading")}
+    if any(read_sidecar(uri)["kind"] == PythonStep.kind for uri in chain_uris):
+        sidecar["isolated"] = True
     if rules.columns:
         sidecar["as_trained"] = rules.state
     return write_deployment(place, model, [*first, *chain_uris], sidecar, sample, ctx.params["runtime"])

@@ -11,15 +11,24 @@ from ..context import Context
 from ..environments import Callback, prepare
 from ..errors import did_you_mean
 from ..steps.model_input import open_predictor
-from ..steps.placement import open_program
+from ..steps.placement import AnyProgram, open_program
+from ..steps.served import apply_wired, fit_and_apply, is_transform_wired
 from ..steps.source import Source, read_bundle
 
 
 def run(ctx: Context) -> None:
+    if is_transform_wired(ctx):
+        apply_wired(ctx)
+        return
     source, requirements = read_source(ctx), ctx.params["requirements"]
     environment = prepare(requirements) if requirements else None
     with contextlib.closing(open_program(environment, source)) as program:
-        run_once(ctx, program)
+        if program.call("has_fit") or ctx.params["row_wise"]:
+            fit_and_apply(ctx, program, source, environment.versions if environment else {})
+        elif any(port["type"] == "Transform" for port in (*ctx.ports("inputs"), *ctx.ports("outputs"))):
+            raise ctx.invalid("row_wise", "a step with a Transform port must be row-wise, or have fit and transform")
+        else:
+            run_once(ctx, program)
 
 
 def read_source(ctx: Context) -> Source:
@@ -47,7 +56,7 @@ def check_values(ctx: Context) -> dict[str, Any]:
     return {name: spec["default"] for name, spec in specs.items() if "default" in spec} | given
 
 
-def run_once(ctx: Context, program: Any) -> None:
+def run_once(ctx: Context, program: AnyProgram) -> None:
     """A model cannot repeat this step, so one that is trained downstream takes the columns as they leave it."""
     inputs, outputs = ctx.ports("inputs"), ctx.ports("outputs")
     values = {port["name"]: read_input(ctx, port) for port in inputs}

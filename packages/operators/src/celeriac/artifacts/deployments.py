@@ -58,6 +58,8 @@ class Deployment:
             model: ModelArtifact = ImportedModel(uri, sidecar)
         else:
             model = ModelArtifact(uri, sidecar)
+        for transform in chain:
+            transform.load()
         model.estimator  # noqa: B018  loaded now, not at the first request
         return cls(sidecar, model, chain)
 
@@ -198,7 +200,7 @@ def signature(model: ModelArtifact, chain: list[Transform]) -> dict[str, Any]:
     """
     needed = {f["name"]: {"dtype": f["dtype"], "nullable": f.get("nullable", False)} for f in model.sidecar["features"]}
     for transform in reversed(chain):
-        needed = transform.requires(needed)
+        needed = transform.requires_unlabelled(needed, model.sidecar.get("target"))
     inputs = [
         {"name": name, "type": signature_type(need["dtype"]), "nullable": need["nullable"]}
         for name, need in needed.items()

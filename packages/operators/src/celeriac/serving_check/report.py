@@ -6,6 +6,7 @@ from typing import Any
 
 from ..context import Context
 from ..errors import InvalidInput
+from ..steps.ports import PYTHON_STEP
 from .steps import UnservedStep
 
 MOST_STEPS = 10
@@ -67,9 +68,14 @@ def _describe(step: UnservedStep, tolerance: float) -> dict[str, Any]:
         outcome = f"score up to {difference:.3g} differently than in the DAG"
     cause = "a served model cannot repeat that"
     advice = "Use algo_local_derive or another transform, placed after any SQL, join or custom step"
+    if step.algo_name == PYTHON_STEP:
+        advice = "Set row_wise: true, or write it as fit and transform"
     if step.is_transform:
         cause = "a served model does not repeat a transform that comes before SQL, a join or another such step"
         advice = "Move it after that step"
+    elif step.fault is not None:
+        cause, is_mismatch = f"a served model cannot repeat that, because {step.fault}", True
+        advice = "Learn from other rows in fit, name the label in target, and filter rows in another step"
     elif step.effect == "fills":
         advice = "Use algo_local_fill_missing with a statistic or a constant"
     text = {
@@ -80,5 +86,5 @@ def _describe(step: UnservedStep, tolerance: float) -> dict[str, Any]:
         "unchanged. If it changes them, requests must bring the changed values",
     }[step.effect]
     message = f'operator "{step.operator_id}" ({step.algo_name}) {text}'
-    finding = {key: value for key, value in step._asdict().items() if key != "is_transform"}
+    finding = {key: value for key, value in step._asdict().items() if key not in ("is_transform", "fault")}
     return finding | {"columns": shown, "is_mismatch": is_mismatch, "message": message}

@@ -18,6 +18,7 @@ from ..partial_reads import column_groups
 from ..preparation import family
 from ..transforms import FillMissing, Transform
 from ..transforms.base import Need
+from ..transforms.python_step import PythonStep
 from .changes import Change, HashedTable, find_change, has_foreign_values
 from .scores import largest_difference
 
@@ -49,6 +50,7 @@ class UnservedStep(NamedTuple):
     columns: list[str]
     max_difference: float | None = None  # Between the scores of raw and prepared rows, where those can be paired.
     is_transform: bool = False  # Serving could repeat it, but a later operator ends the chain.
+    fault: str | None = None  # Why a Python step that asks to be served cannot be.
 
 
 class _Place(NamedTuple):
@@ -93,7 +95,7 @@ def _check_operator(
         effects = list(_compare(model, rest, place, sources, is_stacked=is_stacked))
     needed = dict.fromkeys(place.needed, _ANY)
     for transform in reversed(added):
-        needed = transform.requires(needed)
+        needed = transform.requires_unlabelled(needed, model.sidecar.get("target"))
     upstream, left = [], list(needed)
     for source in sources:
         present = set(source.schema.names)
@@ -101,7 +103,20 @@ def _check_operator(
         upstream.append(_Place(source, [name for name in left if name in present], is_served))
         left = left if is_stacked else [name for name in left if name not in present]
     is_cut_off = bool(added) and not place.is_served
-    return [UnservedStep(maker["operator_id"], maker["algo_name"], *effect, is_cut_off) for effect in effects], upstream
+    fault = table.sidecar.get("python_step", {}).get("fault")
+    if added and place.is_served and (label := _find_label_input(model, added[-1], place.needed)):
+        effects, fault = [("makes", label, None)], "it reads the label column, which a request does not have"
+    steps = [UnservedStep(maker["operator_id"], maker["algo_name"], *effect, is_cut_off, fault) for effect in effects]
+    return steps, upstream
+
+
+def _find_label_input(model: ModelArtifact, transform: Transform, needed: list[str]) -> list[str]:
+    """The needed columns of a Python step, if it cannot make them without the label."""
+    label = model.sidecar.get("target")
+    if not isinstance(transform, PythonStep) or label in needed:
+        return []
+    is_read = label in transform.requires_unlabelled(dict.fromkeys(needed, _ANY), label)
+    return ([name for name in needed if name in transform.outputs] or needed) if is_read else []
 
 
 def _forward_filled(transform: Transform, needed: list[str]) -> list[str]:

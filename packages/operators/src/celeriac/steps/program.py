@@ -18,6 +18,7 @@ from ..errors import InvalidParams, did_you_mean
 from .failures import with_user_errors
 from .frames import describe_value, to_frame, to_report, to_table
 from .modules import CODE_NAME, UserModules
+from .probing import Findings, probe_step
 from .source import Source
 
 _MOMENT = re.compile(r"((\w+\.)?Optional\[)?(\w+\.)?date(?P<time>time)?(\]| \| None)?")
@@ -73,36 +74,44 @@ class Program:
         ]
 
     def fit(self, table: pa.Table, target: str | None) -> bytes:
-        """Returns the fitted state, which a new Program takes."""
+        """Returns the fitted state, which a new Program takes. This one goes on with a copy, as a served one does."""
         import cloudpickle
 
         frame = to_frame(table)
         with self._running():
             fitted = self._callable(**self._keywords()) if self._callable else self._module
-            labels = [frame.pop(target)] if target is not None and len(_positional(fitted.fit)) > 1 else []
+            labels = [] if target is None else [frame.pop(target)]
+            labels = labels if len(_positional(fitted.fit)) > 1 else []
             returned = fitted.fit(frame, *labels, **self._offer_params(fitted.fit))
             if not self._callable and returned is None:
                 raise InvalidParams(f"{self._entry}: fit returned None; return the state that transform needs")
             try:
-                return bytes(cloudpickle.dumps(fitted if self._callable else returned))
+                state = bytes(cloudpickle.dumps(fitted if self._callable else returned))
             except (pickle.PicklingError, TypeError) as problem:
                 raise InvalidParams(
                     f"{self._entry}: the fitted state cannot be stored: {problem}; keep files, connections and "
                     "locks out of it"
                 ) from None
+            self._state = pickle.loads(state)
+        return state
 
-    def transform(self, table: pa.Table, port: str) -> pa.Table:
-        """Applies a fitted step, or a row-wise one whose input is named `port`."""
+    def transform(self, table: pa.Table, ports: tuple[str, str]) -> pa.Table:
+        """Applies a fitted or row-wise step. `ports` are the names of its input and its output."""
         frame = to_frame(table)
         with self._running():
             if not self.has_fit():
-                returned = self._call({port: frame})
+                returned = self._call({ports[0]: frame})
             elif self._callable:
                 returned = self._state.transform(frame)
             else:
                 returned = self._module.transform(frame, self._state, **self._offer_params(self._module.transform))
-        (value,) = _by_port(returned, [port])
-        return to_table(value, port, dict(zip(table.column_names, table.schema.types, strict=True)))
+        (value,) = _by_port(returned, [ports[1]])
+        return to_table(value, ports[1], dict(zip(table.column_names, table.schema.types, strict=True)))
+
+    def transform_and_probe(self, table: pa.Table, ports: tuple[str, str]) -> tuple[pa.Table, Findings]:
+        output = self.transform(table, ports)
+        texts = [self._source["code"], self._source["params"], self._source["files"].get(self._entry)]
+        return output, probe_step(lambda rows: self.transform(rows, ports), table, output, str(texts))
 
     @contextlib.contextmanager
     def _running(self) -> Iterator[None]:

@@ -41,6 +41,13 @@ class Transform(abc.ABC):
     def requires(self, needed: dict[str, Need]) -> dict[str, Need]:
         """The input columns from which the output columns `needed` can be computed, in the same order."""
 
+    def requires_unlabelled(self, needed: dict[str, Need], label: str | None) -> dict[str, Need]:
+        """As `requires`, for rows to predict: without inputs that serve only the model's `label` column."""
+        return self.requires(needed)
+
+    def load(self) -> None:  # noqa: B027  most transforms have nothing to load
+        """Does the slow part of a first `apply` ahead of it."""
+
     @property
     @abc.abstractmethod
     def columns(self) -> list[str]:

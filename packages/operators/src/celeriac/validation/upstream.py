@@ -12,6 +12,7 @@ from .. import registry
 from ..artifacts import commit, lineage
 from ..artifacts.tables import TableArtifact, read_sidecar
 from ..errors import AlgorithmNotFound, ArtifactNotFound
+from ..steps.ports import PYTHON_STEP
 from .scratch import Reference, Scratch
 
 # These treat each row on its own and learn nothing from the others.
@@ -54,10 +55,31 @@ def _step_that_made(table: TableArtifact) -> Step | None:
     if source is None or source.get("type", "Table") != "Table":
         return None
     try:
+        if task["algo_name"] == PYTHON_STEP:
+            return _python_step(table, task["params"], TableArtifact(source["uri"]), transform)
         role = _role(task["algo_name"], task["params"], is_wired=transform is not None)
         return role and Step(task["algo_name"], task["params"], role, TableArtifact(source["uri"]), transform)
     except (AlgorithmNotFound, ArtifactNotFound):
         return None  # What cannot be run again is named by `not_refitted`.
+
+
+def _python_step(
+    table: TableArtifact, params: dict[str, Any], source: TableArtifact, wired: Reference | None
+) -> Step | None:
+    """The step gets the ports of the other transforms, so that a fold's fit can be wired to its held-out rows."""
+    if "python_step" not in table.sidecar:
+        return None
+    facts = table.sidecar["python_step"]
+    port = {"name": "fitted_transform", "type": "Transform"}
+    ports = {
+        "inputs": [(params["inputs"] or ["table"])[0], port | {"required": False}],
+        "outputs": [(params["outputs"] or ["table"])[0], port],
+    }
+    if facts["is_fitted"] and wired is None:
+        return Step(PYTHON_STEP, params | ports, "fitted", source, None)
+    if facts["fault"] is not None:  # It looks at other rows, so it has to see each part of a fold on its own.
+        return Step(PYTHON_STEP, params | ports, "fitted", source, wired)
+    return Step(PYTHON_STEP, params | ports, "row_wise", source, {"uri": table.transforms[-1], "type": "Transform"})
 
 
 def _role(algo_name: str, params: dict[str, Any], *, is_wired: bool) -> Role | None:
@@ -75,7 +97,7 @@ def _role(algo_name: str, params: dict[str, Any], *, is_wired: bool) -> Role | N
 def not_refitted(base: TableArtifact, steps: list[Step]) -> list[str]:
     """The operators whose fitted transforms the folds share."""
     shared = [*base.transforms, *(step.transform["uri"] for step in steps if step.transform)]
-    makers = [read_sidecar(uri)["created_by"] for uri in shared]
+    makers = [sidecar["created_by"] for sidecar in map(read_sidecar, shared) if not sidecar.get("row_wise")]
     return [each["operator_id"] for each in makers if each["algo_name"].replace("_dc_", "_local_") not in ROW_WISE]
 
 

@@ -1,0 +1,107 @@
+"""Runs a step that is row-wise or has fit and transform, and writes the transform with which a model repeats it."""
+
+from __future__ import annotations
+
+import base64
+import contextlib
+from typing import TYPE_CHECKING, Any
+
+import pyarrow as pa
+
+from ..artifacts.columns import is_numeric, logical_type, require
+from ..context import Context
+from ..errors import InvalidInput
+from ..transforms.python_step import PythonStep, attach_hidden, encode_table
+from .placement import AnyProgram
+from .source import Source
+
+if TYPE_CHECKING:
+    from .probing import Findings
+
+_SERVED_PORTS = (["Table"], ["Table", "Transform"])
+
+
+def is_transform_wired(ctx: Context) -> bool:
+    return any(port["type"] == "Transform" and ctx.has_input(port["index"]) for port in ctx.ports("inputs"))
+
+
+def apply_wired(ctx: Context) -> None:
+    """Applies an earlier fit, with the code and the versions that it was fitted with."""
+    table, step, wired = _read_table(ctx), ctx.transform(1), ctx.reference(1)
+    if not isinstance(step, PythonStep) or wired is None:
+        raise InvalidInput(f"input 1 is a {step.kind} transform; wire one that a Python step has fitted")
+    if len(ctx.ports("outputs")) > 1:
+        ctx.pass_on(1, wired)
+    with contextlib.closing(step):
+        _write_table(ctx, step.apply(table), step, wired["uri"])
+
+
+def fit_and_apply(ctx: Context, program: AnyProgram, source: Source, versions: dict[str, str]) -> None:
+    table, target = _read_table(ctx), ctx.params["target"]
+    require(table, [] if target is None else [target], "label column")
+    fitted = None
+    if program.call("has_fit"):
+        ctx.progress(0, 3, "fitting", at_once=True)
+        fitted = base64.b64encode(program.call("fit", table, target)).decode()
+    ctx.progress(1, 3, "running", at_once=True)
+    given = table if target is None else table.drop_columns([target])
+    ports = [ctx.ports(side)[0]["name"] for side in ("inputs", "outputs")]
+    findings: Findings
+    output, findings = program.call("transform_and_probe", given, ports)
+    step = PythonStep(
+        {
+            "source": source,
+            "requirements": ctx.params["requirements"],
+            "versions": versions,
+            "fitted": fitted,
+            "ports": ports,
+            "target": target,
+            "given": encode_table(given.schema.empty_table()),
+            "returned": encode_table(output.schema.empty_table()),
+            "makes": findings["makes"],
+            "reads": [_encode_read(dict(read)) for read in findings["reads"]],
+            "fault": findings["fault"] or _find_unservable_column(given, [read["name"] for read in findings["reads"]]),
+        }
+    )
+    facts = {"fitted_on": ctx.table(0).uri, "row_wise": fitted is None}
+    port = 1 if len(ctx.ports("outputs")) > 1 else "transform"
+    uri = ctx.write_transform(port, step, facts, has_learnt=fitted is not None or findings["fault"] is not None)
+    _write_table(ctx, attach_hidden(output, table, given), step, uri)
+
+
+def _read_table(ctx: Context) -> pa.Table:
+    for side in ("inputs", "outputs"):
+        if [port["type"] for port in ctx.ports(side)] not in _SERVED_PORTS:
+            raise ctx.invalid(
+                side,
+                "a step that is row-wise or has fit and transform takes one table and returns one, each optionally "
+                "followed by a Transform; put a lookup table into its bundle",
+            )
+    return ctx.table(0).read(ctx.table(0).schema.names)
+
+
+def _write_table(ctx: Context, output: pa.Table, step: PythonStep, uri: str) -> None:
+    ctx.progress(2, 3, "writing", at_once=True)
+    fault = step.state["fault"]
+    facts: dict[str, Any] = {"python_step": {"is_fitted": step.state["fitted"] is not None, "fault": fault}}
+    if fault is None:
+        ctx.write_table(0, output, transforms_added=[uri], facts=facts)
+    else:
+        ctx.warn("step_not_served", f"a served model cannot repeat this step, because {fault}")
+        ctx.write_table(0, output, facts=facts | {"transforms": []})
+    ctx.metric("rows", output.num_rows)
+    ctx.progress(3, 3, "written")
+
+
+def _encode_read(read: dict[str, Any]) -> dict[str, Any]:
+    """Only a column that may turn out to serve the label alone needs its blank."""
+    blank = read.pop("blank", None)
+    return read | {"blank": encode_table(blank)} if blank is not None and len(read["affects"]) <= 1 else read
+
+
+def _find_unservable_column(table: pa.Table, names: list[str]) -> str | None:
+    for name in names:
+        kind = table.field(name).type
+        if not is_numeric(kind) and logical_type(kind) not in ("string", "datetime"):
+            return f'it reads "{name}", and a request cannot carry the type {kind}'
+    return None

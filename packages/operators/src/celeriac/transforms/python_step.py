@@ -1,0 +1,156 @@
+"""A Python step as part of a model's preparation."""
+
+from __future__ import annotations
+
+import base64
+import functools
+from typing import Any
+
+import pyarrow as pa
+
+from ..artifacts.columns import is_numeric, logical_type, normalised, require, with_columns
+from ..environments import prepare
+from ..errors import InvalidInput, OperatorError
+from ..steps.placement import AnyProgram, open_program
+from .base import Need, Transform, merged
+
+
+class PythonStep(Transform):
+    """The state holds all that the step needs, so a model does not depend on the DAG or its bundle.
+
+    source, requirements, versions   The code, and the environment that it ran in.
+    fitted                           The pickled state as base64. Null for a row-wise step.
+    ports, target                    The names of the input and the output, and the column that the code never sees.
+    given, returned                  Tables without rows, for the columns that went in and came out in training.
+    makes, reads, fault              See `steps.probing`. Each `blank` is encoded like those tables.
+    """
+
+    kind = "python"
+
+    @property
+    def columns(self) -> list[str]:
+        return [read["name"] for read in self.state["reads"]]
+
+    @property
+    def outputs(self) -> list[str]:
+        return list(self.state["makes"])
+
+    def load(self) -> None:
+        self._program  # noqa: B018
+
+    def close(self) -> None:
+        if "_program" in vars(self):
+            vars(self).pop("_program").close()
+
+    def apply(self, table: pa.Table, *, serving: bool = False) -> pa.Table:
+        given = self._select_inputs(table, serving)
+        try:
+            output = self._program.call("transform", given, self.state["ports"])
+        except OperatorError as error:
+            if not serving or type(error) is not OperatorError or error.code != OperatorError.code:
+                raise
+            # The code worked in training, so these rows are what it cannot take.
+            raise InvalidInput(error.message) from None
+        if output.num_rows != table.num_rows and (serving or self.state["fault"] is None):
+            raise InvalidInput(
+                f"the Python step returned {output.num_rows} rows for {table.num_rows}; it must keep them"
+            )
+        # pandas cannot tell the type of a column without values.
+        empty = {
+            field.name: pa.nulls(output.num_rows, field.type)
+            for field in self._returned
+            if field.name in output.column_names and output[field.name].null_count == output.num_rows
+        }
+        # A column that the code gets only as a blank must not pass for data.
+        blanks = set(given.column_names).difference(table.column_names, self.outputs)
+        output = with_columns(output, empty)
+        return attach_hidden(output.drop_columns(list(blanks.intersection(output.column_names))), table, given)
+
+    def requires(self, needed: dict[str, Need]) -> dict[str, Need]:
+        return self.requires_unlabelled(needed, None)
+
+    def requires_unlabelled(self, needed: dict[str, Need], label: str | None) -> dict[str, Need]:
+        """The code runs as a whole, so every column that it reads is required, whichever outputs are needed."""
+        made, strict = set(self.outputs), {name for name, need in needed.items() if not need["nullable"]}
+        needs = [(name, need) for name, need in needed.items() if name not in made and name not in self._read]
+        for name, read in self._read.items():
+            # It is the label and is only passed on or dropped, or nothing but the label is made of it.
+            affected = read.get("affects")
+            is_for_label = affected == [label] or (affected == [] and name == label)
+            if not is_for_label or label in needed or (name in needed and name not in made):
+                nullable = read["takes_nulls"] and strict.isdisjoint(read["nulls"])
+                needs.append((name, {"dtype": logical_type(self._given.field(name).type), "nullable": nullable}))
+        order = {name: index for index, name in enumerate(self._given.names)}
+        return merged(sorted(needs, key=lambda each: order.get(each[0], len(order))))
+
+    def _select_inputs(self, table: pa.Table, serving: bool) -> pa.Table:
+        """The columns in the order and the types of training. A request has only doubles, text, booleans and times."""
+        absent = set(self._read).difference(table.column_names)
+        blanks = {name: self._blanks[name] for name in absent.intersection(self._blanks)} if serving else {}
+        require(table, sorted(absent.difference(blanks)))
+        table = with_columns(table, {name: pa.repeat(cell, table.num_rows) for name, cell in blanks.items()})
+        present = set(table.column_names)
+        fields = [field for field in self._given if field.name in present]
+        restored = {field.name: _restore_type(table[field.name], field.type) for field in fields}
+        return pa.table(restored) if restored else table.select([])
+
+    @functools.cached_property
+    def _program(self) -> AnyProgram:
+        state = self.state
+        environment = prepare(state["requirements"], state["versions"]) if state["requirements"] else None
+        return open_program(environment, state["source"], state["fitted"] and base64.b64decode(state["fitted"]))
+
+    @functools.cached_property
+    def _read(self) -> dict[str, dict[str, Any]]:
+        return {read["name"]: read for read in self.state["reads"]}
+
+    @functools.cached_property
+    def _blanks(self) -> dict[str, pa.Scalar]:
+        return {name: _decode(read["blank"])[name][0] for name, read in self._read.items() if "blank" in read}
+
+    @functools.cached_property
+    def _given(self) -> pa.Schema:
+        return _decode(self.state["given"]).schema
+
+    @functools.cached_property
+    def _returned(self) -> pa.Schema:
+        return _decode(self.state["returned"]).schema
+
+
+def attach_hidden(output: pa.Table, table: pa.Table, given: pa.Table) -> pa.Table:
+    """Adds the columns of `table` that the code was not given, such as the label."""
+    seen = {*given.column_names, *output.column_names}
+    hidden = {name: table[name] for name in table.column_names if name not in seen}
+    if hidden and output.num_rows != table.num_rows:
+        raise InvalidInput(
+            f'the step returned {output.num_rows} rows for {table.num_rows}, so "{next(iter(hidden))}" no longer fits '
+            "them; filter rows in another step"
+        )
+    return normalised(with_columns(output, hidden))
+
+
+def encode_table(table: pa.Table) -> str:
+    sink = pa.BufferOutputStream()
+    with pa.ipc.new_stream(sink, table.schema) as writer:
+        writer.write_table(table)
+    return base64.b64encode(sink.getvalue()).decode()
+
+
+def _decode(text: str) -> pa.Table:
+    return pa.ipc.open_stream(base64.b64decode(text)).read_all()
+
+
+def _restore_type(column: pa.ChunkedArray, kind: pa.DataType) -> pa.ChunkedArray | pa.Array:
+    """A value that the type cannot hold, such as 1.5 in a column of integers, is passed as it is."""
+    kind = kind.value_type if pa.types.is_dictionary(kind) else kind
+    if column.type == kind:
+        return column
+    if column.null_count == len(column):
+        return pa.nulls(len(column), kind)
+    is_number = all(is_numeric(each) and not pa.types.is_boolean(each) for each in (column.type, kind))
+    if not is_number and logical_type(column.type) != logical_type(kind):
+        return column
+    try:
+        return column.cast(kind)
+    except (pa.ArrowInvalid, pa.ArrowNotImplementedError):
+        return column

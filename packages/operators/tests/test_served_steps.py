@@ -1,0 +1,234 @@
+"""Python steps that a model repeats when it predicts."""
+
+from __future__ import annotations
+
+import datetime
+import hashlib
+import json
+import shutil
+
+import numpy as np
+import pyarrow as pa
+import pytest
+
+from celeriac.artifacts import uris
+from celeriac.artifacts.deployments import Deployment
+from celeriac.errors import InvalidInput, InvalidParams, OperatorError
+from celeriac.serving import LoadedDeployments
+
+STEP = "algo_local_python"
+ROWS = 120
+RATIO = """
+def run(inputs, params):
+    rows = inputs[0]
+    return rows.assign(ratio=rows.amount / rows.visits, odd=rows.visits.astype(str).str[-1].astype(int) % 2,
+                       weekday=[day.weekday() for day in rows.day])
+"""
+CITY_RATES = """
+class CityRate:
+    def fit(self, rows, labels):
+        self.rates, self.mean = labels.groupby(rows.city).mean(), labels.mean()
+    def transform(self, rows):
+        return rows.assign(rate=rows.city.map(self.rates).fillna(self.mean))
+"""
+
+
+def orders():
+    random = np.random.default_rng(1)
+    amount, visits = random.uniform(1, 100, ROWS), random.integers(1, 9, ROWS)
+    return pa.table(
+        {
+            "id": np.arange(ROWS),
+            "amount": amount,
+            "visits": visits,
+            "city": random.choice(["Bonn", "Graz", "Bern"], ROWS),
+            "day": [datetime.date(2026, 1, 1) + datetime.timedelta(int(n)) for n in range(ROWS)],
+            "y": (amount / visits + random.normal(0, 5, ROWS) > 12).astype(int),
+        }
+    )
+
+
+def train(workspace, params, features, table=None, target="y", **deploy):
+    """The step's result, the model, its scores in training, and the deployment."""
+    made = workspace.run(
+        STEP, params, workspace.table(orders() if table is None else table), operator_id=deploy.pop("id", "mine")
+    )
+    model = workspace.run("algo_local_model_2c_l", {"x_cols": features, "y_col": target}, made.out()).out()
+    deployed = workspace.run("algo_local_model_deploy", {"name": "m", "sample_rows": 3, **deploy}, model)
+    return made, model, score(workspace, made.out(), model), deployed
+
+
+def score(workspace, table, model):
+    result = workspace.run("algo_local_model_predict", {}, table, model)
+    assert "warnings" not in result.raw
+    return result.columns()["predict_probability"]
+
+
+def inputs_of(deployed):
+    return [spec["name"] for spec in deployed.raw["deployment"]["signature"]["inputs"]]
+
+
+def serve(deployments, uri, rows):
+    requests = json.loads(json.dumps(rows.to_pylist(), default=str))
+    return [answer["predict_probability"] for answer in deployments.predict(uri, requests, None)["predictions"]]
+
+
+def store_bundle(workspace, files):
+    content = json.dumps({"files": files}).encode()
+    digest = hashlib.sha256(content).hexdigest()
+    (workspace.root / "bundles").mkdir(exist_ok=True)
+    (workspace.root / "bundles" / f"{digest}.json").write_bytes(content)
+    return digest
+
+
+@pytest.mark.parametrize(
+    ("params", "features", "inputs"),
+    [
+        ({"code": RATIO, "row_wise": True}, ["ratio", "odd", "weekday"], ["amount", "visits", "day"]),
+        ({"code": CITY_RATES, "function": "CityRate", "target": "y"}, ["rate", "amount"], ["amount", "city"]),
+    ],
+)
+def test_raw_rows_get_the_scores_of_training(workspace, tmp_path_factory, params, features, inputs):
+    _, model, trained, deployed = train(workspace, params, features)
+    assert deployed.raw["deployment"]["serving_check"]["status"] == "passed"
+    assert (inputs_of(deployed), deployed.sidecar()["isolated"]) == (inputs, True)
+    raw = workspace.table(orders().select(inputs))
+    assert score(workspace, raw, model) == pytest.approx(trained)
+    data_id = workspace.dataset("new.csv", orders().select(inputs).to_pandas().to_csv(index=False))
+    batch = workspace.run("algo_local_model_batch_predict", {"deployment": deployed.out()["uri"], "data_id": data_id})
+    assert batch.columns()["predict_probability"] == pytest.approx(trained)
+    # A restored copy of the deployment serves without any of the runs.
+    copy = tmp_path_factory.mktemp("restored") / "deploy"
+    shutil.move(uris.to_path(deployed.out()["uri"]).parent, copy)
+    shutil.rmtree(workspace.root / "runs")
+    assert serve(LoadedDeployments(), uris.from_path(copy / "0"), orders()) == pytest.approx(trained)
+
+
+def test_a_step_between_transforms_is_applied_once_and_in_order(workspace):
+    table = orders()
+    table = table.set_column(1, "amount", pa.array([None, *table["amount"].to_pylist()[1:]]))
+    filled = workspace.run(
+        "algo_local_fill_missing", {"columns": ["amount"], "strategy": "mean"}, workspace.table(table)
+    )
+    params = {
+        "code": "def run(inputs, params):\n    return inputs[0].assign(amount=inputs[0].amount ** 0.5)",
+        "row_wise": True,
+    }
+    made = workspace.run(STEP, params, filled.out())
+    scaled = workspace.run("algo_local_standardize", {"columns": ["amount"]}, made.out())
+    model = workspace.run("algo_local_model_2c_l", {"x_cols": ["amount", "visits"], "y_col": "y"}, scaled.out()).out()
+    trained = score(workspace, scaled.out(), model)
+    for rows in (workspace.table(table), filled.out(), made.out(), workspace.run(STEP, params, filled.out()).out()):
+        assert score(workspace, rows, model) == pytest.approx(trained)
+
+
+def test_versions_with_modules_of_one_name_and_other_requirements_do_not_affect_each_other(workspace, wheels):
+    main = "import helper\ndef run(inputs, params):\n    return inputs[0].assign(made=helper.make(inputs[0].amount))"
+    served = []
+    for number, (factor, requirements) in enumerate(
+        [("1", []), ("5", []), ("RATE", ["rates==2.0"]), ("RATE", ["rates==3.0"])]
+    ):
+        helper = f"{'from rates import RATE' * bool(requirements)}\ndef make(x): return x % (7 * {factor})"
+        bundle = store_bundle(workspace, {"main.py": main, "helper.py": helper})
+        params = {"file": "main.py", "bundle": bundle, "requirements": requirements, "row_wise": True}
+        _, _, trained, deployed = train(workspace, params, ["made"], id=f"step-{number}")
+        served.append((deployed.out()["uri"], trained))
+    assert deployed.raw["deployment"]["library_versions"]["rates"] == "3.0"
+    assert len({tuple(trained) for _, trained in served}) == 4
+    shutil.rmtree(workspace.root / "bundles")
+    deployments = LoadedDeployments()
+    for uri, trained in served * 2:
+        assert serve(deployments, uri, orders()) == pytest.approx(trained)
+
+
+@pytest.mark.parametrize(
+    ("body", "target", "inputs"),
+    [
+        ("rows[['amount', 'y']].assign(made=rows.amount * 2)", "y", ["amount"]),
+        ("rows.assign(made=rows.amount * 2, y=rows.y.astype(int) + 1)", "y", ["amount"]),
+        (
+            "rows.assign(made=rows.amount * 2, lost=rows.city.map({'Bonn': 1, 'Graz': 0, 'Bern': 0}).astype(int))",
+            "lost",
+            ["amount"],
+        ),
+        # No training row shows what the city is read for.
+        ("rows.assign(made=rows.amount.where(rows.city != 'Wien', 0))", "y", ["amount", "city"]),
+    ],
+)
+def test_requests_bring_every_column_that_the_code_reads_except_for_the_label(workspace, body, target, inputs):
+    params = {"code": f"def make(rows):\n    return {body}", "function": "make", "row_wise": True}
+    _, model, trained, deployed = train(workspace, params, ["made"], target=target)
+    assert inputs_of(deployed) == inputs
+    assert serve(LoadedDeployments(), deployed.out()["uri"], orders().select(inputs)) == pytest.approx(trained)
+    assert score(workspace, workspace.table(orders().select(inputs)), model) == pytest.approx(trained)
+
+
+@pytest.mark.parametrize(
+    ("body", "cause"),
+    [
+        ("rows.assign(made=rows.amount - rows.amount.mean())", 'another "made" alone'),
+        ("rows.assign(made=rows.amount).sort_values('id')", 'another "id" alone'),
+        ("rows.assign(made=rows.amount).head(100)", "returns 100 rows for 120"),
+        ("rows.assign(made=rows.amount + rows.y)", "reads the label column"),
+    ],
+)
+def test_the_serving_check_holds_back_a_step_that_is_not_what_it_claims(workspace, body, cause):
+    params = {"code": f"def make(rows):\n    return {body}", "function": "make", "row_wise": True}
+    version = train(workspace, params, ["made"], alias="champion")[3].raw["deployment"]
+    assert (version["serving_check"]["status"], version["alias"]) == ("mismatch", None)
+    (finding,) = version["serving_check"]["findings"]
+    assert finding["operator_id"] == "mine"
+    assert cause in finding["message"]
+
+
+def test_a_step_that_makes_no_claim_is_reported_like_other_unserved_steps(workspace):
+    deployed = train(workspace, {"code": RATIO}, ["ratio"])[3]
+    (finding,) = deployed.raw["deployment"]["serving_check"]["findings"]
+    assert (finding["effect"], finding["columns"], inputs_of(deployed)) == ("makes", ["ratio"], ["ratio"])
+    assert "Set row_wise: true" in finding["message"]
+
+
+def test_a_row_that_the_code_cannot_take_is_refused_with_its_line(workspace):
+    code = "def make(rows):\n    return rows.assign(made=[len(city) + 'BG'.index(city[0]) for city in rows.city])"
+    deployed = train(workspace, {"code": code, "function": "make", "row_wise": True}, ["made"])[3]
+    deployment = Deployment.load(deployed.out()["uri"])
+    with pytest.raises(InvalidInput, match=r"^<code>, line 2 .*ValueError"):
+        deployment.predict([{"city": "Wien"}])
+    with pytest.raises(InvalidParams, match=r"rows\[0\].city: expected string, got null"):
+        deployment.predict([{"city": None}])
+
+
+@pytest.mark.parametrize(("requirements", "jobs"), [([], 1), (["rates==2.0"], 2)])
+def test_cross_validation_fits_the_step_again_for_each_fold(workspace, wheels, requirements, jobs):
+    noise = pa.table({"city": [f"c{n}" for n in range(ROWS)], "y": np.random.default_rng(0).integers(0, 2, ROWS)})
+    params = {"code": CITY_RATES, "function": "CityRate", "target": "y", "requirements": requirements}
+    made = workspace.run(STEP, params, workspace.table(noise))
+    doubled = workspace.run(
+        STEP, {"code": "def run(i, p): return i[0].assign(rate=i[0].rate * 2)", "row_wise": True}, made.out()
+    )
+    validation = {"algorithm": "algo_local_model_2c_l", "x_cols": ["rate"], "y_col": "y", "folds": 2, "n_jobs": jobs}
+    assert workspace.run("algo_local_cross_validate", validation, doubled.out()).metrics["auc"] == pytest.approx(0.5)
+    leaky = workspace.run("algo_local_cross_validate", validation | {"refit_steps": False}, doubled.out())
+    assert leaky.metrics["auc"] == 1
+    assert leaky.raw["warnings"]
+
+
+def test_a_fit_can_be_wired_to_other_rows(workspace):
+    port = {"name": "transform", "type": "Transform"}
+    params = {"code": CITY_RATES, "function": "CityRate", "target": "y"}
+    params |= {"inputs": ["table", port | {"required": False}], "outputs": ["table", port]}
+    fitted = workspace.run(STEP, params, workspace.table(orders()))
+    applied = workspace.run(STEP, params, workspace.table(orders().slice(0, 2)), fitted.out(1))
+    assert applied.table() == fitted.table().slice(0, 2)
+
+
+def test_a_served_step_has_one_table_on_each_side(workspace):
+    table = workspace.table(orders())
+    with pytest.raises(InvalidParams, match="inputs: a step that is row-wise"):
+        workspace.run(STEP, {"code": RATIO, "row_wise": True, "inputs": ["a", "b"]}, table, table)
+
+
+def test_an_error_in_a_bundle_names_its_file_and_line(workspace):
+    bundle = store_bundle(workspace, {"main.py": "import helper", "helper.py": "\nraise KeyError('x')"})
+    with pytest.raises(OperatorError, match=r"^helper.py, line 2 \(`raise KeyError\('x'\)`\): KeyError"):
+        workspace.run(STEP, {"file": "main.py", "bundle": bundle})
