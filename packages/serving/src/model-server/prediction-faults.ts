@@ -12,6 +12,12 @@ export const rowsInvalid = (fields: readonly RowProblem[]): AppError =>
 
 export const serverStopped = (): AppError => new AppError('EXECUTOR_UNAVAILABLE', 'the worker is stopping')
 
+export const stillLoading = (): AppError =>
+  new AppError(
+    'EXECUTOR_UNAVAILABLE',
+    'the model is still loading, perhaps installing its requirements; try again shortly',
+  )
+
 /** What a Python process said about rows or a model that it could not serve. */
 export function faultOfChild(error: ErrorOfChild): AppError {
   if (error.code === 'TASK_INVALID_PARAMS' || error.code === 'TASK_INVALID_INPUT')

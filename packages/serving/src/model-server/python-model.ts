@@ -16,6 +16,8 @@ export class PythonModel {
   isTicking = false
   /** A process is asked for, or busy, to load the model. */
   isLoading = false
+  /** When a process began the load that is under way, in the time of `performance.now()`. */
+  loadStartedAtMs: number | null = null
   /** Processes in a row that ended while they loaded it. */
   deathsInLoad = 0
   /** What it took of the last process that loaded it; 0 before. */

@@ -6,7 +6,7 @@ import { tickMs } from './batch-policy.ts'
 import type { Batch, BatchQueueOptions, QueuedRequest } from './batch-queue.ts'
 import { isGone, IsolatedProcesses } from './isolated-processes.ts'
 import type { ServingMeter } from './metrics.ts'
-import { serverStopped } from './prediction-faults.ts'
+import { serverStopped, stillLoading } from './prediction-faults.ts'
 import { isProcessLost, readLoad, readPredictions } from './python-answers.ts'
 import { PythonModel } from './python-model.ts'
 import { ResidentModels, type ResidencyLimits } from './resident-models.ts'
@@ -83,10 +83,15 @@ export class PythonServing {
     return this.#options.limits.maxBatchRows
   }
 
-  /** Throws PREDICT_SHED. */
+  /** Throws PREDICT_SHED, or EXECUTOR_UNAVAILABLE during a long load. */
   add(deployment: LoadedDeployment, requests: readonly QueuedRequest[]): void {
     const model = this.#modelOf(deployment)
-    model.queue.add(requests, performance.now())
+    const nowMs = performance.now()
+    // A load that has already taken longer than a request may wait is unlikely to end in time.
+    const loadingMs = model.isIsolated ? nowMs - (model.loadStartedAtMs ?? nowMs) : 0
+    if (loadingMs > 0 && requests.some(({ deadlineAtMs }) => deadlineAtMs - nowMs < loadingMs))
+      throw stillLoading()
+    model.queue.add(requests, nowMs)
     this.#withPool(model)
   }
 
@@ -251,6 +256,7 @@ export class PythonServing {
     const unload = this.#residents.get(child)?.evict(this.#isHeld, { bytes: model.bytes }) ?? []
     this.#onEvicted(unload)
     const startedAtMs = performance.now()
+    model.loadStartedAtMs = startedAtMs
     const request = { type: 'load', model_uri: model.uri, unload, warm_up: model.warmUp } as const
     const patienceMs = model.isIsolated ? isolatedLoadTimeoutMs : loadTimeoutMs
     this.#run(child, request, patienceMs, (end) => this.#onLoaded(model, child, end, startedAtMs))
@@ -261,6 +267,7 @@ export class PythonServing {
     const ended = readLoad(end)
     const nowMs = performance.now()
     model.isLoading = false
+    model.loadStartedAtMs = null
     if (ended.kind === 'answer') {
       const { bytes, timings } = ended.answer
       model.bytes = bytes

@@ -49,3 +49,11 @@ test('the least recently used version without traffic gives up its process', asy
   for (let version = 0; version < 7; version++) pids.push(await pidOf(server, `file:///own/${version}`))
   await expect.poll(() => pids.map(isAlive)).toEqual([true, false, true, true, true, true, true])
 })
+
+test('during a long load, requests are refused with the reason instead of timing out', async () => {
+  const server = anIsolatingServer()
+  const failure = () => ask(server, 'file:///own/endless', undefined, 50).catch((error: unknown) => error)
+  await expect
+    .poll(failure, { timeout: 60_000 })
+    .toMatchObject({ code: 'EXECUTOR_UNAVAILABLE', message: expect.stringContaining('still loading') })
+})
