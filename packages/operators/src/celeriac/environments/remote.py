@@ -63,14 +63,14 @@ class Remote:
     def _exchange(self, method: str, arguments: tuple[Any, ...]) -> Any:
         sys.stdout.flush()  # The host writes to the same log.
         try:
-            callbacks = self._send((method, arguments, limits.memory_left()))
+            callbacks = messages.send(self._stream, (method, arguments, limits.memory_left()))
             while (answer := messages.receive(self._stream))[0] == "callback":
                 index, given = answer[1]
                 try:
                     reply = ("result", callbacks[index](*given))
                 except OperatorError as error:
                     reply = ("error", messages.make_portable(error))
-                self._send(reply)
+                messages.send(self._stream, reply)
         except ConnectionError:
             raise ProcessDied(f"the process that ran the code {_describe_end(self.close())}") from None
         except BaseException:  # A cancel or a time limit. The host may be in the middle of anything.
@@ -82,12 +82,6 @@ class Remote:
         if isinstance(value, MemoryError):
             self.close()
         raise value
-
-    def _send(self, message: Any) -> list[messages.Callback]:
-        # A host that ran out of memory while reading has left its error behind.
-        with contextlib.suppress(BrokenPipeError):
-            return messages.send(self._stream, message)
-        return []
 
 
 def close_remotes() -> None:

@@ -93,7 +93,8 @@ class WarmParent:
             if not reaped:
                 continue
             lifeline, scratch = self._hosts.pop(pid)
-            descendants.end_all(keep=self._hosts.keys())
+            if self._hosts or descendants.has_any():  # The search for descendants takes milliseconds.
+                descendants.end_all(keep=self._hosts.keys())
             shutil.rmtree(scratch, ignore_errors=True)
             with contextlib.suppress(KeyError):
                 self._selector.unregister(lifeline)
