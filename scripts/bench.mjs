@@ -19,6 +19,7 @@ const programs = [
   'responsiveness',
   'console',
   'training',
+  'steps',
 ]
 const [name = '', ...args] = process.argv.slice(2)
 if (!programs.includes(name)) fail(`there is no benchmark "${name}"; there are ${programs.join(', ')}`)
@@ -30,7 +31,7 @@ ensurePackages()
 build()
 const python = await ensurePython({ root, log: console.error })
 const { ensureServices } = await import('./services.mjs')
-const isEmbedded = name === 'console' || name === 'training'
+const isEmbedded = ['console', 'training', 'steps'].includes(name)
 const services = isEmbedded ? {} : await ensureServices()
 // Celery leaves exchanges and queues behind under names of its own: they go with the virtual host.
 const vhost = name === 'engine' || isEmbedded ? null : openVhost(services.TEST_AMQP_URL, 'bench')

@@ -1,0 +1,107 @@
+/**
+ * The benchmark of Python steps: `npm run bench:steps [-- options]`. The embedded platform runs chains of operators that
+ * pass a table of 1,000 rows on. One JSON line has the milliseconds that a step adds to a built-in operator, beside
+ * `uv run --with`, which starts a Python process in a cached environment for each step.
+ *
+ *   --steps 40    in a chain
+ *   --rounds 5    after one that builds the environment and is not counted
+ */
+import { execFileSync } from 'node:child_process'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { loadavg, tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { parseArgs } from 'node:util'
+import { z } from 'zod'
+import { withStandalone, type Standalone } from './standalone.ts'
+
+const { values } = parseArgs({
+  options: { steps: { type: 'string', default: '40' }, rounds: { type: 'string', default: '5' } },
+})
+const steps = z.coerce.number().int().min(1).parse(values.steps)
+const rounds = z.coerce.number().int().min(1).parse(values.rounds)
+
+const requirement = 'holidays==0.60'
+const body = 'def run(inputs, params):\n    return inputs[0].assign(next=inputs[0].x + 1)\n'
+const inEnvironment = { code: `import holidays\n${body}`, requirements: [requirement] }
+const operators = {
+  builtin: { algo_name: 'algo_local_select_columns', params: { include: ['x', 'y'] } },
+  plain: { algo_name: 'algo_local_python', params: { code: body } },
+  environment: { algo_name: 'algo_local_python', params: inEnvironment },
+  row_wise: { algo_name: 'algo_local_python', params: { ...inEnvironment, row_wise: true } },
+}
+const peerCode = `
+import sys, holidays, pandas as pd
+rows = pd.read_csv(sys.argv[1])
+rows.assign(next=rows.x + 1).to_parquet(sys.argv[2])
+`
+const csv = ['x,y', ...Array.from({ length: 1_000 }, (_, row) => `${row},${row % 7}`)].join('\n')
+
+const runSchema = z.object({
+  id: z.string(),
+  state: z.string(),
+  finished_at: z.string().nullable(),
+  operators: z.array(z.object({ id: z.string(), finished_at: z.string().nullable(), error: z.unknown() })),
+})
+
+const median = (samples: readonly number[]): number =>
+  Number(samples.toSorted((a, b) => a - b)[Math.floor(samples.length / 2)]?.toFixed(1))
+
+/** Milliseconds per operator of the chain, from the end of the read to the end of the run. */
+async function timeChain({ get, post }: Standalone, operator: object): Promise<number> {
+  const ids = Array.from({ length: steps }, (_, index) => `step${index}`)
+  const dag = {
+    operator_rels: Object.fromEntries(ids.map((id, index) => [ids[index - 1] ?? 'read', [id]])),
+    operator_details: {
+      read: { algo_name: 'algo_local_read_file', params: { data_id: 1 } },
+      ...Object.fromEntries(ids.map((id) => [id, operator])),
+    },
+  }
+  const { id } = z.object({ id: z.string() }).parse(await post('/api/v1/runs', JSON.stringify({ dag })))
+  for (;;) {
+    await sleep(500)
+    const run = runSchema.parse(await get(`/api/v1/runs/${id}`))
+    if (run.finished_at === null) continue
+    if (run.state !== 'succeeded') throw new Error(`the run failed: ${JSON.stringify(run.operators)}`)
+    const readAt = run.operators.find((each) => each.id === 'read')?.finished_at ?? ''
+    return (Date.parse(run.finished_at) - Date.parse(readAt)) / steps
+  }
+}
+
+function timePeer(directory: string): number {
+  const python = process.env['CELERIAC_PYTHON'] ?? 'python3'
+  const uv = ['-m', 'uv', 'run', '--quiet', '--no-project', '--python', python, '--with', requirement]
+  const script = ['python', '-c', peerCode, join(directory, 'in.csv'), join(directory, 'out.parquet')]
+  const startedAtMs = performance.now()
+  execFileSync(python, [...uv, ...script], { env: { ...process.env, UV_COMPILE_BYTECODE: '1' } })
+  return performance.now() - startedAtMs
+}
+
+async function measure(platform: Standalone, directory: string): Promise<Record<string, number>> {
+  await platform.post('/api/v1/datasets?id=1&name=bench', csv, 'text/csv')
+  const samples: Record<string, number[]> = {}
+  for (let round = 0; round <= rounds; round += 1) {
+    console.error(round === 0 ? 'building the environments' : `round ${round}`)
+    const builtin = await timeChain(platform, operators.builtin)
+    const figures = {
+      builtin_ms: builtin,
+      plain_adds_ms: (await timeChain(platform, operators.plain)) - builtin,
+      environment_adds_ms: (await timeChain(platform, operators.environment)) - builtin,
+      row_wise_adds_ms: (await timeChain(platform, operators.row_wise)) - builtin,
+      uv_run_ms: timePeer(directory),
+    }
+    if (round > 0) for (const [name, ms] of Object.entries(figures)) (samples[name] ??= []).push(ms)
+  }
+  return Object.fromEntries(Object.entries(samples).map(([name, each]) => [name, median(each)]))
+}
+
+const directory = mkdtempSync(join(tmpdir(), 'celeriac-bench-'))
+process.env['CELERIAC_ENVIRONMENTS_DIR'] = join(directory, 'environments')
+process.env['UV_CACHE_DIR'] = join(directory, 'downloads')
+try {
+  writeFileSync(join(directory, 'in.csv'), csv)
+  const figures = await withStandalone((platform) => measure(platform, directory))
+  console.log(JSON.stringify({ bench: 'steps', steps, rounds, requirement, ...figures, load: loadavg()[0] }))
+} finally {
+  rmSync(directory, { recursive: true, force: true })
+}
