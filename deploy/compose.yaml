@@ -72,6 +72,8 @@ services:
       CELERIAC_CONCURRENCY: ${CELERIAC_CONCURRENCY:-4}
       CELERIAC_DRAIN_TIMEOUT_S: ${CELERIAC_DRAIN_TIMEOUT_S:-60}
       CELERIAC_CONNECTIONS: ${CELERIAC_CONNECTIONS:-}
+      CELERIAC_READ_ROOTS: ${CELERIAC_READ_ROOTS:-}
+      CELERIAC_WRITE_ROOTS: ${CELERIAC_WRITE_ROOTS:-}
     volumes: ['data:/var/lib/celeriac']
     networks: [services] # no way out; operators that read from elsewhere need `entrance` too
     stop_grace_period: 90s # above the drain timeout, or Docker kills what is draining

@@ -83,6 +83,7 @@ export const tiers = {
     'celery-worker.interop.ts',
     'connections.e2e.ts',
     'failures.e2e.ts',
+    'files.e2e.ts',
     'inference.interop.ts',
     'malformed-messages.e2e.ts',
     'plain-tasks.e2e.ts',

@@ -47,6 +47,8 @@ export interface TaskResult {
   readonly warnings?: readonly { readonly code: string; readonly message: string }[]
   /** Present when the operator deployed a model: registered in the same transaction as the success. */
   readonly deployment?: JsonObject
+  /** Present when the operator wrote a data set. A trigger registers it in the same transaction as the success. */
+  readonly written_dataset?: JsonObject
   /** Present when the operator chose to be skipped. */
   readonly skipped?: string
   /** Present when the operator uses the cache, or a partial run did not run it. */

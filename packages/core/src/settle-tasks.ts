@@ -22,8 +22,8 @@ export function takenTask(
     changes: [...((isTaken ? earlier.changes : undefined) ?? []), ...changes],
   } as const
   if (result === null) return { ordinal, state, attempt: 0, result: { reuse, ...nothing } }
-  // The model version belongs to the run that deployed it.
-  const { deployment: _registered, ...kept } = result
+  // A model version or a data set belongs to the run that registered it.
+  const { deployment: _deployed, written_dataset: _written, ...kept } = result
   return { ordinal, state, attempt: 1, result: { ...kept, reuse } }
 }
 

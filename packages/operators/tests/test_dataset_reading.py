@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import gzip
 import json
 from pathlib import Path
 from typing import Any
@@ -68,9 +67,9 @@ def test_a_row_may_be_longer_than_a_block(workspace: Workspace) -> None:
     assert read(workspace, uploaded(workspace, f"a,b\ny,1\n{long},2\n", "si")).columns()["a"] == ["y", long]
 
 
-def test_a_packed_file_that_was_not_uploaded_is_named(workspace: Workspace) -> None:
-    uri = workspace.datasets[workspace.dataset("a.gz", gzip.compress(b"a\n1\n"))]["uri"]
-    with pytest.raises(InvalidInput, match="packed with gzip"):
+def test_an_archive_that_was_not_uploaded_is_named(workspace: Workspace) -> None:
+    uri = workspace.datasets[workspace.dataset("a.zip", b"PK\x03\x04")]["uri"]
+    with pytest.raises(InvalidInput, match="a zip archive"):
         workspace.run("algo_local_read_file", {"uri": uri})
 
 

@@ -12,6 +12,7 @@ import {
 import { z } from 'zod'
 import { decodePythonJson, encodeJson, jsonObject, parseWith } from './json-body.ts'
 import { celeryStates, returnedState } from './names.ts'
+import { datasetColumnTypes } from '../http/datasets.ts'
 import { operatorWarningSchema } from '../operator-warning.ts'
 import { reuseSchema } from '../reuse.ts'
 import { heldCopySchema } from './placement.ts'
@@ -36,6 +37,22 @@ const artifactSchema = z.object({
   held: heldCopySchema.optional(),
 })
 
+/** Strict, because a value that the database refuses would fail the engine's whole batch. */
+const writtenDatasetSchema = z.object({
+  id: z.int32().positive(),
+  name: z.string().min(1).max(400).nullable(),
+  uri: z
+    .string()
+    .max(2_000)
+    .regex(/\/datasets\/[0-9a-f]{64}\/data\.parquet$/),
+  sha256: z.string().regex(/^[0-9a-f]{64}$/),
+  bytes: z.int().nonnegative(),
+  rows: z.int().nonnegative(),
+  columns: z.array(
+    z.object({ name: z.string(), type: z.enum(datasetColumnTypes), nulls: z.int().nonnegative() }),
+  ),
+})
+
 /** An operator returns this, and it is also the `result` of its SUCCESS message. */
 export const taskResultSchema = z.object({
   outputs: z.record(z.string().regex(/^\d+$/), artifactSchema).default({}),
@@ -45,6 +62,7 @@ export const taskResultSchema = z.object({
   reuse: reuseSchema.optional().catch(undefined),
   warnings: z.array(operatorWarningSchema).optional().catch(undefined),
   deployment: jsonObject.optional(),
+  written_dataset: writtenDatasetSchema.optional(),
   skipped: z.string().optional(),
 })
 

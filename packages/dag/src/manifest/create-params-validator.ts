@@ -35,6 +35,7 @@ export function createParamsValidator(
     ),
   )
   const flags = specs.flatMap(([name, spec]) => (spec['x-ui'] === true ? [name] : []))
+  const omitted = specs.flatMap(([name, spec]) => (spec['x-omit-default'] === true ? [name] : []))
   const connections = specs.flatMap(([name, spec]) => (spec['x-connection'] === true ? [name] : []))
   const apply: ParamsValidator['apply'] = (given) => {
     const params: Record<string, JsonValue> = { ...defaults, ...given }
@@ -42,6 +43,8 @@ export function createParamsValidator(
     const violations = connections.flatMap((name) => checkConnectionName(name, params[name]))
     if (violations.length > 0) return { violations, params: {} }
     for (const flag of flags) delete params[flag]
+    // Workers of the previous release refuse a parameter that they do not know.
+    for (const name of omitted) if (params[name] === defaults[name]) delete params[name]
     return { violations: [], params }
   }
   const validator = { defaults, apply }

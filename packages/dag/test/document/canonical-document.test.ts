@@ -60,6 +60,15 @@ describe('the canonical document', () => {
     expect(params).not.toHaveProperty('senior')
   })
 
+  test('leaves out the defaults of parameters that older workers do not know', () => {
+    const { params } = parsed(source).plan.operators.find(
+      ({ algoName }) => algoName === 'algo_local_read_file',
+    )!
+    expect(params).toHaveProperty('format')
+    expect(params).not.toHaveProperty('connection')
+    expect(params).not.toHaveProperty('http_timeout')
+  })
+
   test('reads data set 40', () => {
     expect(datasetUsesOf(parsed(source).plan, catalog)).toEqual([
       { operatorId: 'algo_local_read_file_45_1517360824080', param: 'data_id', datasetId: 40 },

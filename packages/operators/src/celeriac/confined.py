@@ -137,7 +137,7 @@ def can_hide(directory: Path) -> bool:
 
 
 def main() -> None:
-    named = os.environ.pop(DIRECTORY_VARIABLE, "")
+    named = os.environ.get(DIRECTORY_VARIABLE, "")
     if named and sys.platform == "linux":
         directory = Path(named).resolve()
         if is_own(directory) and can_hide(directory):

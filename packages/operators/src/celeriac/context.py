@@ -313,6 +313,10 @@ class Context:
         """Asks the scheduler to register a model version."""
         self._result["deployment"] = description
 
+    def register_dataset(self, description: dict[str, Any]) -> None:
+        """Asks the scheduler to register a stored file as a data set."""
+        self._result["written_dataset"] = description
+
     def progress(self, current: float, total: float, message: str = "", *, at_once: bool = False) -> None:
         """Reports progress; at most ten reports a second are sent, the first and the last always.
 

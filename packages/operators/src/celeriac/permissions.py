@@ -1,13 +1,19 @@
-"""What the administrator lets documents read and run. The worker's environment says it, never the task's parameters."""
+"""What the administrator lets documents read, write and run. The worker's environment says it, never a task."""
 
 from __future__ import annotations
 
 import os
 import re
+import sys
 from collections.abc import Sequence
+from pathlib import Path
 
 from .artifacts import references, uris
 from .context import Context
+
+# Ends the name of the default data directory, and of the folders in which `write_file` keeps its receipts.
+PRIVATE_SUFFIX = ".celeriac"
+OWN_DIRECTORIES = ("CELERIAC_DATA_DIR", "CELERIAC_CONFINED_DATA_DIR", "CELERIAC_ALGORITHMS_DIR", "CELERIAC_CODE_ROOTS")
 
 
 def readable(ctx: Context, uri: str) -> str:
@@ -15,6 +21,34 @@ def readable(ctx: Context, uri: str) -> str:
     roots = [*filter(None, [ctx.artifact_root]), *_listed("CELERIAC_READ_ROOTS")]
     uri = references.resolve(uri, ctx.artifact_root)
     return _below(ctx, "uri", uri, roots, "the artifact root or a directory listed in CELERIAC_READ_ROOTS")
+
+
+def writable(ctx: Context, uri: str) -> str:
+    """As `readable`, for a place to write. Celeriac's own data and code are refused even below a listed root."""
+    roots = _listed("CELERIAC_WRITE_ROOTS")
+    if not uris.is_local(uri):
+        raise ctx.invalid("path", "must be an absolute path or a file:// URI")
+    if not roots:
+        advice = "an administrator allows it by listing directories in CELERIAC_WRITE_ROOTS on the workers"
+        raise ctx.invalid("path", f"documents may not write files here; {advice}")
+    if relative := [root for root in roots if uris.is_local(root) and not root.startswith(("/", "file:///"))]:
+        raise ctx.invalid("path", f"CELERIAC_WRITE_ROOTS must list absolute paths, not {relative[0]}")
+    target = _below(ctx, "path", uri, roots, f"a directory listed in CELERIAC_WRITE_ROOTS ({', '.join(roots)})")
+    path = uris.to_path(target)
+    # The draft is written beside the target, so that place must be allowed too.
+    if not any(path.parent.is_relative_to(root) for root in _resolve_local(roots)):
+        raise ctx.invalid("path", f"{uri} is itself listed in CELERIAC_WRITE_ROOTS; name a file or folder inside it")
+    own = [root for variable in OWN_DIRECTORIES for root in _listed(variable)]
+    own += [str(Path(__file__).parent), *([sys.prefix] if sys.prefix != sys.base_prefix else [])]
+    if ctx.artifact_root:  # Each folder of the store may be a link to another disk.
+        own += [uris.join(ctx.artifact_root, name) for name in ("", "runs", "datasets", "cache", "bundles")]
+    if any(path.is_relative_to(root) for root in _resolve_local(own)) or any(
+        place.name.endswith(PRIVATE_SUFFIX) or os.path.lexists(place / "pglite") for place in (path, *path.parents)
+    ):
+        raise ctx.invalid(
+            "path", f"{uri} is among Celeriac's own data or code; to keep a table there, use write_dataset"
+        )
+    return target
 
 
 def runnable(ctx: Context, uri: str) -> str:
@@ -35,6 +69,11 @@ def require_language(ctx: Context, param: str, language: str) -> None:
 def _listed(variable: str) -> list[str]:
     """The colon of `s3://` separates nothing."""
     return [root for root in re.split(re.escape(os.pathsep) + "(?!//)", os.environ.get(variable, "")) if root]
+
+
+def _resolve_local(places: Sequence[str]) -> list[Path]:
+    local = [place for place in places if uris.is_local(place)]
+    return [(uris.to_path(place) if place.startswith("file://") else Path(place)).resolve() for place in local]
 
 
 def _below(ctx: Context, param: str, uri: str, roots: Sequence[str], places: str) -> str:

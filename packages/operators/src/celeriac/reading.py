@@ -76,7 +76,7 @@ def read_csv(content: bytes, options: CsvOptions) -> pa.Table:
     delimiter = options.delimiter or sniff_delimiter(head, options.quote)
     if not content.endswith(b"\n"):
         content += b"\n"  # Else Arrow refuses a lone header, and may take an empty last cell for a quoted one.
-    file = _CsvFile(content, delimiter, options)
+    file = CsvFile(content, delimiter, options)
     names = header_names(head, delimiter, options)
     table = file.read(len(names), blank_lines(head))
     if options.limit is not None:
@@ -158,11 +158,12 @@ def check_names(names: list[str], options: CsvOptions) -> None:
         raise InvalidParams(f'types: the file has no column "{unknown[0]}"')
 
 
-class _CsvFile:
-    """A CSV file in UTF-8 with a known delimiter."""
+class CsvFile:
+    """A CSV file in UTF-8 with a known delimiter, or the block of one that follows `lines_before` lines."""
 
-    def __init__(self, content: bytes, delimiter: str, options: CsvOptions) -> None:
+    def __init__(self, content: bytes, delimiter: str, options: CsvOptions, lines_before: int = 0) -> None:
         self._content, self._delimiter, self._options = content, delimiter, options
+        self._lines_before = lines_before
 
     def read(self, width: int, skipped: int) -> pa.Table:
         """All cells as text, `width` columns named f0, f1, …; missing where a cell equals a token."""
@@ -219,11 +220,11 @@ class _CsvFile:
                 break
             index += bool(fields)  # blank lines are no records
             start = reader.line_num + 1
-        return start
+        return self._lines_before + start
 
 
 def _typed(
-    name: str, column: pa.ChunkedArray, declared: str | None, options: CsvOptions, file: _CsvFile
+    name: str, column: pa.ChunkedArray, declared: str | None, options: CsvOptions, file: CsvFile
 ) -> pa.ChunkedArray:
     if declared is None and options.infer_rows is None:
         return infer(column, options.null_tokens)[1]

@@ -79,5 +79,6 @@ export const environmentNames = [
   'CELERIAC_TIME_LIMIT',
   'CELERIAC_TRUST_PROXY',
   'CELERIAC_WORKER_NAME',
+  'CELERIAC_WRITE_ROOTS',
   'CELERIAC_ZONE',
 ] as const

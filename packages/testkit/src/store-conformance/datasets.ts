@@ -1,7 +1,15 @@
 import { randomUUID } from 'node:crypto'
 import { expect, test } from 'vitest'
 import type { DatasetRecord } from '@celeriac/core'
-import { aRun, type StoreUnderTest } from './store-fixture.ts'
+import {
+  aRun,
+  pendingTask,
+  readyTask,
+  runningTask,
+  type StoreUnderTest,
+  succeededTask,
+  writeTasks,
+} from './store-fixture.ts'
 
 type NewDataset = Omit<DatasetRecord, 'id' | 'createdAt'> & { readonly replace: boolean }
 
@@ -93,6 +101,30 @@ export function exerciseDatasets(use: () => StoreUnderTest): void {
   test('replace also creates', async () => {
     const { store } = use()
     expect(await store.createDataset({ ...aDataset({ replace: true }), id: 45 })).toMatchObject({ id: 45 })
+  })
+
+  test('a written data set is registered with the success of its attempt, and only once', async () => {
+    const { store } = use()
+    const run = await aRun(store)
+    const { id, name } = await store.createDataset(aDataset())
+    const columns = [{ name: 'n', type: 'integer', nulls: 0 }]
+    const file = {
+      id,
+      uri: 'file:///datasets/cd/data.parquet',
+      sha256: 'cd'.repeat(32),
+      bytes: 9,
+      rows: 2,
+      columns,
+    }
+    const result = { outputs: {}, metrics: {}, compat: [], written_dataset: { ...file, name: null } }
+    const done = { ...succeededTask(runningTask(readyTask(0))), result }
+    await writeTasks(store, run, pendingTask(0), [done])
+    expect(await store.findDatasets([id])).toEqual([
+      { ...file, name, format: 'parquet', rename: {}, reading: null, createdAt: expect.any(Number) },
+    ])
+    await store.deleteDataset(id)
+    expect(await writeTasks(store, run, done, [done])).toEqual({ kind: 'committed' })
+    expect(await store.findDatasets([id])).toEqual([])
   })
 
   test('without an id the next free one is given, past those that were pinned', async () => {

@@ -81,6 +81,8 @@ const rules = new Map<string, ColumnRule>([
   ['split_data', keepColumns],
   ['filter', keepColumns],
   ['pass_through', keepColumns],
+  ['write_file', keepColumns],
+  ['write_dataset', keepColumns],
   ['fill_missing', fill],
   ['standardize', transform],
   ['label_encode', transform],

@@ -1,7 +1,8 @@
-"""Reads a data set or a file into a table."""
+"""Reads a data set, files or an HTTP download into a table."""
 
 from __future__ import annotations
 
+from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 
@@ -10,9 +11,13 @@ import pyarrow as pa
 from ..artifacts import storage
 from ..artifacts.columns import normalised, require
 from ..artifacts.tables import open_parquet, read_parquet
+from ..connections import find_connection
 from ..context import Context
 from ..dataset_reading import as_uploaded, read_decided, reading_fact
 from ..errors import ArtifactNotFound, InputFileMissing, InvalidInput, InvalidParams, did_you_mean
+from ..files.file_set import FileSet
+from ..files.listing import find_files
+from ..files.table_output import store_files
 from ..permissions import readable
 from ..reading import CsvOptions, read_csv
 from ..stray_text import warn_of_stray_text
@@ -22,8 +27,38 @@ UPLOAD_ONLY = {b"\x1f\x8b": "packed with gzip", b"PK\x03\x04": "a zip archive or
 
 
 def run(ctx: Context) -> None:
+    rows, columns = read_files(ctx) if ctx.params["data_id"] is None else read_dataset(ctx)
+    ctx.metric("rows", rows)
+    ctx.metric("columns", columns)
+    ctx.progress(1, 1, f"{rows} rows, {columns} columns")
+
+
+def read_files(ctx: Context) -> tuple[int, int]:
+    options = csv_options(ctx, ctx.params["rename"] or {})
+    with ExitStack() as stack:
+        if ctx.params["connection"] is None:
+            source = readable(ctx, ctx.params["uri"])
+            ctx.progress(0, 1, "looking for files")
+            folder, found = find_files(ctx, source)
+        else:
+            from ..files.http_download import download
+
+            connection = find_connection(ctx, "connection", ["http"])
+            source = f"{connection.name}:{connection.redact(ctx.params['uri'])}"
+            folder, found = None, [stack.enter_context(download(ctx, connection, ctx.params["uri"]))]
+        files = FileSet(ctx, folder, found, options)
+        if folder is not None:
+            ctx.metric("files", len(files.readers))
+        return store_files(ctx, files, options, source), len(files.schema)
+
+
+def read_dataset(ctx: Context) -> tuple[int, int]:
     uri, declared, rename = locate(ctx)
     ctx.progress(0, 1, "reading")
+    if ctx.params["connection"] is not None:
+        raise ctx.invalid("connection", "needs a path, not a data set")
+    if ctx.params["format"] == "jsonl":
+        raise ctx.invalid("format", "a data set is stored as CSV or Parquet, whatever was uploaded; leave format out")
     kind = file_format(ctx, uri, declared, read_content(uri, len(PARQUET_MAGIC)))
     rename = {**rename, **(ctx.params["rename"] or {})}
     facts: dict[str, Any] = {"source": {"uri": uri, "format": kind}}
@@ -41,9 +76,7 @@ def run(ctx: Context) -> None:
         table = table.select(columns)
     warn_of_stray_text(ctx, table)
     ctx.write_table(0, table, facts=facts)
-    ctx.metric("rows", table.num_rows)
-    ctx.metric("columns", table.num_columns)
-    ctx.progress(1, 1, f"{table.num_rows} rows, {table.num_columns} columns")
+    return table.num_rows, table.num_columns
 
 
 def locate(ctx: Context) -> tuple[str, str, dict[str, str]]:

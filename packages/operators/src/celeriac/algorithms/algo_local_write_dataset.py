@@ -1,0 +1,71 @@
+"""Stores a table where uploads are stored, and asks the scheduler to register it as a data set."""
+
+from __future__ import annotations
+
+import secrets
+from typing import Any
+
+import pyarrow as pa
+
+from ..artifacts import storage, strict_json, uris
+from ..artifacts.tables import TableArtifact
+from ..context import Context
+from ..errors import InvalidInput, OperatorError
+from ..files.batches import iterate_table
+from ..files.publishing import hash_file
+from ..files.writers import FileFormat, write_one_file
+
+MESSAGE_BYTES = 60 * 1024
+COLUMN_TYPES = {
+    "boolean": pa.types.is_boolean,
+    "integer": pa.types.is_integer,
+    "number": lambda kind: pa.types.is_floating(kind) or pa.types.is_decimal(kind),
+    "date": pa.types.is_date,
+    "datetime": pa.types.is_timestamp,
+}
+
+
+def run(ctx: Context) -> None:
+    table, number = ctx.table(0), int(ctx.params["id"])
+    if ctx.artifact_root is None:
+        raise OperatorError("the task names no artifact store")
+    columns = describe_columns(table)
+    # Housekeeping deletes a folder of this name if the process dies.
+    incoming = uris.join(ctx.artifact_root, "datasets", f".incoming-{secrets.token_hex(16)}")
+    draft = uris.join(incoming, "data")
+    try:
+        # The attempt's name makes the file unique. A file that an older data set shares could be deleted with that
+        # data set before the scheduler has registered this one.
+        attempt = f"{ctx.run_id}/{ctx.operator_id}/{ctx.attempt}"
+        write_one_file(ctx, draft, FileFormat("parquet"), {"celeriac.written_by": attempt})
+        sha256 = hash_file(draft)
+        uri = uris.join(ctx.artifact_root, "datasets", sha256, "data.parquet")
+        storage.move(draft, uri)
+        storage.flush(uris.parent(uri))
+    finally:
+        storage.remove_tree(incoming)
+    store, key = storage.locate(uri)
+    facts = {"uri": uri, "sha256": sha256, "bytes": store.head(key), "rows": table.rows, "columns": columns}
+    ctx.register_dataset({"id": number, "name": ctx.params["name"], **facts})
+    ctx.pass_on(0, ctx.reference(0), table.rows)
+    ctx.metric("rows", table.rows)
+    ctx.progress(1, 1, f"{table.rows:,} rows in data set {number}")
+
+
+def describe_columns(table: TableArtifact) -> list[dict[str, Any]]:
+    """As an upload describes a Parquet file."""
+    columns = []
+    for field in table.schema:
+        kind = field.type.value_type if pa.types.is_dictionary(field.type) else field.type
+        if pa.types.is_nested(kind):
+            raise InvalidInput(f'column "{field.name}" is nested ({kind}), and a data set needs plain columns')
+        name = next((name for name, fits in COLUMN_TYPES.items() if fits(kind)), "string")
+        columns.append({"name": field.name, "type": name, "nulls": 0})
+    for part in iterate_table(table):
+        for column, values in zip(columns, part.columns, strict=True):
+            column["nulls"] += values.null_count
+    if not columns or len(strict_json.dumps(columns)) > MESSAGE_BYTES:
+        raise InvalidInput(
+            f"write_dataset cannot register {len(columns):,} columns; use write_file and upload the file"
+        )
+    return columns

@@ -1,0 +1,89 @@
+"""Writes a table to a file or a folder."""
+
+from __future__ import annotations
+
+import errno
+
+import pyarrow as pa
+import pyarrow.compute as pc
+
+from ..artifacts import uris
+from ..artifacts.columns import is_text, require
+from ..context import Context
+from ..files import file_system
+from ..files.batches import iterate_table
+from ..files.column_types import TextSurvey
+from ..files.formats import SUFFIXES, find_suffix
+from ..files.publishing import publish
+from ..files.text_rows import FORMULA, require_plain_columns
+from ..files.writers import FileFormat, write_folder, write_one_file
+from ..permissions import writable
+from ..reading import NULL_TOKENS
+
+# Another attempt would meet these again.
+PERMANENT = (errno.EACCES, errno.EPERM, errno.EROFS, errno.ENAMETOOLONG, errno.ENOTDIR, errno.EEXIST, errno.EXDEV)
+
+
+def run(ctx: Context) -> None:
+    table, keys = ctx.table(0), ctx.params["partition_by"] or []
+    target = writable(ctx, ctx.params["path"])
+    is_folder = bool(keys) or ctx.params["path"].endswith("/")
+    form = choose_format(ctx, target, is_folder)
+    require(table.schema.empty_table(), keys)
+    stored = pa.schema([field for field in table.schema if field.name not in keys])
+    if not stored.names:
+        raise ctx.invalid("partition_by", "must leave at least one column for the files")
+    if form.kind != "parquet":
+        require_plain_columns(stored)
+    try:
+        check_kind(ctx, target, is_folder)
+        with publish(target, ctx.outputs.attempt_id or ctx.outputs.prefix) as draft:
+            if is_folder:
+                ctx.metric("files", write_folder(ctx, draft, form, keys))
+            else:
+                write_one_file(ctx, draft, form)
+            if form.kind == "csv":
+                warn_of_misread_text(ctx, stored)
+    except OSError as problem:
+        if problem.errno not in PERMANENT:
+            raise
+        raise ctx.invalid("path", f"the worker cannot write {uris.to_path(target)}: {problem.strerror}") from problem
+    ctx.pass_on(0, ctx.reference(0), table.rows)
+    ctx.metric("rows", table.rows)
+    ctx.progress(1, 1, f"{table.rows:,} rows in {uris.to_path(target)}")
+
+
+def choose_format(ctx: Context, target: str, is_folder: bool) -> FileFormat:
+    kind, suffix, is_packed = ctx.params["format"], find_suffix(target), target.lower().endswith(".gz")
+    if kind == "auto":
+        kind = SUFFIXES.get(suffix) or ("parquet" if is_folder else None)
+    if kind is None:
+        raise ctx.invalid("path", "must end in .csv, .tsv, .parquet or .jsonl, or in / for a folder; or set format")
+    if is_packed and (is_folder or kind == "parquet"):
+        raise ctx.invalid("path", "only a single CSV or JSON lines file can end in .gz")
+    return FileFormat(kind, "\t" if suffix == ".tsv" and not is_folder else ",", is_packed)
+
+
+def check_kind(ctx: Context, target: str, is_folder: bool) -> None:
+    found = file_system.describe(target)
+    if found is not None and (found.kind == "folder") != is_folder:
+        problem = "is a file, not a folder" if is_folder else "is a folder; end the path with / to replace it"
+        raise ctx.invalid("path", f"{uris.to_path(target)} {problem}")
+
+
+def warn_of_misread_text(ctx: Context, schema: pa.Schema) -> None:
+    """Exact CSV cannot mark text as text, so say where a spreadsheet or `read_file` would take it for more."""
+    surveys = {field.name: TextSurvey(NULL_TOKENS) for field in schema if is_text(field.type)}
+    formulas = set(pc.filter(schema.names, pc.match_substring_regex(schema.names, FORMULA)).to_pylist())
+    for part in iterate_table(ctx.table(0), list(surveys)) if surveys else ():
+        for name, survey in surveys.items():
+            cells = pc.cast(part.column(name), pa.string())
+            survey.add(cells)
+            if name not in formulas and pc.any(pc.match_substring_regex(cells, FORMULA)).as_py():
+                formulas.add(name)
+    if names := ", ".join(f'"{name}"' for name in schema.names if name in formulas):
+        advice = "If people open this file, set format: spreadsheet."
+        ctx.warn("formula_text", f"{advice} A spreadsheet would run text in these columns as a formula: {names}.")
+    if names := ", ".join(f'"{name}"' for name, survey in surveys.items() if not is_text(survey.column().type)):
+        advice = "Read them with types, or write Parquet."
+        ctx.warn("text_looks_typed", f"These text columns read back from CSV as another type: {names}. {advice}")

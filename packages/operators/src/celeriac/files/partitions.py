@@ -1,0 +1,54 @@
+"""Hive partitions: folders named `column=value`."""
+
+from __future__ import annotations
+
+import contextlib
+import re
+from urllib.parse import unquote
+
+import pyarrow as pa
+import pyarrow.compute as pc
+
+from ..artifacts import uris
+from ..errors import InvalidInput
+from . import file_system
+
+MISSING = "__HIVE_DEFAULT_PARTITION__"
+# Folder names have no types, so `write_file` stores the table's schema beside them.
+SCHEMA_FILE = "_celeriac_schema"
+# Hive's list, and a first character that would hide the folder or spell MISSING.
+ESCAPED = re.compile(r"""[\x00-\x1f\x7f"#%'*/:=?\\{\[\]^]|^[._~]""")
+
+
+def parse_partitions(path: str) -> dict[str, str | None]:
+    """The values that the folders of a relative path give to their columns."""
+    pairs = (folder.split("=", 1) for folder in path.split("/")[:-1] if "=" in folder[1:])
+    return {unquote(name): None if value == MISSING else unquote(value) for name, value in pairs}
+
+
+def name_folders(table: pa.Table, names: list[str]) -> pa.ChunkedArray:
+    """The relative folder of each row."""
+    levels = []
+    for name in names:
+        kind = table.schema.field(name).type
+        if pa.types.is_nested(kind) or pa.types.is_floating(kind) or "binary" in str(kind):
+            raise InvalidInput(f'partition_by: column "{name}" is {kind}; use text, integers or dates', column=name)
+        texts = pc.cast(table.column(name), pa.string())
+        values = pc.unique(texts)
+        folders = [f"{_escape(name)}={MISSING if value is None else _escape(value)}" for value in values.to_pylist()]
+        levels.append(pc.take(pa.array(folders, pa.string()), pc.index_in(texts, values)))
+    return pc.binary_join_element_wise(*levels, "/")
+
+
+def read_written_schema(folder: str | None) -> pa.Schema:
+    """The schema that `write_file` stored in a partitioned folder. Empty for any other."""
+    if folder is not None:
+        entry = file_system.describe(uris.join(folder, SCHEMA_FILE))
+        if entry is not None and entry.kind == "file" and not entry.is_link:
+            with contextlib.suppress(pa.ArrowException, OSError), file_system.open_read(entry.uri) as file:
+                return pa.ipc.read_schema(pa.py_buffer(file.read()))
+    return pa.schema([])
+
+
+def _escape(text: str) -> str:
+    return ESCAPED.sub(lambda found: f"%{ord(found[0]):02X}", text)

@@ -1,0 +1,60 @@
+"""Stores the rows of a set of files as an operator's output."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pyarrow as pa
+
+from ..artifacts.table_writer import TableWriter
+from ..context import Context
+from ..dataset_reading import reading_fact
+from ..reading import CsvOptions
+from ..stray_text import warn_of_stray_text
+from .file_set import FileSet
+
+HELD_BYTES = 96 << 20
+
+
+def store_files(ctx: Context, files: FileSet, options: CsvOptions, source: str) -> int:
+    """Returns the number of rows. A table that fits into HELD_BYTES is written whole, which gives it histograms."""
+    facts: dict[str, Any] = {"source": {"uri": source, "format": files.format}}
+    writer: TableWriter | None = None
+    held, size = [files.schema.empty_table()], 0
+
+    def take_held() -> pa.Table:
+        table = pa.concat_tables(held)
+        del held[1:]
+        if writer is None:
+            warn_of_stray_text(ctx, table)
+        if files.format == "csv":
+            _add_reading(facts, reading_fact(table, options))
+        return table
+
+    try:
+        for part in files.read():
+            held.append(part)
+            size += part.nbytes
+            if size > HELD_BYTES:
+                table, size = take_held(), 0
+                writer = writer or ctx.table_writer(0, files.schema)
+                writer.write(table)
+                del table
+        table = take_held()
+        if writer is None:
+            ctx.write_table(0, table, facts=facts)
+            return int(table.num_rows)
+        if table.num_rows:
+            writer.write(table)
+    except BaseException:
+        if writer is not None:
+            writer.close()
+        raise
+    ctx.end_table(0, writer, facts)
+    return writer.rows
+
+
+def _add_reading(facts: dict[str, Any], reading: dict[str, Any]) -> None:
+    kept = facts.setdefault("reading", reading)["kept"]
+    for name, tokens in reading["kept"].items():
+        kept[name] = list(dict.fromkeys([*kept[name], *tokens]))

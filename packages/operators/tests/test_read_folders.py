@@ -1,0 +1,221 @@
+"""algo_local_read_file on folders, globs and files that it reads in parts."""
+
+from __future__ import annotations
+
+import datetime
+import gzip
+import io
+from decimal import Decimal
+
+import pyarrow as pa
+import pyarrow.parquet as pq
+import pytest
+
+from celeriac.artifacts import uris
+from celeriac.errors import InvalidInput, InvalidParams, OperatorError
+from celeriac.files import table_output, text_blocks
+from celeriac.operator_task import execute
+
+
+def parquet(**columns):
+    sink = io.BytesIO()
+    pq.write_table(pa.table(columns), sink)
+    return sink.getvalue()
+
+
+def fill(folder, files):
+    for name, content in files.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_bytes(content.encode() if isinstance(content, str) else content)
+    return folder
+
+
+@pytest.fixture
+def read(workspace):
+    def read(files, path="", **params):
+        return workspace.run("algo_local_read_file", {"uri": f"{fill(workspace.root / 'in', files)}/{path}", **params})
+
+    return read
+
+
+def test_a_folder_is_read_in_name_order_without_markers_and_temporary_files(read):
+    junk = ["_SUCCESS", ".a.csv.crc", "~$a.csv", "a.csv~", "c.csv.part", "_temporary/0/a.csv", ".git/x", "Thumbs.db"]
+    data = {"b.csv.gz": gzip.compress(b"n\n3\n"), "a/z.csv": "n\n1\n", "a.csv": "n\n2\n", "e.csv": "", "h.csv": "n"}
+    result = read(dict.fromkeys(junk, "n\n9\n") | data)
+    assert result.columns() == {"n": [1, 2, 3]}
+    assert result.metrics == {"files": 4, "rows": 3, "columns": 1}
+    assert result.raw["warnings"] == [{"code": "empty_file", "message": "e.csv is empty and was skipped."}]
+
+
+@pytest.mark.parametrize(
+    ("path", "numbers"),
+    [
+        ("*.csv", [1]),
+        ("**/*.csv", [1, 2, 3, 4]),
+        ("d?/*.csv", [2]),
+        ("d[12]", [2, 3]),
+        ("**/e/**", [3]),
+        ("x [1]/*.csv", [4]),
+        ("_*.csv", [5]),
+    ],
+)
+def test_globs(read, path, numbers):
+    names = ["a.csv", "d1/b.csv", "d2/e/c.csv", "x [1]/d.csv", "_old.csv"]
+    files = {name: f"n\n{number}\n" for number, name in enumerate(names, 1)} | {"notes.txt": "hello"}
+    assert read(files, path).columns() == {"n": numbers}
+
+
+@pytest.mark.parametrize(("path", "message"), [("*.csv", r"matches \*.csv"), ("", "no data"), ("x/*", "x does not")])
+def test_no_match_is_an_error_that_is_retried(read, path, message):
+    with pytest.raises(OperatorError, match=message) as caught:
+        read({"_SUCCESS": ""}, path)
+    assert caught.value.retryable
+
+
+def test_hive_partitions_become_columns(read):
+    files = {
+        "year=2024/land=NA/a.csv": "n\n1\n",
+        "year=2025/land=a%2Fb/a.csv": "n\n2\n",
+        "year=__HIVE_DEFAULT_PARTITION__/land=x.tmp/a.csv": "n\n3\n",
+    }
+    assert read(files).columns() == {"n": [1, 2, 3], "year": [2024, 2025, None], "land": ["NA", "a/b", "x.tmp"]}
+    chosen = read({}, "year=2*", columns=["y"], rename={"year": "y"}, types={"y": "string"}, limit=1)
+    assert chosen.columns() == {"y": ["2024"]}
+
+
+def test_text_files_may_differ_in_order_dialect_and_width_of_types(read):
+    files = {"a.csv": "n,zip,d\n1,12345,\n", "b.csv": "\ufeffd;zip;n\r\n2024-01-31;01234;2.5\r\n".encode("utf-16-le")}
+    assert read(files).columns() == {
+        "n": [1, 2.5],
+        "zip": ["12345", "01234"],
+        "d": [None, datetime.datetime(2024, 1, 31)],
+    }
+
+
+def test_parquet_types_widen(read):
+    first = parquet(
+        i=pa.array([1], pa.int8()), f=[1], d=[Decimal("1.5")], s=pa.array(["x"]).dictionary_encode(), e=[None]
+    )
+    second = parquet(e=[True], s=["y"], d=[Decimal("100.25")], f=pa.array([0.5], pa.float32()), i=[2**62])
+    expected = {
+        "i": [1, 2**62],
+        "f": [1, 0.5],
+        "d": [Decimal("1.5"), Decimal("100.25")],
+        "s": ["x", "y"],
+        "e": [None, True],
+    }
+    assert read({"a": first, "b": second}).columns() == expected
+
+
+def test_json_lines_keep_strings_and_long_integers(read):
+    first = '{"id": 9007199254740993, "s": "12", "at": "2024-01-31T10:00:00Z", "o": {"x": 1}}\n\n'
+    assert read({"a.jsonl": first, "b.jsonl": '{"s": "NA", "l": [1, "é"]}'}).columns() == {
+        "id": [9007199254740993, None],
+        "s": ["12", "NA"],
+        "at": [datetime.datetime(2024, 1, 31, 10), None],
+        "o.x": [1, None],
+        "l": [None, '[1,"é"]'],
+    }
+
+
+@pytest.mark.parametrize(
+    ("first", "second", "message"),
+    [
+        ("n,m\n1,2\n", "n\n1\n", 'b: there is no column "m", which a has'),
+        ("n\n1\n", "n,m\n1,2\n", 'a: there is no column "m", which b has'),
+        ("price\n1\n", "Price\n1\n", 'b: there is no column "price", which a has; did you mean "Price"?'),
+        ("n\n1\n", "n\n2\n#N/A\n", 'b: column "n" is text ("#N/A"), but int64 in a'),
+        ("n\n9007199254740993\n", "n\n0.5\n", 'a: column "n" does not fit double'),
+        ("n,m\n1,2\n", "n,m\n1,2\n3\n", "b: line 3: 1 fields"),
+        ("n,m\n1,2\n", 'n,m\n1,"cut', "b: line 2: a quote is never closed"),
+        ("n\n1\n", gzip.compress(b"n\n1\n" * 999, mtime=0)[:-9], "b: the gzip file is damaged or cut off"),
+        ("n\n1\n", parquet(n=[1]), "b: the file is parquet, but a is csv"),
+        (parquet(n=[1]), parquet(n=["x"]), 'b: column "n" is text, but int64 in a'),
+        (parquet(n=[1]), parquet(n=[1])[:-9], "b: the file is not Parquet"),
+        ('{"n": 1}', '{"n": 1}\n{"n": ', "b: line 2 is not a whole JSON object"),
+    ],
+    ids=range(12),
+)
+def test_one_message_names_the_file_that_does_not_fit(read, first, second, message):
+    with pytest.raises(InvalidInput) as caught:
+        read({"a": first, "b": second})
+    assert message in caught.value.message
+
+
+def test_a_delta_table_is_refused(read):
+    with pytest.raises(InvalidInput, match="Delta table"):
+        read({"a.parquet": parquet(n=[1]), "_delta_log/0.json": "{}"}, "*.parquet")
+
+
+def test_links_are_followed_once_and_only_within_the_roots(read, workspace, tmp_path_factory, monkeypatch):
+    folder = fill(workspace.root / "in", {"day=1/a.csv": "n\n1\n"})
+    (folder / "latest").symlink_to("day=1")
+    (folder / "day=1" / "loop").symlink_to("..")
+    assert read({}).columns() == {"n": [1], "day": [1]}
+    outside = fill(tmp_path_factory.mktemp("outside"), {"a.csv": "n\n2\n"})
+    (folder / "day=2").symlink_to(outside)
+    (folder / "day=1" / "b.csv").symlink_to(outside / "a.csv")
+    for path in ("", "day=[2]/*.csv", "day=1/*.csv", f"*/../../../{outside.name}/*.csv"):
+        with pytest.raises(InvalidParams, match="CELERIAC_READ_ROOTS"):
+            read({}, path)
+    monkeypatch.setenv("CELERIAC_READ_ROOTS", str(outside))
+    assert read({}, "day=[2]").columns() == {"n": [2], "day": [2]}
+
+
+def test_a_folder_on_another_file_system(workspace, monkeypatch):
+    import fsspec
+
+    for number in (1, 2):
+        fsspec.filesystem("memory").pipe_file(f"/folders/k={number}/a.csv", b"n\n7\n")
+    monkeypatch.setenv("CELERIAC_READ_ROOTS", "memory://folders")
+    result = workspace.run("algo_local_read_file", {"uri": "memory://folders/*/*.csv"})
+    assert result.columns() == {"n": [7, 7], "k": [1, 2]}
+
+
+@pytest.mark.parametrize("block", [16, 17, 29])
+@pytest.mark.parametrize("end", ["\n", "\r\n", "\r"])
+def test_reading_in_parts_gives_the_table_of_reading_whole(read, workspace, monkeypatch, block, end):
+    rows = ["", "n,text", '1,"a\n""b"",\nc"', '2,12" pipe', "", "3,é名", '4,"NA"', "NA,", '5.5,""""']
+    content = end.join(rows)
+    whole = workspace.run("algo_local_read_file", {"data_id": workspace.dataset("d", content)})
+    monkeypatch.setattr(text_blocks, "BLOCK_BYTES", block)
+    monkeypatch.setattr(table_output, "HELD_BYTES", 20)
+    parts = read({"a.csv": content}, "a.csv")
+    assert parts.sidecar()["reduced"]
+    assert (parts.table(), parts.sidecar()["reading"]) == (whole.table(), whole.sidecar()["reading"])
+    with pytest.raises(InvalidInput, match=r'a.csv: line 11, column "n": "5.5" is not int; the first 2 rows'):
+        read({}, "a.csv", infer_rows=2)
+
+
+def test_a_file_that_grows_while_it_is_read_fails_the_attempt(workspace):
+    folder = fill(workspace.root / "in", {"a.csv": "n\n1\n"})
+
+    def append(*_):
+        with (folder / "a.csv").open("a") as file:
+            file.write("2\n")
+
+    with pytest.MonkeyPatch.context() as patch, pytest.raises(OperatorError, match="changed while") as caught:
+        patch.setattr("celeriac.context.PROGRESS_INTERVAL_S", 0)
+        execute(workspace.task("algo_local_read_file", {"uri": str(folder)}), append)
+    assert caught.value.retryable
+
+
+def test_the_cache_notices_added_changed_and_removed_files(workspace):
+    folder = fill(workspace.root / "in", {"a.csv": "n\n1\n2\n"})
+
+    def reuse(run):
+        def step(name, params, *inputs):
+            prefix = uris.from_path(workspace.root / "runs" / run / name / "1")
+            place = {"run_id": run, "operator_id": name, "output_prefix": prefix}
+            return workspace.run(f"algo_local_{name}", params, *inputs, cache={"dag": "d", "refresh": False}, **place)
+
+        table = step("read_file", {"uri": str(folder)}).out()
+        return step("describe", {}, table).raw["reuse"]["kind"]
+
+    assert [reuse("first"), reuse("same")] == ["miss", "hit"]
+    fill(folder, {"b.csv": "n\n3\n"})
+    assert reuse("added") == "miss"
+    fill(folder, {"b.csv": "n\n4\n"})
+    assert reuse("changed") == "miss"
+    (folder / "a.csv").unlink()
+    assert reuse("removed") == "miss"

@@ -1,0 +1,206 @@
+"""algo_local_write_file, and the worker's half of algo_local_write_dataset."""
+
+from __future__ import annotations
+
+import datetime
+import hashlib
+import os
+from decimal import Decimal
+
+import pyarrow as pa
+import pyarrow.dataset as ds
+import pyarrow.parquet as pq
+import pytest
+
+from celeriac.artifacts import uris
+from celeriac.errors import InvalidInput, InvalidParams
+from celeriac.files import batches, file_system, writers
+from celeriac.operator_task import execute
+from workspace import Workspace
+
+VALUES = pa.table(
+    {
+        'id, "x"': [2**63 - 1, None, -1, 0],
+        "whole": [1.0, 2.0, None, -3.0],
+        "f": [0.1 + 0.2, 1e300, 1e18, 5e-324],
+        "b": [True, False, None, True],
+        "s": ['a,"b"\r\n\\名', "", None, "NA"],
+        "t": [datetime.datetime(2024, 1, 31), datetime.datetime(2024, 1, 31, 10, 0, 0, 120), None, None],
+    }
+)
+
+
+@pytest.fixture
+def workspace(tmp_path):
+    return Workspace(tmp_path / "artifacts")
+
+
+@pytest.fixture
+def out(tmp_path, monkeypatch):
+    monkeypatch.setenv("CELERIAC_WRITE_ROOTS", str(tmp_path / "out"))
+    monkeypatch.setenv("CELERIAC_READ_ROOTS", str(tmp_path / "out"))
+    (tmp_path / "out").mkdir()
+    return tmp_path / "out"
+
+
+@pytest.fixture
+def task(workspace, out):
+    def task(path, table, **params):
+        return workspace.task("algo_local_write_file", {"path": f"{out}/{path}", **params}, workspace.table(table))
+
+    return task
+
+
+@pytest.fixture
+def read(workspace, out):
+    return lambda path: workspace.run("algo_local_read_file", {"uri": f"{out}/{path}"}).table()
+
+
+def visible(folder):
+    return sorted(
+        str(path.relative_to(folder)) for path in folder.rglob("*") if path.is_file() and ".celeriac" not in str(path)
+    )
+
+
+@pytest.mark.parametrize("path", ["a.csv", "a.tsv", "a.csv.gz", "new/a.parquet", "a.jsonl", "folder/", "a.jsonl/"])
+def test_values_read_back_the_same(task, read, path, monkeypatch):
+    monkeypatch.setattr(batches, "MOST_BATCH_ROWS", 3)
+    assert execute(task(path, VALUES))["outputs"]["0"]["rows"] == 4
+    assert read(path) == VALUES
+
+
+def test_a_lone_missing_value_and_a_table_without_rows_survive_csv(task, read):
+    for values in ({"s": ["x", None, ""]}, {"s": []}):
+        execute(task("a.csv", values))
+        assert read("a.csv").to_pydict() == values
+
+
+def test_decimals_and_zones_are_written_exactly(task, out):
+    table = {"d": [Decimal("12345678901234567.89")], "t": pa.array([1], pa.timestamp("ms", "Europe/Berlin"))}
+    execute(task("a.jsonl", table))
+    assert (out / "a.jsonl").read_text() == '{"d":12345678901234567.89,"t":"1970-01-01T00:00:00.001Z"}\n'
+
+
+@pytest.mark.parametrize("kind", ["parquet", "csv", "jsonl"])
+def test_partitions_read_back_with_their_types(task, read, out, kind, monkeypatch):
+    monkeypatch.setattr(writers, "MOST_OPEN_FILES", 2)
+    monkeypatch.setattr(batches, "MOST_BATCH_ROWS", 3)
+    keys = ["../x", None, "", "__HIVE_DEFAULT_PARTITION__", "50%=é", "../x", "../x"]
+    table = pa.table({"k": keys, "n": range(7), "code": ["1"] * 7, "day": [datetime.date(2024, 1, 31)] * 7})
+    assert execute(task("p", table, format=kind, partition_by=["k", "code", "day"]))["metrics"]["files"] == 5
+    assert read("p").sort_by("n") == table
+    assert all(name.startswith("p/") for name in visible(out))
+    if kind == "parquet":
+        assert ds.dataset(out / "p", partitioning="hive").to_table().sort_by("n")["k"].to_pylist()[4] == "50%=é"
+
+
+def test_csv_is_exact_and_warns_while_spreadsheet_keeps_text_as_text(task, out):
+    table = {"=h": ["=1+1", "plain"], "zip": ["12345", "1"], "n": [-1, 2]}
+    assert [each["code"] for each in execute(task("a.csv", table))["warnings"]] == ["formula_text", "text_looks_typed"]
+    assert (out / "a.csv").read_text() == '"=h","zip","n"\n"=1+1","12345",-1\n"plain","1",2\n'
+    assert "warnings" not in execute(task("a.csv", table, format="spreadsheet"))
+    assert (out / "a.csv").read_text() == '\ufeff"\'=h","zip","n"\n"\'=1+1","\'12345",-1\n"plain","\'1",2\n'
+
+
+def test_writing_is_denied_by_default(task, out, monkeypatch):
+    monkeypatch.delenv("CELERIAC_WRITE_ROOTS")
+    with pytest.raises(InvalidParams, match="listing directories in CELERIAC_WRITE_ROOTS on the workers"):
+        execute(task("a.csv", VALUES))
+    assert list(out.iterdir()) == []
+
+
+@pytest.mark.parametrize("path", ["../a.csv", "../out2/a.csv", "link/a.csv", "link.csv", ""])
+def test_nothing_is_written_outside_the_roots(task, out, tmp_path, path):
+    (out / "link").symlink_to(tmp_path)
+    (out / "link.csv").symlink_to(tmp_path / "a.csv")
+    with pytest.raises(InvalidParams, match="CELERIAC_WRITE_ROOTS"):
+        execute(task(path, VALUES))
+    assert sorted(path.name for path in tmp_path.iterdir()) == ["artifacts", "out"]
+
+
+@pytest.mark.parametrize("path", ["../artifacts/datasets/a.csv", "../data/a.csv", "../code/a.py", ".b.csv.celeriac/x"])
+def test_the_platforms_own_places_are_refused_below_a_root(task, tmp_path, monkeypatch, path):
+    monkeypatch.setenv("CELERIAC_WRITE_ROOTS", str(tmp_path))
+    monkeypatch.setenv("CELERIAC_CONFINED_DATA_DIR", str(tmp_path / "data"))
+    monkeypatch.setenv("CELERIAC_ALGORITHMS_DIR", str(tmp_path / "code"))
+    with pytest.raises(InvalidParams, match="own data or code"):
+        execute(task(path, VALUES, format="csv"))
+
+
+@pytest.mark.parametrize("can_exchange", [True, False])
+def test_a_folder_is_replaced_whole(task, out, monkeypatch, can_exchange):
+    if not can_exchange:
+        monkeypatch.setattr(file_system, "_exchange", lambda *_: False)
+    for keys in ([1, 2], [3]):
+        execute(task("p", {"k": keys, "n": keys}, partition_by=["k"]))
+    assert visible(out) == ["p/_SUCCESS", "p/_celeriac_schema", "p/k=3/part-00000.parquet"]
+    assert sorted(path.name for path in (out / ".p.celeriac").iterdir()) == ["lock", "receipt.json"]
+
+
+@pytest.mark.parametrize(
+    ("path", "theirs"), [("a.csv", "a.csv"), ("p/", "p/notes.txt"), ("p/", "p/part-00000.parquet")]
+)
+@pytest.mark.parametrize("was_written", [True, False])
+def test_what_it_did_not_write_is_never_replaced(task, out, path, theirs, was_written):
+    if was_written:
+        execute(task(path, {"n": [1]}))
+    (out / theirs).parent.mkdir(exist_ok=True)
+    (out / theirs).write_text("mine")
+    with pytest.raises(InvalidInput, match=f"{theirs} was not written by write_file"):
+        execute(task(path, {"n": [2]}))
+    assert (out / theirs).read_text() == "mine"
+
+
+@pytest.mark.parametrize("path", ["a.csv.gz", "p/"])
+def test_an_attempt_that_executes_twice_has_one_effect(task, read, out, path):
+    first = task(path, {"n": [1]})
+    execute(first, lambda *_: execute(first))
+    inode = (out / path).stat().st_ino
+    execute(first)
+    assert ((out / path).stat().st_ino, read(path).to_pydict()) == (inode, {"n": [1]})
+    execute(task(path, {"n": [2]}))
+    execute(first)
+    assert read(path).to_pydict() == {"n": [2]}
+
+
+@pytest.mark.filterwarnings("ignore:.*fork.*:DeprecationWarning")
+@pytest.mark.parametrize("step", ["put", "replace"])
+def test_a_process_that_dies_leaves_the_old_content_and_the_next_one_cleans_up(task, read, out, step):
+    execute(task("p/", {"n": [1]}))
+    second = task("p/", {"n": [2]})
+    if (child := os.fork()) == 0:
+        try:
+            setattr(file_system, step, lambda *_: os._exit(9))
+            execute(second)
+        finally:
+            os._exit(0)
+    assert os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]) == 9
+    assert read("").to_pydict() == {"n": [1]}
+    execute(second)
+    assert read("").to_pydict() == {"n": [2]}
+    assert list(out.rglob("draft-*")) == []
+
+
+@pytest.mark.parametrize(("table", "message"), [({"f": [float("inf")]}, "infinite"), ({"b": [b"x"]}, "only Parquet")])
+def test_values_that_a_format_cannot_hold_leave_the_target_untouched(task, read, table, message):
+    execute(task("a.jsonl", {"n": [1]}))
+    with pytest.raises(InvalidInput, match=message):
+        execute(task("a.jsonl", table))
+    assert read("a.jsonl").to_pydict() == {"n": [1]}
+
+
+def test_the_cache_never_skips_a_write(task, out):
+    cached = task("a.csv", {"n": [1]}) | {"cache": {"dag": "d", "refresh": False}}
+    for attempt in ("1", "2"):
+        assert execute(cached | {"output_prefix": cached["output_prefix"] + attempt})["reuse"]["kind"] == "bypassed"
+        (out / "a.csv").unlink()
+
+
+def test_a_data_set_is_one_file_under_its_hash_however_often_the_attempt_executes(workspace):
+    task = workspace.task("algo_local_write_dataset", {"id": 7}, workspace.table(VALUES))
+    written = execute(task)["written_dataset"]
+    assert execute(task)["written_dataset"] == written
+    file = uris.to_path(written["uri"])
+    assert [path.name for path in (workspace.root / "datasets").iterdir()] == [written["sha256"]]
+    assert hashlib.sha256(file.read_bytes()).hexdigest() == written["sha256"]
+    assert pq.read_table(file) == VALUES
