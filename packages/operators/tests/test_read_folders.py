@@ -142,6 +142,20 @@ def test_one_message_names_the_file_that_does_not_fit(read, first, second, messa
     assert message in caught.value.message
 
 
+@pytest.mark.parametrize(
+    ("content", "codes"),
+    [
+        ("id;price\n1;2,5\n2;3\n", ["written_values"]),
+        ("id,day\n1,31.01.2024\n", ["written_values"]),
+        ("Report,\nid,n\n1,2\n", ["unnamed_column"]),
+        ("id,n\n1,2\nTotal,2\n", ["total_row"]),
+        ("zip,city\n01234,Ulm\n", []),
+    ],
+)
+def test_a_file_for_people_gives_a_warning(read, content, codes):
+    assert [warning["code"] for warning in read({"a.csv": content}).raw.get("warnings", [])] == codes
+
+
 def test_a_delta_table_is_refused(read):
     with pytest.raises(InvalidInput, match="Delta table"):
         read({"a.parquet": parquet(n=[1]), "_delta_log/0.json": "{}"}, "*.parquet")

@@ -6,7 +6,7 @@ import contextlib
 import gzip
 import itertools
 import zlib
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
 import pyarrow as pa
 import pyarrow.compute as pc
@@ -85,7 +85,7 @@ class FileSet:
                 return
 
     def _choose_names(self, written: pa.Schema) -> list[str]:
-        known = [*(reader.columns for reader in self.readers), *self._partitions.values()]
+        known: list[Iterable[str]] = [*(reader.columns for reader in self.readers), *self._partitions.values()]
         names = list(dict.fromkeys(itertools.chain.from_iterable(known)))
         if set(names) == set(written.names):
             names = written.names

@@ -11,6 +11,7 @@ from ..context import Context
 from ..dataset_reading import reading_fact
 from ..reading import CsvOptions
 from ..stray_text import warn_of_stray_text
+from .doubts import warn_of_doubts
 from .file_set import FileSet
 
 HELD_BYTES = 96 << 20
@@ -27,6 +28,8 @@ def store_files(ctx: Context, files: FileSet, options: CsvOptions, source: str) 
         del held[1:]
         if writer is None:
             warn_of_stray_text(ctx, table)
+        if writer is None and files.format == "csv":
+            warn_of_doubts(ctx, table)
         if files.format == "csv":
             _add_reading(facts, reading_fact(table, options))
         return table
