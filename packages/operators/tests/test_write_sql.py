@@ -44,7 +44,7 @@ def test_a_created_table_gives_back_what_was_written(db):
 def test_zoned_times_keep_their_instant(db):
     at = datetime(2026, 3, 1, 23, 30, tzinfo=UTC)
     db.write(pa.table({"at": pa.array([at], pa.timestamp("ns", "Asia/Shanghai")), "clock": [time(1, 2, 3, 4)]}))
-    (row,) = db.read("SELECT * FROM t").table().to_pylist()
+    (row,) = db.read("SELECT * FROM t WHERE at = :at", {"at": "2026-03-01T23:30:00.000Z"}).table().to_pylist()
     assert row["at"] == (at.replace(tzinfo=None) if db.kind == "mysql" else at)
     assert str(row["clock"]).lstrip("0") == "1:02:03.000004"
 

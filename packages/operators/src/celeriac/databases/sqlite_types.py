@@ -38,7 +38,7 @@ class SqliteColumn(ResultColumn):
 
     def settle(self) -> None:
         if self._hinted:
-            self.type = self._hinted[0]
+            self.type = INSTANT if self._declared == "TIMESTAMPTZ" else self._hinted[0]
         elif not self._classes:
             self.type = _affinity_type(self._declared) or pa.string()
         elif len(self._classes) == 1:
@@ -51,7 +51,7 @@ class SqliteColumn(ResultColumn):
 
     def convert(self, cells: Sequence[Any]) -> pa.Array:
         if self._hinted:
-            return parse_text(_as_texts(cells), self.type)
+            return pc.cast(parse_text(_as_texts(cells), self._hinted[0]), self.type)
         if len(self._classes) > 1 and self.type != pa.float64():
             cells = [str(cell) if type(cell) in (int, float) else cell for cell in cells]
         return pa.array(cells, self.type)
@@ -62,7 +62,7 @@ def _hinted_types(declared: str) -> list[pa.DataType]:
         precision, scale = int(size[1]), int(size[2] or 0)
         return [decimal_type(precision, scale)] if 0 < precision <= DECIMAL256_DIGITS and scale <= precision else []
     if declared.startswith(("DATETIME", "TIMESTAMP")):
-        return [INSTANT, NAIVE] if declared == "TIMESTAMPTZ" else [NAIVE, INSTANT]
+        return [NAIVE, INSTANT]
     hints = {"BOOL": [pa.bool_()], "BOOLEAN": [pa.bool_()], "DATE": [pa.date32(), NAIVE], "TIME": [pa.time64("us")]}
     return hints.get(declared, [])
 
@@ -122,13 +122,11 @@ def check_values(values: pa.Array, column: TargetColumn) -> None:
 
 
 def python_values(values: pa.Array) -> list[Any]:
-    """Times are written as SQLite's functions write them, so that they compare as text."""
+    """Times are written as SQLite's functions write them, in UTC, so that they compare as text."""
     kind = values.type
     if pa.types.is_timestamp(kind) or pa.types.is_time(kind):
         texts = pc.cast(pc.cast(values, NAIVE) if pa.types.is_timestamp(kind) else values, pa.string())
         values = pc.replace_substring_regex(texts, r"\.0+$", "")
-        if pa.types.is_timestamp(kind) and kind.tz:
-            values = pc.binary_join_element_wise(values, "Z", "")
     elif pa.types.is_temporal(kind) or pa.types.is_decimal(kind):
         values = pc.cast(values, pa.string())
     return list(values.to_pylist())
