@@ -106,7 +106,7 @@ export const operations = {
   restoreModelVersion: ['POST /models/{name}/versions/{version}/restore', 'model'],
   deleteModelVersion: ['DELETE /models/{name}/versions/{version}', 'model'],
   getModelDrift: ['GET /models/{name}/versions/{version}/drift', 'modelDrift'],
-  predict: ['POST /models/{name}/predict', 'prediction', { body: 'predictBody', query: 'predictQuery' }],
+  predict: ['POST /models/{name}/predict', 'prediction', { body: 'predictBody', query: 'explainQuery' }],
   invokeModel: [
     'POST /models/{name}/invocations',
     'mlflowAnswer',

@@ -40,8 +40,8 @@ def test_an_imported_version_can_only_predict(workspace: Workspace) -> None:
     table = workspace.table(pa.Table.from_pandas(X))
     scored = workspace.run("algo_local_model_predict", {}, table, model).columns()
     assert scored["predict_probability"] == pytest.approx(estimator.predict_proba(X)[:, 1])
-    with pytest.raises(InvalidInput, match="imported model applies its own threshold"):
-        workspace.run("algo_local_model_predict", {"threshold": 0.9}, table, model)
+    strict = workspace.run("algo_local_model_predict", {"threshold": 0.9}, table, model).columns()
+    assert strict["predict_result"] == (estimator.predict_proba(X)[:, 1] >= 0.9).tolist()
     with pytest.raises(InvalidInput, match="only algo_local_model_predict"):
         workspace.run("algo_local_model_deploy", {}, model)
 

@@ -103,6 +103,7 @@ export type RequestFrame =
       readonly model_uri: string
       readonly rows: readonly unknown[]
       readonly columns: readonly string[] | null
+      readonly explain?: true
     }
   | {
       readonly type: 'load'

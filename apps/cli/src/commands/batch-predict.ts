@@ -13,6 +13,7 @@ interface BatchFlags extends RemoteFlags {
   readonly alias?: string
   readonly keep?: readonly string[]
   readonly format: (typeof downloadFormats)[number]
+  readonly explain?: boolean
   readonly out?: string
   readonly watch?: boolean
   readonly idempotencyKey?: string
@@ -31,6 +32,7 @@ export const batchPredictCommand: AddCommands = (program, cli) => {
     )
     .option('--alias <alias>', 'alias of the version, such as champion')
     .option('--keep <column>', 'column to keep next to the predictions; repeatable (default: all)', collect)
+    .option('--explain', 'add a column with the contribution of each input')
     .addOption(
       new Option('--format <format>', 'result format; spreadsheet is CSV in which text stays text in Excel')
         .choices([...downloadFormats])
@@ -47,6 +49,7 @@ export const batchPredictCommand: AddCommands = (program, cli) => {
         version,
         alias,
         keep,
+        explain: flags.explain,
         format: format === 'spreadsheet' ? 'csv' : format,
       } as const
       const submitted = await client.batchPredict(model, body, { idempotencyKey: flags.idempotencyKey })

@@ -20,6 +20,7 @@ interface RegisterFlags extends RemoteFlags {
   readonly input?: readonly string[]
   readonly class?: readonly string[]
   readonly positive?: string
+  readonly threshold?: string
   readonly zeros?: string
   readonly allowOtherVersion?: boolean
   readonly idempotencyKey?: string
@@ -40,6 +41,7 @@ export function addRegisterCommand(models: Command, cli: Cli): void {
     )
     .option('--class <name>', 'class name; repeat in the order of the probabilities', collect)
     .option('--positive <class>', 'class that predict_probability refers to (default: the second of two)')
+    .option('--threshold <probability>', 'predict the positive class at or above this probability')
     .option('--zeros <value|missing>', 'missing: for an XGBoost model that was trained on a sparse matrix')
     .option('--allow-other-version', 'accept a model saved by a different version of its library')
     .option('--alias <alias>', 'alias to move to the new version (default: candidate)')
@@ -72,6 +74,7 @@ const queryOf = (flags: RegisterFlags) => ({
   input: flags.input,
   class: flags.class,
   positive: flags.positive,
+  threshold: flags.threshold,
   zeros: flags.zeros,
   allow_other_version: flags.allowOtherVersion,
 })

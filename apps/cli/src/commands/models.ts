@@ -4,6 +4,7 @@ import { printResult, withServer, type AddCommands, type RemoteFlags } from '../
 import { connect } from '../client/connect.ts'
 import type { Io } from '../io.ts'
 import { cellText } from '../output/cell-text.ts'
+import { explanationTables } from '../output/explanation-tables.ts'
 import { modelTable } from '../output/model-tables.ts'
 import { renderTable } from '../output/table.ts'
 import { collect } from '../setting-options.ts'
@@ -17,6 +18,7 @@ interface PredictFlags extends RemoteFlags {
   readonly version?: number
   readonly alias?: string
   readonly timeout?: string
+  readonly explain?: boolean
 }
 
 export const modelCommands: AddCommands = (program, cli) => {
@@ -48,17 +50,22 @@ export const modelCommands: AddCommands = (program, cli) => {
     .requiredOption('--row <json>', 'a row as a JSON object; repeatable; - reads a list from stdin', collect)
     .option('--version <number>', 'version of the model (default: the one that serves)', wholeNumber)
     .option('--alias <alias>', 'alias of the version, such as champion')
+    .option('--explain', 'show how much each column contributed to each prediction')
     .option('--timeout <seconds>', 'give up after this time')
     .action(async (name: string, flags: PredictFlags) => {
       const rows = await rowsOf(flags.row)
       const client = await connect(flags)
-      const { version, alias, timeout } = flags
+      const { version, alias, timeout, explain } = flags
       const options = {
         headers: timeout === undefined ? {} : { 'x-request-timeout': timeout },
         timeoutMs: 70_000,
       }
-      const answer = await client.predict(name, { rows } as BodyOf<'predict'>, { version, alias }, options)
-      printResult(io, flags, answer, () => predictionTable(answer.predictions, io))
+      const body = { rows, explain } as BodyOf<'predict'>
+      const answer = await client.predict(name, body, { version, alias }, options)
+      const { predictions } = answer
+      printResult(io, flags, answer, () =>
+        [predictionTable(predictions, io), ...explanationTables(predictions, io)].join('\n\n'),
+      )
     })
 }
 
@@ -71,7 +78,9 @@ async function rowsOf(texts: readonly string[]): Promise<unknown[]> {
 
 /** One line per row: the answer, its probability, and the probability of each class. */
 export function predictionTable(predictions: readonly Readonly<Record<string, unknown>>[], io: Io): string {
-  const keys = [...new Set(predictions.flatMap((prediction) => Object.keys(prediction)))]
+  const keys = [...new Set(predictions.flatMap((prediction) => Object.keys(prediction)))].filter(
+    (key) => key !== 'explanation',
+  )
   return renderTable<Readonly<Record<string, unknown>>>(
     keys.map((key) => ({ title: key, value: (prediction) => cellText(prediction[key]), shrinksTo: 8 })),
     predictions,

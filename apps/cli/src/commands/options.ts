@@ -7,6 +7,12 @@ export const wholeNumber = (text: string): number => {
   throw new InvalidArgumentError('expected a whole number')
 }
 
+export const probability = (text: string): number => {
+  const value = Number(text)
+  if (text.trim() !== '' && value >= 0 && value <= 1) return value
+  throw new InvalidArgumentError('expected a number from 0 to 1')
+}
+
 export interface PageFlags extends RemoteFlags {
   readonly limit: number
   readonly cursor?: string

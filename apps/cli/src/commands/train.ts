@@ -9,7 +9,7 @@ import { endLines, taskLines } from '../output/task-lines.ts'
 import { collect } from '../setting-options.ts'
 import { followRun } from '../watch/watch-run.ts'
 import { refuseExisting, shellWord, writeNewFile } from './new-file.ts'
-import { wholeNumber } from './options.ts'
+import { probability, wholeNumber } from './options.ts'
 
 interface TrainFlags extends RemoteFlags {
   readonly algorithm: string
@@ -24,6 +24,7 @@ interface TrainFlags extends RemoteFlags {
   readonly evaluate?: boolean
   readonly deploy?: string
   readonly alias?: string
+  readonly threshold?: number
   readonly save?: string
   readonly name?: string
   readonly idempotencyKey?: string
@@ -53,6 +54,11 @@ export const trainCommand: AddCommands = (program, cli) => {
     .option('--no-evaluate', 'skip evaluation')
     .option('--deploy <model>', 'register the model under this name')
     .option('--alias <alias>', 'alias of the new version (default: candidate)')
+    .option(
+      '--threshold <probability>',
+      'the new version predicts the positive class at or above this',
+      probability,
+    )
     .option('--name <name>', 'the DAG is called train-<name>')
     .option('--save <file>', 'write the DAG to this new file instead of printing it')
     .option('--idempotency-key <key>', 'submitting again with the same key starts nothing new')
@@ -94,6 +100,8 @@ function transformsOf(steps: readonly string[]): 'auto' | readonly string[] {
 function trainBody(flags: TrainFlags): object {
   const { algorithm, dataset, target, feature: features, transform, evaluate, name } = flags
   if (flags.alias !== undefined && flags.deploy === undefined) throw usageFault('--alias requires --deploy')
+  if (flags.threshold !== undefined && flags.deploy === undefined)
+    throw usageFault('--threshold requires --deploy')
   const alias = flags.alias === undefined ? {} : { alias: flags.alias }
   return {
     algorithm,
@@ -107,7 +115,8 @@ function trainBody(flags: TrainFlags): object {
     split: flags.split === undefined ? undefined : splitOf(flags.split),
     group_col: flags.groupCol,
     time_col: flags.timeCol,
-    deploy: flags.deploy === undefined ? undefined : { name: flags.deploy, ...alias },
+    deploy:
+      flags.deploy === undefined ? undefined : { name: flags.deploy, ...alias, threshold: flags.threshold },
   }
 }
 

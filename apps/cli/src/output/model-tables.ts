@@ -49,6 +49,7 @@ export function modelLines(model: ModelView): readonly string[] {
     ['by', `operator ${model.operator_id} of run ${model.run_id}, attempt ${model.attempt}`],
     ['algorithm', readPlainName(textOf(deployment['algorithm']))],
     ['parameters', pairs(deployment['params'])],
+    ['threshold', textOf(model.threshold)],
     ['metrics', pairs(model.metrics)],
     ['data', textOf(deployment['data_hash'])],
     ['libraries', pairs(deployment['library_versions'])],

@@ -41,13 +41,19 @@ export const timeoutQuery = z.object({
  * Seconds that a caller waits: the shortest of the header `X-Request-Timeout` and whatever else says so; the default when
  * nothing does. Throws VALIDATION_BODY_INVALID.
  */
-export function timeoutSOf(
-  { 'x-request-timeout': header }: IncomingHttpHeaders,
+export const timeoutSOf = (
+  headers: IncomingHttpHeaders,
   ...others: readonly (number | undefined)[]
-): number {
+): number => findTimeoutS(headers, others) ?? defaultPredictTimeoutS
+
+/** The same without the default. */
+export function findTimeoutS(
+  { 'x-request-timeout': header }: IncomingHttpHeaders,
+  others: readonly (number | undefined)[],
+): number | null {
   let shortest = header === undefined ? Infinity : secondsOf(header)
   for (const other of others) if (other !== undefined && other < shortest) shortest = other
-  return shortest === Infinity ? defaultPredictTimeoutS : shortest
+  return shortest === Infinity ? null : shortest
 }
 
 function secondsOf(header: unknown): number {

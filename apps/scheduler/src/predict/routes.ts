@@ -1,8 +1,9 @@
 import {
+  defaultExplainTimeoutS,
   defaultPredictTimeoutS,
+  explainQuerySchema,
   maxPredictTimeoutS,
   predictionSchema,
-  predictQuerySchema,
   predictTimeoutSchema,
 } from '@celeriac/contracts'
 import { leadingAlias } from '@celeriac/core'
@@ -10,7 +11,7 @@ import { predictBody, openBody } from '@celeriac/serving'
 import { defineRoute, type Route } from '../http/route.ts'
 import { modelParams } from '../http/path-params.ts'
 import {
-  timeoutSOf,
+  findTimeoutS,
   type PredictDeps,
   gone,
   answerBody,
@@ -37,7 +38,7 @@ export const predictRoutes: readonly Route<PredictDeps>[] = [
     access: 'viewer',
     isDirect: true,
     params: modelParams,
-    query: predictQuerySchema,
+    query: explainQuerySchema,
     headers: {
       ...predictHeaderSpec,
       'X-Request-Timeout': {
@@ -47,14 +48,14 @@ export const predictRoutes: readonly Route<PredictDeps>[] = [
     },
     body: predictBody,
     answers: { 200: { description: 'One prediction per row, in order', schema: predictionSchema } },
-    errors: scoringErrors,
+    errors: [...scoringErrors, 'VALIDATION_NOT_EXPLAINABLE', 'PREDICT_WORKER_OUTDATED'],
     ...refusalsByModel,
     async handle({ params: { name }, query, body, headers, request }, deps) {
       // The deadline counts from the request's arrival: finding the model is part of the caller's wait.
       const startedAt = deps.clock.now()
       const stickyKey = stickyKeyOf(headers)
-      const deadlineFor = (timeoutS: number | undefined): number =>
-        startedAt + timeoutSOf(headers, query.timeout, timeoutS) * 1_000
+      const deadlineFor = (timeoutS: number | undefined, defaultS = defaultPredictTimeoutS): number =>
+        startedAt + (findTimeoutS(headers, [query.timeout, timeoutS]) ?? defaultS) * 1_000
       const address = modelAddress(name, query.version, query.alias)
       const { predictions } = deps
       const opened = openBody(
@@ -64,9 +65,11 @@ export const predictRoutes: readonly Route<PredictDeps>[] = [
         predictions,
       )
       const { head, asked } = opened instanceof Promise ? await opened : opened
+      const explain = query.explain === true || head.explain === true
       const answer = await predictions.predict({
         // An object that begins with a spread and then gains keys is slow to make and to read (ADR 0017).
-        deadlineAt: deadlineFor(head.timeout),
+        deadlineAt: deadlineFor(head.timeout, explain ? defaultExplainTimeoutS : defaultPredictTimeoutS),
+        explain,
         signal: gone(request),
         ...address,
         ...asked,

@@ -14,6 +14,7 @@ export interface Question {
   readonly rows: readonly CellRow[] | readonly (readonly Cell[])[]
   /** Of rows that are lists. */
   readonly columns?: readonly string[]
+  readonly explain?: boolean
 }
 
 /** `queue;dur=20.8, compute;dur=0.1, total;dur=31` → 31 */
@@ -22,12 +23,12 @@ export function totalMs(timing: string | null): number | null {
   return total === null ? null : Number(total[1])
 }
 
-export async function askModel({ model, version, rows, columns }: Question): Promise<Answer> {
+export async function askModel({ model, version, rows, columns, explain }: Question): Promise<Answer> {
   let ms: number | null = null
   const answer = await api.predict(
     model,
     // Shown beside the form, so a model that is being loaded may take its time.
-    { rows, columns, timeout: 30 },
+    { rows, columns, timeout: 30, ...(explain === true && { explain }) },
     { version: version ?? undefined },
     { onResponse: ({ headers }) => (ms = totalMs(headers.get('server-timing'))) },
   )

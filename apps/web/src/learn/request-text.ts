@@ -8,10 +8,18 @@ export interface PredictRequest {
   /** Null: who serves. */
   readonly version: number | null
   readonly rows: readonly CellRow[]
+  readonly explain?: boolean
 }
 
-const addressOf = ({ server, model, version }: PredictRequest): string =>
-  formatUrl(server, requests.predict(model, { rows: [] }, { version: version ?? undefined }))
+const addressOf = ({ server, model, version, explain }: PredictRequest): string =>
+  formatUrl(
+    server,
+    requests.predict(
+      model,
+      { rows: [] },
+      { version: version ?? undefined, explain: explain === true ? true : undefined },
+    ),
+  )
 
 /** Inside of single quotes only a single quote has a meaning. */
 const quoted = (text: string): string => `'${text.replaceAll("'", String.raw`'\''`)}'`
@@ -51,5 +59,5 @@ request = urllib.request.Request(
 )
 with urllib.request.urlopen(request) as answer:
     for prediction in json.load(answer)["predictions"]:
-        print(prediction["predict_result"])
+        print(prediction["predict_result"]${request.explain === true ? ', prediction["explanation"]' : ''})
 `

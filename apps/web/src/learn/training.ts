@@ -21,6 +21,8 @@ export interface TrainingChoice {
   /** Name to ask it by; empty: none. Null: that of the data set, so that whoever just presses Train has a model to ask. */
   readonly model: string | null
   readonly serves: boolean
+  /** The decision threshold, as it was typed. Absent or empty: none. */
+  readonly threshold?: string
   readonly params: ParamTexts
 }
 
@@ -87,6 +89,12 @@ export function trainBody(
   const isLabel = (type === 'string' || type === 'boolean') && holdOut?.by !== 'time_col'
   const test = Number(choice.test) / 100
   const model = (choice.model ?? dataset.name).trim()
+  const threshold = supervised ? (choice.threshold ?? '').trim() : ''
+  const deploy = {
+    name: model,
+    ...(choice.serves && { alias: 'champion' }),
+    ...(threshold !== '' && { threshold: Number(threshold) }),
+  }
   return {
     algorithm: choice.algorithm,
     dataset: dataset.id,
@@ -97,6 +105,6 @@ export function trainBody(
     // Rare labels are in both parts, or the measures say nothing about them.
     ...(test !== 0 && { split: { test, seed: 0, ...(isLabel && target !== null && { stratify: target }) } }),
     ...(holdOut !== null && { [holdOut.by]: holdOut.column }),
-    ...(model !== '' && { deploy: { name: model, ...(choice.serves && { alias: 'champion' }) } }),
+    ...(model !== '' && { deploy }),
   }
 }

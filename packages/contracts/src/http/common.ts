@@ -49,6 +49,13 @@ export const flagSchema = z
   .stringbool({ truthy: ['true', '1'], falsy: ['false', '0'] })
   .meta({ enum: ['true', 'false', '1', '0'] })
 
+/** A decision threshold, as it is stored with a model version. */
+export const thresholdSchema = z
+  .number()
+  .min(0)
+  .max(1)
+  .describe('Two classes only: the version predicts the positive class at or above this probability.')
+
 /** A whole number in a query or path. PostgreSQL's integers end here too. */
 export const countSchema = (least: number, most = 2_147_483_647) =>
   z.coerce.number().int().min(least).max(most)

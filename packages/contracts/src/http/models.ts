@@ -10,6 +10,7 @@ import {
   pageSchema,
   proseSchema,
   textSchema,
+  thresholdSchema,
 } from './common.ts'
 import { named } from './schema-registry.ts'
 
@@ -51,6 +52,7 @@ export const modelSchema = named(
     uri: z.string(),
     metrics: z.record(z.string(), z.unknown()),
     signature: z.unknown(),
+    threshold: thresholdSchema.optional(),
     serving: jsonObjectSchema
       .nullable()
       .describe(
@@ -230,6 +232,13 @@ export const importModelQuerySchema = z
       ),
     class: repeatedNames.optional().describe('Name of a class, repeated in the order of the probabilities.'),
     positive: columnNameSchema.optional().describe('The class whose probability is `predict_probability`.'),
+    threshold: z
+      .preprocess(
+        (text) => (typeof text === 'string' && text.trim() !== '' ? Number(text) : text),
+        thresholdSchema,
+      )
+      .optional()
+      .describe('Two classes only: predict the positive class at or above this probability.'),
     zeros: z
       .enum(['value', 'missing'])
       .optional()

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { countSchema, jsonObjectSchema, textSchema } from './common.ts'
+import { countSchema, flagSchema, jsonObjectSchema, textSchema } from './common.ts'
 import { named } from './schema-registry.ts'
 
 const cell = z.union([z.string(), z.number(), z.boolean(), z.null()])
@@ -10,6 +10,8 @@ export const maxPredictRows = 1_000
 export const maxPredictTimeoutS = 60
 export const predictTimeoutSchema = z.coerce.number().min(0.001).max(maxPredictTimeoutS)
 export const defaultPredictTimeoutS = 5
+/** The first explanation of a model waits for Python to start and load it. */
+export const defaultExplainTimeoutS = 30
 
 export const predictQuerySchema = z
   .strictObject({
@@ -25,6 +27,15 @@ export const predictQuerySchema = z
     message: 'give a version or an alias, not both',
   })
 
+/** The query of Celeriac's own protocol. The others have no place for explanations. */
+export const explainQuerySchema = predictQuerySchema.safeExtend({
+  explain: flagSchema
+    .optional()
+    .describe(
+      `True: add an \`explanation\` to each prediction. The default timeout is then ${defaultExplainTimeoutS} s.`,
+    ),
+})
+
 export const predictBodySchema = named(
   'PredictBody',
   z
@@ -36,6 +47,7 @@ export const predictBodySchema = named(
         .max(maxPredictRows),
       columns: z.array(z.string().min(1)).optional(),
       timeout: z.number().min(0.001).max(60).optional().describe('Same as the query parameter.'),
+      explain: z.boolean().optional().describe('Same as the query parameter.'),
     })
     .refine((body) => body.columns !== undefined || body.rows.every((row) => !Array.isArray(row)), {
       message: 'rows that are lists need columns',
@@ -77,6 +89,17 @@ const isCell = (value: unknown): boolean =>
     ? Number.isFinite(value)
     : typeof value === 'string' || typeof value === 'boolean' || value === null
 
+/** Why a row got its prediction: `base` plus the contributions is `output`. */
+export interface Explanation {
+  readonly scale: 'log_odds' | 'probability' | 'margin' | 'points' | 'value' | 'log_value'
+  /** The label that `predict_probability` refers to; null for a regression. */
+  readonly class: string | number | boolean | null
+  readonly base: number
+  readonly output: number
+  /** By raw input column. */
+  readonly contributions: Readonly<Record<string, number>>
+}
+
 export const predictionSchema = named(
   'Predictions',
   z.object({
@@ -89,7 +112,7 @@ export const predictionSchema = named(
     predictions: z
       .array(jsonObjectSchema)
       .describe(
-        'One per row, same order: `predict_result`, and for classifiers `predict_probability` and `probabilities`.',
+        'One per row, same order: `predict_result`, and for classifiers `predict_probability` and `probabilities`. With `explain`, also `explanation`: `{scale, class, base, output, contributions}`, where `base` plus the contributions of the columns is `output`.',
       ),
   }),
 )

@@ -6,6 +6,7 @@ import {
   problemSchema,
   proseSchema,
   textSchema,
+  thresholdSchema,
 } from './common.ts'
 import { named } from './schema-registry.ts'
 import { taskStates } from './tasks.ts'
@@ -107,6 +108,7 @@ export const trainBodySchema = named(
         name: nameSchema.describe('Name of the model.'),
         alias: textSchema(100).optional().describe('Default: that of the deploying operator, `candidate`.'),
         description: proseSchema(2_000).optional(),
+        threshold: thresholdSchema.optional(),
       })
       .optional()
       .describe('Registers the model as a new version.'),
@@ -131,6 +133,10 @@ export const batchPredictBodySchema = named(
         .max(10_000)
         .optional()
         .describe('Columns of the data set to keep next to the predictions. Default: all.'),
+      explain: z
+        .boolean()
+        .optional()
+        .describe('True: add `explain_scale`, `explain_base` and a `contribution_<column>` for each input.'),
       format: z
         .enum(outputFormats)
         .default('parquet')

@@ -4,6 +4,8 @@ export const operatorTaskName = 'celeriac.run_operator'
 export const taskSucceededName = 'celeriac.task_succeeded'
 export { taskFailedName } from '@celeriac/celery/protocol'
 export const predictTaskName = 'celeriac.predict'
+/** A prediction with explanations. It is a task of its own because an older worker would ignore a new argument. */
+export const explainTaskName = 'celeriac.explain'
 
 /** Celery's task states that cross the wire in result messages. */
 export const celeryStates = ['STARTED', 'PROGRESS', 'RETRY', 'SUCCESS', 'FAILURE', 'REVOKED'] as const

@@ -13,7 +13,7 @@ import {
   writeTask,
 } from '@celeriac/celery/protocol'
 import type { Delivery, JsonValue, OutgoingMessage } from '@celeriac/core'
-import { leaseHeader, predictTaskName } from '../messages/names.ts'
+import { explainTaskName, leaseHeader, predictTaskName } from '../messages/names.ts'
 import { versionHeader } from '../messages/versions.ts'
 
 export interface PredictCall {
@@ -21,6 +21,7 @@ export interface PredictCall {
   readonly modelUri: string
   /** Each text holds the rows of one request as JSON without the outer brackets: `[1,2],[3,4]`. None is empty. */
   readonly rowTexts: readonly string[]
+  readonly explain?: boolean
   readonly replyTo: string
   readonly origin: string
   /** Nobody waits longer for the answer, so this is the time to live of the message. */
@@ -35,7 +36,7 @@ export const predictCallOverhead = 256
 /** Addresses the call to `queue` through the default exchange. Rows are lists in the order of the signature. */
 export function encodePredictCall(prediction: PredictCall, queue: string): OutgoingMessage {
   const { id, modelUri, rowTexts, remainingMs } = prediction
-  const call = newCall(id, predictTaskName, [], {})
+  const call = newCall(id, prediction.explain === true ? explainTaskName : predictTaskName, [], {})
   call.replyTo = prediction.replyTo
   call.origin = prediction.origin
   call.timelimit = [remainingMs / 1_000, null]

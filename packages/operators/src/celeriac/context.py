@@ -251,6 +251,11 @@ class Context:
         self._result["metrics"].update(sidecar.get("metrics") or {})
         return self._written(port, "Model")
 
+    def copy_model(self, port: int, model: ModelArtifact, facts: dict[str, Any]) -> str:
+        """Writes a copy of a model with further facts in its sidecar, and returns its URI."""
+        models.copy_model(self._place(port, "Model"), model, facts)
+        return self._written(port, "Model")
+
     def write_transform(
         self,
         port: int | str,
@@ -368,7 +373,7 @@ class Context:
         table = self.table(source["index"])
         sidecar = table.sidecar
         facts = {k: sidecar[k] for k in tables.COLUMN_FACTS if sidecar.get(k) in names}
-        for key in ("positive", "clustered_by", "noise_cluster", "task", "classes"):
+        for key in ("positive", "threshold", "clustered_by", "noise_cluster", "task", "classes"):
             if facts and key in sidecar:
                 facts[key] = sidecar[key]
         if "reading" in sidecar:

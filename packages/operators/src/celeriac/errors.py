@@ -51,6 +51,13 @@ class InvalidInput(OperatorError):
     retryable = False
 
 
+class NotExplainable(InvalidInput):
+    """The model has no exact contributions."""
+
+    def __init__(self, reason: str) -> None:
+        super().__init__(f"this model cannot be explained: {reason}. Predict without explain")
+
+
 class AlgorithmNotFound(OperatorError):
     """No installed algorithm has this name."""
 

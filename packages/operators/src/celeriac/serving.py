@@ -60,13 +60,13 @@ class LoadedDeployments:
             return []
         return timings[1:]
 
-    def predict(self, uri: str, rows: list[Any], columns: list[str] | None) -> dict[str, Any]:
+    def predict(self, uri: str, rows: list[Any], columns: list[str] | None, *, explain: bool = False) -> dict[str, Any]:
         """Answers for rows (objects, or lists in the order of `columns`).
 
         Raises InvalidParams with `details` [{"path", "expected", "got"}] for rows that do not fit the signature.
         """
         deployment = self.get(uri)
-        return {"predictions": deployment.predict(rows, columns), "model": {"name": deployment.name}}
+        return {"predictions": deployment.predict(rows, columns, explain=explain), "model": {"name": deployment.name}}
 
 
 def _resident_bytes() -> int:

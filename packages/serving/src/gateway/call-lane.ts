@@ -88,6 +88,7 @@ class CallLine {
 
 export class CallLane {
   readonly uri: string
+  readonly explain: boolean
   /** Most rows of a message; fewer where answers are long. */
   mostRows: number
   #meanMs: number | null = null
@@ -104,8 +105,9 @@ export class CallLane {
   /** A flush is to come. */
   isScheduled = false
 
-  constructor(uri: string, mostRows: number) {
+  constructor(uri: string, mostRows: number, explain = false) {
     this.uri = uri
+    this.explain = explain
     this.mostRows = mostRows
   }
 
@@ -200,12 +202,14 @@ export class CallLanes {
     this.#mostRows = mostRows
   }
 
-  of(uri: string): CallLane {
-    const known = this.#lanes.get(uri)
+  /** Explanations have a lane of their own, so that they never share a message with plain predictions. */
+  of(uri: string, explain = false): CallLane {
+    const key = explain ? `explain ${uri}` : uri
+    const known = this.#lanes.get(key)
     if (known !== undefined) return known
     if (this.#lanes.size >= mostLanes) this.#forgetOne()
-    const lane = new CallLane(uri, this.#mostRows)
-    this.#lanes.set(uri, lane)
+    const lane = new CallLane(uri, this.#mostRows, explain)
+    this.#lanes.set(key, lane)
     return lane
   }
 
@@ -214,9 +218,9 @@ export class CallLanes {
   }
 
   #forgetOne(): void {
-    for (const { uri, isIdle } of this.#lanes.values())
+    for (const [key, { isIdle }] of this.#lanes)
       if (isIdle) {
-        this.#lanes.delete(uri)
+        this.#lanes.delete(key)
         return
       }
   }

@@ -20,15 +20,9 @@
  * a reconnect, so late answers of workers still arrive.
  */
 import type { Topology } from '@celeriac/broker'
+import { encodePredictCall, predictCallOverhead, type CheckedRow, type Prediction } from '@celeriac/contracts'
 import {
-  decodePredictAnswer,
-  encodePredictCall,
-  predictCallOverhead,
-  type CheckedRow,
-  type Prediction,
-} from '@celeriac/contracts'
-import {
-  AppError,
+  type AppError,
   isAppError,
   maxMessageBytes,
   type Broker,
@@ -38,6 +32,7 @@ import {
 } from '@celeriac/core'
 import { newId, systemClock } from '@celeriac/runtime'
 import { asAppError, deadlinePassed, noWorker, notTaken, stopping, tooMuch } from '../call-errors.ts'
+import { readBatchAnswer, settleCalls } from './batch-answer.ts'
 import { messageParts, type MessagePart } from './message-parts.ts'
 import { CallLanes, isWanted, type CallLane, type Batch, type Call, type CallOutcome } from './call-lane.ts'
 import { splitFailed, withRowsFrom } from './split-failed.ts'
@@ -61,6 +56,7 @@ export interface CallRequest {
   readonly rows: readonly CheckedRow[]
   /** Instead of `rows`, when they are encoded already: JSON of each, a list in the order of the signature. */
   readonly texts?: readonly string[]
+  readonly explain?: boolean | undefined
   readonly deadlineAt: Instant
   readonly signal?: Pick<AbortSignal, 'aborted'> | undefined
 }
@@ -195,7 +191,7 @@ export class PredictClient {
           resolve(given)
         },
       }
-      this.#addTo(request.uri, call)
+      this.#addTo(this.#lanes.of(request.uri, request.explain), call)
     })
     if (!('error' in outcome)) return outcome
     // Too large may be the answer: of fewer rows it is smaller.
@@ -207,8 +203,7 @@ export class PredictClient {
     throw outcome.error
   }
 
-  #addTo(uri: string, call: Call): void {
-    const lane = this.#lanes.of(uri)
+  #addTo(lane: CallLane, call: Call): void {
     lane.add(call)
     if (lane.isScheduled) return
     lane.isScheduled = true
@@ -266,6 +261,7 @@ export class PredictClient {
         id: batch.id,
         modelUri: batch.lane.uri,
         rowTexts: batch.calls.map(({ text }) => text),
+        explain: batch.lane.explain,
         replyTo: this.#replyTo,
         origin: name,
         remainingMs,
@@ -293,24 +289,15 @@ export class PredictClient {
     batch.lane.answered(this.#deps.clock.now() - batch.sentAt)
     this.#repeats = Math.min(mostRepeats, this.#repeats + repeatShare)
     try {
-      const answer = decodePredictAnswer(delivery)
+      const answer = readBatchAnswer(batch, delivery)
       if (answer.kind === 'failure') {
         this.#onFailure(batch, answer.error)
         return
       }
-      const { predictions, timing } = answer
-      if (predictions.length !== batch.rows)
-        throw new AppError('INTERNAL_ERROR', 'the worker has not answered every row', {
-          details: { rows: batch.rows, predictions: predictions.length },
-        })
-      batch.lane.scored(timing?.computeMs ?? 0)
+      const computeMs = answer.timing?.computeMs ?? 0
+      batch.lane.scored(computeMs)
       this.#close(batch)
-      let from = 0
-      for (const call of batch.calls) {
-        const own = batch.calls.length === 1 ? predictions : predictions.slice(from, from + call.rows)
-        from += call.rows
-        call.settle({ predictions: own, computeMs: timing?.computeMs ?? 0, messageRows: batch.rows })
-      }
+      settleCalls(batch, answer.predictions, computeMs)
     } catch (error) {
       this.#end(batch, { error: asAppError(error, 'the answer cannot be read') })
     }

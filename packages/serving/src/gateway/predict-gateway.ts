@@ -137,7 +137,9 @@ export class PredictGateway implements PredictService {
     startedAt: number,
   ): Promise<PredictAnswer> {
     const { client, clock, metrics } = this.#deps
-    const limit = this.#limitOf(query.name)
+    const { explain = false } = query
+    // Explanations are much slower, and would lower the limit of plain predictions.
+    const limit = this.#limitOf(explain ? `${query.name} (explain)` : query.name)
     const refusal = limit.refusal(query.deadlineAt - startedAt)
     if (refusal !== null) throw shedError(refusal, query.name)
     if (this.#cells + cells > mostCells) throw shedError('memory', query.name)
@@ -150,13 +152,14 @@ export class PredictGateway implements PredictService {
       const { predictions, computeMs, messageRows } = await client.call({
         uri,
         ...rows,
+        explain,
         deadlineAt: query.deadlineAt,
         signal: query.signal,
       })
       scored = { computeMs, messageRows }
       const tookMs = clock.now() - startedAt
       metrics.durations[route].observe(tookMs / 1_000)
-      if (shadow !== null && shadow.version !== model.version)
+      if (shadow !== null && !explain && shadow.version !== model.version)
         this.#deps.shadow.ask(
           { shadow, answeredBy: model, query, predictions },
           limit.underWay < shadowShare * limit.limit,

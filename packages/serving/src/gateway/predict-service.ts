@@ -16,6 +16,8 @@ export interface PredictQuery {
   readonly columns: readonly string[] | null
   /** Of large requests, whose `rows` are empty: the rows as the chosen version takes them. Throws VALIDATION_ROW_INVALID. */
   readonly rowsFor?: (signature: ModelSignature) => Promise<RowTexts>
+  /** Adds an `explanation` to each prediction. Throws VALIDATION_NOT_EXPLAINABLE, PREDICT_WORKER_OUTDATED. */
+  readonly explain?: boolean
   /** When the caller stops waiting. */
   readonly deadlineAt: Instant
   /** Nobody reads the answer any more: it is not asked for. Looked at when the request is about to be sent. */

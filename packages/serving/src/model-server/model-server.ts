@@ -1,5 +1,5 @@
 import { checkRows, type CheckedRow, type GivenRow, type Prediction } from '@celeriac/contracts'
-import { isAppError, messageOf, type Clock, type ErrorCode, type Instant } from '@celeriac/core'
+import { AppError, isAppError, messageOf, type Clock, type ErrorCode, type Instant } from '@celeriac/core'
 import {
   executorMeter,
   type ExecutorCounts,
@@ -13,7 +13,7 @@ import { DeploymentCache, type LoadDeployment } from './deployment-cache.ts'
 import { servingMeter, type Runtime, type ServingOutcome } from './metrics.ts'
 import { scoreNatively } from './native-scoring.ts'
 import { deadlinePassed, rowsInvalid } from './prediction-faults.ts'
-import { PythonServing } from './python-serving.ts'
+import { PythonServing, type PythonServingOptions } from './python-serving.ts'
 import { scoreInPython } from './score-in-python.ts'
 
 export interface PredictRequest {
@@ -24,6 +24,8 @@ export interface PredictRequest {
   readonly columns: readonly string[] | null
   /** After this moment, by the time of day, nobody wants the answer any more. */
   readonly deadlineAt: Instant
+  /** Adds an `explanation` to each prediction. */
+  readonly explain?: true
 }
 
 export interface PredictResponse {
@@ -79,6 +81,9 @@ export interface ModelServerOptions {
 /** A model that takes longer to load than a Python process may keeps others waiting no more. */
 const preloadMs = 60_000
 
+/** Calls for explanations that may wait. More would fill the worker's prefetch, and keep plain predictions out. */
+const mostExplainCalls = 16
+
 /** Where traffic for a model goes now: the versions that a request without a version may be answered by. */
 export interface RoutedVersions {
   readonly name: string
@@ -97,6 +102,9 @@ export class ModelServer {
   readonly #logger: Logger
   readonly #cache: DeploymentCache
   readonly #python: PythonServing
+  /** Explanations are slow, so they get processes of their own. These start with the first request for one. */
+  readonly #explaining: PythonServing
+  #explainCalls = 0
   readonly #meter: ReturnType<typeof servingMeter> | null
   readonly #routed = new Map<string, readonly string[]>()
   /** Loads ahead of requests, one after the other: of many at once the memory would be taken many times. */
@@ -110,9 +118,8 @@ export class ModelServer {
     this.#clock = options.clock ?? systemClock
     this.#logger = options.logger.child({ component: 'serving' })
     this.#meter = options.metrics === undefined ? null : servingMeter(options.metrics)
-    const poolMeter = options.metrics === undefined ? null : executorMeter(options.metrics, 'predict')
     const isRouted = (uri: string): boolean => this.#isRouted(uri)
-    this.#python = new PythonServing({
+    const pythonOptions = (poolMeter: ReturnType<typeof executorMeter> | null): PythonServingOptions => ({
       createPool: ({ onReady }) => {
         const pool = new PythonPool({
           python: options.python,
@@ -136,6 +143,10 @@ export class ModelServer {
       isRouted,
       meter: this.#meter,
     })
+    this.#python = new PythonServing(
+      pythonOptions(options.metrics === undefined ? null : executorMeter(options.metrics, 'predict')),
+    )
+    this.#explaining = new PythonServing({ ...pythonOptions(null), meter: null, explain: true })
     this.#cache = new DeploymentCache({
       load: (uri) => this.#load(options.load, uri),
       limits: residency,
@@ -156,9 +167,9 @@ export class ModelServer {
   }
 
   /** Requests that wait fail with EXECUTOR_UNAVAILABLE. */
-  stop(): Promise<void> {
+  async stop(): Promise<void> {
     this.#routed.clear()
-    return this.#python.stop()
+    await Promise.all([this.#python.stop(), this.#explaining.stop()])
   }
 
   /** Of the Python processes; null as long as none was needed. */
@@ -180,7 +191,9 @@ export class ModelServer {
       const deployment = this.#cache.peek(request.modelUri) ?? (await this.#loadInTime(request, leftMs))
       const { rows, problems } = checkRows(deployment.signature, request.rows, request.columns)
       if (problems.length > 0) throw rowsInvalid(problems)
-      const response = await this.#score(deployment, rows, startedAtMs, startedAtMs + leftMs)
+      const response = await (request.explain
+        ? this.#explain(deployment, rows, startedAtMs, startedAtMs + leftMs)
+        : this.#score(deployment, rows, startedAtMs, startedAtMs + leftMs))
       this.#meter?.ended('ok')
       return response
     } catch (error) {
@@ -199,6 +212,7 @@ export class ModelServer {
     for (const uri of unload.filter((each) => !uris.includes(each))) {
       this.#cache.remove(uri)
       this.#python.unload(uri)
+      this.#explaining.unload(uri)
     }
     for (const uri of uris)
       this.#preloads = this.#preloads.then(() => within(preloadMs, this.#preload(uri), this.#clock))
@@ -247,6 +261,33 @@ export class ModelServer {
     this.#meter?.queued('native', queueMs)
     this.#meter?.scored('native', rows.length, computeMs)
     return { predictions, model, runtime: 'native', timing: { queueMs, computeMs, batchRows: rows.length } }
+  }
+
+  async #explain(
+    deployment: LoadedDeployment,
+    rows: readonly CheckedRow[],
+    startedAtMs: number,
+    deadlineAtMs: number,
+  ): Promise<PredictResponse> {
+    if (this.#explainCalls >= mostExplainCalls)
+      throw new AppError(
+        'PREDICT_SHED',
+        'too many explanations are waiting; send fewer rows, or use batch-predict',
+      )
+    this.#explainCalls++
+    try {
+      const { predictions, sentAtMs, ...timing } = await scoreInPython(
+        this.#explaining,
+        this.#clock,
+        deployment,
+        rows,
+        deadlineAtMs,
+      )
+      const model = { name: deployment.name }
+      return { predictions, model, runtime: 'python', timing: { queueMs: sentAtMs - startedAtMs, ...timing } }
+    } finally {
+      this.#explainCalls--
+    }
   }
 
   #loadInTime({ modelUri }: PredictRequest, leftMs: number): Promise<LoadedDeployment> {

@@ -20,6 +20,7 @@ export const stillLoading = (): AppError =>
 
 /** What a Python process said about rows or a model that it could not serve. */
 export function faultOfChild(error: ErrorOfChild): AppError {
+  if (error.exc_type === 'NotExplainable') return new AppError('VALIDATION_NOT_EXPLAINABLE', error.message)
   if (error.code === 'TASK_INVALID_PARAMS' || error.code === 'TASK_INVALID_INPUT')
     return new AppError('VALIDATION_ROW_INVALID', "the rows do not match the model's signature", {
       details: { reason: error.message, fields: fieldsOf(error.details) },

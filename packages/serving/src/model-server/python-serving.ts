@@ -33,6 +33,8 @@ export interface PythonServingOptions {
   /** Traffic is routed to it. */
   readonly isRouted: (uri: string) => boolean
   readonly meter: ServingMeter | null
+  /** Every prediction comes with its explanation. */
+  readonly explain?: true
 }
 
 const loadTimeoutMs = 60_000
@@ -205,7 +207,8 @@ export class PythonServing {
       return this.#pool?.giveBack(child)
     }
     this.#residents.get(child)?.use(model.uri)
-    const request = { type: 'predict', model_uri: model.uri, rows: batch.rows, columns: null } as const
+    const plain = { type: 'predict', model_uri: model.uri, rows: batch.rows, columns: null } as const
+    const request = this.#options.explain ? ({ ...plain, explain: true } as const) : plain
     const patienceMs = batch.deadlineAtMs - batch.sentAtMs + this.#options.limits.overrunMs
     this.#run(child, request, patienceMs, (end) => this.#onScored(model, batch, end))
     this.#pump(model)

@@ -7,7 +7,7 @@ import type { ScorerFile } from './scorer-file.ts'
 /** The answer from probabilities, distances or a value; the keys of `Deployment.answers` in Python. */
 export type AnswerOf = (scores: Float64Array) => Prediction
 
-export function answersOf({ answer, labels, positive }: ScorerFile, width: number): AnswerOf {
+export function answersOf({ answer, labels, positive, threshold }: ScorerFile, width: number): AnswerOf {
   switch (answer) {
     case 'regression':
       requireSound(width === 1, 'a regression of several outputs')
@@ -19,11 +19,16 @@ export function answersOf({ answer, labels, positive }: ScorerFile, width: numbe
       }
     case 'classification':
       requireSound(labels.length === width && (positive === null || positive < width), 'labels')
-      return classAnswers(labels, positive)
+      requireSound(threshold === undefined || (width === 2 && positive !== null), 'threshold')
+      return classAnswers(labels, positive, threshold)
   }
 }
 
-function classAnswers(labels: ScorerFile['labels'], positive: number | null): AnswerOf {
+function classAnswers(
+  labels: ScorerFile['labels'],
+  positive: number | null,
+  threshold: number | undefined,
+): AnswerOf {
   const texts = labels.map(({ text }) => text)
   const values: readonly JsonValue[] = labels.map(({ value }) => value)
   // An assignment to this key would set the prototype and lose the label.
@@ -35,6 +40,7 @@ function classAnswers(labels: ScorerFile['labels'], positive: number | null): An
       probabilities[texts[index]!] = scores[index]!
       if (scores[index]! > scores[best]!) best = index
     }
+    if (threshold !== undefined) best = scores[positive!]! >= threshold ? positive! : 1 - positive!
     return {
       predict_result: values[best]!,
       predict_probability: scores[positive ?? best]!,

@@ -92,7 +92,7 @@ export type ModelNumbers = z.output<typeof modelSchema>
 export type NumbersOf<Kind extends ModelNumbers['kind']> = Extract<ModelNumbers, { kind: Kind }>
 
 export const scorerFileSchema = z.object({
-  format: z.literal(1),
+  format: z.literal([1, 2]),
   inputs: z.array(z.object({ name: z.string(), type: z.enum(['number', 'string', 'boolean']) })),
   registers: z.object({ numbers: registerCount, texts: registerCount }),
   loads: z.array(register),
@@ -103,6 +103,7 @@ export const scorerFileSchema = z.object({
   answer: z.enum(['classification', 'clustering', 'regression']),
   labels: z.array(z.object({ value: label, text: z.string() })),
   positive: register.nullable(),
+  threshold: z.number().optional(),
 })
 export type ScorerFile = z.output<typeof scorerFileSchema>
 

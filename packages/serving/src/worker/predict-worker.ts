@@ -2,6 +2,7 @@ import {
   decodeModelChanged,
   decodeModelsRouted,
   encodeModelsWanted,
+  explainTaskName,
   isModelChanged,
   isModelsRouted,
   predictTaskName,
@@ -180,7 +181,7 @@ export class PredictWorker extends TaskConsumer<PredictMessage, ConsumerOptions 
     const { id, task, replyTo, call } = received
     if (call === null) {
       const error = new AppError('TASK_ALGORITHM_NOT_FOUND', 'this queue takes predictions only', {
-        details: { task, known: [predictTaskName] },
+        details: { task, known: [predictTaskName, explainTaskName] },
       })
       return failureMessage(id, replyTo, worker, error)
     }

@@ -1,6 +1,7 @@
 import type { GivenRow } from '@celeriac/contracts'
 import {
   decodeTaskMessage,
+  explainTaskName,
   jsonArray,
   parseWith,
   plainPredictCall,
@@ -17,6 +18,7 @@ export interface ReceivedCall {
   readonly rows: readonly GivenRow[]
   readonly columns: readonly string[] | null
   readonly deadlineAt: Instant
+  readonly explain?: true
 }
 
 const kwargsSchema = z.looseObject({
@@ -48,9 +50,10 @@ export function readPrediction(delivery: Delivery, now: Instant): PredictMessage
     return { id, task: predictTaskName, replyTo, call: callOf(plain, now) }
   }
   const { id, task, replyTo, kwargs, expires } = decodeTaskMessage(delivery)
-  if (task !== predictTaskName) return { id, task, replyTo, call: null }
+  if (task !== predictTaskName && task !== explainTaskName) return { id, task, replyTo, call: null }
   const { model_uri: modelUri, rows, columns } = parseWith(kwargsSchema, kwargs, 'kwargs')
-  return { id, task, replyTo, call: callOf({ modelUri, rows, columns, expires }, now) }
+  const call = callOf({ modelUri, rows, columns, expires }, now)
+  return { id, task, replyTo, call: task === explainTaskName ? { ...call, explain: true } : call }
 }
 
 /**

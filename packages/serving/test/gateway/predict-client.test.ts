@@ -192,3 +192,23 @@ test('a deadline that passes while the broker is away is the answer, and nothing
   settle()
   expect(unhandled).toEqual([])
 })
+
+test('explanations are a task of their own, and share no message with plain predictions', async () => {
+  const { call } = await setupClient(({ message, rows, succeed }) =>
+    succeed(rows.map(() => ({ explanation: message.task }))),
+  )
+  const answers = await Promise.all([false, true, false].map((explain) => call(numbers(1), { explain })))
+  expect(answers.map(({ predictions }) => predictions[0]?.['explanation'])).toEqual([
+    'celeriac.predict',
+    'celeriac.explain',
+    'celeriac.predict',
+  ])
+})
+
+test.each<[string, (call: GivenCall) => void]>([
+  ['refuses the task', ({ fail, message }) => fail('TASK_ALGORITHM_NOT_FOUND', { task: message.task })],
+  ['leaves the explanations out', answerAll],
+])('an older worker that %s is named as the cause', async (_, onCall) => {
+  const { call } = await setupClient(onCall)
+  await expect(call(numbers(1), { explain: true })).rejects.toMatchObject({ code: 'PREDICT_WORKER_OUTDATED' })
+})

@@ -80,13 +80,14 @@ export async function setupClient(
   if (options.isServed !== false) await work()
   const call = (
     rows: readonly CheckedRow[],
-    more: { uri?: string; waitMs?: number; signal?: AbortSignal } = {},
+    more: { uri?: string; waitMs?: number; signal?: AbortSignal; explain?: boolean } = {},
   ) =>
     client.call({
       uri: more.uri ?? 'file:///m',
       rows,
       deadlineAt: systemClock.now() + (more.waitMs ?? 30_000),
       signal: more.signal,
+      explain: more.explain,
     })
   /** As if the connection had been lost and was there again. */
   const reconnect = (): void => (['lost', 'active'] as const).forEach((state) => onStates[0]?.(state))

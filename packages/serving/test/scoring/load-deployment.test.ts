@@ -72,7 +72,7 @@ test('a deployment without a scorer is served by Python, and says why', async ()
 
 test.each([
   ['is not JSON', '{'],
-  ['is of a later format', aScorerFile({ format: 2 })],
+  ['is of a later format', aScorerFile({ format: 3 })],
   ['has an unknown step', aScorerFile({ steps: [{ op: 'sqrt', at: 0 }] })],
   ['writes where nothing is', aScorerFile({ steps: [{ op: 'mark_number', at: 0, to: 1 }] })],
   ['reads a feature that is not there', aScorerFile({ features: [1] })],

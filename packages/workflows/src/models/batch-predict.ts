@@ -100,7 +100,7 @@ function problemsOf(
 /** One operator, which reads, scores and writes in parts. */
 export function batchPredictDocument(
   { name, version, uri }: Pick<ModelVersionRecord, 'name' | 'version' | 'uri'>,
-  { dataset, keep, format }: BatchPredictBody,
+  { dataset, keep, format, explain }: BatchPredictBody,
   algorithms: Pick<AlgorithmCatalog, 'get'>,
 ): MadeDocument {
   const params: JsonObject = {
@@ -109,6 +109,7 @@ export function batchPredictDocument(
     model_name: name,
     model_version: version,
     output_format: format,
+    ...(explain === true && { explain }),
     ...(keep === undefined ? {} : { keep_cols: [...keep] }),
   }
   return documentOf(dagNameOf(name), [{ id: 'predict', algorithm, params, inputs: [] }], algorithms)

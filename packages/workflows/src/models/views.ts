@@ -18,7 +18,7 @@ import { isoOf } from '@celeriac/runtime'
 
 /** `deployment` is what the deploying operator said; what most want to know is lifted out for reading. */
 export function modelView(model: ModelVersionRecord): ModelView {
-  const { metrics, signature, serving } = model.deployment
+  const { metrics, signature, serving, threshold } = model.deployment
   const check = modelSchema.shape.serving_check.safeParse(model.deployment['serving_check']).data
   return {
     name: model.name,
@@ -31,6 +31,7 @@ export function modelView(model: ModelVersionRecord): ModelView {
     uri: model.uri,
     metrics: objectOf(metrics) ?? {},
     signature: signature ?? null,
+    ...(typeof threshold === 'number' && { threshold }),
     serving: objectOf(serving),
     ...(check !== undefined && { serving_check: check }),
     deployment: model.deployment,

@@ -66,8 +66,10 @@ function stepsOf({
       : add('features', 'algo_local_select_columns', { exclude: [...withheld] }, [at(0, table)])
   const model = add('train', trainer.algo_name, params, [at(0, features)])
   let report: Source | null = null
+  // The evaluation measures the labels that the version will give.
+  const decision = deploy?.threshold === undefined ? {} : { threshold: deploy.threshold }
   if (evaluation !== null) {
-    const scored = add('predict', 'algo_local_model_predict', {}, [at(0, held ?? table), at(1, model)])
+    const scored = add('predict', 'algo_local_model_predict', decision, [at(0, held ?? table), at(1, model)])
     const inputs = [at(0, scored), ...(isClusterEvaluator(evaluation.evaluator) ? [at(1, model)] : [])]
     report = add('evaluate', evaluation.evaluator, evaluation.params, inputs)
   }
@@ -77,6 +79,7 @@ function stepsOf({
       name,
       ...(alias === undefined ? {} : { alias }),
       ...(description === undefined ? {} : { description }),
+      ...decision,
     }
     add('deploy', 'algo_local_model_deploy', given, [
       at(0, model),

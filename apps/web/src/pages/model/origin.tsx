@@ -49,6 +49,7 @@ export function Origin({ model }: { readonly model: ModelView }) {
               ? t('origin.native', { difference: Number(serving?.['max_difference'] ?? 0).toExponential(0) })
               : t('origin.python'),
           ],
+          ...(model.threshold === undefined ? [] : [[t('threshold'), String(model.threshold)] as const]),
           [t('origin.hash'), deployedText(model, 'data_hash').slice(0, 19) || '–'],
         ]}
       />

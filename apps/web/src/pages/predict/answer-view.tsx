@@ -3,6 +3,7 @@ import type { Answer } from '../../learn/ask-model.ts'
 import { textOf } from '../../learn/signature.ts'
 import { Small, Tag } from '../../learn/tag.tsx'
 import { useFormats } from '../../ui/format.tsx'
+import { ExplanationView } from './explanation-view.tsx'
 import styles from './predict.module.css'
 
 /** More labels are not looked at. */
@@ -30,6 +31,7 @@ export function AnswerView({ answer: { predictions, model, route, ms } }: { read
           ))}
         </dl>
       )}
+      <ExplanationView prediction={prediction} />
       <p>
         <Tag tone={route === 'canary' ? 'warn' : 'good'}>{t('version', model)}</Tag>
         <Small>

@@ -9,7 +9,7 @@ import { inputsOf, readCell, textOf, type Cell } from '../../learn/signature.ts'
 import { useSampleRows } from '../../learn/use-sample-rows.ts'
 import { Button } from '../../ui/button.tsx'
 import { Fault } from '../../ui/fault.tsx'
-import { TextField } from '../../ui/fields.tsx'
+import { Checkbox, TextField } from '../../ui/fields.tsx'
 import { Card, Row, Stack } from '../../ui/page.tsx'
 import { AnswerView } from './answer-view.tsx'
 import { CodeCard } from './code-card.tsx'
@@ -28,6 +28,7 @@ export function OneRow({ model, version }: WayProps) {
   const [place, setPlace] = useState(0)
   const [texts, setTexts] = useState<Readonly<Record<string, string>>>({})
   const [isTried, setTried] = useState(false)
+  const [explain, setExplain] = useState(false)
   const ask = useChange(askModel)
   const sample = samples[place % Math.max(1, samples.length)]
   const textAt = (name: string): string => texts[name] ?? textOf(sample?.[name])
@@ -45,7 +46,7 @@ export function OneRow({ model, version }: WayProps) {
   const submit = (event: FormEvent): void => {
     event.preventDefault()
     setTried(true)
-    if (read.every((each) => 'cell' in each)) ask.mutate({ model: model.name, version, rows: [row] })
+    if (read.every((each) => 'cell' in each)) ask.mutate({ model: model.name, version, rows: [row], explain })
   }
   return (
     <div className={styles['sides']}>
@@ -91,6 +92,7 @@ export function OneRow({ model, version }: WayProps) {
             >
               {t('predict.submit')}
             </Button>
+            <Checkbox label={t('predict.explain')} isSelected={explain} onChange={setExplain} />
           </Row>
           {refused.size === 0 && <Fault error={ask.error} />}
         </Card>
@@ -103,7 +105,7 @@ export function OneRow({ model, version }: WayProps) {
             <AnswerView answer={ask.data} />
           )}
         </Card>
-        <CodeCard model={model.name} version={version} rows={[row]} />
+        <CodeCard model={model.name} version={version} rows={[row]} explain={explain} />
       </Stack>
     </div>
   )

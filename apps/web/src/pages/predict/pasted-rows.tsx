@@ -9,10 +9,11 @@ import { inputsOf, textOf, type Input } from '../../learn/signature.ts'
 import { useSampleRows } from '../../learn/use-sample-rows.ts'
 import { Button } from '../../ui/button.tsx'
 import { Fault, Note } from '../../ui/fault.tsx'
-import { TextField } from '../../ui/fields.tsx'
+import { Checkbox, TextField } from '../../ui/fields.tsx'
 import { useFormats } from '../../ui/format.tsx'
 import { Card, Row, Stack } from '../../ui/page.tsx'
 import { Table } from '../../ui/table.tsx'
+import { explanationOf, MainReasons } from './explanation-view.tsx'
 import type { WayProps } from './one-row.tsx'
 
 /** As many as one request may have. */
@@ -27,6 +28,7 @@ export function PastedRows({ model, version }: WayProps) {
   const { data: samples = [] } = useSampleRows(model)
   const [text, setText] = useState('')
   const read = readPastedRows(text, inputs)
+  const [explain, setExplain] = useState(false)
   const ask = useChange(askModel)
   const isReady = read.rows.length > 0 && read.rows.length <= mostRows && read.faults.length === 0
   const example = (): void => {
@@ -58,10 +60,11 @@ export function PastedRows({ model, version }: WayProps) {
             look="main"
             icon={Sparkles}
             isDisabled={!isReady || read.missing.length > 0 || ask.isPending}
-            onPress={() => ask.mutate({ model: model.name, version, rows: read.rows, columns })}
+            onPress={() => ask.mutate({ model: model.name, version, rows: read.rows, columns, explain })}
           >
             {t('predict.submitRows', { count: read.rows.length })}
           </Button>
+          <Checkbox label={t('predict.explain')} isSelected={explain} onChange={setExplain} />
         </Row>
         {rowFaults(ask.error).map(({ row, column, expected, got }) => (
           <Note key={`${row} ${column}`} tone="warn">
@@ -135,6 +138,16 @@ function Answers({ answer: { predictions }, rows, inputs }: AnswersProps) {
               },
             ]
           : []),
+        ...(explanationOf(predictions[0]) === undefined
+          ? []
+          : [
+              {
+                title: t('predict.reasons'),
+                cell: ({ index }: { readonly index: number }) => (
+                  <MainReasons prediction={predictions[index]} />
+                ),
+              },
+            ]),
         ...inputs.map(({ name }, place) => ({
           title: name,
           cell: ({ cells }: { readonly cells: readonly unknown[] }) => textOf(cells[place]),

@@ -16,6 +16,7 @@ import { TaskProgress } from '../../learn/task-progress.tsx'
 import { useTask } from '../../learn/use-task.ts'
 import { Button } from '../../ui/button.tsx'
 import { Fault } from '../../ui/fault.tsx'
+import { Checkbox } from '../../ui/fields.tsx'
 import { Loaded } from '../../ui/loaded.tsx'
 import { Card, Row, Stack } from '../../ui/page.tsx'
 import type { WayProps } from './one-row.tsx'
@@ -29,6 +30,7 @@ export function WholeDataset({ model, version }: WayProps) {
   const [id, setId] = useState<number | null>(null)
   const [keep, setKeep] = useState<readonly string[] | null>(null)
   const { data: dataset } = useDataset(id)
+  const [explain, setExplain] = useState(false)
   const task = useTask(taskId === '' ? null : taskId)
   const maySubmit = useMay('editor')
   const submit = useChange(
@@ -38,7 +40,13 @@ export function WholeDataset({ model, version }: WayProps) {
   const faults = fieldFaults(submit.error, ['dataset', 'keep'])
   const start = (): void =>
     submit.mutate(
-      { dataset: id, format: 'csv', ...(version !== null && { version }), ...(keep !== null && { keep }) },
+      {
+        dataset: id,
+        format: 'csv',
+        ...(version !== null && { version }),
+        ...(keep !== null && { keep }),
+        ...(explain && { explain }),
+      },
       { onSuccess: ({ task_id: started }) => setTaskId(started) },
     )
   return (
@@ -72,6 +80,7 @@ export function WholeDataset({ model, version }: WayProps) {
           >
             {t('predict.submitData')}
           </Button>
+          <Checkbox label={t('predict.explain')} isSelected={explain} onChange={setExplain} />
         </Row>
         <Fault error={faults.rest} />
       </Card>

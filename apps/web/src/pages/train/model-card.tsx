@@ -1,4 +1,6 @@
 import { useTranslation } from 'react-i18next'
+import { useAlgorithms } from '../../api/algorithms.ts'
+import { isSupervised } from '../../learn/training.ts'
 import { Checkbox, Select, TextField } from '../../ui/fields.tsx'
 import { Card } from '../../ui/page.tsx'
 import type { PartProps } from './target-card.tsx'
@@ -8,6 +10,8 @@ import styles from './train.module.css'
 export function ModelCard({ choice, change, faults, dataset }: PartProps) {
   const { t } = useTranslation('models')
   const model = choice.model ?? dataset.name
+  const manifest = useAlgorithms().get(choice.algorithm)
+  const hasLabels = manifest !== undefined && isSupervised(manifest)
   const isShare = Number(choice.test) >= 0 && Number(choice.test) < 100
   return (
     <Card title={t('train.then')}>
@@ -28,6 +32,17 @@ export function ModelCard({ choice, change, faults, dataset }: PartProps) {
         />
       </div>
       <HoldOutChoice choice={choice} change={change} faults={faults} dataset={dataset} />
+      {hasLabels && model.trim() !== '' && (
+        <div className={styles['two']}>
+          <TextField
+            label={t('threshold')}
+            hint={t('train.thresholdHint')}
+            value={choice.threshold ?? ''}
+            fault={faults.at('deploy.threshold')}
+            onChange={(threshold) => change({ threshold })}
+          />
+        </div>
+      )}
       <Checkbox
         label={t('train.serves')}
         isSelected={choice.serves}

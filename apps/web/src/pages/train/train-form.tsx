@@ -46,6 +46,7 @@ const fields = [
   'group_col',
   'time_col',
   'deploy.name',
+  'deploy.threshold',
 ]
 
 export function TrainForm({ dataset: id, onDataset, onStarted }: TrainFormProps) {

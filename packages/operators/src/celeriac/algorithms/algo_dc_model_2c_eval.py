@@ -13,7 +13,7 @@ from ..spark.ml.binary_report import binary_report
 from ..spark.ml.checked_columns import distinct_labels, number, require_scores
 from ..spark.ml.evaluated_rows import WHOLE, group_charts, keyed_rows, read_evaluated, write_report
 from ..training import label_text
-from .algo_local_model_2c_eval import GROUP_MEASURES, positive_label, score_column, used_threshold
+from .algo_local_model_2c_eval import GROUP_MEASURES, positive_label, score_column, threshold_fact, used_threshold
 
 if TYPE_CHECKING:
     from pyspark.sql import Column
@@ -42,7 +42,7 @@ def run(ctx: Context) -> None:
     with_shares = {key: each | {"positive_share": each["positives"] / each["rows"]} for key, each in measured.items()}
     charts += group_charts(ctx, groups, with_shares, ["positive_share", *GROUP_MEASURES])
     metrics = measured[WHOLE] | ({} if threshold is None else {"threshold": threshold})
-    write_report(ctx, metrics, charts, positive=positive)
+    write_report(ctx, metrics, charts, positive=positive, **threshold_fact(source.sidecar))
 
 
 def is_positive(name: str, labels: list[Any], positive: Any) -> Column:

@@ -38,7 +38,7 @@ def run(ctx: Context) -> None:
         model.estimator,
         [features[name].cast("double") for name in model.features],
         len(model.classes),
-        threshold=ctx.params["threshold"],
+        threshold=model.threshold(ctx.params["threshold"]),
         positive=model.positive_index,
         batch_rows=ctx.params["batch_rows"],
     )

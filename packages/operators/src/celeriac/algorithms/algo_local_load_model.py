@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from ..artifacts.models import ModelArtifact
 from ..artifacts.tables import read_sidecar
 from ..context import Context
 from ..errors import InvalidInput
@@ -25,7 +26,10 @@ def run(ctx: Context) -> None:
     uri = pin["uri"] if "imported" in deployment else deployment["model"]
     if ctx.artifact_root is not None and not is_below(ctx.artifact_root, uri):
         raise InvalidInput(f'the files of the model "{reference}" are not below the artifact root')
-    read_sidecar(uri)
-    ctx.pass_on(0, {"uri": uri})
+    model = ModelArtifact(uri)
+    if (threshold := deployment.get("threshold")) == model.sidecar.get("threshold"):
+        ctx.pass_on(0, {"uri": uri})
+    else:  # The threshold belongs to the version, and other versions may share the trained model.
+        ctx.copy_model(0, model, {"threshold": threshold})
     ctx.metric("model_version", pin["version"])
     print(f"{reference} is {pin['name']} version {pin['version']}")

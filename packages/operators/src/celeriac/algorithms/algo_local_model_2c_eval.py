@@ -52,6 +52,7 @@ def run(ctx: Context) -> None:
         "rows": table.num_rows,
         "evaluated": source.uri,
         "model": source.sidecar.get("model"),
+        **threshold_fact(source.sidecar),
     }
     ctx.write_report(0, metrics, shown, **facts)
 
@@ -84,7 +85,16 @@ def used_threshold(ctx: Context, table: pa.Table, *, has_scores: bool) -> float 
     if not has_scores:
         require(table, [params["pre_col"]] if params["pre_col"] else [], "prediction column")
         raise ctx.invalid("pre_col", "is null and the table has no score column (score_col): nothing to evaluate")
-    return 0.5
+    sidecar = ctx.table(0).sidecar
+    is_own_score = params["score_col"] in (None, sidecar.get("score_column")) and (
+        params["pre_value"] is None or label_text(params["pre_value"]) == label_text(sidecar.get("positive"))
+    )
+    return sidecar.get("threshold", 0.5) if is_own_score else 0.5
+
+
+def threshold_fact(sidecar: dict[str, Any]) -> dict[str, float]:
+    """The threshold that decided the table's predicted labels, if one did."""
+    return {"threshold": sidecar["threshold"]} if "threshold" in sidecar else {}
 
 
 def positive_label(ctx: Context, truth: np.ndarray, sidecar: dict[str, Any]) -> Any:

@@ -7,14 +7,14 @@ same way as those of single requests: types of the signature, the deployment's o
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from typing import Any
 
 import numpy as np
 import pyarrow as pa
 
 from ..artifacts import references, uris
-from ..artifacts.columns import logical_type, numbers, refuse, with_column
+from ..artifacts.columns import logical_type, numbers, refuse, with_column, with_columns
 from ..artifacts.deployments import Deployment
 from ..artifacts.models import ModelArtifact, label_array
 from ..artifacts.table_writer import TableWriter
@@ -24,6 +24,7 @@ from ..dataset_chunks import DatasetChunks, TypeInference, first_misfit
 from ..errors import InvalidInput, did_you_mean
 from ..reading import NULL_TOKENS
 from ..unknown_categories import UnknownCategories, encoded_categories, feature_categories
+from .algo_local_model_2c_eval import threshold_fact
 from .algo_local_model_predict import CLUSTER_COLUMN, add_probabilities, no_rows
 
 MAX_PROBLEMS = 20
@@ -33,6 +34,8 @@ def run(ctx: Context) -> None:
     deployment = load(ctx)
     source = open_dataset(ctx, deployment)
     kept = keep(ctx, source)
+    if ctx.params["explain"]:
+        refuse(pa.table({name: [] for name in kept}), list(deployment.explainer.tabulate([])), "explain")
     inputs = deployment.signature
     require_columns(source, [spec["name"] for spec in inputs])
     inference = TypeInference(source, kept)
@@ -40,10 +43,14 @@ def run(ctx: Context) -> None:
     rows = check(ctx, source.read(needed), source, inputs, inference)
     unknown = UnknownCategories(deployment.model)
     writer: TableWriter | None = None
+
+    def report_explained(count: int) -> None:
+        ctx.progress((writer.rows if writer else 0) + count, rows, "explaining")
+
     try:
         for part in source.read(needed):
             beside = part.select(kept) if source.is_parquet else inference.apply(part)
-            scored = score(ctx, deployment, typed(source, inputs, part), beside, unknown)
+            scored = score(ctx, deployment, typed(source, inputs, part), beside, unknown, report_explained)
             writer = writer or ctx.table_writer(0, scored.schema, with_csv=ctx.params["output_format"] == "csv")
             writer.write(scored)
             pa.default_memory_pool().release_unused()
@@ -191,15 +198,24 @@ def typed(source: DatasetChunks, inputs: list[dict[str, Any]], part: pa.Table) -
 
 
 def score(
-    ctx: Context, deployment: Deployment, rows: pa.Table, beside: pa.Table, unknown: UnknownCategories
+    ctx: Context,
+    deployment: Deployment,
+    rows: pa.Table,
+    beside: pa.Table,
+    unknown: UnknownCategories,
+    on_explained: Callable[[int], None],
 ) -> pa.Table:
     model = deployment.model
     for position, transform in enumerate(deployment.chain):
         unknown.count_step(position, transform, rows)
         rows = transform.apply(rows, serving=True)
     unknown.count_features(rows)
-    scores = model.score(model.matrix(rows))
-    return answers(ctx, model, beside, scores.labels, scores.probabilities)
+    x = model.matrix(rows)
+    scores = model.score(x)
+    out = answers(ctx, model, beside, scores.labels, scores.probabilities)
+    if not ctx.params["explain"]:
+        return out
+    return with_columns(out, deployment.explainer.tabulate([deployment.explainer.explain(x, scores, on_explained)]))
 
 
 def nothing(
@@ -207,7 +223,8 @@ def nothing(
 ) -> pa.Table:
     """The result for a data set without rows."""
     schema = pa.schema([(name, pa.string()) for name in kept]) if source.is_parquet else inference.schema()
-    return answers(ctx, deployment.model, schema.empty_table(), *no_rows(deployment.model))
+    out = answers(ctx, deployment.model, schema.empty_table(), *no_rows(deployment.model))
+    return with_columns(out, deployment.explainer.tabulate([])) if ctx.params["explain"] else out
 
 
 def answers(
@@ -234,4 +251,4 @@ def facts(ctx: Context, model: ModelArtifact) -> dict[str, Any]:
         return out | {"cluster_column": CLUSTER_COLUMN}
     if model.is_regression:
         return out
-    return out | {"score_column": ctx.params["score_col"], "positive": model.positive}
+    return out | {"score_column": ctx.params["score_col"], "positive": model.positive} | threshold_fact(model.sidecar)

@@ -37,12 +37,14 @@ def run(ctx: Context) -> None:
 
 
 def deploy(ctx: Context, model: ModelArtifact, sampler: Sampler) -> None:
+    threshold = store_threshold(ctx, model)
     chain_uris = model.sidecar.get("transforms") or []
     chain = [read_transform(uri) for uri in chain_uris]
     name = ctx.params["name"] or model.sidecar["algorithm"].removeprefix("algo_local_").removeprefix("algo_dc_")
     metrics = dict(model.sidecar.get("metrics") or {})
     if ctx.has_input(1):
         metrics |= ctx.report_input(1)["metrics"]
+        warn_of_other_threshold(ctx, ctx.report_input(1), threshold.get("threshold"))
     accepted = signature(model, chain)
     sample = sample_rows(ctx, model, chain, accepted, sampler)
     # The model's own libraries take precedence. Each step also keeps the versions that it runs with.
@@ -55,6 +57,7 @@ def deploy(ctx: Context, model: ModelArtifact, sampler: Sampler) -> None:
         "description": ctx.params["description"],
         "signature": accepted,
         "classes": model.sidecar.get("classes"),
+        **threshold,
         "metrics": metrics,
         "algorithm": model.sidecar["algorithm"],
         "params": model.sidecar["params"],
@@ -75,6 +78,25 @@ def deploy(ctx: Context, model: ModelArtifact, sampler: Sampler) -> None:
         checked |= {"alias": None, "held": {"alias": ctx.params["alias"], "reason": "serving_mismatch"}}
     ctx.deployment(description(ctx, uri, lineage | checked))
     print(f"packed {name}: {len(accepted['inputs'])} inputs, {len(chain)} transforms, {sample.num_rows} sample rows")
+
+
+def store_threshold(ctx: Context, model: ModelArtifact) -> dict[str, float]:
+    """Makes the model decide by the parameter `threshold`, if it is given. Returns what the version records of it."""
+    if ctx.params["threshold"] is not None:
+        if problem := model.find_threshold_problem():
+            raise ctx.invalid("threshold", problem)
+        model.sidecar = model.sidecar | {"threshold": ctx.params["threshold"]}
+    return {"threshold": model.sidecar["threshold"]} if "threshold" in model.sidecar else {}
+
+
+def warn_of_other_threshold(ctx: Context, report: dict[str, Any], threshold: float | None) -> None:
+    measured = report["metrics"].get("threshold", report.get("threshold"))
+    if threshold is not None and measured != threshold:
+        ctx.warn(
+            "threshold_differs",
+            f"the version decides at {threshold}, but the report's accuracy, precision and recall were not measured "
+            f"there; set threshold: {threshold} in the evaluation too",
+        )
 
 
 def check_serving(

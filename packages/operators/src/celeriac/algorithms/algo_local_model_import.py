@@ -29,7 +29,7 @@ from ..imported.sample_check import nullable_inputs, require_expected, sample_sc
 from ..imported.sparse_training import require_dense_training
 from ..score_histogram import ROWS, build_score_histogram, score_rows
 from ..training import label_text
-from .algo_local_model_deploy import description, verify
+from .algo_local_model_deploy import description, store_threshold, verify
 
 STORED_ROWS = 50
 LEAST_HISTOGRAM_ROWS = 100
@@ -57,9 +57,10 @@ def run(ctx: Context) -> None:
     scores = sample_scores(model, rows, is_made_up=sample is None)
     if expected is not None:
         require_expected(model, scores, expected, ctx.params["tolerance"])
+    threshold = store_threshold(ctx, model)  # Only now: the expected labels follow the model's own rule.
     stored = rows.slice(0, min(STORED_ROWS, max(1, SAMPLE_CELLS // rows.num_columns)))
     verify(model, [], stored, ctx.params["tolerance"])
-    facts = lineage(ctx, model, inputs, rows) | {"imported": imported}
+    facts = lineage(ctx, model, inputs, rows) | {"imported": imported} | threshold
 
     def write(place: str) -> None:
         source, target = uris.join(upload, "model"), uris.join(place, model.file)

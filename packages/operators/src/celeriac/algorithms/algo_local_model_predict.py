@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 
 import numpy as np
 import pyarrow as pa
 
-from ..artifacts.columns import require, with_column, with_columns
-from ..artifacts.models import ModelArtifact, label_array
+from ..artifacts.columns import refuse, require, with_column, with_columns
+from ..artifacts.models import ModelArtifact, Scores, label_array
+from ..artifacts.transforms import read_transform
 from ..context import Context
 from ..errors import InvalidInput, did_you_mean
 from ..model_preparation import PREPARED_COLUMNS, Plan, Preparation
@@ -36,6 +37,17 @@ def scored_table(ctx: Context) -> tuple[pa.Table, dict[str, Any]]:
     kept, extras = plan_output(ctx, model, preparation)
     masks: list[np.ndarray] = []
     unknown = UnknownCategories(model)
+    explainer, explained = None, []
+    if ctx.params["explain"]:
+        from ..explaining.explainer import Explainer
+
+        explainer = Explainer(model, [read_transform(uri) for uri in model.sidecar.get("transforms") or []])
+        refuse(pa.table({name: [] for name in kept}), list(explainer.tabulate([])), "explain")
+
+    def explain(x: Any, scores: Scores, done: int) -> None:
+        explained.append(
+            explainer.explain(x, scores, lambda rows: ctx.progress(done + rows, source.rows, "explaining"))
+        )
 
     def prepared_batches() -> Iterator[pa.Table]:
         for batch in row_batches(source, features.inputs, ctx.params["batch_rows"]):
@@ -48,7 +60,7 @@ def scored_table(ctx: Context) -> tuple[pa.Table, dict[str, Any]]:
                 yield prepared
 
     try:
-        labels, probabilities = score(ctx, model, prepared_batches())
+        labels, probabilities = score(ctx, model, prepared_batches(), explain if explainer else None)
     except InvalidInput:
         # The error counts rows within its batch. The whole table raises it with the numbers that users can look up.
         model.matrix(features.apply(source.read(features.inputs))[0])
@@ -66,6 +78,8 @@ def scored_table(ctx: Context) -> tuple[pa.Table, dict[str, Any]]:
     prepared = [plan.apply(table)[0] for plan in extras]
     table = with_columns(table, {name: part.column(name) for part in prepared for name in part.column_names})
     out, facts = with_answers(ctx, model, table.select(kept), labels, probabilities)
+    if explainer:
+        out = with_columns(out, explainer.tabulate(explained))
     return out, facts | prepared_fact(extras)
 
 
@@ -118,6 +132,8 @@ def with_answers(
     elif probabilities is not None:
         out = add_probabilities(ctx, model, out, probabilities)
         facts |= {"score_column": ctx.params["score_col"], "positive": model.positive}
+        threshold = model.sidecar.get("threshold") if ctx.params["threshold"] is None else ctx.params["threshold"]
+        facts |= {} if threshold is None else {"threshold": threshold}
     return out, facts
 
 
@@ -131,14 +147,22 @@ def check_features(ctx: Context, model: ModelArtifact, features: Plan) -> None:
         raise ctx.invalid("x_cols", f"lacks features of the model: {listed}")
 
 
-def score(ctx: Context, model: ModelArtifact, batches: Iterable[pa.Table]) -> tuple[np.ndarray, np.ndarray | None]:
-    """Labels and probabilities of all rows, computed in batches."""
+def score(
+    ctx: Context,
+    model: ModelArtifact,
+    batches: Iterable[pa.Table],
+    on_scored: Callable[[Any, Scores, int], None] | None = None,
+) -> tuple[np.ndarray, np.ndarray | None]:
+    """Labels and probabilities of all rows, computed in batches. `on_scored` also gets the count of earlier rows."""
     threshold = ctx.params["threshold"]
-    if threshold is not None and len(model.classes) != 2:
-        raise ctx.invalid("threshold", "needs a model with two classes")
+    if threshold is not None and (problem := model.find_threshold_problem()):
+        raise ctx.invalid("threshold", problem)
     parts, done = [], 0
     for batch in batches:
-        parts.append(model.score(model.matrix(batch), threshold))
+        x = model.matrix(batch)
+        parts.append(model.score(x, threshold))
+        if on_scored:
+            on_scored(x, parts[-1], done)
         done += batch.num_rows
         ctx.progress(done, ctx.table(0).rows, "scoring")
     if not parts:

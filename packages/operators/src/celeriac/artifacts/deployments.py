@@ -3,6 +3,7 @@
 sidecar.json     name, signature, features, classes, chain (kinds and files), lineage
 model.joblib     the estimator; model.json in its place for one of plain numbers, imported.<ending> for an upload
 transform-<i>.json   the chain, in order
+threshold.json   ends the chain if the sidecar has a threshold: workers that would ignore it cannot load this file
 scorer.json      the same without Python, where the model and its chain convert exactly; see `scorers`
 sample.json      up to 50 raw rows with Python's answers, to check any other scorer against
 """
@@ -10,10 +11,11 @@ sample.json      up to 50 raw rows with Python's answers, to check any other sco
 from __future__ import annotations
 
 import datetime
+import functools
 import json
 import math
 import re
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 import pyarrow as pa
@@ -28,7 +30,11 @@ from .scorers import SCORER_FILE, NotNative, scorer_json
 from .tables import SIDECAR_FILE, read_sidecar
 from .transforms import TRANSFORM_FILE, apply_chain, parse
 
+if TYPE_CHECKING:
+    from ..explaining.explainer import Explainer
+
 SAMPLE_FILE = "sample.json"
+THRESHOLD_FILE = "threshold.json"
 MAX_PROBLEMS = 20
 SAMPLE_CELLS = 100_000  # of `sample.json`, at most
 FLOAT32_OVERFLOW = 2.0**128 - 2.0**103  # from here on a double is infinite as a float32
@@ -72,21 +78,37 @@ class Deployment:
         """The steps from rows with the columns of the signature to the features of the model."""
         return self._chain
 
-    def predict(self, rows: list[Any], columns: list[str] | None = None) -> list[dict[str, Any]]:
+    @functools.cached_property
+    def explainer(self) -> Explainer:
+        """Raises NotExplainable."""
+        from ..explaining.explainer import Explainer
+
+        return Explainer(self._model, self._chain)
+
+    def predict(
+        self, rows: list[Any], columns: list[str] | None = None, *, explain: bool = False
+    ) -> list[dict[str, Any]]:
         """One answer per row: predict_result, and for classifiers predict_probability and probabilities by label."""
         table = self._to_table(rows, columns)
         if table.num_rows == 0:
             return []
-        return self.answers(apply_chain(self._chain, table, serving=True))
+        return self.answers(apply_chain(self._chain, table, serving=True), explain=explain)
 
-    def answers(self, features: pa.Table) -> list[dict[str, Any]]:
+    def answers(self, features: pa.Table, *, explain: bool = False) -> list[dict[str, Any]]:
         """Answers for a table that went through the chain already."""
         model = self._model
         x = model.matrix(features)
         self._require_float32(x)
         scores = model.score(x)
         self._require_finite(scores)
-        labels = scores.labels.tolist()
+        answers = self._describe(scores)
+        if explain:
+            for answer, explanation in zip(answers, self.explainer.describe(x, scores), strict=True):
+                answer["explanation"] = explanation
+        return answers
+
+    def _describe(self, scores: Scores) -> list[dict[str, Any]]:
+        model, labels = self._model, scores.labels.tolist()
         if model.is_clustering:
             return [{"predict_result": label, "cluster": label} for label in labels]
         if scores.probabilities is None:
@@ -188,7 +210,7 @@ class Deployment:
 
 def _load_chain(uri: str, files: list[str], as_trained: dict[str, Any] | None) -> list[Transform]:
     """The reading rules are in the sidecar and not in a file of the chain, so older workers can still load it."""
-    chain = [parse(storage.read_bytes(uris.join(uri, name))) for name in files]
+    chain = [parse(storage.read_bytes(uris.join(uri, name))) for name in files if name != THRESHOLD_FILE]
     return [AsTrained(as_trained), *chain] if as_trained else chain
 
 
@@ -242,6 +264,10 @@ def write_deployment(
         files.append(f"transform-{index}.json")
         storage.write_bytes(uris.join(place, files[-1]), storage.read_bytes(uris.join(uri, TRANSFORM_FILE)))
     scorer = _write_scorer(place, model, files, sidecar, runtime)
+    if (threshold := model.sidecar.get("threshold")) is not None:
+        files.append(THRESHOLD_FILE)
+        guard = {"kind": "decision_threshold", "state": {"threshold": threshold}}
+        storage.write_bytes(uris.join(place, THRESHOLD_FILE), strict_json.dumps(guard))
     inherited = (
         "task",
         "algorithm",

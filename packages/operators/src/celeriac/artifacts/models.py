@@ -112,8 +112,20 @@ class ModelArtifact:
         return self.estimator.scorecard_points(probabilities) if self.has_points else None
 
     def threshold(self, given: float | None) -> float | None:
-        """The given threshold, else the one that the model has learnt, as an anomaly detector does."""
-        return getattr(self.estimator, "positive_from_", None) if given is None else given
+        """The given threshold, else that of the model version, else one that was learnt, as by an anomaly detector."""
+        chosen = self.sidecar.get("threshold") if given is None else given
+        return getattr(self.estimator, "positive_from_", None) if chosen is None else chosen
+
+    @property
+    def has_probabilities(self) -> bool:
+        return bool(self.classes)
+
+    def find_threshold_problem(self) -> str | None:
+        """Why this model cannot have a decision threshold; None if it can."""
+        if len(self.classes) != 2:
+            found = f"has {len(self.classes)}" if self.classes else f"is a {self.sidecar['task']} model"
+            return f"needs a model with two classes, and this one {found}"
+        return None if self.has_probabilities else "needs probabilities, and this model gives only labels"
 
     def score(self, features: np.ndarray, threshold: float | None = None) -> Scores:
         """Labels (of a regression: values) and probabilities for a matrix of shape (n, features).
@@ -184,6 +196,13 @@ def write_model(place: str, estimator: Any, facts: dict[str, Any]) -> dict[str, 
     }
     storage.write_bytes(uris.join(place, SIDECAR_FILE), strict_json.dumps(sidecar))
     return sidecar
+
+
+def copy_model(place: str, model: ModelArtifact, facts: dict[str, Any]) -> None:
+    """Copies a model into the directory `place`, and adds `facts` to the copy's sidecar."""
+    for name in model.sidecar["files"]:
+        storage.write_bytes(uris.join(place, name), storage.read_bytes(uris.join(model.uri, name)))
+    storage.write_bytes(uris.join(place, SIDECAR_FILE), strict_json.dumps(model.sidecar | facts))
 
 
 def _model_files(estimator: Any) -> dict[str, bytes]:

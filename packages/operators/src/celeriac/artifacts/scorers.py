@@ -10,7 +10,10 @@
  "model": {"kind", ...},                see `scorer_models`
  "answer": "regression" | "clustering" | "classification",
  "labels": [{"value", "text"}],         classes in the order of the probabilities
- "positive": index of the label whose probability is `predict_probability`; null: the greatest one}
+ "positive": index of the label whose probability is `predict_probability`; null: the greatest one,
+ "threshold": from this probability on, the answer is the positive label}
+
+Only a file with a threshold has format 2, so that a worker that would ignore the threshold refuses the file.
 
 It says the same as the model file and the chain, or it is not written: what does not convert exactly is `NotNative`.
 Numbers are JSON's shortest doubles, long arrays of a tree model are packed: base64 of little-endian `f8` or `i4`.
@@ -34,9 +37,10 @@ def scorer_json(model: ModelArtifact, chain: list[Any], inputs: list[dict[str, A
     """The description of a model behind a chain. Raises NotNative, whose text is the reason."""
     # Measured before anything is built: a forest can have millions of nodes.
     described = numbers_of(model.estimator, SCORER_LIMIT_BYTES)
+    threshold = model.sidecar.get("threshold")
     content = strict_json.dumps(
         {
-            "format": 1,
+            **({"format": 1} if threshold is None else {"format": 2, "threshold": threshold}),
             **describe_chain(chain, inputs, model.features),
             "model": described,
             **_answer(model),

@@ -75,7 +75,7 @@ def xgboost_predictor(booster: Any) -> Predictor:
 
     is_named = bool(booster.feature_names)
     facts = {"columns": columns, "is_named": is_named, "predict": predict, "booster": booster}
-    return _predictor(xgboost, f"XGBoost {objective}", count, **facts)
+    return _predictor(xgboost, f"XGBoost {objective}", count, booster, **facts)
 
 
 def _xgboost_categories(booster: Any) -> dict[int, list[Any]]:
@@ -106,7 +106,7 @@ def lightgbm_predictor(booster: Any, types: Sequence[str] | None = None) -> Pred
 
     retype = partial(lightgbm_predictor, booster) if categories is None else None
     facts = {"columns": columns, "is_named": is_named, "predict": predict, "retype": retype}
-    return _predictor(lightgbm, f"LightGBM {objective}", count, **facts)
+    return _predictor(lightgbm, f"LightGBM {objective}", count, booster, **facts)
 
 
 def _lightgbm_categories(booster: Any, text: str, types: Sequence[str] | None) -> dict[int, list[Any]] | None:
@@ -169,7 +169,7 @@ def _scores(raw: np.ndarray, classes: int) -> Scores:
     return by_probabilities(raw) if classes else Scores(one_per_row(raw), None)
 
 
-def _predictor(library: Any, algorithm: str, classes: int, **facts: Any) -> Predictor:
+def _predictor(library: Any, algorithm: str, classes: int, fitted: Any, **facts: Any) -> Predictor:
     return Predictor(
         library=library.__name__,
         version=library.__version__,
@@ -177,5 +177,7 @@ def _predictor(library: Any, algorithm: str, classes: int, **facts: Any) -> Pred
         task="classification" if classes else "regression",
         classes=list(range(classes)),
         has_probabilities=classes > 0,
+        fitted=fitted,
+        prepare=partial(_codes, columns=facts["columns"]),
         **facts,
     )

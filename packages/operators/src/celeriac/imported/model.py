@@ -11,6 +11,7 @@ import pyarrow as pa
 from ..artifacts import uris
 from ..artifacts.deployments import arrow_type
 from ..artifacts.models import ModelArtifact, Scores
+from ..artifacts.plain_model import chosen_classes
 from ..errors import ArtifactNotFound, InvalidInput, OperatorError
 from .formats import read_model
 from .predictor import Predictor, reason_of
@@ -64,11 +65,9 @@ class ImportedModel(ModelArtifact):
 
     def score(self, features: pd.DataFrame, threshold: float | None = None) -> Scores:
         """Raises RowRefused for the first row that the library does not take."""
-        if threshold is not None:
-            raise InvalidInput("an imported model applies its own threshold; leave out the parameter threshold")
         found = self._attempt(features)
         if isinstance(found, Scores):
-            return found
+            return self._decide(found, self.threshold(threshold))
         low, high = 0, len(features)
         while high - low > 1:
             middle = (low + high) // 2
@@ -77,6 +76,17 @@ class ImportedModel(ModelArtifact):
         # The rows may be those of several callers, and the first error may quote values of them all.
         alone = self._attempt(features.iloc[low:high])
         raise RowRefused(low, alone if isinstance(alone, str) else "it fails only in a batch")
+
+    @property
+    def has_probabilities(self) -> bool:
+        return self.estimator.has_probabilities
+
+    def _decide(self, scores: Scores, threshold: float | None) -> Scores:
+        """A threshold replaces the rule that the model came with."""
+        if threshold is None:
+            return scores
+        chosen = chosen_classes(scores.probabilities, threshold, self.positive_index)
+        return Scores(self._labels(np.asarray(self.estimator.classes)[chosen]), scores.probabilities)
 
     def no_scores(self) -> Scores:
         probabilities = np.empty((0, len(self.classes))) if self.estimator.has_probabilities else None

@@ -65,7 +65,7 @@ def input_columns(estimator: Any, names: list[str], *, keep_dropped: bool) -> li
         and not getattr(first, "passthrough", False)
         and all(hasattr(r, "transformers_") for r in readers)
     ):
-        read = {name for reader in readers for _, chosen in _branches(reader, names) for name in chosen}
+        read = {name for reader in readers for _, chosen in list_branches(reader, names) for name in chosen}
         names = [name for name in names if name in read]
     return [known.get(name, Column(name)) for name in names]
 
@@ -79,7 +79,7 @@ def _encoded(estimator: Any, names: list[str]) -> Iterator[Column]:
             for member in members:
                 yield from _encoded(member, names)
         elif hasattr(step, "transformers_"):
-            for branch, chosen in _branches(step, names):
+            for branch, chosen in list_branches(step, names):
                 yield from _encoded(branch, chosen)
         elif is_vectorizer(step):
             yield from (Column(name, "string") for name in names)
@@ -89,7 +89,7 @@ def _encoded(estimator: Any, names: list[str]) -> Iterator[Column]:
             return
 
 
-def _branches(transformer: Any, names: list[str]) -> Iterator[tuple[Any, list[str]]]:
+def list_branches(transformer: Any, names: list[str]) -> Iterator[tuple[Any, list[str]]]:
     """A ColumnTransformer selects by name, position, mask or slice, and by one of them or a list."""
     every = pd.Series(names, index=names)
     for _, branch, selector in transformer.transformers_:

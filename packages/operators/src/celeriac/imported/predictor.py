@@ -39,6 +39,8 @@ class Predictor:
     declared: list[Column] = field(default_factory=list)  # The signature that was packed beside the model.
     example: pd.DataFrame | None = None
     booster: Any = None  # The XGBoost booster, if it reads the inputs directly.
+    fitted: Any = None  # The estimator, pipeline or booster, for explanations. It takes the result of `prepare`.
+    prepare: Callable[[pd.DataFrame], Any] = lambda frame: frame
     integer_categories: Sequence[int] = ()  # Whole numbers that an encoder has learnt as text.
     # Builds the predictor again from the type of each input, for a file that cannot be read without them.
     retype: Callable[[Sequence[str]], Predictor] | None = None
@@ -47,7 +49,7 @@ class Predictor:
         if self.retype is None:
             return self
         typed = self.retype(types)
-        return replace(self, columns=typed.columns, predict=typed.predict, retype=None)
+        return replace(self, columns=typed.columns, predict=typed.predict, prepare=typed.prepare, retype=None)
 
 
 def numbered(count: int, prefix: str = "x") -> list[str]:

@@ -135,7 +135,8 @@ class Child:
         deployments, result = self._deployments, {}
         try:
             if frame["type"] == "predict":
-                result = deployments.predict(frame["model_uri"], frame["rows"], frame.get("columns"))
+                explain = frame.get("explain", False)
+                result = deployments.predict(frame["model_uri"], frame["rows"], frame.get("columns"), explain=explain)
             else:
                 deployments.unload(frame["unload"])
                 if frame["type"] == "load":
