@@ -1,3 +1,4 @@
+import { builtinAlgorithmsDir, loadAlgorithms } from '@celeriac/runtime'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
@@ -9,6 +10,20 @@ const folder = join(import.meta.dirname, 'released')
 test.each(readdirSync(folder))('the public surface in %s still exists', (file) => {
   const released = readFileSync(join(folder, file), 'utf8').trimEnd().split('\n')
   expect(findBreaks(released, current)).toEqual([])
+})
+
+test('workers of the last release are sent no default of a parameter that they would refuse', async () => {
+  const released = new Set(readFileSync(join(folder, readdirSync(folder).at(-1)), 'utf8').split('\n'))
+  const unknown = (await loadAlgorithms([builtinAlgorithmsDir()]))
+    .all()
+    .filter(({ algo_name: name }) => released.has(`algorithm ${name}`))
+    .flatMap(({ algo_name: name, params }) =>
+      Object.entries(params.properties)
+        .filter(([, spec]) => spec.default !== undefined && !spec['x-omit-default'] && !spec['x-ui'])
+        .map(([param]) => `accepts ${name} params.${param}`),
+    )
+    .filter((line) => !released.has(line))
+  expect(unknown).toEqual([])
 })
 
 test.each([

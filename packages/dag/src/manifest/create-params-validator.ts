@@ -1,6 +1,6 @@
 import { isConnectionName, type JsonObject, type JsonValue } from '@celeriac/core'
 import type { ErrorObject } from 'ajv/dist/2020.js'
-import { withStepRules } from '../steps/check-step.ts'
+import { addStepViolations } from '../steps/check-step.ts'
 import { pythonStepAlgorithm } from '../steps/python-step.ts'
 import type { AlgorithmManifest } from './manifest.ts'
 import { type ParamViolation, violationsOf } from './param-violations.ts'
@@ -39,16 +39,18 @@ export function createParamsValidator(
   const connections = specs.flatMap(([name, spec]) => (spec['x-connection'] === true ? [name] : []))
   const apply: ParamsValidator['apply'] = (given) => {
     const params: Record<string, JsonValue> = { ...defaults, ...given }
-    if (!validate(params)) return { violations: violationsOf(validate.errors ?? [], given), params: {} }
-    const violations = connections.flatMap((name) => checkConnectionName(name, params[name]))
-    if (violations.length > 0) return { violations, params: {} }
+    const isValid = validate(params)
+    const found = isValid
+      ? connections.flatMap((name) => checkConnectionName(name, params[name]))
+      : violationsOf(validate.errors ?? [], given)
+    const violations = manifest.algo_name === pythonStepAlgorithm ? addStepViolations(given, found) : found
+    if (!isValid || violations.length > 0) return { violations, params: {} }
     for (const flag of flags) delete params[flag]
     // Workers of the previous release refuse a parameter that they do not know.
     for (const name of omitted) if (params[name] === defaults[name]) delete params[name]
     return { violations: [], params }
   }
-  const validator = { defaults, apply }
-  return manifest.algo_name === pythonStepAlgorithm ? withStepRules(validator) : validator
+  return { defaults, apply }
 }
 
 /** The value is not quoted, because it may be a URL with a password. */

@@ -1,6 +1,5 @@
 /** The rules for the parameters of a Python step that its manifest cannot express. */
 import type { JsonObject, JsonValue } from '@celeriac/core'
-import type { ParamsValidator } from '../manifest/create-params-validator.ts'
 import { isMapping } from '../manifest/param-names.ts'
 import type { ParamViolation } from '../manifest/param-violations.ts'
 import { bundlePathFault } from '../names/bundle-paths.ts'
@@ -10,19 +9,17 @@ import { checkStepSchema, checkStepValues, violation, withSchemaDefaults } from 
 
 const maxViolations = 50
 
-/** Adds the rules of Python steps to the validator of their manifest. At each place these take precedence. */
-export const withStepRules = (validator: ParamsValidator): ParamsValidator => ({
-  defaults: validator.defaults,
-  apply(given) {
-    const applied = validator.apply(given)
-    const own: ParamViolation[] = []
-    for (const found of checkStep(given)) if (own.push(found) === maxViolations) break
-    if (own.length === 0) return applied
-    const reported = new Set(own.map(({ path }) => path[0]))
-    const others = applied.violations.filter(({ path }) => path.length > 0 && !reported.has(path[0]))
-    return { violations: [...own, ...others], params: {} }
-  },
-})
+/** Adds the violations of the step's rules to those of its manifest. At each place the former take precedence. */
+export function addStepViolations(
+  step: JsonObject,
+  found: readonly ParamViolation[],
+): readonly ParamViolation[] {
+  const own: ParamViolation[] = []
+  for (const each of checkStep(step)) if (own.push(each) === maxViolations) break
+  if (own.length === 0) return found
+  const reported = new Set(own.map(({ path }) => path[0]))
+  return [...own, ...found.filter(({ path }) => path.length > 0 && !reported.has(path[0]))]
+}
 
 function* checkStep(step: JsonObject): Generator<ParamViolation> {
   yield* checkSource(step)

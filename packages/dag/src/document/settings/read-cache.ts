@@ -44,6 +44,6 @@ export function cachedOperators(
 /** The worker has the last word, since it knows the manifest and the parameters at the time of the run. */
 function obstacleOf({ isPlainTask, manifest }: CheckedOperator): string | null {
   if (isPlainTask) return 'a Celery task may have side effects'
-  if (manifest?.category === 'deploy') return 'deploying a model is a side effect'
+  if (manifest?.category === 'deploy') return 'deploying or writing is a side effect'
   return manifest?.deterministic === false ? `${manifest.algo_name} is not deterministic` : null
 }

@@ -102,7 +102,7 @@ class CachedAttempt:
         ctx.values_read = frozenset()
         result = compute()
         if "deployment" in result:
-            return result | _bypassed("deploying a model is a side effect")
+            return result | _bypassed("deploying or writing is a side effect")
         if folder and not result["outputs"] and not result["metrics"]:
             return result | _bypassed("it has neither outputs nor metrics, so it runs for its side effects")
         try:

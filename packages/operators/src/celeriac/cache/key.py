@@ -39,7 +39,7 @@ class WatchedContext(Context):
 def obstacle(manifest: dict[str, Any], params: dict[str, Any]) -> str | None:
     """Why no key can stand for what this operator does, or None."""
     if manifest.get("category") == "deploy" or any(port["type"] == "Deployment" for port in manifest["outputs"]):
-        return "deploying a model is a side effect"
+        return "deploying or writing is a side effect"
     if manifest.get("category") == "read" and not _dataset_ids(manifest, params):
         return "it reads something other than a data set, which may have changed"
     if manifest["algo_name"] == PYTHON_STEP and not manifest["outputs"]:
