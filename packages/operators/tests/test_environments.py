@@ -196,6 +196,8 @@ def test_pips_indexes_are_used_unless_uv_has_its_own(tmp_path, monkeypatch):
     monkeypatch.setenv("PIP_CONFIG_FILE", str(config))
     variables, _ = load_index_settings()
     assert (variables["UV_DEFAULT_INDEX"], variables["UV_FIND_LINKS"]) == ("https://a.invalid", str(tmp_path))
+    monkeypatch.setenv("PIP_EXTRA_INDEX_URL", "https://extra.invalid")
+    assert load_index_settings()[0]["UV_INDEX_STRATEGY"] == "unsafe-first-match"
     monkeypatch.setenv("UV_INDEX_URL", "https://b.invalid")
     assert "UV_DEFAULT_INDEX" not in load_index_settings()[0]
 

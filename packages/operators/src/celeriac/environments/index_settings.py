@@ -32,6 +32,9 @@ def load_index_settings() -> tuple[dict[str, str], list[str]]:
             value = ("," if name == "find-links" else " ").join(values)
         if value and variable not in os.environ and (name != "keyring-provider" or value == "subprocess"):
             variables[variable] = value
+    if "UV_EXTRA_INDEX_URL" in variables and "UV_INDEX_STRATEGY" not in os.environ:
+        # pip searches every index, whereas uv stops at the first that has any version of the package.
+        variables["UV_INDEX_STRATEGY"] = "unsafe-first-match"
     is_offline = uses_pip_indexes and pip.get("no-index", "").lower() in ("1", "true", "yes", "on")
     return variables, ["--no-index"] if is_offline else []
 
