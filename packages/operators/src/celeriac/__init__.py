@@ -1,3 +1,67 @@
-"""Celeriac's operators: algorithms, artifact I/O and the process-pool runner."""
+"""Celeriac's Python SDK and its operators: algorithms, artifact I/O and the process-pool runner."""
+
+from importlib import import_module
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from .sdk.algorithms import ops
+    from .sdk.client import Client
+    from .sdk.dags import Dag, dag
+    from .sdk.errors import ApiError, CeleriacError, DagError, RunFailed
+    from .sdk.expressions import Expression, current_run
+    from .sdk.frames import Dataset
+    from .sdk.graph import Step
+    from .sdk.hints import Report
+    from .sdk.models import Model
+    from .sdk.operators import operator
+    from .sdk.outputs import Output
+    from .sdk.runs import Run
 
 __version__ = "0.2.0"
+__all__ = [
+    "ApiError",
+    "CeleriacError",
+    "Client",
+    "Dag",
+    "DagError",
+    "Dataset",
+    "Expression",
+    "Model",
+    "Output",
+    "Report",
+    "Run",
+    "RunFailed",
+    "Step",
+    "current_run",
+    "dag",
+    "operator",
+    "ops",
+]
+
+# Workers import this package too, so a module of the SDK is loaded only when one of its names is used.
+_MODULES = {
+    "algorithms": ["ops"],
+    "client": ["Client"],
+    "dags": ["Dag", "dag"],
+    "errors": ["ApiError", "CeleriacError", "DagError", "RunFailed"],
+    "expressions": ["Expression", "current_run"],
+    "frames": ["Dataset"],
+    "graph": ["Step"],
+    "hints": ["Report"],
+    "models": ["Model"],
+    "operators": ["operator"],
+    "outputs": ["Output"],
+    "runs": ["Run"],
+}
+
+# Hidden from type checkers, which would otherwise accept every misspelt name.
+if not TYPE_CHECKING:
+
+    def __getattr__(name: str) -> object:
+        for module, names in _MODULES.items():
+            if name in names:
+                return getattr(import_module(f".sdk.{module}", __name__), name)
+        raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+
+    def __dir__() -> list[str]:
+        return [*globals(), *__all__]

@@ -1,0 +1,124 @@
+"""Packs an operator's statements, the user's modules that they import, and its data files."""
+
+from __future__ import annotations
+
+import base64
+import contextlib
+import hashlib
+import inspect
+import json
+import re
+import sys
+from collections.abc import Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from ..errors import DagError, Json
+from .imports import collect_local_modules
+from .sources import Namespace, list_functions
+from .statements import Collector, Statement
+
+NOTEBOOK_FILE = "notebook.py"
+
+
+@dataclass(frozen=True)
+class Bundle:
+    id: str
+    files: Json
+    entry: str
+    function: str
+    # The user's file or cell, and the line there, for each line of the entry.
+    places: dict[int, tuple[str, int]]
+
+    def relocate(self, text: str) -> str:
+        """Names the user's own places in a message or traceback from the worker."""
+
+        def replace(found: re.Match[str]) -> str:
+            label, line = self.places.get(int(found[2]), (self.entry, found[2]))
+            return f"{label}{found[1]}{line}"
+
+        return re.sub(rf'(?<![\w/.]){re.escape(self.entry)}("?, line )(\d+)', replace, text)
+
+
+def capture_code(target: Any, patterns: Sequence[str]) -> Bundle:
+    """Raises DagError if something that the function or class uses cannot travel."""
+    functions = list_functions(target if inspect.isclass(target) else inspect.unwrap(target))
+    values = functions[0].__globals__ if functions else vars(sys.modules[target.__module__])
+    namespace = Namespace(values, functions[0].__code__.co_filename if functions else values.get("__file__", ""))
+    if target.__name__ == "<lambda>":
+        raise DagError("an operator needs a name; define it with def")
+    collector = Collector(namespace)
+    function = collector.add_definition(target)
+    statements = collector.statements
+    if collector.has_lazy_annotations:
+        statements.insert(0, Statement("from __future__ import annotations", 0, is_import=True))
+    text, places = _keep_lines(statements) if namespace.file else _join_cells(statements)
+    package = values.get("__package__") or ""
+    entry = "/".join([*filter(None, package.split(".")), namespace.file.name]) if namespace.file else NOTEBOOK_FILE
+    modules: dict[str, bytes] = {}
+    collect_local_modules(text, package, modules)
+    if entry in modules:
+        # Another module imports this one, and may need any part of it.
+        places = {}
+    data = _read_files(patterns, namespace.file.parent if namespace.file else Path.cwd(), entry)
+    contents = data | {entry: text.encode()} | modules
+    # These are the bytes that `encodeBundle` of packages/artifacts hashes. JavaScript sorts by UTF-16 code units.
+    files = {path: _encode(contents[path]) for path in sorted(contents, key=lambda path: path.encode("utf-16-be"))}
+    stored = json.dumps({"files": files}, ensure_ascii=False, separators=(",", ":"))
+    return Bundle(hashlib.sha256(stored.encode()).hexdigest(), files, entry, function, places)
+
+
+def _keep_lines(statements: Sequence[Statement]) -> tuple[str, dict[int, tuple[str, int]]]:
+    """Puts each definition on its own line numbers, so that errors match the user's file in the console too."""
+    lines: list[str] = []
+    places: dict[int, tuple[str, int]] = {}
+    follows_definition = True
+    for statement in sorted(statements, key=lambda each: each.line):
+        if statement.unit is None and not follows_definition and statement.line <= len(lines):
+            lines[-1] += f"; {statement.text}"
+            continue
+        lines += [""] * (int(statement.line) - 1 - len(lines))
+        _append(statement, lines, places)
+        follows_definition = statement.unit is not None
+    return "\n".join([*lines, ""]), places
+
+
+def _join_cells(statements: Sequence[Statement]) -> tuple[str, dict[int, tuple[str, int]]]:
+    """Leaves out the numbers of the cells, so that running them again does not make a new version of the DAG."""
+    lines = list(dict.fromkeys(statement.text for statement in statements if statement.is_import))
+    places: dict[int, tuple[str, int]] = {}
+    for statement in statements:
+        if not statement.is_import:
+            lines += ["", ""] if lines else []
+            _append(statement, lines, places)
+    return "\n".join([*lines, ""]), places
+
+
+def _append(statement: Statement, lines: list[str], places: dict[int, tuple[str, int]]) -> None:
+    for offset, line in enumerate(statement.text.split("\n")):
+        lines.append(line)
+        if statement.unit is not None:
+            places[len(lines)] = statement.unit.label, int(statement.line) + offset
+
+
+def _read_files(patterns: Sequence[str], folder: Path, entry: str) -> dict[str, bytes]:
+    files: dict[str, bytes] = {}
+    for pattern in patterns:
+        if Path(pattern).is_absolute() or ".." in Path(pattern).parts:
+            raise DagError(f"files names {pattern}, but it can only name paths below {folder}")
+        # As in a shell, a wildcard does not match hidden files such as .env.
+        matches = [folder / pattern] if (folder / pattern).is_file() else folder.glob(pattern)
+        paths = [path.relative_to(folder) for path in matches if path.is_file()]
+        paths = [path for path in paths if path == Path(pattern) or not re.search(r"(^|/)\.", path.as_posix())]
+        if not paths:
+            raise DagError(f"files names {pattern}, but no file in {folder} matches it")
+        files |= {(Path(entry).parent / path).as_posix(): (folder / path).read_bytes() for path in paths}
+    return files
+
+
+def _encode(content: bytes) -> str | Json:
+    with contextlib.suppress(UnicodeDecodeError):
+        if b"\0" not in content:
+            return content.decode()
+    return {"base64": base64.b64encode(content).decode()}

@@ -1,0 +1,113 @@
+"""Writes the current value of a constant as source. Its assignment is not repeated, as it may read local files."""
+
+from __future__ import annotations
+
+import collections
+import dataclasses
+import datetime
+import decimal
+import enum
+import fractions
+import functools
+import inspect
+import logging
+import math
+import os
+import re
+import sys
+import zoneinfo
+from collections.abc import Callable
+from pathlib import PurePath
+from typing import Any
+
+MAX_CHARACTERS = 1_000_000
+_SECRET_NAME = re.compile(r"SECRET|TOKEN|PASSW|CREDENTIAL|(^|_)KEY($|_)|^CELERIAC_CONNECTION_|DATABASE_URL", re.I)
+_SHORTEST_SECRET = 8
+
+
+class CannotTravel(Exception):
+    """Its message completes a sentence that begins with the constant's name."""
+
+
+def write_constant(value: object, refer: Callable[[Any], str]) -> str:
+    """`refer` gives the expression for a module, class or function, and makes sure that it travels too."""
+    try:
+        text = _write(value, refer)
+    except RecursionError:
+        raise CannotTravel("contains itself; build it inside the operator") from None
+    if len(text) > MAX_CHARACTERS:
+        raise CannotTravel("is too large to travel as code; pass it as an input, or save it and list it in files=[…]")
+    for name, secret in os.environ.items():
+        if len(secret) >= _SHORTEST_SECRET and _SECRET_NAME.search(name) and repr(secret)[1:-1] in text:
+            raise CannotTravel(f"holds the value of the variable {name}, and a secret must not be stored with a DAG")
+    return text
+
+
+def _write(value: Any, refer: Callable[[Any], str]) -> str:
+    def write(item: object) -> str:
+        return _write(item, refer)
+
+    def call(function: object, /, *args: object, **keywords: object) -> str:
+        arguments = [*map(write, args), *(f"{name}={write(item)}" for name, item in keywords.items())]
+        return f"{refer(function)}({', '.join(arguments)})"
+
+    kind = type(value)
+    if value is None or kind in (bool, int, str, bytes, range):
+        return repr(value)
+    if kind is float:
+        return repr(value) if math.isfinite(value) else f'float("{value}")'
+    if kind in (list, tuple):
+        items = ", ".join(map(write, value))
+        return f"[{items}]" if kind is list else f"({items}{',' * (len(value) == 1)})"
+    if kind in (set, frozenset):
+        # Sorted, so that the same set always gives the same bundle.
+        return f"{kind.__name__}([{', '.join(sorted(map(write, value)))}])"
+    if kind is dict:
+        return "{" + ", ".join(f"{write(key)}: {write(item)}" for key, item in value.items()) + "}"
+    if kind is collections.defaultdict:
+        return call(kind, value.default_factory, dict(value))
+    if kind in (collections.OrderedDict, collections.Counter):
+        return call(kind, dict(value))
+    if kind in (decimal.Decimal, fractions.Fraction, zoneinfo.ZoneInfo) or isinstance(value, PurePath):
+        return call(sys.modules["pathlib"].Path if isinstance(value, PurePath) else kind, str(value))
+    if kind is datetime.datetime:
+        return call(kind, *value.timetuple()[:6], value.microsecond, value.tzinfo, fold=value.fold)
+    if kind in (datetime.date, datetime.time):
+        return f"{refer(kind)}.fromisoformat({value.isoformat()!r})"
+    if kind is datetime.timedelta:
+        return call(kind, value.days, value.seconds, value.microseconds)
+    if kind is datetime.timezone:
+        return call(kind, value.utcoffset(None))
+    if kind is re.Pattern:
+        return call(re.compile, value.pattern, int(value.flags))
+    if kind is functools.partial:
+        return call(kind, value.func, *value.args, **value.keywords)
+    if isinstance(value, logging.Logger):
+        return call(logging.getLogger, value.name)
+    if isinstance(value, enum.Enum):
+        return call(kind, value.value)
+    if isinstance(value, tuple) and hasattr(kind, "_fields"):
+        return call(kind, *value)
+    if dataclasses.is_dataclass(kind):
+        if hasattr(kind, "__post_init__") or not all(each.init for each in dataclasses.fields(value)):
+            raise CannotTravel(f"holds a {kind.__name__} that computes its fields; create it inside the operator")
+        return call(kind, **{each.name: getattr(value, each.name) for each in dataclasses.fields(value)})
+    library = kind.__module__.partition(".")[0]
+    if library == "numpy" and hasattr(value, "tolist") and value.dtype.kind in "biufU" and value.size:
+        array = call(sys.modules["numpy"].array, value.tolist(), str(value.dtype))
+        if kind.__name__ == "ndarray" or value.ndim == 0:
+            return array if kind.__name__ == "ndarray" else f"{array}[()]"
+    if library == "pandas" and kind.__name__ == "Timestamp":
+        return call(kind, value.isoformat(), tz=value.tzinfo)
+    if library == "pandas" and kind.__name__ in ("Timedelta", "Index"):
+        return call(kind, value.isoformat() if kind.__name__ == "Timedelta" else value.tolist())
+    if inspect.ismodule(value) or (callable(value) and hasattr(value, "__name__")):
+        return refer(value)
+    if kind.__name__ in ("DataFrame", "Series"):
+        raise CannotTravel(f"holds a {kind.__name__}; make it an input of the operator, and pass client.upload(frame)")
+    if kind.__name__ in ("Expression", "Step", "Dataset") and library == "celeriac":
+        raise CannotTravel("belongs to the DAG; pass it to the operator as an argument")
+    raise CannotTravel(
+        f"holds a {kind.__name__}, which cannot travel as code; create it inside the operator, or save it and list it "
+        "in files=[…]"
+    )

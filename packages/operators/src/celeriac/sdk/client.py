@@ -1,0 +1,268 @@
+"""The entry point for everything that needs a scheduler."""
+
+from __future__ import annotations
+
+import os
+import re
+import tempfile
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
+from pathlib import Path
+from typing import IO, TYPE_CHECKING, Any
+
+from . import frames
+from .dags import Dag
+from .display import notify
+from .documents import Document, read_document
+from .errors import ApiError, CeleriacError, Json, describe_problem
+from .estimators import export_estimator
+from .expressions import to_json
+from .frames import Dataset
+from .models import Model
+from .runs import Run
+from .target import find_target
+from .transport import Transport, route
+
+if TYPE_CHECKING:
+    import pandas as pd
+
+DagSource = Dag | str | os.PathLike[str]
+
+
+class Client:
+    """Finds the server and the token as the `celeriac` command does. The arguments take precedence, like its flags."""
+
+    def __init__(
+        self,
+        server: str | None = None,
+        *,
+        token: str | None = None,
+        context: str | None = None,
+        data_dir: str | os.PathLike[str] | None = None,
+    ) -> None:
+        self._transport = Transport(find_target(server, token, context, os.fspath(data_dir) if data_dir else None))
+        self.server = self._transport.target.server
+
+    def __repr__(self) -> str:
+        return f"Client({self.server!r})"
+
+    def upload(
+        self,
+        data: pd.DataFrame | str | os.PathLike[str],
+        name: str | None = None,
+        *,
+        index: bool = True,
+        **options: Any,
+    ) -> Dataset:
+        """Uploads a DataFrame or a file as a data set. `options` are those of the HTTP API, such as `id` and `replace`.
+
+        The index becomes a column, unless it is unnamed and holds integers, or `index` is false.
+        """
+        file: IO[bytes]
+        with open(data, "rb") if isinstance(data, str | os.PathLike) else tempfile.TemporaryFile() as file:
+            if isinstance(data, str | os.PathLike):
+                name = name or Path(data).stem
+            else:
+                frames.write_parquet(frames.flatten(data, index=index), file)
+            view = self._transport.send("POST", "datasets", file, query={"name": name, **options})
+        for doubt in (view.get("reading") or {}).get("doubts", []):
+            notify(f"warning: {doubt['message']}")
+        return _read_dataset(view)
+
+    def dataset(self, dataset_id: int) -> Dataset:
+        return _read_dataset(self._transport.get(route("datasets", dataset_id)))
+
+    def train(
+        self,
+        algorithm: str,
+        data: pd.DataFrame | Dataset | int,
+        *,
+        target: str | None = None,
+        test: float | None = 0.2,
+        deploy: str | None = None,
+        alias: str | None = None,
+        params: Mapping[str, Any] | None = None,
+        **options: Any,
+    ) -> Run:
+        """Starts a run that prepares the data, trains, evaluates on the share `test` and registers as `deploy`.
+
+        `params` are the algorithm's. `options` are further fields of `POST /train`, such as `features` or `group_col`.
+        """
+        if alias is not None and deploy is None:
+            raise CeleriacError("alias needs deploy, the name of the model")
+        body = {
+            "algorithm": algorithm,
+            "target": target,
+            "split": test,
+            "deploy": deploy and _omit_none({"name": deploy, "alias": alias}),
+            "params": params,
+            **options,
+        }
+        body = {**to_json(_omit_none(body), "the options"), "dataset": self._find_dataset_id(data)}
+        task = self._transport.send("POST", "train", body, key=_create_key())
+        _report(task, None)
+        return Run(self._transport, task["run_id"])
+
+    def run(
+        self,
+        dag: DagSource,
+        parameters: Mapping[str, Any] | None = None,
+        *,
+        draft: bool = False,
+        idempotency_key: str | None = None,
+        **options: Any,
+    ) -> Run:
+        """Starts a run of a `@dag` function, a YAML file, YAML text, or the name of a registered DAG.
+
+        A `draft` changes neither the newest version, the schedule nor any alias. `options` are those of the HTTP API,
+        such as `pool`, `cache`, `only`, and `version` for a registered DAG.
+        """
+        values = None if parameters is None else to_json(parameters, "parameters")
+        options = _omit_none({**options, "draft": draft or None})
+        key, document = idempotency_key or _create_key(), _load_document(dag)
+        if document is None:
+            body = _omit_none({**options, "parameters": values})
+            view = self._transport.send("POST", route("dags", str(dag), "runs"), body, key=key)
+            _report(view, None)
+            return Run(self._transport, view["id"])
+        query = {**options, "parameters": values or None}
+        with _locating_problems(document):
+            view = self._transport.send("POST", "runs", self._send_code(document), query=query, key=key)
+        _report(view, document)
+        return Run(self._transport, view["id"], document.relocate)
+
+    def register(self, dag: DagSource, *, name: str | None = None) -> Json:
+        """Registers a DAG without running it, and applies its schedule. Unchanged content creates no new version."""
+        document = _load_document(dag)
+        if document is None:
+            raise CeleriacError(f"{dag!r} is neither a @dag function, a YAML file nor YAML text")
+        with _locating_problems(document):
+            view = self._transport.send("POST", "dags", self._send_code(document), query={"name": name})
+        _report(view, document)
+        return view
+
+    def schedule(
+        self,
+        dag: DagSource,
+        cron: str | None = None,
+        *,
+        every: str | float | None = None,
+        timezone: str | None = None,
+        name: str | None = None,
+        parameters: Mapping[str, Any] | None = None,
+        **settings: Any,
+    ) -> Json:
+        """Creates or replaces a schedule, named after the DAG by default. `settings` are such as `overlap="skip"`."""
+        if (cron is None) == (every is None):
+            raise CeleriacError('give either a cron expression or an interval, such as every="1h"')
+        dag_name = dag if isinstance(dag, str) and read_document(dag) is None else self.register(dag)["name"]
+        body = {
+            "when": _omit_none({"cron": cron, "every": every, "timezone": timezone}),
+            "target": _omit_none({"dag": dag_name, "parameters": parameters}),
+            **settings,
+        }
+        path = route("schedules", name or dag_name)
+        view = self._transport.send("PUT", path, to_json(body, "the schedule"), is_repeatable=True)
+        for warning in view.get("warnings", []):
+            notify(f"warning: {warning}")
+        return view
+
+    def trigger(self, schedule: str) -> Run:
+        """Fires a schedule at once, in addition to its due times."""
+        firing = self._transport.send("POST", route("schedules", schedule, "trigger"))
+        if firing["run_id"] is None:
+            reason = firing["message"] or firing["reason"] or "it started no DAG yet"
+            raise CeleriacError(f"the firing of {schedule} is {firing['state']}: {reason}")
+        return Run(self._transport, firing["run_id"])
+
+    def unschedule(self, schedule: str) -> None:
+        self._transport.send("DELETE", route("schedules", schedule))
+
+    def get_run(self, run_id: str) -> Run:
+        return Run(self._transport, run_id).refresh()
+
+    def runs(self, dag: str | None = None, *, state: str | None = None, limit: int = 20) -> list[Run]:
+        """The latest runs, newest first."""
+        runs: list[Run] = []
+        cursor = None
+        while len(runs) < limit:
+            page = self._transport.get("runs", dag=dag, state=state, cursor=cursor, limit=min(limit - len(runs), 200))
+            runs += [Run(self._transport, item["id"]) for item in page["items"]]
+            if (cursor := page["next_cursor"]) is None:
+                break
+        return runs
+
+    def model(self, reference: str) -> Model:
+        """A model by `name@alias`, `name/version`, or just `name` for the version that serves."""
+        found = re.fullmatch(r"(.+?)(?:@([^@/]+)|/([1-9][0-9]{0,8}))", reference)
+        if found is None:
+            return Model(self._transport, reference)
+        return Model(self._transport, found[1], alias=found[2], version=int(found[3]) if found[3] else None)
+
+    def register_model(
+        self,
+        name: str,
+        estimator: object,
+        *,
+        sample: pd.DataFrame | None = None,
+        alias: str | None = None,
+        progress: bool = True,
+        **options: Any,
+    ) -> Model:
+        """Registers a fitted scikit-learn, LightGBM or XGBoost model, and waits until a worker has checked it.
+
+        `sample` holds input rows, on which the worker must reproduce the answers that the model gives here. `options`
+        are those of the HTTP API, such as `description` and `positive`.
+        """
+        with tempfile.TemporaryFile() as file:
+            query, rows = export_estimator(estimator, file, sample, options)
+            if rows is not None:
+                query["sample"] = self.upload(rows, f"{name} sample", index=False).id
+            path = route("models", name, "versions")
+            task = self._transport.send("POST", path, file, query={**query, "alias": alias}, key=_create_key())
+        return Run(self._transport, task["run_id"]).wait(progress=progress).model
+
+    def _find_dataset_id(self, data: pd.DataFrame | Dataset | int) -> int:
+        return data if isinstance(data, int) else (data if isinstance(data, Dataset) else self.upload(data)).id
+
+    def _send_code(self, document: Document) -> Json:
+        """Uploads the bundles, and returns the request body for the document."""
+        for files in document.bundles.values():
+            self._transport.send("POST", "bundles", {"files": files}, is_repeatable=True)
+        return {"source": document.source}
+
+
+def _load_document(dag: DagSource) -> Document | None:
+    return dag.compile() if isinstance(dag, Dag) else read_document(dag)
+
+
+@contextmanager
+def _locating_problems(document: Document) -> Iterator[None]:
+    try:
+        yield
+    except ApiError as error:
+        error.locate(document.find_place)
+        raise
+
+
+def _report(answer: Json, document: Document | None) -> None:
+    for warning in answer.get("warnings", []):
+        notify(f"warning: {describe_problem({**warning, 'place': document and document.find_place(warning)})}")
+    schedule = answer.get("schedule")
+    if schedule and schedule["change"] != "unchanged":
+        is_due = schedule["change"] != "removed" and schedule["enabled"]
+        notify(f"schedule {schedule['name']} {schedule['change']}" + is_due * f"; next at {schedule['next_due_at']}")
+    for name in answer.get("changed_schedules", []):
+        notify(f"schedule {name} runs version {answer['dag_version']} from now on; draft=True would not change it")
+
+
+def _read_dataset(view: Json) -> Dataset:
+    return Dataset(view["id"], view["name"], view["rows"], view["columns"])
+
+
+def _omit_none(fields: Mapping[str, Any]) -> Json:
+    return {name: value for name, value in fields.items() if value is not None}
+
+
+def _create_key() -> str:
+    return os.urandom(16).hex()

@@ -1,0 +1,161 @@
+"""`@dag`: a function that calls operators, as a DAG document."""
+
+from __future__ import annotations
+
+import datetime
+import functools
+import inspect
+from collections.abc import Callable, Mapping
+from typing import Any, TypedDict, Unpack, overload
+
+from . import hints
+from .display import Card, Displayed
+from .documents import Document, dump_yaml
+from .errors import DagError, Json
+from .expressions import Expression, to_json
+from .figures import draw_graph
+from .frames import Dataset
+from .graph import Graph, Node, building
+
+
+class DagSettings(TypedDict, total=False):
+    """The top-level keys in docs/reference/document-format.md."""
+
+    name: str
+    schedule: str | Mapping[str, Any] | None
+    timezone: str
+    cache: bool
+    notify: Mapping[str, Any]
+    max_active_runs: int
+    pool: str
+    priority: int
+
+
+class Dag(Displayed):
+    """The function runs each time that the DAG is compiled, so it sees the current state of a notebook."""
+
+    def __init__(self, function: Callable[..., Any], settings: DagSettings) -> None:
+        if not inspect.isfunction(function):
+            raise DagError('@dag takes a function; pass its options by name, as in @dag(name="churn")')
+        for key in settings.keys() - DagSettings.__annotations__.keys():
+            raise DagError(f"@dag has no option {key}; it has {', '.join(DagSettings.__annotations__)}")
+        functools.update_wrapper(self, function)
+        self.name = settings.get("name", function.__name__)
+        self.function = function
+        self._settings = settings
+
+    def __call__(self, /, *args: Any, **keywords: Any) -> Any:
+        """Inside another DAG, adds this one's operators to it."""
+        if building.get() is not None:
+            return self.function(*args, **keywords)
+        if args or keywords:
+            raise DagError(f'pass values to a run, as in client.run({self.function.__name__}, {{"name": value}})')
+        return self
+
+    def to_yaml(self) -> str:
+        return self.compile().source
+
+    def compile(self) -> Document:
+        """Raises DagError with the user's line."""
+        from .capture.sources import name_place
+
+        code = inspect.unwrap(self.function).__code__
+        graph = Graph(code.co_filename)
+        token = building.set(graph)
+        try:
+            parameters, arguments = self._declare_parameters()
+            self.function(**arguments)
+            if not graph.nodes:
+                raise DagError(f"{self.name} calls no operator; call ops.… or an @operator function in it")
+            settings = to_json({"name": self.name, **self._settings}, "an option of @dag")
+        except DagError as error:
+            line, step = code.co_firstlineno, error.__traceback__
+            while step is not None:
+                line, step = (
+                    step.tb_lineno if step.tb_frame.f_code.co_filename == code.co_filename else line,
+                    step.tb_next,
+                )
+            raise DagError(error.reason, error.place or name_place(code.co_filename, line)) from None
+        finally:
+            building.reset(token)
+        details = {node.id: node.details for node in graph.nodes.values()}
+        content = {key: value for key, value in settings.items() if value is not None}
+        # Without this key, references to the run's times would stay text.
+        if parameters or "run." in str(details):
+            content["parameters"] = parameters
+        content["dag"] = {"operator_rels": _write_edges(graph), "operator_details": details}
+        return Document(dump_yaml(content), graph.nodes, code.co_filename, code.co_firstlineno)
+
+    def _declare_parameters(self) -> tuple[Json, dict[str, Expression]]:
+        declarations, arguments = {}, {}
+        for name, each in inspect.signature(self.function).parameters.items():
+            if each.kind not in (each.POSITIONAL_OR_KEYWORD, each.KEYWORD_ONLY) or each.default is None:
+                raise DagError(f"{each} cannot be a parameter of a DAG; each needs a name, and a value other than None")
+            hint = hints.resolve_hint(each.annotation, self.function)
+            if hint is each.empty:
+                hint = Dataset if isinstance(each.default, Dataset) else hints.infer_hint(each.default)
+            declaration = declarations[name] = _declare_type(hint, name)
+            if each.default is not each.empty:
+                declaration["default"] = to_json(each.default, f"the parameter {name}")
+            if description := hints.read_description(inspect.getdoc(self.function) or "", name, hint):
+                declaration["description"] = description
+            arguments[name] = Expression(f"parameters.{name}", is_name=True, is_dataset=hint is Dataset)
+        return declarations, arguments
+
+    def __repr__(self) -> str:
+        return f"<dag {self.name}>"
+
+    def _describe(self) -> Card:
+        document = self.compile()
+        upstream = {
+            node.id: [*(source.id for source, _ in node.sources.values()), *node.details.get("depends_on", [])]
+            for node in document.nodes.values()
+        }
+        return Card(f"DAG {self.name}").add_figure(draw_graph(upstream)).add_source("document", document.source)
+
+
+@overload
+def dag(function: Callable[..., Any], /) -> Dag: ...
+@overload
+def dag(**settings: Unpack[DagSettings]) -> Callable[[Callable[..., Any]], Dag]: ...
+def dag(function: Callable[..., Any] | None = None, /, **settings: Unpack[DagSettings]) -> Any:
+    """Makes a DAG of a function that calls `ops` and `@operator` functions. Its arguments become parameters."""
+    return (lambda function: Dag(function, settings)) if function is None else Dag(function, settings)
+
+
+def _declare_type(hint: object, name: str) -> Json:
+    if hint is Dataset:
+        return {"type": "integer"}
+    if (moment := hints.list_choices(hint)) in ([datetime.date], [datetime.datetime]):
+        return {"type": moment[0].__name__}
+    if hints.find_port_type(hint) is not None:
+        raise DagError(
+            f"the parameter {name} cannot hold data; give it the type Dataset, and pass client.upload(frame)"
+        )
+    schema = hints.describe_type(hint, name)
+    kind = "number" if schema.get("type") in (["integer", "number"], ["number", "integer"]) else schema.get("type")
+    if isinstance(kind, list) or kind == "object":
+        raise DagError(f"the parameter {name} needs one type: str, int, float, bool, date, datetime, Literal or list")
+    declaration = {"type": "list" if kind == "array" else kind, "enum": schema.get("items", schema).get("enum")}
+    return {key: value for key, value in declaration.items() if value is not None}
+
+
+def _write_edges(graph: Graph) -> dict[str, list[str | Json]]:
+    edges: dict[str, list[str | Json]] = {name: [] for name in graph.nodes}
+    for target in graph.nodes.values():
+        for input_index, (source, output_index) in sorted(target.sources.items()):
+            ports = {"source_index": output_index, "target_index": input_index}
+            is_clear = _list_short_edges(source, target) == [(output_index, input_index)]
+            edges[source.id].append(target.id if is_clear else {"target": target.id, **ports})
+    return {name: own for name, own in edges.items() if own}
+
+
+def _list_short_edges(source: Node, target: Node) -> list[tuple[int, int]]:
+    """The ports that an id alone can mean. This is `shortEdgePorts` of packages/dag."""
+    pairs = {
+        (output_index, input_index): port.is_required
+        for output_index, output in enumerate(source.outputs or ())
+        for input_index, port in enumerate(target.inputs or ())
+        if output.types[0] in port.types
+    }
+    return [pair for pair, is_required in pairs.items() if is_required] or list(pairs)

@@ -1,0 +1,179 @@
+"""The graph that a `@dag` function builds as it calls operators."""
+
+from __future__ import annotations
+
+import itertools
+import re
+import sys
+from collections.abc import Iterator, Mapping, Sequence
+from contextvars import ContextVar
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Any, Literal, NoReturn, Self, TypedDict, Unpack
+
+from .errors import DagError, Json
+from .expressions import Expression, to_json
+from .frames import Dataset
+
+if TYPE_CHECKING:
+    from datetime import timedelta
+
+    from .capture.bundle import Bundle
+
+Condition = Expression | str | bool
+
+
+class Settings(TypedDict, total=False):
+    """The keys of an operator in docs/reference/document-format.md."""
+
+    retries: int | Mapping[str, Any]
+    retry_delay: str | float | timedelta
+    timeout: str | float | timedelta
+    cache: bool
+    pool: str
+    priority: int
+    resources: Mapping[str, Any]
+    executor: str
+    platform: str
+    trigger_rule: Literal["all_success", "all_done", "one_success", "none_failed", "one_failed", "always"]
+
+
+@dataclass(frozen=True)
+class Port:
+    name: str
+    types: tuple[str, ...]
+    is_required: bool = True
+
+
+@dataclass(eq=False)
+class Node:
+    """One operator. The ports are None for a custom algorithm whose manifest only the server has."""
+
+    details: Json
+    inputs: Sequence[Port] | None
+    outputs: Sequence[Port] | None
+    bundle: Bundle | None = None
+    id: str = ""
+    line: int | None = None
+    # By input port: the upstream operator and its output port.
+    sources: dict[int, tuple[Node, int]] = field(default_factory=dict)
+
+
+class Step:
+    """An operator of a DAG, or one of its outputs. It holds no data.
+
+    Unpack it to get its outputs, or pick one as `step.report` or `step[1]`. Any other name is a metric, for `when`.
+    """
+
+    def __init__(self, node: Node, port: int | None = None) -> None:
+        self._node = node
+        self._port = port
+
+    def options(self, **settings: Unpack[Settings]) -> Self:
+        """Sets how the operator runs, as in `.options(retries=2, timeout="1h")`."""
+        self._node.details |= check_settings(settings)
+        return self
+
+    def after(self, *steps: Step) -> Self:
+        """Makes the operator wait for steps that pass it no data."""
+        if not all(isinstance(step, Step) for step in steps):
+            raise DagError("after() takes what other operators returned")
+        self._node.details.setdefault("depends_on", []).extend(step._node.id for step in steps)
+        return self
+
+    def __getitem__(self, key: int | str) -> Any:
+        node = self._node
+        names = [port.name for port in node.outputs or ()]
+        if not isinstance(key, int | str):
+            raise DagError(f"{node.id} holds no data yet, so nothing can be selected; move this code into an @operator")
+        if isinstance(key, int):
+            if key < 0 or (node.outputs is not None and key >= len(names)):
+                raise DagError(f"{node.id} has no output {key}; it has {', '.join(names) or 'none'}")
+            return Step(node, key)
+        if key in names:
+            return Step(node, names.index(key))
+        name = f"{node.id}.{key}"
+        return Expression(name if re.fullmatch(r"[A-Za-z_]\w*\.[A-Za-z_]\w*", name) else f'"{name}"', is_name=True)
+
+    def __getattr__(self, name: str) -> Any:
+        if name.startswith("_"):
+            raise AttributeError(name)
+        return self[name]
+
+    def __setitem__(self, key: object, value: object) -> NoReturn:
+        raise DagError(f"{self._node.id} holds no data yet, so nothing can be assigned; do that in an @operator")
+
+    def __iter__(self) -> Iterator[Step]:
+        if self._node.outputs is None:
+            raise DagError(f"the outputs of {self._node.id} are not known here; pick them as step[0] and step[1]")
+        return (Step(self._node, index) for index in range(len(self._node.outputs)))
+
+    def __repr__(self) -> str:
+        return f"<step {self._node.id}>"
+
+
+class Graph:
+    def __init__(self, filename: str) -> None:
+        self.nodes: dict[str, Node] = {}
+        self._filename = filename
+        self._readers: dict[object, Step] = {}
+
+    def add(self, name: str, node: Node, inputs: Mapping[int, object], id: str | None, when: object) -> Step:
+        """`inputs` has the user's argument for each port. The id is `name` by default, numbered if it is taken."""
+        for index, value in inputs.items():
+            if value is not None:
+                node.sources[index] = self._find_source(value, name, node.inputs[index] if node.inputs else None)
+        for index, port in enumerate(node.inputs or ()):
+            if port.is_required and index not in node.sources:
+                raise DagError(f"{name} needs its input {port.name}, a {' or '.join(port.types)}")
+        if id is not None and (not isinstance(id, str) or id in self.nodes):
+            raise DagError(f"the id {id!r} is taken or is no string; give each operator its own")
+        numbered = itertools.chain([name], (f"{name}_{number}" for number in itertools.count(2)))
+        node.id = id or next(each for each in numbered if each not in self.nodes)
+        if when is not None:
+            if not isinstance(when, Condition):
+                raise DagError(f"when takes a condition such as report.auc > 0.75, not a {type(when).__name__}")
+            node.details["when"] = when.sql if isinstance(when, Expression) else str(when)
+        frame: Any = sys._getframe()
+        while frame is not None and frame.f_code.co_filename != self._filename:
+            frame = frame.f_back
+        node.line = frame and frame.f_lineno
+        self.nodes[node.id] = node
+        return Step(node)
+
+    def _find_source(self, value: object, name: str, port: Port | None) -> tuple[Node, int]:
+        if is_dataset(value):
+            key = to_json(value, "a data set")
+            if key not in self._readers:
+                reader = Node({"algo_name": "read_file", "params": {"dataset": key}}, [], [Port("table", ("Table",))])
+                self._readers[key] = self.add("read_file", reader, {}, None, None)
+            value = self._readers[key]
+        what = f"an input of {name}" if port is None else f"the input {port.name} of {name}"
+        if not isinstance(value, Step):
+            is_frame = type(value).__name__ == "DataFrame"
+            advice = "pass client.upload(frame) instead" if is_frame else "pass parameters by name"
+            raise DagError(f"{what} takes a step or a data set, not a {type(value).__name__}; {advice}")
+        source = value._node
+        if self.nodes.get(source.id) is not source:
+            raise DagError(f"{what} got {source.id}, which belongs to another DAG")
+        if value._port is not None or source.outputs is None or port is None:
+            return source, value._port or 0
+        fitting = [index for index, output in enumerate(source.outputs) if output.types[0] in port.types]
+        if len(fitting) == 1:
+            return source, fitting[0]
+        outputs = ", ".join(f"{output.name} ({output.types[0]})" for output in source.outputs) or "no outputs"
+        advice = "; unpack them, as in `train, test = ops.split(rows)`" if fitting else ""
+        raise DagError(f"{what} takes one {' or '.join(port.types)}, but {source.id} has {outputs}{advice}")
+
+
+building: ContextVar[Graph | None] = ContextVar("building", default=None)
+
+
+def is_dataset(value: object) -> bool:
+    return isinstance(value, Dataset) or (isinstance(value, Expression) and value.is_dataset)
+
+
+def check_settings(settings: Mapping[str, object]) -> Json:
+    """The server only warns of an unknown key, but in Python that is a mistake."""
+    for name in settings.keys() - Settings.__annotations__.keys():
+        raise DagError(f"there is no setting {name}; there are {', '.join(Settings.__annotations__)}")
+    return {name: to_json(value, name) for name, value in settings.items()}

@@ -1,0 +1,114 @@
+"""Reads ports and parameter schemas from type hints and docstrings."""
+
+from __future__ import annotations
+
+import collections.abc
+import datetime
+import inspect
+import re
+import sys
+import types
+from collections.abc import Callable
+from typing import Annotated, Any, Literal, Union, get_args, get_origin
+
+from .errors import DagError, Json
+from .models import Model
+
+# The metrics of a report, as an `@operator` receives or returns them.
+Report = Annotated[dict[str, Any], Literal["Report"]]
+
+EMPTY = inspect.Parameter.empty
+_TYPES: dict[object, str] = {
+    str: "string",
+    bool: "boolean",
+    int: "integer",
+    float: "number",
+    type(None): "null",
+    datetime.date: "string",
+    datetime.datetime: "string",
+    list: "array",
+    collections.abc.Sequence: "array",
+    collections.abc.Iterable: "array",
+    dict: "object",
+    collections.abc.Mapping: "object",
+}
+_SECTION = re.compile(r"^(?:(?:Args|Arguments|Parameters|Attributes|Returns|Raises|Examples?):?$|:\w+[^:\n]*:)", re.M)
+
+
+def resolve_hint(hint: object, owner: Callable[..., Any]) -> Any:
+    """Evaluates a hint that is a string. pandas and our own names may have been imported only for type checkers."""
+    if not isinstance(hint, str):
+        return hint
+    function = inspect.unwrap(owner)
+    names = getattr(function, "__globals__", None) or getattr(sys.modules.get(owner.__module__), "__dict__", {})
+    frame = type("DataFrame", (), {"__module__": "pandas"})
+    pandas = types.SimpleNamespace(DataFrame=frame)
+    known = {"pd": pandas, "pandas": pandas, "DataFrame": frame, "Model": Model, "Report": Report}
+    try:
+        return resolve_hint(eval(hint, known | names), owner)
+    except (NameError, AttributeError, SyntaxError, TypeError) as problem:
+        raise DagError(f"the type hint {hint} cannot be read ({problem}); import its names at the top") from None
+
+
+def list_choices(hint: object) -> list[Any]:
+    """The members of a union, without what `Annotated` adds."""
+    if get_origin(hint) in (Union, types.UnionType):
+        return [choice for member in get_args(hint) for choice in list_choices(member)]
+    return list_choices(get_args(hint)[0]) if get_origin(hint) is Annotated and hint != Report else [hint]
+
+
+def find_port_type(hint: object) -> str | None:
+    for choice in list_choices(hint):
+        if getattr(choice, "__name__", "") == "DataFrame" and choice.__module__.partition(".")[0] == "pandas":
+            return "Table"
+        if choice is Model or choice == Report:
+            return "Model" if choice is Model else "Report"
+    return None
+
+
+def describe_type(hint: object, name: str) -> Json:
+    """The JSON Schema for a parameter. A type that would arrive as another one, such as a tuple, is refused."""
+    kinds: list[str] = []
+    schema: Json = {}
+    choices = list_choices(hint)
+    for choice in choices:
+        origin, arguments = get_origin(choice) or choice, get_args(choice)
+        if choice in (Any, object, EMPTY):
+            return {}
+        if origin is Literal and all(type(value) in _TYPES for value in arguments):
+            kinds += [_TYPES[type(value)] for value in arguments]
+            if all(get_origin(other) is Literal or other is type(None) for other in choices):
+                schema["enum"] = [*schema.get("enum", []), *arguments]
+        elif origin in _TYPES and not (_TYPES[origin] == "object" and arguments[:1] not in ((), (str,), (Any,))):
+            kinds.append(_TYPES[origin])
+            if kinds[-1] == "array" and arguments and (items := describe_type(arguments[0], name)):
+                schema["items"] = items
+        else:
+            raise DagError(
+                f"the parameter {name} cannot have the type {inspect.formatannotation(choice)}; use pandas.DataFrame, "
+                "str, int, float, bool, date, datetime, Literal, list, or dict with str keys"
+            )
+    kinds = list(dict.fromkeys(kinds))
+    if "enum" in schema and "null" in kinds and None not in schema["enum"]:
+        schema["enum"].append(None)
+    return {"type": kinds[0] if len(kinds) == 1 else kinds, **schema}
+
+
+def infer_hint(default: object) -> object:
+    """The type of a parameter without a hint. A default of 1 does not rule out 1.5."""
+    return float if type(default) is int else type(default) if default is not None and type(default) in _TYPES else Any
+
+
+def read_summary(docstring: str) -> str:
+    return " ".join(_SECTION.split(docstring)[0].split("\n\n")[0].split())
+
+
+def read_description(docstring: str, name: str, hint: object) -> str:
+    """From `Annotated[float, "…"]`, or from a docstring in the style of Google, NumPy or Sphinx."""
+    for note in getattr(hint, "__metadata__", ()):
+        if isinstance(note, str):
+            return note
+    heads = (rf":param (?:\S+ )?{name}:", rf"{name}(?: \(.*?\))?:", rf"{name}(?: :.*)?$")
+    # Lines that are indented further continue the description.
+    found = re.search(rf"^( *)(?:{'|'.join(heads)})(.*(?:\n\1 +\S.*)*)", docstring, re.M)
+    return " ".join(found[2].split()) if found else ""

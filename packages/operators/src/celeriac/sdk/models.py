@@ -1,0 +1,166 @@
+"""A registered model: its predictions and aliases."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from typing import TYPE_CHECKING, Any
+
+from . import frames
+from .display import Card, Displayed, notify
+from .errors import ApiError, CeleriacError, Json
+from .transport import Transport, route
+
+if TYPE_CHECKING:
+    import pandas as pd
+
+MAX_ROWS = 1_000
+MAX_CELLS = 100_000
+# A request can have 16 MiB, and JSON takes up to 12 bytes for one character.
+MAX_CHARACTERS = 1_000_000
+
+
+class Model(Displayed):
+    """Refers to a version by its number, by an alias, or as the one that serves. Only a number is fixed."""
+
+    def __init__(self, transport: Transport, name: str, *, version: int | None = None, alias: str | None = None):
+        self.name = name
+        self._transport = transport
+        self._choice: Json = {"version": version, "alias": alias}
+
+    @property
+    def info(self) -> Json:
+        """The version as the HTTP API describes it, with its signature and its origin."""
+        choice = self._choice
+        if not any(choice.values()):
+            primary = self._transport.get(route("models", self.name, "route"))["primary"]
+            choice = {"version": primary and primary["version"]}
+        return self._transport.get(route("models", self.name), **choice)
+
+    @property
+    def version(self) -> int:
+        return int(self._choice["version"] or self.info["version"])
+
+    @property
+    def metrics(self) -> dict[str, float]:
+        return dict(self.info["metrics"])
+
+    def predict(
+        self,
+        rows: pd.DataFrame | Mapping[str, Any] | Sequence[Mapping[str, Any]],
+        *,
+        explain: bool = False,
+        timeout: float = 60,
+    ) -> pd.DataFrame:
+        """Scores a DataFrame of any size, one row as a dict, or a list of dicts. The result has the rows' index.
+
+        One version scores all rows, and `result.attrs["version"]` names it. `timeout` applies to each request.
+        `explain` adds a column `contribution_…` for each input.
+        """
+        import pandas as pd
+
+        frame = _to_frame(rows)
+        flat = frames.flatten(frame)
+        query = {**self._choice, "timeout": timeout, "explain": explain or None}
+        parts = []
+        for start, cells in _split_rows(flat):
+            body = {"columns": list(flat.columns), "rows": cells}
+            try:
+                path = route("models", self.name, "predict")
+                answer = self._transport.send("POST", path, body, query=query, is_repeatable=True)
+            except ApiError as error:
+                _name_rows(error, frame.index[start : start + len(cells)].tolist())
+                raise
+            query |= {"version": answer["model"]["version"], "alias": None}
+            parts.append(pd.DataFrame(map(_flatten_answer, answer["predictions"])))
+        if not parts:
+            outputs = (self.info["signature"] or {}).get("outputs", [])
+            parts = [pd.DataFrame(columns=[each["name"] for each in outputs if each["name"] != "probabilities"])]
+        result = pd.concat(parts).set_axis(frame.index)
+        result.attrs = {"model": self.name, "version": query["version"] or self.version}
+        return result
+
+    def set_alias(self, alias: str) -> Model:
+        """Moves an alias to this version."""
+        version = self.version
+        path = route("models", self.name, "aliases", alias)
+        return self._changed(self._transport.send("PUT", path, {"version": version}, is_repeatable=True), version)
+
+    def remove_alias(self, alias: str) -> None:
+        self._transport.send("DELETE", route("models", self.name, "aliases", alias))
+
+    def promote(self) -> Model:
+        """Makes this version the champion. If neither a version nor an alias was named, promotes the candidate."""
+        body = {key: value for key, value in self._choice.items() if value is not None}
+        state = self._transport.send("POST", route("models", self.name, "promote"), body)
+        return self._changed(state, state["aliases"]["champion"])
+
+    def rollback(self) -> Model:
+        """Undoes the last change of champion, and returns the version that serves again."""
+        state = self._transport.send("POST", route("models", self.name, "rollback"))
+        return self._changed(state, state["aliases"]["champion"])
+
+    def _changed(self, state: Json, version: int) -> Model:
+        for warning in state.get("warnings", []):
+            notify(f"warning: {warning}")
+        return Model(self._transport, self.name, version=version)
+
+    def _describe(self) -> Card:
+        info = self.info
+        aliases = f" ({', '.join(info['aliases'])})" if info["aliases"] else ""
+        url = f"{self._transport.target.server}/{route('models', self.name)}"
+        card = Card(f"model {self.name}, version {info['version']}{aliases}", url)
+        card.add_line(f"registered {info['created_at']} by run {info['run_id']}")
+        for finding in info.get("serving_check", {}).get("findings", []):
+            card.add_line(f"warning: {finding['message']}")
+        inputs = (info["signature"] or {}).get("inputs", [])
+        card.add_table(["input", "type", "nullable"], [[i["name"], i["type"], i["nullable"]] for i in inputs])
+        return card.add_table(["metric", "value"], list(info["metrics"].items()))
+
+
+def _to_frame(rows: object) -> pd.DataFrame:
+    import pandas as pd
+
+    if isinstance(rows, pd.DataFrame):
+        return rows
+    records = [rows] if isinstance(rows, Mapping) else rows
+    if not isinstance(records, list | tuple) or not all(isinstance(row, Mapping) for row in records):
+        raise CeleriacError(f"predict takes a DataFrame, a dict or a list of dicts, not this {type(rows).__name__}")
+    if any(pd.api.types.is_list_like(value) for row in records[:1] for value in row.values()):
+        raise CeleriacError("a dict is one row, with one value per column; pass several rows as a DataFrame")
+    return pd.DataFrame(records, dtype=object)
+
+
+def _split_rows(frame: pd.DataFrame) -> Iterator[tuple[int, list[list[frames.Cell]]]]:
+    """Yields the position of the first row and the rows of each request."""
+    if len(frame) and frame.columns.empty:
+        raise CeleriacError("the rows have no columns")
+    step = max(1, min(MAX_ROWS, MAX_CELLS // max(1, len(frame.columns))))
+    for start in range(0, len(frame), step):
+        rows = frames.to_cells(frame.iloc[start : start + step])
+        first = characters = 0
+        for at, row in enumerate(rows):
+            size = sum(len(cell) for cell in row if isinstance(cell, str))
+            if at > first and characters + size > MAX_CHARACTERS:
+                yield start + first, rows[first:at]
+                first, characters = at, 0
+            characters += size
+        yield start + first, rows[first:]
+
+
+def _name_rows(error: ApiError, labels: Sequence[object]) -> None:
+    """The server counts rows within one request. The user knows them by their index."""
+    for field in error.details.get("fields", []):
+        if found := re.fullmatch(r"rows\[(\d+)\](?:\.(.*))?", field.get("path", ""), re.DOTALL):
+            field["path"] = f"row {labels[int(found[1])]!r}" + (f", column {found[2]!r}" if found[2] else "")
+
+
+def _flatten_answer(answer: Json) -> Json:
+    """Uses the column names of the `predict` operator."""
+    probabilities = answer.pop("probabilities", None) or {}
+    explanation = answer.pop("explanation", None)
+    answer |= {f"predict_probability_{label}": value for label, value in probabilities.items()}
+    if explanation is not None:
+        answer |= {"explain_scale": explanation["scale"], "explain_base": explanation["base"]}
+        answer |= {f"contribution_{name}": value for name, value in explanation["contributions"].items()}
+    return answer

@@ -1,0 +1,220 @@
+"""`@operator`: a function, or a class with fit and transform, as a Python step."""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import inspect
+import os
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Any, Generic, ParamSpec, Protocol, TypeVar, Unpack, get_args, get_origin, overload
+
+from . import hints
+from .errors import DagError, Json
+from .expressions import to_json
+from .frames import Dataset
+from .graph import Graph, Node, Port, Settings, Step, building, check_settings
+
+P = ParamSpec("P")
+R = TypeVar("R")
+C = TypeVar("C", bound=type[Any])
+
+# Ports of a class. As with built-in transforms, a wired transform is applied instead of fitting a new one.
+_FITTED_PORTS = [Port("table", ("Table",)), Port("transform", ("Transform",), is_required=False)]
+
+
+@dataclass(frozen=True)
+class Decorator:
+    """What `operator(…)` returns: the options, waiting for a function or class."""
+
+    params: Json = field(default_factory=dict)
+    files: Sequence[str] = ()
+    settings: Json = field(default_factory=dict)
+
+    def __call__(self, target: Any) -> Any:
+        if not inspect.isclass(target):
+            if not inspect.isfunction(inspect.unwrap(target)) or inspect.iscoroutinefunction(target):
+                raise DagError("@operator takes a plain function or a class; pass its options by name")
+            return Operator(target, self)
+        if not all(callable(getattr(target, method, None)) for method in ("fit", "transform")):
+            raise DagError(f"the class {target.__name__} needs the methods fit(frame) and transform(frame)")
+        create = target.__new__
+
+        # The class stays a class, so that isinstance, subclasses and pickle work on it.
+        @functools.wraps(target.__init__ if target.__init__ is not object.__init__ else lambda self: None)
+        def __new__(cls: type, /, *args: Any, **keywords: Any) -> Any:  # noqa: N807
+            if (graph := building.get()) is not None and cls is target:
+                return self.add_step(graph, target, args, keywords)
+            return create(cls) if create is object.__new__ else create(cls, *args, **keywords)
+
+        target.__new__ = staticmethod(__new__)  # type: ignore[method-assign, assignment]
+        return target
+
+    def add_step(self, graph: Graph, target: Any, args: Sequence[object], keywords: Json) -> Step:
+        from .capture.bundle import capture_code
+
+        name, is_class = target.__name__, inspect.isclass(target)
+        inputs, schema, signature = _read_interface(target)
+        own = signature.parameters
+        step_id, when = (None if key in own else keywords.pop(key, None) for key in ("id", "when"))
+        try:
+            values = signature.bind(*args, **keywords).arguments
+        except TypeError as problem:
+            raise DagError(f"{name}({', '.join(own)}): {problem}") from None
+        wired = {index: values.pop(port.name, None) for index, port in enumerate(inputs)}
+        outputs = [Port(port.name, port.types) for port in _FITTED_PORTS] if is_class else _read_outputs(target)
+        bundle = capture_code(target, self.files)
+        params = {
+            "file": bundle.entry,
+            "function": bundle.function,
+            "params": {key: to_json(value, f"the parameter {key} of {name}") for key, value in values.items()},
+            **self.params,
+        }
+        params = {key: value for key, value in params.items() if value}
+        params |= {"inputs": [*map(_write_port, inputs)], "outputs": [*map(_write_port, outputs)]}
+        details = {"algo_name": "python", "params": params | {"schema": schema, "bundle": bundle.id}, **self.settings}
+        return graph.add(name, Node(details, inputs, outputs, bundle), wired, step_id, when)
+
+
+class Operator(Generic[P, R]):
+    """Inside a `@dag`, a call adds a step. Anywhere else, it runs the function."""
+
+    def __init__(self, function: Callable[P, R], decorator: Decorator) -> None:
+        functools.update_wrapper(self, function)
+        self.function = function
+        self._decorator = decorator
+
+    @overload
+    def __call__(self, step: Step | Dataset, /, *args: Any, **keywords: Any) -> Step: ...
+    @overload
+    def __call__(self, /, *args: P.args, **keywords: P.kwargs) -> R: ...
+    def __call__(self, /, *args: Any, **keywords: Any) -> Any:
+        if (graph := building.get()) is None:
+            return self.function(*args, **keywords)
+        return self._decorator.add_step(graph, self.function, args, keywords)
+
+    def __reduce__(self) -> str:
+        return self.function.__qualname__
+
+    def __repr__(self) -> str:
+        return f"<operator {self.function.__name__}>"
+
+
+class _Decorates(Protocol):
+    @overload
+    def __call__(self, target: C, /) -> C: ...  # type: ignore[overload-overlap]
+    @overload
+    def __call__(self, target: Callable[P, R], /) -> Operator[P, R]: ...
+
+
+@overload
+def operator(function: C, /) -> C: ...  # type: ignore[overload-overlap]
+@overload
+def operator(function: Callable[P, R], /) -> Operator[P, R]: ...
+@overload
+def operator(
+    *,
+    requirements: Sequence[str] = (),
+    row_wise: bool = False,
+    target: str | None = None,
+    files: Sequence[str | os.PathLike[str]] = (),
+    **settings: Unpack[Settings],
+) -> _Decorates: ...
+def operator(
+    function: Any = None,
+    /,
+    *,
+    requirements: Sequence[str] = (),
+    row_wise: bool = False,
+    target: str | None = None,
+    files: Sequence[str | os.PathLike[str]] = (),
+    **settings: Unpack[Settings],
+) -> Any:
+    """Makes a function, or a class with `fit` and `transform`, usable in a `@dag`.
+
+    Args:
+        requirements: Packages to install for it, as pip names them.
+        row_wise: Each output row depends only on its input row, so a model repeats the step when it predicts.
+        target: The label column, which a class gets as the second argument of `fit`.
+        files: Data files or glob patterns to send along, relative to the file that defines the operator.
+    """
+    if isinstance(requirements, str) or isinstance(files, str | os.PathLike):
+        raise DagError('requirements and files are lists, as in requirements=["holidays==0.60"]')
+    params = {"requirements": list(requirements), "row_wise": row_wise, "target": target}
+    decorator = Decorator(params, [os.fspath(file) for file in files], check_settings(settings))
+    return decorator if function is None else decorator(function)
+
+
+def _read_interface(target: Any) -> tuple[list[Port], Json, inspect.Signature]:
+    """The input ports, the schema of the other parameters, and the signature of a call inside a DAG."""
+    is_class, make = inspect.isclass(target), inspect.Parameter
+    docstring = inspect.cleandoc(target.__doc__ or "")
+    # A class may document its parameters in `__init__`.
+    notes = docstring + "\n" + (inspect.getdoc(target.__init__) or "") if is_class else docstring
+    inputs = list(_FITTED_PORTS) if is_class else []
+    properties: Json = {}
+    required = []
+    parameters = list(inspect.signature(target).parameters.values())
+    for each in parameters:
+        name, has_default = each.name, each.default is not each.empty
+        if each.kind not in (each.POSITIONAL_OR_KEYWORD, each.KEYWORD_ONLY):
+            raise DagError(f"{target.__name__} cannot take {each}; give each input and parameter a name")
+        if is_class and name in ("table", "transform"):
+            raise DagError(f"{name} is an input of the class {target.__name__}; rename its parameter")
+        hint = hints.resolve_hint(each.annotation, target)
+        if hint is each.empty and not has_default and not is_class and each is not parameters[0]:
+            raise DagError(f"give {name} of {target.__name__} a type hint, such as pd.DataFrame or float")
+        kind = "Table" if hint is each.empty and not has_default else hints.find_port_type(hint)
+        if kind is not None and not is_class:
+            inputs.append(Port(name, (kind,), not has_default and type(None) not in hints.list_choices(hint)))
+            continue
+        spec = properties[name] = hints.describe_type(
+            hints.infer_hint(each.default) if hint is each.empty else hint, name
+        )
+        if description := hints.read_description(notes, name, hint):
+            spec["description"] = description
+        if not has_default:
+            required.append(name)
+            continue
+        # A default that JSON would change, such as infinity or a tuple, stays in the code and applies there.
+        with contextlib.suppress(DagError):
+            if (default := to_json(each.default, name)) == each.default:
+                spec["default"] = default
+    schema = {"title": target.__name__, "description": hints.read_summary(docstring), "required": required}
+    if is_class:
+        named = [each.replace(kind=make.KEYWORD_ONLY) for each in parameters]
+        table = make("table", make.POSITIONAL_OR_KEYWORD)
+        parameters = [table, table.replace(name="transform", default=None), *named]
+    schema = {key: value for key, value in schema.items() if value} | {"properties": properties}
+    return inputs, schema, inspect.Signature(parameters)
+
+
+def _read_outputs(function: Callable[..., Any]) -> list[Port]:
+    """A DataFrame is a table, and a dict is a report. A tuple has several, and a NamedTuple also names them."""
+    hint = hints.resolve_hint(inspect.signature(function).return_annotation, function)
+    if hint is None:
+        return []
+    names = getattr(hint, "_fields", ())
+    members = list(hint.__annotations__.values()) if names else get_args(hint) if get_origin(hint) is tuple else [hint]
+    ports: list[Port] = []
+    for index, written in enumerate(members):
+        member = hints.resolve_hint(getattr(written, "__forward_arg__", written), function)
+        origin = get_origin(member) or member
+        is_dict = inspect.isclass(origin) and issubclass(origin, Mapping)
+        is_table = member is hints.EMPTY or getattr(member, "__name__", "") == "Series"
+        kind = "Report" if is_dict else "Table" if is_table else hints.find_port_type(member)
+        if kind not in ("Table", "Report"):
+            raise DagError(
+                f"{function.__name__} cannot return {inspect.formatannotation(member)}; return a pandas DataFrame, "
+                "a dict of metrics, a tuple of those, or None"
+            )
+        count = sum(port.types == (kind,) for port in ports)
+        ports.append(Port(names[index] if names else kind.lower() + (f"_{count + 1}" if count else ""), (kind,)))
+    return ports
+
+
+def _write_port(port: Port) -> str | Json:
+    if port.types == ("Table",) and port.is_required:
+        return port.name
+    return {"name": port.name, "type": port.types[0], **({} if port.is_required else {"required": False})}

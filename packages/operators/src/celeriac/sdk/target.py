@@ -1,0 +1,132 @@
+"""Finds the server and the token by the rules of the command line, which are in `apps/cli/src/client`."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+from dataclasses import dataclass, field
+from datetime import UTC, datetime
+from pathlib import Path
+from typing import NamedTuple
+from urllib.parse import quote, urlsplit
+
+from .errors import CeleriacError, Json
+
+DEFAULT_SERVER = "http://127.0.0.1:8780"
+DEFAULT, FILE, VARIABLE, ARGUMENT = range(4)
+
+
+class Setting(NamedTuple):
+    value: str | None
+    rank: int
+
+
+@dataclass(frozen=True)
+class Target:
+    server: str
+    data_dir: Path
+    login_dir: Path
+    token: str | None = field(repr=False)
+
+    def load_token(self) -> str | None:
+        """The given token, else the login, else the admin token. Read for each request, so a new login applies."""
+        return self.token or self._load_login() or self._load_admin_token()
+
+    def _load_login(self) -> str | None:
+        for folder in (self.data_dir, self.login_dir):
+            try:
+                login = json.loads(_read_text(folder / "login.json"))
+                # Ignore an expired login of the user, or it would shadow the admin token of a new server here.
+                is_current = folder == self.data_dir or datetime.fromisoformat(login["expires_at"]) > datetime.now(UTC)
+                if login["server"] == self.server and is_current:
+                    return str(login["token"])
+            except (ValueError, KeyError, TypeError):
+                continue
+        return None
+
+    def _load_admin_token(self) -> str | None:
+        """The admin token goes only to this machine, or to the server that it belongs to."""
+        origin = _parse_origin(self.server)
+        is_local = origin is not None and re.fullmatch(r"localhost|127(\.[0-9]+){3}|::1", origin[1]) is not None
+        if is_local or origin == _parse_origin(_read_text(self.data_dir / "token.server")):
+            return _read_text(self.data_dir / "token") or None
+        return None
+
+
+def find_target(server: str | None, token: str | None, context: str | None, data_dir: str | None) -> Target:
+    """Arguments take precedence over variables, then the configuration file, then the current context."""
+    if server is not None and context is not None:
+        raise CeleriacError("give either server or context, not both")
+    config = _read_json(Path(path)) if (path := os.environ.get("CELERIAC_CONFIG")) else {}
+
+    def read(key: str, argument: str | None) -> Setting:
+        if argument is not None:
+            return Setting(argument, ARGUMENT)
+        if value := os.environ.get(f"CELERIAC_{key.upper()}"):
+            return Setting(value, VARIABLE)
+        return Setting(None, DEFAULT) if config.get(key) is None else Setting(str(config[key]), FILE)
+
+    named_server, named_context = read("server", server), read("context", context)
+    chosen: Json = {}
+    if named_context.rank > named_server.rank or named_server.rank == DEFAULT:
+        chosen = _find_context(named_context.value)
+    address = str(chosen.get("server", DEFAULT_SERVER if named_server.value is None else named_server.value))
+    address = address.strip().rstrip("/")
+    if _parse_origin(address) is None or re.search(r"[@?#\\\s]", address):
+        raise CeleriacError(f"the server must be a URL such as {DEFAULT_SERVER}, without a login or a query")
+    own_dir = read("data_dir", data_dir).value or chosen.get("data_dir")
+    login_dir = _user_folder() / "logins" / quote(address.partition("://")[2], safe="!*'()")
+    token = read("api_token", token if token is not None else _read_token_file()).value
+    return Target(address, Path(own_dir or ".celeriac").absolute(), Path(own_dir or login_dir).absolute(), token)
+
+
+def _find_context(name: str | None) -> Json:
+    file = _user_folder() / "contexts.json"
+    stored = _read_json(file) if file.exists() else {}
+    name, contexts = name or stored.get("current"), stored.get("contexts", {})
+    if name is not None and name not in contexts:
+        advice = f"there are: {', '.join(contexts)}" if contexts else "add it with `celeriac context add`"
+        raise CeleriacError(f"there is no context {name}; {advice}")
+    return {} if name is None else dict(contexts[name])
+
+
+def _read_token_file() -> str | None:
+    if not (path := os.environ.get("CELERIAC_API_TOKEN_FILE")):
+        return None
+    if os.environ.get("CELERIAC_API_TOKEN"):
+        raise CeleriacError("CELERIAC_API_TOKEN_FILE is set together with CELERIAC_API_TOKEN; unset one of them")
+    if not (token := _read_text(Path(path))):
+        # The value is not quoted, because it may be the token itself.
+        raise CeleriacError("CELERIAC_API_TOKEN_FILE names a file that is empty or cannot be read")
+    return token
+
+
+def _user_folder() -> Path:
+    return Path(os.environ.get("XDG_CONFIG_HOME") or os.environ.get("APPDATA") or Path.home() / ".config", "celeriac")
+
+
+def _parse_origin(url: str) -> tuple[str, str, int] | None:
+    try:
+        parts = urlsplit(url)
+        usual_port = {"http": 80, "https": 443}[parts.scheme]
+        return (parts.scheme, parts.hostname, parts.port or usual_port) if parts.hostname else None
+    except (ValueError, KeyError):
+        return None
+
+
+def _read_text(path: Path) -> str:
+    try:
+        return path.read_text(encoding="utf-8").strip()
+    except (OSError, ValueError):
+        return ""
+
+
+def _read_json(path: Path) -> Json:
+    try:
+        content = json.loads(_read_text(path))
+    except ValueError:
+        content = None
+    if not isinstance(content, dict):
+        raise CeleriacError(f"{path} cannot be read as a JSON object; fix the file")
+    return content
