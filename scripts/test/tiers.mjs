@@ -89,6 +89,7 @@ export const tiers = {
     'malformed-messages.e2e.ts',
     'plain-tasks.e2e.ts',
     'python-canvas.interop.ts',
+    'python-sdk.e2e.ts',
     'revoked-lists.interop.ts',
     'task-faults.e2e.ts',
     'watch-screen.e2e.ts',

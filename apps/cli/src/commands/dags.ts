@@ -88,7 +88,7 @@ export const dagCommands: AddCommands = (program, cli) => {
 
   withServer(dags.command('register'))
     .description('register a DAG document without running it; unchanged content creates no new version')
-    .argument('<file>', 'YAML or JSON document; - reads standard input')
+    .argument('<file>', 'YAML or JSON document, or Python file with a @dag; - reads standard input')
     .option('--name <name>', 'name of the DAG (default: from the document)')
     .option(
       '--base-version <number>',

@@ -42,7 +42,7 @@ export const runCommands: AddCommands = (program, cli) => {
   const { io } = cli
   withSelection(withServer(program.command('run')))
     .description('submit a DAG document and run it')
-    .argument('<file>', 'YAML or JSON document; - reads standard input')
+    .argument('<file>', 'YAML or JSON document, or Python file with a @dag; - reads standard input')
     .option('-w, --watch', 'follow the run until it finishes; exit code 1 unless it succeeds')
     .addOption(paramOption())
     .option('--name <name>', 'name of the DAG (default: from the document)')

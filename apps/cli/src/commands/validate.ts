@@ -6,7 +6,7 @@ import { readSettings } from '../config.ts'
 import { problemCount, problemLines } from '../output/problem-lines.ts'
 import { installedAlgorithms, manifestFaultLine } from '../installed-algorithms.ts'
 import { withSettings } from '../setting-options.ts'
-import { packSteps } from '../steps/submit-document.ts'
+import { compileIfPython, packSteps } from '../steps/submit-document.ts'
 import { readInputBytes } from './read-input.ts'
 
 /** Settings of this command: what a scheduler's verdict depends on, besides the document. */
@@ -19,16 +19,16 @@ const validateConfigSchema = {
 export const validateCommand: AddCommands = (program, { io, end }) => {
   withSettings(withJson(program.command('validate')), validateConfigSchema)
     .description('check a DAG document and list every problem (offline)')
-    .argument('<file>', 'YAML or JSON document; - reads standard input')
+    .argument('<file>', 'YAML or JSON document, or Python file with a @dag; - reads standard input')
     .action(async (file: string, flags: Readonly<Record<string, unknown>>) => {
       const { config } = await readSettings(validateConfigSchema, flags)
-      const bytes = await readInputBytes(file)
+      const compiled = await compileIfPython(file, io)
       const { decodeText, parseDagDocument, unreadableText } = await import('@celeriac/contracts')
       const algorithms = await installedAlgorithms(config.algorithmsDir, (fault) =>
         io.err(manifestFaultLine(fault)),
       )
-      const decoded = decodeText(bytes)
-      const packed = await packSteps('text' in decoded ? decoded.text : '', file)
+      const decoded = compiled ?? decodeText(await readInputBytes(file))
+      const packed = compiled ?? (await packSteps('text' in decoded ? decoded.text : '', file))
       const parsed =
         'problem' in decoded
           ? { ok: false as const, problems: [unreadableText(decoded.problem)] }

@@ -12,6 +12,13 @@ export async function packSteps(text: string, file: string): Promise<PackedDocum
   return packDocument(text, file)
 }
 
+/** Compiles `FILE.py` or `FILE.py:NAME`. Returns null for any other file. */
+export async function compileIfPython(file: string, io: Io): Promise<PackedDocument | null> {
+  if (!/\.py(?::[\w-]+)?$/.test(file)) return null
+  const { compilePythonDag } = await import('./compile-python-dag.ts')
+  return compilePythonDag(file, io)
+}
+
 export interface Submission {
   readonly client: Client
   readonly io: Io
@@ -26,7 +33,8 @@ export async function submitDocument<Answer extends object>(
   { client, io, flags }: Submission,
   send: (document: string) => Promise<Answer & { readonly warnings?: readonly ProblemView[] }>,
 ): Promise<Answer> {
-  const { text, bundles, problems, relocate } = await packSteps(await readInput(file), file)
+  const { text, bundles, problems, relocate } =
+    (await compileIfPython(file, io)) ?? (await packSteps(await readInput(file), file))
   if (problems.some(({ severity }) => severity === 'error'))
     throw Object.assign(
       new CliFault('invalid', 'the files of a Python step cannot be packed', { problems }),

@@ -1,0 +1,93 @@
+import { execFile } from 'node:child_process'
+import { readFile, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { inProcessCli } from '../support/in-process-cli.ts'
+import { Platform } from '../support/platform.ts'
+import { root } from '../support/processes.ts'
+
+const python = process.env['CELERIAC_PYTHON'] ?? join(root, '.venv', 'bin', 'python')
+const checks = join(import.meta.dirname, 'python_sdk.py')
+let platform: Platform
+
+beforeAll(async () => {
+  platform = await Platform.create('embedded')
+  await platform.start()
+})
+afterAll(() => platform?.destroy())
+
+const runPython = (...args: readonly string[]) =>
+  promisify(execFile)(python, args, {
+    env: {
+      ...process.env,
+      PYTHONPATH: join(root, 'packages', 'operators', 'src'),
+      CELERIAC_SERVER: platform.api.url,
+      CELERIAC_API_TOKEN: platform.api.token,
+    },
+  })
+
+async function writeScript(name: string, code: string): Promise<string> {
+  const file = join(platform.scratchDir, name)
+  await writeFile(file, code)
+  return file
+}
+
+test('the code of the guide works as written', async () => {
+  const page = await readFile(join(root, 'docs', 'guide', 'python.md'), 'utf8')
+  const code = [...page.matchAll(/^```python\n([^]*?)^```$/gm)].map(([, block]) => block).join('\n')
+  const { stdout, stderr } = await runPython(await writeScript('guide.py', code))
+  expect(stdout).toMatch(/^0\.9\d+\n\d+\nbroken Traceback[^]*guide\.py", line \d+, in broken/)
+  expect(stderr).toContain('diagnosis succeeded')
+})
+
+test.each([
+  ['a DataFrame comes back with its types, and its text is escaped for Jupyter', 'types'],
+  ['a large frame is scored in chunks, and a bad row is named by its index', 'predictions'],
+  ["failures and refusals name the user's line", 'errors'],
+])('%s', (_title, name) => runPython(checks, name))
+
+const pipeline = `\
+import pandas as pd
+from celeriac import Client, dag, operator, ops
+
+@operator
+def count(n: int) -> dict:
+    return {"n": n}
+
+@dag
+def counting(n: int = 1):
+    count(n, when=n > 1)
+
+@dag
+def misspelt():
+    ops.sql(qery="SELECT 1")
+
+@dag
+def branching(n: int = 1):
+    if n > 1: pass
+
+Client().run(counting)
+`
+
+test('the command line compiles a Python file without sending its own requests', async () => {
+  const file = await writeScript('pipeline.py', pipeline)
+  const ran = await inProcessCli(platform, 'run', `${file}:counting`, '-p', 'n=7', '--watch')
+  expect(ran.code, ran.stderr).toBe(0)
+  const { items } = JSON.parse((await inProcessCli(platform, 'runs', '--dag', 'counting', '--json')).stdout)
+  expect(items).toHaveLength(1)
+  const run = await platform.api.json('GET', `/api/v1/runs/${items[0].id}`)
+  expect(run.operators).toContainEqual(expect.objectContaining({ id: 'count', metrics: { n: 7 } }))
+})
+
+test.each([
+  ['validate', ':misspelt', /pipeline\.py:misspelt:14: error unknown_param.*did you mean query/],
+  ['dags register', ':misspelt', /pipeline\.py:misspelt:14: error unknown_param/],
+  ['run', ':branching', /pipeline\.py, line 18: parameters\.n > 1 is known only when the DAG runs/],
+  ['run', '', /choose one of counting, misspelt, branching/],
+])('celeriac %s pipeline.py%s says what is wrong', async (command, name, message) => {
+  const file = await writeScript('pipeline.py', pipeline)
+  const { code, stdout, stderr } = await inProcessCli(platform, ...command.split(' '), file + name)
+  expect(stdout + stderr).toMatch(message)
+  expect(code).not.toBe(0)
+})

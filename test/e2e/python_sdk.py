@@ -1,0 +1,72 @@
+"""Checks of the Python client against a real platform. python-sdk.e2e.ts runs each by its name."""
+
+import datetime
+import decimal
+import sys
+
+import pandas as pd
+import pytest
+
+from celeriac import ApiError, Client, RunFailed, dag, operator, ops
+
+client = Client()
+
+
+def types():
+    frame = pd.DataFrame(
+        {
+            "big": pd.array([2**62 + 1, None], dtype="Int64"),
+            "zip": ["007", "<b>1e3</b>"],
+            "flag": pd.array([True, None], dtype="boolean"),
+            "price": [decimal.Decimal("1.10"), None],
+            "day": [datetime.date(2026, 1, 31), None],
+            "at": pd.to_datetime(["2026-01-31 12:00", None]).tz_localize("Europe/Berlin"),
+        },
+        index=pd.Index(["a", "b"], name="key"),
+    )
+    data = client.upload(frame, "<b>types")
+    run = client.run(dag(name="<b>copy")(lambda: ops.pass_through(data, id="<b>x")), cache=False).wait()
+    output = run.output("<b>x")
+    pd.testing.assert_frame_equal(output.to_pandas().set_index("key"), frame)
+    for shown in (data, run, output):
+        assert "&lt;b&gt;" in shown._repr_html_() and "<b>" not in shown._repr_html_()
+
+
+def predictions():
+    frame = pd.DataFrame({"x": [n + 0.5 for n in range(2500)], "city": ["a", "b"] * 1250}, index=range(5000, 0, -2))
+    run = client.train("logistic_regression", frame.assign(y=frame.x > 1200), target="y", deploy="line").wait()
+    assert "<polyline" in run.report()._repr_html_()
+    scores = run.model.predict(frame)
+    assert scores.index.equals(frame.index) and scores.attrs["version"] == 1
+    assert (scores["predict_result"] == (frame.x > 1200)).mean() > 0.95
+    with pytest.raises(ApiError, match="row 2, column 'x'"):
+        run.model.predict(frame.assign(x=[*range(2499), "many"]))
+
+
+@operator
+def divide(n: int = 0) -> dict:
+    return {"share": 1 / n}
+
+
+def errors():
+    line = divide.__wrapped__.__code__.co_firstlineno + 2
+    with pytest.raises(RunFailed, match=rf"python_sdk.py, line {line} .*ZeroDivisionError") as caught:
+        client.run(dag(name="division")(lambda: divide())).wait()
+    assert f'python_sdk.py", line {line}, in divide' in caught.value.traceback
+
+    @dag
+    def misspelt():
+        ops.split(ops.read_file(dataset=1), tset=0.2)
+
+    line = misspelt.function.__code__.co_firstlineno + 2
+    with pytest.raises(ApiError, match=rf"python_sdk.py, line {line}: .*tset.*test"):
+        client.run(misspelt)
+    with pytest.raises(ApiError, match="celeriac login"):
+        Client(token="wrong").runs()
+
+
+def wait(run_id):
+    print(client.get_run(run_id).wait(check=False).state)
+
+
+globals()[sys.argv[1]](*sys.argv[2:])
