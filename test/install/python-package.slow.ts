@@ -71,6 +71,8 @@ test('a wheel has every module and manifest', async () => {
   const target = join(projects.directory, 'unpacked')
   await pip('install', '--no-deps', '--no-compile', '--target', target, join('wheels', wheel))
   const filesOf = async (directory: string): Promise<string[]> =>
-    (await readdir(directory, { recursive: true })).filter((name) => /\.(py|json)$/.test(name)).toSorted()
+    (await readdir(directory, { recursive: true }))
+      .filter((name) => /\.(pyi?|json|typed)$/.test(name))
+      .toSorted()
   expect(await filesOf(join(target, 'celeriac'))).toEqual(await filesOf(join(operators, 'src', 'celeriac')))
 })
