@@ -20,6 +20,7 @@ const programs = [
   'console',
   'training',
   'steps',
+  'sql',
 ]
 const [name = '', ...args] = process.argv.slice(2)
 if (!programs.includes(name)) fail(`there is no benchmark "${name}"; there are ${programs.join(', ')}`)
@@ -34,7 +35,8 @@ const { ensureServices } = await import('./services.mjs')
 const isEmbedded = ['console', 'training', 'steps'].includes(name)
 const services = isEmbedded ? {} : await ensureServices()
 // Celery leaves exchanges and queues behind under names of its own: they go with the virtual host.
-const vhost = name === 'engine' || isEmbedded ? null : openVhost(services.TEST_AMQP_URL, 'bench')
+const vhost =
+  name === 'engine' || name === 'sql' || isEmbedded ? null : openVhost(services.TEST_AMQP_URL, 'bench')
 const otherVhost = name === 'compare' ? openVhost(services.TEST_AMQP_URL, 'bench-other') : null
 if (['predict', 'overload', 'compare'].includes(name)) prepareLoad()
 const peers = name === 'predict' ? preparePeers() : {}
