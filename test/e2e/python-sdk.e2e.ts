@@ -2,10 +2,10 @@ import { execFile } from 'node:child_process'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { inProcessCli } from '../support/in-process-cli.ts'
 import { Platform } from '../support/platform.ts'
-import { root } from '../support/processes.ts'
+import { PlatformProcess, root } from '../support/processes.ts'
 
 const python = process.env['CELERIAC_PYTHON'] ?? join(root, '.venv', 'bin', 'python')
 const checks = join(import.meta.dirname, 'python_sdk.py')
@@ -90,4 +90,25 @@ test.each([
   const { code, stdout, stderr } = await inProcessCli(platform, ...command.split(' '), file + name)
   expect(stdout + stderr).toMatch(message)
   expect(code).not.toBe(0)
+})
+
+test('waiting outlasts a restart of the server', async () => {
+  // The run waits for its retry until it is cancelled.
+  const details = { waits: { algo_name: 'test_fail', retries: 1, retry_delay: '1h' } }
+  const { api } = platform
+  const { id } = await api.submit(JSON.stringify({ dag: { operator_rels: {}, operator_details: details } }))
+  const waiting = runPython(checks, 'wait', id)
+  onTestFinished(() => void waiting.child.kill())
+  let printed = ''
+  waiting.child.stderr?.on('data', (text) => (printed += text))
+  await expect.poll(() => printed).toContain('0/1 operators')
+  await platform.schedulers[0]!.process.stop('SIGKILL')
+  await expect.poll(() => printed).toContain('the server is unreachable; still waiting')
+  const again = new PlatformProcess(['standalone'], {
+    ...platform.env,
+    CELERIAC_HTTP_PORT: new URL(api.url).port,
+  })
+  platform.schedulers.push({ process: again, url: api.url })
+  await expect.poll(() => api.json('POST', `/api/v1/runs/${id}/cancel`), { timeout: 60_000 }).toBeDefined()
+  expect((await waiting).stdout).toBe('cancelled\n')
 })
