@@ -1,4 +1,5 @@
 import { plainName } from '../api/algorithm-names.ts'
+import { isPythonStep } from '@celeriac/dag'
 import {
   addedOperators,
   addOperator,
@@ -11,6 +12,7 @@ import { firstFit, fitsWith, reachedFrom } from '../document/ports.ts'
 import { operatorSize } from '../graph/graph-data.ts'
 import type { PortPlace } from '../graph/port.tsx'
 import type { Editor, Popup } from './editor-state.ts'
+import { starterCode } from '../steps/step-files.ts'
 import { boxOf } from './navigate.ts'
 import type { PaletteEntry } from './palette-entries.ts'
 
@@ -35,6 +37,7 @@ export function addEntry(editor: Editor, entry: PaletteEntry, place: Place = { a
     entry.kind === 'task' ? { task: entry.name ?? newTask } : { algorithm: plainName(entry.manifest) }
   const after = addOperator(gap?.document ?? document, {
     what,
+    params: isPythonStep(what.algorithm ?? null) ? { code: starterCode } : {},
     title: editor.host.nameOf(entry),
     at: freePlace(
       gap?.document ?? document,

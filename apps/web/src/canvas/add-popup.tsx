@@ -1,6 +1,7 @@
 import { useCallback, useMemo } from 'react'
 import { useTranslation } from 'react-i18next'
 import { useAlgorithms } from '../api/algorithms.ts'
+import { manifestOf } from '../document/document.ts'
 import { categoryIcons } from '../graph/operator-node.tsx'
 import { addEntry } from './add-entry.ts'
 import { useEditor, type Popup } from './editor-state.ts'
@@ -17,8 +18,8 @@ export function AddPopup({ popup }: { readonly popup: Extract<Popup, { kind: 'ad
   const { from, into } = popup
   const wanted = useMemo((): Wanted => {
     const portOf = (operator: string, side: 'inputs' | 'outputs', index: number | null) => {
-      const { algoName } = editor.store.getState().document.operators.get(operator) ?? {}
-      const port = algorithms.get(algoName ?? '')?.[side][index ?? 0]
+      const { operators } = editor.store.getState().document
+      const port = manifestOf(algorithms, operators.get(operator))?.[side][index ?? 0]
       return [port?.type ?? []].flat()
     }
     if (into !== undefined) {

@@ -2,7 +2,7 @@ import { useCallback, useMemo, useRef, type DragEvent } from 'react'
 import { useTranslation } from 'react-i18next'
 import { useAlgorithmName, useAlgorithms, type Algorithms } from '../api/algorithms.ts'
 import { connect, disconnect, moveOperators, viewOf } from '../document/commands/index.ts'
-import type { DagDocument, Edge, Operator, Point } from '../document/document.ts'
+import { manifestOf, type DagDocument, type Edge, type Operator, type Point } from '../document/document.ts'
 import { fitsWith, reachedFrom, type Fit, type PortEnd } from '../document/ports.ts'
 import { DagGraph } from '../graph/dag-graph.tsx'
 import type { GraphEditing } from '../graph/editing.ts'
@@ -132,7 +132,7 @@ function useDrawnOperators({ operators }: DagDocument): readonly GraphOperator[]
         const of = `${i18n.language} ${at.x} ${at.y}`
         const known = drawn.get(operator)
         if (known?.of === of && known.algorithms === algorithms) return known.is
-        const manifest = algorithms.get(operator.algoName ?? '')
+        const manifest = manifestOf(algorithms, operator)
         const is = graphOperator(operator, manifest, { at, nameOf, isChinese: i18n.language === 'zh' })
         drawn.set(operator, { of, algorithms, is })
         return is

@@ -1,7 +1,7 @@
 import { useCallback } from 'react'
 import { useTranslation } from 'react-i18next'
 import { connect } from '../document/commands/index.ts'
-import type { DagDocument } from '../document/document.ts'
+import { manifestOf, type DagDocument } from '../document/document.ts'
 import { fitsWith } from '../document/ports.ts'
 import type { PortPlace } from '../graph/port.tsx'
 import { useEditor, type Editor, type Popup } from './editor-state.ts'
@@ -72,7 +72,7 @@ export const endOf = ({ operator, side, index }: PortPlace) =>
   ({ id: operator, side: side === 'in' ? 'input' : 'output', port: index }) as const
 
 function portsOf(editor: Editor, document: DagDocument, operator: string): readonly PortPlace[] {
-  const manifest = editor.host.algorithms().get(document.operators.get(operator)?.algoName ?? '')
+  const manifest = manifestOf(editor.host.algorithms(), document.operators.get(operator))
   return [
     ...(manifest?.outputs ?? []).map(({ index }): PortPlace => ({ operator, side: 'out', index })),
     ...(manifest?.inputs ?? []).map(({ index }): PortPlace => ({ operator, side: 'in', index })),

@@ -4,7 +4,7 @@ import { Link } from '@tanstack/react-router'
 import { useTranslation } from 'react-i18next'
 import { useAlgorithms } from '../api/algorithms.ts'
 import { api } from '../api/client.ts'
-import { readDocument, type Operator } from '../document/document.ts'
+import { manifestOf, readDocument, type Operator } from '../document/document.ts'
 import { OperatorOutputs } from '../run/output/operator-outputs.tsx'
 import { Note } from '../ui/fault.tsx'
 import { useFormats } from '../ui/format.tsx'
@@ -37,7 +37,7 @@ const sortedText = (value: unknown): string =>
 export function LastOutputs({ dag, operator }: { readonly dag: string | null; readonly operator: Operator }) {
   const { t } = useTranslation('editor')
   const { short } = useFormats()
-  const ports = useAlgorithms().get(operator.algoName ?? '')?.outputs ?? []
+  const ports = manifestOf(useAlgorithms(), operator)?.outputs ?? []
   const last = useQuery({
     queryKey: ['last success', dag, operator.id],
     queryFn: ({ signal }) => (dag === null ? null : lastSuccess(dag, operator.id, signal)),

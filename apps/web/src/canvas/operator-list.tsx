@@ -2,7 +2,7 @@ import { useVirtualizer } from '@tanstack/react-virtual'
 import { useMemo, useRef, useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { useAlgorithmName, useAlgorithms } from '../api/algorithms.ts'
-import type { Operator } from '../document/document.ts'
+import { manifestOf, type Operator } from '../document/document.ts'
 import { categoryIcons } from '../graph/operator-node.tsx'
 import { useEditor, useEditorState } from './editor-state.ts'
 import { InputChoice } from './operator-inputs.tsx'
@@ -85,7 +85,7 @@ function Cells({ operator }: { readonly operator: Operator }) {
   const titles = useTitles()
   const nameOf = useAlgorithmName()
   const { id, algoName, taskName } = operator
-  const manifest = useAlgorithms().get(algoName ?? '')
+  const manifest = manifestOf(useAlgorithms(), operator)
   const isSelected = useEditorState(({ selected }) => selected.has(id))
   const count = useProblemCounts().get(id)
   const Icon = categoryIcons[taskName === null ? (manifest?.category ?? 'unknown') : 'task']

@@ -1,6 +1,6 @@
 import type { DatasetView } from '@celeriac/contracts/http'
 import type { JsonValue } from '@celeriac/core'
-import { spellManifest } from '@celeriac/dag'
+import { isPythonStep, spellManifest } from '@celeriac/dag'
 import { useMemo, useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { requests } from '../api/client.ts'
@@ -13,7 +13,7 @@ import {
   setSetting,
   type OperatorSetting,
 } from '../document/commands/index.ts'
-import type { Operator } from '../document/document.ts'
+import { manifestOf, type Operator } from '../document/document.ts'
 import { columnsAt } from '../forms/columns-at.ts'
 import type { FieldFault } from '../forms/field-frame.tsx'
 import { FaultLines, FieldFrame } from '../forms/field-frame.tsx'
@@ -22,6 +22,7 @@ import { showValue } from '../forms/param-kind.ts'
 import { SettingsForm } from '../forms/settings-form.tsx'
 import { TaskForm } from '../forms/task-form.tsx'
 import { TypedInput } from '../forms/typed-input.tsx'
+import { StepForm } from '../steps/step-form.tsx'
 import { problemText } from '../text/server-text.ts'
 import { Tabs } from '../ui/tabs.tsx'
 import { useEditor, useEditorState } from './editor-state.ts'
@@ -69,7 +70,7 @@ export function OperatorPanel({
   const faults = useFaults(operator.id)
   const [tab, setTab] = useState<'params' | 'settings' | 'data'>('params')
   const { id, algoName, taskName } = operator
-  const found = algorithms.get(algoName ?? '')
+  const found = manifestOf(algorithms, operator)
   // The form reads and writes each parameter under the name that this operator uses.
   const manifest = found && spellManifest(found, algoName ?? '', operator.params)
   const what = taskName !== null ? t('palette.task') : manifest === undefined ? algoName : nameOf(manifest)
@@ -83,6 +84,8 @@ export function OperatorPanel({
   )
   const change = (setting: OperatorSetting, value: JsonValue | undefined): void =>
     editor.change((now) => setSetting(now, { ids: [id], setting, value }), `${id} ${setting}`)
+  const changeParam = (name: string, value: JsonValue | undefined): void =>
+    editor.change((now) => setParam(now, { id, name, value }), `${id} ${name}`)
   return (
     <section className={styles['panel']} aria-label={t('panel.title', { name: titles.operator(id) })}>
       <header>
@@ -102,27 +105,31 @@ export function OperatorPanel({
           {
             id: 'params',
             title: t('panel.params'),
-            content: () => (
-              <fieldset disabled={isOff} className={styles['fields']}>
-                {manifest !== undefined && manifest.inputs.length > 0 && (
-                  <OperatorInputs operator={id} manifest={manifest} />
-                )}
-                {taskName !== null && <TaskForm operator={operator} faults={faults} onChange={change} />}
-                {taskName === null && manifest !== undefined && (
-                  <ParamForm
-                    key={`${id} ${algoName} ${Object.keys(manifest.params.properties).join()}`}
-                    manifest={manifest}
-                    params={operator.params}
-                    columns={columns}
-                    datasets={datasets}
-                    faults={faults}
-                    onChange={(name, value) =>
-                      editor.change((now) => setParam(now, { id, name, value }), `${id} ${name}`)
-                    }
-                  />
-                )}
-              </fieldset>
-            ),
+            content: () =>
+              manifest !== undefined && isPythonStep(algoName) ? (
+                <StepForm
+                  {...{ dag, operator, manifest, columns, datasets, faults }}
+                  onChange={changeParam}
+                />
+              ) : (
+                <fieldset disabled={isOff} className={styles['fields']}>
+                  {manifest !== undefined && manifest.inputs.length > 0 && (
+                    <OperatorInputs operator={id} manifest={manifest} />
+                  )}
+                  {taskName !== null && <TaskForm operator={operator} faults={faults} onChange={change} />}
+                  {taskName === null && manifest !== undefined && (
+                    <ParamForm
+                      key={`${id} ${algoName} ${Object.keys(manifest.params.properties).join()}`}
+                      manifest={manifest}
+                      params={operator.params}
+                      columns={columns}
+                      datasets={datasets}
+                      faults={faults}
+                      onChange={changeParam}
+                    />
+                  )}
+                </fieldset>
+              ),
           },
           {
             id: 'settings',
@@ -229,6 +236,7 @@ function useFaults(id: string): ReadonlyMap<string, readonly FieldFault[]> {
       const fixed = text === null ? null : withSuggestion(text, problem)
       const fault: FieldFault = {
         message: problemText({ ...problem, message: problem.message.replace(/^\w+: /, '') }),
+        path: problem.path,
         isWarning: problem.severity === 'warning',
         fix:
           fixed === null

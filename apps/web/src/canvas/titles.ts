@@ -1,6 +1,7 @@
 import { useMemo } from 'react'
 import { useTranslation } from 'react-i18next'
 import { useAlgorithmName, useAlgorithms } from '../api/algorithms.ts'
+import { manifestOf } from '../document/document.ts'
 import { titleOf } from '../graph/graph-data.ts'
 import type { PortPlace } from '../graph/port.tsx'
 import { useEditor } from './editor-state.ts'
@@ -20,7 +21,7 @@ export function useTitles(): Titles {
   return useMemo(() => {
     const of = (id: string) => {
       const operator = store.getState().document.operators.get(id)
-      return { operator, manifest: algorithms.get(operator?.algoName ?? '') }
+      return { operator, manifest: manifestOf(algorithms, operator) }
     }
     return {
       operator(id) {

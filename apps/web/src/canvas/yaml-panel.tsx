@@ -3,12 +3,12 @@ import { useTranslation } from 'react-i18next'
 import { useAlgorithmName, useAlgorithms } from '../api/algorithms.ts'
 import { columnsAt } from '../forms/columns-at.ts'
 import { problemText } from '../text/server-text.ts'
+import type { TextEditor } from '../ui/text-editor.ts'
 import { completeYaml } from './complete-yaml.ts'
 import { useEditor, useEditorState } from './editor-state.ts'
 import { useDatasets } from './operator-panel.tsx'
 import { offsetOf, withSuggestion, wordAt } from './problem-places.ts'
 import { operatorAtOffset, placeInText } from './text-work.ts'
-import type { YamlEditor } from './yaml-editor.ts'
 import styles from './yaml-panel.module.css'
 
 /** The document as text. What is chosen here is chosen on the canvas, and the other way round. */
@@ -16,7 +16,7 @@ export function YamlPanel() {
   const { t } = useTranslation('editor')
   const editor = useEditor()
   const frame = useRef<HTMLDivElement>(null)
-  const [opened, setOpened] = useState<YamlEditor | null>(null)
+  const [opened, setOpened] = useState<TextEditor | null>(null)
   /** Chosen from here: the text stays where it is. */
   const own = useRef<string | null>(null)
   const text = useEditorState((state) => state.text)
@@ -30,7 +30,7 @@ export function YamlPanel() {
   useEffect(() => {
     const parent = frame.current
     if (parent === null) return
-    let made: YamlEditor | null = null
+    let made: TextEditor | null = null
     let isOver = false
     void import('./yaml-editor.ts').then(({ openYamlEditor }) => {
       if (isOver) return
@@ -40,8 +40,8 @@ export function YamlPanel() {
         text: editor.store.getState().typedText,
         complete: (context) => completeYaml(context, sources()),
         onType: editor.type,
-        onUndo: editor.undo,
-        onRedo: editor.redo,
+        // One history for canvas and text: its steps are in the order in which they were made.
+        undoable: editor,
         onPlace: (offset) => {
           const now = editor.store.getState()
           const id = now.text === null ? null : operatorAtOffset(now.text, offset)

@@ -4,6 +4,8 @@ import {
   type AlgorithmManifest,
   createAlgorithmCatalog,
   dependencyKeys,
+  isPythonStep,
+  manifestForOperator,
   shortEdgePorts,
 } from '@celeriac/dag'
 import { listIn, numberIn, objectIn, textIn } from './json.ts'
@@ -64,6 +66,15 @@ export interface DagDocument {
   readonly manifests: Manifests
 }
 
+/** The manifest as it applies to this operator: a Python step declares its own ports. */
+export function manifestOf(
+  manifests: Manifests,
+  operator: Operator | undefined,
+): AlgorithmManifest | undefined {
+  const manifest = manifests.get(operator?.algoName ?? '')
+  return operator && manifest && manifestForOperator(manifest, operator.params)
+}
+
 type EdgeContext = Pick<DagDocument, 'operators' | 'manifests'>
 
 /**
@@ -99,7 +110,9 @@ const areWiredAlike = (a: JsonObject, b: JsonObject): boolean =>
   a === b ||
   (a['algo_name'] === b['algo_name'] &&
     a['task'] === b['task'] &&
-    dependencyKeys.every((key) => a[key] === b[key]))
+    dependencyKeys.every((key) => a[key] === b[key]) &&
+    (!isPythonStep(textIn(a['algo_name'])) ||
+      ['inputs', 'outputs'].every((side) => objectIn(a['params'])[side] === objectIn(b['params'])[side])))
 
 export const emptyDocument: DagDocument = readDocument({
   dag: { operator_rels: {}, operator_details: {} },
@@ -156,7 +169,7 @@ export const withTarget = (item: JsonValue, target: string): JsonValue =>
 
 /** A short edge whose ports are not clear is shown without any. */
 function shortEdge(source: string, target: string, { operators, manifests }: EdgeContext): Edge {
-  const [from, to] = [source, target].map((id) => manifests.get(operators.get(id)?.algoName ?? ''))
+  const [from, to] = [source, target].map((id) => manifestOf(manifests, operators.get(id)))
   const [pair, another] = from === undefined || to === undefined ? [] : shortEdgePorts(from, to)
   if (pair === undefined || another !== undefined) return orderEdge(source, target)
   return { source, sourcePort: pair.output.index, target, targetPort: pair.input.index }

@@ -1,5 +1,5 @@
-import { type AlgorithmManifest, portFit } from '@celeriac/dag'
-import type { DagDocument, Edge, Manifests } from './document.ts'
+import { portFit } from '@celeriac/dag'
+import { manifestOf, type DagDocument, type Edge, type Manifests } from './document.ts'
 
 /** An end of an edge. `port` null: the edge is to say only what comes first. */
 export interface PortEnd {
@@ -35,8 +35,6 @@ const no = (misfit: Misfit): Fit => ({ fits: false, misfit })
  */
 export function fitsWith(document: DagDocument, manifests: Manifests, from: PortEnd): (to: PortEnd) => Fit {
   const before = reachedFrom(document, from.id, from.side === 'output' ? 'upstream' : 'downstream')
-  const manifestOf = (id: string): AlgorithmManifest | undefined =>
-    manifests.get(document.operators.get(id)?.algoName ?? '')
   const isTask = (id: string): boolean => document.operators.get(id)?.taskName != null
   const wired = new Map<string, Edge>()
   for (const edge of document.edges)
@@ -51,7 +49,9 @@ export function fitsWith(document: DagDocument, manifests: Manifests, from: Port
     if (output.port === null || input.port === null || isTask(output.id) || isTask(input.id))
       return { ...fine, edge: order }
     const edge: Edge = { ...order, sourcePort: output.port, targetPort: input.port }
-    const [source, target] = [manifestOf(output.id), manifestOf(input.id)]
+    const [source, target] = [output, input].map(({ id }) =>
+      manifestOf(manifests, document.operators.get(id)),
+    )
     const [given, taken] = [source?.outputs[output.port], target?.inputs[input.port]]
     const isMissing =
       (source !== undefined && given === undefined) || (target !== undefined && taken === undefined)
@@ -109,7 +109,7 @@ export function firstFit(
   { source, target }: { readonly source: string; readonly target: string },
 ): (Fit & { readonly fits: true }) | null {
   const portsOf = (id: string, side: 'inputs' | 'outputs'): readonly (number | null)[] => {
-    const ports = manifests.get(document.operators.get(id)?.algoName ?? '')?.[side] ?? []
+    const ports = manifestOf(manifests, document.operators.get(id))?.[side] ?? []
     return ports.length === 0 ? [null] : ports.map(({ index }) => index)
   }
   let best: (Fit & { readonly fits: true }) | null = null

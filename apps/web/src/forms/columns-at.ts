@@ -1,7 +1,7 @@
 import type { DatasetView } from '@celeriac/contracts/http'
 import { columnsAfter, trailTo, type ColumnGraph, type PortColumn } from '@celeriac/dag'
 import type { Algorithms } from '../api/algorithms.ts'
-import type { DagDocument } from '../document/document.ts'
+import { manifestOf, type DagDocument } from '../document/document.ts'
 
 export type ColumnChoice = PortColumn
 
@@ -24,7 +24,7 @@ export function columnsAt(
     ]),
   )
   const graph: ColumnGraph = {
-    manifestOf: (id) => algorithms.get(document.operators.get(id)?.algoName ?? ''),
+    manifestOf: (id) => manifestOf(algorithms, document.operators.get(id)),
     paramsOf: (id) => document.operators.get(id)?.params ?? {},
     sourceOf: (input) => sources.get(`${input.port} ${input.operator}`),
   }

@@ -7,6 +7,8 @@ import styles from './forms.module.css'
 /** A problem as a field shows it; its suggestion is one click away. */
 export interface FieldFault {
   readonly message: string
+  /** The place in the document. */
+  readonly path?: string
   readonly isWarning?: boolean
   readonly fix?: { readonly label: string; readonly act: () => void } | null
 }

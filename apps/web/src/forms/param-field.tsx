@@ -11,6 +11,7 @@ import {
   choicesOf,
   isReference,
   isRequired,
+  itemTypesOf,
   kindOf,
   readScalar,
   sameValue,
@@ -43,7 +44,7 @@ export function ParamField(props: ParamFieldProps) {
   return (
     <FieldFrame
       label={title}
-      description={`${name}: ${spec.description}`}
+      description={spec.description === '' ? name : `${name}: ${spec.description}`}
       isRequired={isRequired(manifest, name)}
       onReset={value === undefined ? undefined : () => onChange(undefined)}
       faults={faults}
@@ -225,7 +226,9 @@ function Control(props: ControlProps) {
           placeholder={Array.isArray(standard) ? standard.map(showValue).join(', ') : placeholder}
           show={(given) => (Array.isArray(given) ? given.map(showValue).join(', ') : showValue(given))}
           read={(given) =>
-            emptyMeans(given) ? undefined : given.split(',').map((item) => readScalar(item.trim(), types))
+            emptyMeans(given)
+              ? undefined
+              : given.split(',').map((item) => readScalar(item.trim(), itemTypesOf(spec)))
           }
         />
       )

@@ -26,6 +26,9 @@ const listIn = (value: JsonValue | undefined): readonly JsonValue[] | null =>
 const objectIn = (value: JsonValue | undefined): JsonObject =>
   typeof value === 'object' && value !== null && !Array.isArray(value) ? (value as JsonObject) : {}
 
+export const itemTypesOf = (spec: ParamSpec): readonly string[] =>
+  [objectIn(spec['items'])['type'] ?? []].flat().map(showValue)
+
 export function kindOf(spec: ParamSpec): ParamKind {
   const types = typesOf(spec).filter((type) => type !== 'null')
   const [only] = types.length === 1 ? types : []

@@ -7,6 +7,7 @@ import { useAlgorithmName, useAlgorithms } from '../api/algorithms.ts'
 import { requests } from '../api/client.ts'
 import { useRead } from '../api/queries.ts'
 import {
+  manifestOf,
   emptyDocumentWith,
   orderEdge,
   readDocument,
@@ -45,7 +46,7 @@ export function useRunGraph({ dag_id: dag, dag_version: version }: Pick<RunView,
     if (content === undefined || algorithms.size === 0) return undefined
     const { operators, edges } = content
     const drawn = [...operators.values()].map((operator) =>
-      graphOperator(operator, algorithms.get(operator.algoName ?? ''), {
+      graphOperator(operator, manifestOf(algorithms, operator), {
         at: places?.get(operator.id) ?? { x: 0, y: 0 },
         nameOf,
       }),
@@ -58,7 +59,7 @@ export function useRunGraph({ dag_id: dag, dag_version: version }: Pick<RunView,
       isPlaced: places !== undefined,
       byId,
       documentOf: (id) => operators.get(id),
-      manifestOf: (id) => algorithms.get(operators.get(id)?.algoName ?? ''),
+      manifestOf: (id) => manifestOf(algorithms, operators.get(id)),
       titleOf: (id) => byId.get(id)?.title ?? id,
     }
   }, [content, places, algorithms, nameOf])

@@ -3,6 +3,7 @@ import type { YamlEntry, YamlSequence, YamlMapping, YamlNode } from '@celeriac/d
 import type { Editing } from './editing.ts'
 import { planMapping } from './mapping-plan.ts'
 import { matchItems } from './match-items.ts'
+import { isBlockText, splitBlockText } from './print-block-text.ts'
 import { printBlock, printEntry, printKey } from './print.ts'
 import { afterBreak, columnOf, isBlank, lineEnd, lineStart, nextMeaning } from './source.ts'
 
@@ -70,8 +71,17 @@ function removeLines({ text, edits }: Editing, line: number, end: number): void 
 /** Changes the value of a key, or writes it anew: beside the key, or below it. */
 function changeValue(editing: Editing, entry: YamlEntry, value: JsonValue, column: number): void {
   const { node, colonEnd } = entry
-  if (editing.change(node, value)) return
   const { text, edits, writing } = editing
+  const isOneLine = node.kind === 'scalar' && ['plain', 'single', 'double'].includes(node.form) && node.outer === node.start
+  const end = lineEnd(text, node.end)
+  // Code that grows a second line becomes a block, unless a comment below would become a part of it.
+  if (isOneLine && node.value !== value && isBlockText(value) && blockEnd(text, end, column) === end) {
+    const { header, lines } = splitBlockText(value)
+    edits.replace(node.start, node.end, header)
+    edits.insert(end, lines.map((line) => writing.lineBreak + ' '.repeat(column) + writing.indent + line).join(''))
+    return
+  }
+  if (editing.change(node, value)) return
   const isBelow = node.kind !== 'scalar' && !node.isFlow && !node.isAlias
   const sample = node.kind === 'scalar' || node.isAlias ? null : node
   const printed = printBlock(value, sample !== null && sizeOf(sample) > 0 ? sample : null, writing)

@@ -2,6 +2,7 @@ import type { JsonValue } from '@celeriac/core'
 import type { ScalarForm, YamlEntry, YamlNode } from '@celeriac/dag'
 import { dump } from 'js-yaml'
 import { isList, isObject } from '../json.ts'
+import { isBlockText, splitBlockText } from './print-block-text.ts'
 import { columnOf } from './source.ts'
 
 /** How flow collections are written nearby. */
@@ -100,6 +101,8 @@ export function printFlow(value: JsonValue, style: FlowStyle | null): string {
 const isScalar = (value: JsonValue): boolean => typeof value !== 'object' || value === null
 const isFlat = (value: JsonValue): boolean =>
   isScalar(value) || (isList(value) === false && Object.values(value as object).every(isScalar))
+const holdsBlockText = (value: JsonValue): boolean =>
+  isObject(value) ? Object.values(value).some(holdsBlockText) : isBlockText(value)
 
 /**
  * A value as lines below its key, or as text beside it. `sample` is a value of the same kind nearby: what it writes on one
@@ -112,7 +115,7 @@ export function printBlock(
 ): { readonly beside: string } | { readonly below: readonly string[] } {
   if (isScalar(value)) return { beside: printScalar(value) }
   const isEmpty = Object.keys(value as object).length === 0
-  const isLikeFlow = sample !== null && sample.kind !== 'scalar' && sample.isFlow
+  const isLikeFlow = sample !== null && sample.kind !== 'scalar' && sample.isFlow && !holdsBlockText(value)
   const isBlockLike = sample?.kind === 'sequence' && !sample.isFlow
   const isShort = isList(value) && !isBlockLike && value.every(isFlat)
   if (isEmpty || isLikeFlow || isShort) return { beside: printFlow(value, flowStyleOf(writing.text, sample)) }
@@ -146,8 +149,12 @@ export function printEntry(
   writing: Writing,
 ): readonly string[] {
   const { text, indent } = writing
-  const printed = printBlock(value, sample?.node ?? null, writing)
   const name = printKey(key)
+  if (isBlockText(value)) {
+    const { header, lines } = splitBlockText(value)
+    return [`${name}: ${header}`, ...lines.map((line) => indent + line)]
+  }
+  const printed = printBlock(value, sample?.node ?? null, writing)
   if ('below' in printed) return [`${name}:`, ...printed.below.map((line) => `${indent}${line}`)]
   const isOwnLine =
     sample !== null &&

@@ -2,6 +2,7 @@ import type { OperatorTaskView, RunView } from '@celeriac/contracts/http'
 import { useTranslation } from 'react-i18next'
 import type { RemoteJob } from '@celeriac/core'
 import { ExternalLink } from 'lucide-react'
+import type { ReactNode } from 'react'
 import { useSearchState } from '../../app/search.ts'
 import { Failure } from '../../run/failure.tsx'
 import { Measures } from '../../report/measure-list.tsx'
@@ -19,10 +20,12 @@ export interface OperatorOverviewProps {
   readonly run: RunView
   readonly operator: OperatorTaskView
   readonly showLog: () => void
+  /** Shown below the failure. */
+  readonly children?: ReactNode
 }
 
 /** How an operator stands: why it waits or failed first, then its numbers. */
-export function OperatorOverview({ run, operator, showLog }: OperatorOverviewProps) {
+export function OperatorOverview({ run, operator, showLog, children }: OperatorOverviewProps) {
   const { t } = useTranslation(['runs', 'common'])
   const { number } = useFormats()
   const { state, error, progress, metrics, returned, skipped } = operator
@@ -30,6 +33,7 @@ export function OperatorOverview({ run, operator, showLog }: OperatorOverviewPro
   return (
     <div className={styles['section']}>
       {error !== null && <Failure error={error} />}
+      {children}
       {(!isFinalOperator(state) || isStuck || operator.reuse != null) && (
         <Note tone={state === 'retry_wait' ? 'warn' : 'idle'}>
           <WhyOperator run={run.id} operator={operator.id} />

@@ -1,4 +1,5 @@
 import type { OperatorTaskView, RunView } from '@celeriac/contracts/http'
+import { isPythonStep } from '@celeriac/dag'
 import { Maximize2, Minimize2, RotateCw, X } from 'lucide-react'
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
@@ -8,12 +9,14 @@ import { LogView } from '../../run/log/log-view.tsx'
 import { isFinalRun } from '../../run/run-changes.ts'
 import { useRerun } from '../../run/run-commands.ts'
 import type { RunGraph } from '../../run/run-graph.ts'
+import { findFailedLine } from '../../steps/step-files.ts'
 import { IconButton } from '../../ui/button.tsx'
 import { Fault } from '../../ui/fault.tsx'
 import { MenuButton } from '../../ui/menu.tsx'
 import { State } from '../../ui/state.tsx'
 import { Tabs } from '../../ui/tabs.tsx'
 import { OperatorOutputs } from '../../run/output/operator-outputs.tsx'
+import { OperatorCode } from './operator-code.tsx'
 import { OperatorOverview } from './operator-overview.tsx'
 import { OperatorParameters } from './operator-parameters.tsx'
 import { PartialRunDialog, runParts, type RunPart } from './partial-run-dialog.tsx'
@@ -26,7 +29,7 @@ export interface OperatorPanelProps {
   readonly onClose: () => void
 }
 
-type View = 'overview' | 'log' | 'outputs' | 'parameters'
+type View = 'overview' | 'log' | 'outputs' | 'parameters' | 'code'
 
 export function OperatorPanel({ run, operator, graph, onClose }: OperatorPanelProps) {
   const { t } = useTranslation(['runs', 'common'])
@@ -39,6 +42,14 @@ export function OperatorPanel({ run, operator, graph, onClose }: OperatorPanelPr
   const { id } = operator
   const title = graph.titleOf(id)
   const count = Object.keys(operator.outputs).length
+  const { algoName = null, params = {} } = graph.documentOf(id) ?? {}
+  const isStep = isPythonStep(algoName)
+  const failed = isStep ? findFailedLine(operator.error) : null
+  const codeTab = {
+    id: 'code' as const,
+    title: t('panel.code'),
+    content: () => <OperatorCode key={id} params={params} failed={failed} />,
+  }
   return (
     <aside
       className={styles['panel']}
@@ -92,7 +103,7 @@ export function OperatorPanel({ run, operator, graph, onClose }: OperatorPanelPr
       <div className={styles['panelBody']}>
         <Tabs<View>
           label={t('panel.parts')}
-          value={view}
+          value={view === 'code' && !isStep ? 'overview' : view}
           onChange={setView}
           isFull
           tabs={[
@@ -100,7 +111,13 @@ export function OperatorPanel({ run, operator, graph, onClose }: OperatorPanelPr
               id: 'overview',
               title: t('panel.overview'),
               content: () => (
-                <OperatorOverview run={run} operator={operator} showLog={() => setView('log')} />
+                <OperatorOverview run={run} operator={operator} showLog={() => setView('log')}>
+                  {failed !== null && (
+                    <button type="button" className={styles['link']} onClick={() => setView('code')}>
+                      {t('failure.showLine', { line: failed.line })}
+                    </button>
+                  )}
+                </OperatorOverview>
               ),
             },
             { id: 'log', title: t('panel.log'), content: () => <LogView run={run.id} operator={operator} /> },
@@ -128,6 +145,7 @@ export function OperatorPanel({ run, operator, graph, onClose }: OperatorPanelPr
                 />
               ),
             },
+            ...(isStep ? [codeTab] : []),
           ]}
         />
       </div>

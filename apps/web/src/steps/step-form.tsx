@@ -1,0 +1,156 @@
+import type { JsonObject, JsonValue } from '@celeriac/core'
+import type { AlgorithmManifest, ParamSpec } from '@celeriac/dag'
+import { useState } from 'react'
+import { useTranslation } from 'react-i18next'
+import { useSession } from '../api/session.ts'
+import { useEditorState } from '../canvas/editor-state.ts'
+import { OperatorInputs } from '../canvas/operator-inputs.tsx'
+import panel from '../canvas/operator-panel.module.css'
+import type { Operator } from '../document/document.ts'
+import { isEqual, isList, listIn, objectIn, textIn, withKey } from '../document/json.ts'
+import { FaultLines, FieldFrame, type FieldFault } from '../forms/field-frame.tsx'
+import forms from '../forms/forms.module.css'
+import { ParamField } from '../forms/param-field.tsx'
+import type { ParamFormProps } from '../forms/param-form.tsx'
+import { showValue } from '../forms/param-kind.ts'
+import { PortsField } from './ports-field.tsx'
+import { StepCode } from './step-code.tsx'
+
+export interface StepFormProps extends Omit<ParamFormProps, 'params'> {
+  readonly dag: string | null
+  readonly operator: Operator
+}
+
+const shownWithCode = ['code', 'file', 'bundle']
+const shownApart = new Set([...shownWithCode, 'params', 'requirements', 'function', 'inputs', 'outputs'])
+
+/** The form of a Python step: its code, its values, and how it is called. */
+export function StepForm({ dag, operator, manifest, columns, datasets, faults, onChange }: StepFormProps) {
+  const { t } = useTranslation('editor')
+  const { id, params } = operator
+  const whyOff = useEditorState((state) => state.readOnly ?? state.fault?.message ?? null)
+  const maySubmitCode = useSession().data?.may_submit_code === true
+  const whyNot = whyOff ?? (maySubmitCode ? null : t('step.mayNot'))
+  const shared = { columns, datasets }
+  const field = (name: string) => {
+    const spec = manifest.params.properties[name]
+    const own = { name, value: params[name], faults: faults.get(name) }
+    return (
+      spec && (
+        <ParamField
+          key={name}
+          {...shared}
+          {...own}
+          manifest={manifest}
+          spec={spec}
+          onChange={(value) => onChange(name, value)}
+        />
+      )
+    )
+  }
+  const values = objectIn(params['params'])
+  const described = describeValues(manifest, objectIn(params['schema']))
+  const specs = Object.entries(described.params.properties)
+  // A value that the schema does not describe can be edited only as JSON.
+  const needsJson =
+    specs.length === 0 ||
+    Object.keys(values).some((name) => !Object.hasOwn(described.params.properties, name))
+  const valueFaults = faults.get('params') ?? []
+  const faultsOf = (name: string) =>
+    valueFaults.filter(({ path }) => path?.replace(/\[\d+\]$/, '').endsWith(`.params.params.${name}`))
+  const placed = new Set(specs.flatMap(([name]) => faultsOf(name)))
+  return (
+    <div className={panel['fields']}>
+      <StepCode
+        dag={dag}
+        operator={operator}
+        whyNot={whyNot}
+        faults={shownWithCode.flatMap((name) => faults.get(name) ?? [])}
+      />
+      <fieldset disabled={whyOff !== null} className={panel['fields']}>
+        {manifest.inputs.length > 0 && <OperatorInputs operator={id} manifest={manifest} />}
+        {specs.map(([name, spec]) => (
+          <ParamField
+            key={name}
+            {...shared}
+            manifest={described}
+            name={name}
+            spec={spec}
+            value={values[name]}
+            faults={faultsOf(name)}
+            onChange={(value) => onChange('params', withKey(values, name, value))}
+          />
+        ))}
+        {needsJson ? (
+          field('params')
+        ) : (
+          <FaultLines faults={valueFaults.filter((fault) => !placed.has(fault))} />
+        )}
+        <fieldset disabled={!maySubmitCode} className={panel['fields']}>
+          <RequirementsField
+            value={params['requirements']}
+            faults={faults.get('requirements')}
+            onChange={(value) => onChange('requirements', value)}
+          />
+          {field('function')}
+        </fieldset>
+        <PortsField id={id} side="inputs" manifest={manifest} faults={faults.get('inputs')} />
+        <PortsField id={id} side="outputs" manifest={manifest} faults={faults.get('outputs')} />
+        {Object.keys(manifest.params.properties)
+          .filter((name) => !shownApart.has(name))
+          .map(field)}
+      </fieldset>
+    </div>
+  )
+}
+
+const anyType = ['string', 'number', 'boolean', 'array', 'object', 'null']
+
+/** A manifest whose parameters are those of the step's `schema`, so that they get the usual fields. */
+function describeValues(manifest: AlgorithmManifest, schema: JsonObject): AlgorithmManifest {
+  const specs = Object.entries(objectIn(schema['properties'])).map(([name, written]): [string, ParamSpec] => {
+    const spec = objectIn(written)
+    const type = isList(spec['type']) ? spec['type'].map(showValue) : (textIn(spec['type']) ?? anyType)
+    return [
+      name,
+      { ...spec, type, title: textIn(spec['title']) ?? name, description: textIn(spec['description']) ?? '' },
+    ]
+  })
+  const required = listIn(schema['required'])
+  return { ...manifest, params: { type: 'object', properties: Object.fromEntries(specs), required } }
+}
+
+interface RequirementsFieldProps {
+  readonly value: JsonValue | undefined
+  readonly faults: readonly FieldFault[] | undefined
+  readonly onChange: (value: JsonValue | undefined) => void
+}
+
+const readRequirements = (text: string): string[] =>
+  text.split('\n').flatMap((line) => line.replace(/(?:^|\s)#.*/, '').trim() || [])
+
+/** One requirement a line, as in requirements.txt. A comma cannot separate them, because `pandas>=2,<3` has one. */
+function RequirementsField({ value, faults, onChange }: RequirementsFieldProps) {
+  const { t } = useTranslation('editor')
+  const [typed, setTyped] = useState('')
+  const listed = listIn(value).map(showValue)
+  return (
+    <FieldFrame label={t('step.requirements')} description={t('step.requirementsMore')} faults={faults}>
+      {(names) => (
+        <textarea
+          {...names}
+          className={forms['input']}
+          rows={Math.min(listed.length + 2, 8)}
+          spellCheck={false}
+          placeholder="holidays==0.60"
+          value={isEqual(readRequirements(typed), listed) ? typed : listed.join('\n')}
+          onChange={({ target }) => {
+            const next = readRequirements(target.value)
+            setTyped(target.value)
+            onChange(next.length === 0 ? undefined : next)
+          }}
+        />
+      )}
+    </FieldFrame>
+  )
+}
