@@ -1,19 +1,23 @@
 import type { ModelView } from '@celeriac/contracts/http'
 import { Link } from '@tanstack/react-router'
-import { GraduationCap, Sparkles } from 'lucide-react'
+import { GraduationCap, Sparkles, Upload } from 'lucide-react'
+import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { requests } from '../../api/client.ts'
 import { useAlgorithmName, useAlgorithms } from '../../api/algorithms.ts'
 import { usePages } from '../../api/queries.ts'
+import { useWhyNot } from '../../api/session.ts'
 import { LinkButton } from '../../learn/link-button.tsx'
 import { isKnownMeasure, measuresOf } from '../../report/measures.ts'
 import { deployedText, modelLines, type ModelLine } from '../../learn/model-lines.ts'
 import { Small, Tag } from '../../learn/tag.tsx'
+import { Button } from '../../ui/button.tsx'
 import { Fault } from '../../ui/fault.tsx'
 import { useFormats, When } from '../../ui/format.tsx'
 import { More } from '../../ui/loaded.tsx'
 import { Page } from '../../ui/page.tsx'
 import { Table } from '../../ui/table.tsx'
+import { RegisterDialog } from './register-dialog.tsx'
 
 export function ModelsPage() {
   const { t } = useTranslation('models')
@@ -21,6 +25,8 @@ export function ModelsPage() {
   const { number } = useFormats()
   const algorithms = useAlgorithms()
   const nameOf = useAlgorithmName()
+  const whyNot = useWhyNot('editor')
+  const [isRegistering, setRegistering] = useState(false)
   const pages = usePages(requests.listModels({ limit: 200 }), { everyMs: 10_000 })
   const algorithmOf = (model: ModelView): string => {
     const name = deployedText(model, 'algorithm')
@@ -41,9 +47,14 @@ export function ModelsPage() {
     <Page
       title={t('title')}
       actions={
-        <LinkButton to="/train" icon={GraduationCap} look="main">
-          {t('trainNew')}
-        </LinkButton>
+        <>
+          <Button icon={Upload} whyNot={whyNot} onPress={() => setRegistering(true)}>
+            {t('register.title')}
+          </Button>
+          <LinkButton to="/train" icon={GraduationCap} look="main">
+            {t('trainNew')}
+          </LinkButton>
+        </>
       }
     >
       {pages.error !== null && <Fault error={pages.error} onRetry={() => void pages.refetch()} />}
@@ -92,6 +103,7 @@ export function ModelsPage() {
         />
       )}
       <More of={pages} isCompact />
+      {isRegistering && <RegisterDialog onClose={() => setRegistering(false)} />}
     </Page>
   )
 }
