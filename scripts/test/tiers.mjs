@@ -134,7 +134,11 @@ export const tiers = {
     'test_environments.py > test_limits_cancels_and_kills_leave_no_process_behind',
   ],
   // Quick tests named here leave CI too.
-  full: ['test_environments.py'],
+  full: [
+    'test_pyfunc_models.py',
+    'test_pyfunc_forms.py > test_a_constraint_binds_only_a_package_that_is_needed',
+    'test_environments.py',
+  ],
 }
 
 /** CI repeats these on the other supported major version of Node.js. `test:full` adds all unit and integration tests. */

@@ -22,6 +22,7 @@ interface RegisterFlags extends RemoteFlags {
   readonly positive?: string
   readonly threshold?: string
   readonly zeros?: string
+  readonly flavor?: string
   readonly allowOtherVersion?: boolean
   readonly idempotencyKey?: string
 }
@@ -43,7 +44,11 @@ export function addRegisterCommand(models: Command, cli: Cli): void {
     .option('--positive <class>', 'class that predict_probability refers to (default: the second of two)')
     .option('--threshold <probability>', 'predict the positive class at or above this probability')
     .option('--zeros <value|missing>', 'missing: for an XGBoost model that was trained on a sparse matrix')
-    .option('--allow-other-version', 'accept a model saved by a different version of its library')
+    .option('--flavor <python_function>', 'run an MLflow model with its own code and requirements')
+    .option(
+      '--allow-other-version',
+      'accept a model saved by a different version of its library or of Python',
+    )
     .option('--alias <alias>', 'alias to move to the new version (default: candidate)')
     .option('--description <text>', 'stored with the version')
     .option(
@@ -76,6 +81,7 @@ const queryOf = (flags: RegisterFlags) => ({
   positive: flags.positive,
   threshold: flags.threshold,
   zeros: flags.zeros,
+  flavor: flags.flavor,
   allow_other_version: flags.allowOtherVersion,
 })
 

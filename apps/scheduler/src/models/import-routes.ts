@@ -37,7 +37,7 @@ export const modelImportRoutes: readonly Route<ModelImportDeps>[] = [
     summary: 'Uploads a model that was trained elsewhere; a run checks it and registers it as a new version.',
     description: [
       'The body is the file, up to 1 GiB: skops, joblib, ONNX, XGBoost, LightGBM, or an MLflow model directory as tar or zip.',
-      'Loading skops and joblib can run code, so the task fails for these unless the caller has the role that `CELERIAC_CODE_ROLE` names.',
+      'Loading skops, joblib and MLflow’s `python_function` flavor can run code, so the task fails for these unless the caller has the role that `CELERIAC_CODE_ROLE` names.',
     ].join('\n'),
     access: 'editor',
     audit: { action: 'run.submit', target: (_params, { run_id: id }) => id },

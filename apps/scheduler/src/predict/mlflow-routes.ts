@@ -21,6 +21,7 @@ import {
   type PredictAnswer,
 } from '@celeriac/serving'
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
+import { isDeepStrictEqual } from 'node:util'
 import { mlflowErrorForm, scoringErrors } from './error-forms.ts'
 import { defineRoute, type Route, type RouteAnswer } from '../http/route.ts'
 import { modelParams } from '../http/path-params.ts'
@@ -146,12 +147,24 @@ async function invoke(
     ...(stickyKey === undefined ? {} : { stickyKey }),
   })
   const { method = 'predict', ...ignored } = head.params ?? {}
+  requireDefaults(head.params ?? {}, answer)
   warnOfIgnored(Object.keys(ignored), deps)
   return {
     status: 200,
     headers: predictHeaders(answer, deps.clock.now() - startedAt),
     body: answerBody(answer, { predictions: predictionsFor(method, answer) }),
   }
+}
+
+/** A `python_function` model always gets the defaults of its params, so another value would be silently lost. */
+function requireDefaults(params: Readonly<Record<string, unknown>>, { model }: PredictAnswer): void {
+  const defaults = (model.deployment['predict_params'] ?? {}) as Readonly<Record<string, unknown>>
+  const problems = Object.entries(defaults)
+    .filter(([name, value]) => Object.hasOwn(params, name) && !isDeepStrictEqual(params[name], value))
+    .map(([name, value]) =>
+      fieldProblem(`body.params.${name}`, `expected its default, ${JSON.stringify(value)}`),
+    )
+  if (problems.length > 0) throw invalidInput('a model is served with the defaults of its params', problems)
 }
 
 /** When each interface warned last. */

@@ -245,9 +245,13 @@ export const importModelQuerySchema = z
       .describe(
         'How an XGBoost model reads zeros: `missing` if it was trained on a sparse matrix. Default: detected.',
       ),
+    flavor: z
+      .enum(['python_function'])
+      .optional()
+      .describe('Run an MLflow model with its own code and requirements, even if it has a native flavor.'),
     allow_other_version: flagSchema
       .optional()
-      .describe('True: accept a model saved by a different version of its library.'),
+      .describe('True: accept a model saved by a different version of its library or of Python.'),
   })
   .refine((query) => query.expect === undefined || query.sample !== undefined, {
     path: ['expect'],

@@ -16,7 +16,7 @@ import pyarrow as pa
 from ..artifacts import references, uris
 from ..artifacts.columns import logical_type, numbers, refuse, with_column, with_columns
 from ..artifacts.deployments import Deployment
-from ..artifacts.models import ModelArtifact, label_array
+from ..artifacts.models import ModelArtifact
 from ..artifacts.table_writer import TableWriter
 from ..artifacts.tables import read_sidecar
 from ..context import Context
@@ -230,11 +230,12 @@ def nothing(
 def answers(
     ctx: Context, model: ModelArtifact, beside: pa.Table, labels: np.ndarray, probabilities: np.ndarray | None
 ) -> pa.Table:
-    added = [ctx.params["result_col"]]
+    results = model.result_columns(ctx.params["result_col"], labels)
+    added = list(results)
     added += [CLUSTER_COLUMN] if model.is_clustering else []
     added += [ctx.params["score_col"]] if probabilities is not None else []
     refuse(beside, added, "batch predict")
-    out = with_column(beside, ctx.params["result_col"], label_array(labels))
+    out = with_columns(beside, results)
     if model.is_clustering:
         return with_column(out, CLUSTER_COLUMN, pa.array(labels))
     return out if probabilities is None else add_probabilities(ctx, model, out, probabilities)
@@ -249,6 +250,6 @@ def facts(ctx: Context, model: ModelArtifact) -> dict[str, Any]:
     }
     if model.is_clustering:
         return out | {"cluster_column": CLUSTER_COLUMN}
-    if model.is_regression:
+    if model.is_regression or model.is_custom:
         return out
     return out | {"score_column": ctx.params["score_col"], "positive": model.positive} | threshold_fact(model.sidecar)

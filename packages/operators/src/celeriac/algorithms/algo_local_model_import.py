@@ -23,8 +23,10 @@ from ..errors import InvalidInput, did_you_mean
 from ..imported.formats import read_model
 from ..imported.inputs import Inputs, find_inputs, given_column, trial_row, typed_rows
 from ..imported.integer_inputs import find_integer_inputs
+from ..imported.mlflow_directory import PYFUNC_HINT
 from ..imported.model import ImportedModel
 from ..imported.predictor import Predictor, type_of
+from ..imported.pyfunc import registration
 from ..imported.sample_check import nullable_inputs, require_expected, sample_scores
 from ..imported.sparse_training import require_dense_training
 from ..score_histogram import ROWS, build_score_histogram, score_rows
@@ -39,8 +41,12 @@ def run(ctx: Context) -> None:
     upload = uris.join(ctx.artifact_root or "", "runs", ctx.run_id, ctx.operator_id, "upload")
     may_run_code = read_grant(upload)
     ctx.progress(0, 3, "loading")
-    predictor, ending = read_model(uris.join(upload, "model"), may_run_code=may_run_code)
-    require_version(ctx, predictor)
+    predictor, ending = read_model(uris.join(upload, "model"), may_run_code=may_run_code, flavor=ctx.params["flavor"])
+    require_version(ctx, predictor, is_native_flavor=ending in ("tar", "zip") and predictor.pyfunc is None)
+    imported = {"file": f"imported.{ending}", "may_run_code": may_run_code}
+    if (pyfunc := predictor.pyfunc) is not None:
+        predictor, environment = registration.install_and_load(ctx, predictor, pyfunc)
+        imported |= environment
 
     ctx.progress(1, 3, "checking", at_once=True)
     sample, expected = read_sample(ctx, predictor)
@@ -48,19 +54,25 @@ def run(ctx: Context) -> None:
     if predictor.retype is not None:
         types = {column.name: column.type for column in inputs.columns}
         predictor = predictor.with_types([types[name] for name in inputs.features])
-    imported = {"file": f"imported.{ending}", "may_run_code": may_run_code}
     model = ImportedModel(upload, model_facts(ctx, predictor, inputs) | {"imported": imported}, predictor)
     rows = trial_row(inputs.columns) if sample is None else typed_rows(sample, inputs.columns)
     inputs = with_integers(model, inputs, rows, is_made_up=sample is None)
     model.sidecar |= model_facts(ctx, predictor, inputs)
     imported["zeros"] = choose_zeros(ctx, model, None if sample is None else rows, expected)
     scores = sample_scores(model, rows, is_made_up=sample is None)
+    if pyfunc is not None:
+        scores = registration.settle_answers(model, pyfunc, scores)
     if expected is not None:
         require_expected(model, scores, expected, ctx.params["tolerance"])
     threshold = store_threshold(ctx, model)  # Only now: the expected labels follow the model's own rule.
     stored = rows.slice(0, min(STORED_ROWS, max(1, SAMPLE_CELLS // rows.num_columns)))
-    verify(model, [], stored, ctx.params["tolerance"])
+    if pyfunc is None:
+        verify(model, [], stored, ctx.params["tolerance"])
+    else:
+        registration.require_row_wise(model, stored, ctx.params["tolerance"])
     facts = lineage(ctx, model, inputs, rows) | {"imported": imported} | threshold
+    if pyfunc is not None:
+        facts |= registration.serving_facts(model, pyfunc)
 
     def write(place: str) -> None:
         source, target = uris.join(upload, "model"), uris.join(place, model.file)
@@ -84,11 +96,12 @@ def read_grant(upload: str) -> bool:
         ) from None
 
 
-def require_version(ctx: Context, predictor: Predictor) -> None:
+def require_version(ctx: Context, predictor: Predictor, *, is_native_flavor: bool) -> None:
     if predictor.other_version is not None and not ctx.params["allow_other_version"]:
         raise InvalidInput(
             f"the model was saved with {predictor.library} {predictor.other_version} and may answer differently with "
             f"the worker's {predictor.version}; train it with that version, or pass --allow-other-version"
+            + (PYFUNC_HINT if is_native_flavor else "")
         )
 
 

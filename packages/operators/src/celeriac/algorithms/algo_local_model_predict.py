@@ -9,7 +9,7 @@ import numpy as np
 import pyarrow as pa
 
 from ..artifacts.columns import refuse, require, with_column, with_columns
-from ..artifacts.models import ModelArtifact, Scores, label_array
+from ..artifacts.models import ModelArtifact, Scores
 from ..artifacts.transforms import read_transform
 from ..context import Context
 from ..errors import InvalidInput, did_you_mean
@@ -122,7 +122,7 @@ def with_answers(
     ctx: Context, model: ModelArtifact, kept: pa.Table, labels: np.ndarray, probabilities: np.ndarray | None
 ) -> tuple[pa.Table, dict[str, Any]]:
     """The kept columns with the model's answers, and the facts of the sidecar."""
-    out = with_column(kept, ctx.params["result_col"], label_array(labels))
+    out = with_columns(kept, model.result_columns(ctx.params["result_col"], labels))
     facts: dict[str, Any] = {"prediction_column": ctx.params["result_col"], "model": model.uri}
     facts |= {"task": model.sidecar["task"], "classes": model.sidecar.get("classes")}
     if model.is_clustering:

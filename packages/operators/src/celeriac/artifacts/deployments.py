@@ -231,6 +231,9 @@ def signature(model: ModelArtifact, chain: list[Transform]) -> dict[str, Any]:
 
 
 def output_signature(model: ModelArtifact, *, has_probabilities: bool = True) -> list[dict[str, str]]:
+    if model.is_custom:
+        kind = model.sidecar["imported"]["answers"]["type"]
+        return [{"name": "predict_result", "type": "number" if kind == "integer" else kind}]
     if model.is_clustering or model.is_regression:
         names = ["predict_result", "cluster"] if model.is_clustering else ["predict_result"]
         return [{"name": name, "type": "number"} for name in names]

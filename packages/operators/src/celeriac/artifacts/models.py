@@ -72,6 +72,14 @@ class ModelArtifact:
         return self.sidecar["task"] == "regression"
 
     @property
+    def is_custom(self) -> bool:
+        """Whether an answer may be any JSON value, as those of MLflow's python_function models are."""
+        return self.sidecar["task"] == "custom"
+
+    def result_columns(self, name: str, labels: np.ndarray) -> dict[str, pa.Array]:
+        return {name: label_array(labels)}
+
+    @property
     def takes_float32(self) -> bool:
         """Whether the estimator compares float32, as trees do: greater numbers are refused by it."""
         if isinstance(self.estimator, PlainModel):

@@ -14,12 +14,12 @@ from pathlib import Path
 from typing import NamedTuple
 
 from ..artifacts import storage
-from ..errors import InvalidInput, OperatorError
+from ..errors import AlgorithmNotFound, InvalidInput, OperatorError
 from ..extras import missing_module
 from .archives import unpack
 from .boosters import read_lightgbm, read_xgboost
 from .estimators import read_joblib, read_skops
-from .mlflow_directory import MlflowDirectory
+from .mlflow_directory import PYFUNC, PYFUNC_HINT, MlflowDirectory
 from .onnx_graphs import read_onnx
 from .predictor import Predictor, reason_of
 
@@ -50,32 +50,48 @@ _BEGINNINGS = {
 }
 
 
-def read_model(uri: str, *, may_run_code: bool) -> tuple[Predictor, str]:
+def read_model(uri: str, *, may_run_code: bool, flavor: str | None = None) -> tuple[Predictor, str]:
     """The model and the ending that suits its file. Raises InvalidInput, or AlgorithmNotFound for a missing library."""
     # An ONNX graph may name files beside it, so the model is read in a directory that holds nothing else.
     with tempfile.TemporaryDirectory(prefix="celeriac-model-", dir=os.environ.get("CELERIAC_SCRATCH_DIR")) as scratch:
         path = Path(scratch, "model")
         with storage.open_read(uri) as source, path.open("wb") as copy:
             shutil.copyfileobj(source, copy)
-        title = "an archive"
+        title, packed = "an archive", {}
         try:
             ending = inner = _ending_of(path)
-            packed = {}
             if ending in ("tar", "zip"):
                 title = "an MLflow model"
-                unpack(path, Path(scratch, "files"), is_zip=ending == "zip")
+                links = unpack(path, Path(scratch, "files"), is_zip=ending == "zip")
                 directory = MlflowDirectory(Path(scratch, "files"))
+                if flavor == PYFUNC or directory.is_only_pyfunc:
+                    return _read_pyfunc(directory, links, may_run_code), ending
                 path, packed = directory.model_file(), {"declared": directory.columns(), "example": directory.example()}
                 inner = _ending_of(path)
+            elif flavor is not None:
+                raise InvalidInput("a flavor was given, but the file is not an MLflow model directory")
             title, read, _ = _allowed_format(inner, may_run_code)
             return replace(read(path), **packed), ending
         except ModuleNotFoundError as problem:
-            raise missing_module(problem.name or "") from None
+            missing = missing_module(problem.name or "")
+            raise (AlgorithmNotFound(missing.message + PYFUNC_HINT) if packed else missing) from None
         except Exception as problem:
             if isinstance(problem, OperatorError | MemoryError) or getattr(problem, "errno", None):
                 raise
             reason = reason_of(problem).replace(f"{scratch}/", "")
             raise InvalidInput(f"the file cannot be read as {title} ({reason}); save the model again") from problem
+
+
+def _read_pyfunc(directory: MlflowDirectory, links: list[str], may_run_code: bool) -> Predictor:
+    if PYFUNC not in directory.facts["flavors"]:
+        raise InvalidInput(f"the MLflow model has no {PYFUNC} flavor; leave out --flavor")
+    if not may_run_code:
+        raise InvalidInput(f"a {PYFUNC} model runs its own code, so only an admin may register it; ask one")
+    if links:
+        raise InvalidInput(f'"{links[0]}" in the archive is a link or a special file; pack the file itself (tar -h)')
+    from .pyfunc.model import read_pyfunc
+
+    return read_pyfunc(directory)
 
 
 def _allowed_format(ending: str, may_run_code: bool) -> Format:

@@ -13,6 +13,8 @@ from ..extras import import_extra
 from .archives import inside
 from .predictor import Column
 
+PYFUNC = "python_function"
+PYFUNC_HINT = f". Or run it with its own code and requirements (--flavor {PYFUNC})"
 _FILE_KEYS = {"xgboost": "data", "lightgbm": "data", "onnx": "data", "sklearn": "pickled_model"}
 _TYPES = {
     **dict.fromkeys(("double", "float"), "number"),
@@ -25,26 +27,37 @@ class MlflowDirectory:
     def __init__(self, root: Path) -> None:
         # Some versions of MLflow keep a copy of the file in `metadata`.
         found = [path for path in root.rglob("MLmodel") if path.parent.name != "metadata"]
+        # A python_function model often has another model among its artifacts.
+        found = [path for path in found if not any(other.parent in path.parent.parents for other in found)]
         if len(found) != 1:
             raise InvalidInput(
                 f"the archive has {len(found) or 'no'} files named MLmodel; "
                 "send the directory of one MLflow model, or the model's file by itself"
             )
-        self._directory = found[0].parent
-        self._facts: dict[str, Any] = import_extra("yaml").safe_load(found[0].read_bytes())
+        self.path = found[0].parent
+        self.facts: dict[str, Any] = import_extra("yaml").safe_load(found[0].read_bytes())
+
+    @property
+    def is_only_pyfunc(self) -> bool:
+        return PYFUNC in self.facts["flavors"] and not _FILE_KEYS.keys() & self.facts["flavors"]
+
+    def signature(self, part: str) -> list[dict[str, Any]]:
+        """`part` is inputs, outputs or params."""
+        return json.loads((self.facts.get("signature") or {}).get(part) or "[]")
 
     def model_file(self) -> Path:
-        flavors = self._facts["flavors"]
+        flavors = self.facts["flavors"]
         flavor = next((name for name in _FILE_KEYS if name in flavors), None)
         if flavor is None:
             raise InvalidInput(
-                f"the MLflow model has the flavors {', '.join(flavors)}; save it as one of {', '.join(_FILE_KEYS)}"
+                f"the MLflow model has the flavors {', '.join(flavors)}; "
+                f"save it as one of {', '.join(_FILE_KEYS)}, {PYFUNC}"
             )
         return self._file(flavors[flavor][_FILE_KEYS[flavor]])
 
     def columns(self) -> list[Column]:
         """The named columns of the signature. A signature of tensors says no more than the model does."""
-        inputs = json.loads((self._facts.get("signature") or {}).get("inputs") or "[]")
+        inputs = self.signature("inputs")
         if not all(isinstance(each.get("name"), str) and each["type"] != "tensor" for each in inputs):
             return []
         for each in inputs:
@@ -54,7 +67,7 @@ class MlflowDirectory:
 
     def example(self) -> pd.DataFrame | None:
         """The input example, where it is a table with named columns."""
-        facts = self._facts.get("saved_input_example_info") or {}
+        facts = self.facts.get("saved_input_example_info") or {}
         if facts.get("pandas_orient") != "split" or not self.columns():
             return None
         stored = json.loads(self._file(facts["artifact_path"]).read_bytes())
@@ -65,7 +78,7 @@ class MlflowDirectory:
         return frame
 
     def _file(self, name: str) -> Path:
-        path = inside(self._directory, name)
+        path = inside(self.path, name)
         if not path.is_file():
             raise InvalidInput(f'MLmodel names the file "{name}", which is not in the directory')
         return path

@@ -15,19 +15,24 @@ from ..artifacts.plain_model import chosen_classes
 from ..errors import ArtifactNotFound, InvalidInput, OperatorError
 from .formats import read_model
 from .predictor import Predictor, reason_of
+from .pyfunc.answers import answer_columns
 
 
 class RowRefused(InvalidInput):
     """The model's library raised an error for this row."""
 
-    def __init__(self, row: int, reason: str) -> None:
+    def __init__(self, row: int, reason: str, batch_reason: str | None = None) -> None:
         problem = {"path": f"rows[{row}]", "expected": "a row that the model takes", "got": reason}
         super().__init__(f"the model refuses rows[{row}]: {reason}", details=[problem])
-        self.row, self.reason = row, reason
+        # The batch's error may quote other callers' rows, so it stays out of the message.
+        self.row, self.reason = row, reason if batch_reason is None else f"{reason} ({batch_reason})"
 
 
 class ImportedModel(ModelArtifact):
-    """The sidecar has `imported` ({"file", "may_run_code", "zeros"}), and `features` in the order of the model."""
+    """The sidecar has `imported` ({"file", "may_run_code", "zeros"}), and `features` in the order of the model.
+
+    For MLflow's python_function, `imported` also has "flavor", "requirements", "versions" and "answers".
+    """
 
     def __init__(self, uri: str, sidecar: dict[str, Any], predictor: Predictor | None = None) -> None:
         super().__init__(uri, sidecar)
@@ -40,9 +45,11 @@ class ImportedModel(ModelArtifact):
     @property
     def estimator(self) -> Predictor:
         if self._estimator is None:
-            uri = uris.join(self.uri, self.file)
+            uri, imported = uris.join(self.uri, self.file), self.sidecar["imported"]
             try:
-                predictor, _ = read_model(uri, may_run_code=self.sidecar["imported"]["may_run_code"])
+                predictor, _ = read_model(uri, may_run_code=imported["may_run_code"], flavor=imported.get("flavor"))
+                if predictor.pyfunc is not None:
+                    predictor.pyfunc.start(imported["requirements"], imported["versions"])
                 self._estimator = predictor.with_types([feature["dtype"] for feature in self.sidecar["features"]])
             except FileNotFoundError as problem:
                 raise ArtifactNotFound(f"{uri} does not exist", uri=uri) from problem
@@ -75,7 +82,7 @@ class ImportedModel(ModelArtifact):
             low, high = (middle, high) if is_taken else (low, middle)
         # The rows may be those of several callers, and the first error may quote values of them all.
         alone = self._attempt(features.iloc[low:high])
-        raise RowRefused(low, alone if isinstance(alone, str) else "it fails only in a batch")
+        raise RowRefused(low, alone) if isinstance(alone, str) else RowRefused(low, "it fails only in a batch", found)
 
     @property
     def has_probabilities(self) -> bool:
@@ -92,6 +99,11 @@ class ImportedModel(ModelArtifact):
         probabilities = np.empty((0, len(self.classes))) if self.estimator.has_probabilities else None
         return Scores(self._labels(np.empty(0)), probabilities)
 
+    def result_columns(self, name: str, labels: np.ndarray) -> dict[str, pa.Array]:
+        if not self.is_custom:
+            return super().result_columns(name, labels)
+        return answer_columns(name, labels.tolist(), self.sidecar["imported"]["answers"])
+
     def _attempt(self, frame: pd.DataFrame) -> Scores | str:
         try:
             labels, probabilities = self.estimator.predict(frame)
@@ -104,6 +116,8 @@ class ImportedModel(ModelArtifact):
             return reason_of(problem)
 
     def _labels(self, given: np.ndarray) -> np.ndarray:
+        if self.is_custom:
+            return given
         if not self.classes:
             return given.astype(np.int64 if self.is_clustering else np.float64)
         positions = {label: index for index, label in enumerate(self.estimator.classes)}

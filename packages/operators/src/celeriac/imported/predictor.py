@@ -4,12 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 import pandas as pd
 
 from ..artifacts.models import Scores
+
+if TYPE_CHECKING:
+    from .pyfunc.model import Pyfunc
 
 
 @dataclass(frozen=True)
@@ -41,6 +44,7 @@ class Predictor:
     booster: Any = None  # The XGBoost booster, if it reads the inputs directly.
     fitted: Any = None  # The estimator, pipeline or booster, for explanations. It takes the result of `prepare`.
     prepare: Callable[[pd.DataFrame], Any] = lambda frame: frame
+    pyfunc: Pyfunc | None = None  # Must be started before `predict` works.
     integer_categories: Sequence[int] = ()  # Whole numbers that an encoder has learnt as text.
     # Builds the predictor again from the type of each input, for a file that cannot be read without them.
     retype: Callable[[Sequence[str]], Predictor] | None = None

@@ -14,6 +14,7 @@ _DEFAULTS = {
     # Arrow's own allocators reserve address space in large pieces, which the memory limit would count as used.
     "ARROW_DEFAULT_MEMORY_POOL": "system",
     "JE_ARROW_MALLOC_CONF": "background_thread:false",  # a thread that importing pyarrow would start
+    "MLFLOW_DISABLE_TELEMETRY": "true",  # MLflow reports its use from the moment it is imported.
 }
 
 

@@ -1,0 +1,65 @@
+"""A `python_function` model may answer any JSON value. Tables need fixed types, so registration records them."""
+
+from __future__ import annotations
+
+import json
+from typing import Any
+
+import pyarrow as pa
+
+from ...errors import InvalidInput
+
+MOST_FIELDS = 200
+_KINDS = {bool: "boolean", int: "integer", float: "number", str: "string"}
+_ARROW_TYPES = {"boolean": pa.bool_(), "integer": pa.int64(), "number": pa.float64()}
+
+
+def describe_answers(answers: list[Any], declared: list[dict[str, Any]]) -> dict[str, Any]:
+    """{"type", "fields": [[key or position, type], …]}. `declared` is the output signature, which may be empty."""
+    # A model that answers `max(0, x)` can give only integers for a sample.
+    floats = {
+        spec.get("name")
+        for spec in declared
+        if spec.get("tensor-spec", {}).get("dtype", spec["type"]).startswith(("double", "float"))
+    }
+
+    def type_of(values: list[Any], name: Any) -> str:
+        kinds = {_KINDS.get(type(value), "json") for value in values if value is not None}
+        if kinds == {"integer", "number"} or (kinds <= {"integer"} and name in floats):
+            return "number"
+        return kinds.pop() if len(kinds) == 1 else "json"
+
+    rows = [_fields_of(answer) for answer in answers]
+    keys = list(dict.fromkeys(key for row in rows for key in row))
+    if len(keys) > MOST_FIELDS or len({len(answer) for answer in answers if isinstance(answer, list)}) > 1:
+        keys = []
+    fields = [[key, type_of([row.get(key) for row in rows], key if isinstance(key, str) else None)] for key in keys]
+    return {"type": type_of(answers, declared[0].get("name") if declared else None), "fields": fields}
+
+
+def answer_columns(name: str, answers: list[Any], described: dict[str, Any]) -> dict[str, pa.Array]:
+    """The whole answer under `name`, as JSON if it has parts, and each known part in a column of its own."""
+    columns = {name: _column(name, answers, described["type"])}
+    rows = [_fields_of(answer) for answer in answers] if described["fields"] else []
+    for key, kind in described["fields"]:
+        columns[f"{name}_{key}"] = _column(f"{name}_{key}", [row.get(key) for row in rows], kind)
+    return columns
+
+
+def _fields_of(answer: Any) -> dict[Any, Any]:
+    return answer if isinstance(answer, dict) else dict(enumerate(answer)) if isinstance(answer, list) else {}
+
+
+def _column(name: str, values: list[Any], kind: str) -> pa.Array:
+    if kind not in _ARROW_TYPES:
+        texts = [v if isinstance(v, str | None) else json.dumps(v, ensure_ascii=False) for v in values]
+        return pa.array(texts, pa.string())
+    for value in values:
+        found = _KINDS.get(type(value))
+        is_same_number = {found, kind} == {"integer", "number"} and value == int(value)
+        if value is not None and found != kind and not is_same_number:
+            raise InvalidInput(
+                f'the model answered {json.dumps(value)[:100]} for "{name}", which had the type {kind} when the model '
+                "was registered; register it again with a sample that has such a row (--sample)"
+            )
+    return pa.array([int(v) if kind == "integer" and v is not None else v for v in values], _ARROW_TYPES[kind])
