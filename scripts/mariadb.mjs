@@ -5,8 +5,8 @@ import { tmpdir, userInfo } from 'node:os'
 import { join } from 'node:path'
 import { findProgram } from './debian-packages.mjs'
 
-/** @returns {string[]} a line for each row, with tabs between the columns */
-export function queryMariadb(url, sql) {
+/** @returns {{ client: string, options: string[], env: NodeJS.ProcessEnv }} a client that reads SQL on standard input */
+export function mariadbCommand(url) {
   const client = findProgram('mariadb') ?? findProgram('mysql')
   if (client === null) throw new Error('neither the mariadb nor the mysql client is installed')
   const { hostname, port, username, password, pathname } = new URL(url)
@@ -22,7 +22,12 @@ export function queryMariadb(url, sql) {
     '--skip-column-names',
     ...(pathname.length > 1 ? [`--database=${pathname.slice(1)}`] : []),
   ]
-  const env = { ...process.env, MYSQL_PWD: decodeURIComponent(password) }
+  return { client, options, env: { ...process.env, MYSQL_PWD: decodeURIComponent(password) } }
+}
+
+/** @returns {string[]} a line for each row, with tabs between the columns */
+export function queryMariadb(url, sql) {
+  const { client, options, env } = mariadbCommand(url)
   const output = execFileSync(client, options, { input: sql, env, encoding: 'utf8', stdio: 'pipe' })
   return output.split('\n').slice(0, -1)
 }

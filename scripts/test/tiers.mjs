@@ -20,6 +20,7 @@ export const tiers = {
     'explanations.slow.ts > a version',
     'ledger.chaos.ts',
     'champion.slow.ts',
+    'database-journey.slow.ts > PostgreSQL',
     'install.slow.ts > two that need the Python environment',
     'install.slow.ts > the package has the templates',
     'install.slow.ts > a program in TypeScript compiles',
