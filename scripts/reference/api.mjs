@@ -5,6 +5,7 @@ import { fieldTable, meaningOf, typeText } from './schema-table.mjs'
 /** Values that stand in for parameters in the examples. */
 const exampleValues = {
   id: {
+    bundles: 'e012efd09baa97259ab621ac13c7d9e6423feb08be2b304c03a13548b611084b',
     dags: 'first',
     runs: '01a1fc1c-c625-74b9-83de-9685714d747d',
     datasets: '7',
