@@ -24,7 +24,7 @@ AMBIGUOUS = 'has no clear host and port; percent-encode the password, or write {
 def read_definition(text: str) -> tuple[str, str, dict[str, str]]:
     """Returns kind, canonical URL and headers. The message of its ValueError quotes nothing of `text`."""
     text = text.strip()
-    given = _read_json(text) if text.startswith("{") else {"url": text}
+    given: dict[str, Any] = _read_json(text) if text.startswith("{") else {"url": text}
     match = re.fullmatch(r"(jdbc:)?([a-z]+)(?:\+\w+)?:(.*)", given["url"].strip(), re.IGNORECASE)
     scheme = SCHEMES.get(match[2].lower()) if match else None
     if match is None or scheme is None or (scheme != "sqlite" and not match[3].startswith("//")):

@@ -72,13 +72,17 @@ function removeLines({ text, edits }: Editing, line: number, end: number): void 
 function changeValue(editing: Editing, entry: YamlEntry, value: JsonValue, column: number): void {
   const { node, colonEnd } = entry
   const { text, edits, writing } = editing
-  const isOneLine = node.kind === 'scalar' && ['plain', 'single', 'double'].includes(node.form) && node.outer === node.start
+  const isOneLine =
+    node.kind === 'scalar' && ['plain', 'single', 'double'].includes(node.form) && node.outer === node.start
   const end = lineEnd(text, node.end)
   // Code that grows a second line becomes a block, unless a comment below would become a part of it.
   if (isOneLine && node.value !== value && isBlockText(value) && blockEnd(text, end, column) === end) {
     const { header, lines } = splitBlockText(value)
     edits.replace(node.start, node.end, header)
-    edits.insert(end, lines.map((line) => writing.lineBreak + ' '.repeat(column) + writing.indent + line).join(''))
+    edits.insert(
+      end,
+      lines.map((line) => writing.lineBreak + ' '.repeat(column) + writing.indent + line).join(''),
+    )
     return
   }
   if (editing.change(node, value)) return
