@@ -22,7 +22,8 @@ export const workspaceOrder = [
 const folderOrders = {
   scheduler: [
     ['http'],
-    ['accounts', 'dags', 'datasets', 'fleet', 'live', 'notifications', 'predict', 'schedules'],
+    ['accounts'],
+    ['dags', 'datasets', 'fleet', 'live', 'notifications', 'predict', 'schedules'],
     ['housekeeping', 'runs'],
     ['iris', 'tasks'],
     ['models'],

@@ -60,7 +60,7 @@ export const bundleRoutes: readonly Route<BundleDeps>[] = [
     tag: 'dags',
     summary: 'The files of a bundle.',
     access: 'viewer',
-    params: z.object({ id: bundleIdSchema }),
+    params: z.object({ id: bundleIdSchema.describe('The SHA-256 that the upload returned.') }),
     answers: { 200: { description: 'The bundle', schema: bundleSchema } },
     errors: ['NOT_FOUND_BUNDLE'],
     async handle({ params: { id } }, { artifacts }) {

@@ -24,6 +24,8 @@ let world: World
 beforeAll(async () => {
   const api = await startApi({
     maxDatasetBytes: 200_000,
+    // The code gate has tests of its own; here only the table decides.
+    codeRole: 'editor',
     predictions: fakePredictions(),
     modelMemory: { load: () => Promise.resolve(), unload: () => Promise.resolve() },
     invocationsModel: { name: 'model' },

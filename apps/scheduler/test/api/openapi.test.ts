@@ -115,6 +115,7 @@ test('every route that changes something says how that is recorded', () => {
     'logoutAllArticles',
     'openSession',
     'closeSession',
+    'uploadBundle',
   ]
   const changesNothing = [
     'validateDag',

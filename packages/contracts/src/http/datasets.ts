@@ -1,10 +1,11 @@
 import { datasetSourceFormats } from '@celeriac/core'
 import { z } from 'zod'
 import { countSchema, flagSchema, instantSchema, pageSchema, textSchema } from './common.ts'
+import { datasetColumnTypes } from '../messages/names.ts'
 import { datasetReadingSchema, readingOptionsSchema } from './dataset-reading.ts'
 import { named } from './schema-registry.ts'
 
-export const datasetColumnTypes = ['integer', 'number', 'boolean', 'date', 'datetime', 'string'] as const
+export { datasetColumnTypes }
 
 export const datasetSchema = named(
   'Dataset',

@@ -128,6 +128,8 @@ export function exerciseAdmission(use: () => StoreUnderTest): void {
       finishedAt: null,
     }))
     expect(await pinsAtAdmission()).toEqual(pins)
+    // All test models have one URI, so an unfinished run would keep other tests from deleting theirs.
+    await finish(store, id)
   })
 
   test('of a DAG with a limit as many are admitted as it has slots, oldest first, and a run that ends makes room', async () => {
