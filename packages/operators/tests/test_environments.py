@@ -126,6 +126,11 @@ def test_a_remote_starts_again_after_it_was_closed(wheels):
     assert remote.call("copy") == [1]
 
 
+def test_each_host_draws_its_own_random_numbers(wheels):
+    draws = [prepare(["rates==2.0"]).start("numpy.random:random", 4).call("tolist") for _ in range(2)]
+    assert draws[0] != draws[1]
+
+
 def test_builders_take_turns_and_one_finishes_what_a_killed_one_left(private_wheels, tmp_path):
     gate = tmp_path / "gate"
     os.mkfifo(gate)
@@ -226,7 +231,10 @@ def test_limits_cancels_and_kills_leave_no_process_behind(workspace, wheels, tmp
         child = runner.fork("timed-out")
         result = child.run(workspace.task(STEP, step(HANG, "rates==2.0")), soft_time_limit_s=0.2)
         assert result["error"]["code"] == "TASK_TIMED_OUT"
-        assert Path(f"/proc/{parent}/task/{parent}/children").read_text() == ""
+        # Only the next host is left. If it is killed while it waits, another takes its place.
+        (spare,) = map(int, Path(f"/proc/{parent}/task/{parent}/children").read_text().split())
+        os.kill(spare, signal.SIGKILL)
+        wait_for(lambda: not is_running(spare))
 
         greedy = workspace.task(STEP, step("data = bytearray(2**30)", "rates==2.0"))
         assert runner.fork("greedy").run(greedy, memory_limit_bytes=2**28)["error"]["code"] == "TASK_OUT_OF_MEMORY"
@@ -238,5 +246,7 @@ def test_limits_cancels_and_kills_leave_no_process_behind(workspace, wheels, tmp
         wait_for(lambda: not is_running(host) and not is_running(daemon))
 
         left = hang(runner.fork("orphaned"))
+        children = Path(f"/proc/{parent}/task/{parent}/children")
+        left += wait_for(lambda: {*map(int, children.read_text().split())} - {*left})
     # Leaving the block closes the socket, as the death of the worker does.
     assert not any(map(is_running, left))

@@ -17,12 +17,20 @@ from ..runner.supervision import sit_out_stop_signals
 from . import messages
 
 
-def serve(stream: socket.socket, output: list[int], scratch: str, parent_pid: int) -> None:
-    """Returns when the caller has gone."""
+def serve(channel: socket.socket, parent_pid: int) -> None:
+    """Waits on `channel` for a scratch folder, a stream, stdout and stderr. Returns when the caller has gone."""
     os.setsid()
     limits.die_with_parent(parent_pid)
     descendants.adopt_orphans()
     sit_out_stop_signals()
+    if numpy_random := sys.modules.get("numpy.random"):
+        numpy_random.seed()  # Or every host would draw the same numbers.
+    rehearse()
+    with channel:
+        scratch, descriptors, _, _ = socket.recv_fds(channel, 8192, 3)
+    if not descriptors:
+        return
+    stream, output = socket.socket(fileno=descriptors[0]), descriptors[1:]
     stream.set_inheritable(False)
     # A fork of the user's must not keep the stream open, or the caller would not notice a crash.
     os.register_at_fork(after_in_child=stream.close)
@@ -31,10 +39,27 @@ def serve(stream: socket.socket, output: list[int], scratch: str, parent_pid: in
         os.close(descriptor)
     open_output()
     reset_warnings()
-    host = _Host(stream, scratch)
+    host = _Host(stream, os.fsdecode(scratch))
     with contextlib.suppress(ConnectionError):
         while True:
             host.answer()
+
+
+def rehearse() -> None:
+    """Does what most calls do, without starting a thread.
+
+    In the warm parent, this triggers lazy imports. In a new host, it takes the page faults before a caller waits.
+    """
+    with contextlib.suppress(Exception):  # A call that fails in the same way reports it.
+        import pyarrow as pa
+
+        from ..steps import frames
+
+        sender, receiver = socket.socketpair()
+        with sender, receiver:
+            messages.send(sender, pa.table({"number": [1, 2], "share": [0.5, None], "text": ["a", None]}))
+            frame = frames.to_frame(messages.receive(receiver))
+        frames.to_table(frame.assign(sum=frame["number"] + 1), "table", {})
 
 
 class _Host:

@@ -1,5 +1,6 @@
-"""The warm parent of an environment: imports its libraries once, and forks a host for each request on descriptor 0.
+"""The warm parent of an environment: imports its libraries once, and has a new host for each request on descriptor 0.
 
+The next host is forked before it is requested, because the fork and its page faults take longer than a small step.
 A host lives only as long as its lifeline, a socket that the caller holds. The parent exits once it has no hosts and
 its requests have ended, which they also do after a time without any.
 """
@@ -34,10 +35,18 @@ class _Host(NamedTuple):
     scratch: str
 
 
+class _Spare(NamedTuple):
+    """A host that waits for its request on `channel`. It has run none of the user's code."""
+
+    pid: int
+    channel: socket.socket
+
+
 class WarmParent:
     def __init__(self, requests: socket.socket) -> None:
         self._requests = requests
         self._hosts: dict[int, _Host] = {}
+        self._spare: _Spare | None = None
         self._selector = selectors.PollSelector()
         self._wake_up = socket.socketpair()
 
@@ -68,24 +77,49 @@ class WarmParent:
         if not request:
             self._selector.unregister(self._requests)
             return
-        stream, lifeline = (socket.socket(fileno=each) for each in descriptors[:2])
-        scratch, parent = tempfile.mkdtemp(prefix="celeriac-", dir=os.environ.get("CELERIAC_SCRATCH_DIR")), os.getpid()
-        pid = os.fork()
-        if pid == 0:
+        stream, lifeline, *output = descriptors
+        scratch = tempfile.mkdtemp(prefix="celeriac-", dir=os.environ.get("CELERIAC_SCRATCH_DIR"))
+        accepted = _Host(socket.socket(fileno=lifeline), scratch)
+        pid = self._hand_over([stream, *output], accepted)
+        for descriptor in (stream, *output):
+            os.close(descriptor)
+        self._hosts[pid] = accepted
+        self._selector.register(accepted.lifeline, selectors.EVENT_READ, pid)
+        with contextlib.suppress(OSError):  # The running hosts go on, and the next request tries again.
+            self._spare = self._fork_spare([])
+
+    def _hand_over(self, descriptors: list[int], accepted: _Host) -> int:
+        """Gives the request to the spare, and returns its process id."""
+        while True:
+            pid, channel = self._spare or self._fork_spare([accepted.lifeline.fileno(), *descriptors])
+            was_waiting, self._spare = self._spare is not None, None
+            with channel:
+                try:
+                    socket.send_fds(channel, [os.fsencode(accepted.scratch)], descriptors)
+                except ConnectionError:
+                    if was_waiting:  # It was killed in the meantime.
+                        os.waitpid(pid, 0)
+                        continue
+            return pid
+
+    def _fork_spare(self, foreign: list[int]) -> _Spare:
+        """The spare closes the `foreign` descriptors, and those of this object."""
+        (ours, theirs), parent = socket.socketpair(), os.getpid()
+        with theirs:
+            if pid := os.fork():
+                return _Spare(pid, ours)
             try:
                 signal.set_wakeup_fd(-1)
                 signal.signal(signal.SIGCHLD, signal.SIG_DFL)
-                for each in (self._requests, lifeline, *self._wake_up, *(h.lifeline for h in self._hosts.values())):
+                for each in (self._requests, ours, *self._wake_up, *(h.lifeline for h in self._hosts.values())):
                     each.close()
-                host.serve(stream, descriptors[2:], scratch, parent)
+                for descriptor in foreign:
+                    os.close(descriptor)
+                host.serve(theirs, parent)
             except BaseException:
                 traceback.print_exc()
             finally:
                 os._exit(1)
-        for descriptor in (stream.detach(), *descriptors[2:]):
-            os.close(descriptor)
-        self._hosts[pid] = _Host(lifeline, scratch)
-        self._selector.register(lifeline, selectors.EVENT_READ, pid)
 
     def _reap(self) -> None:
         for pid in list(self._hosts):
@@ -93,8 +127,9 @@ class WarmParent:
             if not reaped:
                 continue
             lifeline, scratch = self._hosts.pop(pid)
-            if self._hosts or descendants.has_any():  # The search for descendants takes milliseconds.
-                descendants.end_all(keep=self._hosts.keys())
+            keep = {*self._hosts, *([self._spare.pid] if self._spare else [])}
+            if descendants.may_have_others(keep):  # The search for descendants takes milliseconds.
+                descendants.end_all(keep)
             shutil.rmtree(scratch, ignore_errors=True)
             with contextlib.suppress(KeyError):
                 self._selector.unregister(lifeline)
@@ -121,11 +156,13 @@ def main() -> None:
         for module in stamp["preload"] if stamp else []:
             with contextlib.suppress(Exception):  # The code that imports it gets the error.
                 importlib.import_module(module)
+        host.rehearse()
         gc.collect()
         gc.freeze()
         try:
             WarmParent(requests).serve()
         finally:
+            signal.set_wakeup_fd(-1)
             descendants.end_all()
 
 

@@ -55,6 +55,15 @@ def has_any() -> bool:
     return True
 
 
+def may_have_others(known: Collection[int]) -> bool:
+    """Whether this process has children besides `known`. True where the system does not list them."""
+    try:
+        listed = [(task / "children").read_bytes() for task in Path("/proc/self/task").iterdir()]
+    except OSError:
+        return True
+    return any(int(pid) not in known for pids in listed for pid in pids.split())
+
+
 def ever_had_any() -> bool:
     """Whether this process has reaped a child since it began. Every process causes page faults."""
     return resource.getrusage(resource.RUSAGE_CHILDREN).ru_minflt > 0

@@ -29,7 +29,9 @@ def to_frame(table: pa.Table) -> pd.DataFrame:
         if column.null_count and (pa.types.is_integer(column.type) or pa.types.is_boolean(column.type)):
             name = str(column.type).replace("uint", "UInt").replace("int", "Int").replace("bool", "boolean")
             nullable[field.name] = pd.api.types.pandas_dtype(name).__from_arrow__(column)
-    frame = table.to_pandas(integer_object_nulls=False) if table.num_columns else pd.DataFrame(index=range(len(table)))
+    if not table.num_columns:
+        return pd.DataFrame(index=range(len(table)))
+    frame = table.to_pandas(integer_object_nulls=False, use_threads=False)  # A warm parent must not have threads.
     for name, values in nullable.items():
         frame[name] = values
     return frame
