@@ -83,11 +83,13 @@ function runPeer(file: string): Figures {
   return figuresSchema.parse(JSON.parse(output.toString()))
 }
 
+/** Hashes every value in its binary form, which is faster than formatting the rows. It needs PostgreSQL 14. */
+const checksum = (table: string): string =>
+  psql(url, `SELECT count(*), sum(hash_record_extended(t, 0)) FROM ${table} AS t`)
+
 /** A checkpoint keeps one turn from paying for the writes of the turn before. */
-function checkAndEmpty(table: string): void {
-  const checksum = (name: string): string => `(SELECT sum(hashtext(t::text)) FROM ${name} AS t)`
-  if (psql(url, `SELECT ${checksum(table)} = ${checksum('source')}`) !== 't')
-    throw new Error(`the table ${table} differs from its source`)
+function checkAndEmpty(table: string, expected: string): void {
+  if (checksum(table) !== expected) throw new Error(`the table ${table} differs from its source`)
   psql(url, `TRUNCATE ${table}`, 'CHECKPOINT')
 }
 
@@ -107,15 +109,16 @@ try {
   console.error(`creating ${rows} rows`)
   const targets = ['ours', 'peer'].map((name) => `CREATE TABLE ${name} (LIKE source)`)
   psql(url, source, ...targets, 'VACUUM source', 'CHECKPOINT')
+  const expected = checksum('source')
   process.env['CELERIAC_CONNECTION_BENCH'] = url
   const turns: { readonly ours: Figures; readonly peer: Figures }[] = []
   await withStandalone(async (platform) => {
     for (let round = 1; round <= rounds; round++) {
       console.error(`round ${round} of ${rounds}`)
       const ours = await runOurs(platform)
-      checkAndEmpty('ours')
+      checkAndEmpty('ours', expected)
       turns.push({ ours, peer: runPeer(join(directory, 'rows.parquet')) })
-      checkAndEmpty('peer')
+      checkAndEmpty('peer', expected)
     }
   })
   console.log(
