@@ -207,3 +207,21 @@ def test_columns_of_one_name_do_not_become_a_table(workspace: Workspace) -> None
     twice = pa.table([pa.array([1.0, 2.0]), pa.array([3.0, 4.0]), pa.array([0, 1])], names=["a", "a", "y"])
     with pytest.raises(InvalidInput, match='two columns named "a"'):
         workspace.table(twice)
+
+
+@pytest.mark.parametrize(
+    ("algorithm", "params"),
+    [
+        ("model_hist_gbdt", TREES),
+        ("model_2c_l", {}),
+        ("param_search", {"algorithm": "hist_gbdt", "folds": 2, "n_jobs": 1, "space": {"n_estimators": [2]}}),
+    ],
+)
+def test_dates_are_left_out_unless_they_are_named(workspace: Workspace, algorithm: str, params: Columns) -> None:
+    table = workspace.table(pa.table({**ROWS, "day": pa.array(range(6), pa.date32()), "y": TWO}))
+    result = workspace.run(f"algo_local_{algorithm}", {**params, "y_col": "y"}, table)
+    assert ModelArtifact(result.out()["uri"]).features == ["a", "b"]
+    (warning,) = [each for each in result.raw["warnings"] if each["code"] == "columns_left_out"]
+    assert "day" in warning["message"] and "date_parts" in warning["message"]
+    with pytest.raises(InvalidInput, match='"day" is datetime'):
+        workspace.run(f"algo_local_{algorithm}", {**params, "y_col": "y", "x_cols": ["a", "day"]}, table)
