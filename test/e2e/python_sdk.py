@@ -34,7 +34,9 @@ def types():
 
 def predictions():
     frame = pd.DataFrame({"x": [n + 0.5 for n in range(2500)], "city": ["a", "b"] * 1250}, index=range(5000, 0, -2))
-    run = client.train("logistic_regression", frame.assign(y=frame.x > 1200), target="y", deploy="line").wait()
+    labelled = frame.assign(y=frame.x > 1200)
+    run = client.train("logistic_regression", labelled, target="y", deploy="line", threshold=0.4).wait()
+    assert run.model.info["threshold"] == 0.4
     assert "<polyline" in run.report()._repr_html_()
     scores = run.model.predict(frame)
     assert scores.index.equals(frame.index) and scores.attrs["version"] == 1
@@ -53,6 +55,12 @@ def errors():
     with pytest.raises(RunFailed, match=rf"python_sdk.py, line {line} .*ZeroDivisionError") as caught:
         client.run(dag(name="division")(lambda: divide())).wait()
     assert f'python_sdk.py", line {line}, in divide' in caught.value.traceback
+    assert "On the worker" in str(caught.value)
+
+    data = client.upload(pd.DataFrame({"x": [1, 2]}))
+    with pytest.raises(RunFailed, match="nope") as caught:
+        client.run(dag(name="refused")(lambda: ops.split(data, group="nope"))).wait()
+    assert "Traceback" in caught.value.traceback and "Traceback" not in str(caught.value)
 
     @dag
     def misspelt():

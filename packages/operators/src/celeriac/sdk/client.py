@@ -81,6 +81,7 @@ class Client:
         test: float | None = 0.2,
         deploy: str | None = None,
         alias: str | None = None,
+        threshold: float | None = None,
         params: Mapping[str, Any] | None = None,
         **options: Any,
     ) -> Run:
@@ -88,13 +89,14 @@ class Client:
 
         `params` are the algorithm's. `options` are further fields of `POST /train`, such as `features` or `group_col`.
         """
-        if alias is not None and deploy is None:
-            raise CeleriacError("alias needs deploy, the name of the model")
+        stored = _omit_none({"alias": alias, "threshold": threshold})
+        if stored and deploy is None:
+            raise CeleriacError(f"{next(iter(stored))} needs deploy, the name of the model")
         body = {
             "algorithm": algorithm,
             "target": target,
             "split": test,
-            "deploy": deploy and _omit_none({"name": deploy, "alias": alias}),
+            "deploy": deploy and {"name": deploy, **stored},
             "params": params,
             **options,
         }

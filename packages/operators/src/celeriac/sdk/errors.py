@@ -61,7 +61,11 @@ class RunFailed(CeleriacError):
     """A run failed or was cancelled. `operator`, `code` and `traceback` describe the first operator that failed."""
 
     def __init__(self, message: str, run: Run, operator: str | None, code: str | None, traceback: str | None) -> None:
-        super().__init__(legible(f"{message}\n\nOn the worker:\n{traceback.rstrip()}" if traceback else message))
+        # When Celeriac itself refuses an input, its own frames would only bury the message.
+        is_refusal = code in ("TASK_INVALID_INPUT", "TASK_INVALID_PARAMS") and "celeriac/runner/" in (traceback or "")
+        if traceback and not is_refusal:
+            message += f"\n\nOn the worker:\n{traceback.rstrip()}"
+        super().__init__(legible(message))
         self.run = run
         self.operator = operator
         self.code = code
