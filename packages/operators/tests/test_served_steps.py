@@ -232,3 +232,30 @@ def test_an_error_in_a_bundle_names_its_file_and_line(workspace):
     bundle = store_bundle(workspace, {"main.py": "import helper", "helper.py": "\nraise KeyError('x')"})
     with pytest.raises(OperatorError, match=r"^helper.py, line 2 \(`raise KeyError\('x'\)`\): KeyError"):
         workspace.run(STEP, {"file": "main.py", "bundle": bundle})
+
+
+WEEKDAY = """
+def run(inputs, params):
+    return inputs[0].assign(weekday=[day.weekday() for day in inputs[0].day])
+"""
+
+
+@pytest.mark.parametrize(("code", "source"), [(WEEKDAY, "day"), (RATIO, "weekday")], ids=["one", "several"])
+def test_a_column_that_a_step_passes_on_is_explained_under_its_name(workspace, code, source):
+    *_, deployed = train(workspace, {"code": code, "row_wise": True}, ["amount", "id", "weekday"])
+    row = {"id": 3, "amount": 20.0, "visits": 2, "day": "2026-01-02"}
+    (answer,) = Deployment.load(deployed.out()["uri"]).predict([row], explain=True)
+    assert set(answer["explanation"]["contributions"]) == {"amount", "id", source}
+
+
+def test_local_midnight_is_the_same_day_for_a_column_of_dates(workspace):
+    _, model, trained, deployed = train(workspace, {"code": WEEKDAY, "row_wise": True}, ["weekday"])
+    rows = orders().select(["day"]).to_pandas().astype("datetime64[us]")
+    rows["day"] = rows["day"].dt.tz_localize("Asia/Shanghai")
+    table, uri = pa.table(rows), deployed.out()["uri"]
+    assert score(workspace, workspace.table(table), model) == pytest.approx(trained)
+    assert serve(LoadedDeployments(), uri, table) == pytest.approx(trained)
+    for name, content in (("local.parquet", rows.to_parquet()), ("local.csv", rows.to_csv(index=False))):
+        params = {"deployment": uri, "data_id": workspace.dataset(name, content)}
+        batch = workspace.run("algo_local_model_batch_predict", params)
+        assert batch.columns()["predict_probability"] == pytest.approx(trained)

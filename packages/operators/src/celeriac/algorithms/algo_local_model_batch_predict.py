@@ -12,6 +12,7 @@ from typing import Any
 
 import numpy as np
 import pyarrow as pa
+import pyarrow.compute as pc
 
 from ..artifacts import references, uris
 from ..artifacts.columns import logical_type, numbers, refuse, with_column, with_columns
@@ -50,7 +51,7 @@ def run(ctx: Context) -> None:
     try:
         for part in source.read(needed):
             beside = part.select(kept) if source.is_parquet else inference.apply(part)
-            scored = score(ctx, deployment, typed(source, inputs, part), beside, unknown, report_explained)
+            scored = score(ctx, deployment, typed(source, deployment, part), beside, unknown, report_explained)
             writer = writer or ctx.table_writer(0, scored.schema, with_csv=ctx.params["output_format"] == "csv")
             writer.write(scored)
             pa.default_memory_pool().release_unused()
@@ -183,11 +184,13 @@ def misfit_of(source: DatasetChunks, column: pa.ChunkedArray, spec: dict[str, An
     return None
 
 
-def typed(source: DatasetChunks, inputs: list[dict[str, Any]], part: pa.Table) -> pa.Table:
+def typed(source: DatasetChunks, deployment: Deployment, part: pa.Table) -> pa.Table:
     """The columns of the signature, in its types; all were checked."""
     columns: dict[str, Any] = {}
-    for spec in inputs:
+    for spec in deployment.signature:
         column = part.column(spec["name"])
+        if spec["name"] in deployment.date_inputs:
+            column = drop_time_zone(column)
         if pa.types.is_decimal(column.type):  # The nearest double, as in a request and in the DAG.
             column = pa.chunked_array([pa.array(numbers(column), from_pandas=True)])
         values = source.as_input(column, spec["type"])
@@ -195,6 +198,13 @@ def typed(source: DatasetChunks, inputs: list[dict[str, Any]], part: pa.Table) -
             raise InvalidInput(f'column "{spec["name"]}" changed while it was read', column=spec["name"])
         columns[spec["name"]] = values
     return pa.table(columns)
+
+
+def drop_time_zone(column: pa.ChunkedArray) -> pa.ChunkedArray:
+    """Keeps the local time of timestamps, or of their text in a CSV file."""
+    if pa.types.is_string(column.type):
+        return pc.replace_substring_regex(column, r"(:\d\d(?:\.\d+)?)[+-]\d\d:?\d\d(\s*)$", r"\1Z\2")
+    return pc.local_timestamp(column) if pa.types.is_timestamp(column.type) else column
 
 
 def score(

@@ -107,7 +107,9 @@ def check_serving(
     if answers:
         trained = model.score(model.matrix(apply_chain(chain, sample, serving=True)))
         difference = largest_difference(read_answers(answers), trained, model)
-    return build_report(find_unserved_steps(model, chain), len(answers), difference, ctx.params["tolerance"])
+    return build_report(
+        find_unserved_steps(model, chain), sample.slice(0, len(answers)), difference, ctx.params["tolerance"]
+    )
 
 
 def description(ctx: Context, uri: str, lineage: dict[str, Any]) -> dict[str, Any]:

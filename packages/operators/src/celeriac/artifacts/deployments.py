@@ -50,6 +50,9 @@ class Deployment:
         self.name: str = sidecar["name"]
         self.signature: list[dict[str, Any]] = sidecar["signature"]["inputs"]
         self._input_names = frozenset(spec["name"] for spec in self.signature)
+        rules = (sidecar.get("as_trained") or {}).get("columns", [])
+        # These inputs take the day as it is written. In UTC, midnight in Berlin would fall on the day before.
+        self.date_inputs = frozenset(rule["name"] for rule in rules if rule["as"] == "date")
         self._model = model
         self._chain = chain
 
@@ -186,7 +189,8 @@ class Deployment:
                 problems.append(_problem(path, wanted, "null" if name in record else "nothing"))
             return None
         if wanted == "datetime":
-            return self._moment(value, path, problems)
+            moment = self._moment(value, path, problems)
+            return moment.replace(tzinfo=None) if moment and name in self.date_inputs else moment
         is_number = isinstance(value, int | float) and not isinstance(value, bool) and _is_double(value)
         fits = {"string": isinstance(value, str), "boolean": isinstance(value, bool), "number": is_number}[wanted]
         if not fits:

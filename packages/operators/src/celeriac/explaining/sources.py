@@ -18,6 +18,7 @@ from ..imported.pipeline_columns import is_vectorizer, list_branches, steps_of
 from ..imported.predictor import numbered
 from ..transforms import Transform
 from ..transforms.by_column import ColumnTransform
+from ..transforms.python_step import PythonStep
 
 _MARK = re.compile(r"⟦(\d+)⟧")
 
@@ -41,6 +42,9 @@ def _find_inputs_in(transform: Transform) -> Callable[[str], list[str]]:
     # `requires` alone would do, but asking it for each of thousands of columns takes quadratic time.
     if transform.is_by_column:
         return lambda name: [name]
+    if isinstance(transform, PythonStep):  # It requires all that its code reads, even for a column that it passes on.
+        changed, read = set(transform.outputs), transform.columns
+        return lambda name: read if name in changed else [name]
     if isinstance(transform, ColumnTransform):
         made = {name: spec["name"] for spec in transform.state["columns"] for name in transform.outputs(spec)}
         return lambda name: [made.get(name, name)]

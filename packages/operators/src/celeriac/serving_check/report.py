@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
+import pyarrow as pa
+
 from ..context import Context
 from ..errors import InvalidInput
 from ..steps.ports import PYTHON_STEP
@@ -15,8 +17,8 @@ MOST_COLUMNS = 5
 ROUNDING = 1e-9
 
 
-def build_report(steps: list[UnservedStep], rows: int, difference: float, tolerance: float) -> dict[str, Any]:
-    """{"status", "rows", "max_difference", "findings"}. `difference` is between served and DAG scores of `rows` rows.
+def build_report(steps: list[UnservedStep], sample: pa.Table, difference: float, tolerance: float) -> dict[str, Any]:
+    """{"status", "rows", "max_difference", "findings"}. `difference` is between served and DAG scores of `sample`.
 
     The status is `mismatch` if raw rows get other scores than in the DAG, `warning` if a step is not served but no
     wrong answer is known, and `passed` otherwise.
@@ -28,12 +30,14 @@ def build_report(steps: list[UnservedStep], rows: int, difference: float, tolera
             f"sample rows sent as a request score up to {difference:.3g} differently than in the DAG, so JSON does not "
             "carry a value exactly. Convert such a column to text, for example integer codes beyond 2^53"
         )
-        findings.append({"operator_id": None, "algo_name": None, "effect": "differs", "columns": []})
+        if rounded := _find_long_integers(sample)[:MOST_COLUMNS]:
+            message += ", as in " + ", ".join(f'"{name}"' for name in rounded)
+        findings.append({"operator_id": None, "algo_name": None, "effect": "differs", "columns": rounded})
         findings[-1] |= {"max_difference": difference, "is_mismatch": True, "message": message}
     findings.sort(key=lambda finding: not finding["is_mismatch"])
     return {
         "status": "passed" if not findings else "mismatch" if findings[0]["is_mismatch"] else "warning",
-        "rows": rows,
+        "rows": sample.num_rows,
         "max_difference": max([difference, *(step.max_difference or 0.0 for step in steps)]),
         "findings": findings[:MOST_STEPS],
     }
@@ -56,6 +60,11 @@ def announce(ctx: Context, report: dict[str, Any]) -> bool:
             "than in the DAG. If your callers send prepared values, set on_mismatch: warn",
         )
     return is_held
+
+
+def _find_long_integers(sample: pa.Table) -> list[str]:
+    integers = [field.name for field in sample.schema if pa.types.is_integer(field.type)]
+    return [name[:100] for name in integers if any(n != float(n) for n in sample[name].drop_null().to_pylist())]
 
 
 def _describe(step: UnservedStep, tolerance: float) -> dict[str, Any]:
