@@ -94,6 +94,23 @@ def test_partitions_read_back_with_their_types(task, read, out, kind, monkeypatc
         assert ds.dataset(out / "p", partitioning="hive").to_table().sort_by("n")["k"].to_pylist()[4] == "50%=é"
 
 
+@pytest.mark.parametrize("path", ["p", "p/*/**/*.parquet"])
+def test_partitions_keep_their_types_when_the_folders_of_several_runs_are_read(task, read, path):
+    day = datetime.date(2024, 1, 31)
+    for run, release in enumerate(["1.1", "1.10"]):
+        execute(
+            task(f"p/run={run}/", {"n": [run], "release": [release], "day": [day]}, partition_by=["release", "day"])
+        )
+    assert read(path).to_pydict() == {"n": [0, 1], "run": [0, 1], "release": ["1.1", "1.10"], "day": [day, day]}
+
+
+def test_runs_that_disagree_on_the_type_of_a_partition_are_named(task, read):
+    for run, key in enumerate([1, "1"]):
+        execute(task(f"p/{run}/", {"n": [run], "k": [key]}, partition_by=["k"]))
+    with pytest.raises(InvalidInput, match=r'1/k=1/\S+: column "k" is text, but int64 in 0/k=1/\S+; set types'):
+        read("p")
+
+
 def test_csv_is_exact_and_warns_while_spreadsheet_keeps_text_as_text(task, out):
     table = {"=h": ["=1+1", "plain"], "zip": ["12345", "1"], "n": [-1, 2]}
     assert [each["code"] for each in execute(task("a.csv", table))["warnings"]] == ["formula_text", "text_looks_typed"]
@@ -125,6 +142,14 @@ def test_the_platforms_own_places_are_refused_below_a_root(task, tmp_path, monke
     monkeypatch.setenv("CELERIAC_ALGORITHMS_DIR", str(tmp_path / "code"))
     with pytest.raises(InvalidParams, match="own data or code"):
         execute(task(path, VALUES, format="csv"))
+
+
+@pytest.mark.parametrize("variable", ["CELERIAC_ENVIRONMENTS_DIR", "XDG_CACHE_HOME"])
+def test_the_environments_of_python_steps_are_refused_below_a_root(task, out, monkeypatch, variable):
+    monkeypatch.delenv("CELERIAC_ENVIRONMENTS_DIR", raising=False)
+    monkeypatch.setenv(variable, str(out / "cache"))
+    with pytest.raises(InvalidParams, match="own data or code"):
+        execute(task("cache/celeriac/environments/a.csv", VALUES))
 
 
 @pytest.mark.parametrize("can_exchange", [True, False])

@@ -25,6 +25,8 @@ def readable(ctx: Context, uri: str) -> str:
 
 def writable(ctx: Context, uri: str) -> str:
     """As `readable`, for a place to write. Celeriac's own data and code are refused even below a listed root."""
+    from .environments.folders import find_root  # Reads need none of that package.
+
     roots = _listed("CELERIAC_WRITE_ROOTS")
     if not uris.is_local(uri):
         raise ctx.invalid("path", "must be an absolute path or a file:// URI")
@@ -39,7 +41,7 @@ def writable(ctx: Context, uri: str) -> str:
     if not any(path.parent.is_relative_to(root) for root in _resolve_local(roots)):
         raise ctx.invalid("path", f"{uri} is itself listed in CELERIAC_WRITE_ROOTS; name a file or folder inside it")
     own = [root for variable in OWN_DIRECTORIES for root in _listed(variable)]
-    own += [str(Path(__file__).parent), *([sys.prefix] if sys.prefix != sys.base_prefix else [])]
+    own += [str(Path(__file__).parent), str(find_root()), *([sys.prefix] if sys.prefix != sys.base_prefix else [])]
     if ctx.artifact_root:  # Each folder of the store may be a link to another disk.
         own += [uris.join(ctx.artifact_root, name) for name in ("", "runs", "datasets", "cache", "bundles")]
     if any(path.is_relative_to(root) for root in _resolve_local(own)) or any(

@@ -20,7 +20,7 @@ from .column_types import Column, unify
 from .formats import PROBE_BYTES, detect_format
 from .json_lines import JsonLinesReader
 from .listing import DataFile
-from .partitions import parse_partitions, read_written_schema
+from .partitions import find_written_schemas, parse_partitions
 from .readers import CsvReader, ParquetReader, Reader, open_unpacked
 
 READERS: dict[str, type[Reader]] = {"csv": CsvReader, "parquet": ParquetReader, "jsonl": JsonLinesReader}
@@ -46,9 +46,9 @@ class FileSet:
             reader.file.name: {k: v for k, v in partitions[reader.file.name].items() if k not in reader.columns}
             for reader in self.readers
         }
-        written = read_written_schema(folder)
+        self._written = find_written_schemas(folder, self._partitions) if folder else {}
         self._folder_values: dict[str, dict[str | None, pa.Scalar]] = {}
-        self.schema = pa.schema([(name, self._find_type(name, written)) for name in self._choose_names(written)])
+        self.schema = pa.schema([(name, self._find_type(name)) for name in self._choose_names()])
 
     def read(self) -> Iterator[pa.Table]:
         left = self._options.limit
@@ -84,9 +84,10 @@ class FileSet:
             if left is not None and (left := left - rows) <= 0:
                 return
 
-    def _choose_names(self, written: pa.Schema) -> list[str]:
+    def _choose_names(self) -> list[str]:
         known: list[Iterable[str]] = [*(reader.columns for reader in self.readers), *self._partitions.values()]
         names = list(dict.fromkeys(itertools.chain.from_iterable(known)))
+        written = next(iter(self._written.values()), pa.schema([]))
         if set(names) == set(written.names):
             names = written.names
         for name in self._options.types or {}:
@@ -106,9 +107,9 @@ class FileSet:
             raise InvalidInput(f"{self.readers[0].file.name}: the file is empty")
         return flat
 
-    def _find_type(self, name: str, written: pa.Schema) -> pa.DataType:
+    def _find_type(self, name: str) -> pa.DataType:
         texts = {file: values[name] for file, values in self._partitions.items() if name in values}
-        values = self._type_partition(name, texts, written)
+        values = self._type_partition(name, texts)
         self._folder_values[name] = dict(zip(texts.values(), values, strict=True))
         columns = {reader.file.name: reader.columns[name] for reader in self.readers if name in reader.columns}
         columns |= dict.fromkeys(texts, Column(values.type))
@@ -124,7 +125,7 @@ class FileSet:
         advice = "read them separately" if self.format == "parquet" else "fix the cell, or set null_tokens or types"
         return unify(name, columns, advice)
 
-    def _type_partition(self, name: str, texts: dict[str, str | None], written: pa.Schema) -> pa.ChunkedArray:
+    def _type_partition(self, name: str, texts: dict[str, str | None]) -> pa.ChunkedArray:
         cells = pa.chunked_array([pa.array(texts.values(), pa.string())])
         if declared := (self._options.types or {}).get(name):
             for file, text in texts.items():
@@ -132,9 +133,10 @@ class FileSet:
                     raise InvalidInput(f'{file}: column "{name}": "{text}" is not {declared}', file=file, column=name)
             values = convert(cells, declared)
             return pc.cast(cells, ARROW_TYPES[declared]) if values is None else values
-        if name in written.names:
+        schemas = {file: self._written[file] for file in texts if file in self._written}
+        if written := {file: Column(each.field(name).type) for file, each in schemas.items() if name in each.names}:
             with contextlib.suppress(pa.ArrowException):
-                return pc.cast(cells, written.field(name).type)
+                return pc.cast(cells, unify(name, written, "set types"))
         return infer(cells, ())[1]
 
     def _conform(self, reader: Reader, part: pa.Table, field: pa.Field) -> pa.ChunkedArray:

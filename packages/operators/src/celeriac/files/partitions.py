@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import re
+from collections.abc import Iterable
 from urllib.parse import unquote
 
 import pyarrow as pa
@@ -40,14 +42,25 @@ def name_folders(table: pa.Table, names: list[str]) -> pa.ChunkedArray:
     return pc.binary_join_element_wise(*levels, "/")
 
 
-def read_written_schema(folder: str | None) -> pa.Schema:
-    """The schema that `write_file` stored in a partitioned folder. Empty for any other."""
-    if folder is not None:
-        entry = file_system.describe(uris.join(folder, SCHEMA_FILE))
+def find_written_schemas(folder: str, paths: Iterable[str]) -> dict[str, pa.Schema]:
+    """The schema that `write_file` stored for each relative path, if any. Each run may have its own subfolder."""
+
+    @functools.cache
+    def read_schema(*names: str) -> pa.Schema | None:
+        entry = file_system.describe(uris.join(folder, *names, SCHEMA_FILE))
         if entry is not None and entry.kind == "file" and not entry.is_link:
             with contextlib.suppress(pa.ArrowException, OSError), file_system.open_read(entry.uri) as file:
                 return pa.ipc.read_schema(pa.py_buffer(file.read()))
-    return pa.schema([])
+        return None
+
+    schemas = {}
+    for path in paths:
+        names = path.split("/")[:-1]
+        for depth, name in enumerate(names):
+            if "=" in name and (schema := read_schema(*names[:depth])) is not None:
+                schemas[path] = schema
+                break
+    return schemas
 
 
 def _escape(text: str) -> str:
