@@ -24,7 +24,7 @@ test('a partial draft is marked, and names the run and the due time that it cont
   expect(out).toContain(`v4 (draft)\noutputs are taken from run r0, due ${dueAt}`)
 })
 
-test('run says which schedules start the submitted version from now on', async () => {
+test('run and dags register say which schedules start the submitted version from now on', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'celeriac-cli-'))
   onTestFinished(() => rm(directory, { recursive: true }))
   await writeFile(join(directory, 'dag.yaml'), '{}')
@@ -34,6 +34,16 @@ test('run says which schedules start the submitted version from now on', async (
     join(directory, 'dag.yaml'),
   )
   expect(err).toContain('schedule nightly now runs v4; use --draft')
+  const published = {
+    ...submitted,
+    name: 'etl',
+    version: 4,
+    content_hash: 'h',
+    is_new: false,
+    changed_schedules: ['nightly'],
+  }
+  const registered = await ask(published, 'dags', 'register', join(directory, 'dag.yaml'))
+  expect(registered.err).toContain('schedule nightly now runs v4')
 })
 
 test('status says why an alias did not move', async () => {

@@ -109,6 +109,7 @@ export const dagCommands: AddCommands = (program, cli) => {
       const schedule = documentScheduleLine(registered.schedule)
       if (schedule !== null) io.err(schedule)
       const { name, version, is_new: isNew } = registered
+      for (const each of registered.changed_schedules ?? []) io.err(`schedule ${each} now runs v${version}`)
       io.out(`${name} v${version}${isNew ? '' : ' (unchanged)'}`)
       io.out(`run it with: celeriac dags run ${name}`)
     })

@@ -70,7 +70,7 @@ export const dagRoutes: readonly Route<DagDeps>[] = [
         baseVersion: query.base_version,
         codeGate: openCodeGate({ caller, address }, deps),
       })
-      const { version, isNew, operatorCount, warnings, schedule } = registered
+      const { version, isNew, operatorCount, warnings, schedule, changedSchedules } = registered
       return {
         status: isNew ? 201 : 200,
         headers: { location: `/api/v1/dags/${version.dagId}/versions/${version.version}` },
@@ -80,6 +80,7 @@ export const dagRoutes: readonly Route<DagDeps>[] = [
           operator_count: operatorCount,
           warnings,
           schedule: schedule ? documentScheduleView(schedule) : null,
+          ...(changedSchedules.length > 0 && { changed_schedules: changedSchedules }),
         },
       }
     },

@@ -79,6 +79,12 @@ test('a draft changes neither the newest version nor the schedule, and a submiss
     changed_schedules: ['tried'],
   })
   expect((await site.call('GET', 'schedules/tried')).when.cron).toBe('0 3 * * *')
+  expect(await register(documentOf('tried', daily))).toMatchObject({
+    version: 1,
+    is_new: false,
+    changed_schedules: ['tried'],
+  })
+  expect(await register(documentOf('tried', daily))).not.toHaveProperty('changed_schedules')
 })
 
 test('a draft of a new DAG creates no schedule, and can be continued', async () => {

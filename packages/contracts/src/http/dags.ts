@@ -10,7 +10,7 @@ import {
   textSchema,
 } from './common.ts'
 import { declaredParametersField } from './run-context.ts'
-import { documentScheduleField } from './schedules.ts'
+import { changedSchedulesField, documentScheduleField } from './schedules.ts'
 import { named } from './schema-registry.ts'
 
 /** A DAG document inside JSON, for clients that cannot send YAML. */
@@ -169,6 +169,7 @@ export const registeredDagSchema = named(
     operator_count: z.number().int(),
     warnings: z.array(problemSchema),
     schedule: documentScheduleField,
+    changed_schedules: changedSchedulesField,
   }),
 )
 export type RegisteredDagView = z.output<typeof registeredDagSchema>

@@ -16,7 +16,7 @@ import {
 import { registerDagQuerySchema } from './dags.ts'
 import { givenParametersSchema, parametersQueryField, runContextField } from './run-context.ts'
 import { selectionFields, selectionQueryFields } from './run-plans.ts'
-import { documentScheduleField } from './schedules.ts'
+import { changedSchedulesField, documentScheduleField } from './schedules.ts'
 import { poolChoiceFields, poolChoiceQuery } from './pools.ts'
 import { named } from './schema-registry.ts'
 
@@ -86,10 +86,7 @@ export const submittedRunSchema = named(
     warnings: z.array(problemSchema),
     schedule: documentScheduleField,
     is_draft: z.boolean().optional().describe('Present for a trial run.'),
-    changed_schedules: z
-      .array(z.string())
-      .optional()
-      .describe('Schedules that start this version from now on, in place of another.'),
+    changed_schedules: changedSchedulesField,
     reuse: z
       .object({ run_id: z.string(), due_at: instantSchema.nullable() })
       .optional()

@@ -213,3 +213,8 @@ export const documentScheduleField = documentScheduleSchema
   .nullable()
   .optional()
   .describe('What the document did to the schedule of the DAG; null: there was none and is none.')
+
+export const changedSchedulesField = z
+  .array(z.string())
+  .optional()
+  .describe('Schedules that start this version from now on, in place of another.')
