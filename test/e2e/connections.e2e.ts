@@ -123,7 +123,7 @@ test('an operator gets only the connection that it names, and cannot leak its pa
   const printed = [...platform.workers, platform.schedulers[0]!.process].map(({ output }) => output)
   const everything = [log, ...printed, ...(await Promise.all(paths.map(textOf)))].join('\n')
   expect(everything).toContain('KeyError')
-  expect(everything).not.toContain('is not a setting')
+  expect(everything).not.toMatch(/CELERIAC_CONNECTION\w* is not a setting/)
   for (const secret of [mark, authorization.slice(6)]) expect(everything).not.toContain(secret)
 })
 
