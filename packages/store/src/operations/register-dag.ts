@@ -69,7 +69,7 @@ interface KnownContent {
 }
 
 async function findContent(db: Queryable, dag: NewDag): Promise<KnownContent | null> {
-  const [found] = await db
+  const matches = await db
     .select({ ...dagVersionColumns, isNewest: sql<boolean>`${dags.latestVersion} = ${dagVersions.version}` })
     .from(dags)
     .innerJoin(dagVersions, eq(dagVersions.dagId, dags.id))
@@ -79,7 +79,7 @@ async function findContent(db: Queryable, dag: NewDag): Promise<KnownContent | n
         inArray(dagVersions.contentHash, [dag.contentHash, dag.formerContentHash ?? dag.contentHash]),
       ),
     )
-    .orderBy(dagVersions.version)
+  const [found] = matches.toSorted((a, b) => a.version - b.version)
   if (found === undefined) return null
   const { isNewest, ...version } = found
   return { version, isNewest }
