@@ -1,7 +1,7 @@
 import { datasetSourceFormats } from '@celeriac/core'
 import { z } from 'zod'
 import { countSchema, flagSchema, instantSchema, pageSchema, textSchema } from './common.ts'
-import { datasetColumnTypes } from '../messages/names.ts'
+import { datasetColumnTypes } from '../column-types.ts'
 import { datasetReadingSchema, readingOptionsSchema } from './dataset-reading.ts'
 import { named } from './schema-registry.ts'
 

@@ -28,5 +28,3 @@ export const modelChangedMessageType = 'celeriac.model-changed'
 /** AMQP `type` of a predict worker's question, on the same exchange, which models are asked for; and of the answers. */
 export const modelsWantedMessageType = 'celeriac.models-wanted'
 export const modelsRoutedMessageType = 'celeriac.models-routed'
-
-export const datasetColumnTypes = ['integer', 'number', 'boolean', 'date', 'datetime', 'string'] as const
