@@ -69,7 +69,10 @@ test('a step from a folder fails at its line, is fixed and extended on the canva
   const console = await Console.open(browser, { server, token: 'test-token', look: { width: 1_500 } })
   const page = await console.goto(`/dags/${id}`)
 
-  expect((await run(page)).state).toBe('failed')
+  const failed = await run(page)
+  expect(failed.state).toBe('failed')
+  // The editor stays on screen until the run's page has loaded, and has an operator of the same name.
+  await console.goto(`/runs/${failed.id}`)
   await operatorNamed(page, 'Prices').click()
   await button(page, 'Show line 2 in the code').click()
   await expect
