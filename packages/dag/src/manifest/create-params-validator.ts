@@ -7,7 +7,7 @@ import { type ParamViolation, violationsOf } from './param-violations.ts'
 
 /** Parameters of one algorithm: checks them and fills in defaults. */
 export interface ParamsValidator {
-  /** What a parameter is when it is not given; required ones have none. */
+  /** The values that a task gets for parameters that are not given. Required and `x-omit-default` ones have none. */
   readonly defaults: JsonObject
   /**
    * Checks the parameters. Without violations `params` is what the operator runs with: defaults filled in, flags of
@@ -50,7 +50,8 @@ export function createParamsValidator(
     for (const name of omitted) if (params[name] === defaults[name]) delete params[name]
     return { violations: [], params }
   }
-  return { defaults, apply }
+  const sent = Object.entries(defaults).filter(([name]) => !omitted.includes(name))
+  return { defaults: Object.fromEntries(sent), apply }
 }
 
 /** The value is not quoted, because it may be a URL with a password. */

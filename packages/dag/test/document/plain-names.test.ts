@@ -135,3 +135,13 @@ describe('a document without operator_list', () => {
       ])
   })
 })
+
+it.each([0.2, '${{ parameters.share }}'])(
+  'a split with test: %s gets no default that older workers would refuse',
+  (test) => {
+    const top = { parameters: { share: { type: 'number', default: 0.2 } } }
+    const params = paramsOf(after('split', { test }, top))
+    expect(params).toHaveProperty('shuffle')
+    expect(params).not.toHaveProperty('group_col')
+  },
+)
