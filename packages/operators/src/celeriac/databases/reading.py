@@ -6,6 +6,7 @@ import itertools
 import pickle
 import tempfile
 from collections.abc import Generator, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, suppress
 
 import pyarrow as pa
@@ -96,8 +97,13 @@ def _store(ctx: Context, tables: Iterator[pa.Table], facts: dict[str, object]) -
     try:
         while held:
             writer.write(held.pop(0))
-        for table in tables:
-            writer.write(table)
+        # The server stops sending while nobody reads, so each part is written while the next one arrives.
+        with ThreadPoolExecutor(1) as background:
+            written = background.submit(lambda: None)
+            for table in tables:
+                written.result()
+                written = background.submit(writer.write, table)
+            written.result()
     except BaseException:
         with suppress(OSError):
             writer.close()
