@@ -1,9 +1,10 @@
-import { spawn, type ChildProcess } from 'node:child_process'
+import { execFile, spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { accessSync, constants, openSync, closeSync, readFileSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { connect } from 'node:net'
 import { delimiter, join } from 'node:path'
+import { promisify } from 'node:util'
 import { until } from './until.ts'
 
 /** Where a program is: in one of these directories, else in PATH. Throws with the package that has it. */
@@ -20,6 +21,12 @@ export function findProgram(name: string, directories: readonly string[], packag
   throw new Error(
     `${name} is not installed; these tests start a server of their own: sudo apt-get install ${packageName}`,
   )
+}
+
+/** The folder with the programs of a set in scripts/conda-packages.mjs, which is installed on first use. */
+export async function ensureCondaPrograms(name: 'minio' | 'rabbitmq' | 'kubernetes'): Promise<string> {
+  const script = join(import.meta.dirname, '../../scripts/conda-packages.mjs')
+  return (await promisify(execFile)(process.execPath, [script, name])).stdout.trim()
 }
 
 /** The user and group ids of the first of these accounts that the machine has. */
