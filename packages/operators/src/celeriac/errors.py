@@ -96,11 +96,26 @@ class PlatformUnavailable(OperatorError):
     code = "EXECUTOR_UNAVAILABLE"
 
 
+class StoreUnavailable(OperatorError):
+    """The object store is unreachable. This is no OSError, so that nobody takes it for a missing file."""
+
+    code = "STORE_UNAVAILABLE"
+
+
+class StoreRefused(OperatorError):
+    """The object store denies access or lacks the bucket, or its settings are unusable."""
+
+    retryable = False
+
+
 class Cancelled(BaseException):
     """Raised inside the operator on SIGTERM. Not an `Exception`, so that a broad `except` does not swallow it."""
 
     code = "TASK_CANCELLED"
     retryable = False
+
+
+_OTHER_CODES = ("STORE_FULL", StoreUnavailable.code, PlatformUnavailable.code)
 
 
 def nearest(name: str, known: Iterable[str]) -> str | None:
@@ -129,7 +144,7 @@ def describe(error: BaseException, memory_limit_bytes: int | None = None) -> dic
         message = f"the disk is full ({message})"
     elif isinstance(error, SystemExit):
         message = f"the operator called sys.exit({_text(error)})"
-    if not isinstance(code, str) or not (code.startswith("TASK_") or code in ("STORE_FULL", PlatformUnavailable.code)):
+    if not isinstance(code, str) or not (code.startswith("TASK_") or code in _OTHER_CODES):
         code = "TASK_FAILED"
     out: dict[str, Any] = {
         "code": code,

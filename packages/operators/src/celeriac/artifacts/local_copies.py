@@ -14,12 +14,14 @@ import hashlib
 import logging
 import os
 import secrets
+import tempfile
 import time
 from contextvars import ContextVar
 from pathlib import Path
-from typing import IO
+from typing import IO, TYPE_CHECKING
 
-import pyarrow as pa
+if TYPE_CHECKING:
+    import pyarrow as pa
 
 LEAST_BYTES = 1 << 20
 UNUSED_S = 24 * 3600
@@ -50,6 +52,8 @@ class LocalCopies:
             return False
 
     def open(self, data_hash: str, size: int) -> pa.OSFile | None:
+        import pyarrow as pa
+
         if not self.has(data_hash, size):
             return None
         try:
@@ -129,6 +133,14 @@ class NewCopy:
         if file is not None:
             with contextlib.suppress(OSError), file:
                 self._path.unlink()
+
+
+def open_scratch_file() -> IO[bytes]:
+    """A large temporary file without a name. The disk of the copies is preferred, since /tmp may be memory."""
+    copies = current.get()
+    if copies is not None and os.access(copies.directory, os.W_OK):
+        return tempfile.TemporaryFile(dir=copies.directory)
+    return tempfile.TemporaryFile(dir=os.environ.get("CELERIAC_SCRATCH_DIR"))
 
 
 @functools.cache

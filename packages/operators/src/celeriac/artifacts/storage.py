@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import functools
+import importlib.util
 from typing import IO, Any
+from urllib.parse import unquote
 
 from . import uris
 from .disk_store import DiskStore
@@ -16,15 +19,26 @@ def locate(uri: str) -> tuple[ArtifactStore, str]:
     """The store that holds `uri`, and the key within it."""
     if uris.is_local(uri):
         return _DISK, str(uris.to_path(uri)).lstrip("/")
+    if uris.is_s3(uri) and _has_obstore():
+        from .s3_store import S3Store
+
+        bucket, _, key = uri.removeprefix("s3://").partition("/")
+        return S3Store(bucket), unquote(key).rstrip("/")
     fs, path = filesystem(uri)
     return FsspecStore(fs), path
+
+
+@functools.cache
+def _has_obstore() -> bool:
+    """The Python of a cluster may have s3fs instead."""
+    return importlib.util.find_spec("obstore") is not None
 
 
 def filesystem(uri: str) -> tuple[Any, str]:
     """The fsspec file system of a remote URI and the path within it."""
     import fsspec
 
-    fs, path = fsspec.core.url_to_fs(uri)
+    fs, path = fsspec.core.url_to_fs(unquote(uri) if uris.is_s3(uri) else uri)
     return fs, path
 
 

@@ -1,4 +1,4 @@
-"""The port for artifact storage, shaped for object stores. The drivers are `disk_store` and `fsspec_store`.
+"""The port for artifact storage, shaped for object stores. Drivers: `disk_store`, `s3_store` and `fsspec_store`.
 
 A key is a decoded, slash-separated name. A prefix is a key's leading segments, without the last slash.
 """

@@ -1,7 +1,7 @@
 """Artifact URIs.
 
-`file://` URIs are percent-encoded absolute paths without a host. Every other scheme is left to fsspec. A plain
-absolute path is accepted wherever a URI is read.
+`file://` URIs are percent-encoded absolute paths without a host, and `s3://` URIs are a bucket and a percent-encoded
+key. Every other scheme is left to fsspec. A plain absolute path is accepted wherever a URI is read.
 """
 
 from __future__ import annotations
@@ -17,6 +17,14 @@ _SCHEME = re.compile(r"[A-Za-z][A-Za-z0-9+.-]*://")
 def is_local(uri: str) -> bool:
     """True for `file://` URIs and plain paths."""
     return uri.startswith("file://") or not _SCHEME.match(uri)
+
+
+def is_s3(uri: str) -> bool:
+    return uri.startswith("s3://")
+
+
+def is_encoded(uri: str) -> bool:
+    return uri.startswith(("file://", "s3://"))
 
 
 @functools.lru_cache(maxsize=256)  # An operator asks for the same few paths many times.
@@ -44,8 +52,8 @@ def from_path(path: Path) -> str:
 
 
 def join(uri: str, *parts: str) -> str:
-    """`uri` with path parts appended; the parts are encoded for file URIs."""
-    tail = [quote(part) if uri.startswith("file://") else part for part in parts]
+    """`uri` with path parts appended; the parts are encoded where the scheme asks for it."""
+    tail = [quote(part) if is_encoded(uri) else part for part in parts]
     return "/".join([uri.rstrip("/"), *tail])
 
 

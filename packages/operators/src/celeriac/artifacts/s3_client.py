@@ -1,0 +1,185 @@
+"""Single S3 requests through obstore. Their arguments, results and errors can be pickled.
+
+obstore's threads do not survive a fork, so a fork of a process that has used it would hang. Such a fork sends its
+requests to a fresh interpreter instead.
+"""
+
+from __future__ import annotations
+
+import datetime
+import errno
+import functools
+import html
+import os
+import pickle
+import re
+import subprocess
+import sys
+import threading
+from typing import IO, Any
+
+from ..errors import OperatorError, StoreRefused, StoreUnavailable
+from .s3_settings import load_options
+
+PART_BYTES, PARALLEL_PARTS, MOST_PARTS = 8 << 20, 4, 10_000
+
+Entries = tuple[dict[str, tuple[int, datetime.datetime]], list[str]]
+
+_TRANSIENT_CODES = ("RequestTimeout", "ConditionalRequestConflict", "OperationAborted", "NoSuchUpload", "SlowDown")
+_first_user: list[int] = []
+
+
+class RequestRefused(StoreRefused):
+    """`details["code"]` is S3's name of the error, or the HTTP status."""
+
+
+class Bucket:
+    def __init__(self, name: str) -> None:
+        os.environ.setdefault("TOKIO_WORKER_THREADS", "2")  # The default is one thread for each core of the machine.
+        from obstore.store import S3Store
+
+        # These quick retries save an upload of many parts from one reset connection. `outages` does the waiting.
+        self._store = S3Store(name, retry_config={"max_retries": 2}, **load_options())
+
+    def fetch(self, key: str, span: tuple[int, int] | None, version: str | None) -> tuple[bytes, int, str | None]:
+        """The content, and the size and ETag of the whole object."""
+        options: Any = {name: value for name, value in (("range", span), ("if_match", version)) if value}
+        answer = self._store.get(key, options=options)
+        facts = answer.meta
+        return bytes(answer.buffer()), facts["size"], facts["e_tag"]
+
+    def head(self, key: str) -> int:
+        return self._store.head(key)["size"]
+
+    def put(self, key: str, content: bytes | IO[bytes]) -> None:
+        size = len(content) if isinstance(content, bytes) else content.seek(0, os.SEEK_END)
+        if not isinstance(content, bytes):
+            content.seek(0)
+        part = max(PART_BYTES, -(-size // MOST_PARTS))
+        self._store.put(key, content, use_multipart=size > part, chunk_size=part, max_concurrency=PARALLEL_PARTS)
+
+    def create(self, key: str, content: bytes) -> None:
+        self._store.put(key, content, mode="create")
+
+    def has_any(self, prefix: str) -> bool:
+        return any(self._store.list(prefix or None, chunk_size=1))
+
+    def scan(self, prefix: str, recursive: bool) -> Entries:
+        if recursive:
+            objects, folders = self._store.list(prefix or None).collect(), []
+        else:
+            listed = self._store.list_with_delimiter(prefix or None)
+            objects, folders = listed["objects"], list(listed["common_prefixes"])
+        return {each["path"]: (each["size"], each["last_modified"]) for each in objects}, folders
+
+    def delete(self, keys: list[str]) -> None:
+        self._store.delete(keys)
+
+    def copy(self, source: str, target: str) -> None:
+        self._store.copy(source, target)
+
+
+def send(bucket: str, action: str, *arguments: Any) -> Any:
+    """Calls a method of `Bucket`. Raises FileNotFoundError, FileExistsError, StoreUnavailable or StoreRefused."""
+    if not _first_user:
+        _first_user.append(os.getpid())
+    if _first_user[0] != os.getpid():
+        return _start_relay(os.getpid()).send(bucket, action, arguments)
+    from obstore.exceptions import BaseError
+
+    try:
+        return getattr(_connect(bucket, _read_settings()), action)(*arguments)
+    except (BaseError, OSError, ValueError) as problem:
+        key = arguments[0] if isinstance(arguments[0], str) else arguments[0][0]
+        raise _translate(problem, f"s3://{bucket}/{key}") from None
+
+
+def _read_settings() -> tuple[str, ...]:
+    return tuple(f"{name}={os.environ[name]}" for name in os.environ if name.startswith("AWS_"))
+
+
+@functools.lru_cache(maxsize=16)
+def _connect(bucket: str, _settings: tuple[str, ...]) -> Bucket:
+    return Bucket(bucket)
+
+
+def _translate(problem: Exception, uri: str) -> Exception:
+    """obstore gives the status and the cause only in its text."""
+    summary, _, debug = str(problem).partition("\n\nDebug source:")
+    status = _find(r"status code: (\d{3})", summary) or _find(r"HTTP Error (\d{3})", summary)
+    code = _find(r"<Code>(\w+)</Code>", summary) or _find(r'code: "(\w+)"', debug) or status
+    said = f"{code}: {html.unescape(text)}" if (text := _find("<Message>(.*?)</Message>", summary)) else code
+    if code == "NoSuchBucket":
+        return StoreRefused(f"the bucket of {uri} does not exist; check its name and the worker's AWS_ENDPOINT_URL")
+    if status == "507":
+        return OSError(errno.ENOSPC, f"the object store has no room for {uri}")
+    if status.startswith("5") or status in ("408", "429") or code in (*_TRANSIENT_CODES, "InternalError"):
+        return StoreUnavailable(f"the object store cannot serve {uri} ({said})")
+    if isinstance(problem, FileNotFoundError):
+        return FileNotFoundError(errno.ENOENT, "no such object", uri)
+    if type(problem).__name__ == "AlreadyExistsError":
+        return FileExistsError(errno.EEXIST, "the object exists", uri)
+    if status in ("401", "403") or code in ("AccessDenied", "ExpiredToken"):
+        advice = "the worker's credentials must allow listing the bucket, and reading, writing and deleting its objects"
+        return StoreRefused(f"access to {uri} is denied ({said}); {advice}")
+    if "InvalidCertificate" in debug:
+        return StoreRefused(f"the TLS certificate for {uri} is not trusted; name its authority in AWS_CA_BUNDLE")
+    if not status and re.search(r"HttpError|reqwest::Error|URLError|TimeoutError|Connection\w+Error", debug):
+        if "Builder" in debug:
+            return StoreRefused(f"an endpoint for {uri} is no valid URL, or web identity was asked to use plain http")
+        cause = _find(r'message: "([^"]+)"', debug) or ("timed out" if "Time" in debug else "no answer")
+        return StoreUnavailable(f"the object store is unreachable for {uri} ({cause})")
+    return RequestRefused(f"the request for {uri} failed ({said or summary[:300]})", code=code)
+
+
+def _find(pattern: str, text: str) -> str:
+    found = re.search(pattern, text)
+    return found[1] if found else ""
+
+
+class _Relay:
+    """The interpreter ends when this process closes its pipe or dies."""
+
+    def __init__(self) -> None:
+        self._lock = threading.Lock()
+        self._process: subprocess.Popen[bytes] | None = None
+
+    def send(self, bucket: str, action: str, arguments: tuple[Any, ...]) -> Any:
+        if action == "put" and not isinstance(arguments[1], bytes):
+            arguments[1].seek(0)
+            arguments = (arguments[0], arguments[1].read())
+        with self._lock:
+            process, self._process = self._process, None  # After an interruption its answer would be out of turn.
+            process = process or subprocess.Popen(
+                [sys.executable, "-c", f"from {__name__} import serve_relay; serve_relay()"],
+                stdin=subprocess.PIPE,
+                stdout=subprocess.PIPE,
+                env=os.environ | {"PYTHONPATH": os.pathsep.join(sys.path)},
+            )
+            assert process.stdin and process.stdout
+            try:
+                pickle.dump((bucket, action, *arguments), process.stdin)
+                process.stdin.flush()
+                answer = pickle.load(process.stdout)
+            except (OSError, EOFError, pickle.UnpicklingError):
+                raise OperatorError("the process that reads the object store for this fork has died") from None
+            self._process = process
+        if isinstance(answer, Exception):
+            raise answer
+        return answer
+
+
+@functools.cache
+def _start_relay(_pid: int) -> _Relay:
+    return _Relay()
+
+
+def serve_relay() -> None:
+    requests = os.fdopen(0, "rb")
+    while requests.peek(1):
+        try:
+            answer = send(*pickle.load(requests))
+        except Exception as error:
+            answer = error
+        pickle.dump(answer, sys.stdout.buffer)
+        sys.stdout.buffer.flush()
