@@ -1,4 +1,4 @@
-import { pathOf, type ArtifactLayout, withResolvedReferences } from '@celeriac/artifacts'
+import { localDirectoryOf, type ArtifactLayout, withResolvedReferences } from '@celeriac/artifacts'
 import { measureBroker, type Topology } from '@celeriac/broker'
 import type { Broker, CodeRole, Role, Store } from '@celeriac/core'
 import type { AlgorithmCatalog } from '@celeriac/dag'
@@ -120,7 +120,11 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
   const livePublisher = new LivePublisher(liveDeps)
   const liveFeed = new LiveFeed({ ...liveDeps, name, onWatched: (runIds) => livePublisher.watched(runIds) })
   const probe = new StoreProbe({ store, clock })
-  const disk = new DiskGuard({ path: pathOf(parts.artifacts.root), minFreeBytes: parts.minFreeBytes, clock })
+  const disk = new DiskGuard({
+    path: localDirectoryOf(parts.artifacts.root),
+    minFreeBytes: parts.minFreeBytes,
+    clock,
+  })
   reportDisk(metrics, disk)
   const intake = new Intake({ broker, probe, disk, clock })
   const notifier = new Notifier({

@@ -1,4 +1,4 @@
-import { artifactRootUrl, pathOf } from '@celeriac/artifacts'
+import { artifactRootUrl, localDirectoryOf } from '@celeriac/artifacts'
 import type { Clock } from '@celeriac/core'
 import { DiskGuard, diskReport, type Logger } from '@celeriac/runtime'
 import type { TaskWorker } from '@celeriac/tasks'
@@ -16,7 +16,7 @@ export function watchDisk(
   { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
 ): DiskGuard {
   return new DiskGuard({
-    path: pathOf(artifactRootUrl({ artifactUrl, dataDir })),
+    path: localDirectoryOf(artifactRootUrl({ artifactUrl, dataDir })),
     minFreeBytes: minFreeDiskMib * 1_048_576,
     clock,
     onChange: (state) => {

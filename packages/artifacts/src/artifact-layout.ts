@@ -1,3 +1,4 @@
+import { tmpdir } from 'node:os'
 import { isAbsolute, join, resolve, sep } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { AppError } from '@celeriac/core'
@@ -78,7 +79,7 @@ function ordinal(value: number, what: string): string {
   return String(value)
 }
 
-/** @param rootUrl any URL that fsspec understands, e.g. `file:///var/lib/celeriac/artifacts` */
+/** @param rootUrl such as `file:///var/lib/celeriac/artifacts` or `s3://bucket/prefix` */
 export function artifactLayout(rootUrl: string): ArtifactLayout {
   const root = rootUrl.replace(/\/+$/, '')
   const runPrefix = (runId: string): string => `${root}/runs/${segment(runId)}`
@@ -104,6 +105,11 @@ export const artifactRootUrl = (config: {
   readonly artifactUrl: string | null
   readonly dataDir: string
 }): string => config.artifactUrl ?? fileUrlOf(join(config.dataDir, 'artifacts'))
+
+export const isObjectStore = (url: string): boolean => url.startsWith('s3://')
+
+/** The local directory that fills up when artifacts are written: the root, or the spool of an object store. */
+export const localDirectoryOf = (root: string): string => (isObjectStore(root) ? tmpdir() : pathOf(root))
 
 /** The path of a `file:` URL. Throws TASK_ARTIFACT_NOT_FOUND for other schemes: they are not on this machine. */
 export function pathOf(uri: string): string {

@@ -1,4 +1,4 @@
-import { AppError } from '@celeriac/core'
+import { AppError, isAppError } from '@celeriac/core'
 
 export interface ListedEntry {
   readonly key: string
@@ -6,6 +6,9 @@ export interface ListedEntry {
   readonly name: string
   /** A folder is a prefix of other keys. Only a disk has empty ones. */
   readonly isFolder: boolean
+  /** Only where the listing has them at no cost: for objects on S3. */
+  readonly bytes?: number
+  readonly modifiedAt?: number
 }
 
 export interface ObjectHead {
@@ -46,9 +49,13 @@ export interface ArtifactStore {
   localPath(key: string): Promise<string>
   /** The direct children of a folder, in any order. Pages are fetched as the caller iterates. `''` is the root. */
   list(folder: string): AsyncIterable<ListedEntry>
+  /** Every object below a folder, at any depth and in any order. On S3 this takes one request per 1,000 objects. */
+  listObjects(folder: string): AsyncIterable<ObjectHead>
 
   /** Durable and atomic: readers see the old content or the new one. */
   put(key: string, content: string | Uint8Array): Promise<void>
+  /** Like `put`, in bounded memory. If `content` throws, nothing is stored. Pass `bytes` for objects above 80 GB. */
+  upload(key: string, content: AsyncIterable<Uint8Array>, bytes?: number): Promise<void>
   /** Like `put`, unless the object exists. Returns true to exactly one of several racing writers. */
   create(key: string, content: string | Uint8Array): Promise<boolean>
   /** For logs. The text need not be durable, and an object store may keep it as segments. */
@@ -59,12 +66,19 @@ export interface ArtifactStore {
   move(from: string, to: string): Promise<boolean>
   /** Deletes an object, or a folder with everything in it. A missing key is not an error. */
   delete(key: string): Promise<void>
+  /** Deletes objects, but no folders. On S3 this takes one request per 1,000 keys, and no listing. */
+  deleteObjects(keys: readonly string[]): Promise<void>
   /** A driver that keeps drafts in the store uses the folder `key`, where housekeeping finds abandoned ones. */
   draft(key: string): Promise<Draft>
 }
 
 export const isKey = (key: string): boolean =>
   key.split('/').every((segment) => !['', '.', '..'].includes(segment) && !segment.includes('\0'))
+
+export function requireKey(key: string): string {
+  if (isKey(key)) return key
+  throw new AppError('INTERNAL_ERROR', 'a key must not leave the artifact store', { details: { key } })
+}
 
 /** Yields `key` and everything below it. Whatever disappears meanwhile is left out. */
 export async function* walk(
@@ -82,6 +96,17 @@ export async function* walk(
 export const missingObject = (key: string): AppError =>
   new AppError('TASK_ARTIFACT_NOT_FOUND', 'the file is not in the artifact store', { details: { key } })
 
+/** True if the store gave no answer, which says nothing about whether an object exists. */
+export const isStoreFailure = (error: unknown): error is AppError =>
+  isAppError(error) && (error.code === 'STORE_UNAVAILABLE' || error.code === 'STORE_FULL')
+
+/** Returns `fallback` for a missing or damaged file. A store failure is rethrown, so that it never looks like one. */
+export const unlessUnreadable = <T, F>(read: Promise<T>, fallback: F): Promise<T | F> =>
+  read.catch((error: unknown) => {
+    if (isStoreFailure(error)) throw error
+    return fallback
+  })
+
 /** No space, no space for this user, no space for a file this large. */
 const isFull: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT', 'EFBIG'])
 
@@ -90,6 +115,7 @@ export async function guard<T>(action: () => Promise<T>): Promise<T> {
   try {
     return await action()
   } catch (cause) {
+    if (isStoreFailure(cause)) throw cause
     const reason = (cause as NodeJS.ErrnoException).code ?? 'unknown'
     throw isFull.has(reason)
       ? new AppError('STORE_FULL', 'the artifact store has no space left', { cause, details: { reason } })

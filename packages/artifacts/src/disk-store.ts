@@ -1,9 +1,8 @@
-import { AppError } from '@celeriac/core'
 import { randomUUID } from 'node:crypto'
 import { constants } from 'node:fs'
 import * as fs from 'node:fs/promises'
 import { dirname, join, resolve, sep } from 'node:path'
-import { isKey, missingObject } from './artifact-store.ts'
+import { missingObject, requireKey } from './artifact-store.ts'
 import type { ArtifactStore, ByteRange, Draft, ListedEntry, ObjectHead } from './artifact-store.ts'
 
 const chunkBytes = 256 * 1024
@@ -73,6 +72,18 @@ export class DiskStore implements ArtifactStore {
         yield { key: join(folder, entry.name), name: entry.name, isFolder: entry.isDirectory() }
   }
 
+  async *listObjects(folder: string): AsyncGenerator<ObjectHead> {
+    for await (const { key, isFolder } of this.list(folder)) {
+      const found = isFolder ? null : await this.head(key)
+      if (isFolder) yield* this.listObjects(key)
+      else if (found !== null) yield found
+    }
+  }
+
+  upload(key: string, content: AsyncIterable<Uint8Array>): Promise<void> {
+    return this.#place(key, content, fs.rename)
+  }
+
   put(key: string, content: string | Uint8Array): Promise<void> {
     return this.#place(key, content, fs.rename)
   }
@@ -105,6 +116,10 @@ export class DiskStore implements ArtifactStore {
     if (await this.#hasNoLinks(dirname(path))) await fs.rm(path, { recursive: true, force: true })
   }
 
+  async deleteObjects(keys: readonly string[]): Promise<void> {
+    for (const key of keys) if ((await this.head(requireKey(key)))?.isFolder === false) await this.delete(key)
+  }
+
   async draft(key: string): Promise<Draft> {
     const path = this.#pathOf(key)
     await this.#makeFolder(path)
@@ -120,9 +135,7 @@ export class DiskStore implements ArtifactStore {
   }
 
   #pathOf(key: string): string {
-    if (!isKey(key))
-      throw new AppError('INTERNAL_ERROR', 'a key must not leave the artifact store', { details: { key } })
-    return join(this.#root, key)
+    return join(this.#root, requireKey(key))
   }
 
   /** Resolves all links. Returns null if the path is missing or leads out of the root. */
@@ -159,7 +172,7 @@ export class DiskStore implements ArtifactStore {
 
   async #place<T>(
     key: string,
-    content: string | Uint8Array,
+    content: string | Uint8Array | AsyncIterable<Uint8Array>,
     publish: (from: string, to: string) => Promise<T>,
   ): Promise<T> {
     const path = await this.#prepare(key)

@@ -18,9 +18,11 @@ export {
   sidecarFile,
   fileUrlOf,
   isBelow,
+  isObjectStore,
+  localDirectoryOf,
   pathOf,
 } from './artifact-layout.ts'
-export { type ArtifactStore, guard, walk } from './artifact-store.ts'
+export { type ArtifactStore, guard, isStoreFailure, unlessUnreadable, walk } from './artifact-store.ts'
 export { bundleBytes, bundleContent, bundleKey, encodeBundle, readBundle } from './bundles.ts'
 export { type IncomingFile, receiveFile, type WrittenFile } from './dataset-files.ts'
 export { deploymentArchive, findDeploymentFiles } from './deployment-archive.ts'

@@ -2,9 +2,10 @@
  * A reference names a key of the artifact store. It is either relative (`runs/…`, percent-encoded), or the same text after
  * the root that the store had when the reference was written. `celeriac/artifacts` in Python follows the same rules.
  */
-import { pathOf, type ArtifactLayout } from './artifact-layout.ts'
-import { isKey, missingObject, type ArtifactStore } from './artifact-store.ts'
+import { isObjectStore, pathOf, type ArtifactLayout } from './artifact-layout.ts'
+import { isKey, missingObject, unlessUnreadable, type ArtifactStore } from './artifact-store.ts'
 import { DiskStore } from './disk-store.ts'
+import { S3Store } from './s3/s3-store.ts'
 
 export type ArtifactRoot = Pick<ArtifactLayout, 'root'>
 
@@ -15,13 +16,14 @@ export interface StoredObject {
 
 /** Run ids and content hashes are unique, so the layout shows where a former root ends and the key begins. */
 const belowAnyRoot =
-  /^file:\/\/.*\/(runs\/[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}\/[^/]+\/\d[^/]*(?:\/.*)?|datasets\/[0-9a-f]{64}\/data\.\w+)$/
+  /^(?:file|s3):\/\/.*\/(runs\/[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}\/[^/]+\/\d[^/]*(?:\/.*)?|datasets\/[0-9a-f]{64}\/data\.\w+)$/
 const jsonString = /"[^"\\]*(?:\\.[^"\\]*)*"/g
 
 const isRelative = (reference: string): boolean => /^(?:runs|datasets)\//.test(reference)
 
 /** Opens the store at a URL, and is the one place that chooses a driver. Throws TASK_ARTIFACT_NOT_FOUND if none fits. */
-export const openStore = (url: string): ArtifactStore => new DiskStore(pathOf(url))
+export const openStore = (url: string): ArtifactStore =>
+  isObjectStore(url) ? new S3Store(url) : new DiskStore(pathOf(url))
 
 /** Opens a top-level folder as a store of its own, so that an administrator can link it to another disk. */
 export const openFolder = ({ root }: ArtifactRoot, folder: 'runs' | 'datasets'): ArtifactStore =>
@@ -100,7 +102,8 @@ export class ReferenceResolver {
     const relative = this.mayBeMoved(reference) ? relativeReference(reference) : null
     if (relative === null) return reference
     const [writtenUnder, url] = [reference.slice(0, -relative.length), `${this.#root}/${relative}`]
-    if (!this.#formerRoots.has(writtenUnder) && !(await exists(url).catch(() => false))) return reference
+    if (!this.#formerRoots.has(writtenUnder) && !(await unlessUnreadable(exists(url), false)))
+      return reference
     this.#formerRoots.add(writtenUnder)
     return url
   }

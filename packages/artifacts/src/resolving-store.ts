@@ -17,7 +17,7 @@ export function withResolvedReferences(store: Store, artifacts: ArtifactRoot): S
   async function resolve<T>(value: T, uris: readonly unknown[]): Promise<T> {
     if (!uris.some(mayBeMoved)) return value
     const json = await mapReferences(JSON.stringify(value), async (text) =>
-      text.startsWith('file:') || uris.includes(text) ? resolver.resolve(text) : text,
+      /^(?:file|s3):/.test(text) || uris.includes(text) ? resolver.resolve(text) : text,
     )
     return JSON.parse(json) as T
   }

@@ -1,7 +1,7 @@
 import type { ArtifactStore } from '@celeriac/artifacts'
 import { randomBytes } from 'node:crypto'
 import { readFile, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { beforeEach, expect, test } from 'vitest'
 
@@ -14,6 +14,7 @@ export function exerciseArtifactStore(makeStore: () => Promise<ArtifactStore>): 
     store = await makeStore()
   })
   exerciseObjects(() => store)
+  exerciseUploads(() => store)
   exerciseFolders(() => store)
 }
 
@@ -27,8 +28,23 @@ async function listKeys(store: ArtifactStore, folder: string): Promise<string[]>
   return keys.toSorted()
 }
 
+async function listObjects(store: ArtifactStore, folder: string): Promise<string[]> {
+  const found: string[] = []
+  for await (const { key, bytes } of store.listObjects(folder)) found.push(`${key}: ${bytes}`)
+  return found.toSorted()
+}
+
+/** Creates the object `x`, and more copies of it than fit into one page of a listing. */
+async function fillFolder(store: ArtifactStore, folder: string): Promise<void> {
+  await store.put('x', '')
+  for (let batch = 0; batch < 110; batch += 1)
+    await Promise.all(
+      Array.from({ length: 10 }, (_, index) => store.copy('x', `${folder}/${batch}-${index}`)),
+    )
+}
+
 function exerciseObjects(use: () => ArtifactStore): void {
-  test.each(['a', 'runs/读取 1/50%25?#/.x'])(
+  test.each(['a', 'runs/读取 1/50%25?#/.x', `${'数'.repeat(80)}/a+b &amp; <c>/ 007 /"é\'=*;😀`])(
     'the object %s can be written, replaced and read',
     async (key) => {
       const store = use()
@@ -37,6 +53,12 @@ function exerciseObjects(use: () => ArtifactStore): void {
       expect(await store.head(key)).toMatchObject({ key, isFolder: false, bytes: 2 })
       expect(await readText(store, key)).toBe('é')
       expect(await readFile(await store.localPath(key), 'utf8')).toBe('é')
+      expect(await store.copy(key, `copy/${key}`)).toBe(true)
+      expect(await listObjects(store, 'copy')).toEqual([`copy/${key}: 2`])
+      expect(await listKeys(store, dirname(`copy/${key}`))).toEqual([`copy/${key}`])
+      await store.delete('copy')
+      await store.deleteObjects([key])
+      expect(await listObjects(store, '')).toEqual([])
     },
   )
 
@@ -109,6 +131,28 @@ function exerciseObjects(use: () => ArtifactStore): void {
   )
 }
 
+function exerciseUploads(use: () => ArtifactStore): void {
+  async function* chunksOf(content: Buffer, failure?: Error): AsyncGenerator<Uint8Array> {
+    for (let at = 0; at < content.length; at += 1_000_000) yield content.subarray(at, at + 1_000_000)
+    if (failure !== undefined) throw failure
+  }
+
+  test.each([0, 5, 17_000_000])('an upload of %i bytes can be read and copied', async (bytes) => {
+    const [store, content] = [use(), randomBytes(bytes)]
+    await store.upload('a/x', chunksOf(content))
+    await store.copy('a/x', 'a/y')
+    expect((await buffer(store.stream('a/y'))).equals(content)).toBe(true)
+    expect(await store.get('a/x', { start: 0, length: 3 })).toEqual(content.subarray(0, 3))
+  })
+
+  test.each([5, 9_000_000])('an upload whose source fails after %i bytes changes nothing', async (bytes) => {
+    const [store, failure] = [use(), new Error('the source failed')]
+    await store.put('a/x', 'before')
+    await expect(store.upload('a/x', chunksOf(Buffer.alloc(bytes), failure))).rejects.toBe(failure)
+    expect(await listObjects(store, '')).toEqual(['a/x: 6'])
+  })
+}
+
 function exerciseFolders(use: () => ArtifactStore): void {
   test('a listing has the direct children of exactly that folder', async () => {
     const store = use()
@@ -122,14 +166,27 @@ function exerciseFolders(use: () => ArtifactStore): void {
 
   test('a listing of several pages misses nothing while its objects are deleted', async () => {
     const store = use()
-    await store.put('x', '')
-    for (let index = 0; index < 1_100; index += 1) await store.copy('x', `a/${index}`)
+    await fillFolder(store, 'a')
     const seen: string[] = []
-    for await (const { key, name } of store.list('a')) {
-      seen.push(name)
-      await store.delete(key)
-    }
+    for await (const { key } of store.list('a'))
+      if (seen.push(key) % 100 === 0) await store.deleteObjects(seen.slice(-100))
     expect([seen.length, new Set(seen).size]).toEqual([1_100, 1_100])
+    expect(await listObjects(store, 'a')).toEqual([])
+  })
+
+  test('a folder of several pages is listed and deleted whole', async () => {
+    const store = use()
+    await fillFolder(store, 'a/b')
+    expect(new Set(await listObjects(store, 'a')).size).toBe(1_100)
+    await store.delete('a')
+    expect(await listObjects(store, '')).toEqual(['x: 0'])
+  })
+
+  test('deleting objects spares folders and accepts missing keys', async () => {
+    const store = use()
+    for (const key of ['a/x', 'a/b/y', 'c']) await store.put(key, '')
+    await store.deleteObjects(['a/x', 'a/b', 'none'])
+    expect(await listObjects(store, '')).toEqual(['a/b/y: 0', 'c: 0'])
   })
 
   test('deleting a folder spares keys that only begin like it, and can be repeated', async () => {

@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { logLevels } from '../log-levels.ts'
 import { optionalSetting, setting } from './config-schema.ts'
 import {
+  artifactUrlSetting,
   choiceSetting,
   integerSetting,
   listSetting,
@@ -52,10 +53,10 @@ export const serviceSettings = {
     description: 'Directory of the embedded database, the artifacts and the admin token.',
   }),
   artifactUrl: optionalSetting({
-    type: urlSetting(['file']),
+    type: artifactUrlSetting(),
     env: 'CELERIAC_ARTIFACT_URL',
     description:
-      'Root of artifacts, logs and data sets, the same for all services; default: `artifacts` in the data directory.',
+      'Root of artifacts, logs and data sets, the same for all services: `file:///path` or `s3://bucket/prefix`; default: `artifacts` in the data directory.',
   }),
   minFreeDiskMib: setting({
     type: integerSetting({ min: 0, max: 1_073_741_824 }),

@@ -71,6 +71,16 @@ export const urlSetting = (schemes: readonly string[]): z.ZodType<string> =>
       error: `must be a URL that starts with ${schemes.map((scheme) => `${scheme}://`).join(' or ')}`,
     })
 
+/** The root is stored in rows and messages, so an S3 URL must hold no credentials or options. */
+export const artifactUrlSetting = (): z.ZodType<string> =>
+  urlSetting(['file', 's3']).refine(
+    (value) => !/^s3:/i.test(value) || /^s3:\/\/[\w.-]+(?:\/(?!\.\.?(?:\/|$))[\w.=+@-]+)*\/?$/.test(value),
+    {
+      error:
+        'must be s3://bucket or s3://bucket/prefix, in letters, digits and . _ - = + @; endpoint, region and credentials come from the AWS_* variables',
+    },
+  )
+
 /** A prefix of names on the broker; may be empty. */
 export const queuePrefixSetting = (): z.ZodType<string> =>
   z.string().regex(/^[\w.-]{0,64}$/, {
