@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import gzip
+import os
+import secrets
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -10,6 +12,7 @@ import pytest
 from hypothesis import HealthCheck, settings
 from threadpoolctl import threadpool_limits
 
+from s3_servers import Proxy, run_minio, run_proxy
 from sql_servers import Server, open_server
 from wheels import index_variables, write_wheel
 from workspace import Workspace
@@ -32,6 +35,40 @@ def one_thread() -> Iterator[None]:
 def workspace(tmp_path: Path) -> Workspace:
     """An empty artifact root and a way to run operators in it."""
     return Workspace(tmp_path)
+
+
+@pytest.fixture(scope="session")
+def minio(tmp_path_factory: pytest.TempPathFactory) -> Iterator[int]:
+    """The port of a MinIO server. Tests that use it belong in the full tier."""
+    with run_minio(tmp_path_factory.mktemp("minio")) as port:
+        yield port
+
+
+@pytest.fixture
+def aws(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    """Hides the AWS settings of this machine. Nothing listens at the endpoint."""
+    for name in [name for name in os.environ if name.startswith("AWS_")]:
+        monkeypatch.delenv(name)
+    monkeypatch.setenv("AWS_CONFIG_FILE", str(tmp_path / "config"))
+    monkeypatch.setenv("AWS_SHARED_CREDENTIALS_FILE", str(tmp_path / "credentials"))
+    monkeypatch.setenv("AWS_EC2_METADATA_DISABLED", "true")
+    monkeypatch.setenv("AWS_ENDPOINT_URL", "http://127.0.0.1:1")
+
+
+@pytest.fixture
+def proxy(minio: int, aws: None, monkeypatch: pytest.MonkeyPatch) -> Iterator[Proxy]:
+    """Sends this test's S3 requests through a proxy to MinIO."""
+    with run_proxy(minio) as running:
+        monkeypatch.setenv("AWS_ENDPOINT_URL", running.url)
+        monkeypatch.setenv("AWS_ACCESS_KEY_ID", "test-key")
+        monkeypatch.setenv("AWS_SECRET_ACCESS_KEY", "test-secret")
+        yield running
+
+
+@pytest.fixture
+def on_s3(proxy: Proxy, tmp_path: Path) -> Workspace:
+    """As `workspace`, with the artifact root on MinIO."""
+    return Workspace(tmp_path, f"s3://celeriac/root-{secrets.token_hex(4)}")
 
 
 @pytest.fixture(scope="session", params=["postgresql", "mysql", "sqlite"])

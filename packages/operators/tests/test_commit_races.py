@@ -72,8 +72,8 @@ def test_an_attempt_does_not_adopt_a_foreign_commit_made_while_it_ran(workspace:
 
 def files(prefix: str) -> dict[str, bytes]:
     """Everything below a remote prefix."""
-    fs, path = storage.filesystem(prefix)
-    return {name: fs.cat_file(name) for name in fs.find(path)}
+    store, key = storage.locate(prefix)
+    return {name: store.get(f"{key}/{name}") for name in store.list(key)}
 
 
 def written(prefix: str, text: str) -> Outputs:

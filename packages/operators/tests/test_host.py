@@ -10,7 +10,7 @@ import pytest
 
 from celeriac.artifacts import local_copies, uris
 from celeriac.artifacts.commit import Outputs
-from celeriac.artifacts.parquet_writer import HashedFile
+from celeriac.artifacts.hashed_file import HashedFile
 from celeriac.artifacts.tables import TableArtifact, write_table
 from celeriac.cache import code
 from celeriac.errors import ArtifactNotFound

@@ -96,7 +96,8 @@ def test_relative_references_are_read_but_released_readers_never_meet_one(old):
     "text",
     [
         f"file:///elsewhere/runs/{SECOND}/op/1/0",
-        f"s3://bucket/runs/{FIRST}/op/1",
+        f"s3://bucket/runs/{SECOND}/op/1",
+        f"gs://bucket/runs/{FIRST}/op/1",
         f"file:///elsewhere/runs/{FIRST}/op/1/../1",
         f"runs/{FIRST}/op/1/%2e%2e/%2E%2E",
         f"runs/{FIRST}/op%2F1/1",

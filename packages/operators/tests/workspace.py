@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import itertools
 import json
 from pathlib import Path
@@ -9,7 +10,7 @@ from typing import Any
 
 import pyarrow as pa
 
-from celeriac.artifacts import uris
+from celeriac.artifacts import storage, uris
 from celeriac.artifacts.commit import Outputs
 from celeriac.artifacts.tables import TableArtifact, write_table
 from celeriac.operator_task import execute
@@ -38,7 +39,7 @@ class Result:
         return self.json("sidecar.json", port)
 
     def json(self, name: str, port: int = 0) -> Any:
-        return json.loads((uris.to_path(self.out(port)["uri"]) / name).read_text(encoding="utf-8"))
+        return json.loads(storage.read_bytes(uris.join(self.out(port)["uri"], name)))
 
     def chart(self, name: str, port: int = 0) -> dict[str, Any]:
         return next(chart for chart in self.sidecar(port)["charts"] if chart["name"] == name)
@@ -47,9 +48,9 @@ class Result:
 class Workspace:
     """An artifact root. Tables are given as columns; operators run as their task would run them."""
 
-    def __init__(self, root: Path) -> None:
+    def __init__(self, root: Path, uri: str | None = None) -> None:
         self.root = root
-        self.uri = uris.from_path(root)
+        self.uri = uri or uris.from_path(root)
         self.datasets: dict[str, dict[str, Any]] = {}
         self._numbers = itertools.count(1)
 
@@ -71,7 +72,11 @@ class Workspace:
         if not isinstance(content, Path):
             path.parent.mkdir(parents=True, exist_ok=True)
             path.write_bytes(content.encode() if isinstance(content, str) else content)
-        self.datasets[name] = {"uri": uris.from_path(path), "format": "auto", "name": name, **facts}
+        uri = uris.from_path(path)
+        if not uris.is_local(self.uri):
+            uri = uris.join(self.uri, "datasets", hashlib.sha256(path.read_bytes()).hexdigest(), "data.csv")
+            storage.write_bytes(uri, path.read_bytes())
+        self.datasets[name] = {"uri": uri, "format": "auto", "name": name, **facts}
         return name
 
     def task(self, algo_name: str, params: dict[str, Any], *inputs: Reference | None, **more: Any) -> dict[str, Any]:

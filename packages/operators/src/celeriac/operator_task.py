@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import contextlib
+import math
 from collections.abc import Callable
 from typing import Any
 
 from . import params, registry
-from .artifacts import references, strict_json
-from .artifacts.commit import choose_prefix, stored_result
+from .artifacts import inventory, outages, references, strict_json, uris
+from .artifacts.commit import choose_prefix
 from .cache.attempt import CachedAttempt
 from .cache.key import WatchedContext
 from .context import Context, Reporter
@@ -29,22 +30,32 @@ def execute(
     `report(current, total, message)` gets progress; `shield()` is entered around the commit, which must not be
     interrupted half way by a time limit or a cancel. Raises whatever the operator raises; nothing is left behind then.
     A redelivery of an attempt that was committed returns the stored result without running.
+    While the object store of its outputs is unreachable, the operator waits.
     """
     for name in ("algo_name", "output_prefix"):
         if not isinstance(task.get(name), str):
             raise InvalidParams(f"the operator task has no {name}")
+    patience = outages.waiting(math.inf) if uris.is_s3(task["output_prefix"]) else contextlib.nullcontext()
+    with patience, inventory.session():
+        return _execute(task, report, shield)
+
+
+def _execute(
+    task: dict[str, Any], report: Reporter | None, shield: Callable[[], contextlib.AbstractContextManager]
+) -> dict[str, Any]:
     algorithm = registry.find(task["algo_name"])
     manifest = algorithm.manifest
     given = params.prepare(algorithm.name, manifest["params"], task.get("params") or {})
     manifest = with_declared_ports(manifest, given)
     algorithm = algorithm._replace(manifest=manifest)
-    task = {**task, "output_prefix": choose_prefix(task["output_prefix"], task.get("attempt_id"))}
+    prefix, earlier = choose_prefix(task["output_prefix"], task.get("attempt_id"))
+    task = {**task, "output_prefix": prefix}
     task |= references.resolve_all({name: task.get(name) for name in ("inputs", "datasets")}, task.get("artifact_root"))
-    earlier = stored_result(task["output_prefix"])
     if earlier is not None:
         return earlier
     ctx = (WatchedContext if task.get("cache") else Context)(task, manifest, given, report)
     ctx.outputs.attempt_id = task.get("attempt_id")
+    ctx.outputs.has_other_writers = not (algorithm.name.startswith("algo_local_") and algorithm.folder is None)
     if manifest.get("executor") == "local" and manifest.get("category") in ("preprocess", "feature"):
         ctx.outputs.task = {"algo_name": algorithm.name, "params": given, "inputs": task.get("inputs") or {}}
     for port in manifest["inputs"]:

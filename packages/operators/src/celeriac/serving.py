@@ -7,7 +7,7 @@ import time
 from collections.abc import Iterable
 from typing import Any
 
-from .artifacts import storage, uris
+from .artifacts import inventory, outages, storage, uris
 from .artifacts.deployments import Deployment
 from .artifacts.models import ModelArtifact
 from .environments import remote_bytes
@@ -28,7 +28,8 @@ class LoadedDeployments:
         """The deployment at `uri`. Raises ArtifactNotFound."""
         deployment = self._loaded.get(uri)
         if deployment is None:
-            deployment = self._loaded[uri] = Deployment.load(uri)
+            with inventory.session(), outages.waiting(0):  # Requests for other models wait behind this one.
+                deployment = self._loaded[uri] = Deployment.load(uri)
         return deployment
 
     def unload(self, unwanted: Iterable[str]) -> None:
@@ -79,5 +80,6 @@ def _resident_bytes() -> int:
 
 
 def _stored_bytes(model: ModelArtifact) -> int:
-    with storage.open_read(uris.join(model.uri, model.file)) as file:
-        return file.seek(0, os.SEEK_END)
+    store, key = storage.locate(uris.join(model.uri, model.file))
+    with outages.waiting(0):
+        return store.head(key) or 0

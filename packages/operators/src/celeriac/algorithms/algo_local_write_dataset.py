@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import os
 import secrets
+import tempfile
+from pathlib import Path
 from typing import Any
 
 import pyarrow as pa
@@ -30,26 +33,45 @@ def run(ctx: Context) -> None:
     if ctx.artifact_root is None:
         raise OperatorError("the task names no artifact store")
     columns = describe_columns(table)
-    # Housekeeping deletes a folder of this name if the process dies.
-    incoming = uris.join(ctx.artifact_root, "datasets", f".incoming-{secrets.token_hex(16)}")
-    draft = uris.join(incoming, "data")
-    try:
-        # The attempt's name makes the file unique. A file that an older data set shares could be deleted with that
-        # data set before the scheduler has registered this one.
-        attempt = f"{ctx.run_id}/{ctx.operator_id}/{ctx.attempt}"
-        write_one_file(ctx, draft, FileFormat("parquet"), {"celeriac.written_by": attempt})
-        sha256 = hash_file(draft)
-        uri = uris.join(ctx.artifact_root, "datasets", sha256, "data.parquet")
-        storage.move(draft, uri)
-        storage.flush(uris.parent(uri))
-    finally:
-        storage.remove_tree(incoming)
+    sha256, uri = (move_into_place if uris.is_local(ctx.artifact_root) else upload)(ctx, ctx.artifact_root)
     store, key = storage.locate(uri)
     facts = {"uri": uri, "sha256": sha256, "bytes": store.head(key), "rows": table.rows, "columns": columns}
     ctx.register_dataset({"id": number, "name": ctx.params["name"], **facts})
     ctx.pass_on(0, ctx.reference(0), table.rows)
     ctx.metric("rows", table.rows)
     ctx.progress(1, 1, f"{table.rows:,} rows in data set {number}")
+
+
+def move_into_place(ctx: Context, root: str) -> tuple[str, str]:
+    # Housekeeping deletes a folder of this name if the process dies.
+    incoming = uris.join(root, "datasets", f".incoming-{secrets.token_hex(16)}")
+    draft = uris.join(incoming, "data")
+    try:
+        sha256, uri = write_draft(ctx, draft, root)
+        storage.move(draft, uri)
+        storage.flush(uris.parent(uri))
+    finally:
+        storage.remove_tree(incoming)
+    return sha256, uri
+
+
+def upload(ctx: Context, root: str) -> tuple[str, str]:
+    with tempfile.TemporaryDirectory(prefix="celeriac-dataset-", dir=os.environ.get("CELERIAC_SCRATCH_DIR")) as folder:
+        draft = uris.from_path(Path(folder, "data"))
+        sha256, uri = write_draft(ctx, draft, root)
+        with storage.open_write(uri) as file:
+            storage.download(draft, file)
+    return sha256, uri
+
+
+def write_draft(ctx: Context, draft: str, root: str) -> tuple[str, str]:
+    """Returns the file's hash, and the URI that it belongs at."""
+    # The attempt's name makes the file unique. A file that an older data set shares could be deleted with that
+    # data set before the scheduler has registered this one.
+    attempt = f"{ctx.run_id}/{ctx.operator_id}/{ctx.attempt}"
+    write_one_file(ctx, draft, FileFormat("parquet"), {"celeriac.written_by": attempt})
+    sha256 = hash_file(draft)
+    return sha256, uris.join(root, "datasets", sha256, "data.parquet")
 
 
 def describe_columns(table: TableArtifact) -> list[dict[str, Any]]:

@@ -9,10 +9,12 @@ Local: everything is written to `<prefix>.staging-<token>` and one `rename` make
 rename leaves a staging directory that nobody reads; a crash after it leaves a finished attempt. The second rename
 fails: the target is a directory that is not empty.
 
-Object stores have no rename: everything is written to `<prefix>/<token>`, its `_committed.json` last, and then
-`<prefix>/_committed.json` names the folder. That file is created exclusively where the store can do so. Where it
-cannot, two executions that commit in the same instant may both believe that they were first; each then reports a whole
-folder, and the engine takes the report that comes first.
+Object stores have no rename: everything is written to `<prefix>/<token>`, and then `<prefix>/_committed.json` is
+created if it is absent. It names the folder and lists its files. A folder that it does not name proves nothing.
+
+Stores other than S3 may be unable to create a file exclusively. There two executions that commit in the same instant
+may both believe that they were first. So each also puts the marker into its own folder and reports a whole folder, and
+the engine takes the report that comes first.
 
 After a database restore, a new attempt can have the same run id, operator and number as one that the restore forgot.
 So the marker names the attempt that wrote it. An attempt that finds a foreign marker leaves those outputs untouched and
@@ -33,18 +35,24 @@ import uuid
 from typing import Any
 
 from ..errors import ArtifactNotFound, OperatorError
-from . import references, storage, strict_json, uris
+from . import inventory, outages, references, storage, strict_json, uris
 
 MARKER = "_committed.json"
 CLOCK_SKEW_S = 2
+MOST_INLINE_BYTES = 512 << 10
+_TOKEN = re.compile(r"[0-9a-f]{16}")
 
 
-def choose_prefix(prefix: str, attempt_id: str | None) -> str:
-    """Where the attempt commits: at `prefix`, or beside it if another attempt has committed there."""
-    marker = None if attempt_id is None else _read_marker(prefix)
+def choose_prefix(prefix: str, attempt_id: str | None) -> tuple[str, dict[str, Any] | None]:
+    """Where the attempt commits, and its result if an earlier delivery has committed there.
+
+    That is at `prefix`, or beside it if another attempt has committed there.
+    """
+    marker = _read_marker(prefix)
     if marker is None or not _is_foreign(marker, attempt_id):
-        return prefix
-    return f"{prefix.rstrip('/')}.again-{re.sub(r'[^0-9A-Za-z-]', '_', str(attempt_id))}"
+        return prefix, marker and marker["result"]
+    beside = f"{prefix.rstrip('/')}.again-{re.sub(r'[^0-9A-Za-z-]', '_', str(attempt_id))}"
+    return beside, stored_result(beside)
 
 
 def _read_marker(prefix: str) -> dict[str, Any] | None:
@@ -75,12 +83,12 @@ def stored_result(prefix: str) -> dict[str, Any] | None:
 
 def stored_task(uri: str) -> dict[str, Any] | None:
     """{"algo_name", "params", "inputs"} of the task that made the committed artifact `uri`, where that was kept."""
-    return references.read_json(uris.join(uris.parent(uri), MARKER)).get("task")
+    return _require_marker(uri).get("task")
 
 
 def stored_inputs(uri: str) -> list[dict[str, Any]]:
     """The tables and transforms that were wired to the operator that made the committed artifact `uri`."""
-    marker = references.read_json(uris.join(uris.parent(uri), MARKER))
+    marker = _require_marker(uri)
     if "inputs" in marker:
         return marker["inputs"]
     wired = (marker.get("task") or {}).get("inputs", {})
@@ -89,18 +97,41 @@ def stored_inputs(uri: str) -> list[dict[str, Any]]:
 
 def require_committed(uri: str) -> None:
     """Raises ArtifactNotFound unless the artifact directory `uri` belongs to a committed attempt."""
-    prefix = uris.parent(uri)
-    if _is_committed(prefix):
-        return
-    reason = "was never committed" if storage.exists(prefix) else "does not exist"
-    raise ArtifactNotFound(f"the artifact {uri} {reason}", uri=uri)
+    if not (uris.is_local(uri) and storage.exists(uris.join(uris.parent(uri), MARKER))):
+        _require_marker(uri)
 
 
-def _is_committed(prefix: str) -> bool:
-    if uris.is_local(prefix):
-        return storage.exists(uris.join(prefix, MARKER))
-    marker = _read_marker(prefix)
-    return marker is not None and ("folder" not in marker or storage.exists(uris.join(uris.parent(prefix), MARKER)))
+def list_files(uri: str) -> list[str]:
+    """The names of all files of the committed artifact `uri`, in order."""
+    if not uris.is_local(uri) and (files := _require_marker(uri).get("files")):
+        port = uri.rpartition("/")[2] + "/"
+        return sorted(name.removeprefix(port) for name in files if name.startswith(port))
+    store, key = storage.locate(uri)
+    return list(store.list(key))
+
+
+def _require_marker(uri: str) -> dict[str, Any]:
+    folder = uris.parent(uri)
+    if (marker := inventory.current().markers.get(folder)) is not None:
+        return marker
+    if (marker := _find_marker(folder)) is None:
+        reason = "was never committed" if storage.exists(folder) else "does not exist"
+        raise ArtifactNotFound(f"the artifact {uri} {reason}", uri=uri)
+    if not uris.is_local(folder):
+        inventory.remember(folder, marker)
+    return marker
+
+
+def _find_marker(folder: str) -> dict[str, Any] | None:
+    """The folder's name shows the layout, not its scheme: a store may have been copied to or from a disk."""
+    prefix, _, name = folder.rpartition("/")
+    if not _TOKEN.fullmatch(name):
+        return _read_marker(folder)
+    standing = _read_marker(prefix)
+    if standing is not None and standing.get("folder") == name:
+        return standing
+    own = None if uris.is_s3(folder) else _read_marker(folder)
+    return own if own is not None and (standing is not None or "folder" not in own) else None
 
 
 class Outputs:
@@ -112,6 +143,8 @@ class Outputs:
         self._token = secrets.token_hex(8)
         self._folder = f"{self.prefix}.staging-{self._token}" if self._is_local else uris.join(self.prefix, self._token)
         self._is_empty = True
+        self._staged = None if self._is_local else inventory.Staged(self._folder)
+        self.has_other_writers = True  # Whether files may have been written without `storage`, as Spark does.
         self.attempt_id: str | None = None
         self.task: dict[str, Any] | None = None  # kept for `stored_task`
         self.inputs: list[dict[str, Any]] = []  # kept for `stored_inputs`
@@ -120,9 +153,14 @@ class Outputs:
     def is_empty(self) -> bool:
         return self._is_empty
 
+    @property
+    def home(self) -> str:
+        """The folder that holds the artifacts after the commit."""
+        return self.prefix if self._is_local else self._folder
+
     def uri(self, name: str) -> str:
         """The final URI of the artifact `name` (a port number), valid after the commit."""
-        return uris.join(self.prefix if self._is_local else self._folder, name)
+        return uris.join(self.home, name)
 
     def place(self, name: str) -> str:
         """The URI of the directory to write the artifact `name` into."""
@@ -140,14 +178,34 @@ class Outputs:
             marker["inputs"] = self.inputs
         if self.task is not None:
             marker["task"] = self.task
-        return self._rename(marker) if self._is_local else self._name(marker | {"folder": self._token})
+        if self._staged is None:
+            return self._rename(marker)
+        return self._name(marker | {"folder": self._token, "files": self._describe_files(self._staged.files)})
+
+    def list_staged(self) -> dict[str, int]:
+        """The sizes of the files written so far, by name."""
+        if self._staged is not None and not self.has_other_writers:
+            return {name: facts["bytes"] for name, facts in sorted(self._staged.files.items())}
+        store, key = storage.locate(self._folder)
+        return store.list(key)
+
+    def _describe_files(self, recorded: dict[str, inventory.FileFacts]) -> dict[str, inventory.FileFacts]:
+        files: dict[str, inventory.FileFacts] = {}
+        room = MOST_INLINE_BYTES
+        for name, size in self.list_staged().items():
+            files[name] = recorded[name] if name in recorded and recorded[name]["bytes"] == size else {"bytes": size}
+            if "text" in files[name] and (room := room - size) < 0:
+                del files[name]["text"]
+        return files
 
     def discard(self) -> None:
         """Removes what was written and is not committed. Safe to call at any time, also twice."""
         if self._is_empty:
             return
         self._is_empty = True
-        with contextlib.suppress(Exception):  # what stays is read by nobody
+        if self._staged is not None:
+            self._staged.files.clear()
+        with contextlib.suppress(Exception), outages.waiting(0):  # what stays is read by nobody
             storage.remove_tree(self._folder)
 
     def _rename(self, marker: dict[str, Any]) -> dict[str, Any]:
@@ -170,18 +228,19 @@ class Outputs:
 
     def _name(self, marker: dict[str, Any]) -> dict[str, Any]:
         content = strict_json.dumps(marker)
-        storage.write_bytes(uris.join(self._folder, MARKER), content)
+        if not uris.is_s3(self._folder):
+            storage.write_bytes(uris.join(self._folder, MARKER), content)
         # A write that reports an error may still take effect, so `discard` must now leave the folder alone.
         self._is_empty = True
-        manifest = uris.join(self.prefix, MARKER)
         try:
-            storage.create_bytes(manifest, content)
-        except OSError:  # Some stores report a lost race as a generic error.
-            if not storage.exists(manifest):
+            standing = marker if storage.create_bytes(uris.join(self.prefix, MARKER), content) else None
+        except (OSError, OperatorError):  # Some stores report a lost race as a generic error.
+            if (standing := _read_marker(self.prefix)) is None:
                 raise
-        # What stands there now decides, whoever wrote it.
-        standing = references.read_json(manifest)
+        # The marker that stands decides, whoever wrote it.
+        standing = standing or references.read_json(uris.join(self.prefix, MARKER))
         if standing.get("folder") == self._token:
+            inventory.remember(self._folder, marker)
             return marker["result"]
         self._is_empty = False
         return self._yield_to(standing)

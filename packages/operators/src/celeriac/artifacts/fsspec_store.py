@@ -1,4 +1,4 @@
-"""The artifact store on any fsspec file system, such as S3."""
+"""The artifact store on any fsspec file system, such as HDFS, or S3 where obstore is not installed."""
 
 from __future__ import annotations
 
@@ -11,6 +11,8 @@ from .store import ArtifactStore
 
 class FsspecStore(ArtifactStore):
     """Keys are the file system's own paths, which include the bucket."""
+
+    creates_exclusively = False
 
     def __init__(self, filesystem: Any) -> None:
         self._fs = filesystem

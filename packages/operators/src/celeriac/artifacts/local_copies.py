@@ -1,8 +1,10 @@
-"""Copies of table files on a disk of this host, so that an operator need not fetch what its upstream wrote here.
+"""Copies of files on a disk of this host, so that an operator need not fetch what was written or read here before.
 
-The store stays the truth: a table is opened by its sidecar there, and a copy is found by the hash that the sidecar
-gives, so it cannot be stale. Processes share the directory without locks, since a copy appears by a rename and an open
-file outlives its removal.
+Tables are copied from any store; models and data sets from object stores. The store stays the truth: a copy is found
+by the hash that the store gives, so it cannot be stale.
+
+Processes share the directory without locks, since a copy appears by a rename and an open file
+outlives its removal.
 """
 
 from __future__ import annotations
@@ -16,6 +18,7 @@ import os
 import secrets
 import tempfile
 import time
+from collections.abc import Iterator
 from contextvars import ContextVar
 from pathlib import Path
 from typing import IO, TYPE_CHECKING
@@ -37,6 +40,8 @@ class LocalCopies:
         self.directory, self.most_bytes = Path(directory), most_bytes
         self.found: dict[str, int] = {}
         self.fetched: dict[str, int] = {}
+        self.verified: set[str] = set()
+        self.keeps_writes = True
 
     def takes(self, size: int) -> bool:
         return LEAST_BYTES <= size <= self.most_bytes
@@ -64,6 +69,24 @@ class LocalCopies:
         if data_hash not in self.fetched:
             self.found[data_hash] = size
         return file
+
+    def open_verified(self, data_hash: str) -> IO[bytes] | None:
+        """Hashes the copy at its first use in this attempt, and removes it if it is damaged."""
+        with contextlib.suppress(OSError), contextlib.ExitStack() as stack:
+            os.utime(self.path(data_hash))
+            file = stack.enter_context(self.path(data_hash).open("rb"))
+            if data_hash not in self.verified:
+                if "sha256:" + hashlib.file_digest(file, "sha256").hexdigest() != data_hash:
+                    log.warning("a damaged copy in %s is fetched again", self.directory)
+                    self.drop(data_hash)
+                    return None
+                self.verified.add(data_hash)
+                self.found[data_hash] = file.tell()
+                file.seek(0)
+            stack.pop_all()
+            return file
+        self.verified.discard(data_hash)
+        return None
 
     def drop(self, data_hash: str) -> None:
         self.found.pop(data_hash, None)
@@ -116,12 +139,13 @@ class NewCopy:
         try:
             self._file.close()
             self._path.rename(self._copies.path(data_hash))
+            self._copies.verified.add(data_hash)
             self._copies.trim(self._copies.most_bytes)
         except OSError as problem:
             self._fail(problem)
 
     def _fail(self, problem: OSError) -> None:
-        log.warning("no copy of the table is kept in %s: %s", self._copies.directory, problem.strerror)
+        log.warning("no copy of the file is kept in %s: %s", self._copies.directory, problem.strerror)
         self.discard()
         if problem.errno in (errno.ENOSPC, errno.EDQUOT):
             # Only a new copy evicts old ones, so these would otherwise keep the disk full for ever.
@@ -133,6 +157,17 @@ class NewCopy:
         if file is not None:
             with contextlib.suppress(OSError), file:
                 self._path.unlink()
+
+
+@contextlib.contextmanager
+def skip_writes() -> Iterator[None]:
+    """For files that nobody reads later, whose copies would only evict useful ones."""
+    copies = current.get() or LocalCopies("", 0)
+    before, copies.keeps_writes = copies.keeps_writes, False
+    try:
+        yield
+    finally:
+        copies.keeps_writes = before
 
 
 def open_scratch_file() -> IO[bytes]:

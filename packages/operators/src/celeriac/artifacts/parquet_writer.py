@@ -1,16 +1,14 @@
-"""Parquet files that are hashed while they are written, so that none is ever held in memory."""
+"""Chooses the encodings of Parquet files."""
 
 from __future__ import annotations
 
-import hashlib
-import io
 from typing import Any
 
 import pyarrow as pa
 import pyarrow.compute as pc
 import pyarrow.parquet as pq
 
-from . import local_copies
+from .hashed_file import HashedFile
 
 SAMPLE_ROWS = 4_096
 
@@ -36,41 +34,3 @@ def _is_measured(column: pa.ChunkedArray) -> bool:
     if not pa.types.is_floating(column.type) or len(column) < SAMPLE_ROWS:
         return False
     return pc.count_distinct(column.slice(0, SAMPLE_ROWS)).as_py() > 0.95 * SAMPLE_ROWS
-
-
-class HashedFile(io.RawIOBase):
-    """Passes on what is written, hashes it, and keeps a copy on a host that keeps copies."""
-
-    def __init__(self, file: Any) -> None:
-        super().__init__()
-        self._file, self.digest, self.bytes = file, hashlib.sha256(), 0
-        copies = local_copies.current.get()
-        self._copy = None if copies is None else local_copies.NewCopy(copies)
-
-    def writable(self) -> bool:
-        return True
-
-    def write(self, data: Any) -> int:
-        view = memoryview(data).cast("B")
-        self._file.write(view)
-        self.digest.update(view)
-        if self._copy is not None:
-            self._copy.write(view)
-        self.bytes += len(view)
-        return len(view)
-
-    def tell(self) -> int:
-        return self.bytes
-
-    def __exit__(self, kind: type[BaseException] | None, *_: object) -> None:
-        if kind is not None and self._copy is not None:
-            self._copy.discard()  # Half a file would evict copies that are of use.
-        self.close()
-
-    def close(self) -> None:
-        if not self.closed:
-            copy, self._copy = self._copy, None
-            if copy is not None:
-                copy.keep("sha256:" + self.digest.hexdigest())
-            self._file.close()
-        super().close()

@@ -13,14 +13,15 @@ from collections.abc import Callable
 from typing import Any
 from urllib.parse import unquote
 
-from . import storage
+from . import storage, uris
 
 _RUN_ID = r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}"
 _ROOT_AND_REST = re.compile(rf"(?:(.*)/)?(runs/{_RUN_ID}/[^/]+/\d[^/]*(?:/.*)?|datasets/[0-9a-f]{{64}}/data\.\w+)")
 # Only these fields can hold a relative reference. Elsewhere the same text is a user's data.
 _REFERENCE_FIELDS = ("uri", "model_uri", "model", "fitted_on", "transforms", "evaluated")
 # Lineage identifies rows by the URI in `source`, so it must stay as it was written.
-_VERBATIM_FIELDS = ("preview", "source")
+# The `files` of a marker hold sidecars as text, which are resolved when they are read.
+_VERBATIM_FIELDS = ("preview", "source", "files")
 
 
 def resolve(reference: str, root: str | None) -> str:
@@ -33,7 +34,7 @@ def resolve(reference: str, root: str | None) -> str:
         return reference
     uri = f"{root}/{relative}"
     # A file that this store lacks may belong to another store with the same layout.
-    return uri if former_root is None or (former_root.startswith("file://") and storage.exists(uri)) else reference
+    return uri if former_root is None or (uris.is_encoded(former_root) and storage.exists(uri)) else reference
 
 
 def make_relative(uri: str, root: str) -> str:

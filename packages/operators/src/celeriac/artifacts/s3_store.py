@@ -160,15 +160,15 @@ class _Upload(io.RawIOBase):
         try:
             self._store.put(self._key, self._spool.getvalue() if isinstance(self._spool, io.BytesIO) else self._spool)
         finally:
-            self._abandon()
+            self.abandon()
 
     def __exit__(self, kind: type[BaseException] | None, *_: object) -> None:
-        self.close() if kind is None else self._abandon()
+        self.close() if kind is None else self.abandon()
 
     def __del__(self) -> None:
-        self._abandon()
+        self.abandon()
 
-    def _abandon(self) -> None:
+    def abandon(self) -> None:
         super().close()
         with contextlib.suppress(OSError):  # A full disk refuses the last buffer too.
             self._spool.close()

@@ -1,15 +1,22 @@
-"""The artifact store by URI: `locate` picks the driver, and the other functions are shorthands for its methods."""
+"""The artifact store by URI: `locate` picks the driver, and the other functions are shorthands for its methods.
+
+On a remote store they also keep the `inventory`: they record what they write, and check what they read.
+"""
 
 from __future__ import annotations
 
 import functools
+import hashlib
 import importlib.util
-from typing import IO, Any
+import shutil
+from typing import IO, Any, cast
 from urllib.parse import unquote
 
-from . import uris
+from . import inventory, uris
 from .disk_store import DiskStore
+from .downloads import Download
 from .fsspec_store import FsspecStore
+from .hashed_file import HashedFile
 from .store import ArtifactStore
 
 _DISK = DiskStore("/")
@@ -49,34 +56,74 @@ def exists(uri: str) -> bool:
 
 def open_read(uri: str) -> IO[bytes]:
     store, key = locate(uri)
-    return store.open_read(key)
+    sha256 = inventory.find_hash(uri)
+    return Download(uri, (store, key), sha256).open() if sha256 else store.open_read(key)
 
 
 def open_for_arrow(uri: str) -> Any:
-    """As `open_read`, but Arrow reads a local file without going through Python."""
+    """As `open_read`, but Arrow reads a local file or copy without going through Python."""
     import pyarrow as pa
 
-    return pa.OSFile(str(uris.to_path(uri))) if uris.is_local(uri) else open_read(uri)
+    if uris.is_local(uri):
+        return pa.OSFile(str(uris.to_path(uri)))
+    file = open_read(uri)
+    try:
+        native = pa.OSFile(f"/proc/self/fd/{file.fileno()}")
+    except OSError:  # It is no copy, or this is not Linux.
+        return file
+    file.close()
+    return native
 
 
 def open_write(uri: str) -> IO[bytes]:
     store, key = locate(uri)
-    return store.open_write(key)
+    if uris.is_local(uri) or not inventory.is_staged(uri):
+        return store.open_write(key)
+    return cast(IO[bytes], HashedFile(store.open_write(key), uri))
+
+
+def open_hashed(uri: str) -> HashedFile:
+    file: object = open_write(uri)
+    return file if isinstance(file, HashedFile) else HashedFile(file)
 
 
 def read_bytes(uri: str) -> bytes:
     store, key = locate(uri)
-    return store.get(key)
+    if not (sha256 := inventory.find_hash(uri)):
+        return store.get(key)
+    facts = inventory.current().files.get(uri)
+    return facts["text"].encode() if facts and "text" in facts else Download(uri, (store, key), sha256).read()
+
+
+def download(uri: str, target: IO[bytes]) -> None:
+    """Copies the whole object. Unlike `open_read`, this checks its hash whatever its size."""
+    if sha256 := inventory.find_hash(uri):
+        Download(uri, locate(uri), sha256).copy_to(target)
+        return
+    with open_read(uri) as source:
+        shutil.copyfileobj(source, target, 1 << 20)
 
 
 def write_bytes(uri: str, content: bytes) -> None:
     with open_write(uri) as file:
         file.write(content)
+    if not uris.is_local(uri) and uri.endswith("/sidecar.json") and len(content) <= inventory.INLINE_BYTES:
+        sha256 = hashlib.sha256(content).hexdigest()
+        inventory.record(uri, {"bytes": len(content), "sha256": sha256, "text": content.decode()})
 
 
-def create_bytes(uri: str, content: bytes) -> None:
+def create_bytes(uri: str, content: bytes) -> bool:
+    """True only if this write is certain to be the one that stands."""
     store, key = locate(uri)
-    store.create(key, content)
+    return store.create(key, content) and store.creates_exclusively
+
+
+def copy(source: str, target: str, size: int) -> None:
+    """Copies an object of `size` bytes within its store, without downloading it."""
+    store, key = locate(source)
+    store.copy(key, locate(target)[1])
+    sha256 = inventory.find_hash(source)
+    inventory.record(target, {"bytes": size, "sha256": sha256} if sha256 else {"bytes": size})
 
 
 def list_files(uri: str) -> dict[str, int]:

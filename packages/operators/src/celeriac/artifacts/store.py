@@ -13,6 +13,8 @@ from typing import IO
 class ArtifactStore(ABC):
     """Reading, copying or moving a missing object raises FileNotFoundError. Deleting one does nothing."""
 
+    creates_exclusively = True  # Whether `create` has one winner, even among writers in the same instant.
+
     @abstractmethod
     def open_read(self, key: str) -> IO[bytes]:
         """A seekable reader."""

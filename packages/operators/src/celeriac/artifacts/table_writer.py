@@ -13,7 +13,7 @@ import pyarrow.parquet as pq
 from . import commit, statistics, storage, uris
 from .columns import is_numeric, logical_type, numbers
 from .distribution import moments
-from .parquet_writer import HashedFile, choose_encodings
+from .parquet_writer import choose_encodings
 from .tables import SIDECAR_FILE, TABLE_FILE
 
 CSV_FILE = "table.csv"
@@ -26,7 +26,7 @@ class TableWriter:
         self, place: str, schema: pa.Schema, *, with_csv: bool = False, sample: pa.Table | None = None
     ) -> None:
         self._place, self._schema = place, schema
-        self._file = HashedFile(storage.open_write(uris.join(place, TABLE_FILE)))
+        self._file = storage.open_hashed(uris.join(place, TABLE_FILE))
         self._parquet = pq.ParquetWriter(self._file, schema, **({} if sample is None else choose_encodings(sample)))
         self._csv_file = storage.open_write(uris.join(place, CSV_FILE)) if with_csv else None
         self._csv = pacsv.CSVWriter(self._csv_file, schema) if self._csv_file else None
@@ -47,12 +47,12 @@ class TableWriter:
         self.rows += part.num_rows
 
     def close(self, facts: dict[str, Any] | None = None) -> dict[str, Any] | None:
-        """Ends the files. With `facts` the sidecar is written too, and returned."""
+        """Ends the files. With `facts` the sidecar is written too, and returned; without, the table is given up."""
         self._parquet.close()
-        self._file.close()
+        self._file.abandon() if facts is None else self._file.close()
         if self._csv is not None and self._csv_file is not None:
             self._csv.close()
-            self._csv_file.close()
+            getattr(self._csv_file, "abandon" if facts is None else "close", self._csv_file.close)()
         if facts is None:
             return None
         sidecar = {

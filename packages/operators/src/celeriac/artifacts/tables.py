@@ -14,9 +14,10 @@ import pyarrow as pa
 import pyarrow.parquet as pq
 
 from ..errors import ArtifactNotFound
-from . import commit, local_copies, references, statistics, storage, uris
+from . import commit, inventory, local_copies, references, statistics, storage, uris
 from .columns import normalised, require
-from .parquet_writer import HashedFile, write_parquet
+from .hashed_file import HashedFile
+from .parquet_writer import write_parquet
 
 TABLE_FILE = "table.parquet"
 SIDECAR_FILE = "sidecar.json"
@@ -35,6 +36,9 @@ class TableArtifact:
         self.uri = uri
         self.sidecar = read_sidecar(uri)
         self._table: pa.Table | None = None
+        if not uris.is_local(uri) and (content := self.content):  # A marker that was copied may list no files.
+            facts: inventory.FileFacts = {"bytes": content[1], "sha256": content[0].removeprefix("sha256:")}
+            inventory.current().files.setdefault(self.parts[0], facts)
 
     @property
     def rows(self) -> int:
@@ -61,6 +65,10 @@ class TableArtifact:
     @cached_property
     def schema(self) -> pa.Schema:
         """Names and types, without reading any row."""
+        if not uris.is_local(self.uri) and self._would_be_fetched():
+            store, key = storage.locate(self.parts[0])
+            with suppress(FileNotFoundError, pa.ArrowInvalid), store.open_read(key) as stored:  # Reported below.
+                return pq.ParquetFile(stored, pre_buffer=False).schema_arrow
         with suppress(DamagedCopy), self.open_part(self.parts[0]) as file:
             return file.schema_arrow
         with open_parquet(self.parts[0]) as file:
@@ -85,8 +93,11 @@ class TableArtifact:
 
     @contextmanager
     def open_part(self, part: str) -> Iterator[pq.ParquetFile]:
-        """Opens the copy on this host if there is one, and else the file in the store. Raises DamagedCopy."""
-        copies, content = local_copies.current.get(), self.content
+        """Opens the copy on this host if there is one, and else the file in the store. Raises DamagedCopy.
+
+        For a remote table `storage` does that, and checks the copy first.
+        """
+        copies, content = local_copies.current.get(), self.content if uris.is_local(part) else None
         if copies is None or content is None or (copy := copies.open(*content)) is None:
             with open_parquet(part) as file:
                 yield file
@@ -104,13 +115,14 @@ class TableArtifact:
             return file.read(columns, use_threads=False)
         return read_parquet(part, columns)
 
+    def _would_be_fetched(self) -> bool:
+        copies, content = local_copies.current.get(), self.content
+        return copies is not None and content is not None and copies.takes(content[1]) and not copies.has(*content)
+
     def _fetch(self) -> None:
-        """Copies the file to this host. That pays only when all of it is about to be read anyway."""
-        copies = local_copies.current.get()
-        if copies is None or self.content is None:
-            return
-        data_hash, size = self.content
-        if copies.has(data_hash, size) or not copies.takes(size):
+        """Copies the file from a shared disk to this host. That pays only when all of it is about to be read anyway."""
+        copies, content = local_copies.current.get(), self.content
+        if copies is None or content is None or not uris.is_local(self.uri) or not self._would_be_fetched():
             return
         with (
             suppress(FileNotFoundError),  # The read that follows reports it.
@@ -118,7 +130,7 @@ class TableArtifact:
             HashedFile(Path(os.devnull).open("wb")) as copy,
         ):
             shutil.copyfileobj(source, copy, 1 << 20)
-            copies.fetched[data_hash] = copy.bytes
+            copies.fetched[content[0]] = copy.bytes
 
 
 def read_sidecar(uri: str) -> dict[str, Any]:
@@ -152,7 +164,7 @@ def write_table(place: str, table: pa.Table, facts: dict[str, Any]) -> dict[str,
     `facts` is merged into the sidecar: transforms, created_by, column facts.
     """
     table = normalised(table)
-    with HashedFile(storage.open_write(uris.join(place, TABLE_FILE))) as file:
+    with storage.open_hashed(uris.join(place, TABLE_FILE)) as file:
         write_parquet(file, table)
     sidecar = {
         "format": 1,

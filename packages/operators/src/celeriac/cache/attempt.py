@@ -1,12 +1,15 @@
-"""One attempt of an operator that asks for the cache. Whatever is wrong with the cache, the operator runs."""
+"""One attempt of an operator that asks for the cache. Whatever is wrong with the cache, the operator runs.
+
+An object store that is unreachable is no fault of the cache: the operator waits for it instead of computing again.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Callable
 from typing import Any
 
-from ..artifacts import uris
-from ..errors import ArtifactNotFound
+from ..artifacts.downloads import DamagedObject
+from ..errors import ArtifactNotFound, StoreRefused
 from ..registry import Algorithm
 from . import code, entries, key
 from .contents import Contents
@@ -42,17 +45,17 @@ class CachedAttempt:
     def commit(self, result: Result) -> Result:
         """A hit is filed too, so that an entry lives as long as the last run that used it."""
         committed = self._ctx.outputs.commit(result)
+        if committed is not result:  # Another execution was first, and files its own entry.
+            return committed
         try:
             for name in self._names:
-                entries.file_under(self._root, name, self._ctx.outputs.prefix)
-        except OSError as problem:
+                entries.file_under(self._root, name, self._ctx.outputs.home)
+        except (OSError, StoreRefused) as problem:
             print(f"warning: the outputs could not be stored in the cache: {problem}")
         return committed
 
     def _make_key(self) -> str | None:
         """Returns the reason if there can be none."""
-        if not uris.is_local(self._root):
-            return "the artifact store is not a file system"
         try:
             if why := key.obstacle(self._algorithm.manifest, self._ctx.params):
                 return why
@@ -83,7 +86,8 @@ class CachedAttempt:
     def _take(self, entry: entries.Entry) -> Result | None:
         try:
             return entries.take(entry, self._ctx.outputs, self._inputs.reached)
-        except (OSError, ValueError):  # Retention may be removing the earlier run at this moment.
+        except (OSError, ValueError, ArtifactNotFound, DamagedObject):
+            # Retention may be removing the earlier run at this moment.
             self._ctx.outputs.discard()
             return None
 
@@ -116,8 +120,8 @@ class CachedAttempt:
 
     def _stage(self, result: Result, fields: key.Fields, modules: code.Modules, computed_by: str) -> None:
         outputs, reached = self._ctx.outputs, self._inputs.reached
-        sizes = entries.staged_sizes(outputs)
-        entry = entries.Entry(outputs.prefix, self._ctx.run_id, computed_by, fields, modules, reached, sizes, result)
+        sizes = outputs.list_staged()
+        entry = entries.Entry(outputs.home, self._ctx.run_id, computed_by, fields, modules, reached, sizes, result)
         entries.stage(entry, outputs)
         self._names = [*{key.key_of(fields), key.key_of(self._fields)}, *self._last_names]
 

@@ -11,7 +11,7 @@ import json
 from pathlib import Path
 from typing import Any
 
-from ..artifacts import commit, references, storage, uris
+from ..artifacts import commit, inventory, references, storage, uris
 from ..artifacts.tables import SIDECAR_FILE, TABLE_FILE, read_sidecar
 
 # These differ between equal artifacts, or only repeat what the data says.
@@ -25,6 +25,8 @@ def digest(value: Any) -> str:
 
 def file_digest(file: Path | str) -> str:
     """The digest of a local file or of the object at a URI."""
+    if isinstance(file, str) and (known := inventory.find_hash(file)):
+        return f"sha256:{known}"
     with file.open("rb") if isinstance(file, Path) else storage.open_read(file) as content:
         return "sha256:" + hashlib.file_digest(content, "sha256").hexdigest()
 
@@ -61,8 +63,7 @@ class Contents:
             facts["metrics"].pop("train_seconds", None)
         # A local table was hashed while it was written, and a report is whole in its sidecar.
         is_known = facts.get("type") == "Report" or (TABLE_FILE in facts.get("files", []) and "data_hash" in facts)
-        store, key = storage.locate(uri)
-        names = {} if is_known else store.list(key)
+        names = [] if is_known else commit.list_files(uri)
         step = commit.stored_task(uri) if self._with_steps else None
         if step:
             self.step_algorithms.add(step["algo_name"])

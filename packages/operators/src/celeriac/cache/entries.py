@@ -3,6 +3,8 @@
 runs/<run>/<operator>/<attempt>/_cache.json   an entry, committed together with the outputs that it describes
 cache/v2/<hash>                               such an attempt, relative to the root; schedulers remove dead pointers
 cache/<hash>                                  the same as a URI, from workers up to 0.2; read only to explain a miss
+
+On an object store, `<attempt>` includes the folder of the execution that committed.
 """
 
 from __future__ import annotations
@@ -10,7 +12,7 @@ from __future__ import annotations
 from typing import Any, NamedTuple
 
 from ..artifacts import references, storage, strict_json, uris
-from ..artifacts.commit import Outputs
+from ..artifacts.commit import Outputs, require_committed
 from ..artifacts.tables import SIDECAR_FILE
 from .code import Modules
 from .contents import digest
@@ -20,7 +22,7 @@ POINTERS, OLD_POINTERS = "cache/v2", "cache"
 
 
 class Entry(NamedTuple):
-    prefix: str
+    prefix: str  # The folder of its artifacts.
     run: str
     computed_by: str  # The run in which the algorithm really ran.
     fields: dict[str, str]
@@ -47,11 +49,6 @@ def file_under(artifact_root: str, name: Any, prefix: str) -> None:
     store.put(key, references.make_relative(prefix, artifact_root).encode(), durable=False)
 
 
-def staged_sizes(outputs: Outputs) -> dict[str, int]:
-    store, folder = storage.locate(uris.parent(outputs.place(ENTRY_FILE)))
-    return store.list(folder)
-
-
 def stage(entry: Entry, outputs: Outputs) -> None:
     storage.write_bytes(outputs.place(ENTRY_FILE), strict_json.dumps(entry._asdict()))
 
@@ -65,9 +62,10 @@ def take(entry: Entry, outputs: Outputs, reached: list[str]) -> dict[str, Any]:
 
     def move(text: str, _field: str) -> str:
         if text.startswith(f"{entry.prefix}/"):
-            return outputs.prefix + text.removeprefix(entry.prefix)
+            return outputs.home + text.removeprefix(entry.prefix)
         return twins.get(text, text)
 
+    require_committed(uris.join(entry.prefix, ENTRY_FILE))
     for name, size in entry.sizes.items():
         source, target = uris.join(entry.prefix, name), outputs.place(name)
         store, key = storage.locate(source)
@@ -76,7 +74,7 @@ def take(entry: Entry, outputs: Outputs, reached: list[str]) -> dict[str, Any]:
         if name.rpartition("/")[2] == SIDECAR_FILE:
             storage.write_bytes(target, strict_json.dumps(references.map_strings(references.read_json(source), move)))
         else:
-            store.copy(key, storage.locate(target)[1])
+            storage.copy(source, target, size)
     return references.map_strings(entry.result, move)
 
 

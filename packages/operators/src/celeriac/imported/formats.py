@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 import re
-import shutil
 import tarfile
 import tempfile
 import zipfile
@@ -55,8 +54,8 @@ def read_model(uri: str, *, may_run_code: bool, flavor: str | None = None) -> tu
     # An ONNX graph may name files beside it, so the model is read in a directory that holds nothing else.
     with tempfile.TemporaryDirectory(prefix="celeriac-model-", dir=os.environ.get("CELERIAC_SCRATCH_DIR")) as scratch:
         path = Path(scratch, "model")
-        with storage.open_read(uri) as source, path.open("wb") as copy:
-            shutil.copyfileobj(source, copy)
+        with path.open("wb") as copy:
+            storage.download(uri, copy)
         title, packed = "an archive", {}
         try:
             ending = inner = _ending_of(path)

@@ -9,10 +9,10 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from ..artifacts import local_copies
+from ..artifacts import inventory, local_copies
 from ..artifacts.local_copies import LocalCopies
 from ..artifacts.tables import TableArtifact
-from ..errors import ArtifactNotFound
+from ..errors import OperatorError
 from ..learning.processors import GRANTED_VARIABLE
 
 GPUS_VARIABLE = "CUDA_VISIBLE_DEVICES"
@@ -32,6 +32,10 @@ class Host:
         settings = self._host["copies"]
         if settings is None:
             return execute()
+        with inventory.session():  # The hints then need no request to the store.
+            return self._run_with_copies(execute, settings)
+
+    def _run_with_copies(self, execute: Callable[[], dict[str, Any]], settings: dict[str, Any]) -> dict[str, Any]:
         copies = LocalCopies(settings["directory"], settings["most_bytes"])
         token = local_copies.current.set(copies)
         try:
@@ -65,7 +69,7 @@ class Host:
 
 def _held_bytes(output: dict[str, Any], copies: LocalCopies) -> int:
     # The attempt is committed by now, and must not fail for the sake of a hint.
-    with contextlib.suppress(OSError, ValueError, ArtifactNotFound):
+    with contextlib.suppress(OSError, ValueError, OperatorError):
         content = TableArtifact(output["uri"]).content if output["type"] == "Table" else None
         if content is not None and copies.has(*content):
             return content[1]

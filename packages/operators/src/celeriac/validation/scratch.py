@@ -13,7 +13,7 @@ from typing import Any
 
 import pyarrow as pa
 
-from ..artifacts import commit, tables, uris
+from ..artifacts import commit, local_copies, tables, uris
 from ..context import Context, Reporter
 from ..operator_task import execute
 
@@ -26,7 +26,8 @@ class Scratch:
 
     def table(self, table: pa.Table, facts: dict[str, Any]) -> Reference:
         outputs = commit.Outputs(self._prefix())
-        tables.write_table(outputs.place("0"), table, facts)
+        with local_copies.skip_writes():
+            tables.write_table(outputs.place("0"), table, facts)
         outputs.commit({})
         return {"uri": outputs.uri("0"), "type": "Table"}
 
@@ -41,7 +42,8 @@ class Scratch:
             "inputs": {str(port): [wired] for port, wired in enumerate(inputs) if wired},
             "output_prefix": self._prefix(),
         }
-        with contextlib.nullcontext() if report else contextlib.redirect_stdout(io.StringIO()):
+        quiet = contextlib.nullcontext() if report else contextlib.redirect_stdout(io.StringIO())
+        with quiet, local_copies.skip_writes():
             return execute(task, report)["outputs"]
 
     @contextlib.contextmanager
@@ -51,7 +53,7 @@ class Scratch:
             yield Scratch(self._ctx, Path(folder))
 
     def _prefix(self) -> str:
-        return uris.from_path(self._folder / secrets.token_hex(8))
+        return uris.from_path(self._folder / f"trial-{secrets.token_hex(8)}")
 
 
 @contextlib.contextmanager
