@@ -8,6 +8,8 @@ export interface UserRecord {
   readonly email: string | null
   readonly role: Role
   readonly isDisabled: boolean
+  /** The user signs in through an identity provider, which decides the role. */
+  readonly isSso: boolean
   readonly createdAt: Instant
 }
 
@@ -19,12 +21,19 @@ export interface UserSecret {
   readonly credentialVersion: number
 }
 
+/** A person at an identity provider. Unlike names and e-mail addresses, this pair is never reassigned. */
+export interface SsoSubject {
+  readonly issuer: string
+  readonly subject: string
+}
+
 export interface NewUser {
   readonly id: string
   readonly username: string
   readonly email: string | null
   readonly role: Role
   readonly passwordHash: string
+  readonly sso?: SsoSubject
 }
 
 export interface UserChange {
@@ -65,7 +74,7 @@ export interface NewToken extends Grant {
   readonly prefix: string
   /** SHA-256 of the token, hexadecimal. */
   readonly digest: string
-  /** From now on; null: it does not expire. */
+  /** Null: it does not expire. An SSO user's session counts from the last sign-in, so renewing it gains no time. */
   readonly lifetimeMs: number | null
 }
 
@@ -76,6 +85,8 @@ export interface UsableToken {
   readonly credentialVersion: number | null
   /** Until it expires. */
   readonly remainingMs: number | null
+  /** Time since the identity provider last granted the owner a role. Null unless the owner is an SSO user. */
+  readonly ssoAgeMs: number | null
   /** Its last use was noted long enough ago to be noted again. */
   readonly isTouchDue: boolean
 }
@@ -110,7 +121,7 @@ interface PageQuery {
 
 /** Users, their tokens, and who did what. The database's clock decides what has expired. */
 export interface AccountStore {
-  /** CONFLICT_USER_EXISTS: names are unique whatever the case of their letters. */
+  /** CONFLICT_USER_EXISTS: names are unique whatever the case of their letters, and so are SSO subjects. */
   createUser(user: NewUser): Promise<UserRecord>
   /** By id or name. */
   findUser(idOrName: string): Promise<UserSecret | null>
@@ -118,6 +129,14 @@ export interface AccountStore {
   listUsers(page: PageQuery): Promise<Page<UserRecord>>
   /** Null: there is no such user. */
   updateUser(change: UserChange): Promise<UserRecord | null>
+  /**
+   * Records a sign-in at the identity provider. A null grant records a refusal, which makes `ssoAgeMs` decades long.
+   * Returns null if no user has this subject.
+   */
+  recordSsoLogin(
+    subject: SsoSubject,
+    grant: { readonly role: Role; readonly email: string | null } | null,
+  ): Promise<UserSecret | null>
   /** The same password under another hash: only while the stored hash is still `from`. Ends no tokens. */
   rehashPassword(change: { readonly id: string; readonly from: string; readonly to: string }): Promise<void>
   /**

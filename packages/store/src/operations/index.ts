@@ -14,6 +14,7 @@ export {
   createUser,
   findUser,
   listUsers,
+  recordSsoLogin,
   rehashPassword,
   updateUser,
 } from './accounts/users.ts'

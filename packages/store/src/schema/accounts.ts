@@ -22,9 +22,14 @@ export const users = pgTable(
     isDisabled: boolean('is_disabled').notNull(),
     credentialVersion: integer('credential_version').notNull(),
     createdAt: instant('created_at').notNull(),
+    ssoIssuer: text('sso_issuer'),
+    ssoSubject: text('sso_subject'),
+    /** When the identity provider last granted a role; 1970 after a refusal. Null for local users. */
+    ssoGrantedAt: instant('sso_granted_at'),
   },
   (table) => [
     uniqueIndex('users_username_key').on(sql`lower(${table.username})`),
+    uniqueIndex('users_sso_key').on(table.ssoIssuer, table.ssoSubject),
     check('users_role', sql`${table.role} in ${literals(roles)}`),
     check('users_username', sql`${table.username} ~ '^[A-Za-z0-9][A-Za-z0-9._@+-]{0,63}$'`),
   ],

@@ -84,6 +84,13 @@ export const accountCases: Record<keyof AccountStore, string | readonly Case[]> 
     { what: 'the role', run: (store) => store.updateUser({ id: user, role: 'viewer' }) },
     { what: 'that ends tokens', run: (store) => store.updateUser({ id: user, isDisabled: true }) },
   ],
+  recordSsoLogin: [
+    {
+      what: 'one',
+      run: (store) => store.recordSsoLogin({ issuer: 'https://idp.example', subject: '7' }, null),
+      index: 'users_sso_key',
+    },
+  ],
   rehashPassword: [
     {
       what: 'one',

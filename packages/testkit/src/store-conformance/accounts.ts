@@ -32,7 +32,7 @@ export function exerciseAccounts(use: () => StoreUnderTest): void {
       const given = aUser()
       const made = await store.createUser(given)
       const { passwordHash, ...rest } = given
-      expect(made).toEqual({ ...rest, isDisabled: false, createdAt: expect.any(Number) })
+      expect(made).toEqual({ ...rest, isDisabled: false, isSso: false, createdAt: expect.any(Number) })
       const secret = { user: made, passwordHash, credentialVersion: 1 }
       for (const key of [given.id, given.username, given.username.toUpperCase()])
         expect(await store.findUser(key)).toEqual(secret)
@@ -49,6 +49,30 @@ export function exerciseAccounts(use: () => StoreUnderTest): void {
         Array.from({ length: 5 }, () => store.createUser(aUser({ username }))),
       )
       expect(all.filter(({ status }) => status === 'fulfilled')).toHaveLength(1)
+    })
+
+    test('an SSO user is found by issuer and subject alone, and takes the role of each sign-in', async () => {
+      const { store } = use()
+      const sso = { issuer: 'https://idp.example', subject: randomUUID() }
+      const grant = { role: 'viewer', email: null } as const
+      const made = await store.createUser(aUser({ sso }))
+      expect(made.isSso).toBe(true)
+      await expect(store.createUser(aUser({ sso }))).rejects.toMatchObject({ code: 'CONFLICT_USER_EXISTS' })
+      expect(await store.recordSsoLogin({ ...sso, issuer: 'https://other.example' }, grant)).toBeNull()
+      expect((await store.recordSsoLogin(sso, grant))?.user).toEqual({ ...made, ...grant })
+    })
+
+    test("an SSO user's sessions count from the last sign-in that was granted", async () => {
+      const { store } = use()
+      const sso = { issuer: 'https://idp.example', subject: randomUUID() }
+      const made = await store.createUser(aUser({ sso }))
+      const session = await store.createToken(aToken(made, { kind: 'session' }))
+      expect(session?.expiresAt).toBe(made.createdAt + 3_600_000)
+      expect((await store.recordSsoLogin(sso, null))?.user).toEqual(made)
+      const [late, api] = [aToken(made, { kind: 'session' }), aToken(made)]
+      for (const token of [late, api]) await store.createToken(token)
+      expect(await store.findToken(late.digest)).toBeNull()
+      expect((await store.findToken(api.digest))?.ssoAgeMs).toBeGreaterThan(50 * 365 * 86_400_000)
     })
 
     test('a change touches what it names', async () => {

@@ -4,7 +4,7 @@ import { epochMsText } from '../../schema/columns.ts'
 export const userObject = `
   json_build_object(
     'id', u.id, 'username', u.username, 'email', u.email, 'role', u.role, 'isDisabled', u.is_disabled,
-    'createdAt', ${epochMsText('u.created_at')}
+    'isSso', u.sso_subject is not null, 'createdAt', ${epochMsText('u.created_at')}
   )`
 
 /** The first page starts here: after every instant that a row may have, and within what PostgreSQL and JavaScript both know. */

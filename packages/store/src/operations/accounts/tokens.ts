@@ -15,17 +15,17 @@ const tokenColumn = `
 
 type TokenRow = { readonly token: TokenRecord }
 
-const values = `
+const valuesFrom = (start: string): string => `
   $1::uuid as id, $2 as kind, $3 as name, $4 as prefix, $5 as digest, $6 as role,
   array(select jsonb_array_elements_text($7::jsonb)) as scopes, now() as created_at,
-  now() + $8::float8 * interval '1 ms' as expires_at`
+  ${start} + $8::float8 * interval '1 ms' as expires_at`
 const columns = 'id, kind, name, prefix, digest, role, scopes, created_at, expires_at'
 
 const insert: Statement = {
   name: 'insert_token',
   text: `
     insert into api_tokens as t (${columns})
-    select ${values}
+    select ${valuesFrom('now()')}
     on conflict (id) do nothing
     returning ${tokenColumn}`,
 }
@@ -35,7 +35,7 @@ const insertOfUser: Statement = {
   name: 'insert_token_of_user',
   text: `
     insert into api_tokens as t (${columns}, user_id)
-    select ${values}, u.id from users u
+    select ${valuesFrom(`coalesce(case when $2 = 'session' then u.sso_granted_at end, now())`)}, u.id from users u
     where u.id = $9::uuid and u.credential_version = $10::int and not u.is_disabled
     for share of u
     on conflict (id) do nothing
@@ -49,6 +49,7 @@ const usable: Statement = {
     select ${tokenColumn}, case when u.id is not null then ${userObject} end as "user",
       u.credential_version as "credentialVersion",
       date_part('epoch', t.expires_at - now()) * 1000 as "remainingMs",
+      date_part('epoch', now() - u.sso_granted_at) * 1000 as "ssoAgeMs",
       t.last_used_at is null or t.last_used_at < now() - interval '1 minute' as "isTouchDue"
     from api_tokens t left join users u on u.id = t.user_id
     where t.digest = $1 and t.revoked_at is null and (t.expires_at is null or t.expires_at > now())

@@ -11,9 +11,12 @@ type UserRow = { readonly user: UserRecord }
 const insert: Statement = {
   name: 'insert_user',
   text: `
-    insert into users as u (id, username, email, password_hash, role, is_disabled, credential_version, created_at)
-    values ($1::uuid, $2, $3, $4, $5, false, 1, now())
-    on conflict (lower(username)) do nothing
+    insert into users as u (
+      id, username, email, password_hash, role, is_disabled, credential_version, created_at,
+      sso_issuer, sso_subject, sso_granted_at
+    )
+    values ($1::uuid, $2, $3, $4, $5, false, 1, now(), $6::text, $7::text, case when $7::text is not null then now() end)
+    on conflict do nothing
     returning ${userColumn}`,
 }
 
@@ -47,6 +50,17 @@ const update: Statement = {
     returning ${userColumn}`,
 }
 
+const ssoLogin: Statement = {
+  name: 'record_sso_login',
+  text: `
+    update users u set
+      role = coalesce($3::text, u.role),
+      email = case when $3::text is null then u.email else $4::text end,
+      sso_granted_at = case when $3::text is null then to_timestamp(0) else now() end
+    where u.sso_issuer = $1 and u.sso_subject = $2
+    returning ${secretColumns}`,
+}
+
 const endTokens: Statement = {
   name: 'end_tokens_of_user',
   text: `update api_tokens set revoked_at = now() where user_id = $1::uuid and revoked_at is null`,
@@ -78,8 +92,9 @@ const endOtherLogins: Statement = {
 
 /** @throws AppError CONFLICT_USER_EXISTS */
 export const createUser: Operation<'createUser'> = async (database, user) => {
-  const { id, username, email, passwordHash, role } = user
-  const [row] = await database.call<UserRow>(insert, [id, username, email, passwordHash, role])
+  const { id, username, email, passwordHash, role, sso } = user
+  const params = [id, username, email, passwordHash, role, sso?.issuer ?? null, sso?.subject ?? null]
+  const [row] = await database.call<UserRow>(insert, params)
   if (row !== undefined) return row.user
   throw new AppError('CONFLICT_USER_EXISTS', 'a user with this name already exists', {
     details: { username },
@@ -121,6 +136,12 @@ export const updateUser: Operation<'updateUser'> = async (database, change) => {
     if (endsTokens) await rowsOf(db, inlined(endTokens, [id]))
     return row.user
   })
+}
+
+export const recordSsoLogin: Operation<'recordSsoLogin'> = async (database, { issuer, subject }, grant) => {
+  const params = [issuer, subject, grant?.role ?? null, grant?.email ?? null]
+  const [row] = await database.call<UserSecret>(ssoLogin, params)
+  return row ?? null
 }
 
 export const rehashPassword: Operation<'rehashPassword'> = async (database, { id, from, to }) => {
