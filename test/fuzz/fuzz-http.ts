@@ -119,6 +119,8 @@ export async function fuzzHttp({ examples, seed, phases }: Fuzzing): Promise<voi
       `--max-examples=${examples}`,
       `--seed=${seed}`,
       '--generation-database=none',
+      // Its only answer is a redirect, which schemathesis would follow.
+      '--exclude-path=/api/sso/callback',
       '--no-shrink',
       '--request-timeout=60',
       '--continue-on-failure',

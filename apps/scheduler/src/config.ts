@@ -10,6 +10,8 @@ import {
   textSetting,
   urlSetting,
 } from '@celeriac/runtime'
+import { ssoSettings } from './accounts/sso/settings.ts'
+import { basePathSetting } from './http/base-path.ts'
 import { originsSetting } from './http/cors.ts'
 import { retentionSettings } from './housekeeping/retention-policy.ts'
 import { notificationSettings } from './notifications/settings.ts'
@@ -97,6 +99,19 @@ export const schedulerConfigSchema = {
     default: false,
     description:
       'Set this behind a reverse proxy: login throttling and the audit log then use the last address in `X-Forwarded-For` as the client address.',
+  }),
+  basePath: optionalSetting({
+    type: basePathSetting(),
+    env: 'CELERIAC_BASE_PATH',
+    description:
+      'The path under which a reverse proxy publishes the console and API, such as `/celeriac`. The proxy may remove it or not; default: none.',
+  }),
+  ...ssoSettings,
+  passwordLogin: setting({
+    type: booleanSetting(),
+    env: 'CELERIAC_PASSWORD_LOGIN',
+    default: true,
+    description: '`false`: nobody can log in with a password. Single sign-on and tokens still work.',
   }),
   apiToken: optionalSetting({
     type: textSetting(),

@@ -1,5 +1,6 @@
 export { adminToken, type AdminToken } from './admin-token.ts'
 export { schedulerConfigSchema } from './config.ts'
+export { resolveFrontDoor } from './front-door.ts'
 export { retentionPolicyOf } from './housekeeping/retention-policy.ts'
 export { openApiDocument } from './api/openapi.ts'
 export { routes } from './api/route-table.ts'

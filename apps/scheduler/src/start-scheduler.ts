@@ -43,6 +43,8 @@ import { hostname } from 'node:os'
 import { Accounts } from './accounts/accounts.ts'
 import { accountMetricTable } from './accounts/metrics.ts'
 import { OldTokens } from './accounts/old-tokens.ts'
+import { OidcProvider } from './accounts/sso/oidc-provider.ts'
+import type { FrontDoor } from './front-door.ts'
 import { listConnections } from './fleet/connections.ts'
 import { StoreAnnouncer } from './fleet/store-announcer.ts'
 import { Housekeeper } from './housekeeping/housekeeper.ts'
@@ -63,7 +65,7 @@ import { parseModelSetting } from './predict/model-setting.ts'
 const maxDatasetBytes = 4 * 1024 ** 3
 const maxModelBytes = 1024 ** 3
 
-export interface SchedulerParts {
+export interface SchedulerParts extends Partial<Omit<FrontDoor, 'publicUrl'>> {
   readonly store: Store
   readonly broker: Broker
   readonly topology: Topology
@@ -199,8 +201,11 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
     logger: logger.child({ component: 'retention' }),
     metrics: metrics.register(retentionMetricTable),
   })
+  const { oidc = null, basePath = '' } = parts
+  const identityProvider = oidc === null ? undefined : new OidcProvider(oidc, parts.token)
   const accounts = new Accounts({
     ...parts,
+    identityProvider,
     newId,
     logger: logger.child({ component: 'accounts' }),
     metrics: metrics.register(accountMetricTable),
@@ -209,14 +214,14 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
   const coding = { artifacts, accounts, codeRole: parts.codeRole ?? 'admin' }
   const times = defaultHttpTimes
   const http = { clock, newId, logger: logger.child({ component: 'http' }) }
-  const changing = { ...http, store, broker, topology }
+  const changing = { ...http, store, broker, topology, basePath }
   const connectionNames = (): string[] => listConnections(workers.live()).map(({ name }) => name)
   const submitting = { ...changing, algorithms, documents, connectionNames, admission }
   const predictionCounts = new PredictionCounts(predictions.gateway, clock)
   const predicting = { ...http, predictions: predictionCounts }
   const readiness = (): Promise<Readiness> =>
     readinessOf({ probe, intake, ...(parts.hasWorker === true && { predictions: predictions.health }) })
-  const pipeline = { ...http, times, accounts, intake, corsOrigins, isBehindProxy }
+  const pipeline = { ...http, times, accounts, intake, corsOrigins, isBehindProxy, basePath }
   const api = createApi(
     { ...pipeline, observeRequest: httpMeter(metrics) },
     {
@@ -261,7 +266,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
       fleet: { ...changing, clock: systemClock, servedPartitions, workers: () => workers.live() },
       retention: { retention },
       notifications: { store, notifier },
-      accounts: { ...coding, store, version, isBehindProxy },
+      accounts: { ...coding, store, version, isBehindProxy, basePath },
       iris: {
         ...submitting,
         ...predicting,
@@ -270,7 +275,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
         irisTable: store,
         isArticlesJsonDouble: parts.isArticlesJsonDouble,
       },
-      health: { version, readiness, metrics },
+      health: { version, basePath, readiness, metrics },
     },
   )
 
@@ -325,5 +330,9 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
   const running = await startServices(services, { logger })
   const { url } = server as unknown as HttpServer
   logger.info({ url }, 'scheduler started')
+  // Report a wrong issuer now, but never wait for the provider: runs and tokens do not need it.
+  identityProvider
+    ?.discover()
+    .catch((err: unknown) => logger.warn({ err }, 'single sign-on is not available'))
   return { url, partitions: () => engine.partitions, stop: () => running.stop() }
 }

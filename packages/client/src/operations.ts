@@ -133,6 +133,8 @@ export const operations = {
   openSession: ['POST /auth/session', 'session', { body: 'createSessionBody' }],
   closeSession: ['DELETE /auth/session', 'session'],
   createSessionLink: ['POST /auth/session/links', 'sessionLink'],
+  startSso: ['POST /auth/sso', 'ssoStart', { body: 'startSsoBody' }],
+  loginWithSso: ['POST /auth/sso/login', 'login', { body: 'ssoResponse' }],
   listTokens: ['GET /tokens', 'tokenPage', { query: 'tokensQuery' }],
   createToken: ['POST /tokens', 'createdToken', { body: 'createTokenBody' }],
   revokeToken: ['DELETE /tokens/{id}', 'token'],

@@ -59,6 +59,8 @@ export const errorCodes = {
   AUTH_CREDENTIALS: code(401, false, 'The name or password is incorrect.'),
   AUTH_FORBIDDEN: code(403, false, "The caller's role or the token's scopes do not allow this action."),
   AUTH_THROTTLED: code(429, true, 'Too many logins have failed; `Retry-After` says when to try again.'),
+  AUTH_SSO_FAILED: code(400, false, 'The identity provider refused the sign-in, or is not set up correctly.'),
+  AUTH_SSO_UNAVAILABLE: code(503, true, 'The identity provider is unreachable.'),
   NOT_FOUND_ROUTE: code(404, false, 'No such route.'),
   NOT_FOUND_METHOD: code(
     405,

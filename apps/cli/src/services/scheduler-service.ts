@@ -2,6 +2,7 @@ import { artifactLayout, artifactRootUrl } from '@celeriac/artifacts'
 import type { Service } from '@celeriac/runtime'
 import {
   adminToken,
+  resolveFrontDoor,
   retentionPolicyOf,
   startScheduler,
   type AdminToken,
@@ -26,6 +27,7 @@ export function schedulerService(
   config: Pick<StandaloneConfig, keyof typeof schedulerConfigSchema>,
   parts: Pick<SchedulerParts, GivenPart>,
 ): Service & { readonly entrance: () => Entrance } {
+  const { publicUrl, ...frontDoor } = resolveFrontDoor(config)
   let entrance: Entrance | null = null
   let scheduler: RunningScheduler | null = null
   return {
@@ -35,9 +37,10 @@ export function schedulerService(
       const token = await adminToken(config)
       scheduler = await startScheduler({
         ...parts,
+        ...frontDoor,
         artifacts: artifactLayout(artifactRootUrl(config)),
         retention: retentionPolicyOf(config),
-        notifications: config,
+        notifications: { ...config, publicUrl },
         http: { host: config.httpHost, port: config.httpPort },
         limits: runLimitsOf(config),
         minFreeBytes: config.minFreeDiskMib * 1_048_576,

@@ -1,4 +1,4 @@
-import { usernameSchema } from '@celeriac/contracts'
+import { usernameSchema, type SsoResponse } from '@celeriac/contracts'
 import {
   AppError,
   isAppError,
@@ -21,6 +21,8 @@ import type { AccountMetrics } from './metrics.ts'
 import { PasswordHasher } from './password-hasher.ts'
 import { TokenCache } from './token-cache.ts'
 import { Sessions } from './sessions.ts'
+import type { IdentityProvider } from './sso/oidc-provider.ts'
+import { SsoUsers } from './sso/sso-users.ts'
 import { newToken } from './token-text.ts'
 import { Tokens } from './tokens.ts'
 
@@ -35,6 +37,12 @@ export interface AccountsDeps {
   readonly isRegistrationOpen: boolean
   /** Role of those who register themselves. Default: viewer. */
   readonly registeredRole?: Role
+  /** Default: true. */
+  readonly isPasswordLoginOn?: boolean
+  /** Without it, single sign-on is off. */
+  readonly identityProvider?: IdentityProvider | undefined
+  /** How long an SSO user's tokens work after that user's last sign-in. */
+  readonly ssoTokenMs?: number
   /** For tests: a hasher that costs less. */
   readonly hasher?: PasswordHasher
   /** Left out: nothing is counted. */
@@ -72,6 +80,7 @@ export class Accounts {
   readonly #hasher: PasswordHasher
   readonly #throttle: LoginThrottle
   readonly #cache: TokenCache
+  readonly #ssoUsers: SsoUsers
   readonly audit: AuditTrail
   readonly authenticator: Authenticator
   readonly tokens: Tokens
@@ -85,6 +94,7 @@ export class Accounts {
     this.audit = new AuditTrail(deps)
     this.authenticator = new Authenticator({ ...deps, cache: this.#cache })
     this.tokens = new Tokens({ ...deps, cache: this.#cache, audit: this.audit })
+    this.#ssoUsers = new SsoUsers({ ...deps, hasher: this.#hasher, cache: this.#cache, audit: this.audit })
     this.sessions = new Sessions({
       ...deps,
       authenticator: this.authenticator,
@@ -95,6 +105,14 @@ export class Accounts {
 
   get isRegistrationOpen(): boolean {
     return this.#deps.isRegistrationOpen
+  }
+
+  get isPasswordLoginOn(): boolean {
+    return this.#deps.isPasswordLoginOn ?? true
+  }
+
+  get isSsoOn(): boolean {
+    return this.#deps.identityProvider !== undefined
   }
 
   /** Throws AUTH_FORBIDDEN where registration is closed, AUTH_THROTTLED, CONFLICT_USER_EXISTS. */
@@ -113,9 +131,14 @@ export class Accounts {
 
   /**
    * Throws AUTH_CREDENTIALS, the same and after the same time for an unknown name, a wrong password and a disabled user;
-   * AUTH_THROTTLED.
+   * AUTH_THROTTLED; AUTH_FORBIDDEN if password login is off.
    */
   async login({ username, password }: Credentials, origin: Origin): Promise<Login> {
+    if (!this.isPasswordLoginOn)
+      throw new AppError(
+        'AUTH_FORBIDDEN',
+        `password login is turned off; use ${this.isSsoOn ? 'single sign-on (celeriac login --sso)' : 'a token'}`,
+      )
     const found = await this.#check({ username, password }, origin)
     if (!found.isRight) return this.#refuse(found.user, origin)
     const { user, credentialVersion, passwordHash } = found
@@ -125,6 +148,32 @@ export class Accounts {
     this.#succeeded(username, origin)
     await this.#record({ caller: null, ...origin, action: 'auth.login', target: user.username })
     return login
+  }
+
+  /** Throws AUTH_FORBIDDEN if single sign-on is off, and the errors of the identity provider. */
+  startSso(loopbackPort?: number): ReturnType<IdentityProvider['start']> {
+    return this.#requireProvider().start(loopbackPort)
+  }
+
+  /** Throws like `startSso`; also AUTH_THROTTLED, and AUTH_FORBIDDEN for a user who has no role or is disabled. */
+  async loginWithSso(response: SsoResponse, origin: Origin): Promise<Login> {
+    const provider = this.#requireProvider()
+    // Each attempt can cost a request to the provider.
+    this.#throttle.begin(null, origin.address)
+    try {
+      const { user, credentialVersion } = await this.#ssoUsers.admit(await provider.finish(response), origin)
+      const login = await this.#newSession(user, credentialVersion)
+      if (login === null) throw new AppError('AUTH_FORBIDDEN', 'your account has just changed; sign in again')
+      this.#succeeded(user.username, origin)
+      const details = { method: 'sso', role: user.role }
+      await this.#record({ caller: null, ...origin, action: 'auth.login', target: user.username, details })
+      return login
+    } catch (err) {
+      if (isAppError(err) && err.retryable) this.#throttle.abandoned(null, origin.address)
+      else this.#deps.logger.warn({ err, remote_address: origin.address }, 'single sign-on failed')
+      this.#deps.metrics?.logins.inc({ outcome: 'failed' })
+      throw err
+    }
   }
 
   /**
@@ -143,6 +192,7 @@ export class Accounts {
         'AUTH_FORBIDDEN',
         'changing a password requires a login; log in with the current password',
       )
+    if (user.isSso) throw new AppError('AUTH_FORBIDDEN', 'change your password at your identity provider')
     const { username } = user
     const found = await this.#check({ username, password: given.current }, origin)
     const fact = { caller, ...origin, action: 'auth.password', target: username } as const
@@ -229,11 +279,16 @@ export class Accounts {
     return user
   }
 
-  /** Throws NOT_FOUND_USER. */
+  /** Throws NOT_FOUND_USER, and AUTH_FORBIDDEN for anything but disabling or enabling an SSO user. */
   async updateUser(idOrName: string, edit: UserEdit, caller: Caller, origin: Origin): Promise<UserRecord> {
     const known = await this.#deps.store.findUser(idOrName)
     if (known === null) throw userNotFound(idOrName)
     const { email, role, disabled, password } = edit
+    if (known.user.isSso && [email, role, password].some((value) => value !== undefined))
+      throw new AppError(
+        'AUTH_FORBIDDEN',
+        `${known.user.username} uses single sign-on; change the role, e-mail or password at the identity provider, or disable the user`,
+      )
     const user = await this.#deps.store.updateUser({
       id: known.user.id,
       ...(email === undefined ? {} : { email }),
@@ -251,6 +306,15 @@ export class Accounts {
     }
     await this.#record({ caller, ...origin, action: 'user.update', target: user.username, details })
     return user
+  }
+
+  #requireProvider(): IdentityProvider {
+    const { identityProvider } = this.#deps
+    if (identityProvider !== undefined) return identityProvider
+    throw new AppError(
+      'AUTH_FORBIDDEN',
+      'single sign-on is not set up on this server; log in with a password',
+    )
   }
 
   /** Null: the user was disabled, or has another password, since the credentials were looked at. */
@@ -285,7 +349,7 @@ export class Accounts {
       // with failures of its own.
       const secret = isUsername(username) ? await this.#deps.store.findUser(username) : null
       const isRight = await this.#hasher.verify(password, secret?.passwordHash ?? null)
-      if (secret === null || !isRight || secret.user.isDisabled)
+      if (secret === null || !isRight || secret.user.isDisabled || secret.user.isSso)
         return { isRight: false, user: secret?.user ?? null }
       return { isRight: true, ...secret }
     } catch (error) {

@@ -3,6 +3,7 @@ import type { Logger } from '@celeriac/runtime'
 import { hash, timingSafeEqual } from 'node:crypto'
 import { configuredAdmin, type Caller } from '../http/caller.ts'
 import type { AccountMetrics } from './metrics.ts'
+import { defaultSsoTokenDays } from './sso/settings.ts'
 import type { TokenCache } from './token-cache.ts'
 import { isTokenText } from './token-text.ts'
 
@@ -12,8 +13,12 @@ export interface AuthenticatorDeps {
   readonly logger: Logger
   /** The configured admin token; only its digest is kept. */
   readonly token: string
+  /** How long an SSO user's tokens work after that user's last sign-in. */
+  readonly ssoTokenMs?: number
   readonly metrics?: AccountMetrics
 }
+
+const suspended = 'the token is suspended until its owner signs in again through single sign-on'
 
 /** As `digestOf`, in bytes; in one call, since every request passes here. */
 const sha256 = (text: string): Buffer => hash('sha256', text, 'buffer')
@@ -58,20 +63,22 @@ export class Authenticator {
     return timingSafeEqual(digest, this.#configured)
   }
 
-  #refusal(reason: 'missing' | 'invalid'): AppError {
+  #refusal(reason: 'missing' | 'invalid', message = 'the bearer token is not known'): AppError {
     this.#deps.metrics?.refusedTokens.inc({ reason })
     return reason === 'missing'
       ? new AppError('AUTH_TOKEN_MISSING', 'a bearer token is required')
-      : new AppError('AUTH_TOKEN_INVALID', 'the bearer token is not known')
+      : new AppError('AUTH_TOKEN_INVALID', message)
   }
 
   async #find(digest: string): Promise<Caller | null> {
-    const { cache, store } = this.#deps
+    const { cache, store, ssoTokenMs = defaultSsoTokenDays * 86_400_000 } = this.#deps
     const known = cache.find(digest)
     if (known !== null) return known
     const { generation } = cache
     const usable = await store.findToken(digest)
     if (usable === null) return null
+    // Only a sign-in shows that the owner still belongs to a group with access.
+    if (usable.ssoAgeMs !== null && usable.ssoAgeMs >= ssoTokenMs) throw this.#refusal('invalid', suspended)
     const caller = callerOfToken(usable)
     cache.keep(digest, caller, usable.remainingMs, generation)
     if (usable.isTouchDue) this.#touch(usable.token.id)

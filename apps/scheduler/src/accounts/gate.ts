@@ -13,10 +13,10 @@ import type { Access } from '../http/route.ts'
 export type Gate = (request: IncomingMessage, access: Access | 'anyone') => Promise<Caller | null>
 
 export const createGate =
-  (authenticator: Pick<Authenticator, 'callerOf'>, isBehindProxy: boolean): Gate =>
+  (authenticator: Pick<Authenticator, 'callerOf'>, isBehindProxy: boolean, basePath: string): Gate =>
   async (request, access) => {
     if (access === 'public' || (access === 'loopback' && !isBehindProxy && isLoopback(request))) return null
-    const caller = await authenticator.callerOf(authorizationOf(request))
+    const caller = await authenticator.callerOf(authorizationOf(request, basePath))
     const least = isRole(access) ? access : 'viewer'
     if (access !== 'anyone' && !mayUse(caller, least))
       throw new AppError('AUTH_FORBIDDEN', 'your role, or the scopes of your token, do not allow this', {

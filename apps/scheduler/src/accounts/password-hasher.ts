@@ -31,14 +31,15 @@ interface StoredHash {
 export class PasswordHasher {
   readonly #cost: ScryptCost
   /** Is compared with where there is no user, at the same cost. */
-  readonly #decoy: string
+  /** A valid hash that no password matches. */
+  readonly decoy: string
   #running = 0
   readonly #waiting: (() => void)[] = []
 
   constructor(cost: ScryptCost = currentCost) {
     this.#cost = cost
     // No password has this hash: nobody knows one for random bytes.
-    this.#decoy = written({ cost, salt: randomBytes(saltBytes), hash: randomBytes(hashBytes) })
+    this.decoy = written({ cost, salt: randomBytes(saltBytes), hash: randomBytes(hashBytes) })
   }
 
   async hash(password: string): Promise<string> {
@@ -49,7 +50,7 @@ export class PasswordHasher {
 
   /** Whether the password is the one of the hash. Without a hash: no, after as long a time. */
   async verify(password: string, stored: string | null): Promise<boolean> {
-    const { cost, salt, hash } = read(stored ?? this.#decoy)
+    const { cost, salt, hash } = read(stored ?? this.decoy)
     const derived = await this.#derive(password, salt, cost)
     return timingSafeEqual(derived, hash) && stored !== null
   }

@@ -5,10 +5,14 @@
 import { AppError } from '@celeriac/core'
 import type { IncomingMessage } from 'node:http'
 
-/** Cookies know no ports: installations of one host need names of their own. */
-function cookieName({ headers }: IncomingMessage, isSecure: boolean): string {
+/**
+ * Installations on one host need different names: cookies ignore ports, and reach all paths below their own.
+ * `__Host-` is only allowed with `Path=/`, which would send the token to the host's other applications.
+ */
+function cookieName({ headers }: IncomingMessage, isSecure: boolean, basePath: string): string {
   const port = /:(\d+)$/.exec(headers.host ?? '')?.[1] ?? ''
-  return `${isSecure ? '__Host-' : ''}celeriac_session${port === '' ? '' : `_${port}`}`
+  const prefix = basePath === '' ? '__Host-' : '__Secure-'
+  return `${isSecure ? prefix : ''}celeriac_session${port === '' ? '' : `_${port}`}${basePath.replaceAll('/', '_')}`
 }
 
 /** Whether the browser speaks HTTPS: to us never, to a proxy of ours perhaps. */
@@ -17,6 +21,7 @@ const isSecure = ({ headers }: IncomingMessage, isBehindProxy: boolean): boolean
 
 export interface CookieOptions {
   readonly isBehindProxy: boolean
+  readonly basePath: string
   /** 0 removes it. */
   readonly lifetimeMs: number
 }
@@ -24,21 +29,21 @@ export interface CookieOptions {
 export function sessionCookie(
   request: IncomingMessage,
   token: string,
-  { isBehindProxy, lifetimeMs }: CookieOptions,
+  { isBehindProxy, basePath, lifetimeMs }: CookieOptions,
 ): string {
   const secure = isSecure(request, isBehindProxy)
   const age = Math.floor(lifetimeMs / 1_000)
-  return `${cookieName(request, secure)}=${token}; Path=/; HttpOnly; SameSite=Strict; Max-Age=${age}${secure ? '; Secure' : ''}`
+  return `${cookieName(request, secure, basePath)}=${token}; Path=${basePath || '/'}; HttpOnly; SameSite=Strict; Max-Age=${age}${secure ? '; Secure' : ''}`
 }
 
 /**
  * `Authorization` of a request: its own, else by the cookie. Throws AUTH_FORBIDDEN when the cookie came with a change that
  * a page of another site may have asked for.
  */
-export function authorizationOf(request: IncomingMessage): string | undefined {
+export function authorizationOf(request: IncomingMessage, basePath: string): string | undefined {
   const { authorization, cookie } = request.headers
   if (authorization !== undefined || cookie === undefined) return authorization
-  const token = tokenIn(cookie, request)
+  const token = tokenIn(cookie, request, basePath)
   if (token === undefined) return undefined
   const isChange = request.method !== 'GET' && request.method !== 'HEAD'
   if (isChange && !isOwnPage(request))
@@ -48,8 +53,8 @@ export function authorizationOf(request: IncomingMessage): string | undefined {
   return `Bearer ${token}`
 }
 
-function tokenIn(cookie: string, request: IncomingMessage): string | undefined {
-  const names = [cookieName(request, true), cookieName(request, false)]
+function tokenIn(cookie: string, request: IncomingMessage, basePath: string): string | undefined {
+  const names = [cookieName(request, true, basePath), cookieName(request, false, basePath)]
   const pairs = cookie.split(';').map((pair) => pair.trim().split('='))
   for (const name of names) {
     const found = pairs.find(([known]) => known === name)?.[1]

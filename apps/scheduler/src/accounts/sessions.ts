@@ -36,7 +36,7 @@ export class Sessions {
   /** An address that opens a session of the caller once. Throws AUTH_FORBIDDEN for API tokens, which make no tokens. */
   link(caller: Caller): { readonly link: string; readonly expiresAt: number } {
     if (caller.kind === 'api')
-      throw new AppError('AUTH_FORBIDDEN', 'an API token cannot open a session; log in with a password')
+      throw new AppError('AUTH_FORBIDDEN', 'an API token cannot open a session; use a login')
     const { user, credentialVersion } = caller
     const owner = user === null || credentialVersion === null ? null : { userId: user.id, credentialVersion }
     const expiresAt = Date.now() + linkMs

@@ -48,7 +48,7 @@ export class Tokens {
     origin: Origin,
   ): Promise<{ readonly secret: string; readonly token: TokenRecord }> {
     if (caller.kind === 'api')
-      throw new AppError('AUTH_FORBIDDEN', 'an API token cannot create tokens; log in with a password')
+      throw new AppError('AUTH_FORBIDDEN', 'an API token cannot create tokens; use a login')
     const role = wish.role ?? caller.role
     const scopes = [...new Set(wish.scopes ?? defaultScopes.filter((scope) => caller.scopes.includes(scope)))]
     if (!isWithin({ role, scopes }, caller))
@@ -103,7 +103,7 @@ export class Tokens {
 /** API tokens of one owner do not manage each other, unless they may administer. */
 function requirePerson(caller: Caller): void {
   if (caller.kind === 'api' && !mayAdminister(caller))
-    throw new AppError('AUTH_FORBIDDEN', 'an API token cannot manage tokens; log in with a password')
+    throw new AppError('AUTH_FORBIDDEN', 'an API token cannot manage tokens; use a login')
 }
 
 const mayAdminister = (caller: Caller): boolean => mayUse(caller, 'admin')

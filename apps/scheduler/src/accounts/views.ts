@@ -10,6 +10,7 @@ export const userView = (user: UserRecord): UserView => ({
   email: user.email,
   role: user.role,
   disabled: user.isDisabled,
+  ...(user.isSso && { sso: true }),
   created_at: isoOf(user.createdAt),
 })
 

@@ -16,6 +16,7 @@ import {
 } from '../http/answer-sender.ts'
 import { createGate, createGlance } from '../accounts/gate.ts'
 import { formOfPath } from '../predict/error-forms.ts'
+import { stripBasePath } from '../http/base-path.ts'
 import { createCors } from '../http/cors.ts'
 import { directRoutes, RouteMatch } from '../http/direct-routes.ts'
 import { OverloadQueue } from '../http/overload-queue.ts'
@@ -35,6 +36,8 @@ export interface PipelineDeps extends TransportDeps {
   readonly corsOrigins: readonly string[]
   /** Whether `X-Forwarded-For` comes from a proxy of ours. */
   readonly isBehindProxy: boolean
+  /** Empty, or such as `/celeriac`. Routes and their `Location` headers are written without it. */
+  readonly basePath: string
 }
 
 /**
@@ -48,7 +51,8 @@ export function createApi(deps: PipelineDeps, wiring: Wiring): RequestListener {
   const app = express()
   app.disable('x-powered-by')
   app.disable('etag')
-  const pass = createGate(deps.accounts.authenticator, deps.isBehindProxy)
+  const { basePath } = deps
+  const pass = createGate(deps.accounts.authenticator, deps.isBehindProxy, basePath)
   const glance = createGlance(deps.accounts.authenticator)
   const routesOf = routesByPath(routes)
   const serve = async (
@@ -62,7 +66,7 @@ export function createApi(deps: PipelineDeps, wiring: Wiring): RequestListener {
     response.locals.errorForm = route.errorForm
     const caller = known ?? (await pass(request, route.access))
     const exchange = new Exchange(request, response, caller, deps)
-    const answered = await answer(match, exchange)
+    const answered = prefixLocation(await answer(match, exchange), basePath)
     const { stream } = answered
     if (stream === undefined || caller === null) return sendAnswer(answered, exchange)
     // It may last longer than the right to it.
@@ -84,7 +88,7 @@ export function createApi(deps: PipelineDeps, wiring: Wiring): RequestListener {
       await serve(match, request, response as unknown as FactualResponse)
     })
   }
-  const consoleFiles = new ConsoleFiles()
+  const consoleFiles = new ConsoleFiles(basePath)
   app.use(async (request, response) => {
     const known = routesOf(request.path)
     if (known.length === 0 && (await consoleFiles.answer(request, response))) return
@@ -117,6 +121,7 @@ export function createApi(deps: PipelineDeps, wiring: Wiring): RequestListener {
       response.writeHead(204).end()
       return
     }
+    if (basePath !== '') request.url = stripBasePath(request.url ?? '/', basePath)
     const match = matchDirect(request)
     if (match === null) {
       app(request, response)
@@ -218,6 +223,12 @@ async function answer(match: RouteMatch, exchange: Exchange): Promise<RouteAnswe
   const answered = await (route.takesWork === true ? deps.intake.watch(handle()) : handle())
   await recordChange(route, { params, answered, caller, address }, deps.accounts.audit)
   return answered
+}
+
+function prefixLocation(answered: RouteAnswer, basePath: string): RouteAnswer {
+  const location = answered.headers?.['location']
+  if (location?.startsWith('/') !== true) return answered
+  return { ...answered, headers: { ...answered.headers, location: basePath + location } }
 }
 
 /** `{id}` of the table is `:id` of Express. */

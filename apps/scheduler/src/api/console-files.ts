@@ -62,12 +62,14 @@ interface StoredFile {
 const compress = { br: promisify(brotliCompress), gzip: promisify(gzip) }
 
 export class ConsoleFiles {
+  readonly #basePath: string
   readonly #directory: string
   readonly #files = new Map<string, Promise<StoredFile>>()
   #names: Promise<ReadonlySet<string>> | null = null
   #page: Promise<string> | null = null
 
-  constructor(directory = builtFiles) {
+  constructor(basePath: string, directory = builtFiles) {
+    this.#basePath = basePath
     this.#directory = directory
   }
 
@@ -106,7 +108,8 @@ export class ConsoleFiles {
       'x-content-type-options': 'nosniff',
       'cache-control': 'no-store',
     })
-    response.end(page.replaceAll(noncePlaceholder, nonce))
+    // The build's URLs are relative, which would break on a page such as `/runs/1`.
+    response.end(page.replaceAll(noncePlaceholder, nonce).replaceAll('="./', `="${this.#basePath}/`))
     return true
   }
 

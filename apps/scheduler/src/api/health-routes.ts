@@ -7,6 +7,7 @@ import { defineRoute, type Route } from '../http/route.ts'
 
 export interface HealthDeps {
   readonly version: string
+  readonly basePath: string
   readonly readiness: () => Promise<Readiness>
   readonly metrics: Pick<MetricsRegistry, 'contentType' | 'expose'>
 }
@@ -70,7 +71,10 @@ export const openApiRoute = (others: () => readonly Route[]): Route<HealthDeps> 
     access: 'viewer',
     answers: { 200: { description: 'The document', schema: jsonObjectSchema } },
     errors: [],
-    handle: (_input, { version }) => ({ status: 200, body: openApiDocument(others(), version) }),
+    handle: (_input, { version, basePath }) => ({
+      status: 200,
+      body: openApiDocument(others(), version, basePath),
+    }),
   })
 
 export interface Readiness {

@@ -31,7 +31,7 @@ const description = [
 ].join('\n')
 
 /** The OpenAPI 3.1 document of the route table. Schemas are the ones that check requests and (in tests) answers. */
-export function openApiDocument(routes: readonly Route[], version: string): Json {
+export function openApiDocument(routes: readonly Route[], version: string, basePath = ''): Json {
   const paths: Record<string, Json> = {}
   for (const route of routes) (paths[route.path] ??= {})[route.method] = operation(route)
   return {
@@ -42,7 +42,7 @@ export function openApiDocument(routes: readonly Route[], version: string): Json
       description,
       license: { name: 'Apache-2.0', identifier: 'Apache-2.0' },
     },
-    servers: [{ url: '/', description: 'The scheduler that this document was read from' }],
+    servers: [{ url: basePath || '/', description: 'The scheduler that this document was read from' }],
     security: [{ token: [] }],
     tags: Object.entries(routeTags).map(([name, text]) => ({ name, description: text })),
     paths,

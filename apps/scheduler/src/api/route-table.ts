@@ -33,6 +33,7 @@ import { backfillRoutes } from '../schedules/backfill-routes.ts'
 import { scheduleFiringRoutes } from '../schedules/firing-routes.ts'
 import { scheduleRoutes } from '../schedules/routes.ts'
 import { sessionRoutes } from '../accounts/routes/session.ts'
+import { ssoRoutes } from '../accounts/routes/sso.ts'
 import { taskRoutes } from '../tasks/routes.ts'
 import { tokenRoutes } from '../accounts/routes/tokens.ts'
 
@@ -58,7 +59,7 @@ const features = {
   fleet: fleetRoutes,
   retention: retentionRoutes,
   notifications: notificationRoutes,
-  accounts: [...authRoutes, ...sessionRoutes, ...tokenRoutes, ...userRoutes, ...auditRoutes],
+  accounts: [...authRoutes, ...sessionRoutes, ...ssoRoutes, ...tokenRoutes, ...userRoutes, ...auditRoutes],
   iris: [...articlesAuthRoutes, ...irisRoutes, ...irisModelRoutes],
   health: [...healthRoutes, openApiRoute((): readonly Route[] => routes)],
 }

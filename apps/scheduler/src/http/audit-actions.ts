@@ -1,6 +1,6 @@
 /** What is recorded; `docs/guide/accounts.md` lists them (test-synced). */
 export const auditActions = {
-  'auth.register': 'somebody registered',
+  'auth.register': 'somebody registered, or first used single sign-on',
   'auth.login': 'a user logged in, or failed to',
   'auth.password': 'a user changed their own password, or failed to',
   'auth.logout': 'a login was ended',

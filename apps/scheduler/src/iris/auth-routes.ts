@@ -44,7 +44,7 @@ export const articlesAuthRoutes: readonly Route<AccountDeps>[] = [
     access: 'public',
     body: jsonBody(articlesLoginBodySchema, { maxBytes, isSecret: true }),
     answers: { 200: { description: 'The user and a token', schema: articlesLoginSchema } },
-    errors: ['AUTH_CREDENTIALS', 'AUTH_THROTTLED'],
+    errors: ['AUTH_CREDENTIALS', 'AUTH_FORBIDDEN', 'AUTH_THROTTLED'],
     async handle({ body, address }, { accounts }) {
       return { status: 200, body: articlesLoginView(await accounts.login(body, { address })) }
     },

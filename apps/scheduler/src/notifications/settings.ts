@@ -21,7 +21,8 @@ export const notificationSettings = {
   publicUrl: optionalSetting({
     type: urlSetting(['https', 'http']),
     env: 'CELERIAC_PUBLIC_URL',
-    description: "The console's public URL, for links in notifications; default: no links.",
+    description:
+      "The console's public URL, for single sign-on and for links in notifications; default: no links.",
   }),
 } as const
 

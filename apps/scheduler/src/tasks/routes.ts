@@ -31,6 +31,7 @@ export interface TaskDeps extends ChangeRunDeps {
   readonly algorithms: AlgorithmCatalog
   readonly artifacts: ArtifactLayout
   readonly live: Pick<LiveFeed, 'watch'>
+  readonly basePath: string
 }
 
 export const taskRoutes: readonly Route<TaskDeps>[] = [

@@ -147,6 +147,7 @@ export async function startApi(overrides = {}): Promise<Harness> {
       token,
       isRegistrationOpen: true,
       hasher: cheapHasher(),
+      identityProvider: overrides.identityProvider,
     }),
     version: '0.0.0-test',
     workers: () => [],
@@ -181,6 +182,7 @@ export async function startApi(overrides = {}): Promise<Harness> {
     codeRole: 'admin',
     corsOrigins: [],
     isBehindProxy: false,
+    basePath: '',
     irisTable: store,
     isArticlesJsonDouble: false,
     ...overrides,
@@ -214,6 +216,7 @@ async function call(url: string, method: string, path: string, options: CallOpti
   const given = options.token === undefined ? token : options.token
   const response = await fetch(url + path, {
     method,
+    redirect: 'manual',
     headers: {
       ...(given === null ? {} : { authorization: `Bearer ${given}` }),
       ...(options.type === undefined ? {} : { 'content-type': options.type }),

@@ -12,10 +12,13 @@ let url: string
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), 'celeriac-console-'))
   await mkdir(join(directory, 'assets'))
-  await writeFile(join(directory, 'index.html'), '<script nonce="CELERIAC_CSP_NONCE"></script>')
+  await writeFile(
+    join(directory, 'index.html'),
+    '<script src="./assets/a.js" nonce="CELERIAC_CSP_NONCE"></script>',
+  )
   await writeFile(join(directory, 'assets', 'index-1a2b.js'), 'x'.repeat(5_000))
   await writeFile(join(directory, 'secret.txt'), 'not a file of the console')
-  const files = new ConsoleFiles(directory)
+  const files = new ConsoleFiles('/ml', directory)
   server = createServer((request, response) => {
     void files.answer(request, response).then((isAnswered) => isAnswered || response.writeHead(404).end())
   }).listen(0, '127.0.0.1')
@@ -37,6 +40,10 @@ test('each page has a nonce of its own and a policy that lets in nothing else', 
   expect(policy).toContain("default-src 'none'")
   expect(policy).toContain("frame-ancestors 'none'")
   expect(one.headers.get('cache-control')).toBe('no-store')
+})
+
+test('a page at any depth refers to its files under the base path', async () => {
+  expect(await (await fetch(`${url}/runs/1`)).text()).toContain('src="/ml/assets/a.js"')
 })
 
 test('what is named by its content is kept for a year, and sent compressed', async () => {
@@ -64,7 +71,7 @@ test('only reading is answered', async () => {
 })
 
 test('a console that was not built is no page', async () => {
-  const files = new ConsoleFiles(join(directory, 'missing'))
+  const files = new ConsoleFiles('', join(directory, 'missing'))
   const request = { method: 'GET', url: '/', headers: {} }
   expect(await files.answer(request as never, {} as never)).toBe(false)
 })

@@ -17,6 +17,18 @@ const notJson = [
   ['too much', 413, json(`{"x":"${'x'.repeat(262_144)}"}`)],
 ] as const
 
+/** Signs everyone in. The protocol is tested against a real provider in `sso.itest.ts`. */
+export const trustingProvider = {
+  start: async () => ({ url: 'https://login.example/authorize', flow: 'flow' }),
+  finish: async () => ({
+    issuer: 'https://login.example',
+    subject: '1',
+    username: 'sam',
+    email: null,
+    role: 'viewer',
+  }),
+}
+
 /** Sign-in of the console, and what it alone asks for. */
 export const consoleRouteCases: Readonly<Record<string, RouteCase>> = {
   getSession: { good: () => ({ path: '/api/v1/auth/session', status: 200 }) },
@@ -35,6 +47,19 @@ export const consoleRouteCases: Readonly<Record<string, RouteCase>> = {
   },
   closeSession: { good: () => ({ path: '/api/v1/auth/session', status: 200 }) },
   createSessionLink: { good: () => ({ path: '/api/v1/auth/session/links', status: 201 }) },
+  startSso: {
+    good: () => ({ path: '/api/v1/auth/sso', status: 200, options: json('{}') }),
+    bad: [...notJson, ['a privileged port', 400, json('{"loopback_port":22}')]],
+  },
+  forwardSsoResponse: { good: () => ({ path: '/api/sso/callback?code=1&state=2', status: 303 }) },
+  loginWithSso: {
+    good: () => ({
+      path: '/api/v1/auth/sso/login',
+      status: 200,
+      options: json('{"flow":"flow","query":"code=1"}'),
+    }),
+    bad: notJson,
+  },
   getOutputRows: {
     good: ({ runId }) => ({ path: `/api/v1/runs/${runId}/operators/a/outputs/0/rows?limit=1`, status: 200 }),
   },

@@ -18,6 +18,7 @@ import type { Route } from '../../src/http/route.ts'
 import { routes } from '../../src/api/route-table.ts'
 import { chainDocument, startApi, token, type Answer, type CallOptions } from './api-harness.ts'
 import { fakePredictions } from '../../../../packages/serving/test/gateway/fake-predictions.ts'
+import { trustingProvider } from './console-route-cases.ts'
 import { makeWorld, routeCases, type World } from './route-cases.ts'
 
 let world: World
@@ -28,6 +29,7 @@ beforeAll(async () => {
     codeRole: 'editor',
     predictions: fakePredictions(),
     modelMemory: { load: () => Promise.resolve(), unload: () => Promise.resolve() },
+    identityProvider: trustingProvider,
     invocationsModel: { name: 'model' },
   })
   world = await makeWorld(api)

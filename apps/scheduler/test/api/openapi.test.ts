@@ -101,6 +101,7 @@ test('every route that changes something says how that is recorded', () => {
   const recordedByService = [
     'register',
     'login',
+    'loginWithSso',
     'logout',
     'logoutAll',
     'changePassword',
@@ -132,6 +133,7 @@ test('every route that changes something says how that is recorded', () => {
     'previewSchedule',
     // What it is good for is recorded when it is used.
     'createSessionLink',
+    'startSso',
   ]
   expect(
     routes

@@ -28,7 +28,7 @@ export const usernameSchema = z
 
 const newPasswordSchema = z.string().min(minPasswordLength).max(maxPasswordLength)
 /** Whether it is somebody's address only a letter to it would tell: no more than its parts is checked (RFC 5321 4.5.3.1). */
-const emailSchema = textSchema(254).regex(
+export const emailSchema = textSchema(254).regex(
   /^[^\s@]{1,64}@[^\s@.]+(\.[^\s@.]+)*$/,
   'expected an e-mail address: name@host',
 )
@@ -87,6 +87,7 @@ export const userSchema = named(
     email: z.string().nullable(),
     role: roleSchema,
     disabled: z.boolean(),
+    sso: z.boolean().optional().describe('True if the user signs in through the identity provider.'),
     created_at: instantSchema,
   }),
 )
@@ -167,6 +168,38 @@ export const callerSchema = named(
 )
 export type CallerView = z.output<typeof callerSchema>
 
+export const startSsoBodySchema = named(
+  'StartSsoBody',
+  z.strictObject({
+    loopback_port: z
+      .number()
+      .int()
+      .min(1_024)
+      .max(65_535)
+      .optional()
+      .describe(
+        "A port on 127.0.0.1 that receives the provider's response. Default: the console receives it.",
+      ),
+  }),
+)
+
+export const ssoStartSchema = named(
+  'SsoStart',
+  z.object({
+    url: z.string().describe('Open it in a browser.'),
+    flow: z.string().describe('The secret that finishes this sign-in.'),
+  }),
+)
+
+export const ssoResponseSchema = named(
+  'SsoResponse',
+  z.strictObject({
+    flow: z.string().max(100).describe('The secret from the start of this sign-in.'),
+    query: z.string().max(16_384).describe('The query string that the provider sent to the redirect URI.'),
+  }),
+)
+export type SsoResponse = z.output<typeof ssoResponseSchema>
+
 /** A page must not hold a token: it gives one away once, or a password, and gets a cookie that scripts cannot read. */
 export const createSessionBodySchema = named(
   'CreateSessionBody',
@@ -184,13 +217,13 @@ export const createSessionBodySchema = named(
         .max(500)
         .optional()
         .describe('The code from a sign-in link that the server printed; it works once.'),
+      sso: ssoResponseSchema.optional(),
     })
     .refine(
-      ({ username, password, token, link }) =>
-        username !== undefined && password !== undefined
-          ? token === undefined && link === undefined
-          : (token === undefined) !== (link === undefined),
-      { message: 'expected a name and password, a token or a link' },
+      ({ username, password, token, link, sso }) =>
+        [token, link, sso].filter((way) => way !== undefined).length ===
+        (username !== undefined && password !== undefined ? 0 : 1),
+      { message: 'expected a name and password, a token, a link or an SSO response' },
     ),
 )
 
@@ -199,6 +232,8 @@ export const sessionSchema = named(
   z.object({
     caller: callerSchema.nullable().describe('The signed-in user, or null.'),
     is_registration_open: z.boolean(),
+    is_sso_on: z.boolean().optional().describe('Whether single sign-on is configured.'),
+    is_password_login_on: z.boolean().optional().describe('Default: true.'),
     may_submit_code: z
       .boolean()
       .optional()

@@ -16,6 +16,8 @@ const mostVersions = 50
 export interface TaskViewDeps {
   readonly store: Pick<Store, 'listModelVersions'>
   readonly algorithms: Pick<AlgorithmCatalog, 'get'>
+  /** The scheduler's base path, for URLs of outputs. Default: none. */
+  readonly basePath?: string
 }
 
 /** A run as a task, with its result when it has one. */
@@ -72,7 +74,7 @@ async function resultOf(run: RunRecord, deps: TaskViewDeps): Promise<TaskResultV
       type,
       uri,
       rows: rows ?? null,
-      url: `/api/v1/runs/${run.id}/operators/${encodeURIComponent(operator.id)}/outputs/${port}`,
+      url: `${deps.basePath ?? ''}/api/v1/runs/${run.id}/operators/${encodeURIComponent(operator.id)}/outputs/${port}`,
     }))
   })
   const warnings = run.plan.operators.flatMap(({ id, ordinal }) =>

@@ -47,7 +47,7 @@ export const authRoutes: readonly Route<AccountDeps>[] = [
     access: 'public',
     body: jsonBody(loginBodySchema, { maxBytes, isSecret: true }),
     answers: { 200: { description: 'The token and its owner', schema: loginSchema } },
-    errors: ['AUTH_CREDENTIALS', 'AUTH_THROTTLED'],
+    errors: ['AUTH_CREDENTIALS', 'AUTH_FORBIDDEN', 'AUTH_THROTTLED'],
     async handle({ body, address }, { accounts }) {
       return { status: 200, body: loginView(await accounts.login(body, { address })) }
     },

@@ -10,6 +10,7 @@ import { authorizationOf, isOwnPage, sessionCookie } from '../session-cookie.ts'
 import { defineRoute, type Route } from '../../http/route.ts'
 import { callerView } from '../views.ts'
 import { known } from './auth.ts'
+import { ssoErrors } from './sso.ts'
 
 const path = '/api/v1/auth/session'
 
@@ -18,6 +19,7 @@ export interface SessionDeps {
   readonly codeRole: CodeRole
   readonly version: string
   readonly isBehindProxy: boolean
+  readonly basePath: string
 }
 
 /** Sign-in of the console: the browser keeps a cookie that no script can read. */
@@ -27,7 +29,7 @@ export const sessionRoutes: readonly Route<SessionDeps>[] = [
     path,
     operationId: 'getSession',
     tag: 'accounts',
-    summary: 'Returns the signed-in user, and whether registration is open.',
+    summary: 'Returns the signed-in user, and the ways to sign in.',
     access: 'public',
     answers: { 200: { description: 'The session', schema: sessionSchema } },
     errors: [],
@@ -41,13 +43,14 @@ export const sessionRoutes: readonly Route<SessionDeps>[] = [
     path,
     operationId: 'openSession',
     tag: 'accounts',
-    summary: 'Signs a browser in: by name and password, by a token, or by a link that works once.',
+    summary:
+      'Signs a browser in: by name and password, by a token, by single sign-on, or by a link that works once.',
     description:
       'The response sets a cookie that expires after 12 hours. It authenticates requests without `Authorization`. Requests that change something also need the `X-Celeriac-Console` header and must come from the same origin.',
     access: 'public',
     body: jsonBody(createSessionBodySchema, { maxBytes: 262_144, isSecret: true }),
     answers: { 200: { description: 'The session', schema: sessionSchema } },
-    errors: ['AUTH_CREDENTIALS', 'AUTH_THROTTLED', 'AUTH_TOKEN_INVALID', 'AUTH_FORBIDDEN'],
+    errors: ['AUTH_CREDENTIALS', 'AUTH_THROTTLED', 'AUTH_TOKEN_INVALID', ...ssoErrors],
     async handle({ request, body, address }, deps) {
       // Else another site could sign somebody in as somebody else.
       if (!isOwnPage(request))
@@ -55,12 +58,12 @@ export const sessionRoutes: readonly Route<SessionDeps>[] = [
           'AUTH_FORBIDDEN',
           "only this server's own pages can open a session; use /api/v1/auth/login",
         )
-      const { accounts, isBehindProxy } = deps
+      const { accounts } = deps
       const token = await openSession(body, { address }, accounts)
       const caller = await accounts.authenticator.callerOf(`Bearer ${token}`)
       return {
         status: 200,
-        headers: { 'set-cookie': sessionCookie(request, token, { isBehindProxy, lifetimeMs: sessionMs }) },
+        headers: { 'set-cookie': sessionCookie(request, token, { ...deps, lifetimeMs: sessionMs }) },
         body: sessionView(caller, deps),
       }
     },
@@ -75,13 +78,13 @@ export const sessionRoutes: readonly Route<SessionDeps>[] = [
     answers: { 200: { description: 'Nobody is signed in', schema: sessionSchema } },
     errors: ['AUTH_FORBIDDEN'],
     async handle({ request, address }, deps) {
-      const { accounts, isBehindProxy } = deps
+      const { accounts } = deps
       const caller = await callerIn(request, deps)
       // An API token that somebody signed in with is used elsewhere too.
       if (caller?.kind === 'session') await accounts.logout(caller, { address })
       return {
         status: 200,
-        headers: { 'set-cookie': sessionCookie(request, '', { isBehindProxy, lifetimeMs: 0 }) },
+        headers: { 'set-cookie': sessionCookie(request, '', { ...deps, lifetimeMs: 0 }) },
         body: sessionView(null, deps),
       }
     },
@@ -103,18 +106,22 @@ export const sessionRoutes: readonly Route<SessionDeps>[] = [
 ]
 
 async function openSession(
-  { username, password, token, link }: z.output<typeof createSessionBodySchema>,
+  { username, password, token, link, sso }: z.output<typeof createSessionBodySchema>,
   origin: { readonly address: string },
   accounts: Accounts,
 ): Promise<string> {
   if (token !== undefined) return accounts.sessions.openByToken(token, origin)
   if (link !== undefined) return accounts.sessions.openByLink(link, origin)
+  if (sso !== undefined) return (await accounts.loginWithSso(sso, origin)).token
   return (await accounts.login({ username: username ?? '', password: password ?? '' }, origin)).token
 }
 
 /** Null for whoever is not known: here that is no fault. */
-async function callerIn(request: IncomingMessage, { accounts }: SessionDeps): Promise<Caller | null> {
-  const authorization = authorizationOf(request)
+async function callerIn(
+  request: IncomingMessage,
+  { accounts, basePath }: SessionDeps,
+): Promise<Caller | null> {
+  const authorization = authorizationOf(request, basePath)
   if (authorization === undefined) return null
   try {
     return await accounts.authenticator.callerOf(authorization)
@@ -127,6 +134,8 @@ async function callerIn(request: IncomingMessage, { accounts }: SessionDeps): Pr
 const sessionView = (caller: Caller | null, { accounts, codeRole, version }: SessionDeps) => ({
   caller: caller === null ? null : callerView(caller),
   is_registration_open: accounts.isRegistrationOpen,
+  ...(accounts.isSsoOn && { is_sso_on: true }),
+  ...(!accounts.isPasswordLoginOn && { is_password_login_on: false }),
   ...(caller !== null && { may_submit_code: mayRunCode(caller, codeRole) }),
   version,
 })

@@ -6,6 +6,12 @@ export const consoleExamples: Readonly<Record<string, unknown>> = {
     link: 'eyJpZCI6IjAxYTI5ZjI0In0.rUNjbPDCEfiJTJOpPvoh',
     expires_at: '2026-11-21T03:00:00.000Z',
   },
+  StartSsoBody: { loopback_port: 49_152 },
+  SsoStart: {
+    url: 'https://login.example.org/authorize?client_id=celeriac&response_type=code&state=Zk3vQ8.49152',
+    flow: 'p7Yw0cN2sLx9.49152',
+  },
+  SsoResponse: { flow: 'p7Yw0cN2sLx9.49152', query: 'code=SplxlOBeZQ&state=Zk3vQ8.49152' },
   PreviewScheduleBody: { when: { cron: '0 2 * * *', timezone: 'Europe/Berlin' }, count: 2 },
   SchedulePreview: { due_at: ['2026-11-22T01:00:00.000Z', '2026-11-23T01:00:00.000Z'] },
   TableRows: {
