@@ -9,6 +9,8 @@ const noncePlaceholder = 'CELERIAC_CSP_NONCE'
 const platform = process.env['CELERIAC_SERVER'] ?? 'http://127.0.0.1:8780'
 
 export default defineConfig({
+  // Files refer to each other by relative URLs, and the server puts its base path into the page.
+  base: './',
   plugins: [react()],
   html: { cspNonce: noncePlaceholder },
   resolve: { conditions: ['@celeriac/source', 'module', 'browser', 'development|production'] },

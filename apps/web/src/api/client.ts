@@ -1,4 +1,5 @@
 import { createClient } from '@celeriac/client'
+import { basePath } from './base-path.ts'
 
 export { ApiError, requests } from '@celeriac/client'
 
@@ -9,13 +10,13 @@ export const whenSignedOut = (listener: () => void): void => {
 }
 
 export const api = createClient({
-  server: '',
+  server: basePath,
   session: true,
   timeoutMs: null,
   idleTimeoutMs: null,
   async fetch(url, init) {
     const response = await fetch(url, init)
-    if (response.status === 401 && !url.startsWith('/api/v1/auth/')) onSignedOut()
+    if (response.status === 401 && !url.startsWith(`${basePath}/api/v1/auth/`)) onSignedOut()
     return response
   },
 })

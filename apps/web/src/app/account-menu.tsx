@@ -2,6 +2,7 @@ import type { CallerView } from '@celeriac/contracts/http'
 import { useNavigate } from '@tanstack/react-router'
 import { CircleUserRound } from 'lucide-react'
 import { useTranslation } from 'react-i18next'
+import { basePath } from '../api/base-path.ts'
 import { api } from '../api/client.ts'
 import { queryClient } from '../api/queries.ts'
 import { MenuButton } from '../ui/menu.tsx'
@@ -16,7 +17,7 @@ export function AccountMenu({ caller }: { readonly caller: CallerView }) {
     await api.closeSession()
     // What was read with the rights of one person is not for the next.
     queryClient.clear()
-    window.location.assign('/')
+    window.location.assign(`${basePath}/`)
   }
   const name = nameOfCaller(caller)
   return (

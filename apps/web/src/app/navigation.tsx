@@ -18,6 +18,7 @@ import {
 } from 'lucide-react'
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
+import { basePath } from '../api/base-path.ts'
 import { IconButton } from '../ui/button.tsx'
 import { useFormats } from '../ui/format.tsx'
 import { AccountMenu } from './account-menu.tsx'
@@ -61,7 +62,7 @@ export function Navigation({ caller }: { readonly caller: CallerView | null }) {
   return (
     <nav className={styles['nav']} data-narrow={isNarrow || undefined} aria-label={t('nav.label')}>
       <div className={styles['brand']}>
-        <img src="/icon.svg" alt="" width={24} height={24} />
+        <img src={`${basePath}/icon.svg`} alt="" width={24} height={24} />
         <strong>Celeriac</strong>
       </div>
       <div className={styles['groups']}>

@@ -9,6 +9,7 @@ import {
   Link,
 } from '@tanstack/react-router'
 import { useTranslation } from 'react-i18next'
+import { basePath } from '../api/base-path.ts'
 import { Page } from '../ui/page.tsx'
 import { readSearch } from './search.ts'
 import { Shell } from './shell.tsx'
@@ -44,6 +45,7 @@ export const routeTree = root.addChildren([
 
 export const router = createRouter({
   routeTree,
+  basepath: basePath || '/',
   defaultPreload: 'intent',
   scrollRestoration: true,
   // All of it is text: without these, numbers would stand in quotes in the address.

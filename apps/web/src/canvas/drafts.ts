@@ -1,4 +1,5 @@
 import { createStore, del, get, set, type UseStore } from 'idb-keyval'
+import { basePath } from '../api/base-path.ts'
 import type { Draft } from '../document/draft.ts'
 
 /** Work that is on no server yet, with its history. */
@@ -10,7 +11,7 @@ export interface KeptDraft {
 }
 
 let store: UseStore | null = null
-const open = (): UseStore => (store ??= createStore('celeriac-drafts', 'drafts'))
+const open = (): UseStore => (store ??= createStore(`celeriac-drafts${basePath}`, 'drafts'))
 
 /** Drafts of one person on one server: several may share a browser. */
 export const draftKey = (user: string, dag: string): string => `${user}\n${dag}`

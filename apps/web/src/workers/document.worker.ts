@@ -5,7 +5,9 @@ import { serve } from './calls.ts'
 
 const service = new TextService()
 
-const schemasPath = '/api/v1/algorithms/validators.js'
+// A worker has no page to read the base path from. It is served from `assets`, or in development from its source folder.
+const basePath = self.location.pathname.replace(/\/(assets|src\/workers)\/[^/]+$/, '')
+const schemasPath = `${basePath}/api/v1/algorithms/validators.js`
 let loading: Promise<void> | undefined
 
 /** The first check starts the download and does not wait for it. Until then, only the server reports on parameters. */

@@ -43,18 +43,22 @@ export function UsersTab() {
         columns={[
           { title: common('column.name'), cell: ({ username }) => username },
           { title: t('users.email'), cell: ({ email }) => email ?? '–' },
+          { title: t('users.signIn'), cell: ({ sso }) => t(sso === true ? 'users.sso' : 'users.password') },
           {
             title: t('users.role'),
             width: '220px',
-            cell: ({ id, role, username }) => (
-              <Select
-                isLabelHidden
-                label={t('users.roleOf', { name: username })}
-                value={role}
-                choices={choices}
-                onChange={(chosen) => change.mutate({ id, role: chosen })}
-              />
-            ),
+            cell: ({ id, role, username, sso }) =>
+              sso === true ? (
+                t(`roles.${role}`)
+              ) : (
+                <Select
+                  isLabelHidden
+                  label={t('users.roleOf', { name: username })}
+                  value={role}
+                  choices={choices}
+                  onChange={(chosen) => change.mutate({ id, role: chosen })}
+                />
+              ),
           },
           { title: common('column.created'), cell: ({ created_at: made }) => <When at={made} /> },
           {

@@ -1,3 +1,5 @@
+import { basePath } from '../../api/base-path.ts'
+
 /** Of two tabs with the same draft one writes; the other reads and may take over. */
 export interface TabLock {
   readonly takeOver: () => void
@@ -27,7 +29,7 @@ export interface TabLockOptions {
 export function lockTab({ key, onChange, onGive }: TabLockOptions): TabLock {
   if (typeof BroadcastChannel === 'undefined') return { takeOver: () => onChange(true), end: () => undefined }
   const own = `${Date.now()} ${Math.random()}`
-  const channel = new BroadcastChannel('celeriac-editor')
+  const channel = new BroadcastChannel(`celeriac-editor${basePath}`)
   let isOurs = true
   let waiting: ReturnType<typeof setTimeout> | undefined
   const say = (kind: Message['kind'], to?: string): void =>

@@ -1,5 +1,6 @@
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
+import { basePath } from '../../api/base-path.ts'
 import { CodeBlock } from '../../learn/code-block.tsx'
 import { curlText, pythonText, type PredictRequest } from '../../learn/request-text.ts'
 import { Small } from '../../learn/tag.tsx'
@@ -10,7 +11,7 @@ import { Tabs } from '../../ui/tabs.tsx'
 export function CodeCard(props: Omit<PredictRequest, 'server'>) {
   const { t } = useTranslation('models')
   const [language, setLanguage] = useState<'curl' | 'python'>('curl')
-  const request = { ...props, server: window.location.origin }
+  const request = { ...props, server: window.location.origin + basePath }
   return (
     <Card title={t('predict.code')}>
       <Tabs

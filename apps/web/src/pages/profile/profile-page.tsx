@@ -16,6 +16,7 @@ export function ProfilePage() {
   const { t: common } = useTranslation()
   const caller = useSession().data?.caller
   if (caller === null || caller === undefined) return null
+  const isSso = caller.user?.sso === true
   return (
     <Page title={common('account.profile')}>
       <Card title={nameOfCaller(caller)}>
@@ -23,11 +24,12 @@ export function ProfilePage() {
           facts={[
             [t('users.role'), t(`roles.${caller.role}`)],
             [t('users.email'), caller.user?.email ?? '–'],
+            ...(isSso ? [[t('users.signIn'), t('users.sso')] as const] : []),
             [t('profile.until'), <When key="until" at={caller.token?.expires_at} />],
           ]}
         />
       </Card>
-      {caller.user !== null && caller.kind === 'session' && <ChangePassword />}
+      {caller.user !== null && caller.kind === 'session' && !isSso && <ChangePassword />}
       {caller.kind !== 'api' && (
         <Card title={t('tokens.title')}>
           <TokensTab />

@@ -1,6 +1,7 @@
 import type { SessionView } from '@celeriac/contracts/http'
 import { useEffect, useState, type FormEvent } from 'react'
 import { useTranslation } from 'react-i18next'
+import { basePath } from '../../api/base-path.ts'
 import { api, ApiError } from '../../api/client.ts'
 import { queryClient } from '../../api/queries.ts'
 import { sessionKey } from '../../api/session.ts'
@@ -9,8 +10,9 @@ import { Button } from '../../ui/button.tsx'
 import { Fault, Note } from '../../ui/fault.tsx'
 import { TextField } from '../../ui/fields.tsx'
 import styles from './sign-in.module.css'
+import { ssoFailure, startSso } from './sso.ts'
 
-type Way = 'password' | 'token' | 'register'
+type Way = 'sso' | 'password' | 'token' | 'register'
 
 /** The link of `celeriac console`: behind the `#`, where neither logs nor other sites see it. */
 function takeLink(): string | null {
@@ -21,9 +23,11 @@ function takeLink(): string | null {
 
 export function SignIn({ session }: { readonly session: SessionView }) {
   const { t } = useTranslation('signIn')
-  const [way, setWay] = useState<Way>('password')
+  const hasSso = session.is_sso_on === true
+  const hasPassword = session.is_password_login_on !== false
+  const [way, setWay] = useState<Way>(hasSso ? 'sso' : hasPassword ? 'password' : 'token')
   const [given, setGiven] = useState({ username: '', password: '', token: '', email: '' })
-  const [error, setError] = useState<ApiError | null>(null)
+  const [error, setError] = useState(ssoFailure)
   const [isBusy, setBusy] = useState(false)
   const [isLinkUsed, setLinkUsed] = useState(false)
   const wasSignedIn = useOnce(session.caller !== null)
@@ -45,6 +49,7 @@ export function SignIn({ session }: { readonly session: SessionView }) {
     setBusy(true)
     setError(null)
     try {
+      if (way === 'sso') return await startSso()
       if (way === 'register') await api.register({ username, password, email: email === '' ? null : email })
       await open(way === 'token' ? { token: token.trim() } : { username, password })
       setGiven({ username: '', password: '', token: '', email: '' })
@@ -61,11 +66,11 @@ export function SignIn({ session }: { readonly session: SessionView }) {
   return (
     <div className={styles['page']}>
       <form className={styles['form']} onSubmit={(event) => void submit(event)} aria-label={t('title')}>
-        <img src="/icon.svg" alt="" width={40} height={40} />
+        <img src={`${basePath}/icon.svg`} alt="" width={40} height={40} />
         <h1>{way === 'register' ? t('register') : t('title')}</h1>
         {isLinkUsed && <Note tone="warn">{t('linkUsed')}</Note>}
-        {wasSignedIn && <Note>{t('lost')}</Note>}
-        {way === 'token' ? (
+        {wasSignedIn && <Note>{t(way === 'sso' ? 'lostSso' : 'lost')}</Note>}
+        {way === 'token' && (
           <TextField
             key="token"
             label={t('tokenLabel')}
@@ -74,7 +79,8 @@ export function SignIn({ session }: { readonly session: SessionView }) {
             autoFocus
             {...field('token')}
           />
-        ) : (
+        )}
+        {(way === 'password' || way === 'register') && (
           <>
             <TextField label={t('name')} autoComplete="username" autoFocus {...field('username')} />
             {way === 'register' && (
@@ -89,13 +95,25 @@ export function SignIn({ session }: { readonly session: SessionView }) {
           </>
         )}
         <Fault error={error} />
-        <Button type="submit" look="main" isDisabled={isBusy}>
-          {way === 'register' ? t('register') : t('submit')}
+        <Button type="submit" look="main" isDisabled={isBusy} autoFocus={way === 'sso'}>
+          {t(way === 'register' || way === 'sso' ? way : 'submit')}
         </Button>
         <div className={styles['ways']}>
-          <Button look="quiet" onPress={() => setWay(way === 'token' ? 'password' : 'token')}>
-            {way === 'token' ? t('usePassword') : t('token')}
-          </Button>
+          {hasSso && way !== 'sso' && (
+            <Button look="quiet" onPress={() => setWay('sso')}>
+              {t('useSso')}
+            </Button>
+          )}
+          {hasPassword && (way === 'sso' || way === 'token') && (
+            <Button look="quiet" onPress={() => setWay('password')}>
+              {t('usePassword')}
+            </Button>
+          )}
+          {way !== 'token' && (
+            <Button look="quiet" onPress={() => setWay('token')}>
+              {t('token')}
+            </Button>
+          )}
           {session.is_registration_open && (
             <Button look="quiet" onPress={() => setWay(way === 'register' ? 'password' : 'register')}>
               {way === 'register' ? t('haveAccount') : t('register')}
