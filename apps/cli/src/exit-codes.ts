@@ -26,6 +26,7 @@ const reasonByPrefix: readonly (readonly [prefix: string, reason: ExitReason])[]
   ['STORE_SCHEMA_', 'config'],
   ['VALIDATION_', 'invalid'],
   ['AUTH_THROTTLED', 'unavailable'],
+  ['AUTH_SSO_UNAVAILABLE', 'unavailable'],
   ['AUTH_', 'denied'],
   ['NOT_FOUND_', 'notFound'],
   ['CONFLICT_', 'conflict'],

@@ -1,11 +1,14 @@
-import type { CallerView } from '@celeriac/contracts/http'
+import type { Client } from '@celeriac/client'
+import type { CallerView, LoginView } from '@celeriac/contracts/http'
 import { printResult, withServer, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
 import { connect, findLogin } from '../client/connect.ts'
 import { createCheckedClient } from '../client/api-client.ts'
 import { removeLogin, writeLogin } from '../client/login-file.ts'
 import { placeOf } from '../client/place.ts'
 import { isTyped, readSecrets } from '../client/read-secret.ts'
+import { loginWithSso } from '../client/sso-login.ts'
 import { usageFault } from '../cli-fault.ts'
+import { InvalidArgumentError, Option } from 'commander'
 import { userInfo } from 'node:os'
 
 /** A password from the terminal without an echo, or from standard input. */
@@ -15,17 +18,48 @@ export const passwordOf = async (cli: Cli, prompt: string): Promise<string> =>
 const secretsOf = ({ io }: Cli, prompts: readonly string[]): Promise<readonly string[]> =>
   io.readSecrets?.(prompts) ?? readSecrets(prompts)
 
+interface LoginFlags extends RemoteFlags {
+  readonly username?: string
+  readonly sso?: boolean
+  readonly port?: number
+}
+
+function parsePort(text: string): number {
+  const port = Number(text)
+  if (Number.isInteger(port) && port >= 1_024 && port <= 65_535) return port
+  throw new InvalidArgumentError('expected a port from 1024 to 65535')
+}
+
+/** At a terminal, single sign-on is the default if the server has it. Scripts that pipe a password keep working. */
+async function logIn(client: Client, flags: LoginFlags, cli: Cli): Promise<LoginView> {
+  const isSso =
+    flags.sso ?? (flags.username === undefined && isTyped() && (await client.getSession()).is_sso_on === true)
+  if (isSso) return loginWithSso(client, cli.io, flags.port)
+  const username = flags.username ?? userInfo().username
+  return client.login({ username, password: await passwordOf(cli, `password for ${username}: `) })
+}
+
 export const loginCommands: AddCommands = (program, cli) => {
   const { io } = cli
   withServer(program.command('login'))
-    .description('log in; the password is prompted for or read from standard input')
+    .description(
+      'log in through your browser, or with a password that is prompted for or read from standard input',
+    )
     .option('--username <name>', 'default: your user name on this machine')
-    .action(async (flags: RemoteFlags & { readonly username?: string }) => {
+    .addOption(
+      new Option('--sso', 'use single sign-on (default at a terminal, if the server has it)').conflicts(
+        'username',
+      ),
+    )
+    .addOption(
+      new Option('--port <port>', 'port on 127.0.0.1 to which the browser returns (default: any free port)')
+        .argParser(parsePort)
+        .implies({ sso: true })
+        .conflicts('username'),
+    )
+    .action(async (flags: LoginFlags) => {
       const place = await placeOf(flags)
-      const username = flags.username ?? userInfo().username
-      const password = await passwordOf(cli, `password for ${username}: `)
-      const login = await createCheckedClient(place.server, null).login({ username, password })
-      const { token, expires_at, user } = login
+      const { token, expires_at, user } = await logIn(createCheckedClient(place.server, null), flags, cli)
       const before = await findLogin(place)
       const file = await writeLogin(place.loginDir, {
         server: place.server,

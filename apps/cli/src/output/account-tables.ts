@@ -10,6 +10,9 @@ export const userTable = (users: readonly UserView[], io: TableRoom): string =>
       { title: 'name', value: ({ username }) => username, shrinksTo: 10 },
       { title: 'role', value: ({ role }) => role },
       { title: 'state', value: ({ disabled }) => (disabled ? 'disabled' : 'active') },
+      ...(users.some(({ sso }) => sso === true)
+        ? [{ title: 'login', value: ({ sso }: UserView) => (sso === true ? 'SSO' : 'password') }]
+        : []),
       { title: 'e-mail', value: ({ email }) => email ?? '', shrinksTo: 10 },
       { title: 'created', value: ({ created_at: at }) => timeText(at) },
     ],
