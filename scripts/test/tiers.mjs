@@ -141,6 +141,7 @@ export const tiers = {
     // Matrices and long waits of components that have a journey in CI.
     'celery-worker-differential.itest.ts',
     'child-pool.itest.ts',
+    'demand/demand.itest.ts',
     'files.e2e.ts',
     'nothing-grows.itest.ts',
     'plain-tasks.e2e.ts',

@@ -12,6 +12,7 @@ import {
 } from '@celeriac/runtime'
 import { ssoSettings } from './accounts/sso/settings.ts'
 import { basePathSetting } from './http/base-path.ts'
+import { workerGroupsSetting } from './fleet/worker-groups-setting.ts'
 import { originsSetting } from './http/cors.ts'
 import { retentionSettings } from './housekeeping/retention-policy.ts'
 import { notificationSettings } from './notifications/settings.ts'
@@ -53,6 +54,7 @@ export const schedulerConfigSchema = {
     description:
       "Maximum number of active runs. Further runs wait in the database as `queued` and start oldest first; 0 = no limit. A document's `max_active_runs` limits one DAG. Use the same value for all schedulers.",
   }),
+  workerGroups: workerGroupsSetting,
   registration: setting({
     type: choiceSetting(['open', 'closed']),
     env: 'CELERIAC_REGISTRATION',

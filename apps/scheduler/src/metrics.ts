@@ -1,5 +1,5 @@
 import { brokerMetricTable } from '@celeriac/broker'
-import { engineMetricTable } from '@celeriac/engine'
+import { demandMetricTable, engineMetricTable } from '@celeriac/engine'
 import {
   clockMetricTable,
   diskMetricTable,
@@ -18,6 +18,7 @@ import { platformMetricTable } from './platform-metrics.ts'
 /** All that a scheduler reports, beside Node's process metrics. */
 export const schedulerMetrics: readonly MetricDefinition[] = [
   engineMetricTable,
+  demandMetricTable,
   beatMetricTable,
   platformMetricTable,
   poolMetricTable,

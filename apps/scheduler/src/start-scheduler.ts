@@ -1,10 +1,11 @@
 import { localDirectoryOf, type ArtifactLayout, withResolvedReferences } from '@celeriac/artifacts'
 import { measureBroker, type Topology } from '@celeriac/broker'
-import type { Broker, CodeRole, Role, Store } from '@celeriac/core'
+import type { Broker, CodeRole, Role, Store, WorkerGroup } from '@celeriac/core'
 import type { AlgorithmCatalog } from '@celeriac/dag'
 import {
   Engine,
   createEngineMetrics,
+  reportDemand,
   reportEngine,
   UndeliveredConsumer,
   WorkerRegistry,
@@ -79,6 +80,8 @@ export interface SchedulerParts extends Partial<Omit<FrontDoor, 'publicUrl'>> {
   readonly metrics: MetricsRegistry
   readonly http: { readonly host: string; readonly port: number }
   readonly limits: RunLimits
+  /** Workers that an autoscaler starts on demand. Default: none. */
+  readonly workerGroups?: readonly WorkerGroup[]
   /** Below it the artifact store counts as full; 0: it is not watched. */
   readonly minFreeBytes: number
   /** The configured admin token. */
@@ -192,6 +195,8 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
     usage: engine.poolUsage,
   })
   reportEngine(metrics, engine, clock)
+  const groups = parts.workerGroups ?? []
+  reportDemand(metrics, { engine, executors: topology.operatorExecutors, groups })
   const servedPartitions = (): readonly number[] => engine.servedPartitions
   reportPlatform(metrics, { servedPartitions, store, broker, topology, clock, fleet: () => workers.counts() })
   const retention = new Retention({
@@ -215,7 +220,12 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
   const times = defaultHttpTimes
   const http = { clock, newId, logger: logger.child({ component: 'http' }) }
   const changing = { ...http, store, broker, topology, basePath }
-  const connectionNames = (): string[] => listConnections(workers.live()).map(({ name }) => name)
+  const connectionNames = (): string[] => [
+    ...new Set([
+      ...listConnections(workers.live()).map(({ name }) => name),
+      ...groups.flatMap(({ connections }) => connections),
+    ]),
+  ]
   const submitting = { ...changing, algorithms, documents, connectionNames, admission }
   const predictionCounts = new PredictionCounts(predictions.gateway, clock)
   const predicting = { ...http, predictions: predictionCounts }

@@ -1,6 +1,6 @@
 import type { ArtifactLayout } from '@celeriac/artifacts'
 import type { Topology } from '@celeriac/broker'
-import type { Broker, Clock, Pool, Store } from '@celeriac/core'
+import type { Broker, Clock, Pool, Store, WorkerGroup } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
 import type { ChangedRun } from './runs/run-cache.ts'
 import type { EngineMetrics } from './metrics.ts'
@@ -27,6 +27,8 @@ export interface EngineDeps {
     readonly defined: () => ReadonlyMap<string, Pool>
     readonly slots: () => FleetCounts['slots']
   }
+  /** Workers that are started on demand. Operators wait for them while none is running. */
+  readonly workerGroups?: readonly WorkerGroup[]
   /** The pause between two looks for lost messages. The default is 4,000. */
   readonly lossSweepMs?: number
   /** Is told what each batch has stored, before anything is published. It must return at once. */

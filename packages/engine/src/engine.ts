@@ -17,6 +17,7 @@ import type { WorkerEvent } from '@celeriac/contracts'
 import type { ExecutorUsage } from '@celeriac/core'
 import { BatchLoop } from './batch/batch-loop.ts'
 import { Inbox } from './batch/inbox.ts'
+import { countDemand, type ClassDemand } from './demand/count-demand.ts'
 import { Dispatcher } from './dispatch/dispatcher.ts'
 import type { EngineDeps } from './engine-deps.ts'
 import type { EngineState } from './engine-state.ts'
@@ -59,6 +60,11 @@ export class Engine {
     return this.#state.ownership.owned()
   }
 
+  /** The owned partitions whose takeover is complete. */
+  get loadedPartitions(): number[] {
+    return this.#partitions.loaded
+  }
+
   get offers(): Dispatcher['offers'] {
     return this.#state.dispatcher.offers
   }
@@ -86,6 +92,11 @@ export class Engine {
   readonly poolUsage = (): readonly ExecutorUsage[] | null => this.#state.dispatcher.pools.usage
   /** @deprecated Use `poolUsage`. */
   readonly poolStandings = this.poolUsage
+
+  /** Counts the operators in memory that run or wait for a worker. */
+  countDemand(): ClassDemand[] {
+    return countDemand(this.#state)
+  }
 
   /** Whether the run can be neither loaded nor stored. Such a run is tried again every minute. */
   isSetAside(runId: string): boolean {

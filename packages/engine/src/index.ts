@@ -1,3 +1,4 @@
+export { demandMetricTable, reportDemand } from './demand/demand-metrics.ts'
 export { DeclarationRecorder } from './dispatch/placement/declaration-recorder.ts'
 export { changeOf, poolView, poolViews, shownShare } from './dispatch/pools/views.ts'
 export type { EngineDeps } from './engine-deps.ts'

@@ -18,6 +18,7 @@ import {
   type Pool,
   type RunRecord,
   type Store,
+  type WorkerGroup,
 } from '@celeriac/core'
 import {
   createEngineMetrics,
@@ -84,6 +85,7 @@ export interface EngineOptions {
   readonly clock?: Clock
   readonly maxLoadedTasks?: number
   readonly lossSweepMs?: number
+  readonly workerGroups?: readonly WorkerGroup[]
   /** As if the broker in memory outlived its process: there are peers, and nothing is sent anew at a takeover. */
   readonly isDurable?: boolean
   /** Where a test reads what the engine counts. */

@@ -48,6 +48,7 @@ export function schedulerService(
         isRegistrationOpen: config.registration === 'open',
         registeredRole: config.registrationRole,
         codeRole: config.codeRole,
+        workerGroups: config.workerGroups ?? [],
         isArticlesJsonDouble: config.compatDoubleJson,
         corsOrigins: config.corsOrigins,
         isBehindProxy: config.trustProxy,

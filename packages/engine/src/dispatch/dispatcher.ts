@@ -26,7 +26,7 @@ export class Dispatcher {
   constructor(deps: DispatchDeps) {
     const { clock, cache } = deps
     this.#deps = deps
-    this.offers = new Offers(clock)
+    this.offers = new Offers(clock, deps.workerGroups)
     // An attempt that a stage has kept goes on from there.
     this.pools = new Pools(deps, this.offers, (admitted) =>
       this.outbox.publish(this.placement.place(admitted)),

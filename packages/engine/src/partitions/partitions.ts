@@ -14,6 +14,7 @@ export class Partitions {
   readonly #runs: Runs
   readonly #consumers: EventConsumers
   readonly #layout: LayoutWatch
+  readonly #loading = new Set<number>()
 
   constructor(state: EngineState, runs: Runs) {
     const { broker, inbox, ownership, cache, setAside, dispatcher } = state
@@ -33,6 +34,11 @@ export class Partitions {
       onQueuedRuns: (queued, isAll) => runs.takeUp(queued, isAll),
       onBeat: () => runs.retrySetAside(),
     })
+  }
+
+  /** The owned partitions whose started runs are all in memory. */
+  get loaded(): number[] {
+    return this.#state.ownership.owned().filter((partition) => !this.#loading.has(partition))
   }
 
   start(): Promise<void> {
@@ -58,6 +64,7 @@ export class Partitions {
   async takeOver(partition: number): Promise<void> {
     const { store, name, logger, database, ownership } = this.#state
     const { epoch } = await database.whileThere(() => store.claimPartition({ partition, owner: name }))
+    this.#loading.add(partition)
     this.#runs.forgetPartition(partition)
     // Runs that are still `queued` wait for the scan, which takes up as many as there is room for.
     const runIds = await database.whileThere(() => store.listOpenRuns({ partition, startedOnly: true }))
@@ -69,6 +76,7 @@ export class Partitions {
       this.giveUp(partition)
       throw error
     }
+    this.#loading.delete(partition)
     logger.info({ partition, epoch, open_runs: runIds.length }, 'partition taken over')
     this.scan()
   }

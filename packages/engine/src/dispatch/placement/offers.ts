@@ -1,6 +1,7 @@
 import { resourcesOfJson, type WorkerEvent, type WorkerOffer } from '@celeriac/contracts'
 import { noResources, timesItFits, type Amounts, type Clock, type Instant } from '@celeriac/core'
 import type { PlanOperator, ResourceClass, ResourceDeclaration, Resources, Site } from '@celeriac/core'
+import type { WorkerGroup } from '@celeriac/core'
 
 const missedBeats = 4
 /** While the only worker that declares resources restarts, its operators must not go to workers that lack them. */
@@ -36,11 +37,13 @@ export interface Offer extends Site {
 /** The offers of the workers that take assignments. Every scheduler hears all of them. */
 export class Offers {
   readonly #clock: Clock
+  readonly #groups: readonly WorkerGroup[]
   readonly #byWorker = new Map<string, Offer>()
   readonly #declarations = new Map<string, ResourceDeclaration>()
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, groups: readonly WorkerGroup[] = []) {
     this.#clock = clock
+    this.#groups = groups
   }
 
   get isEmpty(): boolean {
@@ -120,9 +123,11 @@ export class Offers {
 
   /**
    * Whether a demand counts on the executor. Where no worker declares resources, operators run whatever they ask for. But
-   * once a worker has declared GPUs or labels, a demand for either waits however long that worker is down.
+   * once a worker has declared GPUs or labels, a demand for either waits however long that worker is down. A
+   * configured group declares its resources before its first worker has ever started.
    */
   isDeclared(executor: string, demand: Resources = noResources): boolean {
+    if (this.#groups.some(({ executors }) => executors.includes(executor))) return true
     const declaration = this.#declarations.get(executor)
     if (declaration === undefined) return false
     if (declaration.hasGpusOrLabels && hasGpusOrLabels(demand)) return true

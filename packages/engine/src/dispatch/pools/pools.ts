@@ -44,6 +44,10 @@ export class Pools {
     return this.#fairShare?.queues.find(runId, ordinal)?.phase === 'held'
   }
 
+  hasAdmitted(runId: string, ordinal: number): boolean {
+    return this.#fairShare?.queues.find(runId, ordinal)?.phase === 'sent'
+  }
+
   /** Returns the attempts that may be sent now, including those held earlier whose turn has come. */
   admit(ready: readonly ReadyAttempt[]): readonly ReadyAttempt[] {
     if (this.#fairShare === null && !this.#capacity.hasPools && !ready.some(namesPool))

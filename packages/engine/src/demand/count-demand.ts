@@ -1,0 +1,72 @@
+import { connectionsOf, isInFlightTaskState, poolNameOf, sumOf, type Requirements } from '@celeriac/core'
+import { resourceClassKey } from '../dispatch/placement/offers.ts'
+import type { EngineState } from '../engine-state.ts'
+
+/** The operators of one partition and resource class that have a worker or need one. */
+export interface ClassDemand extends Requirements {
+  readonly partition: number
+  /** It is fractional when several classes or partitions share what is left of a pool's limit. */
+  waiting: number
+  running: number
+}
+
+/** This scheduler's use of one pool with a limit. */
+interface LimitedPool {
+  readonly limit: number
+  inFlight: number
+  /** One entry for each operator that waits for its turn. */
+  readonly held: ClassDemand[]
+}
+
+/**
+ * Counts the operators of the runs in memory. Queue depth cannot do this: an operator that waits for placement is in no
+ * queue, and neither is one that was prefetched or leased.
+ *
+ * A pool holds operators back for two reasons. Those that lack a free slot count, or a fleet of zero would never grow.
+ * Those beyond the pool's limit do not, because more workers would not start them.
+ */
+export function countDemand(state: Pick<EngineState, 'cache' | 'dispatcher' | 'poolSources'>): ClassDemand[] {
+  const { pools } = state.dispatcher
+  const defined = state.poolSources?.defined()
+  const classes = new Map<string, ClassDemand>()
+  const limited = new Map<string, LimitedPool>()
+  for (const { run } of state.cache.all())
+    for (const { ordinal, state: taskState } of run.tasks) {
+      const operator = run.plan.operators[ordinal]
+      // Plain tasks take no operator slot.
+      if (!isInFlightTaskState(taskState) || operator === undefined || operator.task !== undefined) continue
+      const { executor, resources } = operator
+      const { id, partition } = run.head
+      const connections = connectionsOf(operator, run.head)
+      const classKey = `${partition}/${resourceClassKey({ operator, connections })}`
+      const empty = { partition, executor, resources, connections, waiting: 0, running: 0 }
+      const demand = getOrAdd(classes, classKey, empty)
+      const name = poolNameOf(run, operator)
+      const limit = defined?.get(name)?.maxRunning ?? null
+      if (limit !== null) {
+        const pool = getOrAdd(limited, name, { limit, inFlight: 0, held: [] })
+        // A task that is not committed yet has not reached its pool, and must not count as let through.
+        if (taskState === 'ready' && !pools.hasAdmitted(id, ordinal)) {
+          pool.held.push(demand)
+          continue
+        }
+        pool.inFlight += 1
+      }
+      demand[taskState === 'running' ? 'running' : 'waiting'] += 1
+    }
+  for (const [name, { limit, inFlight, held }] of limited) {
+    // The limit spans all executors and schedulers, so each scheduler takes its share of the room that is left.
+    const usage = (pools.usage ?? []).flatMap((each) => each.pools).filter(({ pool }) => pool.name === name)
+    const allInFlight = sumOf(usage, ({ running }) => running)
+    const allHeld = sumOf(usage, ({ waiting }) => waiting)
+    const room = Math.max(0, limit - Math.max(inFlight, allInFlight))
+    const share = Math.min(1, room / Math.max(held.length, allHeld))
+    for (const demand of held) demand.waiting += share
+  }
+  return [...classes.values()]
+}
+
+function getOrAdd<T>(map: Map<string, T>, key: string, initial: T): T {
+  if (!map.has(key)) map.set(key, initial)
+  return map.get(key) ?? initial
+}
