@@ -123,7 +123,7 @@ export const workerConfigSchema = {
       'Number of Python processes dedicated to predictions; they start with the first model that is not scored in the worker’s own process.',
   }),
   drainTimeoutS: setting({
-    type: integerSetting({ min: 0, max: 86_400 }),
+    type: integerSetting({ min: 0, max: 604_800 }),
     env: 'CELERIAC_DRAIN_TIMEOUT_S',
     default: 30,
     description: 'Seconds that attempts get to finish on shutdown; unfinished attempts go back to the queue.',
