@@ -1,16 +1,19 @@
 # Every alert has a run-book of its name in docs/operations/runbooks and a unit test that fires it and one that does not
 # (alerts.test.yml); test/deploy holds them together. critical: work stands still or is about to; warning: look at it today.
+# Every alert keeps the label `installation`. The external label `celeriac_runbooks` makes the run-book links absolute.
 groups:
   - name: celeriac-services
     rules:
       - alert: CeleriacNoSchedulerReady
-        expr: (sum(celeriac_broker_state{job="celeriac-scheduler", state="open"}) or vector(0)) == 0
+        expr: |
+          installation:celeriac_expected:group
+            unless on (installation) celeriac_broker_state{job="celeriac-scheduler", state="open"} == 1
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: No scheduler is up with a connection to the broker
           description: Runs are stalled and the API is down. Accepted work is kept and resumes when a scheduler is back.
-          runbook_url: docs/operations/runbooks/CeleriacNoSchedulerReady.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacNoSchedulerReady.md'
 
       - alert: CeleriacTargetDown
         expr: up{job=~"celeriac-.*"} == 0
@@ -19,7 +22,7 @@ groups:
         annotations:
           summary: '{{ $labels.job }} on {{ $labels.instance }} cannot be scraped'
           description: The process is down, hangs, or rejects the token. Other instances, if any, take over its work.
-          runbook_url: docs/operations/runbooks/CeleriacTargetDown.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacTargetDown.md'
 
       - alert: CeleriacPartitionWithoutOwner
         expr: partition:celeriac_scheduler_is_leader:sum == 0
@@ -28,16 +31,19 @@ groups:
         annotations:
           summary: No scheduler owns partition {{ $labels.partition }}
           description: Its runs are stalled, although at least one scheduler is up.
-          runbook_url: docs/operations/runbooks/CeleriacPartitionWithoutOwner.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacPartitionWithoutOwner.md'
 
       - alert: CeleriacNoWorker
-        expr: state:celeriac_workers:max{state="alive"} == 0
+        # An idle fleet may scale to zero. CeleriacNoPredictWorker covers predictions.
+        expr: |
+          state:celeriac_workers:max{state="alive"} == 0
+            and on (installation) executor_class_state:celeriac_operator_demand:sum > 0
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: No worker is alive
+          summary: Operators are waiting, and no worker is alive
           description: Schedulers receive no worker heartbeats. Operators wait in their queues; predictions are refused with 503.
-          runbook_url: docs/operations/runbooks/CeleriacNoWorker.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacNoWorker.md'
 
       - alert: CeleriacWorkerLost
         expr: state:celeriac_workers:max{state="lost"} > 0
@@ -45,16 +51,16 @@ groups:
         annotations:
           summary: '{{ $value }} worker(s) stopped sending heartbeats without shutting down'
           description: The worker was killed, is disconnected or hangs. RabbitMQ redelivers its messages to other workers. The alert clears after 10 minutes.
-          runbook_url: docs/operations/runbooks/CeleriacWorkerLost.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacWorkerLost.md'
 
       - alert: CeleriacLeasesExpiring
         # Occasions, not leases: a single worker that dies has as many as it ran attempts, and has an alert of its own.
-        expr: max by (instance) (changes(celeriac_scheduler_leases_expired_total[1h])) >= 3
+        expr: max by (installation, instance) (changes(celeriac_scheduler_leases_expired_total[1h])) >= 3
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} found expired leases on {{ $value }} occasions within an hour'
           description: Workers repeatedly die or pause for several seconds. Long operators restart each time, and fail after the sixth loss.
-          runbook_url: docs/operations/runbooks/CeleriacLeasesExpiring.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacLeasesExpiring.md'
 
       - alert: CeleriacWorkerMemoryHigh
         expr: instance:celeriac_worker_memory:ratio > 0.85
@@ -63,20 +69,20 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} and its processes use {{ $value | humanizePercentage }} of their memory'
           description: At the limit the kernel kills a process, and its operator fails.
-          runbook_url: docs/operations/runbooks/CeleriacWorkerMemoryHigh.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacWorkerMemoryHigh.md'
 
       - alert: CeleriacDiskFull
-        expr: max by (instance) (celeriac_disk_full) == 1
+        expr: max by (installation, instance) (celeriac_disk_full) == 1
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: 'The artifact disk is full on {{ $labels.instance }}'
           description: Workers stop taking operators and schedulers refuse new work. Both resume automatically when space is freed.
-          runbook_url: docs/operations/runbooks/CeleriacDiskFull.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacDiskFull.md'
 
       - alert: CeleriacDiskFilling
         expr: |
-          max by (instance) (
+          max by (installation, instance) (
             predict_linear(celeriac_disk_free_bytes[1h], 4 * 3600) < celeriac_disk_min_free_bytes unless celeriac_disk_full == 1
           )
         for: 30m
@@ -84,7 +90,7 @@ groups:
         annotations:
           summary: 'The artifact disk on {{ $labels.instance }} will be full within four hours'
           description: The estimate is based on the last hour. Work stops when the disk is full.
-          runbook_url: docs/operations/runbooks/CeleriacDiskFilling.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacDiskFilling.md'
 
       - alert: CeleriacClockSet
         expr: abs(celeriac_clock_offset_seconds) > 60
@@ -93,53 +99,53 @@ groups:
         annotations:
           summary: The clock of {{ $labels.instance }} jumped by {{ $value | humanizeDuration }} or more
           description: Time limits and retries keep using the old time and converge on the new one by six minutes per hour. Schedules use the new time.
-          runbook_url: docs/operations/runbooks/CeleriacClockSet.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacClockSet.md'
 
   - name: celeriac-work
     rules:
       - alert: CeleriacRunsFailing
         expr: |
           celeriac:run_failures:ratio_rate30m > 0.2
-            and sum(increase(celeriac_dag_runs_finished_total{outcome="failed"}[30m])) >= 3
+            and sum by (installation) (increase(celeriac_dag_runs_finished_total{outcome="failed"}[30m])) >= 3
         for: 2m
         labels: { severity: warning }
         annotations:
           summary: '{{ $value | humanizePercentage }} of the runs of the last 30 minutes failed'
           description: One failing operator fails its run, however many others succeed.
-          runbook_url: docs/operations/runbooks/CeleriacRunsFailing.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacRunsFailing.md'
 
       - alert: CeleriacScheduleFailing
-        expr: sum(increase(celeriac_schedule_firings_total{outcome="failed"}[1h])) > 0
+        expr: sum by (installation) (increase(celeriac_schedule_firings_total{outcome="failed"}[1h])) > 0
         labels: { severity: warning }
         annotations:
           summary: A schedule could not start its run or task within the last hour
           description: No run exists for that due time. celeriac schedules list shows which schedule failed.
-          runbook_url: docs/operations/runbooks/CeleriacScheduleFailing.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacScheduleFailing.md'
 
       - alert: CeleriacQueueWithoutConsumer
         # Workers with a full disk stop consuming too. CeleriacDiskFull names that cause.
         expr: |
           queue:celeriac_queue_messages:max{queue!="celeriac.dead-letter"} > 0
-            and on (queue) queue:celeriac_queue_consumers:max == 0
-            unless on (queue) label_replace(
-              celeriac_worker_slots > 0 and on (instance) celeriac_disk_full == 1, "queue", "celeriac.$1", "executor", "(.+)"
+            and on (installation, queue) queue:celeriac_queue_consumers:max == 0
+            unless on (installation, queue) label_replace(
+              celeriac_worker_slots > 0 and on (installation, instance) celeriac_disk_full == 1, "queue", "celeriac.$1", "executor", "(.+)"
             )
         for: 3m
         labels: { severity: critical }
         annotations:
           summary: '{{ $value }} messages in {{ $labels.queue }} and nobody consumes it'
           description: For an executor queue no worker serves that executor; for an event queue no scheduler serves that partition.
-          runbook_url: docs/operations/runbooks/CeleriacQueueWithoutConsumer.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacQueueWithoutConsumer.md'
 
       - alert: CeleriacWorkWaitingLong
         # CeleriacQueueWaitHigh learns of a wait only when it is over.
-        expr: max(celeriac_oldest_waiting_seconds) > 900
+        expr: max by (installation) (celeriac_oldest_waiting_seconds) > 900
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: 'An operator has waited {{ $value | humanizeDuration }} for a worker'
           description: Its upstream operators have finished, but it has not started. celeriac explain shows what it is waiting for.
-          runbook_url: docs/operations/runbooks/CeleriacWorkWaitingLong.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacWorkWaitingLong.md'
 
       - alert: CeleriacQueueWaitHigh
         expr: executor:celeriac_task_queue_wait_seconds:p95_rate5m > 300
@@ -148,13 +154,13 @@ groups:
         annotations:
           summary: One in twenty {{ $labels.executor }} operators waits longer than {{ $value | humanizeDuration }}
           description: More work is ready than the workers can handle. Runs get slower, but nothing is lost.
-          runbook_url: docs/operations/runbooks/CeleriacQueueWaitHigh.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacQueueWaitHigh.md'
 
       - alert: CeleriacNoFreeSlots
         expr: |
           executor_state:celeriac_fleet_slots:max{state="free"} == 0
-            and on (executor) executor_state:celeriac_fleet_slots:max{state="busy"} > 0
-            and on (executor) (
+            and on (installation, executor) executor_state:celeriac_fleet_slots:max{state="busy"} > 0
+            and on (installation, executor) (
               label_replace(queue:celeriac_queue_messages:max, "executor", "$1", "queue", "celeriac\\.(.+)") > 0
                 or celeriac_pool_operators{state="waiting"} > 0
             )
@@ -163,35 +169,35 @@ groups:
         annotations:
           summary: All slots of executor {{ $labels.executor }} have been busy for half an hour while operators wait
           description: The fleet is full, or operators hang without a time limit.
-          runbook_url: docs/operations/runbooks/CeleriacNoFreeSlots.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacNoFreeSlots.md'
 
       - alert: CeleriacTaskFailureRatioHigh
         expr: |
           celeriac:task_failures:ratio_rate30m > 0.2
-            and sum(increase(celeriac_tasks_finished_total{outcome="failed"}[30m])) >= 10
+            and sum by (installation) (increase(celeriac_tasks_finished_total{outcome="failed"}[30m])) >= 10
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: '{{ $value | humanizePercentage }} of the operators of the last 30 minutes failed'
           description: A data set, an algorithm or a machine is at fault. A single failing DAG that is submitted again and again does this too.
-          runbook_url: docs/operations/runbooks/CeleriacTaskFailureRatioHigh.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacTaskFailureRatioHigh.md'
 
       - alert: CeleriacRetriesSurge
         expr: |
           celeriac:task_retries:ratio_rate30m > 0.3
-            and sum(increase(celeriac_task_retries_total[30m])) >= 10
+            and sum by (installation) (increase(celeriac_task_retries_total[30m])) >= 10
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: '{{ $value | humanizePercentage }} of the attempts of the last 30 minutes failed and were retried'
           description: Runs still succeed, but the fleet does much of its work more than once.
-          runbook_url: docs/operations/runbooks/CeleriacRetriesSurge.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacRetriesSurge.md'
 
       - alert: CeleriacAlgorithmLeaking
         # A series of the counter begins at its first event, which increase() does not see.
         expr: |
-          max by (algorithm) (max_over_time(celeriac_executor_leaked_bytes[15m])) > 512 * 1024 * 1024
-            or sum by (algorithm) (
+          max by (installation, algorithm) (max_over_time(celeriac_executor_leaked_bytes[15m])) > 512 * 1024 * 1024
+            or sum by (installation, algorithm) (
               (celeriac_executor_memory_renewals_total unless last_over_time(celeriac_executor_memory_renewals_total[1h] offset 1h))
                 or increase(celeriac_executor_memory_renewals_total[1h])
             ) >= 2
@@ -199,57 +205,57 @@ groups:
         annotations:
           summary: '{{ $labels.algorithm }} retains memory after its attempts'
           description: Python processes grow until they are replaced at CELERIAC_MAX_MEMORY_PER_CHILD_MIB.
-          runbook_url: docs/operations/runbooks/CeleriacAlgorithmLeaking.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacAlgorithmLeaking.md'
 
       - alert: CeleriacPythonProcessesDying
-        expr: sum by (instance) (increase(celeriac_executor_process_restarts_total{reason=~"died|start_failed"}[15m])) > 5
+        expr: sum by (installation, instance) (increase(celeriac_executor_process_restarts_total{reason=~"died|start_failed"}[15m])) > 5
         labels: { severity: warning }
         annotations:
           summary: Python processes of {{ $labels.instance }} die or do not start
           description: 'Memory ran out, a native library crashes, or the Python environment is broken: {{ $value | humanize }} in 15 minutes.'
-          runbook_url: docs/operations/runbooks/CeleriacPythonProcessesDying.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacPythonProcessesDying.md'
 
       - alert: CeleriacSchedulesOverdue
-        expr: min(celeriac_schedule_overdue_seconds) > 60
+        expr: min by (installation) (celeriac_schedule_overdue_seconds) > 60
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: A schedule has been due for {{ $value | humanizeDuration }} and was not fired
           description: No scheduler is firing schedules, or one schedule keeps failing. Missed times are run later, according to its catch-up policy.
-          runbook_url: docs/operations/runbooks/CeleriacSchedulesOverdue.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacSchedulesOverdue.md'
 
       - alert: CeleriacNotificationsFailing
         expr: |
-          max(celeriac_notification_oldest_pending_seconds) > 900
-            or sum(increase(celeriac_notification_attempts_total{outcome="failed"}[1h])) > 0
+          max by (installation) (celeriac_notification_oldest_pending_seconds) > 900
+            or sum by (installation) (increase(celeriac_notification_attempts_total{outcome="failed"}[1h])) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: 'Notifications do not reach their receivers'
           description: Runs continue, but failures may go unnoticed.
-          runbook_url: docs/operations/runbooks/CeleriacNotificationsFailing.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacNotificationsFailing.md'
 
       - alert: CeleriacRetentionStale
         # 0 until a scheduler has read it.
-        expr: time() - max(celeriac_retention_last_success_timestamp_seconds != 0) > 86400
+        expr: time() - max by (installation) (celeriac_retention_last_success_timestamp_seconds != 0) > 86400
         for: 15m
         labels: { severity: warning }
         annotations:
           summary: The last complete retention pass was {{ $value | humanizeDuration }} ago
           description: Files or old runs cannot be deleted. Work continues, but the disks are filling up.
-          runbook_url: docs/operations/runbooks/CeleriacRetentionStale.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacRetentionStale.md'
 
       - alert: CeleriacPlainTaskFailureRatioHigh
         expr: |
-          sum by (queue) (rate(celeriac_plain_tasks_finished_total{outcome="failed"}[30m]))
-            / (sum by (queue) (rate(celeriac_plain_tasks_finished_total{outcome=~"succeeded|failed"}[30m])) > 0) > 0.2
-            and sum by (queue) (increase(celeriac_plain_tasks_finished_total{outcome="failed"}[30m])) >= 10
+          sum by (installation, queue) (rate(celeriac_plain_tasks_finished_total{outcome="failed"}[30m]))
+            / (sum by (installation, queue) (rate(celeriac_plain_tasks_finished_total{outcome=~"succeeded|failed"}[30m])) > 0) > 0.2
+            and sum by (installation, queue) (increase(celeriac_plain_tasks_finished_total{outcome="failed"}[30m])) >= 10
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: '{{ $value | humanizePercentage }} of the tasks from {{ $labels.queue }} of the last 30 minutes failed'
           description: A service that they call is unreachable, or a caller is sending invalid arguments.
-          runbook_url: docs/operations/runbooks/CeleriacPlainTaskFailureRatioHigh.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacPlainTaskFailureRatioHigh.md'
 
   - name: celeriac-engine
     rules:
@@ -260,29 +266,29 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} is {{ $value | humanizeDuration }} behind with its events'
           description: Results arrive faster than they are committed, or commits do not get through.
-          runbook_url: docs/operations/runbooks/CeleriacSchedulerLagging.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacSchedulerLagging.md'
 
       - alert: CeleriacOutboxStuck
         expr: |
-          sum by (instance) (min_over_time(celeriac_outbox_pending[5m])) > 0
-            and on (instance) sum by (instance) (increase(celeriac_tasks_published_total[5m])) == 0
+          sum by (installation, instance) (min_over_time(celeriac_outbox_pending[5m])) > 0
+            and on (installation, instance) sum by (installation, instance) (increase(celeriac_tasks_published_total[5m])) == 0
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} has {{ $value }} ready operators and publishes none'
           description: The broker is not accepting messages from this scheduler. The operators are kept in the database and published when it recovers.
-          runbook_url: docs/operations/runbooks/CeleriacOutboxStuck.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacOutboxStuck.md'
 
       - alert: CeleriacIllegalTransition
         # A series of this counter begins at its first event, which increase() does not see: hence the difference.
         expr: |
-          sum(celeriac_engine_events_total{disposition="illegal"})
-            - (sum(celeriac_engine_events_total{disposition="illegal"} offset 1h) or vector(0)) > 0
+          sum by (installation) (celeriac_engine_events_total{disposition="illegal"})
+            - (sum by (installation) (celeriac_engine_events_total{disposition="illegal"} offset 1h) or 0 * installation:celeriac_expected:group) > 0
         labels: { severity: warning }
         annotations:
           summary: The engine refused {{ $value }} event(s) that the state machine forbids
           description: The cause is a bug in Celeriac or an unknown sender. The events did not change the run.
-          runbook_url: docs/operations/runbooks/CeleriacIllegalTransition.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacIllegalTransition.md'
 
       - alert: CeleriacRunSetAside
         # Once a minute it is tried again, and does not count meanwhile.
@@ -292,15 +298,15 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} has set {{ $value }} run(s) aside'
           description: Their rows in the database are damaged or refused. They are stalled until you fix them; other runs continue.
-          runbook_url: docs/operations/runbooks/CeleriacRunSetAside.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacRunSetAside.md'
 
       - alert: CeleriacMessagesLost
-        expr: sum(increase(celeriac_scheduler_messages_lost_total[15m])) > 0
+        expr: sum by (installation) (increase(celeriac_scheduler_messages_lost_total[15m])) > 0
         labels: { severity: warning }
         annotations:
           summary: 'Operator messages were lost and have been resent'
           description: Neither a queue nor a worker had them. The runs continue; find out what removed the messages.
-          runbook_url: docs/operations/runbooks/CeleriacMessagesLost.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacMessagesLost.md'
 
       - alert: CeleriacDeadLetterNotEmpty
         expr: queue:celeriac_queue_messages:max{queue="celeriac.dead-letter"} > 0
@@ -308,26 +314,26 @@ groups:
         annotations:
           summary: '{{ $value }} malformed message(s) are parked in celeriac.dead-letter'
           description: A client is sending malformed messages. Their headers name the original queue and the problem.
-          runbook_url: docs/operations/runbooks/CeleriacDeadLetterNotEmpty.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacDeadLetterNotEmpty.md'
 
   - name: celeriac-dependencies
     rules:
       - alert: CeleriacBrokerDisconnected
-        expr: max by (job, instance) (celeriac_broker_state{state="open"}) == 0
+        expr: max by (installation, job, instance) (celeriac_broker_state{state="open"}) == 0
         for: 2m
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} ({{ $labels.job }}) has no working connection to RabbitMQ'
           description: Unreachable, or blocked by RabbitMQ's memory or disk alarm. Work in flight is kept and answered after the reconnect.
-          runbook_url: docs/operations/runbooks/CeleriacBrokerDisconnected.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacBrokerDisconnected.md'
 
       - alert: CeleriacBrokerReconnecting
-        expr: sum by (job, instance) (increase(celeriac_broker_reconnects_total[15m])) > 3
+        expr: sum by (installation, job, instance) (increase(celeriac_broker_reconnects_total[15m])) > 3
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} ({{ $labels.job }}) lost its connection to RabbitMQ {{ $value | humanize }} times in 15 minutes'
           description: Each disconnect redelivers unacknowledged tasks. Too many can exhaust the delivery limit of a long task.
-          runbook_url: docs/operations/runbooks/CeleriacBrokerReconnecting.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacBrokerReconnecting.md'
 
       - alert: CeleriacBrokerSlow
         expr: job:celeriac_publish_confirm_duration_seconds:p95_rate5m > 1
@@ -336,25 +342,25 @@ groups:
         annotations:
           summary: RabbitMQ takes {{ $value | humanizeDuration }} to confirm what {{ $labels.job }} publishes
           description: Its disk is slow or it lacks memory. Every operator waits twice for such a confirm.
-          runbook_url: docs/operations/runbooks/CeleriacBrokerSlow.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacBrokerSlow.md'
 
       - alert: CeleriacDatabaseUnavailable
         # The gauge is read from the database and absent when it could not be read for a minute.
-        expr: absent(celeriac_dag_runs) and on () count(up{job="celeriac-scheduler"} == 1) > 0
+        expr: count by (installation) (up{job="celeriac-scheduler"} == 1) unless on (installation) celeriac_dag_runs
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: No scheduler can reach PostgreSQL
           description: The API returns 503 and runs are stalled. Workers finish their current tasks; results wait in the event queues.
-          runbook_url: docs/operations/runbooks/CeleriacDatabaseUnavailable.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacDatabaseUnavailable.md'
 
       - alert: CeleriacDatabaseErrors
-        expr: sum by (instance) (increase(celeriac_store_operation_duration_seconds_count{outcome="error"}[10m])) > 5
+        expr: sum by (installation, instance) (increase(celeriac_store_operation_duration_seconds_count{outcome="error"}[10m])) > 5
         labels: { severity: warning }
         annotations:
           summary: '{{ $value | humanize }} database operations of {{ $labels.instance }} failed in 10 minutes'
           description: Connections are refused or cut, or statements run into an outage. The engine retries them; users of the API see 503.
-          runbook_url: docs/operations/runbooks/CeleriacDatabaseErrors.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacDatabaseErrors.md'
 
       - alert: CeleriacDatabaseSlow
         expr: operation:celeriac_store_operation_duration_seconds:p95_rate5m{operation="commitBatch"} > 0.5
@@ -363,7 +369,7 @@ groups:
         annotations:
           summary: One in twenty commits of the engine takes longer than {{ $value | humanizeDuration }}
           description: PostgreSQL is slow at writing. Every change of every run waits for such a commit.
-          runbook_url: docs/operations/runbooks/CeleriacDatabaseSlow.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacDatabaseSlow.md'
 
   - name: celeriac-http
     rules:
@@ -374,7 +380,7 @@ groups:
         annotations:
           summary: '{{ $value | humanizePercentage }} of the predictions fail'
           description: 503 means that the request was shed (for example, no worker serves predictions), 504 a missed deadline, 500 a model error.
-          runbook_url: docs/operations/runbooks/CeleriacPredictErrors.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacPredictErrors.md'
 
       - alert: CeleriacHttpErrors
         expr: celeriac:http_errors:ratio_rate5m > 0.05
@@ -383,27 +389,27 @@ groups:
         annotations:
           summary: '{{ $value | humanizePercentage }} of the API requests are answered with 5xx'
           description: 503 names an unreachable database or broker in its body, 500 is a bug and is logged.
-          runbook_url: docs/operations/runbooks/CeleriacHttpErrors.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacHttpErrors.md'
 
       - alert: CeleriacSubmissionsRefused
         # Logins are refused with 429 too; CeleriacLoginsFailing is about those.
-        expr: sum(rate(celeriac_http_request_duration_seconds_count{status="429", route!~"/api/(v1/)?(auth|users)(/.*)?"}[5m])) > 0
+        expr: sum by (installation) (rate(celeriac_http_request_duration_seconds_count{status="429", route!~"/api/(v1/)?(auth|users)(/.*)?"}[5m])) > 0
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: Runs have been refused for ten minutes because too many are open
           description: Runs are submitted faster than they finish, or unfinished runs have piled up. Accepted runs continue.
-          runbook_url: docs/operations/runbooks/CeleriacSubmissionsRefused.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacSubmissionsRefused.md'
 
       - alert: CeleriacLoginsFailing
         # People mistype; a hundred times in a quarter of an hour they do not.
-        expr: sum(increase(celeriac_logins_total{outcome=~"failed|throttled"}[15m])) > 100
+        expr: sum by (installation) (increase(celeriac_logins_total{outcome=~"failed|throttled"}[15m])) > 100
         for: 2m
         labels: { severity: warning }
         annotations:
           summary: '{{ $value | printf "%.0f" }} logins failed within 15 minutes'
           description: Somebody is guessing passwords, or a program is using an outdated one. Login attempts are already throttled.
-          runbook_url: docs/operations/runbooks/CeleriacLoginsFailing.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacLoginsFailing.md'
 
   - name: celeriac-serving
     rules:
@@ -411,14 +417,14 @@ groups:
         # Somebody asked within the hour: an installation that serves no models needs no such worker.
         expr: |
           queue:celeriac_queue_consumers:max{queue="celeriac.predict"} == 0
-            and on () sum(increase(celeriac_gateway_prediction_duration_seconds_count[1h]))
-              + sum(increase(celeriac_gateway_predictions_shed_total[1h])) > 0
+            and on (installation) sum by (installation) (increase(celeriac_gateway_prediction_duration_seconds_count[1h]))
+              + sum by (installation) (increase(celeriac_gateway_predictions_shed_total[1h])) > 0
         for: 2m
         labels: { severity: critical }
         annotations:
           summary: No worker serves predictions
           description: Predictions are refused at once, 503 with the reason no_worker. Runs continue if other workers are up.
-          runbook_url: docs/operations/runbooks/CeleriacNoPredictWorker.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacNoPredictWorker.md'
 
       - alert: CeleriacPredictionsSlow
         # Half of the deadline that a request without one of its own has.
@@ -428,7 +434,7 @@ groups:
         annotations:
           summary: One prediction in a hundred takes longer than {{ $value | humanizeDuration }}
           description: Requests without a deadline of their own have 5 s. Slower requests get 504 and are not included in this number.
-          runbook_url: docs/operations/runbooks/CeleriacPredictionsSlow.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacPredictionsSlow.md'
 
       - alert: CeleriacPredictionsShed
         expr: celeriac:gateway_predictions_shed:ratio_rate5m > 0.01
@@ -437,7 +443,7 @@ groups:
         annotations:
           summary: '{{ $value | humanizePercentage }} of the predictions are refused because of overload'
           description: Callers get 503 with Retry-After. Accepted requests are answered in time, but demand exceeds the capacity of the predict workers.
-          runbook_url: docs/operations/runbooks/CeleriacPredictionsShed.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacPredictionsShed.md'
 
       - alert: CeleriacScoresShifted
         expr: model_version:celeriac_predict_psi:increase24h > 0.25
@@ -446,26 +452,26 @@ groups:
         annotations:
           summary: 'The scores of {{ $labels.model }}, version {{ $labels.version }}, have drifted since training: PSI {{ $value | printf "%.2f" }}'
           description: Incoming rows differ from the training data, or their columns are filled in differently.
-          runbook_url: docs/operations/runbooks/CeleriacScoresShifted.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacScoresShifted.md'
 
   - name: celeriac-compute
     rules:
       - alert: CeleriacComputePlatformAway
-        expr: min by (platform) (celeriac_dc_platform_up) == 0
+        expr: min by (installation, platform) (celeriac_dc_platform_up) == 0
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: The compute platform {{ $labels.platform }} cannot be used
           description: Its operators wait, and continue when it is back. Their time limits keep running.
-          runbook_url: docs/operations/runbooks/CeleriacComputePlatformAway.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacComputePlatformAway.md'
 
       - alert: CeleriacComputeJobsWaiting
         expr: |
-          sum by (platform) (celeriac_dc_jobs{state=~"waiting_for_capacity|pending"}) > 0
-            unless sum by (platform) (increase(celeriac_dc_jobs_ended_total[15m])) > 0
+          sum by (installation, platform) (celeriac_dc_jobs{state=~"waiting_for_capacity|pending"}) > 0
+            unless sum by (installation, platform) (increase(celeriac_dc_jobs_ended_total[15m])) > 0
         for: 30m
         labels: { severity: warning }
         annotations:
           summary: Jobs wait for {{ $labels.platform }}, and none finishes
           description: The cluster has no capacity for them, or is not starting them.
-          runbook_url: docs/operations/runbooks/CeleriacComputeJobsWaiting.md
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacComputeJobsWaiting.md'

@@ -1,9 +1,11 @@
 # Scrapes every scheduler and worker. Targets are found by DNS: `scheduler` and `worker` are compose's service names.
 # Elsewhere replace the dns_sd_configs (static_configs, kubernetes_sd_configs …) and keep the job names: rules and
-# dashboard select by them.
+# dashboard select by them. For a second installation, add its targets with another value of the label `installation`.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s
+  # The address of your copy of docs/operations/runbooks, for the links in alerts.
+  # external_labels: { celeriac_runbooks: 'https://git.example.com/celeriac/blob/main/docs/operations/runbooks' }
 
 rule_files:
   - recording.rules.yml
@@ -23,6 +25,8 @@ scrape_configs:
         type: A
         port: 8780
         refresh_interval: 15s
+    relabel_configs:
+      - { target_label: installation, replacement: celeriac }
 
   - job_name: celeriac-worker
     dns_sd_configs:
@@ -30,6 +34,8 @@ scrape_configs:
         type: A
         port: 8781
         refresh_interval: 15s
+    relabel_configs:
+      - { target_label: installation, replacement: celeriac }
 
   - job_name: prometheus
     static_configs:

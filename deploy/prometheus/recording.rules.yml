@@ -1,80 +1,93 @@
 # What the alerts and the dashboard ask for again and again. Names: level:metric:operations.
 #
 # Gauges that every scheduler reads from the database or the broker are the same everywhere: `max`, never `sum`. What a
-# scheduler knows of its own partitions only is summed.
+# scheduler knows of its own partitions only is summed. Every rule keeps the label `installation`, which the scrape
+# configuration adds, so that one Prometheus can watch several installations.
 groups:
   - name: celeriac-state
     rules:
+      # 1 for each installation that was scraped within a day, or for a nameless one if none was. The Helm chart replaces
+      # this rule, because it knows the name.
+      - record: installation:celeriac_expected:group
+        expr: |
+          group by (installation) (last_over_time(up{job=~"celeriac-.*"}[1d]))
+            or absent(last_over_time(up{job=~"celeriac-.*"}[1d]))
       - record: state:celeriac_dag_runs:max
-        expr: max by (state) (celeriac_dag_runs)
+        expr: max by (installation, state) (celeriac_dag_runs)
       - record: state:celeriac_operator_tasks:max
-        expr: max by (state) (celeriac_operator_tasks)
+        expr: max by (installation, state) (celeriac_operator_tasks)
       - record: queue:celeriac_queue_messages:max
-        expr: max by (queue) (celeriac_queue_messages)
+        expr: max by (installation, queue) (celeriac_queue_messages)
       - record: queue:celeriac_queue_consumers:max
-        expr: max by (queue) (celeriac_queue_consumers)
+        expr: max by (installation, queue) (celeriac_queue_consumers)
       - record: state:celeriac_workers:max
-        expr: max by (state) (celeriac_workers)
+        expr: max by (installation, state) (celeriac_workers)
       - record: executor_state:celeriac_fleet_slots:max
-        expr: max by (executor, state) (celeriac_fleet_slots)
+        expr: max by (installation, executor, state) (celeriac_fleet_slots)
       - record: instance:celeriac_worker_memory:ratio
-        expr: max by (instance) (celeriac_worker_memory_bytes / celeriac_worker_memory_limit_bytes)
+        expr: max by (installation, instance) (celeriac_worker_memory_bytes / celeriac_worker_memory_limit_bytes)
       - record: partition:celeriac_scheduler_is_leader:sum
-        expr: sum by (partition) (celeriac_scheduler_is_leader)
+        expr: sum by (installation, partition) (celeriac_scheduler_is_leader)
+      # Two schedulers may report the same partition during a takeover.
+      - record: executor_class_state:celeriac_operator_demand:sum
+        expr: |
+          sum by (installation, executor, resource_class, state) (
+            max by (installation, partition, executor, resource_class, state) (celeriac_operator_demand)
+          )
 
   - name: celeriac-work
     rules:
       - record: outcome:celeriac_tasks_finished:rate5m
-        expr: sum by (outcome) (rate(celeriac_tasks_finished_total[5m]))
+        expr: sum by (installation, outcome) (rate(celeriac_tasks_finished_total[5m]))
       - record: outcome:celeriac_dag_runs_finished:rate5m
-        expr: sum by (outcome) (rate(celeriac_dag_runs_finished_total[5m]))
+        expr: sum by (installation, outcome) (rate(celeriac_dag_runs_finished_total[5m]))
       # Cancelled runs are not counted. Absent while no run ended.
       - record: celeriac:run_failures:ratio_rate30m
         expr: |
-          sum(rate(celeriac_dag_runs_finished_total{outcome="failed"}[30m]))
-            / (sum(rate(celeriac_dag_runs_finished_total{outcome=~"succeeded|failed"}[30m])) > 0)
+          sum by (installation) (rate(celeriac_dag_runs_finished_total{outcome="failed"}[30m]))
+            / (sum by (installation) (rate(celeriac_dag_runs_finished_total{outcome=~"succeeded|failed"}[30m])) > 0)
       # Of the operator tasks that came to an end of their own. Absent while none did.
       - record: celeriac:task_failures:ratio_rate30m
         expr: |
-          sum(rate(celeriac_tasks_finished_total{outcome="failed"}[30m]))
-            / (sum(rate(celeriac_tasks_finished_total{outcome=~"succeeded|failed"}[30m])) > 0)
+          sum by (installation) (rate(celeriac_tasks_finished_total{outcome="failed"}[30m]))
+            / (sum by (installation) (rate(celeriac_tasks_finished_total{outcome=~"succeeded|failed"}[30m])) > 0)
       # Of the attempts that ended, how many are tried again.
       - record: celeriac:task_retries:ratio_rate30m
         expr: |
-          (sum(rate(celeriac_task_retries_total[30m])) or vector(0))
-            / ((sum(rate(celeriac_tasks_finished_total{outcome=~"succeeded|failed"}[30m]))
-              + (sum(rate(celeriac_task_retries_total[30m])) or vector(0))) > 0)
+          (sum by (installation) (rate(celeriac_task_retries_total[30m])) or 0 * installation:celeriac_expected:group)
+            / ((sum by (installation) (rate(celeriac_tasks_finished_total{outcome=~"succeeded|failed"}[30m]))
+              + (sum by (installation) (rate(celeriac_task_retries_total[30m])) or 0 * installation:celeriac_expected:group)) > 0)
       - record: executor:celeriac_task_queue_wait_seconds:p95_rate5m
-        expr: histogram_quantile(0.95, sum by (executor, le) (rate(celeriac_task_queue_wait_seconds_bucket[5m])))
+        expr: histogram_quantile(0.95, sum by (installation, executor, le) (rate(celeriac_task_queue_wait_seconds_bucket[5m])))
       - record: algorithm:celeriac_task_run_duration_seconds:p50_rate5m
-        expr: histogram_quantile(0.5, sum by (algorithm, le) (rate(celeriac_task_run_duration_seconds_bucket[5m])))
+        expr: histogram_quantile(0.5, sum by (installation, algorithm, le) (rate(celeriac_task_run_duration_seconds_bucket[5m])))
       - record: algorithm:celeriac_task_run_duration_seconds:p95_rate5m
-        expr: histogram_quantile(0.95, sum by (algorithm, le) (rate(celeriac_task_run_duration_seconds_bucket[5m])))
+        expr: histogram_quantile(0.95, sum by (installation, algorithm, le) (rate(celeriac_task_run_duration_seconds_bucket[5m])))
 
   - name: celeriac-http
     rules:
       - record: route_status:celeriac_http_requests:rate5m
-        expr: sum by (route, status) (rate(celeriac_http_request_duration_seconds_count[5m]))
+        expr: sum by (installation, route, status) (rate(celeriac_http_request_duration_seconds_count[5m]))
       # By kind of route: predictions have a deadline and may be shed, so they are judged apart.
       - record: celeriac:http_predict_errors:ratio_rate5m
         expr: |
-          (sum(rate(celeriac_http_request_duration_seconds_count{route=~".*/(predict|infer|invocations)", status=~"5.."}[5m])) or vector(0))
-            / (sum(rate(celeriac_http_request_duration_seconds_count{route=~".*/(predict|infer|invocations)"}[5m])) > 0)
+          (sum by (installation) (rate(celeriac_http_request_duration_seconds_count{route=~".*/(predict|infer|invocations)", status=~"5.."}[5m])) or 0 * installation:celeriac_expected:group)
+            / (sum by (installation) (rate(celeriac_http_request_duration_seconds_count{route=~".*/(predict|infer|invocations)"}[5m])) > 0)
       - record: celeriac:http_errors:ratio_rate5m
         expr: |
-          (sum(rate(celeriac_http_request_duration_seconds_count{route!~".*/(predict|infer|invocations)|/readyz", status=~"5.."}[5m])) or vector(0))
-            / (sum(rate(celeriac_http_request_duration_seconds_count{route!~".*/(predict|infer|invocations)|/readyz"}[5m])) > 0)
+          (sum by (installation) (rate(celeriac_http_request_duration_seconds_count{route!~".*/(predict|infer|invocations)|/readyz", status=~"5.."}[5m])) or 0 * installation:celeriac_expected:group)
+            / (sum by (installation) (rate(celeriac_http_request_duration_seconds_count{route!~".*/(predict|infer|invocations)|/readyz"}[5m])) > 0)
 
   - name: celeriac-serving
     rules:
       # Of those that were answered, whatever protocol asked.
       - record: celeriac:gateway_prediction_duration_seconds:p99_rate5m
-        expr: histogram_quantile(0.99, sum by (le) (rate(celeriac_gateway_prediction_duration_seconds_bucket[5m])))
+        expr: histogram_quantile(0.99, sum by (installation, le) (rate(celeriac_gateway_prediction_duration_seconds_bucket[5m])))
       - record: celeriac:gateway_predictions_shed:ratio_rate5m
         expr: |
-          sum(rate(celeriac_gateway_predictions_shed_total[5m]))
-            / ((sum(rate(celeriac_gateway_predictions_shed_total[5m]))
-              + sum(rate(celeriac_gateway_prediction_duration_seconds_count[5m]))) > 0)
+          sum by (installation) (rate(celeriac_gateway_predictions_shed_total[5m]))
+            / ((sum by (installation) (rate(celeriac_gateway_predictions_shed_total[5m]))
+              + sum by (installation) (rate(celeriac_gateway_prediction_duration_seconds_count[5m]))) > 0)
 
   - name: celeriac-drift
     # A day is not added up anew every 15 seconds.
@@ -82,19 +95,19 @@ groups:
     rules:
       # What all schedulers together have answered in the last 24 hours, and its shares.
       - record: model_version_bin:celeriac_predict_scores:increase24h
-        expr: sum by (model, version, bin) (increase(celeriac_predict_scores_total[24h]))
+        expr: sum by (installation, model, version, bin) (increase(celeriac_predict_scores_total[24h]))
       - record: model_version_bin:celeriac_predict_share:increase24h
         expr: |
           model_version_bin:celeriac_predict_scores:increase24h
-            / on (model, version) group_left ()
-            (sum by (model, version) (model_version_bin:celeriac_predict_scores:increase24h) > 0)
+            / on (installation, model, version) group_left ()
+            (sum by (installation, model, version) (model_version_bin:celeriac_predict_scores:increase24h) > 0)
       - record: model_version_bin:celeriac_predict_expected_share:max
-        expr: max by (model, version, bin) (celeriac_predict_expected_share)
+        expr: max by (installation, model, version, bin) (celeriac_predict_expected_share)
       # Population stability index: sum of (served - expected) * ln(served / expected), as packages/serving/src/drift/psi.ts
       # has it: no share counts as less than 0.0001, and fewer than 50 scores for each bin say nothing.
       - record: model_version:celeriac_predict_psi:increase24h
         expr: |
-          sum by (model, version) (
+          sum by (installation, model, version) (
             (
               clamp_min(model_version_bin:celeriac_predict_share:increase24h, 0.0001)
                 - clamp_min(model_version_bin:celeriac_predict_expected_share:max, 0.0001)
@@ -102,14 +115,14 @@ groups:
               clamp_min(model_version_bin:celeriac_predict_share:increase24h, 0.0001)
                 / clamp_min(model_version_bin:celeriac_predict_expected_share:max, 0.0001)
             )
-          ) and on (model, version) (
-            sum by (model, version) (model_version_bin:celeriac_predict_scores:increase24h)
-              >= 50 * count by (model, version) (model_version_bin:celeriac_predict_scores:increase24h)
+          ) and on (installation, model, version) (
+            sum by (installation, model, version) (model_version_bin:celeriac_predict_scores:increase24h)
+              >= 50 * count by (installation, model, version) (model_version_bin:celeriac_predict_scores:increase24h)
           )
 
   - name: celeriac-dependencies
     rules:
       - record: operation:celeriac_store_operation_duration_seconds:p95_rate5m
-        expr: histogram_quantile(0.95, sum by (operation, le) (rate(celeriac_store_operation_duration_seconds_bucket[5m])))
+        expr: histogram_quantile(0.95, sum by (installation, operation, le) (rate(celeriac_store_operation_duration_seconds_bucket[5m])))
       - record: job:celeriac_publish_confirm_duration_seconds:p95_rate5m
-        expr: histogram_quantile(0.95, sum by (job, le) (rate(celeriac_publish_confirm_duration_seconds_bucket[5m])))
+        expr: histogram_quantile(0.95, sum by (installation, job, le) (rate(celeriac_publish_confirm_duration_seconds_bucket[5m])))

@@ -5,14 +5,16 @@ import { root } from '../support/processes.ts'
 import { readRules, readRuleTests } from './rule-files.ts'
 
 const operations = join(root, 'docs', 'operations')
-const { alerts } = readRules()
+const { alerts, recording } = readRules()
 const ruleTests = readRuleTests()
 const names = alerts.map(({ alert }) => alert)
 
 test('every alert has a run-book of its name, and every run-book an alert', () => {
   expect(new Set(names).size).toBe(names.length)
   for (const { alert, annotations } of alerts)
-    expect(annotations.runbook_url).toBe(`docs/operations/runbooks/${alert}.md`)
+    expect(annotations.runbook_url).toBe(
+      `{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/${alert}.md`,
+    )
   const files = readdirSync(join(operations, 'runbooks'))
   expect(files.toSorted()).toEqual(names.map((name) => `${name}.md`).toSorted())
 })
@@ -31,6 +33,11 @@ test.each(names)(
     ])
   },
 )
+
+test('no rule aggregates or matches across installations', () => {
+  const dropsLabel = /\b(?:sum|max|min|avg|count|group|vector) ?\(|\b(?:by|on) \((?!installation\b)/
+  expect([...recording, ...alerts].filter(({ expr }) => dropsLabel.test(expr))).toEqual([])
+})
 
 test('the index of the operations pages lists every alert with its severity', () => {
   const index = readFileSync(join(operations, 'README.md'), 'utf8')

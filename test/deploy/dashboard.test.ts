@@ -49,6 +49,12 @@ test.each(dashboards)(
   },
 )
 
+test('every series of every query is restricted to the chosen installation', () => {
+  const queries = dashboardPanels().flatMap(({ targets }) => targets.map(({ expr }) => expr))
+  const unscoped = /celeriac[_:][\w:]+(?![\w:]|\{installation=)|\{(?!installation="\$installation")/
+  expect(queries.filter((expr) => unscoped.test(expr))).toEqual([])
+})
+
 test('queries and rules ask only for metrics of the reference page and for recorded series', () => {
   const reference = readFileSync(join(root, 'docs', 'reference', 'metrics.md'), 'utf8')
   const exposed = new Set([...reference.matchAll(/^\| `(celeriac_\w+)`/gm)].map(([, name]) => name))

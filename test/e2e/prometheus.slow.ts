@@ -76,6 +76,7 @@ beforeAll(async () => {
   platform.env['CELERIAC_REDIS_URL'] = redis.url
   platform.env['CELERIAC_ALGORITHMS_DIR'] = lodgerDir
   platform.env['CELERIAC_MAX_MEMORY_PER_CHILD_MIB'] = '300'
+  platform.env['CELERIAC_WORKER_GROUPS'] = JSON.stringify({ all: { concurrency: 2, cpus: 2, memory: '4Gi' } })
   await once(forgetfulRay.listen(0, '127.0.0.1'), 'listening')
   const url = `http://127.0.0.1:${(forgetfulRay.address() as AddressInfo).port}`
   platform.env['CELERIAC_PLATFORMS'] = JSON.stringify({ ray: { url, autoscaling: true } })
@@ -143,6 +144,7 @@ function keepBusy(): () => Promise<void> {
 /** As Grafana fills in the variables: all instances, one version, and a window of several scrapes. */
 const filledIn = (expr: string): string =>
   expr
+    .replaceAll('$installation', 'celeriac')
     .replaceAll('$instance', '.*')
     .replaceAll('$model', 'm')
     .replaceAll('$version', '1')

@@ -8,11 +8,19 @@ import { dependenciesRow, engineRow, httpRow } from './service-rows.ts'
 import { predictWorkersRow, requestsRow, servingOverviewRow, trafficRow } from './serving-rows.ts'
 import { operatorsRow, queuesRow, retentionRow, runsRow, tasksRow } from './work-rows.ts'
 
+const installation: Variable = {
+  name: 'installation',
+  label: 'Installation',
+  description: 'The label that the scrape configuration adds. It is empty if Prometheus adds none.',
+  query: 'label_values(up{job=~"celeriac-.*"}, installation)',
+  isMulti: false,
+}
+
 const instance: Variable = {
   name: 'instance',
   label: 'Instance',
   description: 'Filters the per-process panels. The others show the whole installation.',
-  query: 'label_values(up{job=~"celeriac-.*"}, instance)',
+  query: 'label_values(up{job=~"celeriac-.*", installation="$installation"}, instance)',
   isMulti: true,
 }
 
@@ -22,7 +30,7 @@ export const dashboards: readonly DashboardSpec[] = [
     uid: 'celeriac',
     title: 'Celeriac',
     description: 'Runs, operators, workers and the engine of a Celeriac installation.',
-    variables: [instance],
+    variables: [installation, instance],
     rows: [
       healthRow,
       overviewRow,
@@ -44,19 +52,21 @@ export const dashboards: readonly DashboardSpec[] = [
     title: 'Celeriac: serving',
     description: 'Prediction throughput, latency, versions and drift.',
     variables: [
+      installation,
       instance,
       {
         name: 'model',
         label: 'Model',
         description: 'For the score histogram.',
-        query: 'label_values(celeriac_predict_expected_share, model)',
+        query: 'label_values(celeriac_predict_expected_share{installation="$installation"}, model)',
         isMulti: false,
       },
       {
         name: 'version',
         label: 'Version',
         description: 'For the score histogram.',
-        query: 'label_values(celeriac_predict_expected_share{model="$model"}, version)',
+        query:
+          'label_values(celeriac_predict_expected_share{installation="$installation", model="$model"}, version)',
         isMulti: false,
       },
     ],

@@ -19,6 +19,28 @@ export const fleetRow: Row = {
       queries: [{ expr: 'executor_state:celeriac_fleet_slots:max', legend: '{{executor}} {{state}}' }],
     },
     {
+      title: 'Demand',
+      description:
+        'Operators that run or wait for a worker, by executor and resource class. Those beyond the limit of their pool are excluded.',
+      unit: 'short',
+      shape: 'stacked',
+      queries: [
+        {
+          expr: 'executor_class_state:celeriac_operator_demand:sum',
+          legend: '{{executor}} {{resource_class}} {{state}}',
+        },
+      ],
+    },
+    {
+      title: 'Workers needed',
+      description:
+        'The workers that each group of CELERIAC_WORKER_GROUPS needs. An autoscaler rounds this up.',
+      unit: 'short',
+      queries: [
+        { expr: 'sum by (group) (max by (partition, group) (celeriac_worker_demand))', legend: '{{group}}' },
+      ],
+    },
+    {
       title: 'Python processes',
       description: 'Python processes of the selected workers, by state.',
       unit: 'short',

@@ -1,4 +1,5 @@
 import { bargauge, common, dashboard, prometheus, stat, timeseries } from './grafana.ts'
+import { scopeToInstallation } from './queries.ts'
 
 /** One query of a panel; `legend` may use labels: `{{state}}`. */
 export interface Query {
@@ -44,7 +45,7 @@ export function buildPanel(panel: Panel, width: number) {
     .height(isNumber ? 4 : 8)
   panel.queries.forEach(({ expr, legend }, index) => {
     const query = new prometheus.DataqueryBuilder()
-      .expr(expr)
+      .expr(scopeToInstallation(expr))
       .legendFormat(legend)
       .refId(String.fromCodePoint(65 + index))
       .datasource(source)

@@ -99,9 +99,11 @@ tests:
     alert_rule_test:
       - { alertname: CeleriacPartitionWithoutOwner, eval_time: 5m }
 
-  - name: 'CeleriacNoWorker fires: the last worker left'
+  - name: 'CeleriacNoWorker fires: the last worker left while an operator waits'
     interval: 1m
     input_series:
+      - series: 'celeriac_operator_demand{instance="s1:8780", partition="0", executor="local", resource_class="any", state="waiting"}'
+        values: '1x20'
       - series: 'celeriac_workers{instance="s1:8780", state="alive"}'
         values: '1 0x20'
     alert_rule_test:
@@ -110,13 +112,15 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, state: alive }
             exp_annotations:
-              summary: No worker is alive
+              summary: Operators are waiting, and no worker is alive
               description: Schedulers receive no worker heartbeats. Operators wait in their queues; predictions are refused with 503.
               runbook_url: docs/operations/runbooks/CeleriacNoWorker.md
 
   - name: 'CeleriacNoWorker is quiet: a scheduler that has just started has heard of none yet'
     interval: 1m
     input_series:
+      - series: 'celeriac_operator_demand{instance="s1:8780", partition="0", executor="local", resource_class="any", state="waiting"}'
+        values: '1x20'
       - series: 'celeriac_workers{instance="s1:8780", state="alive"}'
         values: '0x20'
       - series: 'celeriac_workers{instance="s2:8780", state="alive"}'
