@@ -15,8 +15,13 @@ FROM ${NODE_IMAGE}
 LABEL org.opencontainers.image.title="celeriac-scheduler" \
       org.opencontainers.image.description="Celeriac: REST API and DAG engine" \
       org.opencontainers.image.licenses="Apache-2.0"
-# Made here so that a fresh volume on it belongs to the user that the process runs as.
-RUN install --directory --owner=node --group=node /var/lib/celeriac
+# `celeriac backup` needs pg_dump, which refuses servers newer than itself. Debian 12 has version 15, Debian 13 has 17.
+# hadolint ignore=DL3008
+RUN apt-get update \
+    && apt-get install --yes --no-install-recommends postgresql-client \
+    && rm -rf /var/lib/apt/lists/*
+# A fresh volume inherits this owner and mode. Any other user id runs in group 0, as on OpenShift, and can write too.
+RUN install --directory --owner=node --group=root --mode=0770 /var/lib/celeriac
 WORKDIR /opt/celeriac
 COPY --from=build /opt/celeriac ./
 ENV NODE_ENV=production \

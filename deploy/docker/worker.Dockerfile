@@ -38,12 +38,14 @@ FROM base
 LABEL org.opencontainers.image.title="celeriac-worker" \
       org.opencontainers.image.description="Celeriac: worker with a pool of Python processes" \
       org.opencontainers.image.licenses="Apache-2.0"
-# Made here so that a fresh volume on it belongs to the user that the process runs as.
-RUN install --directory --owner=node --group=node /var/lib/celeriac
+# A fresh volume inherits this owner and mode. Any other user id runs in group 0, as on OpenShift, and can write too.
+RUN install --directory --owner=node --group=root --mode=0770 /var/lib/celeriac
 WORKDIR /opt/celeriac
 COPY --from=python /opt/celeriac/.venv .venv
 COPY --from=build /opt/celeriac ./
+# A user id without an account would get / as its home, where libraries cannot keep their caches.
 ENV NODE_ENV=production \
+    HOME=/tmp \
     PATH=/opt/celeriac/node_modules/.bin:$PATH \
     CELERIAC_PYTHON=/opt/celeriac/.venv/bin/python \
     CELERIAC_DATA_DIR=/var/lib/celeriac \

@@ -118,13 +118,13 @@ class Container {
 
 /** Only what the image and the compose file would set: nothing of the tests' environment leaks in. */
 const environment = (image: BuiltImage, more: Record<string, string> = {}): NodeJS.ProcessEnv => ({
-  HOME: directory,
   CELERIAC_AMQP_URL: platform.amqpUrl,
   CELERIAC_DATABASE_URL: platform.databaseUrl,
   CELERIAC_QUEUE_PREFIX: `${platform.name}.`,
   CELERIAC_API_TOKEN: 'test-token',
   CELERIAC_ARTIFACT_URL: `file://${platform.dataDir}/artifacts`,
   ...image.env,
+  HOME: directory,
   ...more,
 })
 
