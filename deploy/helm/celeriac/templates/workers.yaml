@@ -1,0 +1,48 @@
+{{- range $group := include "celeriac.workers" . | fromJsonArray }}
+{{- $labels := list -}}
+{{- range $name, $value := .labels }}{{ $labels = append $labels (printf "%s=%s" $name $value) }}{{ end -}}
+{{- $_ := set . "managedEnv" (dict
+  "CELERIAC_QUEUES" (concat .executors .taskQueues | join ",")
+  "CELERIAC_CONCURRENCY" .concurrency
+  "CELERIAC_CPUS" .cpus
+  "CELERIAC_MEMORY" .memory
+  "CELERIAC_GPUS" (.gpus | default "")
+  "CELERIAC_LABELS" (join "," $labels)
+  "CELERIAC_DRAIN_TIMEOUT_S" .drainTimeoutSeconds) -}}
+{{- range $name, $secret := .connections -}}
+  {{- $_ := set $group.secretFiles (printf "CELERIAC_CONNECTION_%s" (upper $name)) $secret -}}
+{{- end -}}
+{{- $limits := dict "memory" .memory -}}
+{{- if .gpus }}{{ $_ := set $limits .gpuResource .gpus }}{{ end -}}
+{{- $resources := dict "requests" (dict "cpu" (toString .cpus) "memory" .memory) "limits" $limits -}}
+{{- $_ := set . "resources" (mergeOverwrite $resources .resources) -}}
+{{- if without .executors "predict" -}}
+  {{- /* The cluster autoscaler waits only ten minutes for a pod that it evicts, whatever the grace period is. */ -}}
+  {{- $_ := set . "podAnnotations" (merge .podAnnotations (dict "cluster-autoscaler.kubernetes.io/safe-to-evict" "false")) -}}
+{{- end -}}
+{{- $both := list $ . }}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {{- include "celeriac.metadata" $both | nindent 2 }}
+spec:
+  {{- if not .autoscaling.enabled }}
+  replicas: {{ .replicas }}
+  {{- end }}
+  strategy:
+    {{- /* Predictions need a worker at all times. Operators can wait, and there may be no spare GPU for a new pod. */}}
+    rollingUpdate: { maxSurge: 25%, maxUnavailable: {{ ternary 0 1 (has "predict" .executors) }} }
+  selector:
+    matchLabels: {{- include "celeriac.selector" $both | nindent 6 }}
+  template:
+    metadata: {{- include "celeriac.podMetadata" $both | nindent 6 }}
+    spec:
+      {{- include "celeriac.podSpec" $both | nindent 6 }}
+      {{- /* After the drain timeout, the worker needs time to stop and return the operators that still run. */}}
+      terminationGracePeriodSeconds: {{ add .drainTimeoutSeconds 60 }}
+      containers:
+        - name: worker
+          args: [worker]
+          {{- include "celeriac.container" $both | nindent 10 }}
+          {{- include "celeriac.portAndProbes" $both | nindent 10 }}
+{{- end }}

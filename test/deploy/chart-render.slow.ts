@@ -1,0 +1,157 @@
+/** The chart's refusals, and its rules and KEDA query as promtool evaluates them. */
+import { dump } from 'js-yaml'
+import { execFile } from 'node:child_process'
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+// @ts-expect-error a plain script
+import { ensurePrometheus } from '../../scripts/prometheus.mjs'
+import { root } from '../support/processes.ts'
+import {
+  chartDir,
+  demandQueryOf,
+  findManifest,
+  releaseArgs,
+  renderChart,
+  runHelm,
+  type Manifest,
+} from './chart.ts'
+import { readRules } from './rule-files.ts'
+
+const { promtool } = ensurePrometheus() as { promtool: string }
+
+let directory: string
+let manifests: Manifest[]
+beforeAll(async () => {
+  directory = await mkdtemp(join(tmpdir(), 'celeriac-chart-'))
+  manifests = await renderChart()
+  await writeFile(join(directory, 'rules.yml'), dump(findManifest(manifests, 'PrometheusRule').spec))
+})
+afterAll(() => rm(directory, { recursive: true, force: true }))
+
+test('the chart passes helm lint, and its default image tag is the version of the project', async () => {
+  await runHelm(['lint', '--kube-version', '1.34.0', ...releaseArgs.slice(1)])
+  const { version } = JSON.parse(await readFile(join(root, 'package.json'), 'utf8'))
+  const [{ image }] = findManifest(manifests, 'Deployment', 'scheduler').spec.template.spec.containers
+  expect(image).toBe(`registry.example/celeriac-scheduler:${version}`)
+})
+
+test('without values, all that is required is named at once', async () => {
+  await expect(runHelm(['template', 'ml', chartDir])).rejects.toThrow(
+    /existingSecret.*\n.*artifacts\.url.*\n.*scheduler\.image\.repository.*\n.*workerDefaults\.image\.repository/,
+  )
+})
+
+const gpu = (values: object) => ({ workers: { gpu: values } })
+test.each([
+  [{ artifacts: { url: 'file:///data' } }, 'needs artifacts.existingClaim'],
+  [{ artifacts: { url: 'gs://bucket' } }, '/artifacts/url'],
+  [gpu({ gpu: 1 }), "additional properties 'gpu' not allowed"],
+  [gpu({ memory: '4g' }), '/workers/gpu/memory'],
+  [gpu({ env: { CELERIAC_DRAIN_TIMEOUT_S: 1 } }), 'workers.gpu: remove CELERIAC_DRAIN_TIMEOUT_S from env'],
+  [{ scheduler: { env: { CELERIAC_API_TOKEN: 'plain' } } }, 'scheduler: remove CELERIAC_API_TOKEN from env'],
+  [gpu({ env: { CELERIAC_CONNECTION_CRM: 'x' } }), 'replace CELERIAC_CONNECTION_CRM with `connections`'],
+  [gpu({ autoscaling: { minReplicas: 5 } }), 'minReplicas must not exceed maxReplicas'],
+  [gpu({ executors: ['local', 'predict'] }), 'Predictions do not wait'],
+  [gpu({ taskQueues: ['celery'] }), 'add extraTriggers'],
+  [{ keda: { prometheusUrl: '' } }, 'Autoscaling needs keda.prometheusUrl'],
+  [{ monitoring: { rules: { runbookUrl: 'docs' } } }, '/monitoring/rules/runbookUrl'],
+  [{ monitoring: { rules: { delays: { CeleriacNoWorkers: '1m' } } } }, 'there is no alert CeleriacNoWorkers'],
+])('%j is refused', async (values, message) => {
+  await expect(renderChart(values)).rejects.toThrow(message)
+})
+
+test('the values in the documentation render, each example on top of the first', async () => {
+  const page = await readFile(join(root, 'docs', 'operations', 'kubernetes.md'), 'utf8')
+  const files = await Promise.all(
+    [...page.matchAll(/```yaml\n(.*?)```/gs)].map(async ([, values = ''], index) => {
+      await writeFile(join(directory, `${index}.yaml`), values)
+      return join(directory, `${index}.yaml`)
+    }),
+  )
+  expect(files.length).toBeGreaterThan(1)
+  for (const file of files) await runHelm(['template', 'ml', chartDir, '-f', files[0]!, '-f', file])
+})
+
+test('workers get neither the database nor the admin token, and outlive their drain timeout', () => {
+  const workers = manifests.filter(
+    ({ kind, metadata }) => kind === 'Deployment' && /worker/.test(metadata.name),
+  )
+  expect(workers).toHaveLength(3)
+  for (const { spec } of workers.map((worker) => worker.spec.template)) {
+    expect(JSON.stringify(spec)).not.toMatch(/database-url|api-token/)
+    const drain = spec.containers[0].env.find(({ name }) => name === 'CELERIAC_DRAIN_TIMEOUT_S')
+    expect(spec.terminationGracePeriodSeconds).toBeGreaterThan(Number(drain.value) + 10)
+    expect(spec.enableServiceLinks).toBe(false)
+  }
+})
+
+test('a group overrides a default with false or 0, and appends to the common lists', async () => {
+  const rendered = await renderChart({
+    workerDefaults: { gpus: 2, autoscaling: { enabled: true } },
+    workers: { predict: { gpus: 0, envFrom: [{ secretRef: { name: 'own' } }] } },
+  })
+  const { spec } = findManifest(rendered, 'Deployment', 'worker-predict')
+  const [{ resources, envFrom }] = spec.template.spec.containers
+  expect([spec.replicas, resources.limits]).toEqual([2, { memory: '2Gi' }])
+  expect(envFrom.map(({ secretRef }) => secretRef.name)).toEqual(['s3', 'own'])
+})
+
+/** Series have one sample a minute. */
+async function runPromtool(series: Readonly<Record<string, string>>, checks: object): Promise<void> {
+  const input = Object.entries(series).map(([name, values]) => ({ series: name, values }))
+  const tests = [{ interval: '1m', input_series: input, ...checks }]
+  await writeFile(join(directory, 'test.yml'), dump({ rule_files: ['rules.yml'], tests }))
+  await promisify(execFile)(promtool, ['test', 'rules', 'test.yml'], { cwd: directory })
+}
+
+test('the PrometheusRule has every rule of deploy/prometheus, and alerts for its own installation only', async () => {
+  const { recording, alerts } = readRules()
+  const { groups } = findManifest(manifests, 'PrometheusRule').spec
+  expect(groups.flatMap(({ rules }) => rules)).toHaveLength(recording.length + alerts.length)
+  const { annotations } = alerts.find(({ alert }) => alert === 'CeleriacNoSchedulerReady')!
+  const runbook = 'https://docs.example/runbooks/CeleriacNoSchedulerReady.md'
+  const neverScraped = {
+    exp_labels: { installation: 'prod/ml', severity: 'critical' },
+    exp_annotations: { ...annotations, runbook_url: runbook },
+  }
+  await runPromtool(
+    { 'up{installation="other", job="celeriac-scheduler"}': '0x20' },
+    {
+      alert_rule_test: [
+        { alertname: 'CeleriacNoSchedulerReady', eval_time: '10m', exp_alerts: [neverScraped] },
+        { alertname: 'CeleriacTargetDown', eval_time: '10m' },
+      ],
+    },
+  )
+})
+
+const demand = (instance: string, partition: number, group = 'gpu', installation = 'prod/ml'): string =>
+  `celeriac_worker_demand{installation="${installation}", instance="${instance}", partition="${partition}", group="${group}"}`
+
+test.each([
+  [
+    'sums the partitions of its group',
+    { [demand('b', 1)]: '0.5x9', [demand('b', 1, 'default')]: '7x9' },
+    2.5,
+  ],
+  ['ignores other installations', { [demand('b', 1)]: '0x9', [demand('c', 1, 'gpu', 'other')]: '7x9' }, 2],
+  ['follows a drop at once', { [demand('b', 1)]: '5x4 0x4' }, 2],
+  [
+    'counts a partition once that two schedulers report',
+    { [demand('a', 1)]: '3x9', [demand('b', 1)]: '3x9' },
+    5,
+  ],
+  ['prefers the new owner of a partition', { [demand('b', 1)]: '9x4 stale', [demand('a', 1)]: '_x5 1' }, 3],
+  ['keeps the last value during a takeover', { [demand('b', 1)]: '3x4 stale' }, 5],
+  ['has no answer while a partition stays unreported', { [demand('b', 1)]: '3 stale' }, null],
+])('the KEDA query %s', async (_, series, expected) => {
+  const leader = (partition: number): string =>
+    `celeriac_scheduler_is_leader{installation="prod/ml", instance="a", partition="${partition}"}`
+  const samples = expected === null ? [] : [{ labels: '{}', value: expected }]
+  const check = { expr: demandQueryOf(manifests, 'gpu'), eval_time: '5m', exp_samples: samples }
+  const always = { [leader(0)]: '1x9', [leader(1)]: '0x9', [demand('a', 0)]: '2x9' }
+  await runPromtool({ ...always, ...series }, { promql_expr_test: [check] })
+})
