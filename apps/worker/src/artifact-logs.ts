@@ -1,4 +1,4 @@
-import { artifactLayout, createLogWriter, type LogWriter } from '@celeriac/artifacts'
+import { artifactLayout, createLogWriter, isObjectStore, type LogWriter } from '@celeriac/artifacts'
 import type { OperatorAttempt } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
 import { logFields, type LogSink } from '@celeriac/tasks'
@@ -24,18 +24,22 @@ export function createArtifactLogs(logger: Logger): LogSink {
     writers.set(attempt.attemptId, writer)
     return writer
   }
+  const findOrOpen = (attempt: OperatorAttempt): LogWriter | undefined => {
+    try {
+      return writers.get(attempt.attemptId) ?? open(attempt)
+    } catch (err) {
+      // No driver knows this artifact root. The output is lost, the attempt is not.
+      logger.error({ ...logFields(attempt), err }, 'the log of an attempt has no place')
+      return undefined
+    }
+  }
   return {
-    append: (attempt, lines) => {
-      try {
-        const writer = writers.get(attempt.attemptId) ?? open(attempt)
-        writer.append(lines)
-      } catch (err) {
-        // An artifact root on a remote store has no log files; the output is lost, the attempt is not.
-        logger.error({ ...logFields(attempt), err }, 'the log of an attempt has no place')
-      }
-    },
+    append: (attempt, lines) => findOrOpen(attempt)?.append(lines),
     close: async (attempt) => {
-      const writer = writers.get(attempt.attemptId)
+      // On an object store, even an attempt without output has a log, so that a missing one is noticed.
+      const writer = isObjectStore(attempt.artifactRoot)
+        ? findOrOpen(attempt)
+        : writers.get(attempt.attemptId)
       writers.delete(attempt.attemptId)
       await writer?.close()
     },

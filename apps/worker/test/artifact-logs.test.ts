@@ -40,9 +40,9 @@ test('lines can be read where the API looks for them, once the log is closed', a
   expect((await readLogPage(file, { offset: 0, attemptId: 'a-2' })).lines).toEqual([])
 })
 
-test('an artifact root that is no directory of this machine costs the log, not the attempt', async () => {
+test('an artifact root that no driver knows costs the log, not the attempt', async () => {
   const { attempt, logs } = await setup()
-  logs.append({ ...attempt, artifactRoot: 's3://bucket' }, [{ at: 1, stream: 'stdout', text: 'x' }])
+  logs.append({ ...attempt, artifactRoot: 'hdfs://cluster' }, [{ at: 1, stream: 'stdout', text: 'x' }])
   await logs.close(attempt)
 })
 

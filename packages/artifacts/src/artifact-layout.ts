@@ -37,11 +37,11 @@ export interface AttemptEntry {
   readonly kind: 'outputs' | 'staging' | 'job' | 'log'
 }
 
-const attemptName = /^([1-9]\d{0,8})(?:\.again-[\w-]+)?(?:\.(staging)-[\w-]+|\.(job)|\.(log)\.jsonl)?$/
+const attemptName = /^([1-9]\d{0,8})(?:\.again-[\w-]+)?(?:\.(staging)-[\w-]+|\.(job)|\.(log)(?:\.jsonl)?)?$/
 
 /**
- * Parses `<attempt>`, `<attempt>.staging-…`, `<attempt>.job` and `<attempt>.log.jsonl` in the folder of an operator. After a
- * restore, `<attempt>` may end in `.again-<id>`.
+ * Parses `<attempt>`, `<attempt>.staging-…`, `<attempt>.job`, `<attempt>.log.jsonl` and `<attempt>.log` (its further
+ * segments) in the folder of an operator. After a restore, `<attempt>` may end in `.again-<id>`.
  */
 export function parseAttemptEntry(name: string): AttemptEntry | null {
   const [, attempt, ...kinds] = attemptName.exec(name) ?? []

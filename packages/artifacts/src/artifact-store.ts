@@ -58,8 +58,6 @@ export interface ArtifactStore {
   upload(key: string, content: AsyncIterable<Uint8Array>, bytes?: number): Promise<void>
   /** Like `put`, unless the object exists. Returns true to exactly one of several racing writers. */
   create(key: string, content: string | Uint8Array): Promise<boolean>
-  /** For logs. The text need not be durable, and an object store may keep it as segments. */
-  append(key: string, text: string): Promise<void>
   /** Copies an object within the store, unless the target exists. Returns false if the source is missing. */
   copy(from: string, to: string): Promise<boolean>
   /** Moves a folder to an unused key. Returns false if the folder is missing. */

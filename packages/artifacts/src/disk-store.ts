@@ -92,6 +92,7 @@ export class DiskStore implements ArtifactStore {
     return this.#place(key, content, linkOrCopy)
   }
 
+  /** For logs, which need not be durable. Object stores cannot append, so this is not part of the port. */
   async append(key: string, text: string): Promise<void> {
     const path = this.#pathOf(key)
     if (this.#appendFolder !== dirname(path)) await this.#makeFolder(dirname(path))

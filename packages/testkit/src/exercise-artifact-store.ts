@@ -94,12 +94,6 @@ function exerciseObjects(use: () => ArtifactStore): void {
     expect(await listKeys(store, 'a')).toEqual(['a/b'])
   })
 
-  test('appended texts are read as one object', async () => {
-    const store = use()
-    for (const text of ['one\n', 'two\n']) await store.append('a/log', text)
-    expect((await store.get('a/log', { start: 2, length: 4 }))?.toString()).toBe('e\ntw')
-  })
-
   test('a copy is independent of its source, and replaces nothing', async () => {
     const store = use()
     await store.put('a/x', 'first')
@@ -120,7 +114,6 @@ function exerciseObjects(use: () => ArtifactStore): void {
         () => store.get(key),
         () => store.put(key, ''),
         () => store.create(key, ''),
-        () => store.append(key, ''),
         () => store.copy('a/x', key),
         () => store.move('a', key),
         () => store.delete(key),

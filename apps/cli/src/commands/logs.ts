@@ -55,6 +55,10 @@ export async function printLog(client: Client, key: OperatorKey, flags: LogFlags
     attempt = page.attempt === 0 ? flags.attempt : page.attempt
     offset = page.next_offset
     printLines(page, flags, cli)
+    if (page.missing === true)
+      cli.io.err(
+        `The log of attempt ${page.attempt} is missing: it has expired, or its worker ended before it could store one.`,
+      )
     await cli.io.drained()
     if (page.lines.length > 0) continue
     if (flags.follow !== true) return

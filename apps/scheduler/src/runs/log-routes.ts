@@ -68,5 +68,6 @@ export async function readLogs(
     ...(tail === null ? {} : { first_offset: tail.firstOffset }),
     next_offset: page.nextOffset,
     complete: hasEnded && page.eof,
+    ...(hasEnded && page.isMissing === true ? { missing: true } : {}),
   }
 }

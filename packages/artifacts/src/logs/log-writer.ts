@@ -1,19 +1,17 @@
 import type { LogLine } from '@celeriac/core'
-import { fileUrlOf } from '../artifact-layout.ts'
-import { objectAt, type StoredObject } from '../references.ts'
+import { DiskStore } from '../disk-store.ts'
+import { LineBuffer } from './line-buffer.ts'
+import { logAt, segmentFolder } from './log-segments.ts'
+import { SegmentAppender } from './segment-appender.ts'
+import { SegmentWriter } from './segment-writer.ts'
 
 /**
- * Appends log lines of one attempt to its file, one JSON object per line.
- *
- * `append` only fills a buffer; one write at a time takes all of it, so that thousands of lines cost a few writes and
- * an attempt without output costs none (not even a file). Only whole lines are written: a reader may see a partial
- * last line during a write, never after. A file system that fails must not fail the attempt: the fault goes to
- * `onError`, the lines of that write are lost. When the file system cannot keep up, lines beyond the buffer are
- * dropped, and a line says how many; lines of the stream `system` never are: they say what else was left out.
+ * Appends log lines of one attempt to its log, one JSON object per line. `append` only fills a buffer. A store that fails
+ * must not fail the attempt, so faults go to `onError`.
  */
 export interface LogWriter {
   append(lines: readonly LogLine[]): void
-  /** Resolves when everything appended so far is written. */
+  /** Resolves when everything appended so far is written, or after half a minute if an object store is unreachable. */
   flush(): Promise<void>
   /** Flushes; later lines are dropped. Idempotent. */
   close(): Promise<void>
@@ -29,35 +27,38 @@ export interface LogWriterOptions {
   readonly onError?: (error: unknown) => void
 }
 
-export const logAt = (urlOrPath: string): StoredObject =>
-  objectAt(/^\w+:\/\//.test(urlOrPath) ? urlOrPath : fileUrlOf(urlOrPath))
-
 export function createLogWriter(options: LogWriterOptions): LogWriter {
-  const { path, maxBufferedCharacters = 4 * 1024 * 1024, onError } = options
+  const { path, attemptId, maxBufferedCharacters = 4 * 1024 * 1024, onError } = options
   const { store, key } = logAt(path)
-  const tag = options.attemptId === undefined ? undefined : attemptTag(options.attemptId)
-  let buffer: string[] = []
-  let buffered = 0
-  let dropped = 0
+  return store instanceof DiskStore
+    ? createFileWriter(store, key, new LineBuffer(maxBufferedCharacters, attemptId, 'disk'), onError)
+    : new SegmentWriter({ store, key }, new LineBuffer(maxBufferedCharacters, attemptId, 'artifact store'), {
+        onError,
+      })
+}
+
+/**
+ * One write at a time takes the whole buffer, so thousands of lines cost a few writes, and an attempt without output
+ * has no file. A reader may see a partial last line during a write, never after. The lines of a failed write are lost.
+ */
+function createFileWriter(
+  store: DiskStore,
+  key: string,
+  buffer: LineBuffer,
+  onError: LogWriterOptions['onError'],
+): LogWriter {
   let isClosed = false
   let writing: Promise<void> | null = null
-
-  const takeBuffer = (): string => {
-    if (dropped > 0) buffer.push(encodeLine(droppedNotice(dropped), tag))
-    const text = buffer.join('')
-    buffer = []
-    buffered = 0
-    dropped = 0
-    return text
-  }
+  let append: ((text: string) => Promise<void>) | undefined
 
   const writeAll = async (): Promise<void> => {
     // One turn later, so that lines appended in the same turn share the write.
     await Promise.resolve()
-    while (buffer.length > 0) {
-      const text = takeBuffer()
+    while (!buffer.isEmpty) {
+      const text = buffer.take()
       try {
-        await store.append(key, text)
+        append ??= await chooseAppend(store, key)
+        await append(text)
       } catch (error) {
         onError?.(error)
       }
@@ -72,16 +73,8 @@ export function createLogWriter(options: LogWriterOptions): LogWriter {
   return {
     append: (lines) => {
       if (isClosed) return
-      for (const line of lines) {
-        const encoded = encodeLine(line, tag)
-        if (line.stream !== 'system' && buffered + encoded.length > maxBufferedCharacters) {
-          dropped += 1
-          continue
-        }
-        buffer.push(encoded)
-        buffered += encoded.length
-      }
-      if (buffer.length > 0) writing ??= writeAll()
+      buffer.add(lines)
+      if (!buffer.isEmpty) writing ??= writeAll()
     },
     flush,
     close: () => {
@@ -91,14 +84,9 @@ export function createLogWriter(options: LogWriterOptions): LogWriter {
   }
 }
 
-/** The random end of an attempt id is enough to tell attempts apart, and keeps the lines short. */
-export const attemptTag = (attemptId: string): string => attemptId.slice(-8)
-
-const encodeLine = (line: LogLine, tag: string | undefined): string =>
-  `${JSON.stringify({ at: line.at, stream: line.stream, text: line.text, tag })}\n`
-
-const droppedNotice = (count: number): LogLine => ({
-  at: Date.now(),
-  stream: 'system',
-  text: `${count} lines were dropped: the disk could not keep up`,
-})
+/** An unfinished log that was copied from an object store goes on in segments: a longer first file would hide them. */
+async function chooseAppend(store: DiskStore, key: string): Promise<(text: string) => Promise<void>> {
+  if ((await store.head(segmentFolder(key)))?.isFolder !== true) return (text) => store.append(key, text)
+  const appender = new SegmentAppender({ store, key })
+  return (text) => appender.append(Buffer.from(text))
+}

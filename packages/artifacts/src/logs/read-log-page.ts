@@ -1,6 +1,8 @@
 import type { LogLine } from '@celeriac/core'
-import type { StoredObject } from '../references.ts'
-import { attemptTag, logAt } from './log-writer.ts'
+import { isObjectStore } from '../artifact-layout.ts'
+import { attemptTag } from './line-buffer.ts'
+import { LogContent } from './log-content.ts'
+import { logAt } from './log-segments.ts'
 
 export interface LogPage {
   readonly lines: readonly LogLine[]
@@ -8,6 +10,8 @@ export interface LogPage {
   readonly nextOffset: number
   /** True when the file holds no further whole line at the moment. */
   readonly eof: boolean
+  /** An object store has no such log, not even an empty one. A disk cannot tell, because an empty log has no file there. */
+  readonly isMissing?: true
 }
 
 export interface LogTail extends LogPage {
@@ -24,11 +28,11 @@ export async function readLogTail(
   query: Omit<LogPageQuery, 'offset'> & { readonly before: number | null; readonly maxLines: number },
 ): Promise<LogTail> {
   const { before, maxLines, maxBytes = 256 * 1024 } = query
-  const file = logAt(path)
-  const size = (await file.store.head(file.key))?.bytes ?? 0
+  const file = await LogContent.open(logAt(path))
+  const { size } = file
   const wanted = Math.min(before ?? size, size)
   const start = Math.max(0, wanted - maxBytes)
-  const chunk = await readChunk(file, start, wanted - start)
+  const chunk = await file.read(start, wanted - start)
   const end = chunk.lastIndexOf(newline) + 1
   let first = end
   let count = 0
@@ -44,6 +48,7 @@ export async function readLogTail(
     firstOffset: count === 0 && start > 0 ? start : start + first,
     nextOffset: start + end,
     eof: wanted === size,
+    ...absenceOf(file, path),
   }
 }
 
@@ -62,22 +67,25 @@ const newline = 0x0a
 
 /**
  * Reads whole lines of a log file from a byte offset, at most one buffer of it. A partial last line (a write under
- * way) is left for the next call. A missing file is an empty one: an attempt without output has none.
+ * way) is left for the next call.
  */
 export async function readLogPage(path: string, query: LogPageQuery): Promise<LogPage> {
   // Clients take an empty page for the end, so skip pages that hold only another attempt's lines.
-  const file = logAt(path)
+  const file = await LogContent.open(logAt(path))
   let page = await readOnePage(file, query)
   while (page.lines.length === 0 && !page.eof)
     page = await readOnePage(file, { ...query, offset: page.nextOffset })
-  return page
+  return { ...page, ...absenceOf(file, path) }
 }
 
-async function readOnePage(file: StoredObject, query: LogPageQuery): Promise<LogPage> {
+const absenceOf = (file: LogContent, path: string): Pick<LogPage, 'isMissing'> =>
+  isObjectStore(path) && !file.exists ? { isMissing: true } : {}
+
+async function readOnePage(file: LogContent, query: LogPageQuery): Promise<LogPage> {
   const { offset, maxLines = 1_000, maxBytes = 256 * 1024 } = query
   const start = await startOfLine(file, offset, maxBytes)
   if (start === null) return { lines: [], nextOffset: offset, eof: true }
-  const chunk = await readChunk(file, start, maxBytes)
+  const chunk = await file.read(start, maxBytes)
   const page = splitLines(chunk, maxLines, query.attemptId)
   if (page.bytes > 0) {
     const nextOffset = start + page.bytes
@@ -90,13 +98,10 @@ async function readOnePage(file: StoredObject, query: LogPageQuery): Promise<Log
   return await skipLongLine(file, start, maxBytes)
 }
 
-const readChunk = async ({ store, key }: StoredObject, start: number, length: number): Promise<Buffer> =>
-  (await store.get(key, { start, length })) ?? Buffer.alloc(0)
-
 /** Offset behind the first newline at or after `from`; null when there is none yet. */
-async function afterNewline(file: StoredObject, from: number, chunkBytes: number): Promise<number | null> {
+async function afterNewline(file: LogContent, from: number, chunkBytes: number): Promise<number | null> {
   for (let position = from; ;) {
-    const chunk = await readChunk(file, position, chunkBytes)
+    const chunk = await file.read(position, chunkBytes)
     if (chunk.length === 0) return null
     const index = chunk.indexOf(newline)
     if (index >= 0) return position + index + 1
@@ -104,8 +109,12 @@ async function afterNewline(file: StoredObject, from: number, chunkBytes: number
   }
 }
 
-const startOfLine = async (file: StoredObject, offset: number, chunkBytes: number): Promise<number | null> =>
-  offset <= 0 ? 0 : await afterNewline(file, offset - 1, chunkBytes)
+async function startOfLine(file: LogContent, offset: number, chunkBytes: number): Promise<number | null> {
+  // An offset is nearly always the start of a line, which one byte shows. A follower at the end needs no read at all.
+  if (offset <= 0) return 0
+  if (offset >= file.size) return null
+  return (await file.read(offset - 1, 1))[0] === newline ? offset : afterNewline(file, offset, chunkBytes)
+}
 
 function splitLines(
   chunk: Buffer,
@@ -126,7 +135,7 @@ function splitLines(
 }
 
 /** A line that no buffer holds would stop every reader: it is passed over, and said so. */
-async function skipLongLine(file: StoredObject, start: number, maxBytes: number): Promise<LogPage> {
+async function skipLongLine(file: LogContent, start: number, maxBytes: number): Promise<LogPage> {
   const end = await afterNewline(file, start, maxBytes)
   if (end === null) return { lines: [], nextOffset: start, eof: true }
   const text = `a line of ${end - start} bytes is too long to be shown`

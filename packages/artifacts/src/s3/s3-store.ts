@@ -113,10 +113,6 @@ export class S3Store implements ArtifactStore {
     })
   }
 
-  async append(key: string, text: string): Promise<void> {
-    await this.put(key, Buffer.concat([(await this.get(key)) ?? Buffer.alloc(0), Buffer.from(text)]))
-  }
-
   async copy(from: string, to: string): Promise<boolean> {
     const [source, target] = [this.#locate(from), this.#locate(to)]
     const [found, existing] = await Promise.all([this.#headObject(from), this.#headObject(to)])

@@ -264,6 +264,10 @@ export const logPageSchema = named(
     complete: z
       .boolean()
       .describe('True when the attempt has ended and no line follows: a follower can stop polling.'),
+    missing: z
+      .literal(true)
+      .optional()
+      .describe('The attempt has ended, but the object store has no log of it, not even an empty one.'),
   }),
 )
 export type LogPageView = z.output<typeof logPageSchema>

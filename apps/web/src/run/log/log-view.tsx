@@ -40,7 +40,7 @@ export function LogView({ run, operator }: LogViewProps) {
   const [isAskedFor, setAskedFor] = useState(false)
   // A search and a line's number are about the whole log.
   const wantsWhole = isAskedFor || wanted !== '' || line !== ''
-  const { lines, isComplete, isTail, error } = useLog(run, operator.id, attempts, wantsWhole)
+  const { lines, isComplete, isTail, isMissing, error } = useLog(run, operator.id, attempts, wantsWhole)
   const download = useChange<void, void>(async () => {
     const whole = await Promise.all(attempts.map((each) => readWholeLog(run, operator.id, each)))
     saveText(`${operator.id}-${attempts.join('-')}.log`, logAsText(whole.flat()))
@@ -153,7 +153,9 @@ export function LogView({ run, operator }: LogViewProps) {
         aria-label={t('log.label', { operator: operator.id })}
         tabIndex={0}
       >
-        {isComplete && lines.length === 0 && <p className={styles['empty']}>{t('log.empty')}</p>}
+        {isComplete && lines.length === 0 && (
+          <p className={styles['empty']}>{t(isMissing ? 'log.missing' : 'log.empty')}</p>
+        )}
         <div className={styles['lines']} style={{ height: rows.getTotalSize() }}>
           {rows.getVirtualItems().map(({ index, start, key }) => {
             const shown = lines[index]

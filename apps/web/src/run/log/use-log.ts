@@ -9,6 +9,8 @@ export interface Log {
   readonly isComplete: boolean
   /** Earlier lines were left out, so the numbers of these are not known. */
   readonly isTail: boolean
+  /** The store has no log of the attempt that was read last, not even an empty one. */
+  readonly isMissing: boolean
   readonly error: ApiError | null
 }
 
@@ -16,7 +18,7 @@ const linesAtOnce = 10_000
 const tailLines = 1_000
 const busyBytes = 256 * 1_024
 const askEveryMs = 1_000
-const empty: Log = { lines: [], isComplete: false, isTail: false, error: null }
+const empty: Log = { lines: [], isComplete: false, isTail: false, isMissing: false, error: null }
 
 /** All that an attempt has written so far. */
 export async function readWholeLog(
@@ -73,6 +75,7 @@ export function useLog(run: string, operator: string, attempts: readonly number[
           lines: from.lines,
           isComplete: from.index >= attempts.length,
           isTail: from.isTail,
+          isMissing: page.missing === true,
           error: null,
         })
         // Pages of long lines are cut by their size, so it is the bytes that tell whether more is waiting.
