@@ -12,6 +12,7 @@ from typing import Any
 from celery import Celery
 from kombu import Exchange, Queue
 
+from .logs.capture import capture_output
 from .operator_task import execute
 
 TASK_NAME = "celeriac.run_operator"
@@ -57,4 +58,6 @@ def run_operator(self: Any, **task: Any) -> dict[str, Any]:
     def report(current: float, total: float, message: str) -> None:
         self.update_state(state="PROGRESS", meta={"current": current, "total": total, "message": message})
 
-    return execute({"attempt_id": self.request.id, **task}, report if self.request.id else None)
+    task = {"attempt_id": self.request.id, **task}
+    with capture_output(task):
+        return execute(task, report if self.request.id else None)
