@@ -322,7 +322,11 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
       metrics: createBeatMetrics(metrics),
       admission,
     }),
-    new Housekeeper({ ...parts, logger: logger.child({ component: 'housekeeper' }) }),
+    new Housekeeper({
+      ...parts,
+      policy: retention.policy,
+      logger: logger.child({ component: 'housekeeper' }),
+    }),
     retention,
     new OldTokens({ ...parts, logger: logger.child({ component: 'accounts' }) }),
     {

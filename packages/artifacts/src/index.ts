@@ -26,7 +26,7 @@ export { type ArtifactStore, guard, isStoreFailure, unlessUnreadable, walk } fro
 export { bundleBytes, bundleContent, bundleKey, encodeBundle, readBundle } from './bundles.ts'
 export { type IncomingFile, receiveFile, type WrittenFile } from './dataset-files.ts'
 export { deploymentArchive, findDeploymentFiles } from './deployment-archive.ts'
-export { type JobFile, JobFolder } from './job-folder.ts'
+export { type JobFile, JobFolder, type RetryRequest } from './job-folder.ts'
 export { createLogWriter, type LogWriter, type LogWriterOptions } from './logs/log-writer.ts'
 export {
   type LogPage,
@@ -37,7 +37,6 @@ export {
 } from './logs/read-log-page.ts'
 export {
   exists,
-  hasFolder,
   keyOf,
   locate,
   mapReferences,

@@ -1,10 +1,10 @@
-import { commitMarker, parseAttemptEntry, pathOf } from './artifact-layout.ts'
+import { commitMarker, isObjectStore, parseAttemptEntry, pathOf } from './artifact-layout.ts'
 import { objectAt, type StoredObject } from './references.ts'
 
 /**
  * The files of a job on a compute platform; `celeriac/job/folder.py` is the other side. Workers write `record`,
  * `job_id`, `holder` and `log_offset`. The job writes `claim`, `double`, `pulse` and `outcome`. Workers and schedulers
- * write `stop`. An attempt on Spark Connect has only its `sessions`.
+ * write `stop`. On an object store, a job also ends when its `record` is deleted. An attempt on Spark Connect has only its `sessions`.
  */
 export type JobFile =
   | 'record'
@@ -18,24 +18,36 @@ export type JobFile =
   | 'stop'
   | 'sessions'
 
+/** Runs a request to the store, and may repeat it while the store is unreachable. */
+export type RetryRequest = <T>(request: () => Promise<T>) => Promise<T>
+
 /** `<attempt>.job` beside the outputs of an attempt: what outlives the worker that submitted its job. */
 export class JobFolder {
   readonly attempt: number
   /** Where the job commits its outputs. */
   readonly outputPrefix: string
-  /** Where the cluster finds this folder on the shared file system. */
+  /** Where the cluster finds this folder: a path on the shared file system, or a URL in an object store. */
   readonly path: string
   readonly #outputs: StoredObject
+  readonly #retry: RetryRequest
 
-  constructor({ attempt, outputPrefix }: Pick<JobFolder, 'attempt' | 'outputPrefix'>) {
+  constructor(
+    { attempt, outputPrefix }: Pick<JobFolder, 'attempt' | 'outputPrefix'>,
+    retry: RetryRequest = (request) => request(),
+  ) {
     this.attempt = attempt
     this.outputPrefix = outputPrefix
-    this.path = `${pathOf(outputPrefix)}.job`
+    this.path = `${isObjectStore(outputPrefix) ? outputPrefix : pathOf(outputPrefix)}.job`
     this.#outputs = objectAt(outputPrefix)
+    this.#retry = retry
   }
 
   /** The folders that exist of this attempt and of earlier ones of its operator task, the latest first. */
-  async history(): Promise<readonly JobFolder[]> {
+  history(): Promise<readonly JobFolder[]> {
+    return this.#retry(() => this.#listHistory())
+  }
+
+  async #listHistory(): Promise<readonly JobFolder[]> {
     const found: { readonly attempt: number; readonly name: string }[] = []
     for await (const { name } of this.#outputs.store.list('')) {
       const entry = parseAttemptEntry(name)
@@ -48,7 +60,7 @@ export class JobFolder {
         .toSorted((a, b) => b.attempt - a.attempt || (a.name < b.name ? 1 : -1))
         .map(
           ({ attempt, name }) =>
-            new JobFolder({ attempt, outputPrefix: this.outputPrefix.replace(/[^/]+$/, name) }),
+            new JobFolder({ attempt, outputPrefix: this.outputPrefix.replace(/[^/]+$/, name) }, this.#retry),
         )
     )
   }
@@ -56,7 +68,7 @@ export class JobFolder {
   /** The folder of an attempt whose usual place was used before a restore. `artifacts/commit.py` uses the same name. */
   sibling(attemptId: string): JobFolder {
     const outputPrefix = `${this.outputPrefix}.again-${attemptId.replaceAll(/[^\w-]/g, '_')}`
-    return new JobFolder({ attempt: this.attempt, outputPrefix })
+    return new JobFolder({ attempt: this.attempt, outputPrefix }, this.#retry)
   }
 
   read(file: JobFile): Promise<string | null> {
@@ -74,12 +86,12 @@ export class JobFolder {
 
   /** Readers see the old text or the new one, never a part. */
   write(file: JobFile, text: string): Promise<void> {
-    return this.#outputs.store.put(this.#keyOf(file), text)
+    return this.#retry(() => this.#outputs.store.put(this.#keyOf(file), text))
   }
 
   /** Writes a file unless it exists: of several writers the first one stands. */
   async create(file: JobFile, text: string): Promise<void> {
-    await this.#outputs.store.create(this.#keyOf(file), text)
+    await this.#retry(() => this.#outputs.store.create(this.#keyOf(file), text))
   }
 
   /** The job looks for this file and ends itself, so it needs neither a worker nor its platform to be stopped. */
@@ -92,6 +104,6 @@ export class JobFolder {
   }
 
   async #readText(key: string): Promise<string | null> {
-    return (await this.#outputs.store.get(key))?.toString() ?? null
+    return (await this.#retry(() => this.#outputs.store.get(key)))?.toString() ?? null
   }
 }

@@ -4,19 +4,30 @@
  */
 import { type ArtifactLayout, exists, keyOf, openStore, ReferenceResolver } from '@celeriac/artifacts'
 
+const pointersAtOnce = 1_000
 const pointerName = /^[0-9a-f]{64}(\.[0-9a-f]{16})?$/
 
 /** Workers of version 0.2 write absolute references into `cache`. */
 const folders = ['cache/v2', 'cache']
 
-/** A pointer that a worker renews in the same moment may go too, which costs one miss. */
-export async function removeDeadCachePointers(artifacts: ArtifactLayout, signal: AbortSignal): Promise<void> {
+/**
+ * Where the listing has times, as in an object store, only pointers that were written before `writtenBefore` are read. A
+ * pointer that a worker renews in the same moment may be deleted too, which costs one miss.
+ */
+export async function removeDeadCachePointers(
+  artifacts: ArtifactLayout,
+  writtenBefore: number,
+  signal: AbortSignal,
+): Promise<void> {
   const [store, resolver] = [openStore(artifacts.root), new ReferenceResolver(artifacts)]
+  const dead: string[] = []
   for (const folder of folders)
-    for await (const { key, name, isFolder } of store.list(folder)) {
+    for await (const { key, name, isFolder, modifiedAt = Number.NEGATIVE_INFINITY } of store.list(folder)) {
       signal.throwIfAborted()
-      if (isFolder || !pointerName.test(name)) continue
+      if (isFolder || !pointerName.test(name) || modifiedAt >= writtenBefore) continue
       const uri = await resolver.resolve((await store.get(key))?.toString() ?? '')
-      if (keyOf(uri, artifacts) === null || !(await exists(uri))) await store.delete(key)
+      if (keyOf(uri, artifacts) === null || !(await exists(uri))) dead.push(key)
+      if (dead.length === pointersAtOnce) await store.deleteObjects(dead.splice(0))
     }
+  await store.deleteObjects(dead)
 }

@@ -1,14 +1,23 @@
-import { JobFolder, openStore, type ArtifactLayout, type AttemptKey } from '@celeriac/artifacts'
+import {
+  isObjectStore,
+  JobFolder,
+  openStore,
+  type ArtifactLayout,
+  type AttemptKey,
+} from '@celeriac/artifacts'
 import { isInFlightTaskState, type Clock, type Store } from '@celeriac/core'
 import { Loop, type Logger, type Service } from '@celeriac/runtime'
 import { removeDeadCachePointers } from './cache-pointers.ts'
 import { findLeftovers, type Leftover } from './leftovers.ts'
+import type { RetentionPolicy } from './retention-policy.ts'
 
 export interface HousekeeperDeps {
   readonly store: Pick<Store, 'findOperatorTask'>
   readonly artifacts: ArtifactLayout
   readonly clock: Clock
   readonly logger: Logger
+  /** Without it, a cache pointer of any age may be dead. */
+  readonly policy?: Pick<RetentionPolicy, 'runsMs' | 'artifactsMs'>
 }
 
 export interface Sweep {
@@ -30,6 +39,8 @@ const leastAgeMs = 24 * hourMs
  * Removes what killed processes left in the artifact store: at the start, then every hour, in one scheduler at a time.
  * A staging directory goes when it is a day old and the database says that its attempt is over. What belongs to a run
  * that this database does not know stays: the store may be shared.
+ *
+ * In an object store every request costs money. There only the cache is swept, once a day, and retention finds leftovers.
  */
 export class Housekeeper implements Service {
   readonly name = 'housekeeper'
@@ -49,17 +60,28 @@ export class Housekeeper implements Service {
     await this.#loop.stop()
   }
 
-  /** Sweeps, or returns null if a scheduler has done so within the hour. Rejects if the store does not answer. */
+  /** Sweeps, or returns null if a scheduler has done so recently. Rejects if the store does not answer. */
   async sweepOnce(): Promise<Sweep | null> {
     if (!(await this.#isDue())) return null
     let removed = 0
     let failed = 0
-    for await (const leftover of findLeftovers(this.#deps.artifacts, this.#loop.signal)) {
+    const { artifacts, clock, policy = { runsMs: 0, artifactsMs: 0 } } = this.#deps
+    const { signal } = this.#loop
+    for await (const leftover of isObjectStore(artifacts.root) ? [] : findLeftovers(artifacts, signal)) {
       if (!(await this.#isStale(leftover))) continue
       if (await this.#remove(leftover)) removed += 1
       else failed += 1
     }
-    await removeDeadCachePointers(this.#deps.artifacts, this.#loop.signal)
+    // Retention has not touched the attempt of a younger pointer.
+    const keptMs = Math.min(
+      policy.runsMs ?? Number.POSITIVE_INFINITY,
+      policy.artifactsMs ?? Number.POSITIVE_INFINITY,
+    )
+    await removeDeadCachePointers(
+      artifacts,
+      isObjectStore(artifacts.root) ? clock.now() - keptMs : Number.POSITIVE_INFINITY,
+      signal,
+    )
     return { removed, failed }
   }
 
@@ -80,9 +102,9 @@ export class Housekeeper implements Service {
     const files = openStore(artifacts.root)
     const written = Number((await files.get(markerName))?.toString())
     const sweptAt = written || ((await files.head(markerName))?.modifiedAt ?? Number.NEGATIVE_INFINITY)
-    // The limit is a little under an hour, or the scheduler that made the marker would find it a moment too young.
+    // The limit is a little short, or the scheduler that made the marker would find it a moment too young.
     const now = clock.now()
-    if (now - sweptAt < hourMs * 0.9) return false
+    if (now - sweptAt < (isObjectStore(artifacts.root) ? 24 : 1) * hourMs - hourMs / 10) return false
     await files.put(markerName, String(now))
     return true
   }

@@ -3,11 +3,12 @@
  * replaced or deleted. They are found by notes in the database and never by looking, because the store may be shared.
  * Files of data sets are named after their content, so another installation may use the same one: they go only on request.
  */
-import { type ArtifactLayout, bundleKey, hasFolder, openStore } from '@celeriac/artifacts'
+import { type ArtifactLayout, bundleKey, openStore, unlessUnreadable } from '@celeriac/artifacts'
 import type { Instant, LooseFile, Store } from '@celeriac/core'
 import { newId } from '@celeriac/runtime'
 import { discardUpload } from '@celeriac/workflows'
 import { removeUnusedFile } from '../datasets/remove-dataset.ts'
+import { isMounted } from './run-files.ts'
 
 /** No request takes this long from a file to the row that names it. */
 export const looseForMs = 86_400_000
@@ -17,7 +18,7 @@ export const bundleLooseForMs = 30 * looseForMs
 
 /** Every upload passes through this folder. Without it the store is not mounted, and would only seem to be empty. */
 export const hasUploads = (artifacts: ArtifactLayout): Promise<boolean> =>
-  hasFolder(artifacts, 'datasets').catch(() => false)
+  unlessUnreadable(isMounted(artifacts, 'datasets'), false)
 
 /** Returns false if the file stays for a run that was pinned to it. */
 export async function removeLooseFile(

@@ -7,7 +7,7 @@
  * again. Between the deletion of a run and that of its files stands a record in the database: whoever dies there leaves
  * the record, and whoever dies between the files and the record finds nothing to remove the next time.
  */
-import { type ArtifactLayout, openStore } from '@celeriac/artifacts'
+import { type ArtifactLayout, isObjectStore } from '@celeriac/artifacts'
 import {
   isAppError,
   type ArchivedVersion,
@@ -29,7 +29,7 @@ import {
   removeUnusedBundle,
 } from './loose-files.ts'
 import type { RetentionPolicy } from './retention-policy.ts'
-import { hasRunFiles, removeRunFiles, type RunFilesDeps } from './run-files.ts'
+import { isMounted, removeRunFiles, type RunFilesDeps } from './run-files.ts'
 
 /** Sizes of the batches: each takes some ten milliseconds, so that nothing else waits for the database because of them. */
 export interface RetentionBatches {
@@ -65,6 +65,10 @@ export interface PassDeps {
 }
 
 const versionsAtOnce = 50
+/** Each removal takes a few requests to an object store, and the right to delete must outlast a batch. */
+const remoteRemovalsAtOnce = 25
+/** An execution that the engine has given up may go on writing for a while. */
+const leftoverAgeMs = 86_400_000
 
 /** Who deletes, in the history of a model. */
 const retentionActor = 'retention'
@@ -120,6 +124,9 @@ export class RetentionPass {
     }
     if (logs !== null) await this.#retireFiles('logs', logs)
     if (artifacts !== null) await this.#retireFiles('artifacts', artifacts)
+    // On a disk, the housekeeper finds leftovers by walking all runs. An object store is listed once for each run.
+    if (isObjectStore(this.#deps.artifacts.root))
+      await this.#retireFiles('leftovers', (await store.readClock()) - leftoverAgeMs)
     await this.#deleteAll('taskResults', () => store.deleteExpiredTaskResults({ limit: batches.taskResults }))
     if (audit !== null)
       await this.#deleteAll('auditEntries', () =>
@@ -220,7 +227,7 @@ export class RetentionPass {
   async #removeUnusedBundles(): Promise<void> {
     const { store, artifacts, batches, logger, breathe } = this.#deps
     // Without the folder the store is not mounted, or has never had a bundle.
-    for (; (await openStore(artifacts.root).head('bundles')) !== null; await breathe()) {
+    for (; await isMounted(artifacts, 'bundles'); await breathe()) {
       const notes = await store.claimLooseFiles({
         kind: 'bundle',
         ageMs: bundleLooseForMs,
@@ -238,11 +245,11 @@ export class RetentionPass {
     }
   }
 
-  async #retireFiles(kind: 'logs' | 'artifacts', finishedBefore: number): Promise<void> {
+  async #retireFiles(kind: Exclude<FileRemoval['kind'], 'run'>, finishedBefore: number): Promise<void> {
     const { store, batches, breathe } = this.#deps
     for (let isDone = false; !isDone; await breathe()) {
       const batch = await store.retireFiles({ kind, finishedBefore, limit: batches.runs })
-      this.#counts[kind] += batch.runs
+      if (kind !== 'leftovers') this.#counts[kind] += batch.runs
       isDone = batch.isDone
     }
   }
@@ -250,11 +257,14 @@ export class RetentionPass {
   async #removeFiles(): Promise<void> {
     const { store, artifacts, logger, batches, breathe, signal } = this.#deps
     let after: Parameters<Store['listFileRemovals']>[0]['after'] = null
+    const limit = isObjectStore(artifacts.root)
+      ? Math.min(batches.files, remoteRemovalsAtOnce)
+      : batches.files
     for (;;) {
-      const page = await store.listFileRemovals({ limit: batches.files, after })
+      const page = await store.listFileRemovals({ limit, after })
       const last = page.at(-1)
       if (last === undefined) return
-      if (!(await hasRunFiles(artifacts))) {
+      if (!(await isMounted(artifacts, 'runs'))) {
         logger.warn(
           { artifacts: artifacts.root },
           'the artifact store has no runs; their files go once it has',
@@ -268,7 +278,7 @@ export class RetentionPass {
         if (await this.#remove(removal)) done.push(removal)
       }
       await store.forgetFileRemovals(done)
-      this.#counts.files += done.length
+      this.#counts.files += done.filter(({ kind }) => kind !== 'leftovers').length
       after = last
       await breathe()
     }
@@ -281,7 +291,7 @@ export class RetentionPass {
       await removeRunFiles(removal, this.#limits, this.#deps)
       return true
     } catch (err) {
-      // Without the database there is nothing to go on with; a run that cannot be read is a matter of its own.
+      // Without the database or the object store there is nothing to go on with; a run that cannot be read is a matter of its own.
       if (isOutage(err)) throw err
       this.#counts.filesFailed += 1
       logger.warn({ err, run_id: removal.runId, kind: removal.kind }, 'files of a run could not be removed')

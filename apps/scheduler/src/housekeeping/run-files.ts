@@ -5,9 +5,10 @@
 import {
   type ArtifactLayout,
   type ArtifactStore,
-  hasFolder,
+  isObjectStore,
   openFolder,
-  parseAttemptEntry,
+  openStore,
+  readStoreId,
   walk,
 } from '@celeriac/artifacts'
 import {
@@ -17,6 +18,10 @@ import {
   type RunRecord,
   type Store,
 } from '@celeriac/core'
+import { classifyEntry, findRunObjects } from './run-objects.ts'
+
+/** As many as one request to an object store deletes. */
+const objectsAtOnce = 1_000
 
 export interface RunFilesDeps {
   readonly store: Pick<Store, 'findRun' | 'findRunHead'>
@@ -43,10 +48,17 @@ export async function removeRunFiles(
     return
   }
   const run = await store.findRun(runId)
-  const limit = limits[kind]
+  const limit = kind === 'leftovers' ? Number.POSITIVE_INFINITY : limits[kind]
   if (run === null || limit === null || !isOld(run, limit)) return
-  for await (const key of filesOf(run, kind, openFolder(artifacts, 'runs'))) {
-    if ((await store.findRunHead(runId))?.version !== run.version) return
+  const runs = openFolder(artifacts, 'runs')
+  const isUnchanged = async (): Promise<boolean> => (await store.findRunHead(runId))?.version === run.version
+  if (isObjectStore(artifacts.root)) {
+    const keys = (await findRunObjects(run, kind, runs)).map(({ key }) => key)
+    while (keys.length > 0 && (await isUnchanged())) await runs.deleteObjects(keys.splice(0, objectsAtOnce))
+    return
+  }
+  for await (const key of filesOf(run, kind, runs)) {
+    if (!(await isUnchanged())) return
     await remove(key)
   }
 }
@@ -56,29 +68,30 @@ const isOld = ({ state, finishedAt }: RunRecord, limit: number): boolean =>
 
 async function* filesOf(
   { id: runId, plan, tasks }: RunRecord,
-  kind: 'logs' | 'artifacts',
+  kind: FileRemoval['kind'],
   runs: ArtifactStore,
 ): AsyncGenerator<string> {
   for (const { ordinal, attempt } of tasks) {
     const operator = plan.operators[ordinal]
     if (operator === undefined || attempt === 0) continue
     const keys: string[] = []
-    for await (const { key, name } of runs.list(`${runId}/${operator.id}`)) {
-      // The file that was sent for this operator, such as a model to import, goes with the artifacts.
-      if (name === 'upload' && kind === 'artifacts') keys.push(key)
-      const entry = parseAttemptEntry(name)
-      if (entry !== null && entry.attempt <= attempt && (entry.kind === 'log') === (kind === 'logs'))
-        keys.push(key)
-    }
+    for await (const { key, name } of runs.list(`${runId}/${operator.id}`))
+      if (classifyEntry(name, attempt) === kind) keys.push(key)
     yield* keys.toSorted()
   }
 }
 
 /**
- * False where nothing was ever written, and on an empty mount point: to believe that one, that it has no files of any
- * run, would leave them behind for ever once the store is back. So would a link to a place that is not mounted.
+ * False on an empty mount point, or behind a link to a disk that is not mounted. Believing that it has no files would
+ * leave them behind for ever once it is back. In an object store a folder ends with its last object, so the id decides.
  */
-export const hasRunFiles = (artifacts: ArtifactLayout): Promise<boolean> => hasFolder(artifacts, 'runs')
+export const isMounted = async (
+  artifacts: ArtifactLayout,
+  folder: 'runs' | 'datasets' | 'bundles',
+): Promise<boolean> =>
+  (await (isObjectStore(artifacts.root)
+    ? readStoreId(artifacts.root)
+    : openStore(`${artifacts.root}/${folder}`).head(''))) !== null
 
 /** Bytes of all files of a run that this kind of removal takes. What disappears meanwhile has none. */
 export async function measureRunFiles(
@@ -88,8 +101,15 @@ export async function measureRunFiles(
 ): Promise<number> {
   const runs = openFolder(artifacts, 'runs')
   const run = kind === 'run' ? null : await store.findRun(runId)
-  const keys = kind === 'run' ? [runId] : run === null ? [] : filesOf(run, kind, runs)
   let bytes = 0
+  if (isObjectStore(artifacts.root)) {
+    signal.throwIfAborted()
+    const objects =
+      kind === 'run' ? runs.listObjects(runId) : run === null ? [] : await findRunObjects(run, kind, runs)
+    for await (const found of objects) bytes += found.bytes
+    return bytes
+  }
+  const keys = kind === 'run' ? [runId] : run === null ? [] : filesOf(run, kind, runs)
   for await (const key of keys) for await (const found of walk(runs, key, signal)) bytes += found.bytes
   return bytes
 }

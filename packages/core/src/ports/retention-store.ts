@@ -1,7 +1,10 @@
 import type { Instant } from '../json.ts'
 
-/** What of a run's files is to be removed. `run`: all of them, since the run itself is gone. */
-export type FileRemovalKind = 'run' | 'logs' | 'artifacts'
+/**
+ * Which of a run's files are to be removed. `run`: all of them, since the run itself is gone. `leftovers`: the outputs in an
+ * object store that were never committed.
+ */
+export type FileRemovalKind = 'run' | 'logs' | 'artifacts' | 'leftovers'
 
 /** Files that the policy has given up and that may still be there. */
 export interface FileRemoval {
@@ -115,11 +118,11 @@ export interface RetentionStore {
     readonly next: FinishedRunCursor | null
   }>
   /**
-   * Gives up the logs, or the artifacts, of the next batch of finished runs. Where it stopped is remembered in the
+   * Gives up the logs, artifacts or leftovers of the next batch of finished runs. Where it stopped is remembered in the
    * database, so that each run comes up once. Artifacts of runs from which a version of a model came stay.
    */
   retireFiles(batch: {
-    readonly kind: 'logs' | 'artifacts'
+    readonly kind: Exclude<FileRemovalKind, 'run'>
     readonly finishedBefore: Instant
     readonly limit: number
   }): Promise<{ readonly runs: number; readonly isDone: boolean }>

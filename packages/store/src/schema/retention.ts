@@ -4,8 +4,8 @@ import type { FileRemovalKind, RetentionCounts } from '@celeriac/core'
 import { instant, literals } from './columns.ts'
 import { dags } from './dags.ts'
 
-const removalKinds = ['run', 'logs', 'artifacts'] as const satisfies readonly FileRemovalKind[]
-const markKinds = ['logs', 'artifacts'] as const satisfies readonly FileRemovalKind[]
+const removalKinds = ['run', 'logs', 'artifacts', 'leftovers'] as const satisfies readonly FileRemovalKind[]
+const markKinds = ['logs', 'artifacts', 'leftovers'] as const satisfies readonly FileRemovalKind[]
 
 /** One row: who deletes what is old, and when that last went well. */
 export const retention = pgTable(
@@ -21,7 +21,7 @@ export const retention = pgTable(
   (table) => [check('retention_id', sql`${table.id} = 1`)],
 )
 
-/** How far, in the order in which runs finished, their logs or artifacts have been given up. */
+/** How far, in the order in which runs finished, their logs, artifacts or leftovers have been given up. */
 export const retentionMarks = pgTable(
   'retention_marks',
   {
