@@ -17,10 +17,18 @@ export interface RayCluster {
   stop(): Promise<void>
 }
 
+export interface RayOptions {
+  readonly cpus?: number
+  /** Further variables of the cluster. */
+  readonly env?: Readonly<Record<string, string>>
+  /** A loopback port of the test that jobs reach under the same address. */
+  readonly storePort?: number
+}
+
 const namespaces = ['--net', '--pid', '--fork', '--kill-child', '--mount-proc']
 
 /** A real Ray head from the Python of TEST_COMPUTE_PYTHON, cut off from every network; see `ray_head.py`. */
-export async function startRay({ cpus = 4 }: { readonly cpus?: number } = {}): Promise<RayCluster> {
+export async function startRay({ cpus = 4, env = {}, storePort }: RayOptions = {}): Promise<RayCluster> {
   const python = process.env['TEST_COMPUTE_PYTHON']
   if (python === undefined) throw new Error('TEST_COMPUTE_PYTHON is not set: run this by scripts/test.mjs')
   // Ray makes Unix sockets far below this directory, and their paths may have 107 bytes.
@@ -29,9 +37,22 @@ export async function startRay({ cpus = 4 }: { readonly cpus?: number } = {}): P
   const asRoot = process.getuid?.() === 0 ? [] : ['--map-root-user']
   const head = spawn(
     'unshare',
-    [...asRoot, ...namespaces, python, join(import.meta.dirname, 'ray_head.py'), directory, String(cpus)],
+    [
+      ...asRoot,
+      ...namespaces,
+      python,
+      join(import.meta.dirname, 'ray_head.py'),
+      directory,
+      String(cpus),
+      String(storePort ?? ''),
+    ],
     {
-      env: { PATH: `${process.env['PATH']}:/usr/sbin:/sbin`, RAY_AUTH_MODE: 'token', RAY_AUTH_TOKEN: token },
+      env: {
+        ...env,
+        PATH: `${process.env['PATH']}:/usr/sbin:/sbin`,
+        RAY_AUTH_MODE: 'token',
+        RAY_AUTH_TOKEN: token,
+      },
     },
   )
   let output = ''
@@ -47,6 +68,13 @@ export async function startRay({ cpus = 4 }: { readonly cpus?: number } = {}): P
   }).listen(0, '127.0.0.1')
   await once(bridge, 'listening')
   const url = `http://127.0.0.1:${(bridge.address() as AddressInfo).port}`
+
+  const storeBridge =
+    storePort === undefined
+      ? null
+      : createServer((client) => {
+          pipeline(client, connect(storePort, '127.0.0.1'), client, () => client.destroy())
+        }).listen(join(directory, 'store.sock'))
 
   const cluster: RayCluster = {
     url,
@@ -64,6 +92,7 @@ export async function startRay({ cpus = 4 }: { readonly cpus?: number } = {}): P
       head.stdin.destroy()
       await exited
       bridge.close()
+      storeBridge?.close()
       await rm(directory, { recursive: true, force: true })
     },
   }

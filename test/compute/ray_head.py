@@ -1,7 +1,7 @@
-"""A Ray head inside namespaces that have nothing but loopback: `python ray_head.py DIRECTORY CPUS`.
+"""A Ray head inside namespaces that have nothing but loopback: `python ray_head.py DIRECTORY CPUS STORE_PORT`.
 
-Its dashboard is reached through DIRECTORY/dashboard.sock. This program is process 1 of its namespace, so all of Ray
-ends with it, and it ends when its standard input is closed.
+Its dashboard is reached through DIRECTORY/dashboard.sock, and STORE_PORT, unless empty, leads to DIRECTORY/store.sock.
+This program is process 1 of its namespace, so all of Ray ends with it, and it ends when its standard input is closed.
 """
 
 import asyncio
@@ -11,6 +11,7 @@ import socket
 import subprocess
 import sys
 import threading
+from functools import partial
 from pathlib import Path
 
 DASHBOARD_PORT = 8265
@@ -23,14 +24,26 @@ async def copy(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> No
             await writer.drain()
 
 
-async def bridge(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+async def bridge(
+    connect, reader: asyncio.StreamReader, writer: asyncio.StreamWriter
+) -> None:
     with contextlib.closing(writer), contextlib.suppress(OSError):
-        answers, requests = await asyncio.open_connection("127.0.0.1", DASHBOARD_PORT)
+        answers, requests = await connect()
         await asyncio.gather(copy(reader, requests), copy(answers, writer))
 
 
-async def serve(path: Path) -> None:
-    await (await asyncio.start_unix_server(bridge, path)).serve_forever()
+async def serve(directory: Path, store_port: str) -> None:
+    if store_port:
+        to_store = partial(
+            bridge, partial(asyncio.open_unix_connection, directory / "store.sock")
+        )
+        await asyncio.start_server(to_store, "127.0.0.1", int(store_port))
+    to_dashboard = partial(
+        bridge, partial(asyncio.open_connection, "127.0.0.1", DASHBOARD_PORT)
+    )
+    await (
+        await asyncio.start_unix_server(to_dashboard, directory / "dashboard.sock")
+    ).serve_forever()
 
 
 def end_with_input() -> None:
@@ -38,9 +51,11 @@ def end_with_input() -> None:
     os._exit(0)
 
 
-def main(directory: Path, cpus: str) -> None:
+def main(directory: Path, cpus: str, store_port: str) -> None:
     if os.getpid() != 1 or subprocess.check_output(["ip", "-o", "address"]).strip():
-        sys.exit(f"Ray listens on every interface, so it needs namespaces of its own; found {socket.if_nameindex()}")
+        sys.exit(
+            f"Ray listens on every interface, so it needs namespaces of its own; found {socket.if_nameindex()}"
+        )
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
     # Without this file Ray asks the metadata services of clouds where it runs, even with usage statistics off.
     (directory / "ray_bootstrap_config.yaml").write_text("{}")
@@ -61,15 +76,29 @@ def main(directory: Path, cpus: str) -> None:
         RAY_DASHBOARD_SUBPROCESS_MODULE_WAIT_READY_TIMEOUT="300",
         RAY_memory_monitor_refresh_ms="0",
     )
-    options = [f"--num-cpus={cpus}", f"--temp-dir={directory}", f"--dashboard-port={DASHBOARD_PORT}"]
-    options += ["--head", "--block", "--disable-usage-stats", "--object-store-memory=80000000"]
-    ray = subprocess.Popen([sys.executable, "-m", "ray.scripts.scripts", "start", *options], stdin=subprocess.DEVNULL)
+    options = [
+        f"--num-cpus={cpus}",
+        f"--temp-dir={directory}",
+        f"--dashboard-port={DASHBOARD_PORT}",
+    ]
+    options += [
+        "--head",
+        "--block",
+        "--disable-usage-stats",
+        "--object-store-memory=80000000",
+    ]
+    ray = subprocess.Popen(
+        [sys.executable, "-m", "ray.scripts.scripts", "start", *options],
+        stdin=subprocess.DEVNULL,
+    )
     threading.Thread(target=end_with_input, daemon=True).start()
-    threading.Thread(target=asyncio.run, args=[serve(directory / "dashboard.sock")], daemon=True).start()
+    threading.Thread(
+        target=asyncio.run, args=[serve(directory, store_port)], daemon=True
+    ).start()
     while os.wait()[0] != ray.pid:  # Process 1 reaps the orphans.
         pass
     os._exit(1)
 
 
 if __name__ == "__main__":
-    main(Path(sys.argv[1]), sys.argv[2])
+    main(Path(sys.argv[1]), *sys.argv[2:])

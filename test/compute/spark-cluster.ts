@@ -43,7 +43,7 @@ interface Ports {
 
 /** A real Spark standalone cluster: a master, and one worker with 4 cores and 3 GiB. */
 export class SparkCluster {
-  readonly env = sparkEnvironment()
+  readonly env: ReturnType<typeof sparkEnvironment>
   readonly masterUrl: string
   readonly restUrl: string
   readonly webUrl: string
@@ -51,7 +51,8 @@ export class SparkCluster {
   readonly #master: ServiceProcess
   #worker: ServiceProcess | null = null
 
-  private constructor(directory: string, ports: Ports) {
+  private constructor(directory: string, ports: Ports, env: Readonly<Record<string, string>>) {
+    this.env = { ...env, ...sparkEnvironment() }
     this.directory = directory
     this.masterUrl = `spark://127.0.0.1:${ports.master}`
     this.restUrl = `http://127.0.0.1:${ports.rest}`
@@ -63,9 +64,10 @@ export class SparkCluster {
     )
   }
 
-  static async start(): Promise<SparkCluster> {
+  /** `env`: further variables of every machine. */
+  static async start(env: Readonly<Record<string, string>> = {}): Promise<SparkCluster> {
     const ports = { master: await freePort(), rest: await freePort(), web: await freePort() }
-    const cluster = new SparkCluster(await mkdtemp(join(tmpdir(), 'celeriac-spark-')), ports)
+    const cluster = new SparkCluster(await mkdtemp(join(tmpdir(), 'celeriac-spark-')), ports, env)
     try {
       // A worker that finds no master waits up to 15 seconds before it tries again.
       await cluster.#master.until(async () => void (await cluster.state()))

@@ -45,7 +45,6 @@ async function stopJobs(
   { runId, operator, after: { attempt, state } }: TaskMove,
   { artifacts, logger }: EngineDeps,
 ): Promise<void> {
-  if (!artifacts.root.startsWith('file:')) return
   try {
     const outputPrefix = artifacts.attemptPrefix({ runId, operatorId: operator.id, attempt })
     for (const folder of await new JobFolder({ attempt, outputPrefix }).history())

@@ -1,13 +1,12 @@
 import { randomUUID } from 'node:crypto'
-import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
+import { isObjectStore, openStore, pathOf } from '@celeriac/artifacts'
 import { messageOf } from '@celeriac/core'
 import {
   failed,
   packagesFinding,
+  packProbe,
   passed,
-  probeCode,
   probeFiles,
   pythonFinding,
   reportIn,
@@ -21,21 +20,27 @@ const POLL_MS = 250
 /** How long the report may take by its second way, once it has come by the first. */
 const SECOND_WAY_MS = 30_000
 
-export const ADVICE = {
+const ADVICE = {
   room: 'Lower `cores` or `memory_mib` of the platform, add machines, or try again when the cluster is less busy.',
   submit: 'Check the settings of the platform, and its own log.',
   run: "Check `python` of the platform, and the job's page. If the cluster is only slow, raise --timeout.",
   log: 'Operators will run without logs. On Spark, the web UI of each Spark worker must be reachable from here; on Livy, jobs must run in client mode.',
-  store:
-    "Mount the artifact store (CELERIAC_ARTIFACT_URL) under the same path on every machine, and let workers and jobs read and write each other's files.",
   stop: "Check that the platform lets this user stop jobs. This check's job ends by itself.",
 } as const
+
+export const storeAdvice = (artifactUrl: string): string =>
+  isObjectStore(artifactUrl)
+    ? 'Give the cluster a role or keys of its own that may read, write, list and delete in the artifact store (CELERIAC_ARTIFACT_URL). If it reaches the store under another address, set AWS_ENDPOINT_URL there.'
+    : "Mount the artifact store (CELERIAC_ARTIFACT_URL) under the same path on every machine, and let workers and jobs read and write each other's files."
+
+/** The store as the cluster addresses it: by its path or, for an object store, by its URL. */
+export const storePlaceOf = (artifactUrl: string): string =>
+  (isObjectStore(artifactUrl) ? artifactUrl : pathOf(artifactUrl)).replace(/\/+$/, '')
 
 export interface DriverCheck {
   readonly driver: ComputeDriver
   readonly env: Readonly<Record<string, string>>
-  /** The path of the artifact store. */
-  readonly storePath: string
+  readonly artifactUrl: string
   readonly usesSpark: boolean
   /** For each thing that is waited for. */
   readonly timeoutMs: number
@@ -47,19 +52,19 @@ const isActive = ({ state }: JobStatus): boolean => state === 'waiting' || state
 
 /** Takes one job through its life on a platform that has been reached, as far as it gets, and leaves nothing behind. */
 export async function checkDriver(check: DriverCheck): Promise<void> {
-  const { driver, env, usesSpark, tell } = check
+  const { driver, env, usesSpark, tell, artifactUrl } = check
   const attemptId = `check-${randomUUID()}`
-  const folder = join(check.storePath, attemptId)
-  let step: keyof typeof ADVICE = 'room'
+  const store = openStore(artifactUrl)
+  const folder = `${storePlaceOf(artifactUrl)}/${attemptId}`
+  let step: keyof typeof ADVICE | 'store' = 'room'
   let jobId: string | null = null
   try {
     const room = await driver.room({ resources: {}, usesSpark })
     if (room.fits !== 'now') throw new Error(room.reason)
     step = 'store'
-    await mkdir(folder, { recursive: true })
-    await writeFile(join(folder, probeFiles.question), attemptId)
+    await store.put(`${attemptId}/${probeFiles.question}`, attemptId)
     step = 'submit'
-    const code = probeCode({ folder, session: usesSpark, seconds: (3 * check.timeoutMs) / 1000 })
+    const code = await packProbe({ folder, session: usesSpark, seconds: (3 * check.timeoutMs) / 1000 })
     jobId = await driver.submit({
       attemptId,
       title: 'celeriac compute check',
@@ -70,23 +75,23 @@ export async function checkDriver(check: DriverCheck): Promise<void> {
     })
     tell(passed('submit', jobId))
     step = 'run'
-    await hearFrom(check, jobId, folder)
+    await hearFrom(check, jobId, attemptId)
     step = 'stop'
     await stop(check, jobId)
   } catch (error) {
     // The job ends by itself where this fails, and the first error is the one to tell.
     if (jobId !== null) await driver.stop(jobId).catch(() => undefined)
     check.signal.throwIfAborted()
-    tell(failed(step, messageOf(error), ADVICE[step]))
+    tell(failed(step, messageOf(error), step === 'store' ? storeAdvice(artifactUrl) : ADVICE[step]))
   } finally {
-    await rm(folder, { recursive: true, force: true, maxRetries: 2 }).catch(() => undefined)
+    await store.delete(attemptId).catch(() => undefined)
   }
 }
 
 async function hearFrom(
-  { driver, timeoutMs, signal, tell }: DriverCheck,
+  { driver, timeoutMs, signal, tell, artifactUrl }: DriverCheck,
   jobId: string,
-  folder: string,
+  folderKey: string,
 ): Promise<void> {
   let output = { text: '', offset: 0 }
   const readLog = async (): Promise<ProbeReport | null> => {
@@ -95,7 +100,7 @@ async function hearFrom(
     return reportIn(output.text)
   }
   const readStore = async (): Promise<ProbeReport | null> =>
-    reportIn(await readFile(join(folder, probeFiles.report), 'utf8'))
+    reportIn((await openStore(artifactUrl).get(`${folderKey}/${probeFiles.report}`))?.toString() ?? '')
 
   const report = await poll(timeoutMs, signal, async (isLast) => {
     const status = await driver.status(jobId)
@@ -112,23 +117,23 @@ async function hearFrom(
     )
   })
 
+  const advice = { log: ADVICE.log, store: storeAdvice(artifactUrl) }
   const arrives = (step: 'log' | 'store', read: typeof readLog, message: string): Promise<Finding> =>
     poll(Math.min(timeoutMs, SECOND_WAY_MS), signal, async (isLast) => {
       try {
         if ((await read()) !== null) return passed(step, message)
-        return isLast ? failed(step, 'files that the job wrote are not visible here', ADVICE[step]) : null
-      } catch (error) {
         // A network file system may hide a new file for a while.
-        const mayCome = (error as NodeJS.ErrnoException).code === 'ENOENT' && !isLast
-        return mayCome ? null : failed(step, messageOf(error), ADVICE[step])
+        return isLast ? failed(step, 'files that the job wrote are not visible here', advice[step]) : null
+      } catch (error) {
+        return failed(step, messageOf(error), advice[step])
       }
     })
   tell(await arrives('log', readLog, 'the output of the job arrives'))
   tell(pythonFinding(report))
   tell(packagesFinding(report))
   if (report.store.error === null)
-    tell(await arrives('store', readStore, `the job reads and writes ${dirname(folder)}`))
-  else tell(failed('store', `on ${report.host}: ${report.store.error}`, ADVICE.store))
+    tell(await arrives('store', readStore, `the job reads and writes ${storePlaceOf(artifactUrl)}`))
+  else tell(failed('store', `on ${report.host}: ${report.store.error}`, advice.store))
   if (report.session !== null) tell(sessionFinding(report.session))
 }
 

@@ -1,6 +1,8 @@
+import { isObjectStore } from '@celeriac/artifacts'
 import { zipSync } from 'fflate'
 import { z } from 'zod'
 import type { JobCode } from './driver.ts'
+import { readPackage, storeAddressOf } from './job-code.ts'
 
 const OLDEST_PYTHON = [3, 11] as const
 const NEEDED_PACKAGES = ['numpy', 'pandas', 'pyarrow']
@@ -49,6 +51,9 @@ const PROBE = `import importlib, json, os, pathlib, platform, sys, time, zipfile
 order = json.loads(zipfile.ZipFile(sys.argv[1]).read("order.json").decode())
 question = pathlib.Path(order["folder"], "${probeFiles.question}")
 answer = pathlib.Path(order["folder"], "${probeFiles.report}")
+# For an object store, the archive holds the package celeriac.
+is_remote = "store" in order
+sys.path.insert(0, sys.argv[1])
 
 
 def tried(action, *arguments):
@@ -69,22 +74,50 @@ def use_store():
     os.link(str(answer), str(answer) + ".link")
 
 
+def use_bucket():
+    from celeriac.artifacts import storage
+    from celeriac.job.folder import prepare_object_store
+
+    prepare_object_store(order["store"])
+    storage.read_bytes(order["folder"] + "/${probeFiles.question}")
+    storage.create_bytes(order["folder"] + "/claim", b"")
+
+
+def write_to_bucket(text):
+    from celeriac.artifacts import storage
+
+    storage.write_bytes(order["folder"] + "/${probeFiles.report}", text.encode())
+
+
+def read_from_bucket(spark):
+    from celeriac.spark import failures, parquet, s3a
+
+    s3a.set_endpoint(spark, order["folder"])
+    with failures.explained():
+        spark.read.text(parquet.exact_path(order["folder"] + "/${probeFiles.question}")).collect()
+
+
 def use_session():
     from pyspark.sql import SparkSession
 
     spark = SparkSession.builder.getOrCreate()
-    rows = spark.range(1) if report["store"]["error"] else spark.read.text("file://" + str(question))
-    rows.collect()
+    if report["store"]["error"]:
+        spark.range(1).collect()
+    elif is_remote:
+        read_from_bucket(spark)
+    else:
+        spark.read.text("file://" + str(question)).collect()
     return spark.sparkContext.applicationId
 
 
 report = {"host": platform.node(), "executable": sys.executable, "version": sys.version_info[:3]}
 report["packages"] = {package: tried(version_of, package) for package in order["packages"]}
-report["store"] = tried(use_store)
+report["store"] = tried(use_bucket if is_remote else use_store)
 report["session"] = tried(use_session) if order["session"] else None
 line = "${REPORT_MARK}" + json.dumps(report)
 print("\\n" + line, flush=True)
-tried(answer.write_text, line + "\\n")
+if not (is_remote and report["store"]["error"]):
+    tried(write_to_bucket if is_remote else answer.write_text, line + "\\n")
 time.sleep(order["seconds"])
 `
 
@@ -92,14 +125,22 @@ time.sleep(order["seconds"])
  * A job that looks around, reports both in its output and in its folder, so that either way may be broken, and waits to
  * be stopped. After `seconds` it ends by itself.
  */
-export const probeCode = (order: { folder: string; session: boolean; seconds: number }): JobCode => ({
-  starter: Buffer.from(PROBE),
-  archive: zipSync({
-    'order.json': Buffer.from(
-      JSON.stringify({ ...order, packages: [...NEEDED_PACKAGES, ...LOCAL_PACKAGES] }),
-    ),
-  }),
-})
+export async function packProbe(order: {
+  folder: string
+  session: boolean
+  seconds: number
+}): Promise<JobCode> {
+  const isRemote = isObjectStore(order.folder)
+  const packages = [...NEEDED_PACKAGES, ...(isRemote ? ['obstore'] : []), ...LOCAL_PACKAGES]
+  const store = isRemote ? storeAddressOf(process.env) : undefined
+  return {
+    starter: Buffer.from(PROBE),
+    archive: zipSync({
+      ...(isRemote && (await readPackage())),
+      'order.json': Buffer.from(JSON.stringify({ ...order, packages, store })),
+    }),
+  }
+}
 
 export function reportIn(text: string): ProbeReport | null {
   const line = text
@@ -127,7 +168,7 @@ export function packagesFinding({ packages, executable }: ProbeReport): Finding 
   const names = missing.map(([name]) => name)
   const message = missing.map(([name, { error }]) => `${name}: ${error}`).join('; ')
   const advice = `On every machine of the cluster: ${executable} -m pip install ${names.join(' ')}`
-  if (names.some((name) => NEEDED_PACKAGES.includes(name))) return failed('packages', message, advice)
+  if (names.some((name) => !LOCAL_PACKAGES.includes(name))) return failed('packages', message, advice)
   return {
     ...failed('packages', message, `Operators that use scikit-learn will fail. ${advice}`),
     verdict: 'warning',

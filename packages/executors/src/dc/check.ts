@@ -1,7 +1,6 @@
-import { pathOf } from '@celeriac/artifacts'
 import { messageOf } from '@celeriac/core'
 import type { PythonCommand } from '@celeriac/python'
-import { ADVICE, checkDriver, type DriverCheck } from './check-driver.ts'
+import { checkDriver, storeAdvice, storePlaceOf, type DriverCheck } from './check-driver.ts'
 import { failed, passed, type Finding } from './check-probe.ts'
 import { connectServer } from './connect/connect-server.ts'
 import { createDriver } from './create-driver.ts'
@@ -16,8 +15,7 @@ const WHERE_IT_LISTENS: Readonly<Record<Platform['kind'], string>> = {
   'spark-connect': '`url` is the Spark Connect server (port 15002).',
 }
 
-export interface PlatformCheck extends Pick<DriverCheck, 'timeoutMs' | 'signal' | 'tell'> {
-  readonly artifactUrl: string
+export interface PlatformCheck extends Pick<DriverCheck, 'artifactUrl' | 'timeoutMs' | 'signal' | 'tell'> {
   /** Whether the job starts a Spark session, where the platform has Spark. */
   readonly session: boolean
   /** Asked for only by Spark Connect, whose client is a Python process on this machine. */
@@ -42,34 +40,20 @@ export async function checkPlatform(platform: Platform, check: PlatformCheck): P
   }
   const reach = (description: Promise<string>): Promise<boolean> =>
     passes('reach', description, WHERE_IT_LISTENS[platform.kind])
-  const storePath = artifactUrl.startsWith('file:') ? pathOf(artifactUrl) : null
   if (platform.kind === 'spark-connect') {
     const server = connectServer(platform, await check.python())
     if (!(await reach(server.describe()))) return
-    if (storePath === null)
-      tell({ ...passed('store', 'not tested, because it is not a file system'), verdict: 'warning' })
-    else await passes('store', server.tryStore(storePath), ADVICE.store)
+    await passes('store', server.tryStore(storePlaceOf(artifactUrl)), storeAdvice(artifactUrl))
     return
   }
   const driver = createDriver(platform)
   try {
     if (!(await reach(driver.describe()))) return
-    if (storePath === null) {
-      tell(
-        failed(
-          'store',
-          'jobs need a file system that workers and cluster share',
-          'Set CELERIAC_ARTIFACT_URL to a file:// URL.',
-        ),
-      )
-      return
-    }
     const usesSpark = check.session && platform.kind !== 'ray'
     await checkDriver({
       ...check,
       driver,
       env: platform.env ?? {},
-      storePath,
       usesSpark,
     })
   } finally {

@@ -13,7 +13,7 @@ import { jobPacker } from './job-code.ts'
 import { findRecord } from './job-record.ts'
 import { dcMetricTable, platformMeter } from './metrics.ts'
 import type { JobPlatform, Platform } from './platforms.ts'
-import { defaultJobTiming, type JobTiming } from './waiting.ts'
+import { defaultJobTiming, waitForStore, type JobTiming } from './waiting.ts'
 
 export interface DcExecutorOptions {
   readonly platforms: readonly Platform[]
@@ -64,7 +64,7 @@ export function createDcExecutor(options: DcExecutorOptions): Executor {
     },
     execute: async (attempt, job) => {
       // A job stays where it was submitted, even when this worker would choose another platform.
-      const record = await findRecord(attempt)
+      const record = await findRecord(attempt, waitForStore(job, clock, timing))
       const chosen = choosePlatform(
         served,
         record === null ? attempt : { ...attempt, platform: record.platform },

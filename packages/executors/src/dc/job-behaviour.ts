@@ -7,7 +7,7 @@ import { createRecord, findRecord, holderOf, resultOf, type JobOutcome } from '.
 import { JobView } from './job-view.ts'
 import { probePlatform } from './probe-platform.ts'
 import { SubmissionLine } from './submission-line.ts'
-import { isAway, pauses, unlessAborted } from './waiting.ts'
+import { isAway, pauses, unlessAborted, waitForStore } from './waiting.ts'
 import { awaitEnd, watchJob, type WatchedEnd } from './watch-job.ts'
 
 /**
@@ -37,9 +37,10 @@ export function jobBehaviour(shared: PlatformContext, logger: Logger): ExecutorB
 }
 
 async function runAttempt(parts: Omit<JobContext, 'record'>, line: SubmissionLine): Promise<JobOutcome> {
-  const { attempt, platform, job } = parts
-  const found = await findRecord(attempt)
-  const record = found ?? (await createRecord(attempt, platform.name))
+  const { attempt, platform, job, clock, timing } = parts
+  const retry = waitForStore(job, clock, timing)
+  const found = await findRecord(attempt, retry)
+  const record = found ?? (await createRecord(attempt, platform.name, retry))
   const { folder } = record
   if ((await holderOf(folder)) < attempt.attempt) await folder.write('holder', String(attempt.attempt))
   const context = { ...parts, record }
@@ -106,11 +107,11 @@ async function leaveJob(context: JobContext, reason: string): Promise<void> {
     job.note('the job is left to the next worker')
     return
   }
-  // Either way is enough: the file reaches a job whose platform is away, and the platform one whose disk is full.
+  // Either way is enough: the file reaches a job whose platform is away, and the platform one whose store is full or unreachable.
   await folder
     .askToStop(reason)
     .catch((error: unknown) => job.note(`the job could not be asked to stop: ${messageOf(error)}`))
-  const jobId = await folder.read('job_id')
+  const jobId = await folder.read('job_id').catch(() => driver.adopt(record.attemptId))
   if (jobId === null) return
   await driver
     .stop(jobId)
@@ -127,5 +128,6 @@ async function hasSuccessor({ attempt, record, job, clock, timing }: JobContext)
     await new Promise<void>((resolve) => {
       clock.after(timing.successorMs, resolve)
     })
-  return (await holderOf(record.folder)) > attempt.attempt
+  // Without an answer the job is stopped. A successor then submits a new one, while an orphan would keep its cores.
+  return (await holderOf(record.folder).catch(() => 0)) > attempt.attempt
 }

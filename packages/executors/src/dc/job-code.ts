@@ -1,16 +1,18 @@
 import { readdir, readFile } from 'node:fs/promises'
 import { delimiter, join, resolve, sep } from 'node:path'
+import { isObjectStore } from '@celeriac/artifacts'
 import type { JsonObject } from '@celeriac/core'
 import { builtinAlgorithmsDir } from '@celeriac/runtime'
 import { zipSync } from 'fflate'
 import type { JobCode } from './driver.ts'
 
-type Files = Readonly<Record<string, Uint8Array>>
+type Env = Readonly<Record<string, string | undefined>>
+export type Files = Readonly<Record<string, Uint8Array>>
 
 /** What `celeriac/job/attempt.py` reads as `job.json`. */
 export interface JobOrder {
   readonly task: JsonObject
-  /** The path of the job's folder in the artifact store. */
+  /** The path or URL of the job's folder in the artifact store. */
   readonly folder: string
   readonly soft_time_limit_s: number | null
   readonly time_limit_s: number | null
@@ -30,24 +32,38 @@ export type PackJob = (order: JobOrder) => Promise<JobCode>
  * Packs the Python package, the user's own algorithms and an order. The package is read once. Own algorithms are read
  * for each job, because they may be edited while the worker runs; as in the registry, earlier directories win.
  */
-export function jobPacker(workerEnv: Readonly<Record<string, string | undefined>>): PackJob {
+export function jobPacker(workerEnv: Env): PackJob {
   const algorithmDirs = workerEnv['CELERIAC_ALGORITHMS_DIR']?.split(delimiter) ?? []
   const env = Object.fromEntries(permissionVariables.map((name) => [name, workerEnv[name] ?? null]))
-  const sources = resolve(builtinAlgorithmsDir(), '..')
   let packageFiles: Files | undefined
   return async (order) => {
-    packageFiles ??= await readPackage(sources)
-    const files = { ...packageFiles, 'job.json': Buffer.from(JSON.stringify({ ...order, env })) }
+    packageFiles ??= await readPackage()
+    const store = isObjectStore(order.folder) ? storeAddressOf(workerEnv) : undefined
+    const files = { ...packageFiles, 'job.json': Buffer.from(JSON.stringify({ ...order, env, store })) }
     for (const directory of algorithmDirs.toReversed()) Object.assign(files, await readAlgorithms(directory))
     return {
-      starter: await readFile(join(sources, 'job', 'starter.py')),
+      starter: await readFile(join(packageDir(), 'job', 'starter.py')),
       // Compressing would hold up the event loop, which also answers predictions, to save half a megabyte.
       archive: zipSync(files, { level: 0 }),
     }
   }
 }
 
-async function readPackage(sources: string): Promise<Files> {
+/** Where the worker finds its object store. Jobs use their own identity, so nothing secret may be part of it. */
+export function storeAddressOf(env: Env): { readonly endpoint?: string; readonly region?: string } {
+  const endpoint = env['AWS_ENDPOINT_URL_S3'] || env['AWS_ENDPOINT_URL'] || ''
+  const region = env['AWS_REGION'] || env['AWS_DEFAULT_REGION']
+  const url = URL.canParse(endpoint) ? new URL(endpoint) : null
+  return {
+    ...(url && { endpoint: `${url.origin}${url.pathname}`.replace(/\/$/, '') }),
+    ...(region && { region }),
+  }
+}
+
+const packageDir = (): string => resolve(builtinAlgorithmsDir(), '..')
+
+export async function readPackage(): Promise<Files> {
+  const sources = packageDir()
   const names = await readdir(sources, { recursive: true })
   return readFiles(
     sources,

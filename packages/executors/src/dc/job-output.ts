@@ -1,3 +1,4 @@
+import { isObjectStore } from '@celeriac/artifacts'
 import { messageOf } from '@celeriac/core'
 import type { JobContext } from './job-context.ts'
 import { isAway } from './waiting.ts'
@@ -7,6 +8,8 @@ const restFactor = 10
 const maxLineChars = 500
 /** A job may print faster than it is read, and its state has to be looked at in between. */
 const maxFinalReads = 1_000
+/** A log in an object store has received its lines after this long. */
+const uploadMs = 10_000
 
 /** Copies what a job prints into the log of its attempt. Output that cannot be read never fails the attempt. */
 export class JobOutputCopy {
@@ -14,6 +17,7 @@ export class JobOutputCopy {
   readonly #jobId: string
   #offset: number | null = null
   #storedOffset = 0
+  #checkpoint = { offset: 0, at: Number.NEGATIVE_INFINITY }
   #restUntil = 0
   #tail = ''
   #hasComplained = false
@@ -46,21 +50,31 @@ export class JobOutputCopy {
   }
 
   async #read(): Promise<boolean> {
-    const { driver, job, record, attempt } = this.#context
+    const { driver, job, record, attempt, clock } = this.#context
     // A later attempt has a log of its own, which gets the output from its beginning.
     const key = `${attempt.attempt} ${this.#jobId} `
     if (this.#offset === null) {
       const stored = await record.folder.read('log_offset')
       this.#offset = stored?.startsWith(key) === true ? Number(stored.slice(key.length)) : 0
+      this.#storedOffset = this.#offset
+      this.#checkpoint = { offset: this.#offset, at: clock.now() }
     }
-    // The offset is stored one read late, so that a worker's death repeats lines rather than loses them.
-    if (this.#offset !== this.#storedOffset) await record.folder.write('log_offset', key + this.#offset)
-    this.#storedOffset = this.#offset
-    const { text, offset } = await driver.logs(this.#jobId, this.#offset)
+    // The offset is stored late, so that a worker's death repeats lines rather than loses them.
+    const { offset: copied, at } = this.#checkpoint
+    if (
+      copied !== this.#storedOffset &&
+      (!isObjectStore(attempt.outputPrefix) || clock.now() - at >= uploadMs)
+    ) {
+      await record.folder.write('log_offset', key + copied)
+      this.#storedOffset = copied
+    }
+    const from = this.#offset
+    const { text, offset } = await driver.logs(this.#jobId, from)
     this.#offset = offset
+    if (this.#checkpoint.offset === this.#storedOffset) this.#checkpoint = { offset, at: clock.now() }
     job.write('stdout', text)
     this.#tail = (this.#tail + text).slice(-maxLineChars)
-    return offset > this.#storedOffset
+    return offset > from
   }
 
   #complain(error: unknown): void {

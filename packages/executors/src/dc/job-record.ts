@@ -1,4 +1,4 @@
-import { JobFolder } from '@celeriac/artifacts'
+import { isObjectStore, JobFolder, type RetryRequest } from '@celeriac/artifacts'
 import { taskProgressSchema } from '@celeriac/contracts'
 import { AppError, type OperatorAttempt, type TaskProgress } from '@celeriac/core'
 import { errorSchema } from '@celeriac/python'
@@ -26,9 +26,13 @@ export interface JobRecord {
 }
 
 /** The record of this attempt, or of an earlier one that it replaces and whose job nobody has stopped. */
-export async function findRecord(attempt: OperatorAttempt): Promise<JobRecord | null> {
-  if (!attempt.outputPrefix.startsWith('file:')) return null
-  for (const folder of await new JobFolder(attempt).history()) {
+export async function findRecord(attempt: OperatorAttempt, retry: RetryRequest): Promise<JobRecord | null> {
+  if (!attempt.outputPrefix.startsWith('file:') && !isObjectStore(attempt.outputPrefix))
+    throw new AppError(
+      'CONFIG_INVALID',
+      'jobs need a store that workers and cluster share: set CELERIAC_ARTIFACT_URL to a file:// or s3:// URL',
+    )
+  for (const folder of await new JobFolder(attempt, retry).history()) {
     const stored = parse(recordSchema, await folder.read('record'), folder)
     if (stored === null) continue
     const isOwn = folder.attempt === attempt.attempt
@@ -45,8 +49,8 @@ const isSameWork = (stored: string | null, { workKey }: OperatorAttempt): boolea
   stored !== null && workKey !== undefined && `${workKey}.`.startsWith(`${stored}.`)
 
 /** The attempt's usual folder, unless an attempt that a restore forgot has used it. */
-async function chooseFolder(attempt: OperatorAttempt): Promise<JobFolder> {
-  const folder = new JobFolder(attempt)
+async function chooseFolder(attempt: OperatorAttempt, retry: RetryRequest): Promise<JobFolder> {
+  const folder = new JobFolder(attempt, retry)
   const hasCommit = (await folder.readCommit()) !== null
   const stored = parse(recordSchema, await folder.read('record'), folder)
   const isTaken = stored === null ? hasCommit : stored.attempt_id !== attempt.attemptId
@@ -54,13 +58,12 @@ async function chooseFolder(attempt: OperatorAttempt): Promise<JobFolder> {
 }
 
 /** Stores the record of a new job. Jobs of earlier attempts that are still at work have no use any more. */
-export async function createRecord(attempt: OperatorAttempt, platform: string): Promise<JobRecord> {
-  if (!attempt.outputPrefix.startsWith('file:'))
-    throw new AppError(
-      'CONFIG_INVALID',
-      `jobs on ${platform} need a file system that workers and cluster share: set CELERIAC_ARTIFACT_URL to a file:// URL`,
-    )
-  const folder = await chooseFolder(attempt)
+export async function createRecord(
+  attempt: OperatorAttempt,
+  platform: string,
+  retry: RetryRequest,
+): Promise<JobRecord> {
+  const folder = await chooseFolder(attempt, retry)
   for (const earlier of await folder.history())
     if (earlier.attempt < attempt.attempt) await earlier.askToStop(`attempt ${attempt.attempt} replaces it`)
   const { attemptId, workKey = null } = attempt

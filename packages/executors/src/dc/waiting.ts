@@ -1,4 +1,6 @@
+import { isStoreFailure, type RetryRequest } from '@celeriac/artifacts'
 import { AppError, type Clock } from '@celeriac/core'
+import type { Job } from '../own/behaviour.ts'
 
 /** How long the executor waits for what, in milliseconds. */
 export interface JobTiming {
@@ -48,3 +50,19 @@ export function pauses(clock: Clock, timing: JobTiming, signal: AbortSignal): ()
     await unlessAborted(over, signal).finally(cancel)
   }
 }
+
+/** Waits out an unreachable object store until the attempt is stopped. Its job goes on meanwhile. */
+export const waitForStore =
+  (job: Pick<Job, 'stopSignal' | 'note'>, clock: Clock, timing: JobTiming): RetryRequest =>
+  async (request) => {
+    const pause = pauses(clock, timing, job.stopSignal)
+    for (let failures = 0; ; failures++) {
+      try {
+        return await request()
+      } catch (error) {
+        if (!isStoreFailure(error) || job.stopSignal.aborted) throw error
+        if (failures === 0) job.note(`waiting for the artifact store: ${error.message}`)
+      }
+      await pause()
+    }
+  }

@@ -2,6 +2,7 @@ import { spawn, type ChildProcess } from 'node:child_process'
 import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { fileUrlOf } from '@celeriac/artifacts'
 import { expect, onTestFinished, test } from 'vitest'
 import { checkDriver } from '../../src/dc/check-driver.ts'
 import type { Finding } from '../../src/dc/check-probe.ts'
@@ -41,7 +42,7 @@ async function check(faults: Partial<ComputeDriver> = {}, { seesStore = true, ti
   await checkDriver({
     driver,
     env: {},
-    storePath,
+    artifactUrl: fileUrlOf(storePath),
     usesSpark: true,
     timeoutMs,
     signal: new AbortController().signal,

@@ -1,3 +1,4 @@
+import { JobFolder } from '@celeriac/artifacts'
 import { AppError, type AttemptOutcome, type ErrorCode, type OperatorAttempt } from '@celeriac/core'
 import { createMetrics, silentLogger, systemClock } from '@celeriac/runtime'
 import { mkdtemp, rm } from 'node:fs/promises'
@@ -78,7 +79,7 @@ async function setup(
 
 test('a session is on record before it is used', async () => {
   const { run, seen } = await setup(async (_, attempt) => {
-    expect(await recordedSessions(attempt)).toEqual([
+    expect(await recordedSessions(new JobFolder(attempt))).toEqual([
       { session_id: attempt.spark?.['session_id'], tag: 'a1' },
     ])
     return success
@@ -89,7 +90,7 @@ test('a session is on record before it is used', async () => {
 
 test.each([1, 2])('attempt %i interrupts what a dead worker left of attempt 1', async (attempt) => {
   const { run, seen, attemptOf } = await setup(() => success)
-  const left = await recordSession(attemptOf(1))
+  const left = await recordSession(new JobFolder(attemptOf(1)), attemptOf(1).attemptId)
   await run(attempt)
   expect(seen.interrupted).toEqual([left.session_id])
 })
@@ -111,7 +112,7 @@ test.each([
 test('an execution that a second delivery interrupts neither fails nor interrupts that one', async () => {
   const { run, seen } = await setup(async (count, attempt) => {
     if (count > 1) return success
-    await recordSession(attempt)
+    await recordSession(new JobFolder(attempt), attempt.attemptId)
     return failure('TASK_FAILED')
   })
   expect(await run()).toMatchObject(success)

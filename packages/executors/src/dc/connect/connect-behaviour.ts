@@ -1,3 +1,4 @@
+import { JobFolder } from '@celeriac/artifacts'
 import {
   AppError,
   messageOf,
@@ -12,7 +13,7 @@ import type { PlatformContext } from '../job-context.ts'
 import { JobFailure } from '../job-failure.ts'
 import { JobView } from '../job-view.ts'
 import { probePlatform } from '../probe-platform.ts'
-import { isAway, pauses, unlessAborted } from '../waiting.ts'
+import { isAway, pauses, unlessAborted, waitForStore } from '../waiting.ts'
 import type { ConnectServer } from './connect-server.ts'
 import { recordedSessions, recordSession, type Session } from './session-record.ts'
 
@@ -56,18 +57,19 @@ export function connectBehaviour(platform: ConnectPlatform, logger: Logger): Exe
 }
 
 async function execute(execution: Execution): Promise<TaskResult> {
-  const { attempt, job } = execution
+  const { attempt, job, clock, timing } = execution
+  const folder = new JobFolder(attempt, waitForStore(job, clock, timing))
   // Only once are the sessions of others interrupted, or two executions of one attempt would end each other in turn.
-  let abandoned = (await recordedSessions(attempt)).slice(0, maxSessions)
+  let abandoned = (await recordedSessions(folder)).slice(0, maxSessions)
   for (let count = 1; ; count++) {
     await awaitServer(execution)
-    const session = await recordSession(attempt)
+    const session = await recordSession(folder, attempt.attemptId)
     await unlessAborted(Promise.all(abandoned.map((each) => interrupt(execution, each))), job.stopSignal)
     const outcome = await runInSession(execution, session)
     if (outcome.status === 'succeeded') return outcome.result
     if (outcome.status === 'revoked') throw new AppError('TASK_CANCELLED', outcome.reason)
     // A second delivery of the attempt takes this execution for dead and interrupts it, which is no failure of the operator.
-    const [latest = session] = await recordedSessions(attempt)
+    const [latest = session] = await recordedSessions(folder)
     const isLost = outcome.failure.code === 'EXECUTOR_UNAVAILABLE' || latest.session_id !== session.session_id
     if (!isLost || count === maxSessions) throw new JobFailure(outcome.failure, outcome.retryable)
     job.note(`the session was lost, so the operator restarts: ${outcome.failure.message}`)

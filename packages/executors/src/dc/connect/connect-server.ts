@@ -13,7 +13,7 @@ export interface ConnectServer {
   /** Opens a connection and no more, so it is cheap enough to come before every operator. */
   reach(): Promise<string>
   describe(): Promise<string>
-  /** Rejects unless this machine sees what the cluster writes below the path. */
+  /** Rejects unless this machine sees what the cluster writes below the path or s3:// URL. */
   tryStore(path: string): Promise<string>
   interrupt(session: Session): Promise<string>
 }

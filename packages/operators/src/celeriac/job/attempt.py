@@ -1,41 +1,46 @@
 """Runs the operator task of a job once, and leaves its outcome in the job's folder.
 
-Nothing beyond the standard library is imported before the claim, so that a missing package is an outcome too.
+Before the claim, only the standard library and the client of an object store are imported, so that any other missing
+package is an outcome too.
 """
 
 from __future__ import annotations
 
 import faulthandler
 import json
+import math
 import os
 import socket
 import sys
 from pathlib import Path
 from typing import Any
 
+from ..artifacts import outages, uris
 from ..errors import Cancelled, describe
 from ..runner.limits import TaskSignals
-from .folder import JobFolder
+from .folder import STORE_ERRORS, JobFolder, prepare_object_store
 from .watch import Watch
 
 # Packages that are installed under another name than they are imported by.
 DISTRIBUTIONS = {"sklearn": "scikit-learn", "yaml": "PyYAML", "grpc": "grpcio"}
+# A store that the job has never reached may be misconfigured, so the first request does not wait for ever.
+CLAIM_PATIENCE_S = 120
 
 
 def run(code: Path) -> int:
     """Runs the job that is unpacked in `code` and returns the exit code."""
     order = json.loads((code / "job.json").read_bytes())
-    folder = JobFolder(order["folder"])
     try:
-        if not folder.claim():
+        if uris.is_s3(order["folder"]):
+            prepare_object_store(order["store"])
+        folder = JobFolder(order["folder"])
+        with outages.waiting(CLAIM_PATIENCE_S):
+            is_first = folder.claim()
+        if not is_first:
             print("celeriac: another job has this attempt, so this one ends")
             return 0
-    except OSError as problem:
-        sys.exit(
-            f"celeriac: {socket.gethostname()} cannot write to {folder.path} ({problem.strerror}); the cluster "
-            "needs the artifact store (CELERIAC_ARTIFACT_URL) under the same path as the workers, with write "
-            "permission"
-        )
+    except STORE_ERRORS as problem:
+        sys.exit(_explain_no_claim(order["folder"], problem))
     for name, value in order["env"].items():
         if value is None:
             os.environ.pop(name, None)
@@ -52,10 +57,25 @@ def run(code: Path) -> int:
     except BaseException as error:
         failure = _failure(error)
         print(f"celeriac: the operator failed: {failure['message']}", file=sys.stderr)
-        folder.write("outcome", {"error": failure})
+        _write_outcome(folder, {"error": failure})
         return 1
-    folder.write("outcome", {"result": result})
+    _write_outcome(folder, {"result": result})
     return 0
+
+
+def _explain_no_claim(place: str, problem: Exception) -> str:
+    needs = (
+        "the package obstore and AWS credentials of its own for the artifact store (CELERIAC_ARTIFACT_URL)"
+        if uris.is_s3(place)
+        else "the artifact store (CELERIAC_ARTIFACT_URL) under the same path as the workers, with write permission"
+    )
+    reason = getattr(problem, "strerror", None) or problem
+    return f"celeriac: {socket.gethostname()} cannot write to {place} ({reason}); the cluster needs {needs}"
+
+
+def _write_outcome(folder: JobFolder, outcome: dict[str, Any]) -> None:
+    with outages.waiting(math.inf):
+        folder.write("outcome", outcome)
 
 
 def _execute(order: dict[str, Any], watch: Watch) -> dict[str, Any]:

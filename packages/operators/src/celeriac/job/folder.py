@@ -5,25 +5,56 @@ The other side is `packages/artifacts/src/job-folder.ts`.
 
 from __future__ import annotations
 
+import importlib.util
 import json
 import os
+import secrets
 import socket
-from pathlib import Path
+import sys
+from collections.abc import Mapping
 from typing import Any
 
+from ..artifacts import storage, uris
 from ..artifacts.disk_store import DiskStore
+from ..artifacts.store import ArtifactStore
+from ..errors import StoreRefused, StoreUnavailable
+
+STORE_ERRORS = (OSError, StoreUnavailable, StoreRefused)
+
+
+def prepare_object_store(worker: Mapping[str, str]) -> None:
+    """Uses the worker's endpoint and region unless the cluster names its own. Credentials are always the cluster's."""
+    if importlib.util.find_spec("obstore") is None:
+        raise StoreRefused(f"the package obstore is not installed for {sys.executable}")
+    for setting, names in (
+        ("endpoint", ("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL")),
+        ("region", ("AWS_REGION",)),
+    ):
+        if setting in worker and not any(map(os.environ.get, names)):
+            os.environ[names[0]] = worker[setting]
 
 
 class JobFolder:
-    def __init__(self, path: str) -> None:
-        self.path = Path(path)
-        # With the folder as its root, the store never recreates a folder that is deleted or not mounted.
-        self._store = DiskStore(path)
+    """`place` is a path on the shared file system, or an s3:// URI. Its methods raise STORE_ERRORS."""
+
+    def __init__(self, place: str) -> None:
+        self.is_remote = not uris.is_local(place)
+        self._store: ArtifactStore
+        if self.is_remote:
+            self._store, key = storage.locate(place)
+            self._prefix = f"{key}/"
+        else:
+            # With the folder as its root, the store never recreates a folder that is deleted or not mounted.
+            self._store, self._prefix = DiskStore(place), ""
 
     def claim(self) -> bool:
-        """True for exactly one of all jobs of the attempt. Raises OSError where the folder cannot be written."""
-        who = {"host": socket.gethostname(), "pid": os.getpid()}
-        if self._store.create("claim", json.dumps(who).encode()):
+        """True for exactly one of all jobs of the attempt."""
+        if self.is_remote and self._is_removed():
+            raise StoreRefused("the job's record is not there, so this is another store or the run was deleted")
+        who = {"host": socket.gethostname(), "pid": os.getpid(), "token": secrets.token_hex(8)}
+        key, content = self._prefix + "claim", json.dumps(who).encode()
+        # After a lost answer, the repeated request finds this job's own claim.
+        if self._store.create(key, content) or self._store.get(key) == content:
             return True
         self.write("double", who)
         return False
@@ -31,10 +62,20 @@ class JobFolder:
     def stop_reason(self) -> str | None:
         """Why the job is to end, or None while it may go on."""
         try:
-            return self._store.get("stop").decode()
+            return self._store.get(self._prefix + "stop").decode()
         except FileNotFoundError:
-            return None if self._store.exists("") else "its run was removed"
+            return "its run was removed" if self._is_removed() else None
 
     def write(self, name: str, value: Any) -> None:
         """Readers see the old content or the new one, never a part."""
-        self._store.put(name, json.dumps(value, allow_nan=False).encode())
+        self._store.put(self._prefix + name, json.dumps(value, allow_nan=False).encode())
+
+    def _is_removed(self) -> bool:
+        """In an object store the record decides, because the job's own pulse would keep its prefix in use."""
+        if not self.is_remote:
+            return not self._store.exists("")
+        try:
+            self._store.get(self._prefix + "record")
+        except FileNotFoundError:
+            return True
+        return False

@@ -14,11 +14,14 @@ from typing import Any
 
 from ..errors import SoftTimeLimitExceeded, describe
 from ..runner import descendants
-from .folder import JobFolder
+from .folder import STORE_ERRORS, JobFolder
 
 LOOK_EVERY_S = 0.5
+# Each look at an object store costs up to three requests.
+REMOTE_LOOK_EVERY_S = 3
 PULSE_EVERY_S = 5
 STOP_GRACE_S = 3
+OUTCOME_GRACE_S = 10
 
 
 class Watch(threading.Thread):
@@ -27,7 +30,7 @@ class Watch(threading.Thread):
     def __init__(self, folder: JobFolder, time_limit_s: float | None, code: Path) -> None:
         super().__init__(name="celeriac-watch", daemon=True)
         self._folder = folder
-        self._time_limit_s = time_limit_s or math.inf
+        self._time_limit_s = time_limit_s or None
         self._code = code
         self._began = time.monotonic()
         self._over = threading.Event()
@@ -37,6 +40,7 @@ class Watch(threading.Thread):
     def __enter__(self) -> Watch:
         self._pulse()
         self.start()
+        threading.Thread(target=self._enforce_time_limit, name="celeriac-time-limit", daemon=True).start()
         return self
 
     def __exit__(self, *_error: object) -> None:
@@ -49,25 +53,28 @@ class Watch(threading.Thread):
             self._progress = {"current": float(current), "total": float(total), "message": message[:500]}
 
     def run(self) -> None:
-        while not self._over.wait(LOOK_EVERY_S):
+        while not self._over.wait(REMOTE_LOOK_EVERY_S if self._folder.is_remote else LOOK_EVERY_S):
             self._pulse()
-            if time.monotonic() - self._began > self._time_limit_s:
-                error = SoftTimeLimitExceeded(
-                    f"ran longer than its time limit of {self._time_limit_s:g} s and was killed"
-                )
-                with contextlib.suppress(OSError):
-                    self._folder.write("outcome", {"error": describe(error)})
-                self._kill()
-            with contextlib.suppress(OSError):  # A store that is away for a moment is no reason to end.
+            with contextlib.suppress(*STORE_ERRORS):  # A store that is unreachable is no reason to end.
                 if self._folder.stop_reason() is not None:
                     signal.pthread_kill(threading.main_thread().ident, signal.SIGTERM)
                     if not self._over.wait(STOP_GRACE_S):
                         self._kill()
 
+    def _enforce_time_limit(self) -> None:
+        """Has a thread of its own, because the watch may be waiting for the store."""
+        if self._time_limit_s is None or self._over.wait(self._time_limit_s):
+            return
+        error = SoftTimeLimitExceeded(f"ran longer than its time limit of {self._time_limit_s:g} s and was killed")
+        threading.Timer(OUTCOME_GRACE_S, self._kill).start()
+        with contextlib.suppress(*STORE_ERRORS):
+            self._folder.write("outcome", {"error": describe(error)})
+        self._kill()
+
     def _pulse(self) -> None:
         pulse = {"beat": (time.monotonic() - self._began) // PULSE_EVERY_S, "progress": self._progress}
         if pulse != self._written:
-            with contextlib.suppress(OSError):  # The next look tries again.
+            with contextlib.suppress(*STORE_ERRORS):  # The next look tries again.
                 self._folder.write("pulse", pulse)
                 self._written = pulse
 

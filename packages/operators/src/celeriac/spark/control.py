@@ -8,13 +8,14 @@ from __future__ import annotations
 
 import json
 import sys
-import tempfile
 import uuid
 from collections.abc import Callable
-from pathlib import Path
 
+from ..artifacts import storage, uris
 from ..errors import OperatorError
+from . import s3a
 from .failures import explained
+from .parquet import spark_path
 from .session import connect
 
 
@@ -24,12 +25,18 @@ def describe(remote: str) -> str:
 
 
 def try_store(remote: str, path: str) -> str:
-    """Lets the cluster write a table below `path`, and looks for it from this machine."""
-    Path(path).mkdir(parents=True, exist_ok=True)
-    with connect(remote, str(uuid.uuid4())) as spark, tempfile.TemporaryDirectory(prefix=".check-", dir=path) as folder:
-        spark.range(1).write.parquet(f"file://{folder}/table")
-        if not any(Path(folder).glob("table/*.parquet")):
+    """Lets the cluster write a table below `path`, which may be an s3:// URI, and looks for it from this machine."""
+    folder = uris.join(path, f".check-{uuid.uuid4().hex}")
+    storage.write_bytes(uris.join(folder, "question"), b"")
+    try:
+        with connect(remote, str(uuid.uuid4())) as spark:
+            s3a.set_endpoint(spark, path)
+            spark.range(1).write.parquet(spark_path(uris.join(folder, "table")))
+        store, key = storage.locate(folder)
+        if not any(name.endswith(".parquet") for name in store.list(key)):
             raise OperatorError(f"what the cluster writes to {path} cannot be seen from this machine")
+    finally:
+        storage.remove_tree(folder)
     return f"the cluster writes to {path}"
 
 

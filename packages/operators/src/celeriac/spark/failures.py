@@ -6,7 +6,7 @@ import contextlib
 import re
 from collections.abc import Iterator
 
-from ..errors import ArtifactNotFound, InvalidInput, OperatorError, PlatformUnavailable
+from ..errors import ArtifactNotFound, InvalidInput, OperatorError, PlatformUnavailable, StoreRefused
 
 CAUSE_LIMIT = 1000
 _LIBRARIES = ("pyspark", "py4j", "grpc")
@@ -16,6 +16,11 @@ _LOST = re.compile(
     r"|SparkContext (was|has been) shut ?down|Master removed our application|Answer from Java side is empty"
 )
 _GONE = re.compile(r"\[(PATH_NOT_FOUND|FAILED_READ_FILE\.FILE_NOT_EXIST)\]")
+_NO_S3A = re.compile(
+    r"Class org\.apache\.hadoop\.fs\.s3a\.S3AFileSystem not found|No FileSystem for scheme:? \"?s3a"
+    r"|NoClassDefFoundError: (com/amazonaws|software/amazon/awssdk)/"
+)
+_NO_CREDENTIALS = re.compile(r"s3a\.auth\.NoAuthWithAWSException|No AWS Credentials provided")
 # SQL's classes of states for what is not supported, for faults of the data, and for faults of the statement.
 _LASTING = re.compile(r"SQLSTATE: (0A|21|22|42)|\[USER_RAISED_EXCEPTION\]|requirement failed")
 _WRAPPER = re.compile(
@@ -48,6 +53,15 @@ def failure(text: str) -> OperatorError:
         return PlatformUnavailable(f"Spark cannot be reached or has lost the session: {reason}")
     if "[CONNECT_URL_NOT_SET]" in text:
         return OperatorError("this operator needs Spark: run it with the executor dc, on a platform that has Spark")
+    if _NO_S3A.search(text):
+        return StoreRefused(
+            "Spark cannot use S3, because the cluster lacks Hadoop's S3A connector: add the jar hadoop-aws of Spark's "
+            "Hadoop version, and the AWS SDK bundle that it needs, to the class path of drivers and executors"
+        )
+    if _NO_CREDENTIALS.search(text):
+        return StoreRefused(
+            "Spark has no credentials for S3: give its drivers and executors a role or keys of their own"
+        )
     if _GONE.search(text):
         return ArtifactNotFound(f"Spark: {reason} The cluster must see the files under the same paths as the workers.")
     return (InvalidInput if _LASTING.search(text) else OperatorError)(f"Spark: {reason}")

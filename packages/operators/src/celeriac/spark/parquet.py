@@ -7,6 +7,7 @@ import itertools
 import re
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
+from urllib.parse import unquote
 
 import pyarrow as pa
 import pyarrow.parquet as pq
@@ -30,7 +31,9 @@ _WIDER = {
 
 def spark_path(uri: str) -> str:
     """The URI as Hadoop writes it: without percent-encoding, and with its own scheme for S3."""
-    return f"file://{uris.to_path(uri)}" if uris.is_local(uri) else re.sub(r"^s3://", "s3a://", uri)
+    if uris.is_s3(uri):
+        return "s3a://" + unquote(uri.removeprefix("s3://"))
+    return f"file://{uris.to_path(uri)}" if uris.is_local(uri) else uri
 
 
 def exact_path(uri: str) -> str:

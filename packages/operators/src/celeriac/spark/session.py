@@ -13,6 +13,7 @@ import warnings
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
+from . import s3a
 from .failures import explained
 from .lazy import LazyModule, sql
 
@@ -76,6 +77,7 @@ def _attempt_session(ctx: Context) -> Iterator[SparkSession]:
             LazyModule("pyspark.logger").PySparkLogger.getLogger(name).setLevel(logging.CRITICAL)
         for key, value in SETTINGS.items():
             spark.conf.set(key, value)
+        s3a.set_endpoint(spark, ctx.outputs.prefix)
         yield spark
 
 

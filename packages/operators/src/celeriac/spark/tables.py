@@ -129,7 +129,7 @@ def _tidied(place: str) -> dict[str, int]:
     kept = {name: rows for name, rows in counted.items() if rows} or {next(iter(counted)): 0}
     for name in names:
         (storage.flush if name in kept else storage.remove)(uris.join(place, name))
-    if len(kept) > 1:
+    if len(kept) > 1 or uris.is_s3(place):  # On S3, renaming would copy the whole file.
         return kept
     [(name, rows)] = kept.items()
     storage.move(uris.join(place, name), uris.join(place, TABLE_FILE))

@@ -1,0 +1,79 @@
+/** A real Spark standalone cluster whose artifact store is MinIO. Celeriac supplies the endpoint, the cluster its keys. */
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { finalStates, type RunView } from '../support/api-client.ts'
+import { OwnMinio } from '../support/own-minio.ts'
+import { Platform } from '../support/platform.ts'
+import { runCommand } from '../support/processes.ts'
+import { ensureS3aConf } from './s3a-connector.ts'
+import { smallJobConf, SparkCluster } from './spark-cluster.ts'
+
+let minio: OwnMinio
+let cluster: SparkCluster
+let platform: Platform
+
+beforeAll(async () => {
+  minio = await OwnMinio.start()
+  cluster = await SparkCluster.start({ ...minio.env, AWS_ENDPOINT_URL: '', AWS_REGION: '' })
+  const bare = { kind: 'spark', url: cluster.restUrl, web_url: cluster.webUrl, cores: 1, conf: smallJobConf }
+  const spark = { ...bare, conf: { ...smallJobConf, ...ensureS3aConf(cluster.env.PYSPARK_PYTHON) } }
+  platform = await Platform.create('distributed')
+  Object.assign(platform.env, minio.env, {
+    CELERIAC_ARTIFACT_URL: `s3://${minio.bucket}/spark`,
+    CELERIAC_AMQP_HEARTBEAT_S: '30',
+    CELERIAC_SPARK_ALLOW: 'python',
+    CELERIAC_PLATFORMS: JSON.stringify({ spark, bare }),
+  })
+  await platform.start()
+})
+afterAll(async () => {
+  await platform?.destroy()
+  await Promise.all([cluster?.destroy(), minio?.stop()])
+})
+
+/** Runs the operators one after another. */
+async function runChain(operators: Readonly<Record<string, object>>): Promise<RunView> {
+  const ids = Object.keys(operators)
+  const wires = ids
+    .slice(1)
+    .map((target, index) => [ids[index], [{ target, source_index: 0, target_index: 0 }]])
+  const dag = { operator_list: ids, operator_rels: Object.fromEntries(wires), operator_details: operators }
+  const { id } = await platform.api.submit(JSON.stringify({ dag }))
+  return platform.api.waitFor(id, finalStates, 400_000)
+}
+
+const onSpark = (frame: string, more: object = {}) => ({
+  algo_name: 'algo_dc_python',
+  params: { code: `def run(spark, inputs, params):\n  return ${frame}` },
+  ...more,
+})
+
+test('Spark reads a table of a worker and writes one that workers and the API read', async () => {
+  await platform.api.json('POST', '/api/v1/datasets?id=1&name=numbers', 'x\n1\n2\n3\n', 'text/csv')
+  const run = await runChain({
+    '读取 [1]': { algo_name: 'algo_local_read_file', params: { data_id: 1 } },
+    '加倍 100%': onSpark('inputs[0].selectExpr("x * 2 AS x")'),
+    pick: { algo_name: 'algo_local_select_columns', params: { columns: ['x'] } },
+  })
+  expect(run.operators.map(({ error }) => error)).toEqual([null, null, null])
+  for (const { id } of run.operators.slice(1))
+    expect(
+      await platform.api.json(
+        'GET',
+        `/api/v1/runs/${run.id}/operators/${encodeURIComponent(id)}/outputs/0/rows`,
+      ),
+    ).toMatchObject({ rows: [[2], [4], [6]] })
+})
+
+test('a cluster without the S3A connector says so, and is not tried again', async () => {
+  const run = await runChain({ op: onSpark('spark.range(1)', { platform: 'bare', retries: { max: 1 } }) })
+  expect(run.operators[0]).toMatchObject({
+    attempt: 1,
+    error: { message: expect.stringContaining("the cluster lacks Hadoop's S3A connector") },
+  })
+})
+
+test('compute check reads the store through Spark', async () => {
+  const { code, stdout } = await runCommand(['compute', 'check', 'spark'], platform.env)
+  expect(stdout).toMatch(/ok +store.*ok +session/s)
+  expect(code).toBe(0)
+})
