@@ -12,6 +12,7 @@ npm run chaos -- [options]
   --faults N       faults, one in eight runs by default
   --seed N         what is drawn: runs, faults, targets (random; printed)
   --minutes N      repeats, with the next seed each time, until so much time is over
+  --s3             keeps the artifacts in a MinIO, which is killed too; needs micromamba
   --takeovers N    instead: every kind of takeover N times, with a table of how long each took
   --schedulers N   (3)     --workers N   (4)     --concurrency N   slots of a worker (2)
 
@@ -31,6 +32,7 @@ const { values } = parseArgs({
     faults: { type: 'string' },
     seed: { type: 'string' },
     minutes: { type: 'string' },
+    s3: { type: 'boolean', default: false },
     takeovers: { type: 'string' },
     schedulers: { type: 'string' },
     workers: { type: 'string' },
@@ -68,6 +70,7 @@ do {
     schedulers: number(values.schedulers, 3),
     workers: number(values.workers, 4),
     concurrency: number(values.concurrency, 2),
+    usesS3: values.s3,
     onProgress: (text) => {
       // A terminal shows the last line; a log file has no use for two of them a second.
       if (isTerminal) process.stderr.write(`\r\u001b[K${text}`)

@@ -61,7 +61,7 @@ export async function gatherEvidence(
   const uris = runs.flatMap(({ view }) =>
     view.operators.flatMap(({ outputs }) => Object.values(outputs).map(({ uri }) => uri)),
   )
-  const { artifacts, unreadable } = await readArtifacts([...new Set(uris)])
+  const { artifacts, unreadable } = await readArtifacts([...new Set(uris)], fleet.minio?.env)
   return {
     runs,
     executions: await readLedger(ledger),
@@ -103,9 +103,11 @@ export async function readLedger(file: string): Promise<readonly Execution[]> {
 
 async function readArtifacts(
   uris: readonly string[],
+  env: Readonly<Record<string, string>> = {},
 ): Promise<{ artifacts: ReadonlyMap<string, Artifact>; unreadable: readonly string[] }> {
   const python = process.env['CELERIAC_PYTHON'] ?? join(root, '.venv', 'bin', 'python')
   const child = spawn(python, [join(import.meta.dirname, 'read_artifacts.py')], {
+    env: { ...process.env, ...env },
     stdio: ['pipe', 'pipe', 'inherit'],
   })
   child.stdin.end(uris.map((uri) => `${uri}\n`).join(''))

@@ -89,6 +89,12 @@ export const faultKinds = {
     begin: ({ postgres }) => postgres.setReadOnly(true),
     end: ({ postgres }) => postgres.setReadOnly(false),
   },
+  store_killed: {
+    target: 'service',
+    seconds: [4, 8],
+    begin: ({ minio }) => minio?.kill(),
+    end: ({ minio }) => minio?.resume(),
+  },
 } as const satisfies Readonly<Record<string, FaultKindFacts>>
 
 export type FaultKind = keyof typeof faultKinds
@@ -113,7 +119,7 @@ export interface Fault {
 export function planFaults(
   seed: number,
   count: number,
-  kinds: readonly FaultKind[] = faultKindNames,
+  kinds: readonly FaultKind[] = faultKindNames.filter((kind) => kind !== 'store_killed'),
 ): PlannedFault[] {
   const draws = drawsOf(seed)
   const planned: PlannedFault[] = []

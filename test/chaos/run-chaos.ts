@@ -2,10 +2,11 @@ import { mkdir, writeFile, copyFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { Fleet } from '../support/fleet.ts'
+import { OwnMinio } from '../support/own-minio.ts'
 import { root } from '../support/processes.ts'
 import { gatherEvidence, type Evidence } from './evidence.ts'
 import { FaultInjector } from './fault-injector.ts'
-import { planFaults, type Fault, type FaultKind } from './faults.ts'
+import { faultKindNames, planFaults, type Fault, type FaultKind } from './faults.ts'
 import { countHandedOver, countRuns, recordChanges, type RunCounts } from './history.ts'
 import { prove } from './proof.ts'
 import { summaryOf, type ChaosReport } from './report.ts'
@@ -27,7 +28,9 @@ export interface ChaosOptions {
   readonly schedulers: number
   readonly workers: number
   readonly concurrency: number
-  /** Default: all. */
+  /** Keeps the artifacts in a MinIO, so that schedulers and workers share no directory. */
+  readonly usesS3?: boolean
+  /** Default: all that apply. */
   readonly kinds?: readonly FaultKind[]
   /** Told about once a second. */
   readonly onProgress?: (text: string) => void
@@ -41,11 +44,21 @@ const stalledMs = 120_000
 const aftermathMs = 5_000
 
 export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
+  const minio = options.usesS3 === true ? await OwnMinio.start() : undefined
+  try {
+    return await runOnFleet(options, minio)
+  } finally {
+    await minio?.stop()
+  }
+}
+
+async function runOnFleet(options: ChaosOptions, minio: OwnMinio | undefined): Promise<ChaosReport> {
   const { seed, schedulers, workers, concurrency } = options
   const fleet = await Fleet.start({
     schedulers,
     workers,
     concurrency,
+    minio,
     env: {
       CELERIAC_ALGORITHMS_DIR: join(import.meta.dirname, 'algorithms'),
       CELERIAC_LOG_LEVEL: 'info',
@@ -136,7 +149,8 @@ class Chaos {
   }
 
   async #breakThings(): Promise<void> {
-    const { runs, seed, faults, kinds } = this.#options
+    const { runs, seed, faults, usesS3 = false } = this.#options
+    const kinds = this.#options.kinds ?? (usesS3 ? faultKindNames : undefined)
     for (const [index, planned] of planFaults(seed, faults, kinds).entries()) {
       await this.#untilFinished(Math.floor(((index + 1) * runs) / (faults + 2)))
       await this.#injector.inject(planned)

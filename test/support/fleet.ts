@@ -2,6 +2,7 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { TcpProxy } from '@celeriac/testkit'
 import { ApiClient } from './api-client.ts'
+import type { OwnMinio } from './own-minio.ts'
 import { OwnPostgres } from './own-postgres.ts'
 import { OwnRabbit, type OwnRabbitOptions } from './own-rabbit.ts'
 import { Platform } from './platform.ts'
@@ -127,6 +128,8 @@ export interface FleetOptions {
   /** Slots of each worker. */
   readonly concurrency?: number
   readonly rabbit?: OwnRabbitOptions
+  /** Holds the artifacts. Each member then has a data directory and a temporary directory of its own. */
+  readonly minio?: OwnMinio | undefined
   /** Settings of all schedulers and workers. */
   readonly env?: Readonly<Record<string, string>>
 }
@@ -175,6 +178,10 @@ export class Fleet {
     return this.members.filter(({ role }) => role === 'worker')
   }
 
+  get minio(): OwnMinio | undefined {
+    return this.#options.minio
+  }
+
   get concurrency(): number {
     return this.#options.concurrency ?? 2
   }
@@ -189,6 +196,7 @@ export class Fleet {
     const proxies = new Map<Service, TcpProxy>([['broker', broker.proxy]])
     if (role === 'scheduler') proxies.set('database', database.proxy)
     else await database.proxy.close()
+    const storage = await this.#prepareStorage(name)
     const start = (): PlatformProcess =>
       new PlatformProcess(
         role === 'scheduler'
@@ -201,6 +209,7 @@ export class Fleet {
             ? { CELERIAC_DATABASE_URL: this.platform.databaseUrlAt(database.url) }
             : {}),
           CELERIAC_HTTP_PORT: String(port),
+          ...storage,
           ...this.#options.env,
           ...env,
         },
@@ -208,6 +217,14 @@ export class Fleet {
     const member = new Member(name, role, `http://127.0.0.1:${port}`, proxies, start)
     this.members.push(member)
     return member
+  }
+
+  async #prepareStorage(name: string): Promise<Readonly<Record<string, string>>> {
+    if (this.minio === undefined) return {}
+    const [data, temporary] = [join(this.platform.dataDir, name), join(this.platform.dataDir, `${name}-tmp`)]
+    await mkdir(temporary)
+    const url = `s3://${this.minio.bucket}/fleet`
+    return { ...this.minio.env, CELERIAC_ARTIFACT_URL: url, CELERIAC_DATA_DIR: data, TMPDIR: temporary }
   }
 
   /** Messages in the platform's durable queues, delivered or not, by queue; empty ones are left out. */
