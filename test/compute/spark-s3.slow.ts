@@ -1,9 +1,11 @@
 /** A real Spark standalone cluster whose artifact store is MinIO. Celeriac supplies the endpoint, the cluster its keys. */
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { finalStates, type RunView } from '../support/api-client.ts'
 import { OwnMinio } from '../support/own-minio.ts'
 import { Platform } from '../support/platform.ts'
-import { runCommand } from '../support/processes.ts'
+import { freePort, runCommand } from '../support/processes.ts'
 import { ensureS3aConf } from './s3a-connector.ts'
 import { smallJobConf, SparkCluster } from './spark-cluster.ts'
 
@@ -13,10 +15,18 @@ let platform: Platform
 
 beforeAll(async () => {
   minio = await OwnMinio.start()
-  cluster = await SparkCluster.start({ ...minio.env, AWS_ENDPOINT_URL: '', AWS_REGION: '' })
+  platform = await Platform.create('distributed')
+  // Should Celeriac supply no endpoint, Python and Hadoop get a closed port on loopback instead of Amazon's address.
+  const nowhere = `http://127.0.0.1:${await freePort()}`
+  const [HADOOP_CONF_DIR, AWS_CONFIG_FILE] = [platform.scratchDir, join(platform.scratchDir, 'aws-config')]
+  await writeFile(AWS_CONFIG_FILE, `[default]\nendpoint_url = ${nowhere}\n`)
+  await writeFile(
+    join(HADOOP_CONF_DIR, 'core-site.xml'),
+    `<configuration><property><name>fs.s3a.endpoint</name><value>${nowhere}</value></property></configuration>`,
+  )
+  cluster = await SparkCluster.start({ ...minio.env, AWS_ENDPOINT_URL: '', AWS_CONFIG_FILE, HADOOP_CONF_DIR })
   const bare = { kind: 'spark', url: cluster.restUrl, web_url: cluster.webUrl, cores: 1, conf: smallJobConf }
   const spark = { ...bare, conf: { ...smallJobConf, ...ensureS3aConf(cluster.env.PYSPARK_PYTHON) } }
-  platform = await Platform.create('distributed')
   Object.assign(platform.env, minio.env, {
     CELERIAC_ARTIFACT_URL: `s3://${minio.bucket}/spark`,
     CELERIAC_AMQP_HEARTBEAT_S: '30',
