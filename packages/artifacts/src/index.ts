@@ -37,6 +37,7 @@ export {
 } from './logs/read-log-page.ts'
 export {
   exists,
+  hasFolder,
   keyOf,
   locate,
   mapReferences,

@@ -29,6 +29,10 @@ export const openStore = (url: string): ArtifactStore =>
 export const openFolder = ({ root }: ArtifactRoot, folder: 'runs' | 'datasets'): ArtifactStore =>
   openStore(`${root}/${folder}`)
 
+/** False on an empty mount point, and for a link to a disk that is not mounted. */
+export const hasFolder = async (artifacts: ArtifactRoot, folder: 'runs' | 'datasets'): Promise<boolean> =>
+  (await openFolder(artifacts, folder).head('')) !== null
+
 /** An object in a store of its parent folder. Use it for URLs that Celeriac made itself, or where no root is known. */
 export const objectAt = (url: string): StoredObject => ({
   store: openStore(parentOf(url)),
