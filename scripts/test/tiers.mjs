@@ -153,6 +153,7 @@ export const tiers = {
     'test_golden_numbers.py',
     'test_odd_tables.py',
     'test_random_chains.py',
+    'test_s3_files.py',
 
     // Tests that build many environments.
     'test_pyfunc_models.py',

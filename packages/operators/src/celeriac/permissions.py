@@ -7,6 +7,7 @@ import re
 import sys
 from collections.abc import Sequence
 from pathlib import Path
+from urllib.parse import unquote
 
 from .artifacts import references, uris
 from .context import Context
@@ -20,6 +21,8 @@ def readable(ctx: Context, uri: str) -> str:
     """The URI, made canonical. Raises InvalidParams unless it lies below a place that may be read."""
     roots = [*filter(None, [ctx.artifact_root]), *_listed("CELERIAC_READ_ROOTS")]
     uri = references.resolve(uri, ctx.artifact_root)
+    if uris.is_s3(uri):
+        return _below_prefix(ctx, "uri", uri, "CELERIAC_READ_ROOTS")
     return _below(ctx, "uri", uri, roots, "the artifact root or a directory listed in CELERIAC_READ_ROOTS")
 
 
@@ -28,8 +31,10 @@ def writable(ctx: Context, uri: str) -> str:
     from .environments.folders import find_root  # Reads need none of that package.
 
     roots = _listed("CELERIAC_WRITE_ROOTS")
+    if uris.is_s3(uri):
+        return _writable_key(ctx, uri)
     if not uris.is_local(uri):
-        raise ctx.invalid("path", "must be an absolute path or a file:// URI")
+        raise ctx.invalid("path", "must be an absolute path, a file:// URI or an s3:// URI")
     if not roots:
         advice = "an administrator allows it by listing directories in CELERIAC_WRITE_ROOTS on the workers"
         raise ctx.invalid("path", f"documents may not write files here; {advice}")
@@ -53,6 +58,12 @@ def writable(ctx: Context, uri: str) -> str:
     return target
 
 
+def is_in_store(ctx: Context, uri: str) -> bool:
+    """Whether a canonical URI belongs to an artifact store on S3."""
+    root = ctx.artifact_root
+    return bool(root and uris.is_s3(root) and uris.is_s3(uri) and _is_within(unquote(uri), unquote(root)))
+
+
 def runnable(ctx: Context, uri: str) -> str:
     """As `readable`, for a file of code. The artifact root does not count, since uploads land there."""
     return _below(ctx, "file", uri, _listed("CELERIAC_CODE_ROOTS"), "a directory listed in CELERIAC_CODE_ROOTS")
@@ -66,6 +77,39 @@ def require_language(ctx: Context, param: str, language: str) -> None:
             f"documents may not contain {language} here; an administrator allows it by adding {language} to "
             "CELERIAC_SPARK_ALLOW on the workers",
         )
+
+
+def _writable_key(ctx: Context, uri: str) -> str:
+    target = _below_prefix(ctx, "path", uri, "CELERIAC_WRITE_ROOTS")
+    # The receipt is written beside the target, so that place must be allowed too.
+    if not any(_is_within(uris.parent(uri), root) for root in _listed("CELERIAC_WRITE_ROOTS") if uris.is_s3(root)):
+        raise ctx.invalid("path", f"{uri} is itself listed in CELERIAC_WRITE_ROOTS; name a file or folder inside it")
+    holds_store = _is_within(unquote(ctx.artifact_root or ""), uri)
+    if holds_store or any(name.endswith(PRIVATE_SUFFIX) for name in uri.split("/")[3:]):
+        raise ctx.invalid("path", f"{uri} holds Celeriac's own data; choose another prefix")
+    return target
+
+
+def _below_prefix(ctx: Context, param: str, uri: str, variable: str) -> str:
+    """Takes the key literally, as the AWS CLI and Spark do, and returns the encoded URI."""
+    bucket, *names = uri.removeprefix("s3://").removesuffix("/").split("/")
+    if not bucket or {"", ".", ".."} & set(names) or re.search(r"[\x00-\x1f\x7f]", uri):
+        raise ctx.invalid(param, f"{uri!r} must be s3://bucket/key, without //, . or .. and without control characters")
+    canonical, roots = uris.join(f"s3://{bucket}", *names), _listed(variable)
+    if is_in_store(ctx, canonical):
+        raise ctx.invalid(param, f"{uri} is in Celeriac's artifact store; use a data set, or another prefix")
+    # The rest of a key with a colon looks like a relative path, and its start would admit too much.
+    if relative := [root for root in roots if uris.is_local(root) and not root.startswith(("/", "file:///"))]:
+        raise ctx.invalid(param, f"{variable} must list absolute paths and URIs separated by colons, not {relative[0]}")
+    if not any(uris.is_s3(root) and _is_within(uri, root) for root in roots):
+        advice = f"an administrator allows it by listing a prefix such as s3://{bucket}/folder there, on the workers"
+        raise ctx.invalid(param, f"{uri} is not below a prefix listed in {variable}; {advice}")
+    return canonical
+
+
+def _is_within(uri: str, root: str) -> bool:
+    """Compares whole names, so that `s3://b/data` does not admit `s3://b/data-secret`."""
+    return f"{uri}/".startswith(root.removesuffix("/") + "/") and root != "s3://"
 
 
 def _listed(variable: str) -> list[str]:

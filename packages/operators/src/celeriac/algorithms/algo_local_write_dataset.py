@@ -15,7 +15,7 @@ from ..artifacts.tables import TableArtifact
 from ..context import Context
 from ..errors import InvalidInput, OperatorError
 from ..files.batches import iterate_table
-from ..files.publishing import hash_file
+from ..files.receipts import hash_file
 from ..files.writers import FileFormat, write_one_file
 
 MESSAGE_BYTES = 60 * 1024

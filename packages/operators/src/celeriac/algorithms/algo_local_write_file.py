@@ -16,6 +16,7 @@ from ..files.column_types import TextSurvey
 from ..files.formats import SUFFIXES, find_suffix
 from ..files.publishing import publish
 from ..files.text_rows import FORMULA, require_plain_columns
+from ..files.uploading import upload
 from ..files.writers import FileFormat, write_folder, write_one_file
 from ..permissions import writable
 from ..reading import NULL_TOKENS
@@ -37,7 +38,8 @@ def run(ctx: Context) -> None:
         require_plain_columns(stored)
     try:
         check_kind(ctx, target, is_folder)
-        with publish(target, ctx.outputs.attempt_id or ctx.outputs.prefix) as draft:
+        put_in_place = upload if uris.is_s3(target) else publish
+        with put_in_place(target, ctx.outputs.attempt_id or ctx.outputs.prefix) as draft:
             if is_folder:
                 ctx.metric("files", write_folder(ctx, draft, form, keys))
             else:
@@ -47,10 +49,14 @@ def run(ctx: Context) -> None:
     except OSError as problem:
         if problem.errno not in PERMANENT:
             raise
-        raise ctx.invalid("path", f"the worker cannot write {uris.to_path(target)}: {problem.strerror}") from problem
+        raise ctx.invalid("path", f"the worker cannot write {name_place(target)}: {problem.strerror}") from problem
     ctx.pass_on(0, ctx.reference(0), table.rows)
     ctx.metric("rows", table.rows)
-    ctx.progress(1, 1, f"{table.rows:,} rows in {uris.to_path(target)}")
+    ctx.progress(1, 1, f"{table.rows:,} rows in {name_place(target)}")
+
+
+def name_place(target: str) -> str:
+    return file_system.display(target) if uris.is_s3(target) else str(uris.to_path(target))
 
 
 def choose_format(ctx: Context, target: str, is_folder: bool) -> FileFormat:
@@ -68,7 +74,7 @@ def check_kind(ctx: Context, target: str, is_folder: bool) -> None:
     found = file_system.describe(target)
     if found is not None and (found.kind == "folder") != is_folder:
         problem = "is a file, not a folder" if is_folder else "is a folder; end the path with / to replace it"
-        raise ctx.invalid("path", f"{uris.to_path(target)} {problem}")
+        raise ctx.invalid("path", f"{name_place(target)} {problem}")
 
 
 def warn_of_misread_text(ctx: Context, schema: pa.Schema) -> None:

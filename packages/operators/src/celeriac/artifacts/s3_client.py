@@ -72,6 +72,19 @@ class Bucket:
             objects, folders = listed["objects"], list(listed["common_prefixes"])
         return {each["path"]: (each["size"], each["last_modified"]) for each in objects}, folders
 
+    def stat(self, key: str) -> tuple[int, str]:
+        facts = self._store.head(key)
+        return facts["size"], facts["e_tag"] or ""
+
+    def browse(self, prefix: str) -> tuple[dict[str, tuple[int, str]], list[str]]:
+        """The size and ETag of each object directly below the prefix, and the prefixes of its folders."""
+        listed = self._store.list_with_delimiter(prefix or None)
+        objects = {each["path"]: (each["size"], each["e_tag"] or "") for each in listed["objects"]}
+        return objects, list(listed["common_prefixes"])
+
+    def swap(self, key: str, content: bytes, etag: str) -> None:
+        self._store.put(key, content, mode={"e_tag": etag})
+
     def delete(self, keys: list[str]) -> None:
         self._store.delete(keys)
 

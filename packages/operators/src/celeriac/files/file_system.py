@@ -1,4 +1,4 @@
-"""The only module that touches users' files. Reading works on any fsspec URI, and publishing on local disks."""
+"""Users' files on local disks, on S3 and at any fsspec URI. Locks, drafts and renames are for local disks only."""
 
 from __future__ import annotations
 
@@ -13,9 +13,11 @@ import stat
 from collections.abc import Iterator
 from pathlib import Path
 from typing import IO, Any, Literal, NamedTuple
+from urllib.parse import unquote
 
 from ..artifacts import storage, uris
 from ..errors import InvalidInput
+from . import buckets
 
 AT_FDCWD, RENAME_EXCHANGE = -100, 2
 
@@ -36,6 +38,11 @@ def describe(uri: str) -> Entry | None:
     with contextlib.suppress(FileNotFoundError, NotADirectoryError):
         if uris.is_local(uri):
             return _describe_local(uris.to_path(uri))
+        if uris.is_s3(uri):
+            facts = buckets.stat(uri)
+            if (facts is None or not facts.size) and buckets.is_folder(uri):
+                return _describe_object(uri, None)
+            return None if facts is None else _describe_object(uri, facts)
         fs, path = storage.filesystem(uri)
         fs.invalidate_cache(path)
         return _describe_remote(uri, fs.info(path))
@@ -50,6 +57,10 @@ def list_folder(uri: str) -> list[Entry]:
             return [entry for name in names if (entry := describe(uris.join(uri, name)))]
         except UnicodeEncodeError as problem:
             raise InvalidInput(f"the name {problem.object!a} in {uri} is not UTF-8; rename it") from problem
+    if uris.is_s3(uri):
+        files, folders = buckets.list_folder(uri)
+        found = [*files.items(), *((name, None) for name in folders)]
+        return sorted((_describe_object(uris.join(uri, name), facts) for name, facts in found), key=lambda e: e.name)
     fs, path = storage.filesystem(uri)
     fs.invalidate_cache(path)
     listed = {facts["name"].rstrip("/"): facts for facts in fs.ls(path, detail=True)}
@@ -67,11 +78,24 @@ def _describe_local(path: Path) -> Entry:
     return Entry(uri, path.name, "folder" if stat.S_ISDIR(facts.st_mode) else "other", is_link=is_link)
 
 
+def _describe_object(uri: str, facts: buckets.Facts | None) -> Entry:
+    name = unquote(uri.rpartition("/")[2])
+    if facts is None:
+        return Entry(uri, name, "folder")
+    # Some stores quote an ETag in a header but not in a listing.
+    return Entry(uri, name, "file", facts.size, f"{facts.size}-" + facts.etag.strip('"'))
+
+
 def _describe_remote(uri: str, facts: dict[str, Any]) -> Entry:
     name = uri.rstrip("/").rpartition("/")[2]
     if facts["type"] == "directory":
         return Entry(uri, name, "folder")
     return Entry(uri, name, "file", facts["size"], f"{facts['size']}-{facts.get('ETag') or facts.get('mtime')}")
+
+
+def display(uri: str) -> str:
+    """The URI for a message. A key appears as the document wrote it."""
+    return unquote(uri) if uris.is_s3(uri) else uri
 
 
 def open_read(uri: str) -> IO[bytes]:

@@ -11,9 +11,9 @@ from urllib.parse import unquote
 from ..artifacts import uris
 from ..context import Context
 from ..errors import EmptyInputFolder, InputFileMissing, InvalidInput, InvalidParams
-from ..permissions import readable
-from . import file_system
-from .file_system import Entry
+from ..permissions import is_in_store, readable
+from . import buckets, file_system
+from .file_system import Entry, display
 
 WILDCARD = re.compile(r"[*?\[]")
 HIDDEN = re.compile(r"(?i)^(\.|~\$|_[^=]*$|(thumbs\.db|desktop\.ini|lost\+found)$)")
@@ -39,17 +39,20 @@ def find_files(ctx: Context, uri: str) -> tuple[str | None, list[DataFile]]:
     base, pattern = uri, list[str]()
     while entry is None and WILDCARD.search(unquote(base)):
         name = base.rstrip("/").rpartition("/")[2]
-        base, pattern = uris.parent(base), [unquote(name) if uris.is_local(uri) else name, *pattern]
+        base, pattern = uris.parent(base), [unquote(name) if uris.is_encoded(uri) else name, *pattern]
+        if uris.is_s3(base):
+            readable(ctx, display(base))  # A listed root may have a wildcard's character in its name.
         entry = file_system.describe(base)
     if entry is None or entry.kind != "folder":
-        missing = f"the folder {base}" if pattern else f"the file {uri}"
+        missing = f"the folder {display(base)}" if pattern else f"the file {display(uri)}"
         raise InputFileMissing(f"{missing} does not exist", uri=uri)
     # A link such as `latest` must not double the rows of its target. The name without a link is kept.
     matches = sorted(_walk(ctx, base, pattern or ["*"], (), {base}))
     files = {match.entry.uri: match for match in matches}
     files |= {match.entry.uri: match for match in matches if match.entry.uri == uris.join(base, *match.names)}
     if not files:
-        problem = f"no data file in {base} matches {'/'.join(pattern)}" if pattern else f"{base} has no data files"
+        place = display(base)
+        problem = f"no data file in {place} matches {'/'.join(pattern)}" if pattern else f"{place} has no data files"
         raise EmptyInputFolder(f"{problem}; hidden, temporary and empty files do not count", uri=uri)
     return base, [DataFile("/".join(names), found) for names, found in sorted(files.values())]
 
@@ -64,14 +67,17 @@ def _walk(ctx: Context, folder: str, pattern: list[str], above: tuple[str, ...],
     wanted, rest = pattern[0], pattern[1:]
     if wanted == "**" and rest:
         yield from _walk(ctx, folder, rest, above, open_)
-    for entry in file_system.list_folder(folder):
+    entries = file_system.list_folder(folder)
+    for entry in entries:
         if entry.name in TABLE_LOGS:
             kind = TABLE_LOGS[entry.name]
-            raise InvalidInput(f"{folder} is a {kind} table, whose files hold deleted rows too; export it first")
+            raise InvalidInput(
+                f"{display(folder)} is a {kind} table, whose files hold deleted rows too; export it first"
+            )
         is_match = entry.name == wanted or fnmatchcase(entry.name, wanted)
         if not is_match or (_is_skipped(entry.name, entry.kind) and not _is_skipped(wanted, entry.kind)):
             continue
-        if rest and entry.kind != "folder":
+        if (rest and entry.kind != "folder") or is_in_store(ctx, entry.uri):
             continue
         names = (*above, entry.name)
         if entry.is_link:
@@ -83,6 +89,9 @@ def _walk(ctx: Context, folder: str, pattern: list[str], above: tuple[str, ...],
             yield _Match(names, entry)
         elif entry.kind == "file":
             ctx.warn("empty_file", f"{'/'.join(names)} is empty and was skipped.")
+    # This comes last, to notice a write that began while the subfolders were listed.
+    if uris.is_s3(folder) and any(entry.name in ("_SUCCESS", buckets.WRITING_MARKER) for entry in entries):
+        buckets.require_complete(folder)
 
 
 def _is_skipped(name: str, kind: str) -> bool:
