@@ -24,7 +24,7 @@ RUN python3 -m venv .venv
 RUN --mount=type=cache,target=/root/.cache/pip .venv/bin/pip install --only-binary :all: --requirement packages/operators/requirements.lock
 # The extras of `celeriac setup`, for example --build-arg EXTRAS="boosting onnx".
 ARG EXTRAS=""
-COPY packages/operators/requirements-boosting.lock packages/operators/requirements-onnx.lock packages/operators/requirements-spark-connect.lock packages/operators/
+COPY packages/operators/requirements-boosting.lock packages/operators/requirements-onnx.lock packages/operators/requirements-spark-connect.lock packages/operators/requirements-tracing.lock packages/operators/
 RUN --mount=type=cache,target=/root/.cache/pip for extra in $EXTRAS; do .venv/bin/pip install --only-binary :all: --requirement "packages/operators/requirements-$extra.lock" || exit; done
 
 FROM ${NODE_IMAGE} AS build

@@ -25,7 +25,9 @@ async function listLoaded(entry) {
       },
     ],
   })
-  return Object.keys(metafile.inputs)
+  const libraries = Object.values(metafile.inputs).flatMap(({ imports }) => imports)
+  const loaded = libraries.filter(({ external, kind }) => external && kind !== 'dynamic-import')
+  return [...Object.keys(metafile.inputs), ...loaded.map(({ path }) => path)]
 }
 
 test.each([
@@ -48,5 +50,6 @@ test.each([
 ])('importing $entry loads no code that it has no use for', async ({ entry, loads, avoids }) => {
   const loaded = await listLoaded(entry)
   expect(loaded).toContain(loads)
+  expect(loaded.filter((file) => file.startsWith('@opentelemetry/'))).toEqual([])
   expect(loaded.filter((file) => avoids.test(file))).toEqual([])
 })

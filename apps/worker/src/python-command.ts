@@ -1,4 +1,4 @@
-import { builtinAlgorithmsDir } from '@celeriac/runtime'
+import { acceptsRelayedSpans, builtinAlgorithmsDir } from '@celeriac/runtime'
 import { fileUrlOf, isBelow } from '@celeriac/artifacts'
 import type { PythonCommand } from '@celeriac/executors'
 import path from 'node:path'
@@ -35,6 +35,7 @@ export async function pythonCommand(
     env: {
       ...inherited,
       PYTHONPATH: searched.join(path.delimiter),
+      ...(acceptsRelayedSpans() ? { CELERIAC_RELAY_SPANS: '1' } : {}),
       ...(dataDir === null ? {} : { CELERIAC_CONFINED_DATA_DIR: dataDir }),
       ...(config.algorithmsDir === null ? {} : { CELERIAC_ALGORITHMS_DIR: config.algorithmsDir }),
       ...(environmentsDir === null ? {} : { CELERIAC_ENVIRONMENTS_DIR: path.resolve(environmentsDir) }),

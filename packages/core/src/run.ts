@@ -5,6 +5,7 @@ import type { RunContext } from './run-context.ts'
 import type { RunOrigin } from './run-origin.ts'
 import type { Reuse, RunSelection } from './reuse.ts'
 import { isFinalTaskState, type OperatorTaskState, type RunState } from './states.ts'
+import type { TraceContext } from './trace-context.ts'
 import { countStates, type UpstreamCounts } from './trigger-rules.ts'
 
 /** Why an attempt ended badly, as users see it. */
@@ -119,6 +120,8 @@ export interface RunHead extends PoolChoice, RunOrigin {
   readonly partition: number
   /** The HTTP request that submitted the run, for the logs. */
   readonly requestId?: string
+  /** The span that submitted the run. Present when its scheduler had traces turned on. */
+  readonly trace?: TraceContext
   readonly state: RunState
   /** Grows by one with each stored change of the head; also tells clients that a cancel or rerun was taken up. */
   readonly version: number

@@ -16,6 +16,7 @@ export const operatorTaskOf = (attempt: OperatorAttempt): JsonObject => ({
   ...(attempt.workKey === undefined ? {} : { work_key: attempt.workKey }),
   ...(attempt.cache && { cache: attempt.cache }),
   ...(attempt.grant && { grant: { milli_cpu: attempt.grant.milliCpu, gpus: attempt.grant.gpus } }),
+  ...(attempt.trace && { trace_context: attempt.trace }),
   ...(attempt.connections && { connections: attempt.connections }),
   ...(attempt.spark === undefined ? {} : { spark: attempt.spark }),
 })

@@ -55,7 +55,13 @@ const progressSchema = z.looseObject({
 })
 /** The process ends after this: the operator had left others behind, which were ended. */
 const isLast = z.boolean().optional()
-const anyResult = z.looseObject({ v, type: z.literal('result'), delivery_id: z.string(), is_last: isLast })
+const anyResult = z.looseObject({
+  v,
+  type: z.literal('result'),
+  delivery_id: z.string(),
+  is_last: isLast,
+  spans: z.array(z.unknown()).optional(),
+})
 const resultSchema = z.discriminatedUnion('status', [
   // Whoever asked checks the result, because that of an operator and a prediction look different.
   anyResult.extend({ status: z.literal('SUCCESS'), result: z.unknown() }),

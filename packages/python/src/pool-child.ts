@@ -1,4 +1,5 @@
 import { AppError, isAppError, type Clock, type LogLine } from '@celeriac/core'
+import { relaySpan } from '@celeriac/runtime'
 import type { Socket } from 'node:net'
 import { encodeFrame, FrameDecoder } from './frame-codec.ts'
 import {
@@ -203,6 +204,7 @@ export class PoolChild {
       })
     if (frame.type === 'progress') return running.job.onProgress(frame)
     running.result = frame
+    frame.spans?.forEach(relaySpan)
     if (frame.is_last === true) this.#end ??= 'recycled'
     if (running.openLogs.size > 0)
       running.cancelDrain = this.#clock.after(drainMs, () => {

@@ -20,6 +20,7 @@ export * from './process-table.ts'
 export * from './recent-map.ts'
 export * from './scratch-folder.ts'
 export * from './steady-clock.ts'
+export * from './tracing/index.ts'
 export * from './waiting.ts'
 export { isOutage } from './outage.ts'
 

@@ -6,7 +6,8 @@ import type { LogLevel } from './log-levels.ts'
 /**
  * A logger with bound fields. Messages are constant, lower-case sentences; what varies is a field:
  * `logger.child({ component: 'engine' }).info({ run_id, operator_id, attempt, duration_ms }, 'run finished')`.
- * Field names: component, dag_id, run_id, operator_id, task_id, attempt, queue, partition, worker, duration_ms, err.
+ * Field names: component, dag_id, run_id, operator_id, task_id, attempt, queue, partition, worker, duration_ms, err,
+ * trace_id.
  */
 export type Logger = PinoLogger
 

@@ -4,6 +4,7 @@ import {
   hidePasswords,
   createSteadyClock,
   runServices,
+  startTracing,
   type Logger,
   type Service,
 } from '@celeriac/runtime'
@@ -16,7 +17,7 @@ import { join } from 'node:path'
 import { brokerUrlSetting, optionalSetting } from '@celeriac/runtime/config'
 import { printJson, printJsonLine, printResult, withJson, type AddCommands, type Cli } from '../cli.ts'
 import { createCheckedClient } from '../client/api-client.ts'
-import { readSettings } from '../config.ts'
+import { processEnv, readSettings } from '../config.ts'
 import { installedAlgorithms } from '../installed-algorithms.ts'
 import type { Io } from '../io.ts'
 import { backupCommands } from './backup.ts'
@@ -49,7 +50,7 @@ export const serviceCommands: AddCommands = (program, cli) => {
       await preparePython(config.python, io)
       const { buildPlatform } = await import('../services/platform.ts')
       const { services, entrance } = await buildPlatform(config, logger)
-      await run(services, logger, cli, () => {
+      await run('standalone', services, logger, cli, () => {
         const { url, token } = entrance()
         if (flags['json'] === true)
           return printJsonLine(io, readyReport('standalone', url, { token_file: token.file }))
@@ -100,7 +101,7 @@ export const serviceCommands: AddCommands = (program, cli) => {
         { name: 'broker', start: () => broker.start(), stop: () => broker.stop() },
         scheduler,
       ]
-      await run(services, logger, cli, () => {
+      await run('scheduler', services, logger, cli, () => {
         const { url, token } = scheduler.entrance()
         if (flags['json'] === true)
           return printJsonLine(io, readyReport('scheduler', url, { token_file: token.file }))
@@ -134,7 +135,7 @@ export const serviceCommands: AddCommands = (program, cli) => {
         stop: async () => worker?.stop(),
         abort: async () => worker?.abort(),
       }
-      await run([service], logger, cli, () => {
+      await run('worker', [service], logger, cli, () => {
         const metrics = worker?.url ?? null
         if (flags['json'] === true)
           return printJsonLine(io, readyReport('worker', metrics, { name: worker?.nodeName ?? null }))
@@ -198,13 +199,17 @@ const readyReport = (
 })
 
 async function run(
+  name: string,
   services: readonly Service[],
   logger: Logger,
   cli: Cli,
   onStarted: () => void,
 ): Promise<void> {
   tolerateLostTerminal()
+  const tracing = await startTracing(name, cliVersion, processEnv(), logger)
   const outcome = await runServices(services, { logger, onStarted, ignoresHangUp: isUnderNohup() })
+  // The exporter would keep the process alive while it retries a collector that is unreachable.
+  if (outcome === 'stopped' && (await tracing?.stop()) === false) endSoon()
   if (outcome === 'aborted') cli.end('interrupted')
 }
 

@@ -17,7 +17,7 @@ export const setupCommand: AddCommands = (program, { io }) => {
     .option('--base-python <path>', 'Python interpreter to use, 3.11 or newer (default: the best one found)')
     .option(
       '--extra <name...>',
-      'optional packages to add: boosting (LightGBM, XGBoost), onnx, spark-connect',
+      'optional packages to add: boosting (LightGBM, XGBoost), onnx, spark-connect, tracing',
     )
     .option('--spark-connect', 'the same as --extra spark-connect')
     .action(async (flags: SetupFlags) => {

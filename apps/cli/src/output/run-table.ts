@@ -35,16 +35,18 @@ export function runHeadline(
   return `${run.id}  ${run.dag_name} v${run.dag_version}  ${state}${took === '' ? '' : `  ${took}`}${by === '' ? '' : `  by ${by}`}`
 }
 
-/** The interval that the run stands for, its values and the models that it loads, as far as it has any. */
-export function contextLines({ context, models = [] }: RunView): string[] {
+/** The interval that the run stands for, its values, the models that it loads and its trace, as far as it has any. */
+export function contextLines({ context, models = [], trace_id: traceId }: RunView): string[] {
   const loaded = models.map(({ reference, name, version }) => `model ${reference} is ${name} v${version}`)
-  if (context === undefined) return loaded
+  const traced = traceId === undefined ? [] : [`trace ${traceId}`]
+  if (context === undefined) return [...loaded, ...traced]
   const { interval_start: start, interval_end: end, parameters } = context
   const values = Object.entries(parameters).map(([name, value]) => `${name}=${JSON.stringify(value)}`)
   return [
     ...(start === end ? [] : [`for ${start} to ${end}`]),
     ...(values.length === 0 ? [] : [`with ${values.join(' ')}`]),
     ...loaded,
+    ...traced,
   ]
 }
 

@@ -22,6 +22,7 @@ import { directRoutes, RouteMatch } from '../http/direct-routes.ts'
 import { OverloadQueue } from '../http/overload-queue.ts'
 import { guardedStream } from '../http/guarded-stream.ts'
 import { allowedMethods, methodNotAllowed, routesByPath } from '../http/methods.ts'
+import { withRequestSpans } from '../http/request-span.ts'
 import type { RouteAnswer, RouteInput, Route } from '../http/route.ts'
 import { bindRoutes, type Wiring } from './route-table.ts'
 import type { Accounts } from '../accounts/accounts.ts'
@@ -55,7 +56,7 @@ export function createApi(deps: PipelineDeps, wiring: Wiring): RequestListener {
   const pass = createGate(deps.accounts.authenticator, deps.isBehindProxy, basePath)
   const glance = createGlance(deps.accounts.authenticator)
   const routesOf = routesByPath(routes)
-  const serve = async (
+  const serveUntraced = async (
     match: RouteMatch,
     request: IncomingMessage,
     response: FactualResponse,
@@ -74,6 +75,7 @@ export function createApi(deps: PipelineDeps, wiring: Wiring): RequestListener {
     await sendAnswer({ ...answered, stream: guardedStream(stream, guard) }, exchange)
   }
 
+  const serve = withRequestSpans(serveUntraced)
   const sendError = errorSender(deps)
   const begin = requestBeginner(deps)
   app.use((request, response, next) => {

@@ -14,6 +14,7 @@ import type { Route, RouteAnswer } from './route.ts'
 /** What is known of a request while it is answered. */
 export interface RequestFacts {
   requestId?: string
+  traceId?: string | undefined
   /** Pattern of the route; absent: none matched. */
   route?: string
   errorForm?: ErrorForm | undefined
@@ -105,7 +106,7 @@ export function errorSender(
   return async (thrown, request, response) => {
     const error = toAppError(thrown)
     const { requestId = '' } = response.locals
-    logFailure(error, isAppError(thrown) ? error : thrown, requestId, deps)
+    logFailure(error, isAppError(thrown) ? error : thrown, response.locals, deps)
     // Half an answer cannot be taken back; a broken connection at least does not look like a whole one.
     if (response.headersSent) {
       response.destroy()
@@ -166,13 +167,18 @@ export function sendOverload(error: AppError, { errorForm, path }: Route, respon
   response.writeHead(status, ['x-request-id', id, ...headers, 'content-length', length]).end(parts.join(id))
 }
 
-function logFailure(error: AppError, err: unknown, requestId: string, { logger }: TransportDeps): void {
+function logFailure(
+  error: AppError,
+  err: unknown,
+  { requestId, traceId }: RequestFacts,
+  { logger }: TransportDeps,
+): void {
   if (error.status < 500) return
   // Under load these are every answer but a few: the metrics count them, and to log them would add to the load.
   const isOrdinary = error.code === 'PREDICT_SHED' || error.code === 'PREDICT_DEADLINE'
   const level = isOrdinary ? 'debug' : error.retryable ? 'warn' : 'error'
   if (!isOrdinary || logger.isLevelEnabled('debug'))
-    logger[level]({ request_id: requestId, code: error.code, err }, 'request failed')
+    logger[level]({ request_id: requestId, trace_id: traceId, code: error.code, err }, 'request failed')
 }
 
 /**
@@ -209,7 +215,14 @@ function measure(response: FactualResponse, deps: TransportDeps): void {
   deps.observeRequest({ method, route, status, durationMs })
   if (deps.logger.isLevelEnabled('debug'))
     deps.logger.debug(
-      { request_id: requestId, method, route, status, duration_ms: Math.round(durationMs) },
+      {
+        request_id: requestId,
+        trace_id: response.locals.traceId,
+        method,
+        route,
+        status,
+        duration_ms: Math.round(durationMs),
+      },
       'request answered',
     )
 }

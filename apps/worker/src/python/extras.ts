@@ -8,6 +8,7 @@ export const extras = {
   boosting: { brings: 'LightGBM and XGBoost', isInTests: true },
   onnx: { brings: 'ONNX Runtime', isInTests: true },
   'spark-connect': { brings: 'the client of Spark Connect', isInTests: false },
+  tracing: { brings: 'the OpenTelemetry SDK', isInTests: true },
 } as const
 
 export type Extra = keyof typeof extras

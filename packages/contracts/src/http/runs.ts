@@ -187,6 +187,7 @@ export const runSchema = named(
       ),
     trigger: z.enum(runTriggers).optional().describe('What started the run.'),
     is_draft: z.boolean().optional().describe('Present for a trial run.'),
+    trace_id: z.string().optional().describe('Present when the run has a sampled OpenTelemetry trace.'),
     held_versions: z
       .array(
         z.object({

@@ -1,3 +1,4 @@
+import type { TraceContext } from '../trace-context.ts'
 import type { JsonObject, JsonValue } from '../json.ts'
 import type { RunContext } from '../run-context.ts'
 import type { CacheRequest } from '../reuse.ts'
@@ -32,6 +33,8 @@ export interface OperatorAttempt {
   readonly connectionNames?: readonly string[]
   /** Their addresses and secrets, by name. A worker adds them; they are in no message. */
   readonly connections?: JsonObject
+  /** The attempt's span. A worker that has traces turned on adds it. */
+  readonly trace?: TraceContext
   /** A worker that declares resources adds it; it is in no message. */
   readonly grant?: ResourceGrant
   /**

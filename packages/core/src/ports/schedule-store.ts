@@ -1,3 +1,4 @@
+import type { TraceContext } from '../trace-context.ts'
 import type { Instant, JsonObject, JsonValue } from '../json.ts'
 import type { RunContext } from '../run-context.ts'
 import type { RunState } from '../states.ts'
@@ -25,6 +26,7 @@ export type FiringStart =
       readonly dagVersion: number
       readonly datasets: Readonly<Record<string, JsonValue>>
       readonly context?: RunContext | undefined
+      readonly trace?: TraceContext
       readonly gate?: SubmissionGate
     }
   | { readonly kind: 'task'; readonly task: TaskTarget }

@@ -1,3 +1,4 @@
+import type { TraceContext } from '../trace-context.ts'
 import type { DatasetReading } from './dataset-reading.ts'
 import type { EndedAttempt } from '../engine-event.ts'
 import type { Instant, JsonObject, JsonValue } from '../json.ts'
@@ -86,6 +87,7 @@ export interface NewRun extends PoolChoice, Pick<RunHead, 'selection'>, Omit<Run
   readonly settled?: readonly SettledTask[]
   readonly id: string
   readonly requestId?: string | undefined
+  readonly trace?: TraceContext | undefined
   readonly dagId: string
   readonly dagVersion: number
   readonly context?: RunContext | undefined

@@ -4,6 +4,7 @@ import type { EngineDeps } from '../engine-deps.ts'
 import type { ChangedRun } from '../runs/run-cache.ts'
 import type { BatchDraft, TaskMove } from './batch-draft.ts'
 import { logRuns } from './run-log.ts'
+import { recordRunSpans } from './run-spans.ts'
 
 /**
  * Counts, logs and tells what a batch did. It is called after the commit, because what was not stored did not happen. It
@@ -14,7 +15,7 @@ export function reportCommitted(draft: BatchDraft, changed: readonly ChangedRun[
     deps.onCommitted?.(changed)
     if (draft.deployedModels.length > 0) deps.onDeployed?.(draft.deployedModels)
   }
-  for (const report of [countAndLog, tellListeners]) {
+  for (const report of [countAndLog, recordRunSpans, tellListeners]) {
     try {
       report(draft, deps)
     } catch (error) {

@@ -1,5 +1,11 @@
 /** The engine's part of a run's thread in the log. Each line has the ids of the run and of the request that made it. */
-import { isFinalRunState, isFinalTaskState, type OperatorTaskState, type RunHead } from '@celeriac/core'
+import {
+  isFinalRunState,
+  isFinalTaskState,
+  traceIdOf,
+  type OperatorTaskState,
+  type RunHead,
+} from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
 import type { BatchDraft, TaskMove } from './batch-draft.ts'
 
@@ -20,12 +26,13 @@ export function logRuns(draft: BatchDraft, logger: Logger): void {
 }
 
 function logRun(
-  { id, requestId, dagId, state }: RunHead,
+  { id, requestId, dagId, state, trace }: RunHead,
   logger: Logger,
   message: string,
   durationMs?: number,
 ): void {
-  logger.info({ run_id: id, request_id: requestId, dag_id: dagId, state, duration_ms: durationMs }, message)
+  const ids = { run_id: id, request_id: requestId, trace_id: traceIdOf(trace) }
+  logger.info({ ...ids, dag_id: dagId, state, duration_ms: durationMs }, message)
 }
 
 function logMove({ runId, operator, before, after }: TaskMove, draft: BatchDraft, logger: Logger): void {
@@ -33,9 +40,11 @@ function logMove({ runId, operator, before, after }: TaskMove, draft: BatchDraft
   if (state === before.state) return
   const message = messages[state] ?? (isFinalTaskState(state) ? 'operator finished' : null)
   if (message === null && !logger.isLevelEnabled('debug')) return
+  const head = draft.headOf(runId)
   const fields = {
     run_id: runId,
-    request_id: draft.headOf(runId)?.requestId,
+    request_id: head?.requestId,
+    trace_id: traceIdOf(head?.trace),
     operator_id: operator.id,
     attempt: after.attempt,
     task_id: after.attemptId,

@@ -1,6 +1,7 @@
 import { encodeTaskMessage, operatorTaskMessage, plainTaskMessage } from '@celeriac/contracts'
 import { AppError, connectionsOf, maxMessageBytes, resolvedOperator } from '@celeriac/core'
 import type { ArtifactRef, JsonObject, OutgoingMessage, Run } from '@celeriac/core'
+import { activeTracer, startPublishSpan } from '@celeriac/runtime'
 import type { EngineDeps } from '../engine-deps.ts'
 
 /** A task is asked to end at its soft limit, and its process is killed this much later. */
@@ -11,6 +12,19 @@ const hardLimitGraceS = 5
  * BROKER_MESSAGE_TOO_LARGE, and CONFIG_INVALID for an executor without a queue.
  */
 export function attemptMessage(run: Run, ordinal: number, deps: EngineDeps): OutgoingMessage | null {
+  const message = encodeAttempt(run, ordinal, deps)
+  const { id, trace } = run.head
+  if (message === null || trace === undefined) return message
+  const tracer = activeTracer()
+  if (tracer === null) return message
+  const attributes = { 'celeriac.run_id': id, 'celeriac.operator_id': run.plan.operators[ordinal]?.id }
+  // The span begins when the operator was ready, so it shows the wait for a pool or for resources.
+  const startedAt = run.tasks[ordinal]?.readyAt ?? deps.clock.now()
+  startPublishSpan(tracer, message, { parent: trace, attributes, startedAt }).end({ at: deps.clock.now() })
+  return message
+}
+
+function encodeAttempt(run: Run, ordinal: number, deps: EngineDeps): OutgoingMessage | null {
   const { topology, artifacts, name: origin } = deps
   const state = run.tasks[ordinal]
   if (state === undefined || state.attemptId === null) return null

@@ -1,6 +1,7 @@
 import { encodeProgress, encodeReturned, encodeStarted, operatorTaskName } from '@celeriac/contracts/messages'
 import {
   messageOf,
+  traceFields,
   type AttemptListener,
   type AttemptOutcome,
   type Delivery,
@@ -14,6 +15,7 @@ import {
   type LogLine,
 } from '@celeriac/core'
 import { ReceivedTask, returnUnspent, type WorkerNode } from '@celeriac/queue/worker'
+import { activeTracer, startRunSpan } from '@celeriac/runtime'
 import { outcomeMessage } from './outcome-message.ts'
 import { failedForGood, type Answer, type AttemptCall } from './read-attempt.ts'
 
@@ -193,7 +195,27 @@ export class RunningAttempt extends ReceivedTask {
     return this.isLeased
   }
 
-  async #execute(): Promise<AttemptOutcome> {
+  #execute(): Promise<AttemptOutcome> {
+    const tracer = activeTracer()
+    if (tracer === null) return this.#runExecutor()
+    const { runId, operatorId, algoName, attempt } = this.attempt
+    const span = startRunSpan(tracer, this.deliveries[0], {
+      'celery.hostname': this.worker,
+      'celeriac.run_id': runId,
+      'celeriac.operator_id': operatorId,
+      'celeriac.algorithm': algoName,
+      'celeriac.attempt': attempt,
+    })
+    this.attempt = { ...this.attempt, trace: span.context }
+    return span.run(async () => {
+      const outcome = await this.#runExecutor()
+      const error = outcome.status === 'failed' ? outcome.failure.code : undefined
+      span.end({ error, attributes: { 'celeriac.outcome': outcome.status } })
+      return outcome
+    })
+  }
+
+  async #runExecutor(): Promise<AttemptOutcome> {
     const { executor, logs } = this.#deps
     const { attempt } = this
     const listener: AttemptListener = {
@@ -310,4 +332,5 @@ export const logFields = (attempt: OperatorAttempt): Readonly<Record<string, str
   operator_id: attempt.operatorId,
   attempt: attempt.attempt,
   task_id: attempt.attemptId,
+  ...traceFields(attempt.trace),
 })

@@ -1,6 +1,7 @@
 import { isDelayLevel, refusalOf } from '@celeriac/broker'
 import type { CanvasStep, PublishStep } from '@celeriac/celery'
 import { AppError, type Broker, type Clock, type OutgoingMessage, type QueueSpec } from '@celeriac/core'
+import { activeTracer, tracePublishing } from '@celeriac/runtime'
 import { Destinations } from '../destinations.ts'
 import type { ResultBackend } from '../result/result-backend.ts'
 import { type TaskQueue, queueDeclaration } from './app-options.ts'
@@ -90,11 +91,22 @@ export class CallPublisher {
     }
   }
 
-  async #publishAll(steps: readonly PublishStep[], isProven = (): boolean => false): Promise<void> {
+  #publishAll(steps: readonly PublishStep[], isProven = (): boolean => false): Promise<void> {
+    const now = this.#options.clock.now()
+    const messages = steps.map((step) => this.#options.messageOf(step, now))
+    const tracer = activeTracer()
+    if (tracer === null) return this.#deliver(steps, messages, isProven)
+    return tracePublishing(tracer, messages, () => this.#deliver(steps, messages, isProven))
+  }
+
+  async #deliver(
+    steps: readonly PublishStep[],
+    messages: OutgoingMessage[],
+    isProven: () => boolean,
+  ): Promise<void> {
     const { broker, clock, publishTimeoutMs } = this.#options
-    const now = clock.now()
-    const giveUpAt = now + publishTimeoutMs
-    let waiting = steps.map((step) => this.#options.messageOf(step, now))
+    const giveUpAt = clock.now() + publishTimeoutMs
+    let waiting = messages
     if (waiting.some(({ exchange }) => isDelayLevel(exchange, this.#options.prefix)))
       waiting = await Promise.all(waiting.map((message) => this.#destinations.prepareMessage(message)))
     if (this.#options.tracksPending)

@@ -5,7 +5,7 @@
  *   add ──▶ waiting ──▶ (window not full) ──▶ batch under way ──▶ answered, failed, or given up
  */
 import type { Prediction } from '@celeriac/contracts'
-import type { AppError, Instant } from '@celeriac/core'
+import type { AppError, Instant, TraceContext } from '@celeriac/core'
 import { deadlinePassed } from '../call-errors.ts'
 
 /** A request, or a part of a large one. */
@@ -19,6 +19,8 @@ export interface Call {
   readonly deadlineAt: Instant
   /** Nobody waits for it any more. */
   readonly signal: Pick<AbortSignal, 'aborted'> | undefined
+  /** The span of its request. */
+  readonly trace?: TraceContext | undefined
   isSettled: boolean
   readonly settle: (outcome: CallOutcome) => void
 }

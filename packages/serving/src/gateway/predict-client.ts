@@ -30,11 +30,12 @@ import {
   type Delivery,
   type Instant,
 } from '@celeriac/core'
-import { newId, systemClock } from '@celeriac/runtime'
+import { activeTracer, newId, systemClock } from '@celeriac/runtime'
 import { asAppError, deadlinePassed, noWorker, notTaken, stopping, tooMuch } from '../call-errors.ts'
 import { readBatchAnswer, settleCalls } from './batch-answer.ts'
 import { messageParts, type MessagePart } from './message-parts.ts'
 import { CallLanes, isWanted, type CallLane, type Batch, type Call, type CallOutcome } from './call-lane.ts'
+import { recordBatchSpan } from './batch-span.ts'
 import { splitFailed, withRowsFrom } from './split-failed.ts'
 import { WorkerPresence } from './worker-presence.ts'
 
@@ -182,6 +183,7 @@ export class PredictClient {
         isPart,
         deadlineAt: request.deadlineAt,
         signal: request.signal,
+        trace: activeTracer()?.current(),
         isSettled: false,
         settle: (given) => {
           if (call.isSettled) return
@@ -270,6 +272,7 @@ export class PredictClient {
       },
       this.#queue,
     )
+    recordBatchSpan(message, batch)
     batch.isPublishing = true
     // Not awaited: while the broker is away a publish takes longer than most deadlines.
     broker.publish([message]).then(

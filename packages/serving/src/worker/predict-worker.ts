@@ -18,9 +18,9 @@ import {
   type ConsumerOptions,
   type WorkerExtension,
 } from '@celeriac/queue/worker'
-import { newId, sleep, within } from '@celeriac/runtime'
+import { activeTracer, errorTypeOf, newId, sleep, startRunSpan, within, type Tracer } from '@celeriac/runtime'
 import { setImmediate } from 'node:timers/promises'
-import type { PredictOptions } from './predict-runtime.ts'
+import type { PredictAnswer, PredictOptions } from './predict-runtime.ts'
 import { failureMessage, predictionMessage } from './prediction-answers.ts'
 import { readPrediction, type PredictMessage, type ReceivedCall } from './prediction-call.ts'
 import { lostWorkersOf, notedCopy, workersLost } from './returned-calls.ts'
@@ -152,7 +152,7 @@ export class PredictWorker extends TaskConsumer<PredictMessage, ConsumerOptions 
         await setImmediate()
         await sleep(ackSentMs, clock)
       }
-      const answer = await this.#answer(message, lostWorkers)
+      const answer = await this.#answer(delivery, message, lostWorkers)
       // If the connection breaks before the confirm, the ack does nothing and the broker delivers the call again.
       if (answer !== null && answer.routingKey !== '') await broker.publish([answer])
       delivery.ack()
@@ -176,7 +176,11 @@ export class PredictWorker extends TaskConsumer<PredictMessage, ConsumerOptions 
   }
 
   /** Resolves with null when nobody waits for an answer any more. */
-  async #answer(received: PredictMessage, lostWorkers: number): Promise<OutgoingMessage | null> {
+  async #answer(
+    delivery: Delivery,
+    received: PredictMessage,
+    lostWorkers: number,
+  ): Promise<OutgoingMessage | null> {
     const { runtime, clock, worker } = this.options
     const { id, task, replyTo, call } = received
     if (call === null) {
@@ -188,10 +192,36 @@ export class PredictWorker extends TaskConsumer<PredictMessage, ConsumerOptions 
     if (call.deadlineAt <= clock.now()) return null
     if (lostWorkers >= mostLostWorkers) return failureMessage(id, replyTo, worker, workersLost(lostWorkers))
     try {
-      return predictionMessage(received, worker, await runtime.predict(call))
+      const tracer = activeTracer()
+      const answer = await (tracer === null
+        ? runtime.predict(call)
+        : this.#predictTraced(tracer, delivery, call))
+      return predictionMessage(received, worker, answer)
     } catch (error) {
       const fault = isAppError(error) ? error : new AppError('INTERNAL_ERROR', messageOf(error))
       return failureMessage(id, replyTo, worker, fault)
+    }
+  }
+
+  async #predictTraced(tracer: Tracer, delivery: Delivery, call: ReceivedCall): Promise<PredictAnswer> {
+    const { runtime, worker } = this.options
+    const span = startRunSpan(tracer, delivery, {
+      'celery.hostname': worker,
+      'celeriac.rows': call.rows.length,
+    })
+    try {
+      const answer = await runtime.predict(call)
+      const attributes = {
+        'celeriac.model': answer.model.name,
+        'celeriac.runtime': answer.runtime,
+        'celeriac.queue_ms': answer.timing.queueMs,
+        'celeriac.compute_ms': answer.timing.computeMs,
+      }
+      span.end({ attributes })
+      return answer
+    } catch (error) {
+      span.end({ error: errorTypeOf(error) })
+      throw error
     }
   }
 }

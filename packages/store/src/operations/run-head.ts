@@ -6,6 +6,7 @@ import type {
   RunSelection,
   RunState,
   RunTrigger,
+  TraceContext,
 } from '@celeriac/core'
 
 /** Columns of a run's head in a hand-written statement; the table must be called `r`. */
@@ -16,12 +17,13 @@ export const runHeadColumns = `
   r.selection,
   round(date_part('epoch', r.finished_at) * 1000) as finished_at,
   round(date_part('epoch', r.cancel_deadline_at) * 1000) as cancel_deadline_at, r.request_id,
-  run_trigger(r.backfill_limit, r.submitted_by) as trigger, r.is_draft, r.moves_aliases`
+  run_trigger(r.backfill_limit, r.submitted_by) as trigger, r.is_draft, r.moves_aliases, r.trace_context`
 
 export interface RunHeadRow {
   readonly id: string
   readonly dag_id: string
   readonly request_id: string | null
+  readonly trace_context: TraceContext | null
   readonly trigger: RunTrigger
   readonly is_draft: boolean
   readonly moves_aliases: boolean | null
@@ -60,4 +62,5 @@ export const toRunHead = (row: RunHeadRow): RunHead => ({
   ...(row.is_draft && { isDraft: true }),
   ...(row.moves_aliases !== null && { movesAliases: row.moves_aliases }),
   ...(row.request_id !== null && { requestId: row.request_id }),
+  ...(row.trace_context !== null && { trace: row.trace_context }),
 })

@@ -20,6 +20,7 @@ import {
   type RunContext,
   type RunSelection,
   type RunState,
+  type TraceContext,
 } from '@celeriac/core'
 import { instant, literals } from './columns.ts'
 import { dagVersions } from './dags.ts'
@@ -51,6 +52,8 @@ export const runs = pgTable(
     priority: integer('priority'),
     /** The HTTP request that submitted the run, for the logs. */
     requestId: text('request_id'),
+    /** The span that submitted the run, so that any scheduler can continue its trace. */
+    traceContext: jsonb('trace_context').$type<TraceContext>(),
     createdAt: instant('created_at').notNull(),
     /** When a limit of active runs let it through. Means something while it is queued: what was taken up is active anyway. */
     admittedAt: instant('admitted_at'),

@@ -52,6 +52,13 @@ export function exerciseRuns(use: () => StoreUnderTest): void {
     expect(await store.findRunHead(run.id)).toEqual(head)
   })
 
+  test('a run keeps the context of its trace', async () => {
+    const { store } = use()
+    const trace = { traceparent: `00-${'a'.repeat(32)}-${'b'.repeat(16)}-01`, tracestate: 'vendor=1' }
+    const { head } = await store.createRun(await aNewRun(store, { trace }))
+    expect(await store.findRunHead(head.id)).toMatchObject({ trace })
+  })
+
   test('a run keeps who submitted it; a repetition by somebody else changes nothing', async () => {
     const { store } = use()
     const run = await aNewRun(store, { submittedBy: '阿达\u0000', idempotencyKey: randomUUID() })

@@ -3,6 +3,7 @@ import type { BeatDeps, Look } from './beat-deps.ts'
 import { inParallel } from './in-parallel.ts'
 import { reportFirings } from './report-firings.ts'
 import { gated } from '../runs/admission.ts'
+import { withTrace } from '../runs/run-trace.ts'
 import { findStarter, type Starter } from '../schedules/resolve-start.ts'
 import { firingId, planOf } from '../schedules/schedule-times.ts'
 
@@ -63,8 +64,10 @@ async function requestOf(
   const startOf = (await starterOf(schedule, starts, deps))(schedule)
   const gate = deps.admission.gate(schedule.target.kind === 'dag' ? due.length : 0)
   const firings: FireRequest['due'][number][] = []
-  for (const firing of due.map(at))
-    firings.push({ ...firing, start: gated(await startOf(firing), { gate: () => gate }) })
+  for (const firing of due.map(at)) {
+    const start = withTrace(await startOf(firing), schedule.name, firing.id)
+    firings.push({ ...firing, start: gated(start, { gate: () => gate }) })
+  }
   return {
     schedule,
     cause: 'due',

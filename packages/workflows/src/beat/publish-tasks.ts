@@ -1,6 +1,7 @@
 import { declareMissingQueues } from '@celeriac/broker'
 import { encodeTaskCall, newCall, type MessageCodec } from '@celeriac/celery'
 import { isAppError, type OutgoingMessage, type PublishOutcome, type ScheduledTask } from '@celeriac/core'
+import { activeTracer, startPublishSpan } from '@celeriac/runtime'
 import type { BeatDeps } from './beat-deps.ts'
 
 export const publishBatch = 100
@@ -86,7 +87,7 @@ async function publishAll(
 }
 
 function messageOf(
-  { id, task, createdAt }: ScheduledTask,
+  { id, task, createdAt, scheduleName }: ScheduledTask,
   codec: MessageCodec,
   { topology, clock, name }: Pick<BeatDeps, 'topology' | 'clock' | 'name'>,
 ): OutgoingMessage {
@@ -101,5 +102,9 @@ function messageOf(
   }
   const routingKey = task.queue ?? topology.celeryQueue
   const route = { exchange: '', routingKey, serializer: 'json', compression: null }
-  return encodeTaskCall(call, route, codec, clock.now())
+  const message = encodeTaskCall(call, route, codec, clock.now())
+  const tracer = activeTracer()
+  if (tracer !== null)
+    startPublishSpan(tracer, message, { parent: {}, attributes: { 'celeriac.schedule': scheduleName } }).end()
+  return message
 }

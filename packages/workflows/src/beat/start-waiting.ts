@@ -4,6 +4,7 @@ import { runMessage } from '@celeriac/engine'
 import type { BeatDeps } from './beat-deps.ts'
 import { reportFirings } from './report-firings.ts'
 import { gated } from '../runs/admission.ts'
+import { withTrace } from '../runs/run-trace.ts'
 import { resolveStart } from '../schedules/resolve-start.ts'
 
 const waitingBatch = 100
@@ -51,7 +52,8 @@ export class WaitingFirings {
 
   async #start({ firing, schedule }: WaitingFiring): Promise<boolean> {
     const { store } = this.#deps
-    const start = gated(await resolveStart(schedule, firing, this.#deps), this.#deps.admission)
+    const resolved = await resolveStart(schedule, firing, this.#deps)
+    const start = gated(withTrace(resolved, schedule.name, firing.id), this.#deps.admission)
     const outcome = await store.startWaitingFiring({ firingId: firing.id, scheduleId: schedule.id, start })
     if (outcome.kind === 'taken') return false
     reportFirings(outcome.firings, schedule.name, this.#deps)

@@ -3,6 +3,7 @@ import { gated } from '../runs/admission.ts'
 import { announceRun } from '../runs/announce-run.ts'
 import type { SubmissionDeps } from '../runs/submit-run.ts'
 import { findSchedule, scheduleNotFound } from '../schedules/dag-schedules.ts'
+import { withTrace } from '../runs/run-trace.ts'
 import { resolveStart } from '../schedules/resolve-start.ts'
 
 /** Fires a schedule now, in addition to its due times. Throws NOT_FOUND_SCHEDULE, or the error that refuses its run. */
@@ -10,7 +11,8 @@ export async function triggerSchedule(name: string, deps: SubmissionDeps): Promi
   const { store, newId } = deps
   const schedule = await findSchedule(name, store)
   const asked = { id: newId(), dueAt: await store.readClock() }
-  const start = gated(await resolveStart(schedule, asked, deps), deps.admission)
+  const resolved = await resolveStart(schedule, asked, deps)
+  const start = gated(withTrace(resolved, schedule.name, asked.id), deps.admission)
   if (start.kind === 'refused')
     throw new AppError(isErrorCode(start.code) ? start.code : 'INTERNAL_ERROR', start.message, {
       details: { schedule: schedule.name },

@@ -1,6 +1,7 @@
 import type { Topology } from '@celeriac/broker'
 import {
   AppError,
+  traceIdOf,
   type Broker,
   type DagVersionRecord,
   type PoolChoice,
@@ -12,10 +13,11 @@ import {
   type Store,
 } from '@celeriac/core'
 import type { AlgorithmCatalog } from '@celeriac/dag'
-import type { Logger } from '@celeriac/runtime'
+import { errorTypeOf, type Logger } from '@celeriac/runtime'
 import { isDeepStrictEqual } from 'node:util'
 import type { Admission } from './admission.ts'
 import { announceRun } from './announce-run.ts'
+import { startSubmitSpan } from './run-trace.ts'
 import type { DocumentChecks } from '../dags/document-work.ts'
 import { pinDatasets } from '../inputs/dataset-pins.ts'
 import { presentTimes } from '../schedules/dag-schedules.ts'
@@ -65,8 +67,10 @@ export async function submitRun(
   const { dag, idempotencyKey, submittedBy } = submission
   const id = submission.runId ?? deps.newId()
   const { datasets, context } = submission.inputs ?? (await inputsOf(id, submission, deps))
-  const { head, isNew, isAdmitted } = await deps.store.createRun({
+  const span = startSubmitSpan(dag.name, submission.backfillId !== undefined)
+  const created = deps.store.createRun({
     id,
+    trace: span?.context,
     requestId: deps.requestId,
     dagId: dag.dagId,
     dagVersion: dag.version,
@@ -83,6 +87,12 @@ export async function submitRun(
     gate: deps.admission.gate(),
     ...submission.part,
   })
+  if (span !== undefined)
+    created.then(
+      ({ head }) => span.end({ attributes: { 'celeriac.run_id': head.id } }),
+      (error: unknown) => span.end({ error: errorTypeOf(error) }),
+    )
+  const { head, isNew, isAdmitted } = await created
   if (!isAdmitted) deps.admission.kick()
   else if (isNew) announceRun(head.id, deps, head.partition)
   if (!isNew) requireSameRequest(head, submission)
@@ -90,6 +100,7 @@ export async function submitRun(
     {
       run_id: head.id,
       request_id: deps.requestId,
+      trace_id: traceIdOf(head.trace),
       dag: dag.name,
       dag_version: head.dagVersion,
       by: submittedBy,

@@ -8,6 +8,7 @@ import type {
   RunSummary,
   TaskFailure,
 } from '@celeriac/core'
+import { traceFields } from '@celeriac/core'
 import { isoOf, isoOrNull } from '@celeriac/runtime'
 import { listPinnedModels } from '../inputs/model-pins.ts'
 
@@ -41,6 +42,7 @@ export function runView(run: RunRecord, attempts: readonly AttemptRecord[]): Run
   const models = listPinnedModels(run.head.datasets)
   return {
     ...runSummaryView(run),
+    ...traceFields(run.head.trace),
     ...(run.head.context && { context: run.head.context }),
     ...(models.length > 0 && { models }),
     trigger: run.head.trigger ?? 'hand',

@@ -1,5 +1,5 @@
 import type { RunView } from '@celeriac/contracts/http'
-import { CalendarClock, Hash, Timer, TriangleAlert, UserRound, XCircle } from 'lucide-react'
+import { CalendarClock, Hash, Timer, TriangleAlert, UserRound, Waypoints, XCircle } from 'lucide-react'
 import { useTranslation } from 'react-i18next'
 import { valueText } from '../../run/parameters.ts'
 import { countStates, isFinalRun } from '../../run/run-changes.ts'
@@ -41,6 +41,13 @@ export function RunFacts({ run, choose }: RunFactsProps) {
         <code>{run.id}</code>
         <CopyButton text={run.id} label={t('fact.copyId')} />
       </span>
+      {run.trace_id !== undefined && (
+        <span title={t('fact.traceId')}>
+          <Waypoints size={14} aria-hidden />
+          <code>{run.trace_id}</code>
+          <CopyButton text={run.trace_id} label={t('fact.copyTraceId')} />
+        </span>
+      )}
       {run.is_draft === true && <span>{t('origin.draft')}</span>}
       {run.trigger === 'backfill' && <span>{t('origin.backfill')}</span>}
       {run.held_versions?.map(({ model, version, reason }) => (

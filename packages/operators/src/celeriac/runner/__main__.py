@@ -21,7 +21,7 @@ import sys
 from typing import Any
 
 from ..environments import warm_parents
-from . import descendants
+from . import descendants, tracing
 from .frames import Connection, ProtocolError
 from .supervision import sit_out_stop_signals
 
@@ -175,6 +175,7 @@ def preload() -> None:
     from . import child  # noqa: F401  so that a fork imports nothing
 
     registry.import_builtins()
+    tracing.prepare()
     gc.collect()
     gc.freeze()
 

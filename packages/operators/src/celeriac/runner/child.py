@@ -14,7 +14,7 @@ from ..environments import close_remotes
 from ..errors import InvalidParams, describe
 from ..operator_task import execute
 from ..serving import LoadedDeployments
-from . import descendants, limits
+from . import descendants, limits, tracing
 from .frames import Connection, FrameTooLong, ProtocolError, encode
 from .host import Host
 from .output import open_output, reset_warnings
@@ -103,7 +103,11 @@ class Child:
 
         answer: dict[str, Any]
         try:
-            with self._signals.task(frame.get("soft_time_limit_s")), limits.memory(memory_limit):
+            with (
+                tracing.operator_span(frame["task"]),
+                self._signals.task(frame.get("soft_time_limit_s")),
+                limits.memory(memory_limit),
+            ):
                 result = host.run(lambda: execute(frame["task"], report, self._signals.shielded))
             answer = {"status": "SUCCESS", "result": result}
         except limits.Quit:
@@ -116,7 +120,7 @@ class Child:
         is_last = (descendants.has_any() and descendants.end_all()) or host.spoils_process()
         if answer["status"] == "FAILURE" and descendants.ever_had_any():
             answer["had_processes"] = True
-        self._answer(delivery_id, {**answer, "is_last": is_last})
+        self._answer(delivery_id, {**answer, "is_last": is_last, **tracing.take_spans()})
         if is_last:
             return False
         if time.monotonic() - started > COLLECT_AFTER_S:

@@ -16,6 +16,7 @@ import {
   type TaskCall,
 } from '@celeriac/celery'
 import { AppError, isAppError, type OutgoingMessage } from '@celeriac/core'
+import { activeTracer, tracePublishing } from '@celeriac/runtime'
 import type { Destinations } from '../../destinations.ts'
 import type { StoredResult } from '../../result/result-backend.ts'
 import { Abandoned } from '../delivery/patience.ts'
@@ -159,7 +160,10 @@ export class StepRunner {
   async #publish(steps: readonly PublishStep[]): Promise<void> {
     const { app, clock, logger } = this.#deps
     const messages = steps.map((step) => app.messageOf(step, clock.now()))
-    const reports = await Promise.all(messages.map((message) => this.#deliver(message)))
+    const deliver = (): Promise<DeliveryReport[]> =>
+      Promise.all(messages.map((message) => this.#deliver(message)))
+    const tracer = activeTracer()
+    const reports = await (tracer === null ? deliver() : tracePublishing(tracer, messages, deliver))
     for (const [index, report] of reports.entries()) {
       if (report === 'abandoned') throw new Abandoned()
       if (report === 'unroutable')

@@ -10,8 +10,8 @@ import {
   type TaskFailure,
   type TaskValue,
 } from '@celeriac/celery'
-import { messageOf } from '@celeriac/core'
-import type { Logger } from '@celeriac/runtime'
+import { messageOf, traceFields } from '@celeriac/core'
+import { activeTracer, errorTypeOf, startRunSpan, type Logger, type Span } from '@celeriac/runtime'
 import { isSharedBackend } from '../../result/revocation-records.ts'
 import { Abandoned } from '../delivery/patience.ts'
 import type { TaskEvents } from '../node/task-events.ts'
@@ -44,6 +44,17 @@ const failureFields = ({ exception, traceback }: TaskFailure): object => ({
   traceback,
 })
 
+const celeryStates: Readonly<Record<TaskOutcome, string>> = {
+  succeeded: 'SUCCESS',
+  failed: 'FAILURE',
+  retried: 'RETRY',
+  revoked: 'REVOKED',
+  ignored: 'IGNORED',
+  replaced: 'IGNORED',
+  rejected: 'REJECTED',
+  returned: 'REJECTED',
+}
+
 const silentSuccess: Settlement = { outcome: 'succeeded', steps: [] }
 
 /**
@@ -56,6 +67,8 @@ const silentSuccess: Settlement = { outcome: 'succeeded', steps: [] }
 export class TaskRun implements JobHost {
   readonly #received: PlainTask
   readonly #deps: TaskRunDeps
+  readonly #tracer = activeTracer()
+  #span?: Span
   #logger?: Logger
   #durationMs = 0
   #cancelSoftLimit?: () => void
@@ -69,21 +82,34 @@ export class TaskRun implements JobHost {
   /** It is made on first use, because most tasks log nothing. */
   get logger(): Logger {
     const { name, id, queue } = this.#received
-    return (this.#logger ??= this.#deps.logger.child({ task: name, task_id: id, queue }))
+    return (this.#logger ??= this.#deps.logger.child({
+      task: name,
+      task_id: id,
+      queue,
+      ...traceFields(this.#span?.context),
+    }))
   }
 
   /** Runs the handler and settles the task. Never rejects. */
   run(pool: TaskPool, limits: TimeLimits): void | Promise<void> {
     const received = this.#received
     const onStarted = (pid: number): void => this.#onStarted(pid, limits)
-    const running = pool.run({ task: received.task, request: received.request(), host: this, onStarted })
+    const job = { task: received.task, request: received.request(), host: this, onStarted }
+    const running =
+      this.#tracer === null
+        ? pool.run(job)
+        : this.#traced((span) => pool.run({ ...job, trace: span?.context }))
     if (!(running.end instanceof Promise)) return this.#onExecuted(running.end, limits)
     received.running = running
     return running.end.then((end) => this.#onExecuted(end, limits))
   }
 
   /** Tells the end of the task to all that wait for it, and then acknowledges it. Never rejects. */
-  async settle(end: TaskEnd, limitS: number | null = null): Promise<void> {
+  settle(end: TaskEnd, limitS: number | null = null): Promise<void> {
+    return this.#tracer === null ? this.#settle(end, limitS) : this.#traced(() => this.#settle(end, limitS))
+  }
+
+  async #settle(end: TaskEnd, limitS: number | null): Promise<void> {
     const received = this.#received
     const steps = this.#steps()
     let settlement: Settlement
@@ -107,6 +133,7 @@ export class TaskRun implements JobHost {
       const isReturned = err instanceof Abandoned
       if (!isReturned) this.logger.error({ err }, 'the end of a task was not told; it is rejected')
       received.acknowledge(isReturned ? 'requeue' : 'reject')
+      this.#span?.end({ error: isReturned ? undefined : errorTypeOf(err) })
       this.#deps.onEnded(received, isReturned ? 'returned' : 'failed')
     }
   }
@@ -121,7 +148,7 @@ export class TaskRun implements JobHost {
       const meta = (await writer.find([id])).get(id)
       const left = meta === undefined ? null : stepsLeft(meta, this.#received, steps)
       if (left === null) return null
-      await steps.tell(left)
+      await (this.#tracer?.resume(this.#received.call.headers, () => steps.tell(left)) ?? steps.tell(left))
       return 'ack'
     } catch (error) {
       if (error instanceof Abandoned) return 'requeue'
@@ -153,13 +180,23 @@ export class TaskRun implements JobHost {
 
   apply(signature: SignatureDict, options: SignatureOptions): Promise<ResultTuple | null> {
     const steps = this.#steps()
-    return steps.carryOut(planApply(signature, { options }, steps.handlerContext), this.#received.children)
+    const plan = planApply(signature, { options }, steps.handlerContext)
+    return this.#traced(() => steps.carryOut(plan, this.#received.children))
   }
 
   addToChord(signature: SignatureDict): Promise<ResultTuple | null> {
     const steps = this.#steps()
     const plan = addToChord(endedTask(this.#received, steps), signature, steps.handlerContext)
-    return steps.carryOut(plan, this.#received.children)
+    return this.#traced(() => steps.carryOut(plan, this.#received.children))
+  }
+
+  /** Runs work under the span of the task, which begins with the first call. What the work publishes joins the trace. */
+  #traced<Result>(work: (span?: Span) => Result): Result {
+    if (this.#tracer === null) return work()
+    const { deliveries, queue, worker } = this.#received
+    const attributes = { 'celery.hostname': worker, 'messaging.destination': queue }
+    const span = (this.#span ??= startRunSpan(this.#tracer, deliveries[0], attributes))
+    return span.run(() => work(span))
   }
 
   #steps(): StepRunner {
@@ -198,6 +235,10 @@ export class TaskRun implements JobHost {
     const { events, logger, onEnded } = this.#deps
     const durationMs = this.#durationMs
     this.#received.acknowledge(acknowledgement)
+    this.#span?.end({
+      error: outcome === 'failed' ? (failure?.exception.exc_type ?? 'Error') : undefined,
+      attributes: { 'celery.state': celeryStates[outcome] },
+    })
     if (events.isEnabled) this.#sendEvent(settlement, end)
     if (outcome === 'failed' && end.kind === 'refused')
       this.logger.error('a task is not registered; it is rejected')

@@ -3,6 +3,7 @@ import process from 'node:process'
 import { parentPort, Worker } from 'node:worker_threads'
 import { NotRegistered, wordsOf, type ResultTuple } from '@celeriac/celery'
 import { AppError } from '@celeriac/core'
+import { activeTracer, startChildTracing } from '@celeriac/runtime'
 import { containHandlerErrors, type RunningHandler } from '../plain/current-task.ts'
 import { failureOf, runHandler, type HandlerOutcome } from '../plain/handler-outcome.ts'
 import { loadTaskApp } from '../plain/load-task-app.ts'
@@ -38,9 +39,9 @@ const running = new Map<number, JobSignal>()
 function onFrame(frame: ToChild): void {
   switch (frame.kind) {
     case 'load':
-      return void load(frame.modules)
+      return void load(frame)
     case 'run':
-      return void run(frame)
+      return void (activeTracer()?.resume(frame.trace ?? {}, () => run(frame)) ?? run(frame))
     case 'abort':
       return running.get(frame.job)?.abort(abortReason('soft_time_limit'))
     case 'reply':
@@ -52,8 +53,9 @@ function onFrame(frame: ToChild): void {
   }
 }
 
-async function load(modules: readonly string[]): Promise<void> {
+async function load({ modules, relaysSpans }: Extract<ToChild, { kind: 'load' }>): Promise<void> {
   try {
+    if (relaysSpans) await startChildTracing((span) => send({ kind: 'span', span: JSON.stringify(span) }))
     app = await loadTaskApp(modules)
     send({ kind: 'ready' })
   } catch (error) {

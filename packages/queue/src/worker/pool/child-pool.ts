@@ -1,6 +1,13 @@
 import type { ResultTuple } from '@celeriac/celery'
 import { AppError, messageOf, type Clock } from '@celeriac/core'
-import { ProcessPool, systemClock, type Logger, type PooledChild } from '@celeriac/runtime'
+import {
+  acceptsRelayedSpans,
+  ProcessPool,
+  relaySpan,
+  systemClock,
+  type Logger,
+  type PooledChild,
+} from '@celeriac/runtime'
 import { decodeFrame, encodeFrame, type ChildRequest, type FromChild } from './child-protocol.ts'
 import type { Child, SpawnChild } from './spawn-child.ts'
 import type { Job, JobEnd, JobHost, RunningJob, TaskPool } from './task-pool.ts'
@@ -120,7 +127,9 @@ export class ChildPool extends ProcessPool<Slot> implements TaskPool {
         },
       }
       this.members.add(slot)
-      slot.send(encodeFrame({ kind: 'load', modules: this.#options.modules }))
+      slot.send(
+        encodeFrame({ kind: 'load', modules: this.#options.modules, relaysSpans: acceptsRelayedSpans() }),
+      )
     }
   }
 
@@ -141,7 +150,8 @@ export class ChildPool extends ProcessPool<Slot> implements TaskPool {
     assignment.slot = slot
     try {
       assignment.job.onStarted(slot.pid)
-      slot.send(encodeFrame({ kind: 'run', job: assignment.id, request: assignment.job.request }))
+      const { request, trace } = assignment.job
+      slot.send(encodeFrame({ kind: 'run', job: assignment.id, request, ...(trace && { trace }) }))
     } catch (error) {
       endJob(slot, { kind: 'lost', detail: messageOf(error) })
       this.onIdle(slot)
@@ -154,6 +164,7 @@ export class ChildPool extends ProcessPool<Slot> implements TaskPool {
       this.#started?.resolve()
       return this.onIdle(slot)
     }
+    if (frame.kind === 'span') return relaySpan(JSON.parse(frame.span))
     if (frame.kind === 'broken') {
       this.#onStartFailed('a child of the pool cannot load the tasks', { reason: frame.message })
       return slot.kill()

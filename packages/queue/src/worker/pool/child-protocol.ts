@@ -7,19 +7,27 @@ import {
   type SignatureOptions,
   type TaskValue,
 } from '@celeriac/celery'
+import type { TraceContext } from '@celeriac/core'
 import type { HandlerOutcome } from '../plain/handler-outcome.ts'
 import type { TaskRequest } from '../plain/task-context.ts'
 
 export type ToChild =
   /** First: the modules with the tasks. */
-  | { readonly kind: 'load'; readonly modules: readonly string[] }
-  | { readonly kind: 'run'; readonly job: number; readonly request: TaskRequest }
+  | { readonly kind: 'load'; readonly modules: readonly string[]; readonly relaysSpans: boolean }
+  | {
+      readonly kind: 'run'
+      readonly job: number
+      readonly request: TaskRequest
+      readonly trace?: TraceContext
+    }
   | { readonly kind: 'abort'; readonly job: number }
   | { readonly kind: 'reply'; readonly ask: number; readonly result: ResultTuple | null }
   | { readonly kind: 'refusal'; readonly ask: number; readonly message: string }
 
 export type FromChild =
   | { readonly kind: 'ready' }
+  /** The JSON of a span that has ended in the child. */
+  | { readonly kind: 'span'; readonly span: string }
   | { readonly kind: 'broken'; readonly message: string }
   | {
       readonly kind: 'end'

@@ -1,4 +1,5 @@
 import type { ResultTuple, SignatureDict, SignatureOptions, TaskValue } from '@celeriac/celery'
+import type { TraceContext } from '@celeriac/core'
 import type { HandlerOutcome } from '../plain/handler-outcome.ts'
 import type { RegisteredTask } from '../plain/registered-task.ts'
 import type { TaskLogger, TaskRequest } from '../plain/task-context.ts'
@@ -15,6 +16,8 @@ export interface Job {
   readonly task: RegisteredTask
   readonly request: TaskRequest
   readonly host: JobHost
+  /** The span of the task. A child of the pool makes it the parent of the handler's spans. */
+  readonly trace?: TraceContext | undefined
   /** The handler begins, in the process of this id; a job may have waited for a child before. */
   readonly onStarted: (pid: number) => void
 }

@@ -89,9 +89,18 @@ export async function writeStart(
       )
       return
     case 'run': {
-      const { dagId, dagVersion, datasets, context, gate = openGate } = start
+      const { dagId, dagVersion, datasets, context, trace, gate = openGate } = start
       const submittedBy = `schedule:${schedule.name}`
-      const run = { id: firingId, dagId, dagVersion, datasets, context, idempotencyKey: null, submittedBy }
+      const run = {
+        id: firingId,
+        dagId,
+        dagVersion,
+        datasets,
+        context,
+        trace,
+        idempotencyKey: null,
+        submittedBy,
+      }
       const [inserted] = await rowsOf(db, inlined(insertRun, insertRunParams(run, gate.isAdmitted)))
       if (inserted !== undefined) return
       // The id is the firing's own and the firing is new, so it is the DAG that is missing.
