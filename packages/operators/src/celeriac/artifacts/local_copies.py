@@ -155,7 +155,7 @@ class NewCopy:
     def discard(self) -> None:
         file, self._file = self._file, None
         if file is not None:
-            with contextlib.suppress(OSError), file:
+            with contextlib.suppress(OSError), contextlib.closing(file):
                 self._path.unlink()
 
 

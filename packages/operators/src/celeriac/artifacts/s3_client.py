@@ -25,7 +25,16 @@ PART_BYTES, PARALLEL_PARTS, MOST_PARTS = 8 << 20, 4, 10_000
 
 Entries = tuple[dict[str, tuple[int, datetime.datetime]], list[str]]
 
-_TRANSIENT_CODES = ("RequestTimeout", "ConditionalRequestConflict", "OperationAborted", "NoSuchUpload", "SlowDown")
+_TRANSIENT_CODES = (
+    "RequestTimeout",
+    "ConditionalRequestConflict",
+    "OperationAborted",
+    "NoSuchUpload",
+    "SlowDown",
+    "InternalError",
+    "IDPCommunicationError",
+    "Throttling",
+)
 _first_user: list[int] = []
 
 
@@ -126,7 +135,7 @@ def _translate(problem: Exception, uri: str) -> Exception:
         return StoreRefused(f"the bucket of {uri} does not exist; check its name and the worker's AWS_ENDPOINT_URL")
     if status == "507":
         return OSError(errno.ENOSPC, f"the object store has no room for {uri}")
-    if status.startswith("5") or status in ("408", "429") or code in (*_TRANSIENT_CODES, "InternalError"):
+    if status.startswith("5") or status in ("408", "429") or code in _TRANSIENT_CODES:
         return StoreUnavailable(f"the object store cannot serve {uri} ({said})")
     if isinstance(problem, FileNotFoundError):
         return FileNotFoundError(errno.ENOENT, "no such object", uri)
@@ -142,7 +151,8 @@ def _translate(problem: Exception, uri: str) -> Exception:
             return StoreRefused(f"an endpoint for {uri} is no valid URL, or web identity was asked to use plain http")
         cause = _find(r'message: "([^"]+)"', debug) or ("timed out" if "Time" in debug else "no answer")
         return StoreUnavailable(f"the object store is unreachable for {uri} ({cause})")
-    return RequestRefused(f"the request for {uri} failed ({said or summary[:300]})", code=code)
+    said = said or re.sub(r"\?\S+", "", summary)[:300]  # The query of a URL may hold a web identity token.
+    return RequestRefused(f"the request for {uri} failed ({said})", code=code)
 
 
 def _find(pattern: str, text: str) -> str:

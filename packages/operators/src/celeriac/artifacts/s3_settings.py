@@ -75,7 +75,7 @@ def _choose_credentials(name: str, profile: Profile, region: str) -> dict[str, A
             else "set both AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or neither"
         )
     if _variable("AWS_WEB_IDENTITY_TOKEN_FILE") and _variable("AWS_ROLE_ARN"):
-        return {"sts_endpoint": _choose_endpoint("sts", region, profile)}
+        return {"aws_endpoint_url_sts": _choose_endpoint("sts", region, profile)}
     if _variable("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"):
         return {}
     if url := _variable("AWS_CONTAINER_CREDENTIALS_FULL_URI"):
