@@ -155,6 +155,10 @@ export const tiers = {
     'test_random_chains.py',
     'test_s3_files.py',
 
+    // Tests that need MinIO from conda-forge.
+    'test_s3_operators.py',
+    'test_s3_store.py',
+
     // Tests that build many environments.
     'test_pyfunc_models.py',
     'test_pyfunc_forms.py > test_a_constraint_binds_only_a_package_that_is_needed',

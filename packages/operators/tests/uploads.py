@@ -14,6 +14,7 @@ import pyarrow as pa
 from sklearn.base import BaseEstimator
 from sklearn.datasets import load_iris
 
+from celeriac.artifacts import storage, uris
 from celeriac.artifacts.deployments import Deployment
 from workspace import Workspace
 
@@ -49,6 +50,9 @@ def imported(
         (upload / "model").write_bytes(model.read_bytes() if isinstance(model, Path) else model)
     else:
         joblib.dump(model, upload / "model", compress=3)
+    if not uris.is_local(workspace.uri):
+        for file in upload.iterdir():
+            storage.write_bytes(uris.join(workspace.uri, str(file.relative_to(workspace.root))), file.read_bytes())
     table = None if sample is None else workspace.table(pa.Table.from_pandas(sample, preserve_index=False))
     return Deployment.load(
         workspace.run("algo_local_model_import", params, table, operator_id=operator_id).out()["uri"]
