@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process'
 import { readdirSync } from 'node:fs'
-import { chown, mkdtemp, readFile, rm } from 'node:fs/promises'
+import { chown, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
@@ -42,27 +42,51 @@ export class OwnPostgres {
   }
 
   /** Resolves when it answers, after about two seconds. */
-  static async start(): Promise<OwnPostgres> {
+  static start(): Promise<OwnPostgres> {
+    const flags = ['-U', 'postgres', '-A', 'trust', '-E', 'UTF8', '--no-locale']
+    return OwnPostgres.#create('initdb', flags)
+  }
+
+  /** A streaming standby. With `isSynchronous`, a commit waits until the standby has it. */
+  async startStandby({ isSynchronous = false } = {}): Promise<OwnPostgres> {
+    const flags = ['--dbname', this.url, '--write-recovery-conf', '--checkpoint=fast']
+    const standby = await OwnPostgres.#create('pg_basebackup', flags)
+    if (isSynchronous) await this.configure({ synchronous_standby_names: '*' })
+    return standby
+  }
+
+  async promote(): Promise<void> {
+    await this.sql('SELECT pg_promote()')
+  }
+
+  /** Changes settings and writes files into the data directory, such as `pg_hba.conf`. New sessions have them. */
+  async configure(
+    settings: Readonly<Record<string, string>>,
+    files: Readonly<Record<string, string>> = {},
+  ): Promise<void> {
+    for (const [name, text] of Object.entries(files)) {
+      const path = join(this.#directory, 'data', name)
+      await writeFile(path, text, { mode: 0o600 })
+      if (this.#account) await chown(path, this.#account.uid, this.#account.gid)
+    }
+    for (const [name, value] of Object.entries(settings))
+      await this.sql(`ALTER SYSTEM SET ${name} = '${value}'`)
+    const loadedAt = async (): Promise<string> =>
+      JSON.stringify(await this.sql('SELECT pg_conf_load_time()::text'))
+    const before = await loadedAt()
+    await this.sql('SELECT pg_reload_conf()')
+    await this.#process.until(async () => {
+      if ((await loadedAt()) === before) throw new Error('the settings are not loaded yet')
+    })
+  }
+
+  static async #create(program: string, flags: readonly string[]): Promise<OwnPostgres> {
     const directory = await mkdtemp(join(tmpdir(), 'celeriac-postgres-'))
     // The server refuses to run as root.
     const account = process.getuid?.() === 0 ? accountOf('postgres', 'nobody') : undefined
     if (account) await chown(directory, account.uid, account.gid)
-    await run(
-      findProgram('initdb', directories(), 'postgresql'),
-      [
-        '-D',
-        join(directory, 'data'),
-        '-U',
-        'postgres',
-        '-A',
-        'trust',
-        '-E',
-        'UTF8',
-        '--no-locale',
-        '--no-sync',
-      ],
-      { ...account, cwd: directory },
-    )
+    const args = ['-D', join(directory, 'data'), '--no-sync', ...flags]
+    await run(findProgram(program, directories(), 'postgresql'), args, { ...account, cwd: directory })
     const postgres = new OwnPostgres(directory, await freePort(), account)
     await postgres.#untilUp().catch(async (error: unknown) => {
       await postgres.destroy()

@@ -6,6 +6,7 @@ export {
   type PgliteStoreOptions,
   type PgStoreOptions,
 } from './create-store.ts'
+export { resolveDirectUrl } from './connection/direct-url.ts'
 export { lockDataDir } from './data-dir-lock.ts'
 export type { StoreLogger } from './database.ts'
 export { storeMeter, storeMetricTable } from './metrics.ts'

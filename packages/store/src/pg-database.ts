@@ -1,5 +1,8 @@
 import { drizzle } from 'drizzle-orm/node-postgres'
-import pg from 'pg'
+import type pg from 'pg'
+import { DatabaseAddress } from './connection/database-address.ts'
+import { readLimits } from './connection/session.ts'
+import { WriterPools } from './connection/writer-pools.ts'
 import type { Database, Queryable, RunScript, Statement, StoreLogger } from './database.ts'
 import { isConnectionUsable } from './sql-error.ts'
 
@@ -9,8 +12,11 @@ import { isConnectionUsable } from './sql-error.ts'
  * Failure cases: a lost connection surfaces as an error of the call that used it, or on the pool when it was idle; both
  * are handled, so the process never ends because of one. A connection is given back only when its last error, if any,
  * was the server's answer; after a client-side timeout its state is unknown and it is closed.
+ *
+ * Behind a pooler nothing may outlive a transaction, so statements have no names and limits are set in each transaction.
  */
 export interface PgDatabaseOptions {
+  /** libpq's form, which may list several hosts. */
   readonly url: string
   /** Connections at most. Default 10. */
   readonly poolSize?: number
@@ -31,56 +37,39 @@ const askTimeoutMs = 1_500
 export class PgDatabase implements Database {
   readonly #options: PgDatabaseOptions
   readonly #builders = new WeakMap<pg.PoolClient, Queryable>()
-  #pool: pg.Pool | null = null
-  /** One connection for signs of life: a busy pool must not look like a database that is away. */
-  #asking: pg.Pool | null = null
+  #pools: WriterPools | null = null
+  #beginPooled = 'begin'
+  #limitsStatements = false
 
   constructor(options: PgDatabaseOptions) {
     this.#options = options
   }
 
   async open(): Promise<void> {
-    if (this.#pool !== null) return
-    const statementTimeoutMs = this.#options.statementTimeoutMs ?? 30_000
-    const connectTimeoutMs = this.#options.connectTimeoutMs ?? 5_000
-    const limits = {
-      text: sessionLimits(this.#options.url, statementTimeoutMs),
-      query_timeout: connectTimeoutMs,
-    }
-    const pool = new pg.Pool({
-      connectionString: this.#options.url,
-      max: this.#options.poolSize ?? 10,
-      application_name: this.#options.applicationName ?? 'celeriac',
+    if (this.#pools !== null) return
+    const { statementTimeoutMs = 30_000, connectTimeoutMs = 5_000, poolSize = 10, logger } = this.#options
+    const address = new DatabaseAddress(this.#options.url)
+    const limits = readLimits(address.url, {
+      statement_timeout: statementTimeoutMs,
+      idle_in_transaction_session_timeout: idleInTransactionTimeoutMs,
+    })
+    this.#beginPooled = ['begin', ...limits.map(([name, value]) => `set local ${name} = ${value}`)].join('; ')
+    this.#limitsStatements = statementTimeoutMs > 0
+    const named = { application_name: this.#options.applicationName ?? 'celeriac' }
+    const work = {
+      ...named,
+      max: poolSize,
       connectionTimeoutMillis: connectTimeoutMs,
       keepAlive: true,
       keepAliveInitialDelayMillis: 10_000,
       // The client's own limit is for a connection that went silent: the server's would never arrive.
       ...(statementTimeoutMs > 0 && { query_timeout: statementTimeoutMs + clientGraceMs }),
-      // Not as parameters of the connection: PgBouncer refuses those that it does not know. It greets before it has a
-      // connection of its own, so this is what waits for one. A connection that fails here is closed, and its caller told.
-      // oxlint-disable-next-line typescript/no-misused-promises -- The pool waits for it; its types do not say so.
-      onConnect: async (client) => {
-        if (limits.text !== '') await client.query(limits)
-      },
-    })
-    const onLost = (error: Error): void => {
-      this.#options.logger?.warn({ err: error }, 'lost a connection to the database')
     }
-    pool.on('error', onLost)
-    // A connection in use that breaks between two statements reports it here and nowhere else.
-    pool.on('connect', (client) => client.on('error', () => undefined))
-    this.#pool = pool
-    this.#asking = new pg.Pool({
-      connectionString: this.#options.url,
-      max: 1,
-      application_name: this.#options.applicationName ?? 'celeriac',
-      connectionTimeoutMillis: askTimeoutMs,
-      query_timeout: askTimeoutMs,
-    })
-    this.#asking.on('error', onLost)
-    this.#asking.on('connect', (client) => client.on('error', () => undefined))
+    // Pings have a connection of their own: a busy pool must not look like an unreachable database.
+    const ping = { ...named, max: 1, connectionTimeoutMillis: askTimeoutMs, query_timeout: askTimeoutMs }
+    this.#pools = new WriterPools({ address, pools: { work, ping }, limits, logger })
     try {
-      await this.call({ name: 'ping', text: 'select 1' })
+      await this.#pools.use('work', async () => undefined)
     } catch (error) {
       await this.close()
       throw error
@@ -88,45 +77,60 @@ export class PgDatabase implements Database {
   }
 
   async close(): Promise<void> {
-    const [pool, asking] = [this.#pool, this.#asking]
-    this.#pool = this.#asking = null
-    await asking?.end()
-    await pool?.end()
+    const pools = this.#pools
+    this.#pools = null
+    await pools?.close()
   }
 
-  call<Row>(statement: Statement, params: readonly unknown[] = []): Promise<readonly Row[]> {
-    return withClient(this.#pool, async (client) => {
-      const { name, text } = statement
-      const result = await client.query({ name, text, values: [...params] })
+  call<Row>({ name, text }: Statement, params: readonly unknown[] = []): Promise<readonly Row[]> {
+    return this.#withLimits(async (client, isPooled) => {
+      const result = await client.query({ name: isPooled ? '' : name, text, values: [...params] })
       return result.rows as readonly Row[]
     })
   }
 
-  ask<Row>({ name, text }: Statement): Promise<readonly Row[]> {
-    return withClient(this.#asking, async (client) => {
-      const result = await client.query({ name, text })
-      return result.rows as readonly Row[]
+  async ask<Row>({ name, text }: Statement, check: (rows: readonly Row[]) => void): Promise<void> {
+    await this.#started().use('ping', async (client, isPooled) => {
+      const result = await client.query({ name: isPooled ? '' : name, text })
+      check(result.rows as readonly Row[])
     })
   }
 
   query<T>(work: (db: Queryable) => Promise<T>): Promise<T> {
-    return withClient(this.#pool, (client) => work(this.#builder(client)))
+    return this.#withLimits((client) => work(this.#builder(client)))
   }
 
   transaction<T>(work: (db: Queryable) => Promise<T>): Promise<T> {
-    return withClient(this.#pool, (client) => inTransaction(client, () => work(this.#builder(client))))
+    return this.#withTransaction((client) => work(this.#builder(client)))
   }
 
   script<T>(work: (run: RunScript) => Promise<T>): Promise<T> {
-    return withClient(this.#pool, (client) =>
-      inTransaction(client, () =>
-        work(async <Row>(text: string, params: readonly unknown[] = []) => {
-          // Without parameters the simple protocol is used, which takes several statements at once.
-          const result = await client.query(text, params.length === 0 ? undefined : [...params])
-          return (Array.isArray(result) ? [] : result.rows) as readonly Row[]
-        }),
-      ),
+    return this.#withTransaction((client) =>
+      work(async <Row>(text: string, params: readonly unknown[] = []) => {
+        // Without parameters the simple protocol is used, which takes several statements at once.
+        const result = await client.query(text, params.length === 0 ? undefined : [...params])
+        return (Array.isArray(result) ? [] : result.rows) as readonly Row[]
+      }),
     )
+  }
+
+  async #withLimits<T>(work: (client: pg.PoolClient, isPooled: boolean) => Promise<T>): Promise<T> {
+    return this.#started().use('work', (client, isPooled) =>
+      isPooled && this.#limitsStatements
+        ? inTransaction(client, this.#beginPooled, () => work(client, isPooled))
+        : work(client, isPooled),
+    )
+  }
+
+  async #withTransaction<T>(work: (client: pg.PoolClient) => Promise<T>): Promise<T> {
+    return this.#started().use('work', (client, isPooled) =>
+      inTransaction(client, isPooled ? this.#beginPooled : 'begin', () => work(client)),
+    )
+  }
+
+  #started(): WriterPools {
+    if (this.#pools === null) throw new Error('the store is not started')
+    return this.#pools
   }
 
   #builder(client: pg.PoolClient): Queryable {
@@ -138,18 +142,8 @@ export class PgDatabase implements Database {
   }
 }
 
-/** Statements that bound the others of a session. What the address says itself is left to it. */
-const sessionLimits = (url: string, statementTimeoutMs: number): string =>
-  Object.entries({
-    statement_timeout: statementTimeoutMs,
-    idle_in_transaction_session_timeout: idleInTransactionTimeoutMs,
-  })
-    .filter(([name]) => !new RegExp(`[?&]${name}=`).test(url))
-    .map(([name, value]) => `set ${name} = ${value}`)
-    .join('; ')
-
-async function inTransaction<T>(client: pg.PoolClient, work: () => Promise<T>): Promise<T> {
-  await client.query('begin')
+async function inTransaction<T>(client: pg.PoolClient, begin: string, work: () => Promise<T>): Promise<T> {
+  await client.query(begin)
   try {
     const result = await work()
     await client.query('commit')
@@ -159,19 +153,5 @@ async function inTransaction<T>(client: pg.PoolClient, work: () => Promise<T>): 
     // but it is closed like a dead one: rare, and never wrong.
     if (isConnectionUsable(error)) await client.query('rollback')
     throw error
-  }
-}
-
-async function withClient<T>(pool: pg.Pool | null, work: (client: pg.PoolClient) => Promise<T>): Promise<T> {
-  if (pool === null) throw new Error('the store is not started')
-  const client = await pool.connect()
-  let isUsable = true
-  try {
-    return await work(client)
-  } catch (error) {
-    isUsable = isConnectionUsable(error)
-    throw error
-  } finally {
-    client.release(!isUsable)
   }
 }

@@ -66,8 +66,8 @@ export class PgliteDatabase implements Database {
     return result.rows
   }
 
-  ask<Row>(statement: Statement): Promise<readonly Row[]> {
-    return this.call(statement)
+  async ask<Row>(statement: Statement, check: (rows: readonly Row[]) => void): Promise<void> {
+    check(await this.call(statement))
   }
 
   async query<T>(work: (db: Queryable) => Promise<T>): Promise<T> {

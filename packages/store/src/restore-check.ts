@@ -1,5 +1,6 @@
 /** Database access for `celeriac backup --verify`. */
-import { newId } from '@celeriac/runtime'
+import { formatPostgresUrl, newId, omitUrlParameters } from '@celeriac/runtime'
+import { DatabaseAddress } from './connection/database-address.ts'
 import { withDatabase, type MigrationTarget } from './migration/migrate-target.ts'
 import { readMigrationStatus } from './migration/migrate.ts'
 
@@ -35,11 +36,13 @@ export async function withScratchDatabase<T>(url: string, work: (url: string) =>
   const name = `celeriac_verify_${newId().replaceAll('-', '')}`
   const execute = (text: string): Promise<unknown> =>
     withDatabase({ url }, (database) => database.call({ name: '', text }))
-  const scratch = new URL(url)
-  scratch.pathname = `/${name}`
+  const scratch = formatPostgresUrl({
+    ...omitUrlParameters(new DatabaseAddress(url).url, ['dbname']),
+    database: name,
+  })
   await execute(`create database ${name} template template0`)
   try {
-    return await work(scratch.href)
+    return await work(scratch)
   } finally {
     await execute(`drop database ${name} with (force)`)
   }

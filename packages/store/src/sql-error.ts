@@ -22,8 +22,8 @@ export function sqlErrorOf(thrown: unknown): SqlError | null {
   return null
 }
 
-/** True when the connection may be used again: the server answered, and is not going away. */
+/** True when the connection may be used again: the server answered, takes writes, and is not going away. */
 export function isConnectionUsable(thrown: unknown): boolean {
   const error = sqlErrorOf(thrown)
-  return error !== null && !/^(?:08|25P03|57P|58)/.test(error.sqlState)
+  return error !== null && !/^(?:08|25006|25P03|57P|58)/.test(error.sqlState)
 }

@@ -23,6 +23,8 @@ const sqlStates: Readonly<Record<string, readonly [ErrorCode, string]>> = {
   '54000': ['VALIDATION_BODY_INVALID', 'a name is too long to be stored'],
 }
 
+export const standbyMessage = 'the database is read-only, because it is a standby'
+
 const networkErrors: ReadonlySet<unknown> = new Set([
   'EAI_AGAIN',
   'ECONNREFUSED',
@@ -40,7 +42,7 @@ const networkErrors: ReadonlySet<unknown> = new Set([
 
 /** Faults that the drivers report by message alone. */
 const driverMessages =
-  /timeout exceeded when trying to connect|connection terminated|query read timeout|connection error|pglite is clos|the store is not started|calling end on the pool|server does not support ssl|client was closed/i
+  /timeout exceeded when trying to connect|timeout expired|connection terminated|query read timeout|connection error|pglite is clos|the store is not started|calling end on the pool|server does not support ssl|client was closed/i
 
 /** Whatever a driver threw, as the port's error. */
 export function toStoreError(thrown: unknown): AppError {

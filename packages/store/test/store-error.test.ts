@@ -69,6 +69,7 @@ test.each([
   [sqlError('57P01'), false],
   [sqlError('08006'), false],
   [sqlError('25P03'), false],
+  [sqlError('25006'), false],
   [new Error('Query read timeout'), false],
   [Object.assign(new Error('x'), { code: 'EPIPE' }), false],
 ])('after %o the connection is usable: %s', (error, usable) => {

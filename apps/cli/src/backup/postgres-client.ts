@@ -1,7 +1,9 @@
 /** Runs PostgreSQL's client programs. */
 import { messageOf } from '@celeriac/core'
+import { resolveDirectUrl } from '@celeriac/store'
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { unescape } from 'node:querystring'
 import { text } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
 import { promisify } from 'node:util'
@@ -13,30 +15,30 @@ const restoreFlags = ['--single-transaction', '--no-owner', '--no-acl']
 const newerSetting = 'SET transaction_timeout = 0;\n'
 /** The setting is among the first lines of the script, before any data. */
 const preambleBytes = 4_096
+const urlParts = /^([^/]*\/\/)(?:([^:/?#]*)(?::([^/?#]*))?@)?([^?#]*)\??([^#]*)/
 
 /** The password goes by the environment, because every user of a machine can read the arguments of a process. */
 export function libpqAddress(databaseUrl: string): { readonly url: string; readonly password: string } {
-  const url = new URL(databaseUrl)
-  const query = url.searchParams
-  const password = query.get('password') ?? decodeURIComponent(url.password)
-  url.password = ''
+  const [, scheme, user, secret = '', address, search] = urlParts.exec(databaseUrl) ?? []
+  const query = new URLSearchParams(search)
+  const password = query.get('password') ?? unescape(secret)
   // libpq refuses the words that only the driver for Node.js knows.
   if (query.get('sslmode') === 'no-verify') query.set('sslmode', 'require')
   for (const name of ['password', 'uselibpqcompat']) query.delete(name)
   // libpq does not read a plus as a blank.
-  url.search = url.search.replaceAll('+', '%20')
-  return { url: url.href, password }
+  const parameters = query.size === 0 ? '' : `?${query.toString().replaceAll('+', '%20')}`
+  return { url: `${scheme}${user ? `${user.replaceAll('@', '%40')}@` : ''}${address}${parameters}`, password }
 }
 
-function connectionOf(databaseUrl: string): { args: string[]; env: NodeJS.ProcessEnv } {
-  const { url, password } = libpqAddress(databaseUrl)
+async function resolveConnection(databaseUrl: string): Promise<{ args: string[]; env: NodeJS.ProcessEnv }> {
+  const { url, password } = libpqAddress(await resolveDirectUrl(databaseUrl))
   const env = { ...processEnv(), ...(password === '' ? {} : { PGPASSWORD: password }) }
   return { args: ['--no-password', `--dbname=${url}`], env }
 }
 
 /** Refuses a dump that the `pg_restore` on this machine cannot read. */
 export async function dumpDatabase(databaseUrl: string, to: string): Promise<void> {
-  const { args, env } = connectionOf(databaseUrl)
+  const { args, env } = await resolveConnection(databaseUrl)
   await run('pg_dump', [...args, '--format=custom', `--file=${to}`], env)
   await run('pg_restore', ['--list', '--file=/dev/null', to]).catch(async (cause: unknown) => {
     const restorer = await clientVersion('pg_restore').catch(() => null)
@@ -54,7 +56,7 @@ export const clientVersion = async (program: string): Promise<string> =>
 
 /** Loads the dump in one transaction, also with a client that is newer than the server. */
 export async function loadDatabase(databaseUrl: string, from: string): Promise<void> {
-  const { args, env } = connectionOf(databaseUrl)
+  const { args, env } = await resolveConnection(databaseUrl)
   try {
     await run('pg_restore', [...args, ...restoreFlags, from], env)
   } catch (error) {

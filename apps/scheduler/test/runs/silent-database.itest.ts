@@ -91,4 +91,7 @@ test('a database that can only be read: 503 and not ready, while runs can be rea
     body: { code: 'STORE_UNAVAILABLE', details: { database: 'the database is read-only' } },
   })
   expect((await api.call('GET', `/api/v1/runs/${run.id}`)).status).toBe(200)
+  // Sessions that began read-only stay so, and must be replaced.
+  await database.sql(`alter database ${name} reset default_transaction_read_only`)
+  await expect.poll(async () => (await submit()).status, patience).toBe(202)
 })

@@ -1,5 +1,6 @@
 import { AppError, type Broker, type Clock, type TaskResultStore } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
+import { parsePostgresUrl } from '@celeriac/runtime/config'
 import { createDisabledBackend } from './disabled-backend.ts'
 import { MemoryBackend } from './memory/memory-backend.ts'
 import { PostgresBackend } from './postgres/postgres-backend.ts'
@@ -65,7 +66,7 @@ export function backendFromUrl(text: string, context: BackendContext = {}): Resu
     }
     case 'postgres:':
     case 'postgresql:':
-      return new PostgresBackend({ ...context, openStore: storeOpener(url, context) })
+      return new PostgresBackend({ ...context, openStore: storeOpener(text, url, context) })
     case 'rpc:': {
       const { broker } = context
       if (broker === undefined) throw invalid(url, ['rpc:// needs a broker'])
@@ -85,7 +86,7 @@ export function backendFromUrl(text: string, context: BackendContext = {}): Resu
   }
 }
 
-function storeOpener(url: URL, context: BackendContext): () => ReturnType<OpenResultStore> {
+function storeOpener(text: string, url: URL, context: BackendContext): () => ReturnType<OpenResultStore> {
   const { openResultStore, logger, poolSize = 4 } = context
   const problems = [
     ...(url.pathname.length < 2 ? ['the name of the database is missing'] : []),
@@ -96,7 +97,7 @@ function storeOpener(url: URL, context: BackendContext): () => ReturnType<OpenRe
   if (openResultStore === undefined || problems.length > 0) throw invalid(url, problems)
   return () =>
     openResultStore({
-      url: url.href,
+      url: text.trim(),
       poolSize,
       applicationName: 'celeriac-results',
       ...(logger !== undefined && { logger }),
@@ -104,8 +105,10 @@ function storeOpener(url: URL, context: BackendContext): () => ReturnType<OpenRe
 }
 
 function parseUrl(text: string): URL {
+  // URL cannot parse a list of hosts. The store reads them from the text.
+  const postgres = parsePostgresUrl(text)
   try {
-    return new URL(text)
+    return new URL(postgres === null ? text : `${postgres.prefix}hosts/${postgres.database}`)
   } catch {
     // The text may hold a password, and so may the error of URL. Neither is repeated.
     throw new AppError('CONFIG_INVALID', 'the URL of the result backend is not a URL')

@@ -20,6 +20,7 @@ test.each([
   ['redis+socket:///run/redis.sock?virtual_host=2', 'redis', true],
   ['postgres://user:secret@host/celeriac', 'postgres', true],
   ['postgresql://host/celeriac?sslmode=require', 'postgres', true],
+  ['postgres://user:secret@a:5432,b:5433/celeriac', 'postgres', true],
   ['rpc://', 'rpc', false],
   ['memory://', 'memory', true],
   ['disabled://', 'disabled', false],

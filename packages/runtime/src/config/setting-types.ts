@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { parsePostgresUrl } from './postgres-url.ts'
 
 /**
  * Types of settings. Flags and environment variables are texts, a configuration file holds JSON: each type takes both
@@ -62,12 +63,18 @@ export const pairsSetting = (): z.ZodType<Record<string, string>> =>
     z.record(z.string().min(1), z.string().min(1, { error: 'must be given as name=value' })),
   ) as z.ZodType<Record<string, string>>
 
+function readScheme(text: string): string | null {
+  if (/^postgres(?:ql)?:\/\//i.test(text))
+    return parsePostgresUrl(text)?.prefix.split(':', 1)[0]?.toLowerCase() ?? null
+  return URL.canParse(text) ? new URL(text).protocol.slice(0, -1) : null
+}
+
 /** An absolute URL of one of these schemes, e.g. `['amqp', 'amqps']`. */
 export const urlSetting = (schemes: readonly string[]): z.ZodType<string> =>
   z
     .string()
     .trim()
-    .refine((value) => URL.canParse(value) && schemes.includes(new URL(value).protocol.slice(0, -1)), {
+    .refine((value) => schemes.includes(readScheme(value) ?? ''), {
       error: `must be a URL that starts with ${schemes.map((scheme) => `${scheme}://`).join(' or ')}`,
     })
 
