@@ -65,6 +65,7 @@ export class OwnMinio {
         HOME: this.#directory,
         MINIO_ROOT_USER: credentials.accessKeyId,
         MINIO_ROOT_PASSWORD: credentials.secretAccessKey,
+        MINIO_SITE_REGION: 'us-east-1',
         MINIO_UPDATE: 'off',
         MINIO_BROWSER: 'off',
       },

@@ -3,6 +3,7 @@ import { demandMetricTable, engineMetricTable } from '@celeriac/engine'
 import {
   clockMetricTable,
   diskMetricTable,
+  artifactStoreMetricTable,
   serviceMetricTable,
   type MetricDefinition,
 } from '@celeriac/runtime'
@@ -35,4 +36,5 @@ export const schedulerMetrics: readonly MetricDefinition[] = [
   serviceMetricTable,
   clockMetricTable,
   diskMetricTable,
+  artifactStoreMetricTable,
 ].flatMap((table) => Object.values(table))

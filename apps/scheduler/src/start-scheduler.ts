@@ -1,4 +1,9 @@
-import { localDirectoryOf, type ArtifactLayout, withResolvedReferences } from '@celeriac/artifacts'
+import {
+  type ArtifactLayout,
+  checkArtifactStore,
+  localDirectoryOf,
+  withResolvedReferences,
+} from '@celeriac/artifacts'
 import { measureBroker, type Topology } from '@celeriac/broker'
 import type { Broker, CodeRole, Role, Store, WorkerGroup } from '@celeriac/core'
 import type { AlgorithmCatalog } from '@celeriac/dag'
@@ -15,17 +20,18 @@ import {
 import {
   ClockWatch,
   DiskGuard,
-  newId,
-  reportBuild,
-  reportDisk,
-  startHttpServer,
-  startServices,
-  systemClock,
   type HttpServer,
   type Logger,
   type MetricsRegistry,
+  newId,
+  reportArtifactStore,
+  reportBuild,
+  reportDisk,
   type Service,
+  startHttpServer,
+  startServices,
   type SteadyClock,
+  systemClock,
 } from '@celeriac/runtime'
 import { defaultHttpTimes } from '@celeriac/runtime/http'
 import { createPredictions, ModelMemory, PredictionCounts } from '@celeriac/serving'
@@ -116,6 +122,7 @@ export interface RunningScheduler {
 
 /** Starts engine and API on an opened store and broker. */
 export async function startScheduler(given: SchedulerParts): Promise<RunningScheduler> {
+  await checkArtifactStore(given.artifacts.root)
   const parts = { ...given, store: withResolvedReferences(given.store, given.artifacts) }
   const { store, topology, clock, metrics } = parts
   const broker = measureBroker(parts.broker, metrics)
@@ -131,6 +138,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
     clock,
   })
   reportDisk(metrics, disk)
+  reportArtifactStore(metrics, parts.artifacts.root, clock)
   const intake = new Intake({ broker, probe, disk, clock })
   const notifier = new Notifier({
     store,

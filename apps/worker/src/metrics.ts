@@ -3,6 +3,7 @@ import { dcMetricTable, executorMetricTable, servingMetricTable } from '@celeria
 import {
   clockMetricTable,
   diskMetricTable,
+  artifactStoreMetricTable,
   serviceMetricTable,
   type MetricDefinition,
 } from '@celeriac/runtime'
@@ -20,5 +21,6 @@ export const workerMetrics: readonly MetricDefinition[] = [
   serviceMetricTable,
   clockMetricTable,
   diskMetricTable,
+  artifactStoreMetricTable,
   memoryMetricTable,
 ].flatMap((table) => Object.values(table))

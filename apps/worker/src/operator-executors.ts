@@ -1,3 +1,4 @@
+import { artifactRootUrl } from '@celeriac/artifacts'
 import { totalmem } from 'node:os'
 import type { Topology } from '@celeriac/broker'
 import { checkConnectionsCommand } from '@celeriac/contracts/messages'
@@ -12,6 +13,7 @@ import {
 } from '@celeriac/executors'
 import { stopNoticeMs, systemClock, type Logger, type MetricsRegistry } from '@celeriac/runtime'
 import type { TaskWorkerOptions } from '@celeriac/tasks'
+import { checkStoreAccess } from './check-store-access.ts'
 import type { WorkerConfig } from './config.ts'
 import { checkConnections } from './connections/check-connections.ts'
 import { withConnections } from './connections/with-connections.ts'
@@ -49,7 +51,7 @@ const none: OperatorExecutors = { byQueue: new Map(), predict: null, pool: null 
  */
 const predictPrefetch = 32
 
-/** Rejects with CONFIG_INVALID: an unknown executor, or a module that cannot be loaded. */
+/** Rejects with CONFIG_INVALID: an unknown executor, a module that cannot be loaded, or an unusable object store. */
 export async function operatorExecutors(
   served: readonly string[],
   settings: OperatorSettings,
@@ -68,6 +70,9 @@ export async function operatorExecutors(
   const python = await pythonCommand(settings, (step) =>
     logger.info({ step }, 'making the Python environment'),
   )
+  const { artifactUrl = null, dataDir = '.' } = settings
+  const onlyPredicts = served.every((name) => name === 'predict')
+  await checkStoreAccess(artifactRootUrl({ artifactUrl, dataDir }), python, onlyPredicts)
   const logs = logLimitsOf(settings)
   const machineBytes = Math.min(totalmem(), process.constrainedMemory() || Infinity)
   const slotMemoryMib = Math.floor(machineBytes / concurrency / 1_048_576)

@@ -7,15 +7,16 @@ import {
   createMetrics,
   createSteadyClock,
   diskReport,
-  newId,
-  reportBuild,
-  reportDisk,
-  startHttpServer,
-  systemClock,
   type HttpServer,
   type Logger,
   type MetricsRegistry,
+  newId,
+  reportArtifactStore,
+  reportBuild,
+  reportDisk,
+  startHttpServer,
   type SteadyClock,
+  systemClock,
 } from '@celeriac/runtime'
 import { containHandlerErrors, createTaskWorker, loadTaskApp } from '@celeriac/tasks'
 import { hostname } from 'node:os'
@@ -28,6 +29,7 @@ import { reportMemory } from './memory-metrics.ts'
 import { operatorExecutors, type OperatorSettings } from './operator-executors.ts'
 import type { PlacementSettings } from './placement-settings.ts'
 import { hasInlineTasks, noPlainTasks, plainTasksOf, type PlainTaskSettings } from './plain-tasks.ts'
+import { sharePause } from './shared-pause.ts'
 import { StoreGuard } from './store-guard.ts'
 import { ownExecutorsOf } from './worker-executors.ts'
 import { placementOf } from './worker-placement.ts'
@@ -96,17 +98,20 @@ export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
   const { artifactUrl = null, dataDir = '.' } = settings
   const ownRoot = artifactRootUrl({ artifactUrl, dataDir })
   // Plain tasks do not use the artifact store.
-  const storeGuard: StoreGuard | null =
-    operators.byQueue.size === 0 && operators.predict === null
-      ? null
-      : new StoreGuard({
-          broker,
-          topology,
-          clock,
-          logger,
-          ownRoot,
-          onChange: (why) => worker.setBlocked(why),
-        })
+  const usesStore = operators.byQueue.size > 0 || operators.predict !== null
+  if (usesStore) reportArtifactStore(metrics, ownRoot, clock)
+  const storeGuard: StoreGuard | null = !usesStore
+    ? null
+    : new StoreGuard({
+        broker,
+        topology,
+        clock,
+        logger,
+        ownRoot,
+        onChange: (why) => worker.setBlocked(why),
+        onOutage: (why) =>
+          why === undefined ? pause('store').resumeOperators() : pause('store').pauseOperators(why),
+      })
   const worker = createTaskWorker({
     commands: { ...storeGuard?.commands, ...operators.commands },
     broker,
@@ -128,7 +133,8 @@ export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
     version: parts.version,
   })
   const { pool } = operators
-  const disk = watchDisk(settings, worker, { clock, logger })
+  const pause = sharePause(worker)
+  const disk = watchDisk(settings, pause('disk'), { clock, logger })
   if (operators.byQueue.size > 0) reportDisk(metrics, disk)
   reportMemory(metrics, clock)
   await storeGuard?.holdIfUnsure()
@@ -163,6 +169,9 @@ export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
         ...(pool === null ? {} : { executor: hasProcess(pool) ? 'ok' : 'no Python process' }),
         ...(plain === null ? {} : { tasks: worker.isConsuming ? 'ok' : 'a queue has no consumer' }),
         ...(operators.byQueue.size === 0 ? {} : { disk: diskReport(disk.state) }),
+        ...(storeGuard?.outage === undefined || operators.byQueue.size === 0
+          ? {}
+          : { artifacts: storeGuard.outage }),
         ...(storeGuard?.problem === undefined ? {} : { artifacts: storeGuard.problem }),
         worker: worker.state === 'running' ? 'ok' : worker.state,
       }),

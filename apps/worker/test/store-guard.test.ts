@@ -13,6 +13,7 @@ async function setup(schedulers: number) {
     logger: silentLogger(),
     ownRoot: 'file:///no/such/store',
     onChange: () => {},
+    onOutage: () => {},
   })
   await guard.holdIfUnsure()
   guard.start()

@@ -1,7 +1,7 @@
 /** Reads the files of committed artifacts. Their URIs come from workers, so each must lead below the artifact root. */
-import { commitMarker, sidecarFile } from './artifact-layout.ts'
+import { sidecarFile } from './artifact-layout.ts'
 import { missingObject } from './artifact-store.ts'
-import { exists, locate, parentOf, type ArtifactRoot, type StoredObject } from './references.ts'
+import { locate, type ArtifactRoot, type StoredObject } from './references.ts'
 
 /** Sidecars are small by contract (256 KiB); what is larger is not one. */
 const maxSidecarBytes = 1_048_576
@@ -52,7 +52,3 @@ export async function readSidecar(uri: string, artifacts: ArtifactRoot): Promise
   const content = await readBounded(locateFile(uri, sidecarFile, artifacts), maxSidecarBytes)
   return JSON.parse(content.toString()) as Record<string, unknown>
 }
-
-/** Whether the attempt that wrote an artifact was committed. */
-export const isCommitted = (uri: string): Promise<boolean> =>
-  exists(`${parentOf(uri.replace(/\/+$/, ''))}/${commitMarker}`)

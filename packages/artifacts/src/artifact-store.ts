@@ -60,8 +60,8 @@ export interface ArtifactStore {
   create(key: string, content: string | Uint8Array): Promise<boolean>
   /** Copies an object within the store, unless the target exists. Returns false if the source is missing. */
   copy(from: string, to: string): Promise<boolean>
-  /** Moves a folder to an unused key. Returns false if the folder is missing. */
-  move(from: string, to: string): Promise<boolean>
+  /** Moves a folder atomically to an unused key, which an object store cannot. Returns false if the folder is missing. */
+  move?(from: string, to: string): Promise<boolean>
   /** Deletes an object, or a folder with everything in it. A missing key is not an error. */
   delete(key: string): Promise<void>
   /** Deletes objects, but no folders. On S3 this takes one request per 1,000 keys, and no listing. */

@@ -3,6 +3,7 @@ import { pipeline, Readable } from 'node:stream'
 import { createGzip } from 'node:zlib'
 import { openFile } from './artifact-file.ts'
 import { sidecarFile } from './artifact-layout.ts'
+import { isStoreFailure } from './artifact-store.ts'
 import { locate, type ArtifactRoot, type StoredObject } from './references.ts'
 import { tarArchive, type TarEntry } from './tar-archive.ts'
 
@@ -33,6 +34,7 @@ export async function findDeploymentFiles(
       throw new Error('the folder is not that of a deployment')
     return files.toSorted((a, b) => Number(a.name > b.name) - Number(a.name < b.name))
   } catch (cause) {
+    if (isStoreFailure(cause)) throw cause
     throw new AppError('NOT_FOUND_MODEL', 'the files of the model version are not in the artifact store', {
       cause,
       details: { name, version, uri },

@@ -1,7 +1,6 @@
 export {
   artifactFile,
   type ArtifactFile,
-  isCommitted,
   locateFile,
   openFile,
   readBounded,
@@ -24,6 +23,7 @@ export {
 } from './artifact-layout.ts'
 export { type ArtifactStore, guard, isStoreFailure, unlessUnreadable, walk } from './artifact-store.ts'
 export { bundleBytes, bundleContent, bundleKey, encodeBundle, readBundle } from './bundles.ts'
+export { attemptFolderOf, flattenMarker, isCommitted } from './commit-marker.ts'
 export { type IncomingFile, receiveFile, type WrittenFile } from './dataset-files.ts'
 export { deploymentArchive, findDeploymentFiles } from './deployment-archive.ts'
 export { type JobFile, JobFolder, type RetryRequest } from './job-folder.ts'
@@ -49,5 +49,6 @@ export {
   relativeReference,
 } from './references.ts'
 export { withResolvedReferences } from './resolving-store.ts'
+export { checkArtifactStore } from './s3/check-store.ts'
 export { artifactStoreCommand, ensureStoreId, readStoreId } from './store-id.ts'
 export { tarArchive, type TarEntry } from './tar-archive.ts'

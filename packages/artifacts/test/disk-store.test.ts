@@ -28,6 +28,14 @@ describe('conformance behind a linked root', () =>
     return new DiskStore(at('store'))
   }))
 
+test('a folder moves with its content, but not out of the store', async () => {
+  const store = new DiskStore(directory)
+  await store.put('a/b/x', 'text')
+  await expect(store.move('a', '../a')).rejects.toMatchObject({ code: 'INTERNAL_ERROR' })
+  expect([await store.move('a', 'c/d'), await store.move('a', 'e')]).toEqual([true, false])
+  expect([await store.head('a'), (await store.get('c/d/b/x')).toString()]).toEqual([null, 'text'])
+})
+
 test('a copy is a hard link', async () => {
   const store = new DiskStore(directory)
   await store.put('a', 'x')

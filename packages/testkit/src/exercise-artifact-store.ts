@@ -115,7 +115,6 @@ function exerciseObjects(use: () => ArtifactStore): void {
         () => store.put(key, ''),
         () => store.create(key, ''),
         () => store.copy('a/x', key),
-        () => store.move('a', key),
         () => store.delete(key),
         () => store.draft(key),
       ])
@@ -187,13 +186,6 @@ function exerciseFolders(use: () => ArtifactStore): void {
     for (const key of ['a/1/0/x', 'a/1.log', 'a/10/x']) await store.put(key, '')
     for (const key of ['a/1', 'a/1', 'none/x']) await store.delete(key)
     expect(await listKeys(store, 'a')).toEqual(['a/1.log', 'a/10/'])
-  })
-
-  test('a folder moves with its content', async () => {
-    const store = use()
-    await store.put('a/b/x', 'text')
-    expect([await store.move('a', 'c/d'), await store.move('a', 'e')]).toEqual([true, false])
-    expect([await store.head('a'), await readText(store, 'c/d/b/x')]).toEqual([null, 'text'])
   })
 
   test('the first published draft stands, and no draft is left behind', async () => {

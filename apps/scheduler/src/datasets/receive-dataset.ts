@@ -11,7 +11,7 @@ import { type HttpTimes, arrivingChunks, inTime } from '@celeriac/runtime/http'
 import { Staging, readTable, type TableOptions, checkOptions, parseRename } from '@celeriac/tabular'
 import type { Intake } from '@celeriac/workflows'
 import type { IncomingMessage } from 'node:http'
-import { requireFileOf } from './remove-dataset.ts'
+import { requireFileOf, requireNoRemoval } from './remove-dataset.ts'
 import { openUpload, parquetTypes, type UploadedFile } from './upload-parts.ts'
 
 export interface UploadQuery extends TableOptions {
@@ -49,9 +49,10 @@ export async function receiveDataset(
     const options = { ...query, format: query.format ?? claimedFormat(upload) }
     const { file, format, rows, columns, reading } = await readTable(chunks, staging, rename, options)
     const { bytes } = file
-    const { uri, sha256 } = await file.commit(format, (loose) =>
-      deps.intake.watch(deps.store.noteLooseFile(loose)),
-    )
+    const { uri, sha256 } = await file.commit(format, async (loose) => {
+      await requireNoRemoval(loose.key)
+      await deps.intake.watch(deps.store.noteLooseFile(loose))
+    })
     const created = deps.store.createDataset({
       ...(query.id === undefined ? {} : { id: query.id }),
       name: query.name ?? (datasetNameOf(upload.fileName ?? '') || `dataset-${sha256.slice(0, 12)}`),

@@ -5,7 +5,7 @@
  * An upload of the same content may come in between, and take the file for its own. So the file is put aside before it is
  * asked once more whether somebody uses it; `receiveDataset` looks for its file after it has written its row. One of the
  * two sees the other. What a process that dies here has put aside has the name of an unfinished upload, which
- * housekeeping collects.
+ * housekeeping collects. An object store has no rename, and uses `tombstones.ts` instead.
  */
 import {
   type ArtifactLayout,
@@ -14,8 +14,10 @@ import {
   keyOf,
   openFolder,
   ReferenceResolver,
+  unlessUnreadable,
 } from '@celeriac/artifacts'
-import { AppError, type DatasetRecord, type Store } from '@celeriac/core'
+import { AppError, type DatasetRecord, type JsonObject, type Store } from '@celeriac/core'
+import { deleteBehindTombstone, waitForRemovals } from './tombstones.ts'
 
 export interface RemoveDeps {
   readonly store: Pick<Store, 'deleteDataset' | 'isDatasetFileUsed'>
@@ -42,9 +44,11 @@ export async function removeUnusedFile(
   if (folder === undefined) return true
   if (await store.isDatasetFileUsed(uri)) return false
   const [datasets, aside] = [openFolder(artifacts, 'datasets'), `${incomingPrefix}${newId()}`]
-  if (!(await datasets.move(folder, aside))) return true
   // Without an answer of the database the file counts as used.
-  const isUsed = await store.isDatasetFileUsed(uri).catch(() => true)
+  const askAgain = (): Promise<boolean> => store.isDatasetFileUsed(uri).catch(() => true)
+  if (datasets.move === undefined) return deleteBehindTombstone(datasets, { folder, id: newId() }, askAgain)
+  if (!(await datasets.move(folder, aside))) return true
+  const isUsed = await askAgain()
   if (isUsed) await datasets.move(aside, folder)
   else await datasets.delete(aside)
   return !isUsed
@@ -52,15 +56,24 @@ export async function removeUnusedFile(
 
 /**
  * The other half, for an upload that has written its row: throws STORE_UNAVAILABLE, and takes the row back, when a removal
- * has put the file aside that this upload found in its place.
+ * has put the file aside that this upload found in its place. If the store is unreachable the row stays, because it may
+ * have replaced another.
  */
 export async function requireFileOf(
   { id, uri }: DatasetRecord,
   { store }: { readonly store: Pick<Store, 'deleteDataset'> },
 ): Promise<void> {
-  if (await exists(uri).catch(() => false)) return
+  if ((await waitForRemovals(uri)) && (await unlessUnreadable(exists(uri), false))) return
   await store.deleteDataset(id)
-  throw new AppError('STORE_UNAVAILABLE', 'the same content was removed at this moment: upload it again', {
-    details: { id },
-  })
+  throw removedMeanwhile({ id })
 }
+
+/** Refuses an upload before it has replaced a row, if the removal of its content has begun already. */
+export async function requireNoRemoval(uri: string): Promise<void> {
+  if (!(await waitForRemovals(uri))) throw removedMeanwhile({})
+}
+
+const removedMeanwhile = (details: JsonObject): AppError =>
+  new AppError('STORE_UNAVAILABLE', 'the same content was removed at this moment: upload it again', {
+    details,
+  })

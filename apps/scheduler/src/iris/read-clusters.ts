@@ -1,4 +1,4 @@
-import { type ArtifactLayout, locateFile, readBounded } from '@celeriac/artifacts'
+import { type ArtifactLayout, isStoreFailure, locateFile, readBounded } from '@celeriac/artifacts'
 import type { IrisTrainingView } from '@celeriac/contracts'
 import { AppError } from '@celeriac/core'
 import { parquetReadObjects } from 'hyparquet'
@@ -33,6 +33,7 @@ export async function readClusters(
     const file = new Uint8Array(bytes).buffer
     return rowsSchema.parse(await parquetReadObjects({ file, columns: [...irisMeasures, 'cluster'] }))
   } catch (cause) {
+    if (isStoreFailure(cause)) throw cause
     throw new AppError('NOT_FOUND_OUTPUT', 'the rows of the training cannot be read; it may be too old', {
       cause,
       details: { uri },

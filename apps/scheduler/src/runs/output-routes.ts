@@ -1,4 +1,4 @@
-import { keyOf, type ArtifactLayout, readSidecar, artifactFile } from '@celeriac/artifacts'
+import { artifactFile, type ArtifactLayout, isStoreFailure, keyOf, readSidecar } from '@celeriac/artifacts'
 import {
   outputSchema,
   type OutputView,
@@ -75,15 +75,15 @@ export const outputRoutes: readonly Route<OutputDeps>[] = [
       const details = { run_id: params.id, operator_id: params.operator, port: params.port }
       const { uri, rows } = await findTable(params, details, { store })
       const body = await tableParts(uri, artifacts)
-        .then((parts) =>
+        .then(async (parts) =>
           decoders.views.run('readRows', {
             ...query,
-            paths: parts.map(({ path }) => path),
+            files: await Promise.all(parts.map((part) => part.source())),
             total: rows ?? null,
           }),
         )
         .catch((cause: unknown) => {
-          if (isDecoderLimit(cause)) throw cause
+          if (isDecoderLimit(cause) || isStoreFailure(cause)) throw cause
           throw new AppError('NOT_FOUND_OUTPUT', 'the files of the table are gone, or cannot be read here', {
             cause,
             details,
@@ -128,7 +128,7 @@ export const outputRoutes: readonly Route<OutputDeps>[] = [
           stream: isForPeople ? forSpreadsheets(content) : content,
         }
       } catch (cause) {
-        if (isDecoderLimit(cause)) throw cause
+        if (isDecoderLimit(cause) || isStoreFailure(cause)) throw cause
         throw new AppError('NOT_FOUND_OUTPUT', 'the table was not written in this format, or is gone', {
           cause,
           details,
@@ -143,6 +143,7 @@ async function sidecarOf({ uri }: ArtifactRef, artifacts: ArtifactLayout): Promi
   try {
     return await readSidecar(uri, artifacts)
   } catch (cause) {
+    if (isStoreFailure(cause)) throw cause
     throw new AppError('NOT_FOUND_OUTPUT', 'the description of the output cannot be read', {
       cause,
       details: { uri },

@@ -1,5 +1,6 @@
 import type { S3 } from '@aws-sdk/client-s3'
 import { AppError, isAppError, messageOf } from '@celeriac/core'
+import { readFile } from 'node:fs/promises'
 
 export type Environment = Readonly<Record<string, string | undefined>>
 
@@ -18,7 +19,7 @@ const agent = { maxSockets: 512 }
 
 /** An S3 client that loads the AWS SDK on first use, and reports every failure as an AppError. */
 export class S3Connection {
-  /** Undefined for AWS itself. */
+  /** Undefined for AWS itself, and where a profile sets the endpoint. */
   readonly endpoint: string | undefined
   readonly limits: S3Limits
   readonly #env: Environment
@@ -32,9 +33,8 @@ export class S3Connection {
 
   /** Throws STORE_UNAVAILABLE or STORE_FULL. The request must catch the answers that it expects, such as NoSuchKey. */
   async send<T>(request: (client: S3) => Promise<T>): Promise<T> {
-    const client = await (this.#client ??= this.#createClient())
     try {
-      return await request(client)
+      return await request(await (this.#client ??= this.#createClient()))
     } catch (error) {
       throw toStoreError(error)
     }
@@ -44,18 +44,24 @@ export class S3Connection {
     // The SDK version is pinned, so its warning about future Node.js requirements would only break up the JSON log.
     process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true'
     const { S3 } = await import('@aws-sdk/client-s3')
-    const [env, endpoint] = [this.#env, this.endpoint]
-    const region = env['AWS_REGION'] || env['AWS_DEFAULT_REGION'] || (endpoint && 'us-east-1')
+    const env = this.#env
+    let [endpoint, region] = [this.endpoint, env['AWS_REGION']]
+    if (!endpoint || !region) {
+      // A client without settings reads them from the profile.
+      const { config } = new S3({})
+      endpoint ||= await config.serviceConfiguredEndpoint?.()
+      region ||= await config.region().catch(() => env['AWS_DEFAULT_REGION'] || 'us-east-1')
+    }
     const { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey } = env
-    const sessionToken = env['AWS_SESSION_TOKEN']
+    const { AWS_SESSION_TOKEN: sessionToken, AWS_CA_BUNDLE: caBundle } = env
+    const hasKeys = accessKeyId && secretAccessKey && !env['AWS_PROFILE']
     return new S3({
+      region,
       ...(endpoint && { endpoint, forcePathStyle: true }),
-      ...(region && { region }),
-      // Keys take precedence over AWS_PROFILE, as they do in Python. Without them the SDK follows its usual chain.
-      ...(accessKeyId &&
-        secretAccessKey && {
-          credentials: { accessKeyId, secretAccessKey, ...(sessionToken && { sessionToken }) },
-        }),
+      // Without keys, the SDK follows its usual chain.
+      ...(hasKeys && {
+        credentials: { accessKeyId, secretAccessKey, ...(sessionToken && { sessionToken }) },
+      }),
       maxAttempts: Number(env['AWS_MAX_ATTEMPTS']) || defaultAttempts,
       // With `Expect: 100-continue`, the SDK opens a new connection for every part.
       expectContinueHeader: false,
@@ -63,7 +69,7 @@ export class S3Connection {
         connectionTimeout: connectMs,
         socketTimeout: this.limits.idleMs,
         httpAgent: agent,
-        httpsAgent: agent,
+        httpsAgent: { ...agent, ...(caBundle && { ca: await readFile(caBundle) }) },
       },
     })
   }
@@ -85,6 +91,7 @@ export function sharedConnection(): S3Connection {
 export interface S3Failure {
   readonly name?: string
   readonly code?: string
+  readonly $response?: { readonly headers: Readonly<Record<string, string>> }
   readonly $metadata?: { readonly httpStatusCode?: number; readonly attempts?: number }
 }
 

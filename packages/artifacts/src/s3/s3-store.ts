@@ -126,15 +126,6 @@ export class S3Store implements ArtifactStore {
     )
   }
 
-  async move(from: string, to: string): Promise<boolean> {
-    requireKey(to)
-    let isFound = false
-    for await (const { key } of this.listObjects(requireKey(from)))
-      if (await this.copy(key, to + key.slice(from.length))) isFound = true
-    await this.delete(from)
-    return isFound
-  }
-
   async delete(key: string): Promise<void> {
     let pending = [this.#locate(key).Key]
     for await (const { Contents = [] } of this.#listPages(key)) {

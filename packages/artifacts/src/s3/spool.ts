@@ -9,6 +9,8 @@ const abandonedAfterMs = 24 * 3_600_000
 
 /** A draft in the temporary directory, for a store that is not on this machine. */
 export async function createSpool(store: Pick<ArtifactStore, 'head' | 'upload'>): Promise<Draft> {
+  // If the store is unreachable, the sender should hear so before sending gigabytes.
+  await store.head('')
   await removeAbandonedSpools()
   const path = await mkdtemp(join(tmpdir(), prefix))
   const discard = (): Promise<void> => rm(path, { recursive: true, force: true })

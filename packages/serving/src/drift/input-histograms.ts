@@ -1,4 +1,4 @@
-import { type ArtifactLayout, readSidecar } from '@celeriac/artifacts'
+import { type ArtifactLayout, readSidecar, unlessUnreadable } from '@celeriac/artifacts'
 import type { Cell, CheckedRow, ModelSignature } from '@celeriac/contracts'
 import type { ModelVersionRecord } from '@celeriac/core'
 import { z } from 'zod'
@@ -31,13 +31,13 @@ export interface WatchedSignature extends ModelSignature {
 export const hasInputHistograms = ({ deployment }: ModelVersionRecord): boolean =>
   Number(deployment['watched_inputs']) > 0
 
-/** The histograms are too large for the registry, so they are in the sidecar. Empty if it cannot be read. */
+/** The histograms are too large for the registry, so they are in the sidecar. Empty if that is missing or damaged. */
 export async function readInputHistograms(
   model: ModelVersionRecord,
   artifacts: Pick<ArtifactLayout, 'root'>,
 ): Promise<readonly InputHistogram[]> {
   if (!hasInputHistograms(model)) return []
-  const sidecar = await readSidecar(model.uri, artifacts).catch(() => null)
+  const sidecar = await unlessUnreadable(readSidecar(model.uri, artifacts), null)
   return z.array(histogramSchema).safeParse(sidecar?.['input_histograms']).data ?? []
 }
 

@@ -2,6 +2,8 @@ import {
   type ArtifactLayout,
   findDeploymentFiles,
   isCommitted,
+  isObjectStore,
+  isStoreFailure,
   locate,
   readSidecar,
 } from '@celeriac/artifacts'
@@ -53,7 +55,7 @@ export class ModelHealth {
     if (!(await this.isServed())) throw noWorker()
   }
 
-  /** What keeps workers from loading a version; null when all of its files are there. */
+  /** What keeps workers from loading a version; null when all of its files are there. Throws STORE_UNAVAILABLE. */
   async faultOf(model: Version): Promise<string | null> {
     try {
       const files = await findDeploymentFiles(model, this.#artifacts)
@@ -63,7 +65,8 @@ export class ModelHealth {
       const found = new Set<unknown>(files.map(({ name }) => name))
       const missing = (listed as readonly unknown[]).filter((name) => !found.has(name))
       return missing.length === 0 ? null : `${missing.join(', ')} is missing`
-    } catch {
+    } catch (error) {
+      if (isStoreFailure(error)) throw error
       return notStored
     }
   }
@@ -95,6 +98,8 @@ export class ModelHealth {
   async #changedAt(uri: string): Promise<number | null> {
     try {
       const { store, key } = locate(uri, this.#artifacts)
+      // Folders of an object store have no time, so their versions are only checked in turn.
+      if (isObjectStore(this.#artifacts.root)) return 0
       return (await store.head(key))?.modifiedAt ?? null
     } catch {
       return null

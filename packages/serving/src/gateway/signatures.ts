@@ -1,4 +1,4 @@
-import { type ArtifactLayout, readSidecar } from '@celeriac/artifacts'
+import { type ArtifactLayout, isStoreFailure, readSidecar } from '@celeriac/artifacts'
 import { modelSignatureSchema, type ModelSignature } from '@celeriac/contracts'
 import { AppError, type ModelVersionRecord } from '@celeriac/core'
 import { RecentMap } from '@celeriac/runtime'
@@ -13,6 +13,8 @@ const mostKept = 1_000
 export class Signatures {
   readonly #artifacts: Pick<ArtifactLayout, 'root'>
   readonly #kept = new RecentMap<string, WatchedSignature | Promise<WatchedSignature>>(mostKept)
+  /** Signatures that are kept without their histograms, because the store was unreachable. */
+  readonly #incomplete = new Set<string>()
 
   constructor(artifacts: Pick<ArtifactLayout, 'root'>) {
     this.#artifacts = artifacts
@@ -22,10 +24,16 @@ export class Signatures {
   of(model: ModelVersionRecord): WatchedSignature | Promise<WatchedSignature> {
     const key = `${model.name}\n${model.version}\n${model.uri}`
     const kept = this.#kept.get(key)
-    if (kept !== undefined) return kept
+    if (kept !== undefined) {
+      if (this.#incomplete.size > 0 && !(kept instanceof Promise) && this.#incomplete.delete(key))
+        void this.#addHistograms(key, model, kept).then((signature) => this.#keep(key, signature))
+      return kept
+    }
     const registered = modelSignatureSchema.safeParse(model.deployment['signature'])
     if (registered.success && !hasInputHistograms(model)) return this.#keep(key, registered.data)
-    const reading = this.#load(model, registered.data)
+    const reading = Promise.resolve(registered.data ?? this.#read(model)).then((signature) =>
+      this.#addHistograms(key, model, signature),
+    )
     void this.#keep(key, reading)
     // What cannot be read now may be readable later.
     reading.then(
@@ -40,9 +48,16 @@ export class Signatures {
     return signature
   }
 
-  async #load(model: ModelVersionRecord, registered: ModelSignature | undefined): Promise<WatchedSignature> {
-    const signature = registered ?? (await this.#read(model))
-    const histograms = await readInputHistograms(model, this.#artifacts)
+  /** Predictions do not depend on the histograms, so after a store failure they are read again in the background. */
+  async #addHistograms(
+    key: string,
+    model: ModelVersionRecord,
+    signature: ModelSignature,
+  ): Promise<WatchedSignature> {
+    const histograms = await readInputHistograms(model, this.#artifacts).catch(() => {
+      this.#incomplete.add(key)
+      return []
+    })
     return histograms.length === 0 ? signature : { ...signature, histograms }
   }
 
@@ -50,6 +65,7 @@ export class Signatures {
     try {
       return modelSignatureSchema.parse((await readSidecar(uri, this.#artifacts))['signature'])
     } catch (cause) {
+      if (isStoreFailure(cause)) throw cause
       throw new AppError('TASK_ARTIFACT_NOT_FOUND', "the model's signature cannot be read", {
         cause,
         details: { name, version, uri },

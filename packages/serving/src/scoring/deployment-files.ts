@@ -1,10 +1,10 @@
 import { modelSignatureSchema, type Cell, type Prediction } from '@celeriac/contracts'
 import { AppError, type JsonObject } from '@celeriac/core'
-import { isCommitted, objectAt, readBounded } from '@celeriac/artifacts'
+import { isCommitted, isStoreFailure, objectAt, readBounded } from '@celeriac/artifacts'
 import { setImmediate } from 'node:timers/promises'
 import { z } from 'zod'
 
-/** Reads files of artifacts. Throws TASK_ARTIFACT_NOT_FOUND. */
+/** Reads files of artifacts. Throws TASK_ARTIFACT_NOT_FOUND and STORE_UNAVAILABLE. */
 export interface ArtifactReader {
   /** The content of `name` in the artifact `uri`; at most `limitBytes`. */
   read(uri: string, name: string, limitBytes: number): Promise<string>
@@ -12,12 +12,12 @@ export interface ArtifactReader {
   isCommitted(uri: string): Promise<boolean>
 }
 
-/** Artifacts on this machine, or on a file system that it shares: `file:` URIs. */
+/** Reads `file:` and `s3:` URIs. */
 export const fileReader: ArtifactReader = {
   read: async (uri, name, limitBytes) => {
     const { store, key } = objectAt(`${uri}/${name}`)
     const fail = (error: unknown): never => {
-      throw notReadable(uri, name, {}, error)
+      throw isStoreFailure(error) ? error : notReadable(uri, name, {}, error)
     }
     const bytes = (await store.head(key).catch(fail))?.bytes ?? 0
     if (bytes > limitBytes) throw notReadable(uri, name, { bytes, limit_bytes: limitBytes })

@@ -1,3 +1,4 @@
+import { isStoreFailure } from '@celeriac/artifacts'
 import { checkRows } from '@celeriac/contracts'
 import { AppError, isAppError, messageOf } from '@celeriac/core'
 import { setImmediate } from 'node:timers/promises'
@@ -23,7 +24,7 @@ const limitBytes = 32 * 1_048_576
  * Reads a deployment, builds its scorer and compares it with Python's answers to the sample. A model that has none, or
  * whose scorer differs, is loaded with `scorer: null` and the reason.
  *
- * Rejects with TASK_ARTIFACT_NOT_FOUND (not there, never committed, or not on a file system) and EXECUTOR_PROTOCOL
+ * Rejects with TASK_ARTIFACT_NOT_FOUND (not there or never committed), STORE_UNAVAILABLE and EXECUTOR_PROTOCOL
  * (sidecar or sample are not what they should be).
  */
 export async function loadDeployment(
@@ -75,6 +76,7 @@ async function serve(
       return byPython('the inputs of the scorer are not those of the signature', tolerance)
     built = buildScorer(file)
   } catch (error) {
+    if (isStoreFailure(error)) throw error
     // A damaged scorer, or one of a later release: Python knows the model as well.
     if (error instanceof ScorerMalformed || isAppError(error)) return byPython(reasonOf(error), tolerance)
     throw error

@@ -1,3 +1,4 @@
+import { isStoreFailure } from '@celeriac/artifacts'
 import {
   type AttemptHandle,
   type AttemptListener,
@@ -28,7 +29,8 @@ export const servingJson = ({
 /**
  * An executor whose deploying attempts tell how their model will be served: each deployment in a result is loaded and
  * compared with Python's answers, and gets `serving: {runtime, reason, max_difference, tolerance, rows}`. A deployment
- * that cannot be loaded here is served by Python; the attempt does not fail for it.
+ * that cannot be loaded here is served by Python; the attempt does not fail for it. While the store is unreachable there
+ * is no report, because the version would keep a wrong one.
  */
 export function reportServing(
   executor: Executor,
@@ -42,6 +44,7 @@ export function reportServing(
       if (outcome.status !== 'succeeded' || outcome.result.deployment === undefined) return outcome
       const { deployment } = outcome.result
       const report = await reportOf(deployment, load)
+      if (report === null) return outcome
       listener.onLog([{ at: clock.now(), stream: 'system', text: sentence(report) }])
       const serving = servingJson(report)
       return { ...outcome, result: { ...outcome.result, deployment: { ...deployment, serving } } }
@@ -69,12 +72,13 @@ export function reportServing(
 async function reportOf(
   deployment: JsonObject,
   load: (uri: string) => Promise<LoadedDeployment>,
-): Promise<ServingReport> {
+): Promise<ServingReport | null> {
   const uri = deployment['model_uri']
   try {
     if (typeof uri !== 'string') throw new Error('the deployment names no model_uri')
     return (await load(uri)).report
   } catch (error) {
+    if (isStoreFailure(error)) return null
     const tolerance = typeof deployment['tolerance'] === 'number' ? deployment['tolerance'] : 1e-6
     return { runtime: 'python', reason: reasonOf(error), maxDifference: null, tolerance, rows: 0 }
   }

@@ -27,7 +27,10 @@ async function runJob(name: keyof DecoderJobs, args: never[]): Promise<ThreadAns
   }
 }
 
-process.on('message', ({ name, args }: { name: keyof DecoderJobs; args: never[] }) => {
+process.on('message', (message: Uint8Array | { name: keyof DecoderJobs; args: never[] }) => {
+  // Bytes are the answer to a range request, for which `file-source.ts` is waiting.
+  if (message instanceof Uint8Array) return
+  const { name, args } = message
   void runJob(name, args).then((answer) =>
     process.send?.({ ...answer, residentMib: process.memoryUsage.rss() / mib } satisfies DecoderAnswer),
   )

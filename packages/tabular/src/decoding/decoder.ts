@@ -5,11 +5,13 @@
  * The child starts on demand, runs one job at a time and exits when idle. It is killed when a job exceeds the time or
  * memory limit, and the next job gets a new one.
  */
+import { openStore } from '@celeriac/artifacts'
 import { AppError, isAppError, type Clock } from '@celeriac/core'
 import { systemClock } from '@celeriac/runtime'
 import type { ThreadAnswer } from '@celeriac/runtime/threads'
 import { fork, type ChildProcess } from 'node:child_process'
 import type { DecoderJobs } from './decoder-jobs.ts'
+import type { RangeRequest } from './file-source.ts'
 
 export interface DecoderLimits {
   readonly timeoutMs: number
@@ -27,6 +29,8 @@ type Job<Name extends JobName> = Awaited<ReturnType<DecoderJobs[Name]>>
 /** The child always runs compiled code, also when tests import this module from source. */
 const entry = new URL('../../dist/decoding/decoder-main.js', import.meta.url)
 const idleMs = 30_000
+/** A range passes through this process, which has no memory watch. */
+const maxRangeBytes = 128 * 1_048_576
 
 export class Decoder {
   readonly #limits: DecoderLimits
@@ -41,7 +45,7 @@ export class Decoder {
     this.#clock = clock
   }
 
-  /** Rejects with the job's own error, VALIDATION_DECODING_LIMIT or LIMIT_DOCUMENTS. */
+  /** Rejects with the job's own error, STORE_UNAVAILABLE, VALIDATION_DECODING_LIMIT or LIMIT_DOCUMENTS. */
   async run<Name extends JobName>(
     name: Name,
     ...args: Parameters<Job<Name>>
@@ -65,8 +69,21 @@ export class Decoder {
     let cancelTimeout: (() => void) | undefined
     try {
       const answer = await new Promise<DecoderAnswer>((resolve, reject) => {
-        cancelTimeout = this.#clock.after(timeoutMs, () => reject(overLimit(`${timeoutMs / 1_000} seconds`)))
-        child.once('message', resolve).once('error', reject)
+        let isFetching = false
+        cancelTimeout = this.#clock.after(timeoutMs, () =>
+          reject(isFetching ? storeTooSlow() : overLimit(`${timeoutMs / 1_000} seconds`)),
+        )
+        const sendRange = async ({ file, start, length }: RangeRequest): Promise<void> => {
+          if (length > maxRangeBytes) throw overLimit(`${maxRangeBytes / 1_048_576} MiB per page`)
+          isFetching = true
+          const bytes = await openStore(file.root).get(file.key, { start, length })
+          isFetching = false
+          child.send(bytes ?? new Uint8Array(), (error) => error !== null && reject(error))
+        }
+        child.once('error', reject).on('message', (message: DecoderAnswer | { range: RangeRequest }) => {
+          if ('range' in message) sendRange(message.range).catch(reject)
+          else resolve(message)
+        })
         child.once('exit', (code, signal) =>
           reject(
             // The memory watch sends SIGKILL. V8 aborts or traps when it cannot allocate.
@@ -119,6 +136,9 @@ const overLimit = (limit: string): AppError =>
     `the server cannot decode the file within ${limit}; write Parquet with the default page and row group sizes, and save a workbook as CSV`,
     { details: { limit } },
   )
+
+const storeTooSlow = (): AppError =>
+  new AppError('STORE_UNAVAILABLE', 'the artifact store did not answer in time')
 
 export const isDecoderLimit = (error: unknown): boolean =>
   isAppError(error) && (error.code === 'VALIDATION_DECODING_LIMIT' || error.code === 'LIMIT_DOCUMENTS')

@@ -1,6 +1,6 @@
 import type { DatasetPreviewView } from '@celeriac/contracts'
 import type { DatasetRecord } from '@celeriac/core'
-import { createReadStream } from 'node:fs'
+import { readChunks, withFile, type FileSource, type OpenFile } from '../decoding/file-source.ts'
 import { rowsWithin, cutText } from '../tables/cut-text.ts'
 import { describeColumns, type Sample } from './describe-columns.ts'
 import { isFlat, openParquet, readParquetRows } from '../tables/parquet-file.ts'
@@ -13,8 +13,8 @@ const mostRows = 1_000
 const mostCharacters = 4_000_000
 
 /** Blocks for as long as the sample takes to read: up to a second for a large file. */
-export async function makePreview(file: string, dataset: DatasetRecord): Promise<DatasetPreviewView> {
-  const { rows, isWhole } = await readSample(file, dataset)
+export async function makePreview(source: FileSource, dataset: DatasetRecord): Promise<DatasetPreviewView> {
+  const { rows, isWhole } = await withFile(source, (file) => readSample(file, dataset))
   return {
     sampled_rows: rows.length,
     is_whole: isWhole,
@@ -33,11 +33,11 @@ interface ReadSample {
 }
 
 /** The first rows of a data set's file. Blocks while it reads: only decoder processes use it. */
-const readSample = (file: string, dataset: DatasetRecord): Promise<ReadSample> =>
+const readSample = (file: OpenFile, dataset: DatasetRecord): Promise<ReadSample> =>
   dataset.format === 'csv' ? readCsv(file, dataset) : readParquet(file)
 
-async function readCsv(path: string, { columns, reading }: DatasetRecord): Promise<ReadSample> {
-  const file: Bytes = { chunks: () => createReadStream(path) }
+async function readCsv(opened: OpenFile, { columns, reading }: DatasetRecord): Promise<ReadSample> {
+  const file: Bytes = { chunks: () => readChunks(opened) }
   const { dialect } = findDialect(await headOf(file, headBytes), {
     delimiter: reading?.delimiter,
     skip_rows: 0,
@@ -57,8 +57,8 @@ async function readCsv(path: string, { columns, reading }: DatasetRecord): Promi
   return { rows: records.slice(1), isWhole: true }
 }
 
-async function readParquet(path: string): Promise<ReadSample> {
-  const parquet = await openParquet(path)
+async function readParquet(file: OpenFile): Promise<ReadSample> {
+  const parquet = await openParquet(file)
   const total = Number(parquet.metadata.num_rows)
   const rows = await readParquetRows(parquet, {
     columns: parquet.schema.children.filter(isFlat),

@@ -3,9 +3,8 @@
  * new places: no row is decoded, and the length is known before the first byte is sent.
  */
 import type { ArtifactFile } from '@celeriac/artifacts'
-import { createReadStream } from 'node:fs'
-import { buffer } from 'node:stream/consumers'
 import { decoders } from '../decoding/decoder.ts'
+import { withFile, type FileSource, type OpenFile } from '../decoding/file-source.ts'
 import type { TablePart } from './table-parts.ts'
 import {
   countField,
@@ -30,12 +29,10 @@ const groupFields = { columns: 1, offsets: [5], ordinal: 7 } as const
 const chunkFields = { offsets: [2], metadata: 3, pageIndexes: [4, 5, 6, 7] } as const
 const metadataOffsets = [9, 10, 11, 14] as const
 
-type PartPlace = Pick<TablePart, 'path' | 'bytes'>
-
 interface JoinPlan {
   readonly bytes: number
-  /** The row groups of each file end at `end`. */
-  readonly bodies: readonly { readonly path: string; readonly end: number }[]
+  /** Where the row groups of each file end. Null for a file without rows. */
+  readonly ends: readonly (number | null)[]
   /** The joined footer and the trailer. */
   readonly tail: Uint8Array
 }
@@ -45,59 +42,69 @@ export async function joinParquet(parts: readonly TablePart[]): Promise<Artifact
   const [first, ...rest] = parts
   if (first === undefined) throw new Error('the table has no files')
   if (rest.length === 0) return first
-  const place = ({ path, bytes }: TablePart): PartPlace => ({ path, bytes })
-  const { bytes, bodies, tail } = await decoders.views.run('planJoin', place(first), rest.map(place))
+  const others = await Promise.all(rest.map((part) => part.source()))
+  const { bytes, ends, tail } = await decoders.views.run('planJoin', await first.source(), others)
 
   async function* content(): AsyncGenerator<Uint8Array> {
     yield magic
-    for (const body of bodies) yield* rangeOf(body.path, magic.length, body.end)
+    for (const [index, part] of parts.entries()) {
+      const end = ends[index] ?? null
+      if (end !== null) yield* rangeOf(part.content, magic.length, end)
+    }
     yield tail
   }
   return { bytes, content: content() }
 }
 
 /** Parses and rewrites every footer, so a decoder process runs this. */
-export async function planJoin(first: PartPlace, rest: readonly PartPlace[]): Promise<JoinPlan> {
-  const { footer: joined } = await footerOf(first, mostFooterBytes)
+export async function planJoin(first: FileSource, rest: readonly FileSource[]): Promise<JoinPlan> {
+  const { footer: joined } = await withFile(first, (file) => readFooter(file, mostFooterBytes))
   const groups: Field[] = []
-  const bodies: { readonly path: string; readonly end: number }[] = []
+  const ends: (number | null)[] = []
   let [rows, shift, room] = [0, 0, mostFooterBytes]
-  for (const part of [first, ...rest]) {
-    const { footer, start } = await footerOf(part, room)
+  for (const source of [first, ...rest]) {
+    const { footer, start, length } = await withFile(source, (file) => readFooter(file, room))
     if (Buffer.compare(bytesOf(footer, fileFields.schema), bytesOf(joined, fileFields.schema)) !== 0)
       throw new Error('the files of the table have different columns')
     const count = readCount(bytesOf(footer, fileFields.rows))
+    ends.push(count === 0 ? null : start)
     if (count === 0) continue
     for (const group of readList(bytesOf(footer, fileFields.rowGroups))) groups.push(movedGroup(group, shift))
-    bodies.push({ path: part.path, end: start })
     rows += count
     shift += start - magic.length
-    room -= part.bytes - start
+    room -= length + trailerBytes
   }
   joined.set(fileFields.rows, countField(rows)).set(fileFields.rowGroups, structListField(groups))
   const end = Buffer.concat([structField(joined).bytes, Buffer.alloc(4), magic])
   end.writeUInt32LE(end.length - trailerBytes, end.length - trailerBytes)
-  return { bytes: magic.length + shift + end.length, bodies, tail: end }
+  return { bytes: magic.length + shift + end.length, ends, tail: end }
 }
 
-async function footerOf(
-  { path, bytes }: PartPlace,
+async function readFooter(
+  file: OpenFile,
   room: number,
-): Promise<{ readonly footer: Struct; readonly start: number }> {
-  const trailer = await buffer(rangeOf(path, bytes - trailerBytes, bytes))
+): Promise<{ readonly footer: Struct; readonly start: number; readonly length: number }> {
+  const trailer = Buffer.from(await file.read(file.bytes - trailerBytes, trailerBytes))
   const length = trailer.readUInt32LE(0)
-  const start = bytes - trailerBytes - length
+  const start = file.bytes - trailerBytes - length
   if (!trailer.subarray(4).equals(magic) || start < magic.length)
     throw new Error('a file of the table is not Parquet')
   if (length > room) throw new Error('the table has too many files and columns to be sent as one file')
-  return { footer: readStruct(await buffer(rangeOf(path, start, start + length))), start }
+  return { footer: readStruct(Buffer.from(await file.read(start, length))), start, length }
 }
 
-async function* rangeOf(path: string, start: number, end: number): AsyncGenerator<Uint8Array> {
-  if (start === end) return
-  const file = createReadStream(path, { start, end: end - 1 })
-  yield* file as AsyncIterable<Buffer>
-  if (file.bytesRead !== end - start) throw new Error('the file changed while it was sent')
+/** Reads on to the end, where `content` throws if the file has changed. */
+async function* rangeOf(
+  content: ArtifactFile['content'],
+  start: number,
+  end: number,
+): AsyncGenerator<Uint8Array> {
+  let at = 0
+  for await (const chunk of content) {
+    const wanted = chunk.subarray(Math.max(0, start - at), Math.max(0, end - at))
+    at += chunk.length
+    if (wanted.length > 0) yield wanted
+  }
 }
 
 function bytesOf(struct: Struct, id: number): Uint8Array {

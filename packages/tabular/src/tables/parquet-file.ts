@@ -1,7 +1,6 @@
 /** Reads rows of a Parquet file within a budget. It blocks while it decodes, so only decoder processes use it. */
 import { messageOf } from '@celeriac/core'
 import {
-  asyncBufferFromFile,
   parquetMetadataAsync,
   parquetRead,
   parquetSchema,
@@ -12,15 +11,15 @@ import {
   type SchemaTree,
 } from 'hyparquet'
 import { DEFAULT_PARSERS } from 'hyparquet/src/convert.js'
-import { closeSync, openSync } from 'node:fs'
 import { brotliDecompressSync, gunzipSync } from 'node:zlib'
+import type { OpenFile } from '../decoding/file-source.ts'
 import { fileMalformed } from '../problems/line-problem.ts'
 import { shownName } from '../problems/shown-name.ts'
 import { cutText } from './cut-text.ts'
-import { readChunkValues, type OpenFile } from './parquet-pages.ts'
+import { readChunkValues } from './parquet-pages.ts'
 
 export interface ParquetFile {
-  readonly path: string
+  readonly file: OpenFile
   readonly buffer: AsyncBuffer
   readonly metadata: FileMetaData
   readonly schema: SchemaTree
@@ -39,8 +38,12 @@ export interface RowRequest<Cell> {
   readonly toCell: (value: unknown) => Cell
 }
 
-export async function openParquet(path: string): Promise<ParquetFile> {
-  const buffer = await asyncBufferFromFile(path)
+export async function openParquet(file: OpenFile): Promise<ParquetFile> {
+  const buffer: AsyncBuffer = {
+    byteLength: file.bytes,
+    slice: async (start, end = file.bytes) =>
+      (await file.read(start, Math.min(end, file.bytes) - start)).buffer,
+  }
   const metadata = await parquetMetadataAsync(buffer, { geoparquet: false })
   // Some writers leave the total at zero.
   metadata.num_rows = metadata.row_groups.reduce((sum, group) => sum + group.num_rows, 0n)
@@ -51,7 +54,7 @@ export async function openParquet(path: string): Promise<ParquetFile> {
     if (element.logical_type?.type === 'DECIMAL')
       Object.assign(element, { converted_type: 'DECIMAL', scale: element.logical_type.scale })
   }
-  return { path, buffer, metadata, schema: parquetSchema(metadata), compressors: await loadCodecs(metadata) }
+  return { file, buffer, metadata, schema: parquetSchema(metadata), compressors: await loadCodecs(metadata) }
 }
 
 export const isFlat = ({ children, element }: SchemaTree): boolean =>
@@ -74,51 +77,50 @@ export async function readParquetRows<Cell>(
       index,
     ]),
   )
-  const file = { fd: openSync(parquet.path, 'r'), bytes: parquet.buffer.byteLength }
   let characters = 0
   for (const column of rows.length > 0 ? columns : []) {
     const { name } = column.element
     const range = [start, start + rows.length] as const
     try {
-      const values = isFlat(column)
-        ? readFlat(parquet, { file, column, parsers, chunkIndex: chunkIndexes.get(name) ?? -1 }, range)
-        : await readNested(parquet, name, parsers, range)
+      const pages = isFlat(column)
+        ? readFlat(parquet, { column, parsers, chunkIndex: chunkIndexes.get(name) ?? -1 }, range)
+        : [await readNested(parquet, name, parsers, range)]
       let index = 0
-      for (const value of values) {
-        const row = rows[index++]
-        if (row === undefined) break
-        const cell = toCell(value)
-        const text = typeof cell === 'string' ? cell : JSON.stringify(cell)
-        const length = Math.min(text.length, maxCellLength) + 1
-        row.cells.push(text.length > maxCellLength ? cutText(text, maxCellLength) : cell)
-        row.length += length
-        characters += length
-        while (characters > maxCharacters && rows.length > 1) characters -= rows.pop()?.length ?? 0
+      for await (const values of pages) {
+        for (const value of values) {
+          const row = rows[index++]
+          if (row === undefined) break
+          const cell = toCell(value)
+          const text = typeof cell === 'string' ? cell : JSON.stringify(cell)
+          const length = Math.min(text.length, maxCellLength) + 1
+          row.cells.push(text.length > maxCellLength ? cutText(text, maxCellLength) : cell)
+          row.length += length
+          characters += length
+          while (characters > maxCharacters && rows.length > 1) characters -= rows.pop()?.length ?? 0
+        }
+        if (index >= rows.length) break
       }
       if (index < rows.length) throw new Error('it has fewer values than the file has rows')
     } catch (error) {
-      closeSync(file.fd)
       throw fileMalformed(
         `column ${shownName(name)} of the Parquet file cannot be decoded: ${messageOf(error)}`,
       )
     }
   }
-  closeSync(file.fd)
   return rows.map(({ cells }) => cells)
 }
 
 interface FlatColumn {
-  readonly file: OpenFile
   readonly column: SchemaTree
   readonly chunkIndex: number
   readonly parsers: ParquetParsers
 }
 
-function* readFlat(
-  { metadata, schema, compressors }: ParquetFile,
-  { file, column, chunkIndex, parsers }: FlatColumn,
+async function* readFlat(
+  { file, metadata, schema, compressors }: ParquetFile,
+  { column, chunkIndex, parsers }: FlatColumn,
   [start, end]: readonly [number, number],
-): Generator {
+): AsyncGenerator<Iterable<unknown>> {
   const { element, path: pathInSchema } = column
   let first = 0
   for (const group of metadata.row_groups) {
@@ -136,15 +138,17 @@ function* readFlat(
         compressors,
         parsers,
       }
-      for (const value of readChunkValues(file, chunk, decoder, range))
-        // The library multiplies decimals by an inexact power of ten.
-        yield typeof value === 'number' && element.converted_type === 'DECIMAL'
-          ? Number(value.toFixed(element.scale))
-          : value
+      for await (const values of readChunkValues(file, chunk, decoder, range))
+        yield element.converted_type === 'DECIMAL' ? roundDecimals(values, element.scale) : values
     }
     first += Number(group.num_rows)
     if (first >= end) return
   }
+}
+
+/** The library multiplies decimals by an inexact power of ten. */
+function* roundDecimals(values: Iterable<unknown>, scale: number | undefined): Generator {
+  for (const value of values) yield typeof value === 'number' ? Number(value.toFixed(scale)) : value
 }
 
 async function readNested(

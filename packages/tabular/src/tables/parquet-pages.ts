@@ -8,48 +8,47 @@ import { convert } from 'hyparquet/src/convert.js'
 import { decompressPage } from 'hyparquet/src/datapage.js'
 import { readRleBitPackedHybrid } from 'hyparquet/src/encoding.js'
 import { readVarInt } from 'hyparquet/src/thrift.js'
-import { readSync } from 'node:fs'
+import type { OpenFile } from '../decoding/file-source.ts'
 
 export type ColumnDecoder = Parameters<typeof readPage>[2]
 type PageHeader = ReturnType<typeof parquetHeader>
 
-export interface OpenFile {
-  readonly fd: number
-  readonly bytes: number
-}
-
 /** Writers limit pages by their encoded size, so a page of repeated values can hold a whole row group. */
 const hugePageValues = 1_048_576
 
-/** Yields the values of the chunk's rows from `start` up to `end`. Throws when the chunk is damaged. */
-export function* readChunkValues(
+/** Yields the values of the chunk's rows from `start` up to `end`, page by page. Throws when the chunk is damaged. */
+export async function* readChunkValues(
   file: OpenFile,
   chunk: ColumnMetaData,
   decoder: ColumnDecoder,
   [start, end]: readonly [number, number],
-): Generator {
+): AsyncGenerator<Iterable<unknown>> {
   const offsets = [chunk.dictionary_page_offset, chunk.data_page_offset].map(Number)
   let position = Math.min(...offsets.filter((offset) => offset > 0))
   let dictionary: DecodedArray | undefined
   for (let row = 0; row < end;) {
-    const { header, length } = readHeader(file, position)
+    const { header, length } = await readHeader(file, position)
     const bodyAt = position + length
     position = bodyAt + header.compressed_page_size
     if (!(position >= bodyAt && position <= file.bytes)) throw new Error('a page ends outside the file')
-    const body = (): DataReader => readerOf(readBytes(file, bodyAt, header.compressed_page_size))
+    const body = async (): Promise<DataReader> =>
+      readerOf(await file.read(bodyAt, header.compressed_page_size))
     if (header.type === 'DICTIONARY_PAGE')
-      dictionary = convert(readPage(body(), header, decoder, undefined, undefined, 0).data ?? [], decoder)
+      dictionary = convert(
+        readPage(await body(), header, decoder, undefined, undefined, 0).data ?? [],
+        decoder,
+      )
     const { num_values: count = 0, encoding = '' } =
       header.data_page_header ?? header.data_page_header_v2 ?? {}
     const [from, to] = [Math.max(0, start - row), Math.min(count, end - row)]
     row += count
     if (from >= to) continue
     if (count > hugePageValues && dictionary !== undefined && encoding.endsWith('_DICTIONARY'))
-      yield* readDictionaryValues(body(), header, decoder, dictionary, [from, to])
+      yield readDictionaryValues(await body(), header, decoder, dictionary, [from, to])
     else {
-      const { data = [] } = readPage(body(), header, decoder, dictionary, undefined, 0)
+      const { data = [] } = readPage(await body(), header, decoder, dictionary, undefined, 0)
       if (data.length < to) throw new Error('a page has fewer values than its header says')
-      yield* data.slice(from, to)
+      yield data.slice(from, to)
     }
   }
 }
@@ -103,9 +102,9 @@ function readRuns(reader: DataReader, width: number, output: Uint8Array | Uint32
 }
 
 /** A header does not state its own length, and its statistics can hold long values. */
-function readHeader(file: OpenFile, position: number): { header: PageHeader; length: number } {
+async function readHeader(file: OpenFile, position: number): Promise<{ header: PageHeader; length: number }> {
   for (let window = 1_024; ; window *= 32) {
-    const reader = readerOf(readBytes(file, position, Math.min(window, file.bytes - position)))
+    const reader = readerOf(await file.read(position, Math.min(window, file.bytes - position)))
     const isLastTry = position + window >= file.bytes || window > 1_048_576
     try {
       const header = parquetHeader(reader)
@@ -115,12 +114,6 @@ function readHeader(file: OpenFile, position: number): { header: PageHeader; len
     }
     if (isLastTry) throw new Error('a page header is damaged')
   }
-}
-
-function readBytes({ fd }: OpenFile, position: number, length: number): Uint8Array {
-  const bytes = new Uint8Array(length)
-  if (readSync(fd, bytes, 0, length, position) < length) throw new Error('the file ends too early')
-  return bytes
 }
 
 const readerOf = (bytes: Uint8Array): DataReader => ({

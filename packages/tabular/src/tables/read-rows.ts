@@ -1,12 +1,13 @@
 /** A page of the rows of a table. It blocks while it decodes, so only decoder processes use it. */
 import type { TableRowsView } from '@celeriac/contracts'
 import { isDeepStrictEqual } from 'node:util'
+import { withFile, type FileSource, type OpenFile } from '../decoding/file-source.ts'
 import { rowsWithin } from './cut-text.ts'
 import { openParquet, readParquetRows } from './parquet-file.ts'
 
 export interface WantedRows {
   /** The table's Parquet files, in order. */
-  readonly paths: readonly string[]
+  readonly files: readonly FileSource[]
   /** Where the number of rows is known, files behind the page are not opened. */
   readonly total: number | null
   readonly offset: number
@@ -17,16 +18,16 @@ const mostCells = 200_000
 const mostCharacters = 4_000_000
 const maxCellLength = 100_000
 
-export async function readRows({ paths, total, offset, limit }: WantedRows): Promise<TableRowsView> {
+export async function readRows({ files, total, offset, limit }: WantedRows): Promise<TableRowsView> {
   const rows: unknown[][] = []
   let columns: string[] = []
   let passed = 0
   let end = offset + limit
-  for (const path of paths) {
-    const parquet = await openParquet(path)
+  async function readPart(file: OpenFile, isFirst: boolean): Promise<void> {
+    const parquet = await openParquet(file)
     const { metadata, schema } = parquet
     const names = schema.children.map(({ element }) => element.name)
-    if (path === paths[0]) columns = names
+    if (isFirst) columns = names
     else if (!isDeepStrictEqual(names, columns))
       throw new Error('the files of the table have different columns')
     end = Math.min(end, offset + Math.ceil(mostCells / columns.length))
@@ -49,6 +50,9 @@ export async function readRows({ paths, total, offset, limit }: WantedRows): Pro
       if (part.length < rowEnd - rowStart) end = offset + rows.length
     }
     passed += Number(metadata.num_rows)
+  }
+  for (const [index, source] of files.entries()) {
+    await withFile(source, (file) => readPart(file, index === 0))
     if (total !== null && passed > end) break
   }
   const sent = rowsWithin(rows, mostCharacters)

@@ -6,7 +6,7 @@ import { Decoder, decoders } from '../../src/decoding/decoder.ts'
 import { uploaded } from '../uploaded.ts'
 
 const pathOf = (name: string) => join(import.meta.dirname, '../parquet/files', `${name}.parquet`)
-const page = (name: string, offset = 0) => ({ paths: [pathOf(name)], total: null, offset, limit: 5 })
+const page = (name: string, offset = 0) => ({ files: [pathOf(name)], total: null, offset, limit: 5 })
 const limits = { timeoutMs: 300_000, memoryMib: 200, maxQueued: 2 }
 
 async function previewOf(name: string) {

@@ -1,8 +1,7 @@
-import { objectAt } from '@celeriac/artifacts'
 import type { DatasetPreviewView } from '@celeriac/contracts'
 import type { DatasetRecord } from '@celeriac/core'
 import { RecentMap } from '@celeriac/runtime'
-import { decoders } from '@celeriac/tabular'
+import { decoders, fileSourceAt } from '@celeriac/tabular'
 
 const mostKept = 32
 
@@ -16,10 +15,9 @@ export class DatasetPreviews {
     const key = JSON.stringify([dataset.uri, dataset.columns, dataset.reading])
     const known = this.#kept.get(key)
     if (known !== undefined) return known
-    const file = objectAt(dataset.uri)
-    const made = file.store
-      .localPath(file.key)
-      .then((path) => decoders.views.run('makePreview', path, dataset))
+    const made = fileSourceAt(dataset.uri, dataset.bytes).then((source) =>
+      decoders.views.run('makePreview', source, dataset),
+    )
     this.#kept.set(key, made)
     made.catch(() => this.#kept.delete(key))
     return made

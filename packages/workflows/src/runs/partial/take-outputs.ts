@@ -1,13 +1,15 @@
 /**
  * Gives a partial run its own names for the files that it takes, so that retention can treat every run by itself. Data
  * is copied by the store, which on a disk makes hard links. Sidecars and commit markers name other artifacts of their
- * run, so these are taken too, and the names are rewritten.
+ * run, so these are taken too, and the names are rewritten. The copy has one writer, so it needs no token folders.
  */
 import {
   type ArtifactLayout,
   type ArtifactStore,
+  attemptFolderOf,
   commitMarker,
   exists,
+  flattenMarker,
   guard,
   keyOf,
   mapReferences,
@@ -42,7 +44,9 @@ export async function takeOutputs(
     artifacts.attemptPrefix({ runId: run, operatorId: plan.operators[ordinal]?.id ?? '', attempt: 1 })
   for (const { ordinal, result } of settled) {
     const ownFolder = parentOf(attemptOf(sourceId, ordinal))
-    const own = Object.values(result.outputs).find(({ uri }) => parentOf(parentOf(uri)) === ownFolder)
+    const own = Object.values(result.outputs).find(
+      ({ uri }) => parentOf(attemptFolderOf(parentOf(uri))) === ownFolder,
+    )
     if (own !== undefined) copy.place(parentOf(own.uri), attemptOf(runId, ordinal))
   }
   const tasks: SettledTask[] = []
@@ -119,11 +123,12 @@ class LinkedCopy {
     if (!(await this.#copyFolder(found.key, to, sidecarFile))) return false
     for (const [source, target] of [
       [`${from}/${sidecarFile}`, `${to}/${sidecarFile}`],
-      [`${parentOf(from)}/${commitMarker}`, `${parentOf(to)}/${commitMarker}`],
+      [`${attemptFolderOf(parentOf(from))}/${commitMarker}`, `${parentOf(to)}/${commitMarker}`],
     ] as const) {
-      const json = (await runs.get(source))?.toString()
-      if (json === undefined && isOurs) return false
-      if (json === undefined) continue
+      const text = (await runs.get(source))?.toString()
+      if (text === undefined && isOurs) return false
+      if (text === undefined) continue
+      const json = source.endsWith(commitMarker) ? flattenMarker(text) : text
       await runs.put(target, await this.rewrite(json, home))
       const { files = [] } = JSON.parse(json) as { readonly files?: readonly string[] }
       for (const file of files) if ((await runs.head(`${to}/${file}`)) === null) return false

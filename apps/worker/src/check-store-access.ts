@@ -1,0 +1,38 @@
+import { checkArtifactStore, isObjectStore } from '@celeriac/artifacts'
+import type { PythonCommand } from '@celeriac/executors'
+import { execFile } from 'node:child_process'
+import { promisify } from 'node:util'
+import { configFault } from './config-fault.ts'
+
+const timeoutMs = 120_000
+const readStoreId = `
+import sys
+from celeriac.artifacts import storage
+try:
+    storage.exists(sys.argv[1] + "/.store-id")
+except Exception as error:
+    print(error or type(error).__name__)
+`
+
+/**
+ * Rejects with CONFIG_INVALID unless both this process and its Python can use the object store. Python has an S3 client
+ * of its own, which knows fewer sources of credentials.
+ */
+export async function checkStoreAccess(
+  root: string,
+  python: PythonCommand,
+  isReadOnly: boolean,
+): Promise<void> {
+  if (!isObjectStore(root)) return
+  await checkArtifactStore(root, { isReadOnly })
+  const args = ['-c', readStoreId, root.replace(/\/+$/, '')]
+  // If Python does not start at all, the pool reports that.
+  const answer = await promisify(execFile)(python.command, args, {
+    env: python.env,
+    timeout: timeoutMs,
+  }).catch(() => null)
+  const problem = answer?.stdout.trim() ?? ''
+  if (problem === '') return
+  const message = `${root} cannot be read from Python: ${problem}`
+  throw configFault([{ setting: 'artifactUrl', source: 'CELERIAC_ARTIFACT_URL', message }])
+}

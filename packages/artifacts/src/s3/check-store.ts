@@ -1,0 +1,80 @@
+import { AppError } from '@celeriac/core'
+import { randomUUID } from 'node:crypto'
+import { isObjectStore } from '../artifact-layout.ts'
+import { isStoreFailure, type ArtifactStore } from '../artifact-store.ts'
+import { httpStatusOf, sharedConnection, type S3Connection, type S3Failure } from './connection.ts'
+import { S3Store } from './s3-store.ts'
+
+export interface StoreCheck {
+  /** The setting or argument that the URL came from. */
+  readonly source?: string
+  /** For a process that only reads, and may have no right to write. */
+  readonly isReadOnly?: boolean
+  readonly connection?: S3Connection
+}
+
+const racingWriters = 3
+const noConditionalWrites =
+  'does not honour conditional writes (If-None-Match), so two workers could commit the same attempt; use a store or version that does, and check that no proxy drops the header'
+
+/**
+ * Tries every kind of request that Celeriac sends to an object store. Throws CONFIG_INVALID with the cause and the fix.
+ * A directory needs no check.
+ */
+export async function checkArtifactStore(root: string, options: StoreCheck = {}): Promise<void> {
+  if (!isObjectStore(root)) return
+  const { source = 'CELERIAC_ARTIFACT_URL', isReadOnly = false, connection = sharedConnection() } = options
+  const store = new S3Store(root, connection)
+  const fault = (problem: string, cause?: unknown): AppError => {
+    const { endpoint } = connection
+    // The origin has no user name or password.
+    const place = endpoint !== undefined && URL.canParse(endpoint) ? ` at ${new URL(endpoint).origin}` : ''
+    const problems = [{ setting: 'artifactUrl', source, message: `${root}${place} ${problem}` }]
+    return new AppError('CONFIG_INVALID', 'the artifact store cannot be used', {
+      cause,
+      details: { problems },
+    })
+  }
+  const attempt = <T>(permission: string, request: Promise<T>): Promise<T> =>
+    request.catch((error: unknown) => {
+      throw isStoreFailure(error) ? fault(explainFailure(error, permission), error) : error
+    })
+  const key = `.probe/${randomUUID()}`
+  await attempt('s3:ListBucket', store.head(''))
+  await attempt('s3:GetObject', store.get(key))
+  if (isReadOnly) return
+  const isExclusive = await attempt('s3:PutObject', createsExclusively(store, key))
+  const stored = await attempt('s3:GetObject', store.get(key))
+  await attempt('s3:DeleteObject', store.deleteObjects([key]))
+  if (!isExclusive) throw fault(noConditionalWrites)
+  if (stored === null)
+    throw fault('did not return an object that was just written; use a strongly consistent store')
+}
+
+/** Some stores refuse a later write but let simultaneous ones through, so both are tried. */
+async function createsExclusively(store: ArtifactStore, key: string): Promise<boolean> {
+  const won = await Promise.all(Array.from({ length: racingWriters }, () => store.create(key, 'probe')))
+  return won.filter(Boolean).length === 1 && !(await store.create(key, 'probe'))
+}
+
+function explainFailure({ cause, details, code }: AppError, permission: string): string {
+  const { name = '', $response } = cause as S3Failure
+  const reason = details['reason'] as string
+  const status = httpStatusOf(cause)
+  const region = $response?.headers['x-amz-bucket-region']
+  if (name === 'NoSuchBucket')
+    return 'names a bucket that does not exist; create the bucket or correct the URL'
+  if (name === 'CredentialsProviderError')
+    return `needs credentials (${reason}); set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give this machine a role`
+  if (/^(?:InvalidAccessKeyId|SignatureDoesNotMatch|InvalidToken\w*|ExpiredToken)$/.test(name))
+    return `rejects the credentials (${name}); check AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN`
+  if (status === 301 || /^(?:AuthorizationHeaderMalformed|InvalidRegion|IllegalLocation\w*)$/.test(name))
+    return `is in another region (${reason}); set AWS_REGION to ${region ?? 'the region of the bucket'}`
+  if (name === 'RequestTimeTooSkewed') return "rejects this machine's time; synchronize its clock"
+  if (status === 403) return `denies access (${reason}); allow ${permission} for these credentials`
+  if (status === 501 && permission === 's3:PutObject') return noConditionalWrites
+  if (code === 'STORE_FULL') return `has no space left (${reason}); free some or raise the quota`
+  if (/CERT|SELF_SIGNED|UNABLE_TO_VERIFY/.test(reason))
+    return `has a certificate that is not trusted (${reason}); check the host name, and set AWS_CA_BUNDLE for a private CA`
+  return `cannot be used (${reason}); check AWS_ENDPOINT_URL and that the store is running`
+}
