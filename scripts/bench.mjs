@@ -21,6 +21,7 @@ const programs = [
   'training',
   'steps',
   'sql',
+  'storage',
 ]
 const [name = '', ...args] = process.argv.slice(2)
 if (!programs.includes(name)) fail(`there is no benchmark "${name}"; there are ${programs.join(', ')}`)
@@ -40,7 +41,11 @@ const vhost =
 const otherVhost = name === 'compare' ? openVhost(services.TEST_AMQP_URL, 'bench-other') : null
 if (['predict', 'overload', 'compare'].includes(name)) prepareLoad()
 const peers = name === 'predict' ? preparePeers() : {}
-const { status } = spawnSync(process.execPath, [join(root, 'test', 'bench', 'dist', `${name}.js`), ...args], {
+const program =
+  name === 'storage'
+    ? ['--import', 'tsx', sourceOf(name)]
+    : [join(root, 'test', 'bench', 'dist', `${name}.js`)]
+const { status } = spawnSync(process.execPath, [...program, ...args], {
   cwd: root,
   stdio: 'inherit',
   env: {
@@ -63,9 +68,14 @@ function fail(problem) {
   process.exit(2)
 }
 
+/** The storage benchmark uses the tests' MinIO and proxy, which are not compiled, so it runs from source. */
+function sourceOf(benchmark) {
+  return join(root, 'test', 'bench', benchmark === 'storage' ? 'storage/main.ts' : `src/${benchmark}.ts`)
+}
+
 /** What the program says of itself at its top: nothing to be kept the same in two places. */
-function usageOf(program) {
-  const source = readFileSync(join(root, 'test', 'bench', 'src', `${program}.ts`), 'utf8')
+function usageOf(benchmark) {
+  const source = readFileSync(sourceOf(benchmark), 'utf8')
   const [, comment = ''] = /^\/\*\*\n(.*?)\n \*\//s.exec(source) ?? []
   return comment.replaceAll(/^ \* ?/gm, '')
 }
