@@ -17,6 +17,8 @@ import {
 } from '../../apps/scheduler/src/datasets/remove-dataset.ts'
 import { S3Connection } from '../../packages/artifacts/src/s3/connection.ts'
 import { S3Store } from '../../packages/artifacts/src/s3/s3-store.ts'
+import { Signatures } from '../../packages/serving/src/gateway/signatures.ts'
+import { aSidecar } from '../../packages/serving/test/scoring/scorer-files.ts'
 import { python } from '../support/credit-evaluation.ts'
 import { OwnMinio } from '../support/own-minio.ts'
 import { S3Proxy } from '../support/s3-proxy.ts'
@@ -200,6 +202,20 @@ test('only the folder that the marker names is committed', async () => {
     true,
     false,
   ])
+})
+
+test('a model answers without its drift histograms during an outage, and gets them afterwards', async () => {
+  const histograms = [{ name: 'x', rows: 1, shares: [1, 0, 0], cuts: [] }]
+  await openStore(root).put('0/sidecar.json', JSON.stringify({ input_histograms: histograms }))
+  const deployment = { signature: aSidecar().signature, watched_inputs: 1 }
+  const [signatures, model] = [
+    new Signatures({ root }),
+    { name: 'm', version: 1, uri: `${root}/0`, deployment } as never,
+  ]
+  proxy.fault = () => 'reset'
+  expect(await signatures.of(model)).not.toHaveProperty('histograms')
+  proxy.fault = () => null
+  await expect.poll(() => signatures.of(model)).toMatchObject({ histograms })
 })
 
 describe('tables', () => {

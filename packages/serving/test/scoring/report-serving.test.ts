@@ -1,4 +1,4 @@
-import type { AttemptOutcome, Executor, JsonObject } from '@celeriac/core'
+import { AppError, type AttemptOutcome, type Executor, type JsonObject } from '@celeriac/core'
 import { silentLogger } from '@celeriac/runtime'
 import { exerciseExecutor } from '@celeriac/testkit'
 import { expect, test } from 'vitest'
@@ -56,6 +56,18 @@ test('a scorer that differs is not used, and the attempt succeeds all the same',
   const { deployment, log } = await run({ model_uri: 'file:///d/0' }, aSample(3, 9))
   expect(deployment).toMatchObject({ serving: { runtime: 'python', max_difference: 2 / 9, rows: 1 } })
   expect(log[0]).toMatch(/^served by Python: the native scorer differs/)
+})
+
+test('an outage while the scorer is read is not recorded as a reason to serve in Python', async () => {
+  const reader = aReader({ 'sidecar.json': aSidecar(), 'sample.json': aSample(3, 7) }, true)
+  const read: typeof reader.read = (uri, name, limit) =>
+    name === 'scorer.json'
+      ? Promise.reject(new AppError('STORE_UNAVAILABLE', 'unreachable'))
+      : reader.read(uri, name, limit)
+  const load = (uri: string) => loadDeployment(uri, { ...reader, read })
+  const deployment = { model_uri: 's3://b/d/0' }
+  const outcome = await reportServing(deploying(deployment), { load }).run(anAttempt(), aListener()).outcome
+  expect(deploymentOf(outcome)).toEqual(deployment)
 })
 
 test.each([{ model_uri: 'file:///gone/0' }, { model_uri: 7 }, {}])(
