@@ -4,19 +4,19 @@ import { DiskGuard, diskReport, type Logger } from '@celeriac/runtime'
 import type { TaskWorker } from '@celeriac/tasks'
 import type { WorkerConfig } from './config.ts'
 
-export type DiskSettings = Pick<WorkerConfig, 'artifactUrl' | 'dataDir' | 'minFreeDiskMib'>
+export type DiskSettings = Pick<WorkerConfig, 'artifactUrl' | 'dataDir' | 'localDir' | 'minFreeDiskMib'>
 
 /**
  * Watches the disk that the operators write to: while it is full, the worker takes none, for each would fail; those that
  * run may still make it.
  */
 export function watchDisk(
-  { artifactUrl = null, dataDir = '.', minFreeDiskMib = 0 }: Partial<DiskSettings>,
+  { artifactUrl = null, dataDir = '.', localDir = null, minFreeDiskMib = 0 }: Partial<DiskSettings>,
   worker: Pick<TaskWorker, 'pauseOperators' | 'resumeOperators'>,
   { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
 ): DiskGuard {
   return new DiskGuard({
-    path: localDirectoryOf(artifactRootUrl({ artifactUrl, dataDir })),
+    path: localDirectoryOf(artifactRootUrl({ artifactUrl, dataDir }), localDir ?? dataDir),
     minFreeBytes: minFreeDiskMib * 1_048_576,
     clock,
     onChange: (state) => {

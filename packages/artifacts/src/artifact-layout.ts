@@ -109,7 +109,8 @@ export const artifactRootUrl = (config: {
 export const isObjectStore = (url: string): boolean => url.startsWith('s3://')
 
 /** The local directory that fills up when artifacts are written: the root, or the spool of an object store. */
-export const localDirectoryOf = (root: string): string => (isObjectStore(root) ? tmpdir() : pathOf(root))
+export const localDirectoryOf = (root: string, spool = tmpdir()): string =>
+  isObjectStore(root) ? spool : pathOf(root)
 
 /** The path of a `file:` URL. Throws TASK_ARTIFACT_NOT_FOUND for other schemes: they are not on this machine. */
 export function pathOf(uri: string): string {
