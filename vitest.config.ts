@@ -21,6 +21,8 @@ const shared = {
   // The example of an own executor runs operators behind `nice -n 19`: beside other tests they would get next to nothing.
   env: {
     COMMAND_EXECUTOR_PREFIX: 'nice -n 1',
+    // A test that opens an s3:// URL by mistake must not ask the machine's metadata service for credentials.
+    AWS_EC2_METADATA_DISABLED: 'true',
     // Where the command line keeps contexts and logins: not those of whoever runs the tests.
     XDG_CONFIG_HOME: join(import.meta.dirname, '.cache/no-user'),
   },

@@ -13,6 +13,7 @@ import { OwnMinio } from '../support/own-minio.ts'
 import { Platform } from '../support/platform.ts'
 import { freePort, PlatformProcess, runCommand } from '../support/processes.ts'
 import { S3Proxy } from '../support/s3-proxy.ts'
+import { until } from '../support/until.ts'
 
 const table = `x,label\n${'1,0\n2,0\n3,1\n4,0\n5,1\n'.repeat(8)}`
 const document = `
@@ -53,7 +54,7 @@ async function startOn(root: string): Promise<void> {
   platform.env.CELERIAC_ARTIFACT_URL = root
   workerUrl = await startWorker('worker')
   await platform.startScheduler(await privateDirectories('scheduler'))
-  await expect.poll(async () => (await fetch(`${workerUrl}/readyz`)).status).toBe(200)
+  await until(async () => expect(await checksOf(workerUrl)).toMatchObject({ ready: true }))
 }
 
 const request = (method, path, body?, type?) => platform.api.request(method, `/api/v1/${path}`, body, type)

@@ -33,7 +33,8 @@ test.each([
   [output, output],
   [`file:///old/${output}/../../../../../x`, null],
   [`file:///old/${output}/%2E%2E/x`, null],
-  [`s3://bucket/${output}`, null],
+  [`s3://bucket/${output}`, output],
+  [`ftp://host/${output}`, null],
   ['file:///old/runs/monday/a/1/0', null],
 ])('the relative form of %s is %s', (reference, relative) => {
   expect(relativeReference(reference)).toBe(relative)

@@ -185,11 +185,11 @@ test.each(['sidecar.json', 'sample.json'])(
   },
 )
 
-test('only committed deployments on a file system are read', async () => {
+test('only committed deployments in a known kind of store are read', async () => {
   const notFound = { code: 'TASK_ARTIFACT_NOT_FOUND' }
   await expect(loadDeployment('file:///d/0', aReader(files(), false))).rejects.toMatchObject(notFound)
   await expect(loadDeployment('file:///no/such/0')).rejects.toMatchObject(notFound)
-  await expect(loadDeployment('s3://bucket/0')).rejects.toMatchObject(notFound)
+  await expect(loadDeployment('ftp://bucket/0')).rejects.toMatchObject(notFound)
 
   const directory = mkdtempSync(path.join(tmpdir(), 'celeriac-deployment-'))
   onTestFinished(() => rmSync(directory, { recursive: true }))
