@@ -21,6 +21,7 @@ import {
   ClockWatch,
   DiskGuard,
   type HttpServer,
+  type HttpServerOptions,
   type Logger,
   type MetricsRegistry,
   newId,
@@ -84,7 +85,7 @@ export interface SchedulerParts extends Partial<Omit<FrontDoor, 'publicUrl'>> {
   /** Without them there are no targets. */
   readonly notifications?: NotificationSettings
   readonly metrics: MetricsRegistry
-  readonly http: { readonly host: string; readonly port: number }
+  readonly http: Pick<HttpServerOptions, 'host' | 'port' | 'early'>
   readonly limits: RunLimits
   /** Workers that an autoscaler starts on demand. Default: none. */
   readonly workerGroups?: readonly WorkerGroup[]

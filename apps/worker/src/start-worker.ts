@@ -8,12 +8,14 @@ import {
   createSteadyClock,
   diskReport,
   type HttpServer,
+  type HttpServerOptions,
   type Logger,
   type MetricsRegistry,
   newId,
   reportArtifactStore,
   reportBuild,
   reportDisk,
+  startEarlyServer,
   startHttpServer,
   type SteadyClock,
   systemClock,
@@ -53,11 +55,13 @@ export interface WorkerParts {
   readonly clock?: SteadyClock
   readonly metrics?: MetricsRegistry
   /** The address of /metrics, /healthz and /readyz. It is null for an embedded worker, which serves none. */
-  readonly http: { readonly host: string; readonly port: number } | null
+  readonly http: Pick<HttpServerOptions, 'host' | 'port' | 'early'> | null
   readonly version: string
   /** It is called when remote control tells the worker to end. @default the worker stops, the program goes on */
   readonly onShutdown?: () => void
 }
+
+const httpLimits = { requestTimeoutMs: 10_000, graceMs: 0 }
 
 export interface RunningWorker {
   readonly nodeName: string
@@ -177,7 +181,7 @@ export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
       }),
     })
     try {
-      server = await startHttpServer(app, { ...parts.http, requestTimeoutMs: 10_000, graceMs: 0 })
+      server = await startHttpServer(app, { ...parts.http, ...httpLimits })
     } catch (error) {
       await end('stop')
       throw error
@@ -235,14 +239,16 @@ export async function startDistributedWorker(
     name,
     logger: options.logger,
   })
-  await broker.start()
+  const address = { host: config.httpHost, port: config.httpPort }
+  const early = await startEarlyServer({ ...address, ...httpLimits }, options.version)
   try {
+    await broker.start()
     const worker = await startWorker({
       broker,
       topology,
       ...options,
       settings: { ...config, name },
-      http: { host: config.httpHost, port: config.httpPort },
+      http: { ...address, early },
     })
     const withBroker = async (ended: Promise<void>): Promise<void> => {
       await ended
@@ -256,6 +262,7 @@ export async function startDistributedWorker(
     }
   } catch (error) {
     await broker.stop()
+    await early.stop()
     throw error
   }
 }

@@ -149,6 +149,11 @@ export const errorCodes = {
     true,
     'Too many large DAG documents are waiting to be checked; try again later.',
   ),
+  SERVICE_STARTING: code(
+    503,
+    true,
+    'The service is starting, and has not reached its broker or database yet.',
+  ),
   BROKER_UNAVAILABLE: code(503, true, 'The message broker cannot be reached.'),
   BROKER_UNROUTABLE: code(503, true, 'A message could not be routed to any queue.'),
   BROKER_REJECTED: code(503, true, 'The broker refused a message (negative confirm).'),

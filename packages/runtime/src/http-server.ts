@@ -13,6 +13,8 @@ export interface HttpServerOptions {
   readonly requestTimeoutMs?: number
   /** How long `stop` lets requests in progress end, in milliseconds. @default 5,000 */
   readonly graceMs?: number
+  /** A server that is listening already, with these options. It is used instead of a new one. */
+  readonly early?: EarlyServer | undefined
 }
 
 export interface HttpServer {
@@ -21,6 +23,11 @@ export interface HttpServer {
   readonly url: string
   /** Takes no more connections, lets requests in progress end for `graceMs`, then cuts them. Idempotent. */
   stop(): Promise<void>
+}
+
+export interface EarlyServer extends HttpServer {
+  /** Hands all further requests to the listener. */
+  serve(listener: RequestListener): void
 }
 
 /**
@@ -37,8 +44,12 @@ const backlog = 4_096
 /** Listens. Rejects with CONFIG_INVALID when the address cannot be listened on. */
 export async function startHttpServer(
   listener: RequestListener,
-  { host, port, requestTimeoutMs = 0, graceMs = 5_000 }: HttpServerOptions,
+  { host, port, requestTimeoutMs = 0, graceMs = 5_000, early }: HttpServerOptions,
 ): Promise<HttpServer> {
+  if (early !== undefined) {
+    early.serve(listener)
+    return early
+  }
   const server = createServer(
     { headersTimeout: 10_000, requestTimeout: requestTimeoutMs, keepAliveTimeout: keepAliveMs },
     listener,

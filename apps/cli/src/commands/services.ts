@@ -97,6 +97,7 @@ export const serviceCommands: AddCommands = (program, cli) => {
       })
       const services: Service[] = [
         dataDirectoryService(config, logger),
+        scheduler.earlyServer,
         { name: 'store', start: () => store.start(), stop: () => store.stop() },
         { name: 'broker', start: () => broker.start(), stop: () => broker.stop() },
         scheduler,

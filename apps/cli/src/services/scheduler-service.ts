@@ -1,5 +1,5 @@
 import { artifactLayout, artifactRootUrl } from '@celeriac/artifacts'
-import type { Service } from '@celeriac/runtime'
+import { startEarlyServer, type EarlyServer, type Service } from '@celeriac/runtime'
 import {
   adminToken,
   resolveFrontDoor,
@@ -26,12 +26,20 @@ type GivenPart = 'store' | 'broker' | 'topology' | 'algorithms' | 'logger' | 'cl
 export function schedulerService(
   config: Pick<StandaloneConfig, keyof typeof schedulerConfigSchema>,
   parts: Pick<SchedulerParts, GivenPart>,
-): Service & { readonly entrance: () => Entrance } {
+): Service & { readonly entrance: () => Entrance; readonly earlyServer: Service } {
   const { publicUrl, ...frontDoor } = resolveFrontDoor(config)
+  const address = { host: config.httpHost, port: config.httpPort }
+  let early: EarlyServer | undefined
   let entrance: Entrance | null = null
   let scheduler: RunningScheduler | null = null
   return {
     name: 'scheduler',
+    // Started before store and broker, it answers /healthz while they connect.
+    earlyServer: {
+      name: 'early-server',
+      start: async () => void (early = await startEarlyServer(address, cliVersion)),
+      stop: async () => early?.stop(),
+    },
     start: async () => {
       // The token is made this late, so that a start that fails has not used up the one time that it is announced.
       const token = await adminToken(config)
@@ -41,7 +49,7 @@ export function schedulerService(
         artifacts: artifactLayout(artifactRootUrl(config)),
         retention: retentionPolicyOf(config),
         notifications: { ...config, publicUrl },
-        http: { host: config.httpHost, port: config.httpPort },
+        http: { ...address, early },
         limits: runLimitsOf(config),
         minFreeBytes: config.minFreeDiskMib * 1_048_576,
         token: token.token,
