@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { delimiter, join } from 'node:path'
 import { promisify } from 'node:util'
 import amqp from 'amqplib'
 import { findProgram, ServiceProcess } from './own-service.ts'
@@ -21,6 +21,13 @@ export interface OwnRabbitOptions {
   readonly memoryHighWatermark?: number
   /** Free disk below which publishers are blocked, in bytes. */
   readonly diskFreeLimit?: number
+  /** More lines of rabbitmq.conf. */
+  readonly settings?: readonly string[]
+  readonly plugins?: readonly string[]
+  /** More variables of the server and of rabbitmqctl. */
+  readonly env?: Readonly<Record<string, string>>
+  /** The folder with rabbitmq-server and its Erlang. @default the machine's installation */
+  readonly programs?: string
 }
 
 /** Debian's scripts first: those in PATH there change the user and want the machine's own node. */
@@ -32,9 +39,16 @@ export class OwnRabbit {
   readonly port: number
   readonly #directory: string
   readonly #env: Readonly<Record<string, string>>
+  readonly #programs: readonly string[]
   #process: ServiceProcess
 
-  private constructor(directory: string, port: number, env: Readonly<Record<string, string>>) {
+  private constructor(
+    directory: string,
+    port: number,
+    programs: string | undefined,
+    env: Readonly<Record<string, string>>,
+  ) {
+    this.#programs = programs === undefined ? directories : [programs]
     this.#directory = directory
     this.#env = env
     this.port = port
@@ -48,10 +62,10 @@ export class OwnRabbit {
     const [port, distributionPort] = [await freePort(), await freePort()]
     await writeFile(join(directory, 'rabbitmq.conf'), settingsOf(port, options))
     await writeFile(join(directory, 'advanced.config'), advancedSettingsOf(options))
-    await writeFile(join(directory, 'enabled_plugins'), '[].\n')
+    await writeFile(join(directory, 'enabled_plugins'), `[${options.plugins?.join(', ') ?? ''}].\n`)
     // Without this file Debian's is read, which names the machine's own node.
     await writeFile(join(directory, 'rabbitmq-env.conf'), '')
-    const rabbit = new OwnRabbit(directory, port, {
+    const rabbit = new OwnRabbit(directory, port, options.programs, {
       HOME: directory,
       // The server replaces the shell that starts it: its process id is ours to signal.
       RUNNING_UNDER_SYSTEMD: 'true',
@@ -66,12 +80,20 @@ export class OwnRabbit {
       RABBITMQ_LOG_BASE: join(directory, 'log'),
       ERL_EPMD_ADDRESS: '127.0.0.1',
       ERL_FLAGS: '-kernel inet_dist_use_interface {127,0,0,1}',
+      ...(options.programs === undefined
+        ? {}
+        : { PATH: `${options.programs}${delimiter}${process.env['PATH']}` }),
+      ...options.env,
     })
     await rabbit.#untilUp().catch(async (error: unknown) => {
       await rabbit.destroy()
       throw error
     })
     return rabbit
+  }
+
+  get nodeName(): string {
+    return this.#env['RABBITMQ_NODENAME'] ?? ''
   }
 
   get pid(): number {
@@ -133,14 +155,14 @@ export class OwnRabbit {
 
   /** rabbitmqctl on this node: its output. */
   async ctl(...args: readonly string[]): Promise<string> {
-    const file = findProgram('rabbitmqctl', directories, 'rabbitmq-server')
+    const file = findProgram('rabbitmqctl', this.#programs, 'rabbitmq-server')
     const { stdout } = await run(file, ['-q', ...args], { env: { ...process.env, ...this.#env } })
     return stdout
   }
 
   /** What the node has logged, for failure messages. */
   async log(): Promise<string> {
-    return readFile(join(this.#directory, 'log', `${this.#env['RABBITMQ_NODENAME']}.log`), 'utf8')
+    return readFile(join(this.#directory, 'log', `${this.nodeName}.log`), 'utf8')
   }
 
   /** Ends it and removes its data. */
@@ -151,7 +173,7 @@ export class OwnRabbit {
 
   #spawn(): ServiceProcess {
     return new ServiceProcess({
-      file: findProgram('rabbitmq-server', directories, 'rabbitmq-server'),
+      file: findProgram('rabbitmq-server', this.#programs, 'rabbitmq-server'),
       args: [],
       env: this.#env,
       logFile: join(this.#directory, 'output.log'),
@@ -169,7 +191,7 @@ export class OwnRabbit {
 
 function settingsOf(
   port: number,
-  { heartbeatS, memoryHighWatermark = 0.6, diskFreeLimit = 1_000_000 }: OwnRabbitOptions,
+  { heartbeatS, memoryHighWatermark = 0.6, diskFreeLimit = 1_000_000, settings = [] }: OwnRabbitOptions,
 ): string {
   return [
     `listeners.tcp.local = 127.0.0.1:${port}`,
@@ -178,6 +200,7 @@ function settingsOf(
     `vm_memory_high_watermark.relative = ${memoryHighWatermark}`,
     `disk_free_limit.absolute = ${diskFreeLimit}`,
     ...(heartbeatS === undefined ? [] : [`heartbeat = ${heartbeatS}`]),
+    ...settings,
     '',
   ].join('\n')
 }

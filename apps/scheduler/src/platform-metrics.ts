@@ -82,7 +82,10 @@ export function reportPlatform(registry: MetricsRegistry, parts: PlatformParts):
     ...patience,
     clock,
     freshMs: 2_000,
-    read: () => broker.depths(queueNames(topology, parts.servedPartitions?.())),
+    read: async () =>
+      (await broker.depths(queueNames(topology, parts.servedPartitions?.()))).filter(
+        (depth) => !depth.isUnreachable,
+      ),
   })
   registry.onExpose(async () => {
     const [work, queueDepths] = await Promise.all([openWork.get(), depths.get()])

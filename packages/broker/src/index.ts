@@ -1,4 +1,5 @@
-export { createAmqpBroker, type AmqpBrokerOptions } from './amqp/amqp-broker.ts'
+export { createAmqpBroker, type AmqpBrokerOptions, type RabbitBroker } from './amqp/amqp-broker.ts'
+export type { ReplicatedQueue } from './amqp/replicate-queue.ts'
 export { createMemoryBroker, type MemoryBrokerOptions } from './memory/memory-broker.ts'
 export { createMemoryServer, type MemoryServer } from './memory/memory-server.ts'
 export { brokerMetricTable, measureBroker } from './metrics.ts'

@@ -131,7 +131,7 @@ export function buildTopology({ prefix = '', executors = [] }: TopologyOptions =
         deliveryLimit: executorDeliveryLimit,
         deadLetter: toUndelivered,
       })),
-      { name: named('celeriac.predict'), type: 'classic', maxLength: predictMaxLength },
+      { name: named('celeriac.predict'), type: 'classic', maxLength: predictMaxLength, isReplaceable: true },
       ...fixedEventQueues.map(eventQueueSpec),
     ],
     bindings: [
@@ -200,6 +200,7 @@ export const anyWorkerQueue = ({ prefix }: Pick<Topology, 'prefix'>): QueueSpec 
   name: `${prefix}celeriac.any-worker.pidbox`,
   type: 'classic',
   isAutoDelete: true,
+  isReplaceable: true,
   expiresMs: 10_000,
 })
 

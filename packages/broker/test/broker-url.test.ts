@@ -56,3 +56,21 @@ test('a process that may block gets a long heartbeat over TLS, unless the URL na
   expect(addresses.map(({ options }) => options.heartbeat)).toEqual([1, 60, 5])
   expect(addresses.map(({ hasHeartbeatThread }) => hasHeartbeatThread)).toEqual([true, undefined, undefined])
 })
+
+test.each([
+  ['amqp://h?cacertfile=/ca.pem', /cacertfile .* begin the URL with amqps/],
+  ['amqp://h?ssl=1', /ssl .* begin the URL with amqps/],
+  ['amqps://h?cacert=/ca.pem', /cacert .* not a supported TLS parameter; use cacertfile/],
+  ['amqps://h?ssl_cert_reqs=optional', /verify_peer or verify_none/],
+  ['amqps://h?auth_mechanism=external', /needs certfile/],
+  ['amqps://h?keyfile=/key.pem', /needs certfile/],
+  ['amqps://h?certfile=/a.pem&ssl_certfile=/b.pem', /exactly one value/],
+])('a TLS parameter that would have no effect is refused: %s', (url, message) => {
+  expect(() => parseBrokerUrl(url, 10)).toThrow(message)
+})
+
+test('parameters that have nothing to do with TLS are ignored', () => {
+  expect(parseBrokerUrl('amqp://h?connection_timeout=5&login_method=AMQPLAIN', 10)).toEqual(
+    parseBrokerUrl('amqp://h', 10),
+  )
+})

@@ -106,5 +106,6 @@ test('no queue is declared that is neither durable nor exclusive, and no prefetc
   expect(broker.state).toBe('open')
   expect(named(rabbit, 'QueueDeclare').length).toBeGreaterThan(40)
   expect(named(rabbit, 'QueueDeclare').filter(({ durable, exclusive }) => durable === exclusive)).toEqual([])
-  expect(named(rabbit, 'BasicQos')).toMatchObject([{ prefetchCount: 5, global: false }])
+  expect(named(rabbit, 'BasicQos').at(-1)).toMatchObject({ prefetchCount: 5 })
+  expect(named(rabbit, 'BasicQos').filter(({ global }) => global !== false)).toEqual([])
 })

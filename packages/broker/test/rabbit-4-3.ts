@@ -135,6 +135,7 @@ export class Rabbit43 {
           const replyText = 'INTERNAL_ERROR - Feature `transient_nonexcl_queues` is deprecated.'
           return void send('ConnectionClose', { replyCode: 541, replyText, classId: 50, methodId: 10 })
         }
+        if (fields['nowait'] === true) return
         return void send('QueueDeclareOk', { queue: fields['queue'], messageCount: 0, consumerCount: 0 })
       case 'BasicConsume':
         send('BasicConsumeOk', { consumerTag: `c${channel}` })

@@ -46,7 +46,10 @@ export const fleetRoutes: readonly Route<FleetDeps>[] = [
     errors: ['BROKER_UNAVAILABLE'],
     async handle(_input, { broker, topology, servedPartitions }) {
       const depths = await broker.depths(queueNames(topology, servedPartitions()))
-      return { status: 200, body: { items: depths.map((depth) => ({ ...depth })) } }
+      return {
+        status: 200,
+        body: { items: depths.flatMap(({ isUnreachable, ...depth }) => (isUnreachable ? [] : [depth])) },
+      }
     },
   }),
   defineRoute({

@@ -11,6 +11,8 @@
  */
 import {
   AppError,
+  isAppError,
+  messageOf,
   type Broker,
   type BrokerState,
   type ConsumeOptions,
@@ -25,13 +27,14 @@ import {
 import type { Logger } from '@celeriac/runtime'
 import { StateCell, stoppedError } from '../state-cell.ts'
 import { fixedQueue, type Topology } from '../topology.ts'
-import { parseBrokerUrls } from './broker-url.ts'
+import { defaultHeartbeatS, parseBrokerUrls } from './broker-url.ts'
 import { ConnectionPair } from './connection-pair.ts'
 import { Declarations } from './declarations.ts'
-import { declareAll, declareExclusiveQueue } from './declare-topology.ts'
+import { declareAll } from './declare-topology.ts'
 import { pause } from './pause.ts'
 import { Publisher } from './publisher.ts'
 import { deleteQueue, purgeQueue, readDepths } from './queue-operations.ts'
+import { replicateQueue, type ReplicatedQueue } from './replicate-queue.ts'
 import type { Session } from './session.ts'
 import { Subscription } from './subscription.ts'
 
@@ -44,7 +47,7 @@ export interface AmqpBrokerOptions {
   readonly logger: Logger
   /** The first connection may take this long, and so may each later attempt. @default 10,000 */
   readonly connectTimeoutMs?: number
-  /** A dead peer is noticed after two to three of these. Default 10; 0 = never. A `heartbeat` in the URL wins. */
+  /** A dead peer is noticed after two to three of these. Default 10, or 3 with failover URLs; 0 = never. A `heartbeat` in the URL wins. */
   readonly heartbeatS?: number
   /** Set this in a process that runs user code on its event loop: the connections then survive while it is busy. */
   readonly mayBlockEventLoop?: boolean
@@ -56,12 +59,18 @@ export interface AmqpBrokerOptions {
   readonly reconnect?: { readonly minMs: number; readonly maxMs: number }
 }
 
-/** Makes the adapter; `start` connects. Throws CONFIG_INVALID for a URL that is not one. */
-export const createAmqpBroker = (options: AmqpBrokerOptions): Broker => new AmqpBroker(options)
+export interface RabbitBroker extends Broker {
+  /** Converts a classic queue without arguments into a quorum queue, and keeps its messages. */
+  replicateQueue(queue: string): Promise<ReplicatedQueue>
+}
 
-class AmqpBroker implements Broker {
+/** Makes the adapter; `start` connects. Throws CONFIG_INVALID for a URL that is not one. */
+export const createAmqpBroker = (options: AmqpBrokerOptions): RabbitBroker => new AmqpBroker(options)
+
+class AmqpBroker implements RabbitBroker {
   readonly isDurable = true
   readonly #stopGraceMs: number
+  readonly #prefix: string
   readonly #logger: Logger
   readonly #backoff: RetryPolicy
   readonly #state: StateCell
@@ -72,9 +81,11 @@ class AmqpBroker implements Broker {
   #stopped: Promise<void> | null = null
 
   constructor(options: AmqpBrokerOptions) {
-    const { url, name, connectTimeoutMs = 10_000, heartbeatS = 10, publishTimeoutMs = 10_000 } = options
+    const { url, name, connectTimeoutMs = 10_000, publishTimeoutMs = 10_000 } = options
+    const heartbeatS = options.heartbeatS ?? defaultHeartbeatS(url)
     const { minMs, maxMs } = options.reconnect ?? { minMs: 100, maxMs: 5_000 }
     this.#stopGraceMs = options.stopGraceMs ?? 2_000
+    this.#prefix = options.topology.prefix
     this.#logger = options.logger.child({ component: 'broker' })
     this.#state = new StateCell(this.#logger)
     this.#backoff = { max: Infinity, backoffMs: minMs, backoffMaxMs: maxMs, jitter: true }
@@ -137,6 +148,8 @@ class AmqpBroker implements Broker {
       logger: this.#logger,
       backoff: this.#backoff,
       repair: (session, queue) => this.#declarations.repair(session, queue),
+      resolve: (queue) => this.#declarations.privateQueues.resolve(queue),
+      onStranded: (session, queue) => void this.#declarations.onStranded(session, queue),
       onGone: (gone) => this.#subscriptions.delete(gone),
     })
     this.#subscriptions.add(subscription)
@@ -148,15 +161,15 @@ class AmqpBroker implements Broker {
 
   async declarePrivateQueue(options: PrivateQueueOptions): Promise<void> {
     this.#assertStarted()
-    this.#declarations.privateQueues.set(options.name, options)
+    this.#declarations.privateQueues.add(options)
     const { session } = this.#connections
     // Without a connection the next one declares it.
     if (session === null) return this.opened()
     try {
-      await declareExclusiveQueue(session, options)
+      await this.#declarations.privateQueues.declare(session, options.name)
     } catch (error) {
       if (!session.isOpen) return this.opened()
-      this.#declarations.privateQueues.delete(options.name)
+      this.#declarations.privateQueues.remove(options.name)
       throw error
     }
   }
@@ -186,8 +199,23 @@ class AmqpBroker implements Broker {
     if (this.#declarations.isFixedQueue(queue)) throw fixedQueue(queue)
     const session = this.#openSession()
     this.#declarations.remove({ queues: [queue] })
-    this.#declarations.privateQueues.delete(queue)
-    await deleteQueue(session, queue)
+    const name = this.#declarations.privateQueues.resolve(queue)
+    this.#declarations.privateQueues.remove(queue)
+    await deleteQueue(session, name)
+  }
+
+  async replicateQueue(queue: string): Promise<ReplicatedQueue> {
+    return replicateQueue(this.#openSession(), queue, this.#prefix).catch((cause: unknown) => {
+      if (isAppError(cause) && cause.code === 'CONFIG_INVALID') throw cause
+      throw new AppError(
+        'BROKER_UNAVAILABLE',
+        'the conversion was interrupted; no message is lost, and running it again finishes it',
+        {
+          details: { queue, reason: messageOf(cause) },
+          cause,
+        },
+      )
+    })
   }
 
   async depths(queues: readonly string[]): Promise<readonly QueueDepth[]> {

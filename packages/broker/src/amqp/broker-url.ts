@@ -2,6 +2,7 @@ import { AppError } from '@celeriac/core'
 import { splitBrokerUrls } from '@celeriac/runtime/config'
 import { unescape } from 'node:querystring'
 import { supportsHeartbeatThread } from './heartbeat-thread.ts'
+import { loadTlsOptions, parseTlsSettings, type TlsSettings } from './tls-options.ts'
 
 /** Where and as whom to connect. Holds the password: never log it. */
 export interface BrokerAddress {
@@ -11,6 +12,8 @@ export interface BrokerAddress {
   readonly user: string
   readonly password: string
   readonly virtualHost: string
+  /** Present if the URL has TLS parameters. */
+  readonly tls?: TlsSettings
   /** Heartbeats continue while the event loop is busy. */
   readonly hasHeartbeatThread?: boolean
   /** What the query of the URL asks for. Seconds; bytes. */
@@ -34,8 +37,10 @@ export function parseBrokerUrl(text: string, heartbeatS: number): BrokerAddress 
     })
   const isSecure = url.protocol === 'amqps:'
   const [frameMax, channelMax] = [numberOf(url, 'frameMax'), numberOf(url, 'channelMax')]
+  const tls = parseTlsSettings(url)
   return {
     isSecure,
+    ...(Object.keys(tls).length === 0 ? {} : { tls }),
     // An IPv6 address stands in brackets.
     host: url.hostname.replace(/^\[|\]$/g, '') || 'localhost',
     port: url.port === '' ? (isSecure ? 5671 : 5672) : Number(url.port),
@@ -49,6 +54,9 @@ export function parseBrokerUrl(text: string, heartbeatS: number): BrokerAddress 
     },
   }
 }
+
+/** With another node to turn to, it pays to notice a frozen one sooner. */
+export const defaultHeartbeatS = (text: string): number => (splitBrokerUrls(text).length > 1 ? 3 : 10)
 
 /** RabbitMQ's default upper limit. A connection then survives two minutes of silence. */
 const patientHeartbeatS = 60
@@ -64,6 +72,8 @@ export function parseBrokerUrls(
 ): BrokerAddress[] {
   return splitBrokerUrls(text).map((url) => {
     const address = parseBrokerUrl(url, heartbeatS)
+    // A file that cannot be used is reported now, and not when its node is first needed.
+    if (address.tls !== undefined) loadTlsOptions(address.host, address.tls)
     if (!mayBlockEventLoop) return address
     if (supportsHeartbeatThread(address)) return { ...address, hasHeartbeatThread: true }
     return heartbeatS === 0 ? address : parseBrokerUrl(url, patientHeartbeatS)

@@ -21,6 +21,7 @@ import { isPermanent } from './faults.ts'
 import { ConnectionRefused } from './open-connection.ts'
 import { pause } from './pause.ts'
 import { NoAnswer, Session } from './session.ts'
+import { explainTlsRefusal } from './tls-options.ts'
 
 export interface ConnectionLoopOptions {
   /** Gives the address for the next attempt to connect. */
@@ -39,6 +40,9 @@ export interface ConnectionLoopOptions {
 
 /** A broker that has let us in is there. When a whole fleet declares its queues at once, it may take so many connect timeouts. */
 const timeoutsOfBusyBroker = 12
+
+/** With failover URLs, a silent node gets this long in the first round, and twice as long in each further one. */
+const firstHandshakeMs = 2_000
 
 export class ConnectionLoop {
   readonly #options: ConnectionLoopOptions
@@ -83,7 +87,7 @@ export class ConnectionLoop {
       state.set('connecting')
       const address = nextAddress()
       try {
-        this.#session = await this.#connect(address)
+        this.#session = await this.#connect(address, Math.floor(failures / addressCount))
       } catch (error) {
         if (signal.aborted) break
         failures++
@@ -112,12 +116,13 @@ export class ConnectionLoop {
     if (isFirst) onRefused(stoppedError())
   }
 
-  async #connect(address: BrokerAddress): Promise<Session> {
-    const { name, connectTimeoutMs, prepare, onBlocked, state } = this.#options
+  async #connect(address: BrokerAddress, round: number): Promise<Session> {
+    const { name, connectTimeoutMs, prepare, onBlocked, state, addressCount = 1 } = this.#options
     const { signal } = this.#stopping
     const timeoutMs = Math.max(1, Math.min(connectTimeoutMs, this.#deadline - performance.now()))
     const startedAt = performance.now()
-    const session = await Session.open({ address, name, timeoutMs, signal })
+    const handshakeMs = addressCount > 1 ? Math.min(timeoutMs, firstHandshakeMs * 2 ** round) : timeoutMs
+    const session = await Session.open({ address, name, timeoutMs: handshakeMs, signal })
     const abort = (): void => session.abort()
     if (!this.#wasLetIn) this.#deadline = startedAt + timeoutsOfBusyBroker * connectTimeoutMs
     this.#wasLetIn = true
@@ -169,7 +174,7 @@ function unavailable({ host, port, virtualHost }: BrokerAddress, cause: unknown)
     cause instanceof ConnectionRefused
       ? 'the message broker refused the connection'
       : 'the message broker cannot be reached'
-  return new AppError('BROKER_UNAVAILABLE', message, {
+  return new AppError('BROKER_UNAVAILABLE', explainTlsRefusal(cause) ?? message, {
     details: { ...where, reason: messageOf(cause) },
     cause,
   })

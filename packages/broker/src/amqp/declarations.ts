@@ -4,13 +4,13 @@ import {
   type Broker,
   type Declaration,
   type ExchangeSpec,
-  type PrivateQueueOptions,
   type QueueSpec,
 } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
 import { bindingKey, type Topology } from '../topology.ts'
-import { declareAll, declareExclusiveQueue } from './declare-topology.ts'
+import { declareAll } from './declare-topology.ts'
 import { replyCodeOf, replyCodes } from './faults.ts'
+import { PrivateQueues } from './private-queues.ts'
 import type { Session } from './session.ts'
 
 /** Returned messages cause at most one declaration of the whole topology in this time. */
@@ -21,7 +21,7 @@ const returnedIntervalMs = 1_000
  * declared on each new connection, and again when one of them turns out to be missing.
  */
 export class Declarations {
-  readonly privateQueues = new Map<string, PrivateQueueOptions>()
+  readonly privateQueues: PrivateQueues
   readonly #topology: Topology
   readonly #logger: Logger
   readonly #exchanges = new Map<string, ExchangeSpec>()
@@ -33,6 +33,7 @@ export class Declarations {
   constructor(topology: Topology, logger: Logger) {
     this.#topology = topology
     this.#logger = logger
+    this.privateQueues = new PrivateQueues(logger)
   }
 
   hasExchange(exchange: string): boolean {
@@ -64,10 +65,13 @@ export class Declarations {
    */
   async prepare(session: Session): Promise<void> {
     await this.repair(session)
-    for (const queue of this.privateQueues.values()) {
-      const err = await refusalIn(session, declareExclusiveQueue(session, queue))
-      if (err !== null) this.#logger.warn({ queue: queue.name, err }, 'private queue not declared')
-    }
+    // Side by side, because each stranded queue takes seconds to recognise.
+    await Promise.all(
+      this.privateQueues.names.map(async (queue) => {
+        const err = await refusalIn(session, this.privateQueues.declare(session, queue))
+        if (err !== null) this.#logger.warn({ queue, err }, 'private queue not declared')
+      }),
+    )
   }
 
   /** Declares all durable things, and `queue` if it is a private one. Concurrent callers share the durable part. */
@@ -76,8 +80,28 @@ export class Declarations {
       this.#running.get(session) ?? this.#declare(session).finally(() => this.#running.delete(session))
     this.#running.set(session, running)
     await running
-    const privateQueue = this.privateQueues.get(queue)
-    if (privateQueue !== undefined) await declareExclusiveQueue(session, privateQueue)
+    await this.privateQueues.declare(session, queue)
+  }
+
+  /** Deletes a stranded queue if it is replaceable. Its consumers then find it missing and declare it on a live node. */
+  async onStranded(session: Session, queue: string): Promise<void> {
+    const spec = this.#queues.get(queue) ?? this.#topology.queues.find(({ name }) => name === queue)
+    if (spec?.isReplaceable !== true) {
+      this.#logger.warn(
+        { queue },
+        'the queue does not answer; if it is a classic queue on a node that is down, its messages wait for that node',
+      )
+      return
+    }
+    try {
+      // A quorum queue fails this check. It is only electing a leader.
+      await declareAll(session, { queues: [{ ...spec, arguments: { 'x-queue-type': 'classic' } }] })
+      // RabbitMQ refuses this if another consumer has replaced the queue already.
+      await session.onChannel((channel) => channel.deleteQueue(queue, { ifUnused: true }))
+      this.#logger.warn({ queue }, 'the queue was on a node that is down, and is replaced')
+    } catch (error) {
+      this.#logger.debug({ queue, err: messageOf(error) }, 'a queue that does not answer is not replaced')
+    }
   }
 
   /** When a message for one of our queues comes back, somebody has deleted that queue. */

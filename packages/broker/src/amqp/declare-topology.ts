@@ -1,27 +1,59 @@
-import { AppError, messageOf, type Declaration, type PrivateQueueOptions } from '@celeriac/core'
+import {
+  AppError,
+  isAppError,
+  messageOf,
+  type Declaration,
+  type PrivateQueueOptions,
+  type QueueSpec,
+} from '@celeriac/core'
 import type { Channel } from 'amqplib'
 import { queueArguments } from '../queue-arguments.ts'
 import { replyCodeOf, replyCodes } from './faults.ts'
 import type { Session } from './session.ts'
+import { askQueue } from './stranded-queues.ts'
 
 /**
  * Asserts all of it. Throws BROKER_UNAVAILABLE naming the queue or exchange that exists with other arguments (its cause
  * is permanent), and what the driver throws for a connection that broke.
  */
 export async function declareAll(session: Session, declaration: Declaration): Promise<void> {
+  const { queues = [] } = declaration
+  try {
+    await declareInOrder(session, declaration)
+  } catch (error) {
+    const refused = queues.find(({ name }) => isAppError(error) && error.details['queue'] === name)
+    if (refused === undefined || !needsExplicitType(refused, error)) throw error
+    const explicit = { ...refused, arguments: { ...refused.arguments, 'x-queue-type': 'classic' } }
+    // Before RabbitMQ 3.13, an explicit type does not match a queue that was created without one.
+    const rest = /current is none/.test(reasonOf(error)) ? [] : [explicit]
+    return declareAll(session, {
+      ...declaration,
+      queues: queues.flatMap((queue) => (queue === refused ? rest : [queue])),
+    })
+  }
+  // Fetching restarts the expiry of a queue. Declaring does not, for a quorum queue or without waiting for the answer.
+  for (const { name, expiresMs, isAutoDelete = false } of queues)
+    if (expiresMs !== undefined && !isAutoDelete)
+      await askQueue(session, name, (channel) => channel.get(name))
+}
+
+/**
+ * In a virtual host whose default type is quorum, RabbitMQ refuses a queue without a type if it exists as a classic queue
+ * from before that default, or has an argument that only classic queues take.
+ */
+const needsExplicitType = (queue: QueueSpec, refusal: unknown): boolean =>
+  !('x-queue-type' in queueArguments(queue)) &&
+  /'x-queue-type'.*received (the value )?'quorum'|invalid arg .* rabbit_quorum_queue/.test(reasonOf(refusal))
+
+const reasonOf = (error: unknown): string => messageOf(isAppError(error) ? error.cause : error)
+
+async function declareInOrder(session: Session, declaration: Declaration): Promise<void> {
   const { exchanges = [], queues = [], bindings = [] } = declaration
   await session.onChannel(async (channel) => {
     // One after the other: a refusal closes the channel, and only so is it known which declaration it was.
     for (const { name, type, isDurable } of exchanges)
       await named({ exchange: name }, () => channel.assertExchange(name, type, { durable: isDurable }))
-    for (const queue of queues)
-      await named({ queue: queue.name }, () =>
-        channel.assertQueue(queue.name, {
-          durable: true,
-          autoDelete: queue.isAutoDelete ?? false,
-          arguments: queueArguments(queue),
-        }),
-      )
+    for (const queue of queues) await named({ queue: queue.name }, () => declareQueue(channel, queue))
     for (const { exchange, routingKey, ...target } of bindings)
       if ('queue' in target) await bindQueue(channel, target.queue, exchange, routingKey)
       else
@@ -29,6 +61,21 @@ export async function declareAll(session: Session, declaration: Declaration): Pr
           channel.bindExchange(target.toExchange, exchange, routingKey),
         )
   })
+}
+
+const queueDeclareMethod = (50 << 16) | 10
+
+/**
+ * The answer to a declaration holds the queue's depth, so it never comes for a stranded queue. A classic queue is therefore
+ * declared with `nowait`, which amqplib does not offer. The next request on the channel reports a refusal.
+ */
+async function declareQueue(channel: Channel, queue: QueueSpec): Promise<unknown> {
+  const options = { durable: true, autoDelete: queue.isAutoDelete ?? false, arguments: queueArguments(queue) }
+  if (queue.type === 'quorum') return channel.assertQueue(queue.name, options)
+  const fields = { ...options, queue: queue.name, ticket: 0, passive: false, exclusive: false, nowait: true }
+  const driver = channel as unknown as { sendImmediately(method: number, fields: object): void }
+  driver.sendImmediately(queueDeclareMethod, fields)
+  return channel.prefetch(0)
 }
 
 /** Declares an exclusive queue and its bindings; the broker deletes it with the connection. */

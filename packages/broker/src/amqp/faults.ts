@@ -1,4 +1,5 @@
 import { isAppError, messageOf } from '@celeriac/core'
+import { explainTlsRefusal } from './tls-options.ts'
 
 /** AMQP reply codes that the adapter tells apart. */
 export const replyCodes = {
@@ -23,6 +24,7 @@ export function replyCodeOf(error: unknown): number | undefined {
  * away by trying again: somebody must change the broker or the configuration.
  */
 export function isPermanent(error: unknown): boolean {
+  if (explainTlsRefusal(error) !== null) return true
   const code = replyCodeOf(error)
   if (code === replyCodes.preconditionFailed || code === replyCodes.accessRefused) return true
   // Also said of a limit of connections (of the node, the virtual host, the user), which others may leave.

@@ -4,10 +4,11 @@
  * and of a broker that refuses it drops the broker's words.
  */
 import { createRequire } from 'node:module'
-import { connect as connectTcp, isIP, type Socket } from 'node:net'
+import { connect as connectTcp, type Socket } from 'node:net'
 import { connect as connectTls } from 'node:tls'
 import { connect, credentials, type ChannelModel } from 'amqplib'
 import type { BrokerAddress } from './broker-url.ts'
+import { loadTlsOptions } from './tls-options.ts'
 
 /** What this relies on in amqplib. Its version is pinned. */
 interface DriverConnection {
@@ -99,16 +100,21 @@ function openWithPublicApi(address: BrokerAddress, name: string, signal: AbortSi
   const socketOptions = { signal, writableHighWaterMark, noDelay: true, keepAlive: true, clientProperties }
   return connect(
     { ...target, vhost: encodeURIComponent(virtualHost), frameMax: defaultFrameMax, ...options },
-    socketOptions,
+    {
+      ...socketOptions,
+      credentials: credentialsOf(address),
+      ...(isSecure && loadTlsOptions(hostname, address.tls ?? {})),
+    },
   )
 }
 
-function connectedSocket({ host, port, isSecure }: BrokerAddress, signal: AbortSignal): Promise<Socket> {
+function connectedSocket(
+  { host, port, isSecure, tls = {} }: BrokerAddress,
+  signal: AbortSignal,
+): Promise<Socket> {
   const options = { host, port, signal, writableHighWaterMark }
   return new Promise((resolve, reject) => {
-    const socket = isSecure
-      ? connectTls({ ...options, ...(isIP(host) === 0 ? { servername: host } : {}) })
-      : connectTcp(options)
+    const socket = isSecure ? connectTls({ ...options, ...loadTlsOptions(host, tls) }) : connectTcp(options)
     socket.once('error', reject)
     socket.once(isSecure ? 'secureConnect' : 'connect', () => {
       socket.off('error', reject)
@@ -131,8 +137,13 @@ function watchForRefusal(connection: DriverConnection): () => CloseFields | null
   return () => refusal
 }
 
-function openFields({ user, password, virtualHost, options }: BrokerAddress, name: string): object {
-  const plain = credentials.plain(user, password)
+/** With EXTERNAL, RabbitMQ takes the user's name from the client certificate. */
+const credentialsOf = ({ user, password, tls }: BrokerAddress): { mechanism: string; response(): Buffer } =>
+  tls?.auth_mechanism === undefined ? credentials.plain(user, password) : credentials.external()
+
+function openFields(address: BrokerAddress, name: string): object {
+  const { virtualHost, options } = address
+  const login = credentialsOf(address)
   return {
     clientProperties: {
       product: 'celeriac',
@@ -140,8 +151,8 @@ function openFields({ user, password, virtualHost, options }: BrokerAddress, nam
       capabilities,
       connection_name: name,
     },
-    mechanism: plain.mechanism,
-    response: plain.response(),
+    mechanism: login.mechanism,
+    response: login.response(),
     locale: 'en_US',
     channelMax: options.channelMax ?? 0,
     frameMax: options.frameMax ?? defaultFrameMax,

@@ -43,6 +43,9 @@ interface Confirm {
   readonly multiple: boolean
 }
 
+const isBroadcast = (publication: Publication | undefined): boolean =>
+  publication?.message.mandatory === false && publication.message.exchange !== ''
+
 export class PublishLane {
   readonly #options: PublishLaneOptions
   readonly #waiting = new Deque<Publication>()
@@ -149,8 +152,11 @@ export class PublishLane {
 
   #onConfirm({ deliveryTag, multiple }: Confirm, answer: 'confirmed' | 'rejected'): void {
     const count = deliveryTag - this.#firstTag + 1
-    for (let offset = multiple ? 0 : count - 1; offset < count; offset++)
-      this.#answer(this.#inFlight.at(offset), answer)
+    for (let offset = multiple ? 0 : count - 1; offset < count; offset++) {
+      const publication = this.#inFlight.at(offset)
+      // A broadcast is refused if one of its queues is on a node that is down, although all the others have it.
+      this.#answer(publication, answer === 'rejected' && isBroadcast(publication) ? 'confirmed' : answer)
+    }
     while (this.#inFlight.peek()?.isAnswered === true) {
       this.#inFlight.popFront()
       this.#firstTag++

@@ -2,9 +2,15 @@ import { AppError, messageOf, type JsonObject, type QueueDepth } from '@celeriac
 import type { Channel } from 'amqplib'
 import { replyCodeOf, replyCodes } from './faults.ts'
 import { closeQuietly, type Session } from './session.ts'
+import { answerOrStranded, isKnownAsStranded, rememberStranded, stranded } from './stranded-queues.ts'
 
 /** Drops what waits in the queue; tells how many messages that were. */
 export async function purgeQueue(session: Session, queue: string): Promise<number> {
+  const [depth] = await readDepths(session, [queue])
+  if (depth?.isUnreachable === true)
+    throw new AppError('BROKER_UNAVAILABLE', 'the queue cannot be purged while its node is down', {
+      details: { queue },
+    })
   try {
     const { messageCount } = await session.onChannel((channel) => channel.purgeQueue(queue))
     return messageCount
@@ -29,10 +35,23 @@ export async function readDepths(session: Session, queues: readonly string[]): P
   let channel: Channel | null = null
   try {
     for (const queue of queues) {
+      if (isKnownAsStranded(session, queue)) {
+        depths.push(unreachable(queue))
+        continue
+      }
       channel ??= await session.openChannel()
       try {
-        const { messageCount, consumerCount } = await channel.checkQueue(queue)
-        depths.push({ queue, messages: messageCount, consumers: consumerCount })
+        const request = channel.checkQueue(queue)
+        const answer = await answerOrStranded(session, request)
+        if (answer !== stranded) {
+          depths.push({ queue, messages: answer.messageCount, consumers: answer.consumerCount })
+          continue
+        }
+        depths.push(unreachable(queue))
+        rememberStranded(session, queue, request)
+        // The channel closes after the pending request.
+        void closeQuietly(channel)
+        channel = null
       } catch (error) {
         const code = replyCodeOf(error)
         if (code !== replyCodes.notFound && code !== replyCodes.resourceLocked) throw error
@@ -46,6 +65,8 @@ export async function readDepths(session: Session, queues: readonly string[]): P
     if (channel !== null) await closeQuietly(channel)
   }
 }
+
+const unreachable = (queue: string): QueueDepth => ({ queue, messages: 0, consumers: 0, isUnreachable: true })
 
 const refused = (message: string, what: JsonObject, cause: unknown): AppError =>
   new AppError('BROKER_UNAVAILABLE', message, { details: { ...what, reason: messageOf(cause) }, cause })

@@ -13,12 +13,17 @@ import { ConsumerChannel } from './consumer-channel.ts'
 import { replyCodeOf } from './faults.ts'
 import { pause } from './pause.ts'
 import type { Session } from './session.ts'
+import { answerOrStranded, stranded } from './stranded-queues.ts'
 
 export interface SubscriptionDeps {
   readonly logger: Logger
   readonly backoff: RetryPolicy
   /** Declares again what the consumer's queue needs. */
   readonly repair: (session: Session, queue: string) => Promise<void>
+  /** Returns the name that the queue has on the broker. */
+  readonly resolve: (queue: string) => string
+  /** The queue does not answer. The request to subscribe stays pending. */
+  readonly onStranded: (session: Session, queue: string) => void
   /** This is called when it will never deliver again and holds nothing. */
   readonly onGone: (subscription: Subscription) => void
 }
@@ -35,14 +40,14 @@ export class Subscription implements Consumer {
   readonly #deps: SubscriptionDeps
   #current: ConsumerChannel | null = null
   #isCancelled = false
-  #wasActive = false
+  #isActivated = false
   #isLosing = false
   /** Ends with the session's subscription loop, so that `cancel` can wait for it. */
   #subscribing: Promise<void> = Promise.resolve()
   /** Ends when the last channel of a cancelled consumer is closed. */
   #closing: Promise<void> = Promise.resolve()
   readonly #wake = new AbortController()
-  /** Resolves at the first subscription; rejects when that is impossible or the broker stops before. */
+  /** Resolves at the first subscription, or when the queue is stranded; rejects when that is impossible or the broker stops before. */
   readonly activated: Promise<void>
   #onActivated: () => void = () => {}
   #onRefused: (error: unknown) => void = () => {}
@@ -98,14 +103,11 @@ export class Subscription implements Consumer {
   async #subscribe(session: Session): Promise<void> {
     for (let failures = 0; session.isOpen && !this.#isCancelled;) {
       try {
-        const channel = await ConsumerChannel.open(session, {
-          ...this.#options,
-          onEnd: (ended) => this.#onEnd(ended, session),
-        })
+        const channel = await this.#open(session)
+        if (channel === null) return
         if (!channel.isAlive) throw new Error('the channel ended at once')
         this.#current = channel
-        this.#wasActive = true
-        this.#onActivated()
+        this.#activate()
         this.#options.onState?.('active')
         return
       } catch (error) {
@@ -115,11 +117,37 @@ export class Subscription implements Consumer {
     }
   }
 
+  /** Resolves with null if the consumer is cancelled while it waits for a stranded queue. */
+  async #open(session: Session): Promise<ConsumerChannel | null> {
+    const { queue, onDelivery } = this.#options
+    let isAbandoned = false
+    const opening = ConsumerChannel.open(session, {
+      ...this.#options,
+      queue: this.#deps.resolve(queue),
+      onDelivery: (delivery) => (isAbandoned ? undefined : onDelivery(delivery)),
+      onEnd: (ended) => this.#onEnd(ended, session),
+    })
+    const answer = await answerOrStranded(session, opening)
+    if (answer !== stranded) return answer
+    this.#deps.onStranded(session, queue)
+    // The process starts without this queue. RabbitMQ answers as soon as the queue is back or deleted.
+    this.#activate()
+    const channel = await unlessAborted(opening, this.#wake.signal)
+    isAbandoned = channel === null
+    if (isAbandoned) opening.then((late) => late.close()).catch(() => {})
+    return channel
+  }
+
+  #activate(): void {
+    this.#isActivated = true
+    this.#onActivated()
+  }
+
   async #onFailed(session: Session, error: unknown, failures: number): Promise<void> {
     const { queue } = this.#options
     const { logger, repair, backoff, onGone } = this.#deps
     logger.warn({ queue, err: messageOf(error) }, 'consumer not subscribed; it is tried again')
-    if (!this.#wasActive && failures >= attemptsOnMissingQueue && replyCodeOf(error) !== undefined) {
+    if (!this.#isActivated && failures >= attemptsOnMissingQueue && replyCodeOf(error) !== undefined) {
       this.#isCancelled = true
       this.#onRefused(
         new AppError('BROKER_UNAVAILABLE', 'the queue cannot be consumed', {
@@ -149,4 +177,13 @@ export class Subscription implements Consumer {
     this.#options.onState?.('lost')
     if (session.isOpen) this.attach(session)
   }
+}
+
+function unlessAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T | null> {
+  return new Promise((resolve, reject) => {
+    const abort = (): void => resolve(null)
+    if (signal.aborted) abort()
+    signal.addEventListener('abort', abort)
+    void work.then(resolve, reject).finally(() => signal.removeEventListener('abort', abort))
+  })
 }

@@ -45,6 +45,8 @@ export const workerOfferSchema = z.object({
   attempts: z.array(name).max(10_000),
   /** The ids of assignments that it has lately declined, and will never start. */
   declined: z.array(name).max(10_000),
+  /** Its queue for assignments, if that has had to change its name. */
+  queue: name.optional(),
 })
 export type WorkerOffer = z.output<typeof workerOfferSchema>
 

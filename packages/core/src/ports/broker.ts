@@ -74,9 +74,11 @@ export interface QueueDepth {
   readonly queue: string
   readonly messages: number
   readonly consumers: number
+  /** The queue is on a cluster node that is down. Its counts are unknown and given as 0. */
+  readonly isUnreachable?: true
 }
 
-/** A private queue of this connection: exclusive, deleted with it, declared again (same name) on reconnect. */
+/** A private queue of this connection: exclusive, deleted with it, declared again on reconnect. */
 export interface PrivateQueueOptions {
   readonly name: string
   /** Exchanges to bind it to; they belong to the topology or were declared before. */
@@ -84,6 +86,11 @@ export interface PrivateQueueOptions {
   readonly messageTtlMs?: number
   /** The broker deletes the queue when nobody has consumed it for this long, as Celery's reply queues ask for. */
   readonly expiresMs?: number
+  /**
+   * Reports the name under which others can publish to the queue, when that changes. It differs from `name` while a cluster
+   * node that is down keeps `name` locked. The broker's own methods always take `name`.
+   */
+  readonly onRenamed?: (name: string) => void
 }
 
 export type ExchangeType = 'direct' | 'fanout' | 'topic'
@@ -97,7 +104,10 @@ export interface ExchangeSpec {
 /** A queue that connections share; durable. What is absent is the broker's default. */
 export interface QueueSpec {
   readonly name: string
-  /** A classic queue has no `x-queue-type` at all, as stock Celery clients declare theirs. */
+  /**
+   * A classic queue has no `x-queue-type` at all, as stock Celery clients declare theirs. In a virtual host whose default
+   * type is quorum it therefore becomes a quorum queue, if its arguments allow that.
+   */
   readonly type: 'classic' | 'quorum'
   /** Returns to the queue before a message is dead-lettered: it is delivered `deliveryLimit + 1` times at most. */
   readonly deliveryLimit?: number
@@ -120,6 +130,8 @@ export interface QueueSpec {
   readonly expiresMs?: number
   /** The broker deletes the queue when its last consumer goes; it stays until it has had one. */
   readonly isAutoDelete?: boolean
+  /** Its messages may be lost. If its cluster node is down, a consumer deletes the queue and declares it on another node. */
+  readonly isReplaceable?: boolean
   /** Further arguments in the broker's words, for queues that others declare too. The memory broker ignores them. */
   readonly arguments?: Readonly<Record<string, string | number | boolean>>
 }
@@ -158,6 +170,7 @@ export interface Broker {
    * fault; throws BROKER_MESSAGE_TOO_LARGE before anything is sent when a body exceeds the bound of its message.
    */
   publish(messages: readonly OutgoingMessage[]): Promise<readonly PublishOutcome[]>
+  /** Resolves when subscribed, or when the queue's cluster node turns out to be down: the consumer then waits for it. */
   consume(options: ConsumeOptions): Promise<Consumer>
   declarePrivateQueue(options: PrivateQueueOptions): Promise<void>
   /**

@@ -107,7 +107,11 @@ export class LossWatch {
     const { broker, clock, workers } = this.#state
     const queues = [...new Set(quiet.map(({ queue }) => queue))]
     const before = await broker.depths(queues)
-    const filled = new Set(before.filter(({ messages }) => messages > 0).map(({ queue }) => queue))
+    const filled = new Set(
+      before
+        .filter(({ messages, isUnreachable }) => messages > 0 || isUnreachable === true)
+        .map(({ queue }) => queue),
+    )
     // mutation point: waiting-taken-for-lost (filled)
     const sought = quiet.filter((sent) => !filled.has(sent.queue) || this.#sent.isOvertaken(sent))
     if (sought.length === 0) return

@@ -32,6 +32,7 @@ export class AssignmentQueue {
   readonly #declinedAt = new RecentMap<string, Instant>(rememberedDeclines)
   #operators: readonly OperatorWorker[] = []
   #stopListening?: StopListening
+  #renamedTo?: string
   #isTelling = false
   #isStopped = false
 
@@ -57,7 +58,15 @@ export class AssignmentQueue {
     }
     const since = this.#node.clock.now() - declineToldMs
     const declined = [...this.#declinedAt].filter(([, at]) => at > since).map(([id]) => id)
-    const offer = { host, zone, slots, attempts: attemptIds, declined, ...(connections && { connections }) }
+    const offer = {
+      host,
+      zone,
+      slots,
+      attempts: attemptIds,
+      declined,
+      ...(connections && { connections }),
+      ...(this.#renamedTo !== undefined && { queue: this.#renamedTo }),
+    }
     if (capacity === null) return offer
     return { capacity: resourcesJson(capacity), room: resourcesJson({ ...room, labels: {} }), ...offer }
   }
@@ -68,6 +77,10 @@ export class AssignmentQueue {
     this.#stopListening = await listenPrivately(broker, {
       name: workerQueue(topology, worker),
       bindings: [],
+      onRenamed: (name) => {
+        this.#renamedTo = name
+        this.#tell()
+      },
       onDelivery: (delivery) => this.#onDelivery(delivery),
     })
   }

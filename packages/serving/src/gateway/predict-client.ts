@@ -16,8 +16,8 @@
  * - Predictions may be made twice, so what was under way when the connection broke is simply sent again.
  *
  * Why not RabbitMQ's direct reply-to: it saves a queue's hop, which a message of many rows shares anyway, but its address
- * ends with its channel, and it has to be consumed on the channel that publishes. A private queue has the same name after
- * a reconnect, so late answers of workers still arrive.
+ * ends with its channel, and it has to be consumed on the channel that publishes. A private queue normally keeps its name
+ * over a reconnect, so late answers of workers still arrive.
  */
 import type { Topology } from '@celeriac/broker'
 import { encodePredictCall, predictCallOverhead, type CheckedRow, type Prediction } from '@celeriac/contracts'
@@ -90,7 +90,7 @@ const watchEveryMs = 1_000
 export class PredictClient {
   readonly #deps: PredictClientDeps
   readonly #queue: string
-  readonly #replyTo: string
+  #replyTo: string
   /** Whether anybody takes calls. */
   readonly presence: WorkerPresence
   readonly #lanes = new CallLanes(mostRows)
@@ -121,9 +121,14 @@ export class PredictClient {
 
   async start(): Promise<void> {
     const { broker } = this.#deps
-    await broker.declarePrivateQueue({ name: this.#replyTo, bindings: [] })
+    const queue = this.#replyTo
+    await broker.declarePrivateQueue({
+      name: queue,
+      bindings: [],
+      onRenamed: (name) => void (this.#replyTo = name),
+    })
     await broker.consume({
-      queue: this.#replyTo,
+      queue,
       prefetch: 0,
       noAck: true,
       onDelivery: (delivery) => this.#onAnswer(delivery),

@@ -65,7 +65,7 @@ export class WorkerPresence {
     try {
       // While the broker is away nothing is known; the deadline decides.
       const [depth] = broker.state === 'open' ? await broker.depths([queue]) : []
-      this.#workers = depth?.consumers ?? null
+      this.#workers = depth === undefined || depth.isUnreachable === true ? null : depth.consumers
     } catch {
       this.#workers = null
     }

@@ -133,9 +133,14 @@ export class Assignments {
     this.#durations.set(durationKey(entry), (tookMs + (this.usualMs(entry) ?? tookMs)) / 2)
   }
 
-  async #publish(sent: Sent, message: OutgoingMessage): Promise<void> {
+  async #publish(sent: Sent, assignment: OutgoingMessage): Promise<void> {
     const { broker, clock } = this.#deps
     sent.sentAt = clock.now()
+    // The worker's queue may have been renamed since the assignment was made.
+    const message = {
+      ...assignment,
+      routingKey: this.#offers.of(sent.worker)?.queue ?? assignment.routingKey,
+    }
     const [outcome] = await broker.publish([message])
     if (outcome === 'unroutable') this.#offers.forget(sent.worker)
     const isRefused = outcome === 'rejected' && refusalOf(message) !== null

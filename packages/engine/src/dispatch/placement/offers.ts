@@ -30,6 +30,8 @@ export interface Offer extends Site {
   readonly slots: ReadonlyMap<string, WorkerOffer['slots'][string]>
   readonly attempts: ReadonlySet<string>
   readonly declined: ReadonlySet<string>
+  /** Its queue for assignments, if that does not have the usual name. */
+  readonly queue?: string | undefined
   readonly heardAt: Instant
   readonly lapsesAt: Instant
 }
@@ -71,6 +73,7 @@ export class Offers {
       slots: new Map(Object.entries(slots)),
       attempts: new Set(offer.attempts),
       declined: new Set(offer.declined),
+      queue: offer.queue,
       heardAt: now,
       lapsesAt: now + missedBeats * freq * 1_000,
     })

@@ -78,7 +78,7 @@ export class Heartbeat {
   async #recount(): Promise<void> {
     const { broker, topology } = this.#node
     const [shared] = await broker.depths([anyWorkerQueue(topology).name]).catch(() => [])
-    if (shared !== undefined) this.#pace.workers = shared.consumers
+    if (shared !== undefined && shared.isUnreachable !== true) this.#pace.workers = shared.consumers
   }
 
   /** Every change in here is news that causes a heartbeat. Values that drift, such as the load, belong in `tell`. */
