@@ -331,6 +331,7 @@ test('what workers are asked over the broker too, here one of Python Celery', as
   await asked('call --wait', ['call', 'tasks.add', '--args', '[1, 2]', '--wait', '60'])
   await asked('call --wait', ['call', 'tasks.fail', '--args', '["bad"]', '--wait', '60'], 1)
   await asked('purge', ['purge', `${prefix}celery`, '--force'])
+  await asked('replicate', ['replicate', `${prefix}celeriac.dead-letter`])
   await asked('parked list', ['parked', 'list'])
   await asked('parked replay', ['parked', 'replay', '--all'])
   await asked('parked replay', ['parked', 'replay', '--id', 'none'], 3)

@@ -316,6 +316,7 @@ export const commandHelp: Readonly<Record<string, CommandHelp>> = {
     ],
   },
   purge: { group: tasks, examples: ['celeriac purge celery --force'] },
+  replicate: { group: tasks, examples: ['celeriac replicate celery'] },
   parked: { group: tasks, examples: ['celeriac parked list'] },
   'parked list': { group: tasks, examples: ['celeriac parked list', 'celeriac parked list --json'] },
   'parked replay': {

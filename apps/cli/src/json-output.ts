@@ -151,6 +151,7 @@ export const jsonOutputs = {
   call: document(local.calledSchema),
   'call --wait': document(local.calledResultSchema, 'Also printed when the task fails (exit code 1).'),
   purge: document(local.purgedSchema),
+  replicate: document(local.replicatedSchema),
   'parked list': document(local.parkedListSchema),
   'parked replay': document(
     local.replayedSchema,

@@ -164,6 +164,16 @@ export const purgedSchema = z.object({
   queues: z.array(z.object({ queue: z.string(), messages: z.int().describe('Messages that were dropped.') })),
 })
 
+export const replicatedSchema = z.object({
+  queues: z.array(
+    z.object({
+      queue: z.string(),
+      converted: z.boolean().describe('false if it was a quorum queue already.'),
+      messages: z.int().describe('Messages that were carried over.'),
+    }),
+  ),
+})
+
 export const parkedListSchema = z.object({
   messages: z.array(
     z.object({

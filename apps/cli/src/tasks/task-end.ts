@@ -1,4 +1,4 @@
-import { buildTopology, createAmqpBroker } from '@celeriac/broker'
+import { buildTopology, createAmqpBroker, type RabbitBroker } from '@celeriac/broker'
 import { taskFailedName, taskSucceededName } from '@celeriac/contracts'
 import type { Broker, Delivery } from '@celeriac/core'
 import { newId, silentLogger } from '@celeriac/runtime'
@@ -23,7 +23,7 @@ export interface TaskEnd {
 /** A connection that declares nothing but what it is asked for. */
 export async function withBroker<Result>(
   { amqpUrl, queuePrefix: prefix }: { readonly amqpUrl: string; readonly queuePrefix: string },
-  work: (broker: Broker) => Promise<Result>,
+  work: (broker: RabbitBroker) => Promise<Result>,
 ): Promise<Result> {
   const topology = { ...buildTopology({ prefix }), exchanges: [], queues: [], bindings: [] }
   const broker = createAmqpBroker({ url: amqpUrl, topology, name: 'celeriac-cli', logger: silentLogger() })

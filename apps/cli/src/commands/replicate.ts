@@ -1,0 +1,31 @@
+import type { ReplicatedQueue } from '@celeriac/broker'
+import { withJson, type AddCommands, printResult } from '../cli.ts'
+import { readSettings, taskClientConfigSchema } from '../config.ts'
+import { withSettings } from '../setting-options.ts'
+import { withBroker } from '../tasks/task-end.ts'
+
+export const replicateCommand: AddCommands = (program, { io }) => {
+  withSettings(withJson(program.command('replicate')), taskClientConfigSchema)
+    .description(
+      'convert classic queues of plain tasks into quorum queues and keep their messages; stop their workers and callers first',
+    )
+    .argument('<queues...>', 'queue names, including the prefix')
+    .action(async (names: readonly string[], flags: { readonly json?: boolean }) => {
+      const { config } = await readSettings(taskClientConfigSchema, { ...flags })
+      const results: ReplicatedQueue[] = []
+      await withBroker(config, async (broker) => {
+        for (const name of new Set(names)) results.push(await broker.replicateQueue(name))
+      })
+      const queues = results.map(({ queue, isConverted, messages }) => ({
+        queue,
+        converted: isConverted,
+        messages,
+      }))
+      printResult(io, flags, { queues }, () => results.map(describe).join('\n'))
+    })
+}
+
+const describe = ({ queue, isConverted, messages }: ReplicatedQueue): string =>
+  isConverted
+    ? `${queue} is now a quorum queue; messages kept: ${messages}`
+    : `${queue} is a quorum queue already`
