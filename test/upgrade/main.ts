@@ -8,7 +8,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { buildTopology } from '@celeriac/broker'
+import { buildTopology, delayedDeliveryTopology } from '@celeriac/broker'
 import amqp from 'amqplib'
 import pg from 'pg'
 import { ApiClient } from '../support/api-client.ts'
@@ -17,6 +17,7 @@ import { openOldDirectory } from './data-directory.ts'
 import { endSchedules, makeSchedules, resubmitDocuments, runDraft } from './schedules.ts'
 import { runWithScheduling } from './scheduling.ts'
 import { command, oldVersion, Service, thisVersion, type Version } from './version.ts'
+import { takeOverWaitingTask } from './waiting-task.ts'
 
 const { values } = parseArgs({
   options: { from: { type: 'string' }, runs: { type: 'string', default: '12' } },
@@ -155,6 +156,8 @@ async function work(old: Version, env: Readonly<Record<string, string>>): Promis
     },
     { timeoutMs: 300_000, intervalMs: 500 },
   )
+  await takeOverWaitingTask(old, env, start)
+  log('a new worker has answered a call that waited in the old queue')
   await restartOld(old, env, start)
   await secondWorker.stop()
   await secondScheduler.stop()
@@ -212,6 +215,8 @@ try {
     CELERIAC_API_TOKEN: token,
     CELERIAC_AMQP_URL: amqpUrl,
     CELERIAC_DATABASE_URL: databaseUrl.href,
+    // The example tasks take any result backend from this variable.
+    CELERIAC_REDIS_URL: 'rpc://',
     CELERIAC_QUEUE_PREFIX: `${name}.`,
   })
   log('passed')
@@ -224,8 +229,9 @@ try {
   await sql(`drop database if exists ${name} with (force)`, adminUrl)
   const connection = await amqp.connect(amqpUrl)
   const channel = await connection.createChannel()
-  for (const queue of topology.queues) await channel.deleteQueue(queue.name)
-  for (const exchange of topology.exchanges) await channel.deleteExchange(exchange.name)
+  const { queues = [], exchanges = [] } = delayedDeliveryTopology({ prefix: topology.prefix })
+  for (const queue of [...topology.queues, ...queues]) await channel.deleteQueue(queue.name)
+  for (const exchange of [...topology.exchanges, ...exchanges]) await channel.deleteExchange(exchange.name)
   await connection.close()
   await rm(dataDir, { recursive: true, force: true })
 }

@@ -1,0 +1,37 @@
+import { join } from 'node:path'
+import amqp from 'amqplib'
+import { until } from '../support/until.ts'
+import { command, type Service, thisVersion, type Version } from './version.ts'
+
+/**
+ * The old version makes the queue of plain tasks and leaves a call in it. A new worker must answer that call, and an old
+ * worker must still be able to declare everything afterwards.
+ */
+export async function takeOverWaitingTask(
+  old: Version,
+  env: Readonly<Record<string, string>>,
+  start: (version: Version, args: readonly string[]) => Promise<Service>,
+): Promise<void> {
+  const worker = ({ folder }: Version): string[] => [
+    'worker',
+    '--import',
+    join(folder, 'examples', 'plain-tasks', 'tasks.js'),
+  ]
+  await (await start(old, worker(old))).stop()
+  const called = command(old, ['call', 'tasks.add', '--args', '[20, 22]', '--wait', '300'], env)
+  const connection = await amqp.connect(env['CELERIAC_AMQP_URL'] ?? '')
+  try {
+    const channel = await connection.createChannel()
+    await until(async () => {
+      const { messageCount } = await channel.checkQueue(`${env['CELERIAC_QUEUE_PREFIX']}celery`)
+      if (messageCount === 0) throw new Error('no call is waiting')
+    })
+  } finally {
+    await connection.close()
+  }
+  const newWorker = await start(thisVersion, worker(thisVersion))
+  const { code, output } = await called
+  if (code !== 0 || !/^42$/m.test(output)) throw new Error(`the waiting call was not answered:\n${output}`)
+  await (await start(old, worker(old))).stop()
+  await newWorker.stop()
+}
