@@ -161,7 +161,7 @@ function topology(built, queueArguments) {
     `\`${queue}\``,
     `\`${routingKey}\``,
   ])
-  return `# Broker topology\n\n${note}\nServices declare this topology when they connect. \`CELERIAC_QUEUE_PREFIX\` is prepended to every name.\n\n## Queues\n\n${table(['queue', 'type', 'arguments'], queues)}\n## Exchanges\n\n${table(['exchange', 'type', 'durable'], exchanges)}\n## Bindings\n\n${table(['exchange', 'queue', 'routing key'], bindings)}`
+  return `# Broker topology\n\n${note}\nServices declare this topology when they connect. \`CELERIAC_QUEUE_PREFIX\` is prepended to every name.\n\nClassic queues are declared without a type. They become quorum queues if that is the default of the virtual host, as in a [cluster](../operations/rabbitmq.md).\n\n## Queues\n\n${table(['queue', 'type', 'arguments'], queues)}\n## Exchanges\n\n${table(['exchange', 'type', 'durable'], exchanges)}\n## Bindings\n\n${table(['exchange', 'queue', 'routing key'], bindings)}`
 }
 
 function algorithmPages(catalog, { canonicalParamName, plainParamName, spellManifest }) {
