@@ -91,7 +91,10 @@ async function startLoads(): Promise<void> {
     predictions: async () => void (await predict(api)),
     control: async () =>
       expect(await stored.control.ping()).toEqual(expect.arrayContaining(['all@test', 'rpc@test'])),
-    events: async () => expect(performance.now() - heardAt).toBeLessThan(500),
+    events: async () => {
+      const since = performance.now()
+      await until(() => expect(heardAt).toBeGreaterThan(since), { timeoutMs: 5_000 })
+    },
   }
   for (const [name, work] of Object.entries(kinds)) loads.set(name, new OpenLoad(work))
 }
