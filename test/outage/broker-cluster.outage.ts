@@ -30,6 +30,7 @@ let api: ApiClient
 const apps: Celeriac[] = []
 const loads = new Map<string, OpenLoad>()
 
+const print = (line: string) => process.stdout.write(`${line}\n`)
 const firstAt = (node: number) => ({ CELERIAC_AMQP_URL: cluster.url(node, virtualHost) })
 
 function newApp(node: number, backend: string): Celeriac {
@@ -108,13 +109,13 @@ async function reportResumption(event: string, since: number): Promise<void> {
       return `${name} ${seconds.toFixed(1)} s`
     }),
   )
-  console.log(`${event}; work resumed (target 15 s): ${times.join(', ')}`)
+  print(`${event}; work resumed (target 15 s): ${times.join(', ')}`)
 }
 
 const printLogsOnFailure = () =>
   onTestFailed(() => {
     for (const { output } of [...platform.schedulers.map((each) => each.process), ...platform.workers])
-      console.log(output.slice(-5_000))
+      print(output.slice(-5_000))
   })
 
 /** A node that has just started may not have caught up, and the next loss would then cost a queue its majority. */
@@ -204,7 +205,7 @@ test('with a node frozen, all work goes on', async () => {
 test('nothing that was accepted is lost, and the queues that were made meanwhile have all three members', async () => {
   printLogsOnFailure()
   await Promise.all([...loads.values()].map((load) => load.stop()))
-  console.log(`ended well: ${[...loads].map(([name, { done }]) => `${name} ${done.length}`).join(', ')}`)
+  print(`ended well: ${[...loads].map(([name, { done }]) => `${name} ${done.length}`).join(', ')}`)
   expect([...loads].flatMap(([name, { lost }]) => lost.map((error) => `${name}: ${error}`))).toEqual([])
   const queues = await cluster.node(1).ctl('list_queues', '-p', virtualHost, 'name', 'members')
   const late = queues.split('\n').filter((line) => /\.late\d/.test(line))
