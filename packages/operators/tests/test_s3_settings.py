@@ -4,9 +4,11 @@ import json
 import ssl
 import subprocess
 
+import fsspec
 import pytest
 
 from celeriac.artifacts import outages, storage
+from celeriac.artifacts.fsspec_store import FsspecStore
 from celeriac.artifacts.s3_settings import load_options
 from celeriac.errors import StoreRefused, StoreUnavailable
 from s3_servers import run_proxy
@@ -122,3 +124,11 @@ def test_settings_that_python_cannot_follow_are_refused(configure, config, varia
     configure(config, **variables)
     with pytest.raises(StoreRefused, match=message):
         load_options()
+
+
+def test_a_python_without_obstore_uses_the_s3_driver_of_fsspec(monkeypatch):
+    asked = []
+    monkeypatch.setattr(storage, "_has_obstore", lambda: False)
+    monkeypatch.setattr(fsspec.core, "url_to_fs", lambda uri: asked.append(uri) or (None, "bucket/a b"))
+    store, key = storage.locate("s3://bucket/a%20b")
+    assert (type(store), key, asked) == (FsspecStore, "bucket/a b", ["s3://bucket/a b"])
