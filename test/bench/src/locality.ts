@@ -1,10 +1,10 @@
 /**
- * The locality benchmark: `npm run bench:locality [-- --operators 40 --megabytes 200 --store /mnt/shared]`.
+ * The locality benchmark: `npm run bench:locality [-- --operators 40 --megabytes 200 --latency 20 --bandwidth 50]`.
  *
  * A chain of operators rewrites one table on four workers, each of which stands for a host: first as they are, then each
  * with a directory of local copies. One JSON line for each gives the bytes read from and written to the artifact store, and
- * the time. The store is on the same disk as the copies unless `--store` names a directory on a network file system.
- * On one disk a copy is read no faster than the store and has to be written too, so locality saves bytes there, but no time.
+ * the time. The store is MinIO behind a link with a round trip of `--latency` ms and `--bandwidth` MB/s each way, and the
+ * benchmark fails unless the copies win. `--store DIRECTORY` measures a file system instead, such as a network mount.
  */
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { cpus, tmpdir } from 'node:os'
@@ -16,12 +16,16 @@ import { decodeWorkerEvent } from '@celeriac/contracts'
 import { createMetrics, silentLogger } from '@celeriac/runtime'
 import { startWorker } from '@celeriac/worker'
 import { planOf, startEngineUnderTest, type EngineUnderTest } from './engine-under-test.ts'
+import { startMinio } from './minio-server.ts'
+import { SlowLink } from './slow-link.ts'
 
 const { values } = parseArgs({
   options: {
     operators: { type: 'string', default: '40' },
     megabytes: { type: 'string', default: '200' },
-    store: { type: 'string', default: tmpdir() },
+    latency: { type: 'string', default: '20' },
+    bandwidth: { type: 'string', default: '50' },
+    store: { type: 'string' },
   },
 })
 const [operators, megabytes] = [Number(values.operators), Number(values.megabytes)]
@@ -31,6 +35,27 @@ const hosts = ['a', 'b', 'c', 'd']
 
 /** What each operator notes in the ledger. */
 type Link = Record<'read' | 'written' | 'seconds' | 'cpu', number>
+
+interface BenchStore {
+  readonly url: string
+  readonly link?: SlowLink
+  close(): Promise<void>
+}
+
+async function openDirectory(parent: string): Promise<BenchStore> {
+  const directory = await mkdtemp(join(parent, 'celeriac-bench-'))
+  return { url: pathToFileURL(directory).href, close: () => rm(directory, { recursive: true, force: true }) }
+}
+
+async function openMinio(): Promise<BenchStore> {
+  const minio = await startMinio()
+  const limits = { latency_ms: Number(values.latency), megabytes_per_s: Number(values.bandwidth) }
+  const link = await SlowLink.open(minio.port, limits)
+  const endpoint = `http://127.0.0.1:${link.port}`
+  Object.assign(process.env, minio.env, { AWS_ENDPOINT_URL: endpoint, AWS_ENDPOINT_URL_S3: endpoint })
+  delete process.env['AWS_PROFILE']
+  return { url: minio.url, link, close: () => link.close().then(() => minio.stop()) }
+}
 
 async function hearWorkers({ broker, topology, engine }: EngineUnderTest): Promise<void> {
   const queue = `${topology.eventExchange}.bench`
@@ -81,7 +106,13 @@ async function startHost(
   return () => worker.stop().then(() => broker.stop())
 }
 
-async function measure(subject: EngineUnderTest, name: 'without' | 'with'): Promise<void> {
+/** Resolves with the seconds that the chain took. */
+async function measure(
+  subject: EngineUnderTest,
+  store: BenchStore,
+  name: 'without' | 'with',
+): Promise<number> {
+  const readBefore = store.link?.downloadedBytes ?? 0
   const directory = await mkdtemp(join(tmpdir(), 'celeriac-bench-'))
   const params = { bytes: megabytes * 1e6, ledger: join(directory, 'ledger') }
   const chain = planOf(
@@ -106,9 +137,11 @@ async function measure(subject: EngineUnderTest, name: 'without' | 'with'): Prom
       operators,
       megabytes,
       workers: hosts.length,
+      ...store.link?.limits,
     }
+    const read = store.link ? store.link.downloadedBytes - readBefore : total('read')
     const result = {
-      store_read_mb: Math.round(total('read') / 1e6),
+      store_read_mb: Math.round(read / 1e6),
       store_written_mb: Math.round(total('written') / 1e6),
       seconds: Number(seconds.toFixed(1)),
       operator_cpu_seconds: Number(total('cpu').toFixed(1)),
@@ -117,19 +150,29 @@ async function measure(subject: EngineUnderTest, name: 'without' | 'with'): Prom
     console.log(
       JSON.stringify({ bench: `locality/${name}`, at: new Date().toISOString(), ...setting, ...result }),
     )
+    return seconds
   } finally {
     await Promise.all(stops.map((stop) => stop()))
     await rm(directory, { recursive: true, force: true })
   }
 }
 
-const store = await mkdtemp(join(values.store, 'celeriac-bench-'))
-const subject = await startEngineUnderTest({ amqpUrl, databaseUrl, artifactUrl: pathToFileURL(store).href })
+const store = await (values.store === undefined ? openMinio() : openDirectory(values.store))
 try {
-  await hearWorkers(subject)
-  await measure(subject, 'without')
-  await measure(subject, 'with')
+  const subject = await startEngineUnderTest({ amqpUrl, databaseUrl, artifactUrl: store.url })
+  try {
+    await hearWorkers(subject)
+    const [without, withCopies] = [
+      await measure(subject, store, 'without'),
+      await measure(subject, store, 'with'),
+    ]
+    if (store.link && withCopies >= without) {
+      console.error('local copies did not win')
+      process.exitCode = 1
+    }
+  } finally {
+    await subject.close()
+  }
 } finally {
-  await subject.close()
-  await rm(store, { recursive: true, force: true })
+  await store.close()
 }

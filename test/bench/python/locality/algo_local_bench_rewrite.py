@@ -8,7 +8,7 @@ import numpy as np
 import pyarrow as pa
 import pyarrow.compute as pc
 
-from celeriac.artifacts import local_copies, uris
+from celeriac.artifacts import local_copies, storage
 
 COLUMNS = 25
 
@@ -29,12 +29,12 @@ def run(ctx):
         if copies := local_copies.current.get():
             from_store -= sum((copies.found | copies.fetched).values())
         # The whole chain would fill 8 GB.
-        uris.to_path(source.parts[0]).unlink()
+        storage.remove(source.parts[0])
     else:
         numbers = np.random.default_rng(1).random((COLUMNS, ctx.params["bytes"] // 8 // COLUMNS))
         table = pa.table({f"x{index}": column for index, column in enumerate(numbers)})
     ctx.write_table(0, table.set_column(0, "x0", pc.add(table["x0"], 1.0)))
-    written = (uris.to_path(ctx.outputs.place("0")) / "table.parquet").stat().st_size
+    written = ctx.outputs.list_staged()["0/table.parquet"]
     times = {"seconds": time.monotonic() - began_at, "cpu": time.process_time() - cpu_before}
     with Path(ctx.params["ledger"]).open("a") as ledger:
         print(json.dumps({"read": from_store, "written": written} | times), file=ledger)
