@@ -73,13 +73,14 @@ export const placementSettings = {
     type: textSetting(),
     env: 'CELERIAC_LOCAL_DIR',
     description:
-      'Directory on a disk of this host for copies of tables; operators are sent to the host that has their inputs. Default: no copies.',
+      'Directory on a disk of this host for copies of tables; operators are sent to the host that has their inputs. Default: the data directory if the artifact store is s3://, else no copies.',
   }),
   localDirSize: setting({
     type: amount(memoryMibOf, memoryForm),
     env: 'CELERIAC_LOCAL_DIR_SIZE',
     default: '10GiB',
-    description: 'Maximum size of the copies in --local-dir; the least recently used are evicted.',
+    description:
+      'Maximum size of the copies in --local-dir; the least recently used are evicted. Without --local-dir, at most a quarter of the free space.',
   }),
   localHost: optionalSetting({
     type: name,

@@ -90,7 +90,7 @@ export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
   reportBuild(metrics, { service: 'worker', version: parts.version })
   const nodeName = settings.name ?? newNodeName()
   const served = queuesToServe(settings, topology)
-  const placement = await placementOf(settings, nodeName)
+  const placement = await placementOf(settings, nodeName, served.executors)
   const operators = await operatorExecutors(served.executors, settings, {
     topology,
     logger,

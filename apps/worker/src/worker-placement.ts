@@ -1,7 +1,8 @@
+import { isObjectStore } from '@celeriac/artifacts'
 import { memoryMibOf, milliCpuOf } from '@celeriac/dag'
 import { messageOf, type JsonObject } from '@celeriac/core'
 import type { TaskWorkerOptions } from '@celeriac/tasks'
-import { access, constants, mkdir, stat } from 'node:fs/promises'
+import { access, constants, mkdir, stat, statfs } from 'node:fs/promises'
 import { availableParallelism, hostname, totalmem } from 'node:os'
 import path from 'node:path'
 import { inheritedEnvironment, type WorkerConfig } from './config.ts'
@@ -18,17 +19,25 @@ export interface WorkerPlacement {
 
 /** Returns null for a worker that declares nothing and has no copies or connections. Rejects with CONFIG_INVALID. */
 export async function placementOf(
-  settings: Partial<PlacementSettings & Pick<WorkerConfig, 'connections'>>,
+  settings: Partial<PlacementSettings & Pick<WorkerConfig, 'connections' | 'artifactUrl' | 'dataDir'>>,
   worker: string,
+  executors: readonly string[] = [],
 ): Promise<WorkerPlacement | null> {
-  const { localDir = null, localDirSize = placementSettings.localDirSize.default, zone = null } = settings
+  const { localDirSize = placementSettings.localDirSize.default, zone = null } = settings
+  const needsCopies = executors.includes('local') && isObjectStore(settings.artifactUrl ?? '')
+  const localDir = settings.localDir ?? (needsCopies ? settings.dataDir : null) ?? null
   const resources = resourcesOf(settings)
   const kinds = Object.entries(settings.connections ?? {}).map(([name, { kind }]) => [name, kind] as const)
   if (resources === null && localDir === null && zone === null && kinds.length === 0) return null
   const host = settings.localHost ?? hostname()
-  const copies = localDir && {
-    directory: await copiesDirectory(localDir),
-    most_bytes: (memoryMibOf(localDirSize) ?? 0) * 2 ** 20,
+  const directory = localDir && (await copiesDirectory(localDir))
+  const mostBytes = (memoryMibOf(localDirSize) ?? 0) * 2 ** 20
+  const copies = directory && {
+    directory,
+    // Nobody has sized the disk of the default directory for copies.
+    most_bytes: settings.localDir
+      ? mostBytes
+      : Math.min(mostBytes, Math.floor((await freeBytes(directory)) / 4)),
     site: { worker, host, zone },
   }
   const options = {
@@ -64,6 +73,11 @@ function resourcesOf({
     gpus: devices,
     labels: Object.fromEntries(pairs.map(([name = '', value = 'true']) => [name, value])),
   }
+}
+
+async function freeBytes(directory: string): Promise<number> {
+  const { bavail, bsize } = await statfs(directory)
+  return bavail * bsize
 }
 
 /** The copies get a folder of their own, because whatever lies in it may be deleted to make room, or read as a table. */

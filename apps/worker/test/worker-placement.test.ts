@@ -1,5 +1,8 @@
 import { loadConfig } from '@celeriac/runtime'
-import { afterEach, expect, test, vi } from 'vitest'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterEach, expect, onTestFinished, test, vi } from 'vitest'
 import { placementSettings } from '../src/placement-settings.ts'
 import { placementOf } from '../src/worker-placement.ts'
 
@@ -9,6 +12,17 @@ afterEach(() => void vi.unstubAllEnvs())
 
 test('a worker offers nothing unless it is told to', async () => {
   expect(await placed({})).toBeNull()
+})
+
+test('a worker that runs operators on an object store keeps bounded copies by default', async () => {
+  const dataDir = await mkdtemp(join(tmpdir(), 'celeriac-placement-'))
+  onTestFinished(() => rm(dataDir, { recursive: true }))
+  const settings = { dataDir, artifactUrl: 's3://bucket/prefix', localDirSize: '2MiB' }
+  expect((await placementOf(settings, 'w1', ['local']))?.host).toMatchObject({
+    copies: { directory: join(dataDir, 'celeriac-copies'), most_bytes: 2 * 2 ** 20 },
+  })
+  expect(await placementOf(settings, 'w1', [])).toBeNull()
+  expect(await placementOf({ ...settings, artifactUrl: 'file:///shared' }, 'w1', ['local'])).toBeNull()
 })
 
 test('a worker offers what it is told to', async () => {
