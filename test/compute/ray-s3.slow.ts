@@ -88,7 +88,7 @@ test('without a worker, a job ends when its run is cancelled or its record is de
 
 test('a job whose credentials are refused says what the cluster needs', async () => {
   const held = await submitHeld({ platform: 'denied' })
-  expect((await held.ended())?.error?.message).toMatch(/cannot write to s3:.*credentials of its own/)
+  expect((await held.ended())?.error?.message).toMatch(/InvalidAccessKeyId.*credentials of their own/)
 })
 
 test('compute check passes with good credentials only', async () => {

@@ -62,7 +62,7 @@ test('Spark reads a table of a worker and writes one that workers and the API re
   const run = await runChain({
     '读取 [1]': { algo_name: 'algo_local_read_file', params: { data_id: 1 } },
     '加倍 100%': onSpark('inputs[0].selectExpr("x * 2 AS x")'),
-    pick: { algo_name: 'algo_local_select_columns', params: { columns: ['x'] } },
+    pick: { algo_name: 'algo_local_select_columns', params: { include: ['x'] } },
   })
   expect(run.operators.map(({ error }) => error)).toEqual([null, null, null])
   for (const { id } of run.operators.slice(1))

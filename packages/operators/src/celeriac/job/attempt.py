@@ -64,13 +64,14 @@ def run(code: Path) -> int:
 
 
 def _explain_no_claim(place: str, problem: Exception) -> str:
-    needs = (
-        "the package obstore and AWS credentials of its own for the artifact store (CELERIAC_ARTIFACT_URL)"
-        if uris.is_s3(place)
-        else "the artifact store (CELERIAC_ARTIFACT_URL) under the same path as the workers, with write permission"
+    """The worker reports only the last 500 characters of a job's output, so an S3 address is not repeated."""
+    host, reason = socket.gethostname(), getattr(problem, "strerror", None) or problem
+    if uris.is_s3(place):
+        return f"celeriac: {reason}; jobs on {host} need the package obstore and AWS credentials of their own"
+    return (
+        f"celeriac: {host} cannot write to {place} ({reason}); the cluster needs the artifact store "
+        "(CELERIAC_ARTIFACT_URL) under the same path as the workers, with write permission"
     )
-    reason = getattr(problem, "strerror", None) or problem
-    return f"celeriac: {socket.gethostname()} cannot write to {place} ({reason}); the cluster needs {needs}"
 
 
 def _write_outcome(folder: JobFolder, outcome: dict[str, Any]) -> None:
