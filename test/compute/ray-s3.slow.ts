@@ -49,7 +49,7 @@ async function submitHeld(more: object = {}) {
     release: () => writeFile(join(folder, 'go'), ''),
     ended: async () => (await platform.api.waitFor(id, finalStates)).operators[0],
     executions: async () => (await readFile(join(folder, 'executions'), 'utf8')).trim().split('\n').length,
-    async job() {
+    job: async () => {
       const jobs = await ray.get<{ status: string; metadata: { title?: string } | null }[]>('/api/jobs/')
       return jobs.find(({ metadata }) => metadata?.title?.includes(id))
     },

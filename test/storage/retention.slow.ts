@@ -42,12 +42,12 @@ async function setup() {
     files,
     write,
     retention: harness.retention({ artifacts }),
-    async addRun(daysAgo: number): Promise<string> {
+    addRun: async (daysAgo: number): Promise<string> => {
       const id = await harness.aRun(daysAgo, [])
       await write(id, everything)
       return id
     },
-    async namesOf(runId: string): Promise<Set<string>> {
+    namesOf: async (runId: string): Promise<Set<string>> => {
       const names = new Set<string>()
       for await (const { key } of openStore(`${artifacts.root}/runs/${runId}/op-0`).listObjects(''))
         names.add(key)

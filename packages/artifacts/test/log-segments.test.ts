@@ -48,7 +48,7 @@ async function setup() {
       new SegmentWriter(logThrough(intercept), new LineBuffer(maxCharacters, undefined, 'artifact store'), {
         clock,
       }),
-    async readAll(maxBytes = 100_000): Promise<string[]> {
+    readAll: async (maxBytes = 100_000): Promise<string[]> => {
       const texts: string[] = []
       for (let offset = 0; ;) {
         const page = await readLogPage(path, { offset, maxBytes })
@@ -57,7 +57,7 @@ async function setup() {
         offset = page.nextOffset
       }
     },
-    async countObjects(): Promise<number> {
+    countObjects: async (): Promise<number> => {
       let count = 0
       for await (const _ of store.listObjects('')) count += 1
       return count

@@ -16,8 +16,8 @@ const folders = ['cache/v2', 'cache']
  */
 export async function removeDeadCachePointers(
   artifacts: ArtifactLayout,
-  writtenBefore: number,
   signal: AbortSignal,
+  writtenBefore = Number.POSITIVE_INFINITY,
 ): Promise<void> {
   const [store, resolver] = [openStore(artifacts.root), new ReferenceResolver(artifacts)]
   const dead: string[] = []

@@ -79,8 +79,8 @@ export class Housekeeper implements Service {
     )
     await removeDeadCachePointers(
       artifacts,
-      isObjectStore(artifacts.root) ? clock.now() - keptMs : Number.POSITIVE_INFINITY,
       signal,
+      isObjectStore(artifacts.root) ? clock.now() - keptMs : undefined,
     )
     return { removed, failed }
   }

@@ -1,4 +1,5 @@
 import { isObjectStore } from '@celeriac/artifacts'
+import { inheritedEnvironment } from '@celeriac/runtime'
 import { zipSync } from 'fflate'
 import { z } from 'zod'
 import type { JobCode } from './driver.ts'
@@ -132,7 +133,7 @@ export async function packProbe(order: {
 }): Promise<JobCode> {
   const isRemote = isObjectStore(order.folder)
   const packages = [...NEEDED_PACKAGES, ...(isRemote ? ['obstore'] : []), ...LOCAL_PACKAGES]
-  const store = isRemote ? storeAddressOf(process.env) : undefined
+  const store = isRemote ? storeAddressOf(inheritedEnvironment()) : undefined
   return {
     starter: Buffer.from(PROBE),
     archive: zipSync({
