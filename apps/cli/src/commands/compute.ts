@@ -42,6 +42,7 @@ export const computeCommands: AddCommands = (program, cli) => {
         await checkPlatform(platform, {
           artifactUrl: artifactRootUrl(config),
           python: () => pythonCommand({ python: config.python, algorithmsDir: null }, (line) => io.err(line)),
+          workerEnv: process.env,
           session: flags.session,
           timeoutMs: flags.timeout * 1000,
           signal,

@@ -15,6 +15,7 @@ import {
   type ProbeReport,
 } from './check-probe.ts'
 import type { ComputeDriver, JobStatus } from './driver.ts'
+import type { Env } from './job-code.ts'
 
 const POLL_MS = 250
 /** How long the report may take by its second way, once it has come by the first. */
@@ -41,6 +42,8 @@ export interface DriverCheck {
   readonly driver: ComputeDriver
   readonly env: Readonly<Record<string, string>>
   readonly artifactUrl: string
+  /** Names the endpoint and the region of an object store. */
+  readonly workerEnv: Env
   readonly usesSpark: boolean
   /** For each thing that is waited for. */
   readonly timeoutMs: number
@@ -64,7 +67,10 @@ export async function checkDriver(check: DriverCheck): Promise<void> {
     step = 'store'
     await store.put(`${attemptId}/${probeFiles.question}`, attemptId)
     step = 'submit'
-    const code = await packProbe({ folder, session: usesSpark, seconds: (3 * check.timeoutMs) / 1000 })
+    const code = await packProbe(
+      { folder, session: usesSpark, seconds: (3 * check.timeoutMs) / 1000 },
+      check.workerEnv,
+    )
     jobId = await driver.submit({
       attemptId,
       title: 'celeriac compute check',

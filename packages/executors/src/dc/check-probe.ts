@@ -1,9 +1,8 @@
 import { isObjectStore } from '@celeriac/artifacts'
-import { inheritedEnvironment } from '@celeriac/runtime'
 import { zipSync } from 'fflate'
 import { z } from 'zod'
 import type { JobCode } from './driver.ts'
-import { readPackage, storeAddressOf } from './job-code.ts'
+import { readPackage, storeAddressOf, type Env } from './job-code.ts'
 
 const OLDEST_PYTHON = [3, 11] as const
 const NEEDED_PACKAGES = ['numpy', 'pandas', 'pyarrow']
@@ -126,14 +125,17 @@ time.sleep(order["seconds"])
  * A job that looks around, reports both in its output and in its folder, so that either way may be broken, and waits to
  * be stopped. After `seconds` it ends by itself.
  */
-export async function packProbe(order: {
-  folder: string
-  session: boolean
-  seconds: number
-}): Promise<JobCode> {
+export async function packProbe(
+  order: {
+    folder: string
+    session: boolean
+    seconds: number
+  },
+  workerEnv: Env,
+): Promise<JobCode> {
   const isRemote = isObjectStore(order.folder)
   const packages = [...NEEDED_PACKAGES, ...(isRemote ? ['obstore'] : []), ...LOCAL_PACKAGES]
-  const store = isRemote ? storeAddressOf(inheritedEnvironment()) : undefined
+  const store = isRemote ? storeAddressOf(workerEnv) : undefined
   return {
     starter: Buffer.from(PROBE),
     archive: zipSync({

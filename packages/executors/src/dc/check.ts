@@ -15,7 +15,10 @@ const WHERE_IT_LISTENS: Readonly<Record<Platform['kind'], string>> = {
   'spark-connect': '`url` is the Spark Connect server (port 15002).',
 }
 
-export interface PlatformCheck extends Pick<DriverCheck, 'artifactUrl' | 'timeoutMs' | 'signal' | 'tell'> {
+export interface PlatformCheck extends Pick<
+  DriverCheck,
+  'artifactUrl' | 'workerEnv' | 'timeoutMs' | 'signal' | 'tell'
+> {
   /** Whether the job starts a Spark session, where the platform has Spark. */
   readonly session: boolean
   /** Asked for only by Spark Connect, whose client is a Python process on this machine. */

@@ -6,8 +6,8 @@ import { builtinAlgorithmsDir } from '@celeriac/runtime'
 import { zipSync } from 'fflate'
 import type { JobCode } from './driver.ts'
 
-type Env = Readonly<Record<string, string | undefined>>
-export type Files = Readonly<Record<string, Uint8Array>>
+export type Env = Readonly<Record<string, string | undefined>>
+type Files = Readonly<Record<string, Uint8Array>>
 
 /** What `celeriac/job/attempt.py` reads as `job.json`. */
 export interface JobOrder {
