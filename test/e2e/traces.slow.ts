@@ -73,7 +73,7 @@ const dagOf = (name: string, operator: object) => ({
   dag: { operator_rels: {}, operator_details: { only: operator } },
 })
 const nap = { algo_name: 'algo_local_test_sleep', params: { seconds: 0 } }
-const step = (code: string) => ({ algo_name: 'python', params: { code, inputs: [] } })
+const step = (code: string) => ({ algo_name: 'python', params: { code } })
 
 const expectTree = (traceId: string, tree: string): Promise<void> =>
   expect.poll(() => receiver.tree(traceId).join('\n'), patient).toBe(tree.trim())
@@ -234,21 +234,18 @@ POST /api/v1/runs
   test('scheduled runs and the runs of a backfill start traces of their own', async () => {
     await post('/dags', { ...dagOf('nightly', nap), schedule: { cron: '0 2 1 1 *' } })
     const backfill = await post('/dags/nightly/backfill', { from: '2020-01-01', to: '2021-06-01' })
-    await post('/schedules', { name: 'often', when: { every: '1s' }, target: { dag: 'nightly' } })
     const roots = (name: string) => receiver.spans.filter((span) => span.name === name)
-    await expect.poll(() => roots('schedule/often').length, patient).toBeGreaterThan(0)
-    await platform.api.json('DELETE', '/api/v1/schedules/often')
-    await expect.poll(() => roots('submit/nightly'), patient).toHaveLength(2)
-    for (const { name, traceId } of [...roots('submit/nightly'), ...roots('schedule/often').slice(0, 1)])
-      await expectTree(
-        traceId,
-        `
-${name}
+    const below = `
   apply_async/celeriac.run_operator
     run/celeriac.run_operator
       algo_local_test_sleep
-  dag_run`,
-      )
+  dag_run`
+    await expect.poll(() => roots('submit/nightly'), patient).toHaveLength(2)
+    for (const { name, traceId } of roots('submit/nightly')) await expectTree(traceId, name + below)
+    await post('/schedules', { name: 'often', when: { every: '1s' }, target: { dag: 'nightly' } })
+    onTestFinished(async () => void (await platform.api.json('DELETE', '/api/v1/schedules/often')))
+    await expect.poll(() => roots('schedule/often').length, patient).toBeGreaterThan(0)
+    await expectTree(roots('schedule/often')[0]?.traceId ?? '', `schedule/often${below}`)
     expect(roots('submit/nightly').flatMap(({ linkedTraces }) => linkedTraces)).toEqual([
       backfill.traceId,
       backfill.traceId,
