@@ -72,7 +72,7 @@ export class Console {
       headers: { authorization: `Bearer ${token}` },
     })
     const { link } = (await answer.json()) as { link: string }
-    return new Console(address.origin, context, await context.newPage(), link)
+    return new Console(address.href.replace(/\/$/, ''), context, await context.newPage(), link)
   }
 
   async goto(path: string): Promise<Page> {
