@@ -123,12 +123,13 @@ groups:
           runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacScheduleFailing.md'
 
       - alert: CeleriacQueueWithoutConsumer
-        # Workers with a full disk stop consuming too. CeleriacDiskFull names that cause.
+        # Workers with a full disk or without their object store stop consuming too. Other alerts name those causes.
         expr: |
           queue:celeriac_queue_messages:max{queue!="celeriac.dead-letter"} > 0
             and on (installation, queue) queue:celeriac_queue_consumers:max == 0
             unless on (installation, queue) label_replace(
-              celeriac_worker_slots > 0 and on (installation, instance) celeriac_disk_full == 1, "queue", "celeriac.$1", "executor", "(.+)"
+              celeriac_worker_slots > 0 and on (installation, instance) (celeriac_disk_full == 1 or celeriac_artifact_store_up == 0),
+              "queue", "celeriac.$1", "executor", "(.+)"
             )
         for: 3m
         labels: { severity: critical }
@@ -370,6 +371,15 @@ groups:
           summary: One in twenty commits of the engine takes longer than {{ $value | humanizeDuration }}
           description: PostgreSQL is slow at writing. Every change of every run waits for such a commit.
           runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacDatabaseSlow.md'
+
+      - alert: CeleriacArtifactStoreUnreachable
+        expr: celeriac_artifact_store_up == 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} ({{ $labels.job }}) cannot read the object store'
+          description: The store is unreachable or refuses the credentials. Operators wait, and continue when it is back.
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacArtifactStoreUnreachable.md'
 
   - name: celeriac-http
     rules:

@@ -178,3 +178,42 @@ tests:
         values: '0+100x40'
     alert_rule_test:
       - { alertname: CeleriacDatabaseSlow, eval_time: 20m }
+
+  - name: 'CeleriacArtifactStoreUnreachable fires: the credentials of one worker expired'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_artifact_store_up{job="celeriac-worker", instance="w1:8781"}'
+        values: '1 0x20'
+      - series: 'celeriac_artifact_store_up{job="celeriac-worker", instance="w2:8781"}'
+        values: '1x20'
+    alert_rule_test:
+      - alertname: CeleriacArtifactStoreUnreachable
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: { instance: 'w1:8781', job: celeriac-worker, severity: critical }
+            exp_annotations:
+              summary: 'w1:8781 (celeriac-worker) cannot read the object store'
+              description: The store is unreachable or refuses the credentials. Operators wait, and continue when it is back.
+              runbook_url: docs/operations/runbooks/CeleriacArtifactStoreUnreachable.md
+
+  - name: 'CeleriacArtifactStoreUnreachable is quiet: the store restarted within a minute'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_artifact_store_up{job="celeriac-worker", instance="w1:8781"}'
+        values: '1 1 0 1 0 1x20'
+    alert_rule_test:
+      - { alertname: CeleriacArtifactStoreUnreachable, eval_time: 4m }
+
+  - name: 'CeleriacQueueWithoutConsumer is quiet: the workers have paused because the object store is unreachable'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_queue_messages{instance="s1:8780", queue="celeriac.local"}'
+        values: '5x20'
+      - series: 'celeriac_queue_consumers{instance="s1:8780", queue="celeriac.local"}'
+        values: '0x20'
+      - series: 'celeriac_worker_slots{instance="w1:8781", executor="local", state="free"}'
+        values: '4x20'
+      - series: 'celeriac_artifact_store_up{instance="w1:8781"}'
+        values: '0x20'
+    alert_rule_test:
+      - { alertname: CeleriacQueueWithoutConsumer, eval_time: 10m }
