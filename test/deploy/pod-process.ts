@@ -28,7 +28,7 @@ export class PodProcess {
   }
 
   static async create(deployment: Manifest, parent: string, secrets: Secrets): Promise<PodProcess> {
-    const directory = await mkdtemp(join(parent, `${deployment.metadata.name}-`))
+    const directory = await mkdtemp(join(parent, 'pod-'))
     await chmod(directory, 0o755)
     return new PodProcess(deployment.spec.template.spec, directory, secrets, await freePort())
   }
