@@ -14,7 +14,7 @@ const testValues = join(import.meta.dirname, 'chart-values.yaml')
 export interface Manifest {
   readonly kind: string
   readonly metadata: { readonly name: string }
-  readonly spec: any
+  readonly spec: Readonly<Record<string, unknown>>
 }
 
 /** Runs Helm without the user's configuration. It reaches a cluster only through `kubeconfig`. */
@@ -28,7 +28,11 @@ export async function runHelm(
   const env = { KUBECONFIG: kubeconfig, HOME: home }
   const running = promisify(execFile)(helm, args, { env, maxBuffer: 1 << 24 })
   running.child.stdin?.on('error', () => {}).end(dump(values))
-  return (await running.finally(() => rm(home, { recursive: true, force: true }))).stdout
+  try {
+    return (await running).stdout
+  } finally {
+    await rm(home, { recursive: true, force: true })
+  }
 }
 
 /** The arguments for the release `ml` with chart-values.yaml, followed by the values on standard input. */

@@ -38,7 +38,7 @@ export class OwnKubernetes {
   }
 
   /** Resolves with the parsed answer, and rejects with the server's message. */
-  async request(method: string, path: string, body?: object): Promise<any> {
+  async request(method: string, path: string, body?: object): Promise<unknown> {
     const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json'
     const headers = { authorization: `Bearer ${this.#token}`, 'content-type': type }
     const ca = await readFile(this.#certificate)
