@@ -92,7 +92,7 @@ export class PodProcess {
     ].map((pair) => pair.join('='))
     const user = new ImageUser(this.#spec.securityContext.runAsUser, [process.execPath, python])
     const [file, ...words] = user.command(['env', '-i', ...variables, process.execPath, cliPath, ...args])
-    const logFile = join(this.#directory, `${name}.log`)
+    const logFile = join(this.#directory, `${String(name)}.log`)
     return (this.#process = new ServiceProcess({ file, args: words, env: {}, logFile }))
   }
 }
