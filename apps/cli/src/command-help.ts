@@ -226,6 +226,8 @@ export const commandHelp: Readonly<Record<string, CommandHelp>> = {
   },
   backup: { group: services, examples: ['celeriac backup /backups/monday'] },
   restore: { group: services, examples: ['celeriac restore /backups/monday'] },
+  store: { group: services, examples: ['celeriac store copy .celeriac/artifacts s3://ml/celeriac'] },
+  'store copy': { group: services, examples: ['celeriac store copy .celeriac/artifacts s3://ml/celeriac'] },
   pools: { group: services, examples: ['celeriac pools list'] },
   'pools list': { group: services, examples: ['celeriac pools list --json'] },
   'pools set': {

@@ -4,7 +4,7 @@
  */
 import * as api from '@celeriac/contracts/http'
 import { z } from 'zod'
-import { backupSchema } from './backup/manifest.ts'
+import { backupSchema, storeCopySchema } from './backup/manifest.ts'
 import * as local from './json-schemas.ts'
 
 export interface JsonOutput {
@@ -35,6 +35,7 @@ export const jsonOutputs = {
   'migrate --status': document(local.migrationStatusSchema),
   backup: document(backupSchema),
   restore: document(backupSchema),
+  'store copy': document(storeCopySchema),
   completion: document(z.object({ shell: z.string(), script: z.string() })),
   demo: document(local.demoSchema, 'Progress messages go to standard error.'),
   setup: document(local.setupSchema, 'Progress messages go to standard error.'),

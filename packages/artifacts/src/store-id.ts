@@ -16,10 +16,9 @@ export async function readStoreId(root: string): Promise<string | null> {
 }
 
 /** Returns the id of the store, after creating it if necessary. When several schedulers race, the first one wins. */
-export async function ensureStoreId(root: string): Promise<string> {
+export async function ensureStoreId(root: string, id: string = v7()): Promise<string> {
   const existing = await readStoreId(root)
   if (existing !== null) return existing
-  const id = v7()
   await openStore(root).create(fileName, id)
   return (await readStoreId(root)) ?? id
 }

@@ -1,4 +1,12 @@
-import { fileUrlOf, isBelow, keyOf, pathOf, relativeReference } from '@celeriac/artifacts'
+import {
+  checkArtifactStore,
+  fileUrlOf,
+  isBelow,
+  isObjectStore,
+  keyOf,
+  pathOf,
+  relativeReference,
+} from '@celeriac/artifacts'
 import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { chmod, mkdir, readFile, rm, writeFile } from 'node:fs/promises'
@@ -6,11 +14,12 @@ import { join, relative } from 'node:path'
 import { promisify } from 'node:util'
 import { CliFault, usageFault } from '../cli-fault.ts'
 import { cliVersion } from '../version.ts'
-import { copyArtifacts } from './artifact-copy.ts'
+import { copyArtifacts, uploadArtifacts } from './artifact-copy.ts'
 import { checksumsName, verifyChecksums, writeChecksums } from './checksums.ts'
 import type { DatabaseCopy } from './database-copy.ts'
 import { copyTree, isEmpty, sizeOfTrees, unlessGone } from './file-tree.ts'
 import { backupSchema, type Backup } from './manifest.ts'
+import { requireStore } from './store-copy.ts'
 
 export interface Installation {
   readonly database: DatabaseCopy
@@ -38,24 +47,26 @@ export async function makeBackup(
   { onStep, onFile }: BackupProgress,
 ): Promise<Backup> {
   const { manifest, dump, artifacts } = partsOf(folder)
-  const source = pathOf(artifactUrl)
   if (isBelow(artifactUrl, fileUrlOf(artifacts))) throw usageFault(`${folder} is inside the artifact store`)
   if (!(await isEmpty(folder)))
     throw new CliFault('conflict', `${folder} is not empty`, { hint: 'next: choose a new folder' })
   const hint = "next: run this command with the scheduler's settings"
   if (!(await database.holdsData()))
     throw new CliFault('notFound', `the ${database.kind} database holds no installation`, { hint })
-  if (!existsSync(source)) throw new CliFault('notFound', `there is no artifact store at ${source}`, { hint })
+  await checkArtifactStore(artifactUrl, { isReadOnly: true })
+  if (isObjectStore(artifactUrl)) await requireStore(artifactUrl, hint)
+  else if (!existsSync(pathOf(artifactUrl)))
+    throw new CliFault('notFound', `there is no artifact store at ${pathOf(artifactUrl)}`, { hint })
   await mkdir(folder, { recursive: true })
   await chmod(folder, 0o700)
   try {
     onStep('copying files')
-    await copyArtifacts(source, artifacts, onFile)
+    await copyArtifacts(artifactUrl, artifacts, onFile)
     onStep('dumping the database')
     const createdAt = new Date().toISOString()
     await database.dump(dump)
     onStep('copying new files')
-    await copyArtifacts(source, artifacts, onFile)
+    await copyArtifacts(artifactUrl, artifacts, onFile)
     onStep('computing checksums')
     await writeChecksums(
       folder,
@@ -95,8 +106,11 @@ export async function restoreBackup(
       hint: 'next: use an empty, unmigrated database, or move the data directory away',
     })
   onStep('copying files')
-  await copyTree(artifacts, pathOf(artifactUrl), { onFile })
-  await flush(pathOf(artifactUrl))
+  if (isObjectStore(artifactUrl)) await uploadArtifacts(artifacts, artifactUrl, onFile)
+  else {
+    await copyTree(artifacts, pathOf(artifactUrl), { onFile })
+    await flush(pathOf(artifactUrl))
+  }
   onStep('loading the database')
   await database.load(dump)
   return backup

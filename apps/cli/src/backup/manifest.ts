@@ -17,3 +17,15 @@ export const backupSchema = z.object({
 })
 
 export type Backup = z.infer<typeof backupSchema>
+
+const sizeSchema = z.object({ files: z.number().int(), bytes: z.number().int() })
+
+/** The result of `celeriac store copy`. */
+export const storeCopySchema = z.object({
+  from: z.string(),
+  to: z.string(),
+  copied: sizeSchema.describe('Written to the target, and read back from it.'),
+  unchanged: sizeSchema.describe('In the target already.'),
+})
+
+export type StoreCopy = z.infer<typeof storeCopySchema>

@@ -1,10 +1,10 @@
-import { artifactLayout, artifactRootUrl } from '@celeriac/artifacts'
-import { serviceSettings } from '@celeriac/runtime'
+import { artifactLayout, artifactRootUrl, fileUrlOf } from '@celeriac/artifacts'
+import { artifactUrlSetting, serviceSettings } from '@celeriac/runtime'
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import type { BackupProgress } from '../backup/backup.ts'
 import type { Backup } from '../backup/manifest.ts'
-import { CliFault } from '../cli-fault.ts'
+import { CliFault, usageFault } from '../cli-fault.ts'
 import { printResult, withJson, type AddCommands } from '../cli.ts'
 import { readSettings } from '../config.ts'
 import type { Io } from '../io.ts'
@@ -50,6 +50,29 @@ export const backupCommands: AddCommands = (program, { io }) => {
         'next: celeriac migrate, then start the services',
       ])
     })
+
+  withJson(program.command('store').description('move the artifact store').command('copy'))
+    .description('copy an artifact store to another folder or bucket; run it again to resume or catch up')
+    .argument('<from>', 'the current store: a folder, file:///path or s3://bucket/prefix')
+    .argument('<to>', 'a new folder or prefix, or an earlier copy')
+    .option('--checksum', 'also compare the content of files that the target has already')
+    .action(async (from: string, to: string, flags: Flags) => {
+      const { copyStore } = await import('../backup/store-copy.ts')
+      const options = { ...progressTo(io, flags), checksum: flags['checksum'] === true }
+      const copy = await withFileFaults(copyStore(parseRoot('FROM', from), parseRoot('TO', to), options))
+      printResult(io, flags, copy, () => [
+        `copied and verified ${sizeText(copy.copied)}; ${sizeText(copy.unchanged)} were there already`,
+        'next: if the services were running, stop them and run this command again',
+        `      then start them with CELERIAC_ARTIFACT_URL=${copy.to}`,
+      ])
+    })
+}
+
+function parseRoot(name: string, text: string): string {
+  const url = artifactUrlSetting().safeParse(/^[a-z][a-z0-9+]*:\//i.test(text) ? text : fileUrlOf(text))
+  if (!url.success || text === '')
+    throw usageFault(`${name} must be a folder, file:///path or s3://bucket/prefix`)
+  return artifactLayout(url.data).root
 }
 
 async function carryOut(
@@ -66,9 +89,12 @@ async function carryOut(
   const { databaseUrl, dataDir } = config
   const database = databaseUrl === null ? embeddedCopy(join(dataDir, 'pglite')) : postgresCopy(databaseUrl)
   const artifactUrl = artifactLayout(artifactRootUrl(config)).root
-  const progress = progressTo((line) => (flags['json'] === true ? undefined : io.err(line)))
+  return withFileFaults(actions[action](resolve(folder), { database, artifactUrl }, progressTo(io, flags)))
+}
+
+async function withFileFaults<T>(work: Promise<T>): Promise<T> {
   try {
-    return await actions[action](resolve(folder), { database, artifactUrl }, progress)
+    return await work
   } catch (cause) {
     // A full disk or a missing right is no defect of ours, and Node's message names the file.
     if (cause instanceof Error && 'syscall' in cause)
@@ -78,7 +104,8 @@ async function carryOut(
 }
 
 /** Progress is told in whole lines, because backups mostly write to the log of a timer. */
-function progressTo(tell: (line: string) => void): BackupProgress {
+function progressTo(io: Io, flags: Flags): BackupProgress {
+  const tell = (line: string): void => (flags['json'] === true ? undefined : io.err(line))
   const copied = { files: 0, bytes: 0 }
   let toldAt = Date.now()
   return {
