@@ -44,7 +44,7 @@ async function fillFolder(store: ArtifactStore, folder: string): Promise<void> {
 }
 
 function exerciseObjects(use: () => ArtifactStore): void {
-  test.each(['a', 'runs/读取 1/50%25?#/.x', `${'数'.repeat(80)}/a+b &amp; <c>/ 007 /"é\'=*;😀`])(
+  test.each(['a', 'runs/读取 1/50%25?#/.x', `${'数'.repeat(80)}/a+b &amp; <c>/ 007 /"é'=*;😀`])(
     'the object %s can be written, replaced and read',
     async (key) => {
       const store = use()

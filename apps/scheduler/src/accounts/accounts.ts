@@ -5,9 +5,6 @@ import {
   tokenScopes,
   type AccountStore,
   type Clock,
-  type JsonObject,
-  type NewUser,
-  type Page,
   type Role,
   type UserRecord,
   type UserSecret,
@@ -25,6 +22,7 @@ import type { IdentityProvider } from './sso/oidc-provider.ts'
 import { SsoUsers } from './sso/sso-users.ts'
 import { newToken } from './token-text.ts'
 import { Tokens } from './tokens.ts'
+import { Users } from './users.ts'
 
 export interface AccountsDeps {
   readonly store: AccountStore
@@ -61,13 +59,6 @@ export interface Login {
   readonly user: UserRecord
 }
 
-export interface UserEdit {
-  readonly email?: string | null | undefined
-  readonly role?: Role | undefined
-  readonly disabled?: boolean | undefined
-  readonly password?: string | undefined
-}
-
 type Checked =
   ({ readonly isRight: true } & UserSecret) | { readonly isRight: false; readonly user: UserRecord | null }
 
@@ -85,6 +76,7 @@ export class Accounts {
   readonly authenticator: Authenticator
   readonly tokens: Tokens
   readonly sessions: Sessions
+  readonly users: Users
 
   constructor(deps: AccountsDeps) {
     this.#deps = deps
@@ -94,7 +86,9 @@ export class Accounts {
     this.audit = new AuditTrail(deps)
     this.authenticator = new Authenticator({ ...deps, cache: this.#cache })
     this.tokens = new Tokens({ ...deps, cache: this.#cache, audit: this.audit })
-    this.#ssoUsers = new SsoUsers({ ...deps, hasher: this.#hasher, cache: this.#cache, audit: this.audit })
+    const userDeps = { ...deps, hasher: this.#hasher, cache: this.#cache, audit: this.audit }
+    this.users = new Users(userDeps)
+    this.#ssoUsers = new SsoUsers(userDeps)
     this.sessions = new Sessions({
       ...deps,
       authenticator: this.authenticator,
@@ -124,7 +118,7 @@ export class Accounts {
       throw new AppError('AUTH_FORBIDDEN', 'registration is closed; ask an admin for an account')
     // Each costs a hash, and tells whether a name is taken: an address makes a few, then slowly more.
     this.#throttle.begin(null, origin.address)
-    const user = await this.#newUser({ ...given, role: this.#deps.registeredRole ?? 'viewer' })
+    const user = await this.users.add({ ...given, role: this.#deps.registeredRole ?? 'viewer' })
     await this.#record({ caller: null, ...origin, action: 'auth.register', target: user.username })
     return user
   }
@@ -263,51 +257,6 @@ export class Accounts {
     return ended
   }
 
-  listUsers(page: { readonly limit: number; readonly cursor?: string }): Promise<Page<UserRecord>> {
-    return this.#deps.store.listUsers(page)
-  }
-
-  /** Throws CONFLICT_USER_EXISTS. */
-  async createUser(
-    given: Credentials & { readonly email: string | null; readonly role: Role },
-    caller: Caller,
-    origin: Origin,
-  ): Promise<UserRecord> {
-    const user = await this.#newUser(given)
-    const details = { role: user.role }
-    await this.#record({ caller, ...origin, action: 'user.create', target: user.username, details })
-    return user
-  }
-
-  /** Throws NOT_FOUND_USER, and AUTH_FORBIDDEN for anything but disabling or enabling an SSO user. */
-  async updateUser(idOrName: string, edit: UserEdit, caller: Caller, origin: Origin): Promise<UserRecord> {
-    const known = await this.#deps.store.findUser(idOrName)
-    if (known === null) throw userNotFound(idOrName)
-    const { email, role, disabled, password } = edit
-    if (known.user.isSso && [email, role, password].some((value) => value !== undefined))
-      throw new AppError(
-        'AUTH_FORBIDDEN',
-        `${known.user.username} uses single sign-on; change the role, e-mail or password at the identity provider, or disable the user`,
-      )
-    const user = await this.#deps.store.updateUser({
-      id: known.user.id,
-      ...(email === undefined ? {} : { email }),
-      ...(role === undefined ? {} : { role }),
-      ...(disabled === undefined ? {} : { isDisabled: disabled }),
-      ...(password === undefined ? {} : { passwordHash: await this.#hasher.hash(password) }),
-    })
-    this.#cache.clear()
-    if (user === null) throw userNotFound(idOrName)
-    const details: JsonObject = {
-      ...(email === undefined ? {} : { email: 'changed' }),
-      ...(role === undefined ? {} : { role_before: known.user.role, role }),
-      ...(disabled === undefined ? {} : { disabled }),
-      ...(password === undefined ? {} : { password: 'changed' }),
-    }
-    await this.#record({ caller, ...origin, action: 'user.update', target: user.username, details })
-    return user
-  }
-
   #requireProvider(): IdentityProvider {
     const { identityProvider } = this.#deps
     if (identityProvider !== undefined) return identityProvider
@@ -366,20 +315,6 @@ export class Accounts {
     this.#deps.metrics?.logins.inc({ outcome: 'succeeded' })
   }
 
-  async #newUser({
-    password,
-    ...user
-  }: Omit<NewUser, 'id' | 'passwordHash'> & Credentials): Promise<UserRecord> {
-    const { store, newId } = this.#deps
-    return store.createUser({
-      id: newId(),
-      username: user.username,
-      email: user.email,
-      role: user.role,
-      passwordHash: await this.#hasher.hash(password),
-    })
-  }
-
   /** An unknown name is not recorded: people type their password there. */
   async #refuse(known: UserRecord | null, origin: Origin): Promise<never> {
     const target = known?.username ?? null
@@ -403,6 +338,3 @@ export class Accounts {
 }
 
 const isUsername = (text: string): boolean => usernameSchema.safeParse(text).success
-
-const userNotFound = (idOrName: string): AppError =>
-  new AppError('NOT_FOUND_USER', 'there is no such user', { details: { user: idOrName } })

@@ -29,7 +29,7 @@ export const userRoutes: readonly Route<AccountDeps>[] = [
     answers: { 200: { description: 'A page of users', schema: userPageSchema } },
     errors: [],
     async handle({ query }, { accounts }) {
-      return { status: 200, body: pageView(await accounts.listUsers(given(query)), userView) }
+      return { status: 200, body: pageView(await accounts.users.list(given(query)), userView) }
     },
   }),
   defineRoute({
@@ -43,7 +43,7 @@ export const userRoutes: readonly Route<AccountDeps>[] = [
     answers: { 201: { description: 'The user', schema: userSchema } },
     errors: ['CONFLICT_USER_EXISTS', 'AUTH_THROTTLED'],
     async handle({ body, caller, address }, { accounts }) {
-      return { status: 201, body: userView(await accounts.createUser(body, known(caller), { address })) }
+      return { status: 201, body: userView(await accounts.users.create(body, known(caller), { address })) }
     },
   }),
   defineRoute({
@@ -59,7 +59,7 @@ export const userRoutes: readonly Route<AccountDeps>[] = [
     answers: { 200: { description: 'The updated user', schema: userSchema } },
     errors: ['NOT_FOUND_USER', 'AUTH_THROTTLED'],
     async handle({ params, body, caller, address }, { accounts }) {
-      const user = await accounts.updateUser(params.id, body, known(caller), { address })
+      const user = await accounts.users.update(params.id, body, known(caller), { address })
       return { status: 200, body: userView(user) }
     },
   }),
