@@ -119,9 +119,12 @@ test('a deep link leads through single sign-on to its page, and the console work
   ])
   expect((await readFile(await file.path(), 'latin1')).slice(0, 4)).toBe('PAR1')
 
-  // The editor starts a worker, which loads a script from the API.
+  // After the first change, the editor's worker loads a script from the API.
   await page.getByRole('link', { name: /open the DAG/ }).click()
-  await page.locator('[data-canvas] [data-id=pass]').waitFor()
+  const operator = page.locator('[data-canvas] [data-id=pass]')
+  await operator.click()
+  await page.keyboard.press('Delete')
+  await operator.waitFor({ state: 'detached' })
   await expect.poll(() => statusByUrl.get(`${basePath}/api/v1/algorithms/validators.js`)).toBe(200)
 
   await page.goto(`${publicUrl}/admin?tab=users`)
