@@ -227,6 +227,8 @@ export function exerciseAccounts(use: () => StoreUnderTest): void {
 
     test('what ended long ago is deleted, in batches', async () => {
       const { store, sql } = use()
+      // Other tests share this database and leave tokens that ended long ago.
+      await sql('delete from api_tokens')
       const [old, young] = [aToken(null), aToken(null, { lifetimeMs: -1 })]
       for (const token of [old, young]) await store.createToken(token)
       await sql(`update api_tokens set revoked_at = now() - interval '40 days' where id = '${old.id}'`)
