@@ -170,7 +170,11 @@ export const errorCodes = {
   BROKER_MESSAGE_UNENCODABLE: code(400, false, 'A value cannot be serialized with the chosen serializer.'),
   BROKER_CONTENT_REFUSED: code(415, false, 'A message uses a format or compression that is not accepted.'),
   BROKER_SIGNATURE_INVALID: code(403, false, 'A message is unsigned, or signed with an unknown key.'),
-  STORE_UNAVAILABLE: code(503, true, 'The database cannot be reached or refuses writes.'),
+  STORE_UNAVAILABLE: code(
+    503,
+    true,
+    'The database or the artifact store cannot be reached or refuses writes.',
+  ),
   STORE_FULL: code(507, true, 'The artifact store has no space left.'),
   STORE_SCHEMA_NEWER: code(500, false, 'The database was migrated by a newer version of Celeriac.'),
   STORE_SCHEMA_OLDER: code(

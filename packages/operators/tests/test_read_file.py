@@ -177,6 +177,12 @@ def test_no_other_uri_is_read(workspace: Workspace, tmp_path_factory: Any, monke
     assert workspace.run("algo_local_read_file", {"uri": str(outside / "x.csv")}).columns() == {"a": [1]}
 
 
+def test_hadoops_scheme_is_refused_with_the_right_one(workspace: Workspace, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("CELERIAC_READ_ROOTS", "s3://lake/")
+    with pytest.raises(InvalidParams, match="write s3:// instead"):
+        workspace.run("algo_local_read_file", {"uri": "s3a://lake/raw/"})
+
+
 def test_a_remote_uri_is_read_when_its_prefix_is_listed(workspace: Workspace, monkeypatch: pytest.MonkeyPatch) -> None:
     import fsspec
 

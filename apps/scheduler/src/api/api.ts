@@ -98,8 +98,10 @@ export function createApi(deps: PipelineDeps, wiring: Wiring): RequestListener {
     response.locals['errorForm'] = known[0]?.errorForm ?? formOfPath(request.path)
     await pass(request, open?.access ?? 'anyone')
     const { method, path } = request
-    if (known.length === 0)
-      throw new AppError('NOT_FOUND_ROUTE', 'there is no such route', { details: { method, path } })
+    if (known.length === 0) {
+      const hint = basePath === '' ? '' : `; the server's URL must end in ${basePath}`
+      throw new AppError('NOT_FOUND_ROUTE', `there is no such route${hint}`, { details: { method, path } })
+    }
     const allow = allowedMethods(known)
     if (method !== 'OPTIONS') {
       response.set('allow', allow)

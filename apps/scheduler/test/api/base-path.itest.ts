@@ -31,7 +31,8 @@ test("the client works under the base path, and a task's output URL leads to the
 })
 
 test('a path that only starts like the base path is not below it', async () => {
-  expect((await api.call('GET', `${basePath}uction/api/v1/runs`)).status).toBe(404)
+  const { status, body } = await api.call('GET', `${basePath}uction/api/v1/runs`)
+  expect([status, body.detail]).toEqual([404, expect.stringContaining(`must end in ${basePath}`)])
   expect((await api.call('GET', `${basePath}${basePath}/api/v1/runs`)).status).toBe(404)
 })
 

@@ -27,8 +27,9 @@ export async function checkArtifactStore(root: string, options: StoreCheck = {})
   const store = new S3Store(root, connection)
   const fault = (problem: string, cause?: unknown): AppError => {
     const { endpoint } = connection
-    // The origin has no user name or password.
-    const place = endpoint !== undefined && URL.canParse(endpoint) ? ` at ${new URL(endpoint).origin}` : ''
+    // Leave out the user name, password and query. A path is often the mistake.
+    const url = endpoint !== undefined && URL.canParse(endpoint) ? new URL(endpoint) : null
+    const place = url === null ? '' : ` at ${url.origin}${url.pathname.replace(/\/$/, '')}`
     const problems = [{ setting: 'artifactUrl', source, message: `${root}${place} ${problem}` }]
     return new AppError('CONFIG_INVALID', 'the artifact store cannot be used', {
       cause,

@@ -123,7 +123,8 @@ def _resolve_local(places: Sequence[str]) -> list[Path]:
 
 
 def _below(ctx: Context, param: str, uri: str, roots: Sequence[str], places: str) -> str:
-    refusal = ctx.invalid(param, f"{uri} is not below {places}")
+    advice = "; write s3:// instead of s3a://" if uri.startswith("s3a://") and any(map(uris.is_s3, roots)) else ""
+    refusal = ctx.invalid(param, f"{uri} is not below {places}{advice}")
     if not uris.is_local(uri):
         prefixes = [root.rstrip("/") + "/" for root in roots if not uris.is_local(root)]
         if ".." in uri.split("/") or not uri.startswith(tuple(prefixes)):

@@ -46,7 +46,7 @@ class Receipt(NamedTuple):
         elif foreign := sorted(old.difference(self.files)):
             name = f"{place}/{foreign[0].partition(' ')[2]}".rstrip("/")
             raise InvalidInput(
-                f"{name} was not written by write_file, or was changed since, so nothing was replaced; "
+                f"{name} was not written by write_file with this path, or was changed since, so nothing was replaced; "
                 "move it away or choose another path"
             )
 
