@@ -5,11 +5,11 @@ import { parseBrokerUrl } from '../src/amqp/broker-url.ts'
 import { ConnectionLoop } from '../src/amqp/connection-loop.ts'
 import { StateCell } from '../src/state-cell.ts'
 
-/** Starts a connection whose declarations take so long by a clock that the test moves. */
-function startBusyFor(busyMs: number) {
+/** Makes a connection whose declarations take so long by a clock that the test moves. */
+function busyLoop(busyMs: number, heartbeatS = 0, onOpen = () => {}) {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] })
   const loop = new ConnectionLoop({
-    nextAddress: () => parseBrokerUrl(process.env['TEST_AMQP_URL']!, 0),
+    nextAddress: () => parseBrokerUrl(process.env['TEST_AMQP_URL']!, heartbeatS),
     name: 'busy',
     connectTimeoutMs: 10_000,
     backoff: defaultRetryPolicy,
@@ -19,20 +19,30 @@ function startBusyFor(busyMs: number) {
       vi.advanceTimersByTime(busyMs)
       await session.openChannel()
     },
-    onOpen: () => {},
+    onOpen,
     onBlocked: () => {},
   })
   onTestFinished(() => {
     vi.useRealTimers()
     return loop.stop(1_000)
   })
-  return loop.start()
+  return loop
 }
 
 test('a start outlasts the connect timeout while a broker that has let it in is busy', async () => {
-  await expect(startBusyFor(100_000)).resolves.toBeUndefined()
+  await expect(busyLoop(100_000).start()).resolves.toBeUndefined()
 })
 
 test('a broker that lets it in and then never answers still ends the start', async () => {
-  await expect(startBusyFor(121_000)).rejects.toMatchObject({ code: 'BROKER_UNAVAILABLE' })
+  await expect(busyLoop(121_000).start()).rejects.toMatchObject({ code: 'BROKER_UNAVAILABLE' })
+})
+
+test('a reconnect outlasts the connect timeout too, instead of declaring everything again and again', async () => {
+  let onOpen = (): void => {}
+  const loop = busyLoop(11_000, 60, () => onOpen())
+  await loop.start()
+  const reopened = new Promise<void>((resolve) => (onOpen = resolve))
+  loop.session?.abort()
+  await reopened
+  expect(loop.session).not.toBeNull()
 })

@@ -126,8 +126,9 @@ export class ConnectionLoop {
     const abort = (): void => session.abort()
     if (!this.#wasLetIn) this.#deadline = startedAt + timeoutsOfBusyBroker * connectTimeoutMs
     this.#wasLetIn = true
-    // The peer may also fall silent while the connection is being prepared.
-    const preparedBy = this.#deadline === Infinity ? startedAt + timeoutMs : this.#deadline
+    // Heartbeats find a peer that falls silent meanwhile. A busy one needs patience: each new try declares everything again.
+    const timeouts = address.options.heartbeat === 0 ? 1 : timeoutsOfBusyBroker
+    const preparedBy = this.#deadline === Infinity ? startedAt + timeouts * timeoutMs : this.#deadline
     const timer = setTimeout(abort, Math.max(1, preparedBy - performance.now()))
     signal.addEventListener('abort', abort)
     session.onBlocked((isBlocked) => {
