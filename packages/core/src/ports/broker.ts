@@ -21,7 +21,10 @@ export interface OutgoingMessage extends MessageProperties {
   readonly exchange: string
   readonly routingKey: string
   readonly body: Uint8Array
-  /** False: the broker may drop the message when no queue takes it (fanouts, events). Default true. */
+  /**
+   * False: the message may be lost (fanouts, monitoring events). It is confirmed even if no queue takes it, or if a queue of
+   * its named exchange refuses it. Never set this for a task, a result or an engine event. Default true.
+   */
   readonly mandatory?: boolean
   /** Most bytes of the body; does not travel. Default {@link maxMessageBytes}; plain tasks may weigh more. */
   readonly maxBytes?: number
