@@ -65,7 +65,7 @@ export const callCommand: AddCommands = (program, cli) => {
             const queue = flags.queue ?? `${queuePrefix}celery`
             const tell = (): Promise<string> => whyItWaits(broker, queue, result.id, backend)
             await printEnd(result, listener?.ended ?? null, flags, cli, tell)
-          })
+          }).finally(() => listener?.stop())
         })
       await withApp({ broker: amqpUrl, ...settings }, async (app) => {
         const result = await app.sendTask(task, args, kwargs, options)

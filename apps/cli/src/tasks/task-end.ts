@@ -39,7 +39,12 @@ export interface EndListener {
   /** What the call carries so that its end is told. */
   readonly options: Pick<CallOptions, 'link' | 'linkError'>
   readonly ended: Promise<TaskEnd>
+  /** Deletes the listener's queue. */
+  stop(): Promise<void>
 }
+
+/** The queue of a command that was killed deletes itself after this time. */
+const unusedMs = 600_000
 
 /**
  * Hears the end of a task wherever its worker stores results: every worker publishes the callbacks of a task, and these
@@ -52,9 +57,14 @@ export async function listenForEnd(broker: Broker, prefix: string): Promise<EndL
   const codec = await createMessageCodec()
   let end: (how: TaskEnd) => void = () => {}
   const ended = new Promise<TaskEnd>((resolve) => (end = resolve))
-  await broker.declare({ exchanges: [{ name: exchange, type: 'direct', isDurable: true }] })
-  await broker.declarePrivateQueue({ name: queue, bindings: [{ exchange, routingKey: queue }] })
+  // A private queue would refuse the answer while its node is down, and the worker would use a slot to repeat it.
+  await broker.declare({
+    exchanges: [{ name: exchange, type: 'direct', isDurable: true }],
+    queues: [{ name: queue, type: 'classic', expiresMs: unusedMs }],
+    bindings: [{ exchange, routingKey: queue, queue }],
+  })
   const onDelivery = (delivery: Delivery): void => {
+    delivery.ack()
     const { task, args, kwargs } = decodeTaskCall(delivery, codec)
     if (task === taskSucceededName) return end({ value: args[0] ?? null, error: null, isExplained: true })
     const { exception, traceback } = kwargs
@@ -64,7 +74,7 @@ export async function listenForEnd(broker: Broker, prefix: string): Promise<EndL
       : failedSomehow()
     end({ value: null, error, isExplained })
   }
-  await broker.consume({ queue, prefetch: 0, noAck: true, onDelivery })
+  const consumer = await broker.consume({ queue, prefetch: 0, onDelivery })
   const callback = (task: string): SignatureDict => ({
     task,
     args: [],
@@ -74,7 +84,15 @@ export async function listenForEnd(broker: Broker, prefix: string): Promise<EndL
     subtask_type: null,
     immutable: false,
   })
-  return { options: { link: callback(taskSucceededName), linkError: callback(taskFailedName) }, ended }
+  return {
+    options: { link: callback(taskSucceededName), linkError: callback(taskFailedName) },
+    ended,
+    stop: async () => {
+      await consumer.cancel()
+      // On a broken connection the queue is left to its expiry.
+      await broker.deleteQueue(queue).catch(() => undefined)
+    },
+  }
 }
 
 const textOf = (value: unknown): string | null => (typeof value === 'string' ? value : null)
