@@ -17,6 +17,7 @@ app.conf.update(
     event_exchange=f"{PREFIX}celeryev",
     event_queue_prefix=f"{PREFIX}celeryev",
     task_default_queue=f"{PREFIX}celery",
+    task_default_queue_type=os.environ.get("CELERIAC_TEST_QUEUE_TYPE", "classic"),
     result_backend_transport_options={"global_keyprefix": os.environ.get("CELERIAC_TEST_KEY_PREFIX", "")},
     task_track_started=True,
     worker_hijack_root_logger=False,
