@@ -103,7 +103,7 @@ async function startLoads(): Promise<void> {
     delays: call(rpc, { countdown: 1 }),
     'relayed delays': call(stored, { countdown: 1, exchange: celeryQueue, routingKey: celeryQueue }),
     chords: async () => {
-      const result = await stored.apply(chord([add, add], add))
+      const result = await stored.apply(chord([add, add], add as never))
       return async () => expect(await result.get(patience)).toBe(3)
     },
     predictions: async () => void (await predict(api)),

@@ -60,12 +60,16 @@ export const callCommand: AddCommands = (program, cli) => {
         return withBroker(config, async (broker) => {
           // Without the right to listen, the result backend is the only way.
           const listener = await listenForEnd(broker, queuePrefix).catch(() => null)
-          await withApp({ broker, ...settings }, async (app) => {
-            const result = await app.sendTask(task, args, kwargs, { ...options, ...listener?.options })
-            const queue = flags.queue ?? `${queuePrefix}celery`
-            const tell = (): Promise<string> => whyItWaits(broker, queue, result.id, backend)
-            await printEnd(result, listener?.ended ?? null, flags, cli, tell)
-          }).finally(() => listener?.stop())
+          try {
+            await withApp({ broker, ...settings }, async (app) => {
+              const result = await app.sendTask(task, args, kwargs, { ...options, ...listener?.options })
+              const queue = flags.queue ?? `${queuePrefix}celery`
+              const tell = (): Promise<string> => whyItWaits(broker, queue, result.id, backend)
+              await printEnd(result, listener?.ended ?? null, flags, cli, tell)
+            })
+          } finally {
+            await listener?.stop()
+          }
         })
       await withApp({ broker: amqpUrl, ...settings }, async (app) => {
         const result = await app.sendTask(task, args, kwargs, options)
