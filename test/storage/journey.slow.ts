@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process'
 import { mkdir, readdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
-import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import { afterAll, beforeAll, expect, test } from 'vitest'
 import { finalStates } from '../support/api-client.ts'
 import { python } from '../support/credit-evaluation.ts'
 import { inProcessCli } from '../support/in-process-cli.ts'
@@ -28,6 +28,7 @@ dag:
     train: { algo_name: algo_local_model_2c_l, params: { x_cols: [x], y_col: label } }
     deploy: { algo_name: algo_local_model_deploy, params: { name: small } }
 `
+const originalEnv = { ...process.env }
 let minio: OwnMinio
 let proxy: S3Proxy
 let platform: Platform
@@ -75,7 +76,8 @@ async function finished(...args: string[]) {
   return JSON.parse(stdout)
 }
 const kindsOf = ({ operators }) => operators.map(({ reuse }) => reuse?.kind ?? 'ran').join(' ')
-const predict = async () => (await call('POST', 'models/small/predict', '{"rows":[{"x":3}]}')).predictions
+const predict = async (model = 'small') =>
+  (await call('POST', `models/${model}/predict?timeout=60`, '{"rows":[{"x":3}]}')).predictions
 const observe = async () => ({
   preview: await call('GET', 'datasets/7/preview'),
   output: (await call('GET', `runs/${first.id}/operators/读取/outputs/0`)).preview,
@@ -88,7 +90,8 @@ const observe = async () => ({
 beforeAll(async () => {
   minio = await OwnMinio.start()
   proxy = await S3Proxy.start(minio)
-  for (const [name, value] of Object.entries(minio.env)) vi.stubEnv(name, value)
+  // Not vi.stubEnv: inProcessCli removes all stubs, and the client would then look for AWS.
+  Object.assign(process.env, minio.env)
   platform = await Platform.create('distributed')
   Object.assign(platform.env, proxy.env)
   await startOn(`s3://${minio.bucket}/first`)
@@ -96,7 +99,8 @@ beforeAll(async () => {
   first = await succeeded(await platform.api.submit(document))
 })
 afterAll(async () => {
-  vi.unstubAllEnvs()
+  for (const name of Object.keys(minio?.env ?? {})) delete process.env[name]
+  Object.assign(process.env, originalEnv)
   await platform?.destroy()
   await proxy?.stop()
   await minio?.stop()
@@ -152,8 +156,7 @@ joblib.dump(sklearn.linear_model.LinearRegression().fit(pandas.DataFrame({"x": [
     '7',
   )
   expect(code, stderr + stdout).toBe(0)
-  const { predictions } = await call('POST', 'models/double/predict', '{"rows":[{"x":3}]}')
-  expect(predictions[0].predict_result).toBeCloseTo(6)
+  expect((await predict('double'))[0].predict_result).toBeCloseTo(6)
 })
 
 test('a large data set is previewed from its first bytes, and removed with its file', async () => {
