@@ -104,6 +104,30 @@ def test_denied_access_and_a_missing_bucket_fail_at_once_with_their_cause(on_s3,
     assert "wrong-secret" not in json.dumps(describe(raised.value))
 
 
+@pytest.mark.parametrize(("status", "code"), [(400, "ExpiredToken"), (403, "InvalidAccessKeyId")])
+def test_an_operator_waits_until_its_credentials_are_renewed(on_s3, proxy, capsys, status, code):
+    task = on_s3.task("algo_local_split_data", {}, on_s3.table({"n": list(range(50))}))
+    faults = iter([(status, f"<Error><Code>{code}</Code></Error>")] * 2)
+    proxy.fault = lambda method, _: next(faults, None) if method == "PUT" else None
+    with outages.waiting(0):
+        assert execute(task) == commit.stored_result(task["output_prefix"])
+    assert f"are no longer valid ({code})" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize("action", ["get", "head"])
+def test_rotated_keys_of_a_profile_are_loaded_again(store, top, monkeypatch, tmp_path, action):
+    store.put(f"{top}/a", b"x")
+    keys = tmp_path / "rotated"
+    keys.write_text("[lab]\naws_access_key_id = retired-key\naws_secret_access_key = s\n")
+    monkeypatch.setenv("AWS_SHARED_CREDENTIALS_FILE", str(keys))
+    monkeypatch.setenv("AWS_PROFILE", "lab")
+    with outages.waiting(0):
+        with pytest.raises(StoreUnavailable, match=r"no longer valid \(InvalidAccessKeyId"):
+            getattr(store, action)(f"{top}/a")
+        keys.write_text("[lab]\naws_access_key_id = test-key\naws_secret_access_key = test-secret\n")
+        assert getattr(store, action)(f"{top}/a") in (b"x", 1)
+
+
 @pytest.mark.parametrize(
     "check",
     [

@@ -35,11 +35,24 @@ _TRANSIENT_CODES = (
     "IDPCommunicationError",
     "Throttling",
 )
+# Expired or rotated credentials, as S3, STS and MinIO report them.
+_STALE_CREDENTIAL_CODES = (
+    "ExpiredToken",
+    "ExpiredTokenException",
+    "TokenRefreshRequired",
+    "InvalidToken",
+    "InvalidTokenId",
+    "InvalidAccessKeyId",
+)
 _first_user: list[int] = []
 
 
 class RequestRefused(StoreRefused):
     """`details["code"]` is S3's name of the error, or the HTTP status."""
+
+
+class StaleCredentials(StoreUnavailable):
+    """The credentials have expired or were replaced. The next request loads them again."""
 
 
 class Bucket:
@@ -58,7 +71,7 @@ class Bucket:
         return bytes(answer.buffer()), facts["size"], facts["e_tag"]
 
     def head(self, key: str) -> int:
-        return self._store.head(key)["size"]
+        return self.stat(key)[0]
 
     def put(self, key: str, content: bytes | IO[bytes]) -> None:
         size = len(content) if isinstance(content, bytes) else content.seek(0, os.SEEK_END)
@@ -82,7 +95,15 @@ class Bucket:
         return {each["path"]: (each["size"], each["last_modified"]) for each in objects}, folders
 
     def stat(self, key: str) -> tuple[int, str]:
-        facts = self._store.head(key)
+        from obstore.exceptions import BaseError
+
+        try:
+            facts = self._store.head(key)
+        except BaseError as problem:
+            if not re.search(r"status code: 40[013]", str(problem)):
+                raise
+            # The answer to a HEAD has no body, so only a GET tells expired credentials from denied access.
+            facts = self._store.get(key).meta
         return facts["size"], facts["e_tag"] or ""
 
     def browse(self, prefix: str) -> tuple[dict[str, tuple[int, str]], list[str]]:
@@ -113,7 +134,10 @@ def send(bucket: str, action: str, *arguments: Any) -> Any:
         return getattr(_connect(bucket, _read_settings()), action)(*arguments)
     except (BaseError, OSError, ValueError) as problem:
         key = arguments[0] if isinstance(arguments[0], str) else arguments[0][0]
-        raise _translate(problem, f"s3://{bucket}/{key}") from None
+        error = _translate(problem, f"s3://{bucket}/{key}")
+        if isinstance(error, StaleCredentials):
+            _connect.cache_clear()
+        raise error from None
 
 
 def _read_settings() -> tuple[str, ...]:
@@ -141,7 +165,10 @@ def _translate(problem: Exception, uri: str) -> Exception:
         return FileNotFoundError(errno.ENOENT, "no such object", uri)
     if type(problem).__name__ == "AlreadyExistsError":
         return FileExistsError(errno.EEXIST, "the object exists", uri)
-    if status in ("401", "403") or code in ("AccessDenied", "ExpiredToken"):
+    if code in _STALE_CREDENTIAL_CODES:
+        advice = "a role renews them by itself, but fixed keys must be replaced and the worker restarted"
+        return StaleCredentials(f"the credentials for {uri} are no longer valid ({said}); {advice}")
+    if status in ("401", "403") or code == "AccessDenied":
         advice = "the worker's credentials must allow listing the bucket, and reading, writing and deleting its objects"
         return StoreRefused(f"access to {uri} is denied ({said}); {advice}")
     if "InvalidCertificate" in debug:
