@@ -37,6 +37,7 @@ const reasonByPrefix: readonly (readonly [prefix: string, reason: ExitReason])[]
   ['EXECUTOR_', 'unavailable'],
   ['PREDICT_', 'unavailable'],
   ['STREAM_', 'unavailable'],
+  ['SERVICE_', 'unavailable'],
 ]
 
 export const exitReasonOf = (code: ErrorCode): ExitReason =>

@@ -104,6 +104,7 @@ export class MemoryDatabase {
       state: 'queued',
       version: 1,
       ...(run.selection && { selection: run.selection }),
+      ...(run.trace && { trace: run.trace }),
       createdAt: this.#now(),
       startedAt: null,
       finishedAt: null,
