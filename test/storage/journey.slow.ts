@@ -228,6 +228,12 @@ test('a service stops at start with the cause', async () => {
   await writeFile(config, `[profile lab]\ncredential_process = cat ${config}.json\n`)
   for (const [service, env, cause] of [
     ['scheduler', { CELERIAC_ARTIFACT_URL: 's3://typo' }, 'create the bucket'],
+    [
+      'scheduler',
+      { CELERIAC_ARTIFACT_URL: `s3://${minio.bucket}/typo` },
+      'is empty, but the database has runs',
+    ],
+    ['scheduler', { AWS_ENDPOINT_URL: `127.0.0.1:${minio.port}` }, 'must start with http'],
     ['worker', { AWS_SECRET_ACCESS_KEY: 'wrong' }, 'rejects the credentials'],
     ['worker', { AWS_PROFILE: 'lab', AWS_CONFIG_FILE: config }, 'cannot use credential_process'],
   ] as const) {

@@ -1,9 +1,4 @@
-import {
-  type ArtifactLayout,
-  checkArtifactStore,
-  localDirectoryOf,
-  withResolvedReferences,
-} from '@celeriac/artifacts'
+import { type ArtifactLayout, localDirectoryOf, withResolvedReferences } from '@celeriac/artifacts'
 import { measureBroker, type Topology } from '@celeriac/broker'
 import type { Broker, CodeRole, Role, Store, WorkerGroup } from '@celeriac/core'
 import type { AlgorithmCatalog } from '@celeriac/dag'
@@ -54,6 +49,7 @@ import { OldTokens } from './accounts/old-tokens.ts'
 import { OidcProvider } from './accounts/sso/oidc-provider.ts'
 import type { FrontDoor } from './front-door.ts'
 import { listConnections } from './fleet/connections.ts'
+import { requireOwnStore } from './fleet/require-own-store.ts'
 import { StoreAnnouncer } from './fleet/store-announcer.ts'
 import { Housekeeper } from './housekeeping/housekeeper.ts'
 import { retentionMetricTable } from './housekeeping/retention-metrics.ts'
@@ -123,7 +119,7 @@ export interface RunningScheduler {
 
 /** Starts engine and API on an opened store and broker. */
 export async function startScheduler(given: SchedulerParts): Promise<RunningScheduler> {
-  await checkArtifactStore(given.artifacts.root)
+  await requireOwnStore(given.artifacts.root, given.store)
   const parts = { ...given, store: withResolvedReferences(given.store, given.artifacts) }
   const { store, topology, clock, metrics } = parts
   const broker = measureBroker(parts.broker, metrics)

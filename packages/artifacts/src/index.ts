@@ -37,7 +37,6 @@ export {
 } from './logs/read-log-page.ts'
 export {
   exists,
-  hasFolder,
   keyOf,
   locate,
   mapReferences,
@@ -50,5 +49,5 @@ export {
 } from './references.ts'
 export { withResolvedReferences } from './resolving-store.ts'
 export { checkArtifactStore } from './s3/check-store.ts'
-export { artifactStoreCommand, ensureStoreId, readStoreId } from './store-id.ts'
+export { artifactStoreCommand, ensureStoreId, holdsStore, readStoreId } from './store-id.ts'
 export { tarArchive, type TarEntry } from './tar-archive.ts'

@@ -3,7 +3,7 @@
  * with separate volumes have the same path.
  */
 import { v7 } from 'uuid'
-import { openStore } from './references.ts'
+import { hasFolder, openStore } from './references.ts'
 
 /** The remote control command by which a scheduler names its store. Its arguments are `root` and `id`. */
 export const artifactStoreCommand = 'artifact_store'
@@ -22,3 +22,9 @@ export async function ensureStoreId(root: string, id: string = v7()): Promise<st
   await openStore(root).create(fileName, id)
   return (await readStoreId(root)) ?? id
 }
+
+/** False for a place that no installation has used. Stores of version 0.2 have files but no id. */
+export const holdsStore = async (root: string): Promise<boolean> =>
+  (await readStoreId(root)) !== null ||
+  (await hasFolder({ root }, 'runs')) ||
+  (await hasFolder({ root }, 'datasets'))

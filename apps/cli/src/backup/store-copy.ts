@@ -2,7 +2,7 @@ import {
   checkArtifactStore,
   ensureStoreId,
   fileUrlOf,
-  hasFolder,
+  holdsStore,
   isObjectStore,
   openFolder,
   pathOf,
@@ -65,11 +65,8 @@ export async function copyStore(
 
 /** A mistyped prefix of a bucket looks like an empty store. */
 export async function requireStore(root: string, hint: string): Promise<void> {
-  const isThere =
-    (await readStoreId(root)) !== null ||
-    (await hasFolder({ root }, 'runs')) ||
-    (await hasFolder({ root }, 'datasets'))
-  if (!isThere) throw new CliFault('notFound', `there is no artifact store at ${root}`, { hint })
+  if (!(await holdsStore(root)))
+    throw new CliFault('notFound', `there is no artifact store at ${root}`, { hint })
 }
 
 /** Stores of version 0.2 have no id. */

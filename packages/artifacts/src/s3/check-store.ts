@@ -36,6 +36,8 @@ export async function checkArtifactStore(root: string, options: StoreCheck = {})
       details: { problems },
     })
   }
+  if (!/^https?:\/\//i.test(connection.endpoint ?? 'https://'))
+    throw fault('has an invalid endpoint; AWS_ENDPOINT_URL must start with http:// or https://')
   const attempt = <T>(permission: string, request: Promise<T>): Promise<T> =>
     request.catch((error: unknown) => {
       throw isStoreFailure(error) ? fault(explainFailure(error, permission), error) : error
@@ -77,5 +79,7 @@ function explainFailure({ cause, details, code }: AppError, permission: string):
   if (code === 'STORE_FULL') return `has no space left (${reason}); free some or raise the quota`
   if (/CERT|SELF_SIGNED|UNABLE_TO_VERIFY/.test(reason))
     return `has a certificate that is not trusted (${reason}); check the host name, and set AWS_CA_BUNDLE for a private CA`
+  if (/EPROTO|wrong version number/.test(reason))
+    return 'does not speak TLS on that port; use http:// in AWS_ENDPOINT_URL, or another port'
   return `cannot be used (${reason}); check AWS_ENDPOINT_URL and that the store is running`
 }
