@@ -147,6 +147,23 @@ test('logs -f reads on by offset and goes over to the next attempt', async () =>
   expect(server.asked[0]!.url).toContain('/operators/%E8%AF%BB/logs?offset=0')
 })
 
+test('logs -f waits while the store is unreachable, and logs alone does not', async () => {
+  const lines = [{ at: '2026-11-21T00:00:00.000Z', stream: 'stdout', text: 'back' }]
+  const outage = problem(503, 'STORE_UNAVAILABLE', 'the artifact store is unreachable')
+  const answers = [lines, []].map((each) => ({
+    body: { attempt: 1, lines: each, next_offset: 9, complete: true },
+  }))
+  const pending = [outage, outage, ...answers]
+  respond = () => pending.shift()!
+  const args = ['logs', submitted.id, 'read', '--attempt', '1']
+  expect((await server.run(...args)).code).toBe(69)
+  expect(await server.run(...args, '-f')).toMatchObject({
+    code: 0,
+    out: 'back',
+    err: 'Waiting: the artifact store is unreachable',
+  })
+})
+
 test('rerun and cancel say what they ask', async () => {
   respond = () => ({ status: 202, body: aRun() })
   await server.run('rerun', 'r/1', '--from', 'a', '--only')

@@ -3,6 +3,7 @@ import type { LogPageView } from '@celeriac/contracts/http'
 import { isFinalTaskState } from '@celeriac/core'
 import { setTimeout as delay } from 'node:timers/promises'
 import { withServer, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
+import { toFault } from '../cli-fault.ts'
 import { connect } from '../client/connect.ts'
 import { runArgument, runIdOf } from '../client/run-reference.ts'
 import { wholeNumber } from './options.ts'
@@ -49,7 +50,9 @@ export async function printLog(client: Client, key: OperatorKey, flags: LogFlags
   let { tail } = flags
   for (;;) {
     const part = tail === undefined ? { offset, limit: pageLines } : ({ before: 'end', limit: tail } as const)
-    const page = await client.getLogs(key.runId, key.operatorId, { ...part, attempt })
+    const query = { ...part, attempt }
+    const read = (): Promise<LogPageView> => client.getLogs(key.runId, key.operatorId, query)
+    const page = await (flags.follow === true ? readThroughOutage(read, cli) : read())
     tail = undefined
     // 0 = nothing was tried yet; the number comes with a later answer.
     attempt = page.attempt === 0 ? flags.attempt : page.attempt
@@ -71,6 +74,20 @@ export async function printLog(client: Client, key: OperatorKey, flags: LogFlags
       continue
     }
     await delay(followMs, undefined, { signal: cli.signal() })
+  }
+}
+
+/** The operator waits while the store is unreachable, so its follower does too. */
+async function readThroughOutage(read: () => Promise<LogPageView>, cli: Cli): Promise<LogPageView> {
+  for (let failures = 0; ; failures += 1) {
+    try {
+      return await read()
+    } catch (error) {
+      const { code, message } = toFault(error)
+      if (code !== 'STORE_UNAVAILABLE') throw error
+      if (failures === 0) cli.io.err(`Waiting: ${printable(message)}`)
+    }
+    await delay(followMs * Math.min(failures + 1, 10), undefined, { signal: cli.signal() })
   }
 }
 
