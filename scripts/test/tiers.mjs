@@ -19,6 +19,7 @@ export const tiers = {
     'editor-building.slow.ts > a DAG is built with the mouse',
     'ledger.chaos.ts',
     'database-journey.slow.ts > PostgreSQL',
+    'storage/journey.slow.ts > services that share no directory',
     'install.slow.ts > two that need the Python environment',
     'install.slow.ts > the package has the templates',
     'install.slow.ts > a program in TypeScript compiles',
