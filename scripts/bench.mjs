@@ -23,6 +23,8 @@ const programs = [
   'sql',
   'storage',
 ]
+// These use the tests' MinIO, which is not compiled, so they run from source.
+const fromSource = { storage: 'storage/main.ts', locality: 'storage/locality.ts' }
 const [name = '', ...args] = process.argv.slice(2)
 if (!programs.includes(name)) fail(`there is no benchmark "${name}"; there are ${programs.join(', ')}`)
 if (args.includes('--help')) {
@@ -42,7 +44,7 @@ const otherVhost = name === 'compare' ? openVhost(services.TEST_AMQP_URL, 'bench
 if (['predict', 'overload', 'compare'].includes(name)) prepareLoad()
 const peers = name === 'predict' ? preparePeers() : {}
 const program =
-  name === 'storage'
+  name in fromSource
     ? ['--import', 'tsx', sourceOf(name)]
     : [join(root, 'test', 'bench', 'dist', `${name}.js`)]
 const { status } = spawnSync(process.execPath, [...program, ...args], {
@@ -68,9 +70,8 @@ function fail(problem) {
   process.exit(2)
 }
 
-/** The storage benchmark uses the tests' MinIO and proxy, which are not compiled, so it runs from source. */
 function sourceOf(benchmark) {
-  return join(root, 'test', 'bench', benchmark === 'storage' ? 'storage/main.ts' : `src/${benchmark}.ts`)
+  return join(root, 'test', 'bench', fromSource[benchmark] ?? `src/${benchmark}.ts`)
 }
 
 /** What the program says of itself at its top: nothing to be kept the same in two places. */

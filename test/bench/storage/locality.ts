@@ -15,8 +15,8 @@ import { createAmqpBroker } from '@celeriac/broker'
 import { decodeWorkerEvent } from '@celeriac/contracts'
 import { createMetrics, silentLogger } from '@celeriac/runtime'
 import { startWorker } from '@celeriac/worker'
-import { planOf, startEngineUnderTest, type EngineUnderTest } from './engine-under-test.ts'
-import { startMinio } from './minio-server.ts'
+import { planOf, startEngineUnderTest, type EngineUnderTest } from '../src/engine-under-test.ts'
+import { OwnMinio } from '../../support/own-minio.ts'
 import { SlowLink } from './slow-link.ts'
 
 const { values } = parseArgs({
@@ -48,13 +48,13 @@ async function openDirectory(parent: string): Promise<BenchStore> {
 }
 
 async function openMinio(): Promise<BenchStore> {
-  const minio = await startMinio()
+  const minio = await OwnMinio.start()
   const limits = { latency_ms: Number(values.latency), megabytes_per_s: Number(values.bandwidth) }
   const link = await SlowLink.open(minio.port, limits)
   const endpoint = `http://127.0.0.1:${link.port}`
   Object.assign(process.env, minio.env, { AWS_ENDPOINT_URL: endpoint, AWS_ENDPOINT_URL_S3: endpoint })
   delete process.env['AWS_PROFILE']
-  return { url: minio.url, link, close: () => link.close().then(() => minio.stop()) }
+  return { url: `s3://${minio.bucket}/bench`, link, close: () => link.close().then(() => minio.stop()) }
 }
 
 async function hearWorkers({ broker, topology, engine }: EngineUnderTest): Promise<void> {
