@@ -1,7 +1,7 @@
 /** Single sign-on against a real provider. Every sign-in starts at one scheduler and finishes at another. */
 import { createLogger, newId, systemClock } from '@celeriac/runtime'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { oidcClient, OwnIdentityProvider } from '../../../../test/support/own-identity-provider.ts'
+import { oidcClient, OwnIdentityProvider } from './own-identity-provider.ts'
 import { Accounts } from '../../src/accounts/accounts.ts'
 import { OidcProvider } from '../../src/accounts/sso/oidc-provider.ts'
 import { cheapHasher, startApi, token, type Answer, type Harness } from '../api/api-harness.ts'
