@@ -2,6 +2,7 @@ import { faultSchema, jsonOutputs } from '@celeriac/cli'
 import { testAmqpUrl } from '@celeriac/testkit'
 import { mkdir, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import amqp from 'amqplib'
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { finalStates } from '../support/api-client.ts'
 import { ownNames, StockCelery } from '../interop/stock-celery.ts'
@@ -334,7 +335,11 @@ test('what workers are asked over the broker too, here one of Python Celery', as
   await asked('call --wait', ['call', 'tasks.add', '--args', '[1, 2]', '--wait', '60'])
   await asked('call --wait', ['call', 'tasks.fail', '--args', '["bad"]', '--wait', '60'], 1)
   await asked('purge', ['purge', `${prefix}celery`, '--force'])
-  await asked('replicate', ['replicate', `${prefix}celeriac.dead-letter`])
+  const [connection, replicated] = [await amqp.connect(testAmqpUrl()), `${prefix}replicated`]
+  const channel = await connection.createChannel()
+  onTestFinished(() => channel.deleteQueue(replicated).then(() => connection.close()))
+  await channel.assertQueue(replicated, { arguments: { 'x-queue-type': 'quorum' } })
+  await asked('replicate', ['replicate', replicated])
   await asked('parked list', ['parked', 'list'])
   await asked('parked replay', ['parked', 'replay', '--all'])
   await asked('parked replay', ['parked', 'replay', '--id', 'none'], 3)
