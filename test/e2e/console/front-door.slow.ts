@@ -9,7 +9,10 @@ import { promisify } from 'node:util'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { Console, startBrowser, type Look } from '../../support/browser.ts'
-import { oidcClient, OwnIdentityProvider } from '../../../apps/scheduler/test/accounts/own-identity-provider.ts'
+import {
+  oidcClient,
+  OwnIdentityProvider,
+} from '../../../apps/scheduler/test/accounts/own-identity-provider.ts'
 import { Platform } from '../../support/platform.ts'
 import { PlatformProcess, root, runCommand } from '../../support/processes.ts'
 
