@@ -107,7 +107,7 @@ async function leaveJob(context: JobContext, reason: string): Promise<void> {
     job.note('the job is left to the next worker')
     return
   }
-  // Either way is enough: the file reaches a job whose platform is away, and the platform one whose store is full or unreachable.
+  // Either way is enough: the file works without the platform, and the platform works without the store.
   await folder
     .askToStop(reason)
     .catch((error: unknown) => job.note(`the job could not be asked to stop: ${messageOf(error)}`))

@@ -55,7 +55,7 @@ export class ModelHealth {
     if (!(await this.isServed())) throw noWorker()
   }
 
-  /** What keeps workers from loading a version; null when all of its files are there. Throws STORE_UNAVAILABLE. */
+  /** Why workers cannot load a version, or null if all of its files are there. Throws STORE_UNAVAILABLE. */
   async faultOf(model: Version): Promise<string | null> {
     try {
       const files = await findDeploymentFiles(model, this.#artifacts)

@@ -16,7 +16,7 @@ export interface TablePart extends ArtifactFile {
   readonly source: () => Promise<FileSource>
 }
 
-/** Of a larger object, only the ranges that a page needs are fetched. */
+/** Larger objects are read in the ranges that a page needs. */
 const maxCachedBytes = 16 * 1_048_576
 const partsAtOnce = 16
 

@@ -9,7 +9,7 @@ from ..artifacts import outages, s3_client
 from ..artifacts.s3_client import RequestRefused
 from ..errors import OperatorError
 
-# Lies in a folder while `write_file` replaces its files. Spark, Hive and Arrow skip the name.
+# Marks a folder while `write_file` replaces its files. Spark, Hive and Arrow skip the name.
 WRITING_MARKER = "_celeriac_writing"
 
 
