@@ -14,12 +14,18 @@
 import type { AdvanceContext } from './advance-context.ts'
 import type { Instant } from './json.ts'
 import type { EngineEvent, Effect, Fact, FailedEvent, StartedEvent, SucceededEvent } from './engine-event.ts'
-import { retryDelayMs } from './retry-policy.ts'
-import { newOperatorTask, type OperatorTask, type Run, type RunHead } from './run.ts'
+import { collectItems } from './fan-out.ts'
+import type { FanOut } from './items.ts'
+import type { DagPlan } from './plan.ts'
+import { onRerunRequested, onSkipRequested } from './rerun.ts'
+import type { OperatorTask, Run, RunHead } from './run.ts'
 import { RunDraft } from './run-draft.ts'
-import { isFinalRunState, isFinalTaskState, isInFlightTaskState } from './states.ts'
+import { decideTask, settle } from './settle.ts'
+import { isFinalTaskState } from './states.ts'
 import { staleness, type IgnoredWhy } from './staleness.ts'
-import { countedAs } from './trigger-rules.ts'
+import { onCancelDeadline, onCancelRequested, onFinallyDeadline, onRunTimedOut } from './stop-run.ts'
+import { countedFor, countStates } from './trigger-rules.ts'
+import { beginAttempt, onNotYet, onWaitEvent } from './waiting.ts'
 import { wakeOfTask } from './wake.ts'
 import { onLeaseExpired, onReturned } from './worker-loss.ts'
 
@@ -31,6 +37,10 @@ export type Advance =
       readonly tasks: readonly OperatorTask[]
       readonly facts: readonly Fact[]
       readonly effects: readonly Effect[]
+      /** Present when a `for_each` added items. Their tasks are new, and follow the existing ones in order. */
+      readonly plan?: DagPlan
+      /** Present when items changed. */
+      readonly fanOuts?: ReadonlyMap<number, FanOut>
     }
   | { readonly kind: 'ignored'; readonly why: IgnoredWhy }
   | {
@@ -45,7 +55,7 @@ export function advance(run: Run, event: EngineEvent, ctx: AdvanceContext): Adva
   const draft = new RunDraft(run, ctx)
   const why = decide(draft, event, ctx)
   if (why !== null) return { kind: 'ignored', why }
-  draft.settle()
+  settle(draft)
   const illegal = draft.illegal
   if (illegal !== null) return { kind: 'illegal', ...illegal, event: event.type }
   return {
@@ -54,28 +64,35 @@ export function advance(run: Run, event: EngineEvent, ctx: AdvanceContext): Adva
     tasks: draft.changedTasks(),
     facts: draft.facts,
     effects: draft.effects,
+    ...(draft.plan !== run.plan && { plan: draft.plan }),
+    ...(draft.changedFanOuts !== undefined && { fanOuts: draft.changedFanOuts }),
   }
 }
 
 /** Takes the decision over into the caller's copy of the run. */
 export function applyAdvance(run: Run, result: Extract<Advance, { kind: 'applied' }>): void {
+  if (result.plan !== undefined) run.plan = result.plan
+  const { operators } = run.plan
   for (const task of result.tasks) {
-    const before = run.tasks[task.ordinal]
-    if (before === undefined) continue
-    const from = countedAs(before.state)
-    const to = countedAs(task.state)
+    const [before, source] = [run.tasks[task.ordinal], operators[task.ordinal]]
+    if (source === undefined) continue
     run.tasks[task.ordinal] = task
-    if (from === to) continue
-    run.unfinished += Number(to === 'open') - Number(from === 'open')
-    for (const down of run.plan.operators[task.ordinal]?.downstream ?? []) {
-      const counts = run.upstreamCounts[down]
-      if (counts === undefined) continue
-      counts[from] -= 1
-      counts[to] += 1
+    run.upstreamCounts[task.ordinal] ??= countStates([])
+    run.unfinished += Number(isOpen(task)) - Number(isOpen(before))
+    if (before === undefined || (isOpen(before) && isOpen(task))) continue
+    for (const down of source.downstream) {
+      const [counts, target] = [run.upstreamCounts[down], operators[down]]
+      if (counts === undefined || target === undefined) continue
+      counts[countedFor(target, source, before)] -= 1
+      counts[countedFor(target, source, task)] += 1
     }
   }
+  for (const [ordinal, fanOut] of result.fanOuts ?? []) run.fanOuts.set(ordinal, fanOut)
   run.head = result.head
 }
+
+const isOpen = (task: OperatorTask | undefined): boolean =>
+  task !== undefined && !isFinalTaskState(task.state)
 
 function decide(draft: RunDraft, event: EngineEvent, ctx: AdvanceContext): IgnoredWhy | null {
   if ('ordinal' in event) return decideAttempt(draft, event, ctx)
@@ -83,9 +100,13 @@ function decide(draft: RunDraft, event: EngineEvent, ctx: AdvanceContext): Ignor
     case 'run_created':
       return onRunCreated(draft)
     case 'cancel_requested':
-      return onCancelRequested(draft, ctx)
+      return onCancelRequested(draft, event.isForced === true)
     case 'cancel_deadline':
       return onCancelDeadline(draft)
+    case 'run_timed_out':
+      return onRunTimedOut(draft, event.at)
+    case 'finally_deadline':
+      return onFinallyDeadline(draft, event.at)
     case 'rerun_requested':
       return onRerunRequested(draft, event)
   }
@@ -97,6 +118,9 @@ function decideAttempt(draft: RunDraft, event: AttemptEvent, ctx: AdvanceContext
   const task = draft.task(event.ordinal)
   if (event.type === 'published') return onPublished(draft, task, event.attempt, ctx)
   if (event.type === 'retry_due') return onRetryDue(draft, task, event.attempt)
+  if (event.type === 'skip_requested') return onSkipRequested(draft, task, event)
+  if (event.type === 'wait_due' || event.type === 'decided' || event.type === 'child_ended')
+    return onWaitEvent(draft, task, event)
   // Every other event counts only for the attempt that is in flight.
   const why = staleness(task, event.attempt)
   if (why !== null) return why
@@ -111,6 +135,8 @@ function decideAttempt(draft: RunDraft, event: AttemptEvent, ctx: AdvanceContext
       return onSucceeded(draft, task, event, ctx)
     case 'failed':
       return onFailed(draft, task, event, ctx)
+    case 'not_yet':
+      return onNotYet(draft, task, event)
     case 'revoked':
       return onRevoked(draft, task, event.reason, ctx)
     case 'deadline_passed':
@@ -127,84 +153,7 @@ function decideAttempt(draft: RunDraft, event: AttemptEvent, ctx: AdvanceContext
 function onRunCreated(draft: RunDraft): IgnoredWhy | null {
   if (draft.head.state !== 'queued') return 'duplicate'
   draft.startRun()
-  for (const operator of draft.plan.operators) draft.decideTask(operator.ordinal)
-  return null
-}
-
-function onCancelRequested(draft: RunDraft, ctx: AdvanceContext): IgnoredWhy | null {
-  if (isFinalRunState(draft.head.state)) return 'already_final'
-  if (draft.head.state === 'cancelling') return 'duplicate'
-  const revoked: string[] = []
-  let running = 0
-  for (const operator of draft.plan.operators) {
-    const task = draft.task(operator.ordinal)
-    if (isFinalTaskState(task.state)) continue
-    if (isInFlightTaskState(task.state) && task.attemptId !== null) revoked.push(task.attemptId)
-    // A running attempt reports its own end; what lies in a queue is final now and dropped by whoever receives it.
-    if (task.state === 'running') running++
-    else draft.finish(task, 'cancelled', {})
-  }
-  if (running > 0) draft.startCancelling(ctx.now + ctx.cancelGraceMs)
-  else draft.cancelRun()
-  // mutation point: cancel-revokes-nothing
-  if (revoked.length > 0) draft.effects.push({ type: 'revoke', attemptIds: revoked })
-  return null
-}
-
-function onCancelDeadline(draft: RunDraft): IgnoredWhy | null {
-  if (draft.head.state !== 'cancelling') return 'already_final'
-  const revoked: string[] = []
-  for (const operator of draft.plan.operators) {
-    const task = draft.task(operator.ordinal)
-    if (isFinalTaskState(task.state)) continue
-    if (task.attemptId !== null) revoked.push(task.attemptId)
-    draft.finish(task, 'cancelled', {})
-  }
-  // No answer came in time, so the first revocation may have been lost with a scheduler or a connection.
-  if (revoked.length > 0) draft.effects.push({ type: 'revoke', attemptIds: revoked })
-  return null
-}
-
-/**
- * Resets operators to `pending` and starts the run again. 'failed' takes every operator that did not succeed (and
- * what hangs on it); an ordinal takes that operator and, unless `only`, all that is downstream of it. Operators
- * outside the set keep their results, and their artifacts are the inputs of those that run again.
- */
-function onRerunRequested(
-  draft: RunDraft,
-  { from, only, version, isQueued = false }: Extract<EngineEvent, { type: 'rerun_requested' }>,
-): IgnoredWhy | null {
-  if (!isFinalRunState(draft.head.state)) return 'not_final'
-  // A request that is delivered again after its rerun has ended must not start another one.
-  // mutation point: rerun-repeats
-  if (version !== undefined && version !== draft.head.version) return 'duplicate'
-  const chosen = new Set<number>()
-  const pile: number[] = []
-  for (const { ordinal } of draft.plan.operators) {
-    const { state } = draft.task(ordinal)
-    if (from === 'failed' ? state !== 'succeeded' && state !== 'skipped' : ordinal === from)
-      pile.push(ordinal)
-  }
-  while (pile.length > 0) {
-    const ordinal = pile.pop()
-    if (ordinal === undefined || chosen.has(ordinal)) continue
-    // What a partial run left out, a deployment for example, runs only when it is named.
-    if (ordinal !== from && draft.task(ordinal).result?.reuse?.kind === 'left_out') continue
-    chosen.add(ordinal)
-    // A condition is evaluated anew, because what it read may have been run again since.
-    const { guard } = draft.operator(ordinal)
-    if (guard !== undefined) chosen.add(guard)
-    if (!(only && from !== 'failed')) pile.push(...draft.operator(ordinal).downstream)
-  }
-  if (chosen.size === 0) return 'nothing_to_do'
-  if (isQueued) draft.requeueRun()
-  else draft.restartRun()
-  for (const ordinal of chosen) {
-    const task = draft.task(ordinal)
-    draft.archive(task)
-    draft.put({ ...newOperatorTask(ordinal), attempt: task.attempt, attemptId: task.attemptId })
-  }
-  if (!isQueued) for (const ordinal of chosen) draft.decideTask(ordinal)
+  for (const operator of draft.plan.operators) decideTask(draft, operator.ordinal)
   return null
 }
 
@@ -254,7 +203,8 @@ function onStarted(
 }
 
 function onSucceeded(draft: RunDraft, task: OperatorTask, event: SucceededEvent, ctx: AdvanceContext): null {
-  const { result } = event
+  const isCollector = draft.operator(task.ordinal).forEach !== undefined
+  const result = isCollector ? { ...event.result, ...collectItems(draft, task) } : event.result
   draft.finish(task, result.skipped === undefined ? 'succeeded' : 'skipped', {
     result,
     worker: event.worker ?? task.worker,
@@ -272,28 +222,16 @@ function onFailed(
 ): null {
   const seen: OperatorTask = {
     ...task,
-    error: event.failure,
     worker: event.worker ?? task.worker,
     startedAt: startSeen(task, event.startedAt, ctx),
   }
-  const { retry } = draft.operator(task.ordinal)
-  if (draft.head.state === 'cancelling') draft.finish(task, 'cancelled', { error: event.failure })
-  else if (event.retryable && task.retries < retry.max) {
-    const retries = task.retries + 1
-    draft.archive(seen)
-    draft.move(seen, {
-      state: 'retry_wait',
-      retries,
-      retryAt: ctx.now + retryDelayMs(retry, retries, ctx.draw),
-      progress: null,
-    })
-  } else draft.finish(task, 'failed', seen)
+  draft.fail(seen, event.failure, event.retryable)
   return null
 }
 
 /** A worker dropped or stopped the attempt. Outside a cancelled run that is a failure like any other. */
 function onRevoked(draft: RunDraft, task: OperatorTask, reason: string, ctx: AdvanceContext): null {
-  if (draft.head.state === 'cancelling') {
+  if (draft.isStopping(task.ordinal)) {
     draft.finish(task, 'cancelled', {})
     return null
   }
@@ -304,7 +242,7 @@ function onRevoked(draft: RunDraft, task: OperatorTask, reason: string, ctx: Adv
 function onRetryDue(draft: RunDraft, task: OperatorTask, attempt: number): IgnoredWhy | null {
   if (task.attempt !== attempt) return 'stale_attempt'
   if (task.state !== 'retry_wait') return 'duplicate'
-  draft.makeReady(task)
+  beginAttempt(draft, task)
   return null
 }
 
@@ -322,7 +260,7 @@ function onDeadlinePassed(draft: RunDraft, task: OperatorTask, ctx: AdvanceConte
 
 function onMessageLost(draft: RunDraft, task: OperatorTask): null {
   // What was to be stopped has ended with the process that it ran in.
-  if (draft.head.state === 'cancelling') draft.finish(task, 'cancelled', {})
+  if (draft.isStopping(task.ordinal)) draft.finish(task, 'cancelled', {})
   else if (task.state === 'ready') draft.effects.push({ type: 'dispatch', ordinal: task.ordinal })
   else draft.resend(task)
   return null

@@ -5,8 +5,17 @@ import type { OperatorTaskState } from './states.ts'
 /** What can happen to a run. Events about an attempt carry its number; another number than the current is stale. */
 export type EngineEvent =
   | { readonly type: 'run_created' }
-  | { readonly type: 'cancel_requested' }
+  /** `isForced`: a second cancel, which also ends the `finally` operators. */
+  | { readonly type: 'cancel_requested'; readonly isForced?: boolean }
   | { readonly type: 'cancel_deadline' }
+  /** A timed event names the time `at` which it was due. It is stale unless the run is still owed that wake. */
+  | { readonly type: 'run_timed_out'; readonly at: Instant }
+  | { readonly type: 'finally_deadline'; readonly at: Instant }
+  | { readonly type: 'wait_due'; readonly ordinal: number; readonly attempt: number; readonly at: Instant }
+  | NotYetEvent
+  | DecidedEvent
+  | ChildEndedEvent
+  | SkipEvent
   /** `from`: 'failed', or the ordinal of an operator; `only`: that operator alone, not what is downstream of it. */
   | {
       readonly type: 'rerun_requested'
@@ -89,12 +98,54 @@ export interface FailedEvent {
   readonly startedAt: Instant | null
 }
 
+/** The attempt found that what it needs is not there yet. */
+export interface NotYetEvent {
+  readonly type: 'not_yet'
+  readonly ordinal: number
+  readonly attempt: number
+  /** When to look again; null leaves it to the operator's setting. */
+  readonly afterMs: number | null
+  readonly note: string
+}
+
+export interface DecidedEvent {
+  readonly type: 'decided'
+  readonly ordinal: number
+  readonly attempt: number
+  readonly isApproved: boolean
+  readonly by: string
+  readonly comment: string | null
+}
+
+/** The child run of the attempt has ended, or could not be created. */
+export interface ChildEndedEvent {
+  readonly type: 'child_ended'
+  readonly ordinal: number
+  readonly attempt: number
+  readonly outcome:
+    { readonly result: TaskResult } | { readonly failure: TaskFailure; readonly retryable: boolean }
+}
+
+/** Somebody lets the run go on without a failed operator. */
+export interface SkipEvent {
+  readonly type: 'skip_requested'
+  readonly ordinal: number
+  readonly attempt: number
+  readonly by: string
+  /** A finished run goes back to `queued`, and starts when the limits of active runs admit it. */
+  readonly isQueued?: boolean
+}
+
 /** What the engine's shell must do once the changes are stored. */
 export type Effect =
   /** Hand the task's current attempt to the dispatch policy. */
   | { readonly type: 'dispatch'; readonly ordinal: number }
   /** Tell workers to drop or stop these attempts. */
   | { readonly type: 'revoke'; readonly attemptIds: readonly string[] }
+  /** Create the child run of the task's current attempt, unless it exists. */
+  | { readonly type: 'start_child'; readonly ordinal: number }
+  /** Cancel a child run that nothing waits for any more. */
+  | { readonly type: 'cancel_child'; readonly childId: string }
 
 /** Facts that are stored in the same transaction as the changes. */
 export type Fact =

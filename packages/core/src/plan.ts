@@ -1,3 +1,4 @@
+import type { Role } from './access.ts'
 import type { JsonObject, JsonValue } from './json.ts'
 import type { Resources } from './placement/resources.ts'
 import type { NotificationRules } from './notification.ts'
@@ -41,15 +42,49 @@ export interface PlanCondition {
   readonly words: readonly string[]
 }
 
+/** The executor of operators that the engine handles itself. No queue has this name. */
+export const engineExecutor = 'engine'
+
+/** What an operator waits for. Values that may hold references are in its `params`, so that templates reach them. */
+export type PlanWait =
+  /** `delayMs` after `params.until`, or after it began to wait. A time without an offset is read in `timeZone`. */
+  | { readonly kind: 'time'; readonly delayMs: number; readonly timeZone?: string }
+  /** Its algorithm runs every `everyMs` until it stops answering "not yet". */
+  | { readonly kind: 'poll'; readonly everyMs: number }
+  /** A decision by somebody with at least this role. `params.message` is the question. */
+  | { readonly kind: 'approval'; readonly role: Role; readonly notify: readonly string[] }
+  /** A run of another DAG with `params.parameters`. The result is that of its operator `output`. */
+  | { readonly kind: 'run'; readonly dag: string; readonly output?: string }
+
+/** Repeats an operator for each item of a list. Its settings, such as `retry` and `timeoutMs`, apply to each item. */
+export interface PlanForEach {
+  readonly list: JsonValue
+  /** Present when the list is or holds references. Their paths begin with `list`. */
+  readonly templates?: readonly Template[]
+  /** How many items may be under way at a time; null = no limit. */
+  readonly maxActive: number | null
+  /** The output ports whose tables are appended. With none, no worker is needed to collect the results. */
+  readonly tablePorts: readonly number[]
+}
+
 /** An operator of a DAG version, resolved: defaults filled in, executor chosen, neighbours by ordinal. */
 export interface PlanOperator extends PoolChoice {
   /** Position in `operator_list`, from 0; identifies the operator inside its DAG version. */
   readonly ordinal: number
   readonly id: string
-  /** Empty for a plain task. */
+  /** Empty for a plain task, and for an operator of the engine. */
   readonly algoName: string
   /** Present when the operator is a plain task. */
   readonly task?: PlainTask
+  /** Present when the operator is a `wait` or a `run`. */
+  readonly wait?: PlanWait
+  /** Present when it is skipped, not failed, once it has waited for `timeoutMs`. */
+  readonly onTimeout?: 'skip'
+  readonly forEach?: PlanForEach
+  /** Present for an item: the ordinal of its `for_each` operator. Only the plan of a run has items; see `withItems`. */
+  readonly itemOf?: number
+  /** Present when its failure does not fail the run. */
+  readonly allowFailure?: true
   readonly executor: string
   /** Present when an operator of the executor `dc` names its compute platform. */
   readonly platform?: string
@@ -74,7 +109,7 @@ export interface PlanOperator extends PoolChoice {
   readonly retry: RetryPolicy
   /**
    * Longest run time of one attempt; null = no limit. A plain task that reports no start has it from when it became
-   * ready, and {@link defaultPlainTaskTimeoutMs} in place of null.
+   * ready, and {@link defaultPlainTaskTimeoutMs} in place of null. It also limits the whole time that the operator waits.
    */
   readonly timeoutMs: number | null
 }
@@ -87,5 +122,7 @@ export interface DagPlan extends PoolChoice {
   readonly scheduleValues?: JsonObject
   /** Present when the document says who is told of its runs. */
   readonly notify?: NotificationRules
+  /** Present when a run may take only so long from its start. */
+  readonly timeoutMs?: number
   readonly operators: readonly PlanOperator[]
 }

@@ -1,9 +1,11 @@
 import { AppError } from './app-error.ts'
+import { executedOperator } from './items.ts'
 import type { JsonObject, JsonValue } from './json.ts'
 import type { DagPlan, PlanCondition, PlanOperator } from './plan.ts'
-import { referenceName, referredValue, type Reference } from './run-context.ts'
-import type { OperatorTask, RunHead } from './run.ts'
-import { fillTemplates } from './template.ts'
+import { isLateReference, referenceName, referredValue, type Reference } from './run-context.ts'
+import type { OperatorTask, RunHead, TaskItem } from './run.ts'
+import { fillTemplates, placeholdersOf, type Placeholder, type Template } from './template.ts'
+import { lateValue } from './values.ts'
 
 type Head = Pick<RunHead, 'id' | 'context'>
 
@@ -13,24 +15,53 @@ interface RunSoFar {
   readonly tasks: readonly OperatorTask[]
 }
 
+/** What references are looked up in: a run, or the draft of one. */
+export interface ValueSource {
+  readonly head: Head
+  task(ordinal: number): OperatorTask | undefined
+}
+
 /**
  * The operator as this run executes it, with the run's values in its params or arguments. An operator that refers to
- * nothing is returned as it is. Throws VALIDATION_PARAMETERS_INVALID if the run lacks a value.
+ * nothing is returned as it is. Throws VALIDATION_PARAMETERS_INVALID if the run lacks a value, and TASK_INVALID_PARAMS
+ * if a value from upstream is missing or does not fit its place.
  */
 export function resolvedOperator(run: RunSoFar, ordinal: number): PlanOperator {
-  const operator = run.plan.operators[ordinal]
-  if (operator === undefined) throw new RangeError(`no operator ${ordinal} in the plan`)
-  const filled = filledOperator(operator, run.head)
+  const written = run.plan.operators[ordinal]
+  if (written === undefined) throw new RangeError(`no operator ${ordinal} in the plan`)
+  const operator = executedOperator(written)
+  const filled = withRunValues(operator, { head: run.head, task: (of) => run.tasks[of] })
   if (operator.condition === undefined) return filled
   return { ...filled, params: { ...filled.params, ...conditionParams(operator, operator.condition, run) } }
 }
 
-/** The part of `resolvedOperator` that is known before anything has run. */
+/** Fills in all references of the operator. Throws as `resolvedOperator` does. */
+export const withRunValues = (operator: PlanOperator, source: ValueSource): PlanOperator =>
+  operator.templates === undefined
+    ? operator
+    : withTemplates(operator, operator.templates, valuesIn(source, source.task(operator.ordinal)?.item))
+
+export const valuesIn =
+  (source: ValueSource, item?: TaskItem) =>
+  (placeholder: Placeholder): JsonValue =>
+    isLateReference(placeholder)
+      ? lateValue(placeholder, source, item)
+      : requiredValue(placeholder, source.head)
+
+/** The part of `resolvedOperator` that is known before anything has run. Texts that need more stay as written. */
 export function filledOperator(operator: PlanOperator, head: Head): PlanOperator {
-  const { templates, params, task } = operator
-  if (templates === undefined) return operator
-  const fill = <T extends JsonObject>(details: T): T =>
-    fillTemplates(details, templates, (reference) => requiredValue(reference, head))
+  const known = operator.templates?.filter((template) => !placeholdersOf(template).some(isLateReference))
+  if (known === undefined) return operator
+  return withTemplates(operator, known, (reference) => requiredValue(reference, head))
+}
+
+function withTemplates(
+  operator: PlanOperator,
+  templates: readonly Template[],
+  valueOf: (placeholder: Placeholder) => JsonValue,
+): PlanOperator {
+  const { params, task } = operator
+  const fill = <T extends JsonObject>(details: T): T => fillTemplates(details, templates, valueOf)
   if (task === undefined) return { ...operator, ...fill({ params }) }
   return { ...operator, task: { ...task, ...fill({ args: task.args, kwargs: task.kwargs }) } }
 }

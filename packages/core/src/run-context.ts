@@ -36,19 +36,28 @@ export type RunTimes = Readonly<Record<keyof typeof runTimeTypes, string>>
 /** What a run was given. It is fixed when the run is created, so retries and reruns see the same. */
 export type RunContext = RunTimes & { readonly parameters: JsonObject }
 
-/** `parameters.NAME` or `run.NAME` in a document. */
+/** `parameters.NAME`, `run.NAME`, `operators.ID.KEY`, `item` or `item.NAME` in a document. */
 export interface Reference {
-  readonly scope: 'parameters' | 'run'
+  readonly scope: 'parameters' | 'run' | 'operators' | 'item'
+  /** All that follows the scope. It is empty for a whole item. */
   readonly name: string
+  /** Present in the scope `operators`: the ordinal of that operator, and the name of its value. */
+  readonly from?: number
+  readonly key?: string
 }
 
-export const referenceName = ({ scope, name }: Reference): string => `${scope}.${name}`
+export const referenceName = ({ scope, name }: Reference): string =>
+  name === '' ? scope : `${scope}.${name}`
+
+/** Whether the value is known only while the run is under way. */
+export const isLateReference = ({ scope }: Reference): boolean => scope === 'operators' || scope === 'item'
 
 /** Returns undefined if the run has no such value. */
 export function referredValue(
   { scope, name }: Reference,
   { id, context, trigger, isDraft }: RunOrigin & { readonly id: string; readonly context?: RunContext },
 ): JsonValue | undefined {
+  if (isLateReference({ scope, name })) return undefined
   if (scope === 'run' && name === 'id') return id
   if (scope === 'run' && name === 'trigger') return trigger ?? 'hand'
   if (scope === 'run' && name === 'is_backfill') return trigger === 'backfill'

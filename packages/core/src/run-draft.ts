@@ -1,17 +1,27 @@
 import type { AdvanceContext } from './advance-context.ts'
 import type { Effect, EndedAttempt, Fact } from './engine-event.ts'
+import { noItems, recountItem, withItems, type FanOut } from './items.ts'
 import type { Instant } from './json.ts'
 import type { DagPlan, PlanOperator } from './plan.ts'
-import type { OperatorTask, Run, RunHead } from './run.ts'
+import { retryDelayMs } from './retry-policy.ts'
+import {
+  newOperatorTask,
+  type OperatorTask,
+  type Run,
+  type RunHead,
+  type RunStop,
+  type TaskFailure,
+} from './run.ts'
 import {
   canRunMove,
   canTaskMove,
   isFinalTaskState,
   type FinalOperatorTaskState,
+  type FinalRunState,
   type OperatorTaskState,
   type RunState,
 } from './states.ts'
-import { countedAs, decideByCounts, type UpstreamCounts } from './trigger-rules.ts'
+import { countedFor, isFinally, type UpstreamCounts } from './trigger-rules.ts'
 
 /**
  * The working copy of one `advance`: changed tasks overlay the run, which itself stays untouched. Every change of
@@ -20,23 +30,25 @@ import { countedAs, decideByCounts, type UpstreamCounts } from './trigger-rules.
  */
 export class RunDraft {
   head: RunHead
-  readonly plan: DagPlan
+  plan: DagPlan
+  readonly ctx: AdvanceContext
   readonly facts: Fact[] = []
   readonly effects: Effect[] = []
+  /** The operators that `settle` has to look at, because an upstream operator or one of their items has ended. */
+  readonly undecided: number[] = []
+  unfinished: number
+  changedFanOuts: Map<number, FanOut> | undefined
   illegal: { from: string; to: string } | null = null
   readonly #run: Run
-  readonly #ctx: AdvanceContext
   readonly #changed = new Map<number, OperatorTask>()
   readonly #upstreamCounts = new Map<number, UpstreamCounts>()
-  readonly #undecided: number[] = []
-  #unfinished: number
 
   constructor(run: Run, ctx: AdvanceContext) {
     this.head = run.head
     this.plan = run.plan
     this.#run = run
-    this.#ctx = ctx
-    this.#unfinished = run.unfinished
+    this.ctx = ctx
+    this.unfinished = run.unfinished
   }
 
   operator(ordinal: number): PlanOperator {
@@ -55,22 +67,51 @@ export class RunDraft {
     return [...this.#changed.values()]
   }
 
+  fanOut(ordinal: number): FanOut {
+    return this.changedFanOuts?.get(ordinal) ?? this.#run.fanOuts.get(ordinal) ?? noItems
+  }
+
+  putFanOut(ordinal: number, fanOut: FanOut): void {
+    this.changedFanOuts ??= new Map()
+    this.changedFanOuts.set(ordinal, fanOut)
+  }
+
+  /** Adds pending items to the `for_each` operator `of`. Their ordinals continue those of the plan. */
+  addItems(of: number, items: readonly OperatorTask[]): void {
+    const fanOut = this.fanOut(of)
+    const ordinals = fanOut.ordinals.concat(items.map(({ ordinal }) => ordinal))
+    this.putFanOut(of, { ...fanOut, ordinals, open: fanOut.open + items.length })
+    this.plan = withItems(this.plan, items)
+    this.unfinished += items.length
+    for (const item of items) this.#changed.set(item.ordinal, item)
+  }
+
+  /** Whether the run is being stopped, and this operator with it. */
+  isStopping(ordinal: number): boolean {
+    // mutation point: cancel-stops-finally
+    return this.head.state === 'cancelling' && !isFinally(this.operator(ordinal), this.plan)
+  }
+
   /** Replaces a task without a look at its state; keeps the counts of states. */
   put(task: OperatorTask): void {
-    const from = countedAs(this.task(task.ordinal).state)
-    const to = countedAs(task.state)
+    const before = this.task(task.ordinal)
     this.#changed.set(task.ordinal, task)
-    if (from === to) return
-    this.#unfinished += Number(to === 'open') - Number(from === 'open')
-    for (const down of this.operator(task.ordinal).downstream) {
-      const counts = { ...this.#countsOf(down) }
-      counts[from] -= 1
-      counts[to] += 1
+    if (task.item !== undefined && task.state !== before.state)
+      this.putFanOut(task.item.of, recountItem(this.fanOut(task.item.of), before, task))
+    const [wasFinal, isFinal] = [isFinalTaskState(before.state), isFinalTaskState(task.state)]
+    if (!wasFinal && !isFinal) return
+    this.unfinished += Number(wasFinal) - Number(isFinal)
+    const source = this.operator(task.ordinal)
+    for (const down of source.downstream) {
+      const target = this.operator(down)
+      const counts = { ...this.countsOf(down) }
+      counts[countedFor(target, source, before)] -= 1
+      counts[countedFor(target, source, task)] += 1
       this.#upstreamCounts.set(down, counts)
     }
   }
 
-  #countsOf(ordinal: number): Readonly<UpstreamCounts> {
+  countsOf(ordinal: number): Readonly<UpstreamCounts> {
     const counts = this.#upstreamCounts.get(ordinal) ?? this.#run.upstreamCounts[ordinal]
     if (counts === undefined) throw new RangeError(`no operator task ${ordinal} in the run`)
     return counts
@@ -87,8 +128,8 @@ export class RunDraft {
     this.move(task, {
       state: 'ready',
       attempt: task.attempt + 1,
-      attemptId: this.#ctx.newAttemptId(),
-      readyAt: this.#ctx.now,
+      attemptId: this.ctx.newAttemptId(),
+      readyAt: this.ctx.now,
       startedAt: null,
       finishedAt: null,
       retryAt: null,
@@ -118,71 +159,67 @@ export class RunDraft {
       worker = task.worker,
       startedAt = task.startedAt,
     } = outcome
-    this.move(task, { state, result, error, worker, startedAt, finishedAt: this.#ctx.now, retryAt: null })
-    for (const down of this.operator(task.ordinal).downstream) this.#undecided.push(down)
+    this.move(task, { state, result, error, worker, startedAt, finishedAt: this.ctx.now, retryAt: null })
+    for (const down of this.operator(task.ordinal).downstream) this.undecided.push(down)
+    if (task.item !== undefined) this.undecided.push(task.item.of)
+  }
+
+  /** Ends the current attempt with a failure, and schedules a retry if one is left. */
+  fail(task: OperatorTask, error: TaskFailure, retryable: boolean): void {
+    const { retry } = this.operator(task.ordinal)
+    if (this.isStopping(task.ordinal)) this.finish(this.task(task.ordinal), 'cancelled', { error })
+    else if (retryable && task.retries < retry.max) {
+      const retries = task.retries + 1
+      this.archive({ ...task, error })
+      const retryAt = this.ctx.now + retryDelayMs(retry, retries, this.ctx.draw)
+      this.move(task, { state: 'retry_wait', error, retries, retryAt, progress: null })
+    } else this.finish(task, 'failed', { error })
   }
 
   /** Keeps what the task's current attempt was, before it is overwritten. */
   archive(task: OperatorTask): void {
-    const attempt = endedAttempt(task, this.#ctx.now)
+    const attempt = endedAttempt(task, this.ctx.now)
     const ran = isFinalTaskState(task.state) ? task.startedAt !== null || task.error !== null : true
     if (attempt !== null && ran) this.facts.push({ type: 'attempt_ended', ordinal: task.ordinal, attempt })
   }
 
-  /** Applies the trigger rule of a pending task. */
-  decideTask(ordinal: number): void {
+  /** Makes a final task pending again. Its attempts go on counting. */
+  reset(ordinal: number): void {
     const task = this.task(ordinal)
-    if (task.state !== 'pending') return
-    switch (decideByCounts(this.operator(ordinal).triggerRule, this.#countsOf(ordinal))) {
-      case 'wait':
-        return
-      case 'run':
-        this.makeReady(task)
-        return
-      case 'skip':
-        this.finish(task, 'skipped', {})
-        return
-      case 'upstream_failed':
-        this.finish(task, 'upstream_failed', {})
-        return
-    }
-  }
-
-  /** Decides all that hangs on finished tasks, transitively, and finishes the run when nothing is left. */
-  settle(): void {
-    while (this.#undecided.length > 0) {
-      const ordinal = this.#undecided.pop()
-      if (ordinal !== undefined && this.head.state !== 'cancelling') this.decideTask(ordinal)
-    }
-    if (this.#unfinished > 0) return
-    if (this.head.state === 'cancelling') this.cancelRun()
-    else if (this.head.state === 'running') this.#moveRun(this.#outcome(), { finishedAt: this.#ctx.now })
+    const { attempt, attemptId, item } = task
+    this.archive(task)
+    this.put({ ...newOperatorTask(ordinal), attempt, attemptId, ...(item && { item }) })
   }
 
   startRun(): void {
-    this.#moveRun('running', { startedAt: this.#ctx.now })
+    this.#moveRun('running', { startedAt: this.ctx.now })
   }
 
   /** It starts anew: the time since its end is not time in which it ran. */
-  restartRun(): void {
-    this.#moveRun('running', { startedAt: this.#ctx.now, finishedAt: null, cancelDeadlineAt: null })
+  restartRun(isQueued: boolean): void {
+    const { stop: _earlier, ...head } = this.head
+    this.head = head
+    const startedAt = isQueued ? null : this.ctx.now
+    this.#moveRun(isQueued ? 'queued' : 'running', { startedAt, finishedAt: null, cancelDeadlineAt: null })
   }
 
-  requeueRun(): void {
-    this.#moveRun('queued', { startedAt: null, finishedAt: null, cancelDeadlineAt: null })
+  startCancelling(deadlineAt: Instant, stop?: RunStop): void {
+    this.#moveRun('cancelling', { cancelDeadlineAt: deadlineAt, ...(stop && { stop }) })
   }
 
-  startCancelling(deadlineAt: Instant): void {
-    this.#moveRun('cancelling', { cancelDeadlineAt: deadlineAt })
+  /** Gives the `finally` operators of a run that is being stopped until `deadlineAt`. */
+  startFinishing(deadlineAt: Instant): void {
+    const { stop, version } = this.head
+    this.head = {
+      ...this.head,
+      stop: { ...stop, isFinishing: true },
+      cancelDeadlineAt: deadlineAt,
+      version: version + 1,
+    }
   }
 
-  cancelRun(): void {
-    this.#moveRun('cancelled', { finishedAt: this.#ctx.now, cancelDeadlineAt: null })
-  }
-
-  #outcome(): 'succeeded' | 'failed' {
-    const failed = this.plan.operators.some(({ ordinal }) => countedAs(this.task(ordinal).state) === 'failed')
-    return failed ? 'failed' : 'succeeded'
+  finishRun(state: FinalRunState, stop?: RunStop): void {
+    this.#moveRun(state, { finishedAt: this.ctx.now, cancelDeadlineAt: null, ...(stop && { stop }) })
   }
 
   #moveRun(state: RunState, change: Partial<RunHead>): void {

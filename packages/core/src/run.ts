@@ -1,4 +1,5 @@
 import type { ErrorCode } from './error-codes.ts'
+import { countItems, withItems, type FanOut } from './items.ts'
 import type { Instant, JsonObject, JsonValue } from './json.ts'
 import type { DagPlan, PoolChoice } from './plan.ts'
 import type { RunContext } from './run-context.ts'
@@ -6,7 +7,7 @@ import type { RunOrigin } from './run-origin.ts'
 import type { Reuse, RunSelection } from './reuse.ts'
 import { isFinalTaskState, type OperatorTaskState, type RunState } from './states.ts'
 import type { TraceContext } from './trace-context.ts'
-import { countStates, type UpstreamCounts } from './trigger-rules.ts'
+import { countUpstream, type UpstreamCounts } from './trigger-rules.ts'
 
 /** Why an attempt ended badly, as users see it. */
 export interface TaskFailure {
@@ -42,6 +43,8 @@ export interface TaskResult {
   /** Output port (decimal string) → artifact. */
   readonly outputs: Readonly<Record<string, ArtifactRef>>
   readonly metrics: Readonly<Record<string, number>>
+  /** Present when the operator set values for those downstream. */
+  readonly values?: JsonObject
   /** Parameters that were dropped, renamed or rewritten for the installed libraries. */
   readonly compat: readonly JsonObject[]
   /** Reasons to doubt the result, such as leakage into an evaluation. */
@@ -52,6 +55,8 @@ export interface TaskResult {
   readonly written_dataset?: JsonObject
   /** Present when the operator chose to be skipped. */
   readonly skipped?: string
+  /** Present when somebody skipped the operator after it had failed. */
+  readonly skippedBy?: string
   /** Present when the operator uses the cache, or a partial run did not run it. */
   readonly reuse?: Reuse
   /** Present when the operator is a plain task. */
@@ -79,6 +84,26 @@ export type RemoteJob = {
   readonly url: string | null
 }
 
+/** How an operator task waits. It stays with the task afterwards, until a rerun. */
+export interface TaskWait {
+  readonly since: Instant
+  /** The end of a wait for a time, or the next poll. */
+  readonly until?: Instant
+  /** How many attempts have answered "not yet". */
+  readonly polls?: number
+  /** What the last poll said, or the question of an approval. */
+  readonly note?: string
+  /** The length of the list of a `for_each`. Items past it are left from an earlier, longer list. */
+  readonly items?: number
+}
+
+/** The place of an operator task in the list of the `for_each` operator `of`. */
+export interface TaskItem {
+  readonly of: number
+  readonly index: number
+  readonly value: JsonValue
+}
+
 /** One operator within one run. Replaced, never changed in place. */
 export interface OperatorTask {
   readonly ordinal: number
@@ -102,12 +127,32 @@ export interface OperatorTask {
   readonly error: TaskFailure | null
   readonly result: TaskResult | null
   readonly progress: TaskProgress | null
+  readonly wait?: TaskWait
+  readonly item?: TaskItem
 }
 
 /** An operator task that is final from the moment at which its partial run is created. */
 export interface SettledTask extends Pick<OperatorTask, 'ordinal' | 'attempt'> {
   readonly state: 'succeeded' | 'skipped'
   readonly result: TaskResult
+}
+
+/** Why and how far a run is being stopped. A plain cancel needs neither field. */
+export interface RunStop {
+  /** The run exceeded its timeout, so it ends as `failed`. */
+  readonly isTimeout?: true
+  /** The grace period is over, and only `finally` operators are left. */
+  readonly isFinishing?: true
+}
+
+/** The operator task that started a run. The id of the child run is the id of that task's attempt. */
+export interface RunParent {
+  readonly runId: string
+  readonly ordinal: number
+  readonly attempt: number
+  readonly operatorId: string
+  /** 1 for the child of a run that has no parent. */
+  readonly depth: number
 }
 
 /** The head of a run: all but its operator tasks. */
@@ -130,6 +175,8 @@ export interface RunHead extends PoolChoice, RunOrigin {
   readonly finishedAt: Instant | null
   /** When running attempts are given up although they did not report their end; set exactly in `cancelling`. */
   readonly cancelDeadlineAt: Instant | null
+  readonly stop?: RunStop
+  readonly parent?: RunParent
   /** Present when the run has a due time, or its document has parameters. */
   readonly context?: RunContext
   /** Data set id → where and how to read it; pinned when the run was created. */
@@ -139,23 +186,27 @@ export interface RunHead extends PoolChoice, RunOrigin {
 /** A run in the engine's memory. `tasks[i].ordinal === i`. Owned by one partition owner; see `applyAdvance`. */
 export interface Run {
   head: RunHead
-  readonly plan: DagPlan
+  /** The plan of its DAG version, followed by an operator for each item of a `for_each`. */
+  plan: DagPlan
   readonly tasks: OperatorTask[]
   /** Number of tasks that are not final yet; derived, kept by `applyAdvance`. */
   unfinished: number
   /** Per ordinal, how many direct upstream operators are in each kind of state; derived, kept by `applyAdvance`. */
   readonly upstreamCounts: UpstreamCounts[]
+  /** The items of each `for_each` operator that has any; derived, kept by `applyAdvance`. */
+  readonly fanOuts: Map<number, FanOut>
 }
 
 /** A run in memory, from its stored parts. */
-export function assembleRun(head: RunHead, plan: DagPlan, tasks: readonly OperatorTask[]): Run {
-  const stateOf = (ordinal: number): OperatorTaskState => tasks[ordinal]?.state ?? 'pending'
+export function assembleRun(head: RunHead, written: DagPlan, tasks: readonly OperatorTask[]): Run {
+  const plan = withItems(written, tasks)
   return {
     head,
     plan,
     tasks: [...tasks],
     unfinished: tasks.filter((task) => !isFinalTaskState(task.state)).length,
-    upstreamCounts: plan.operators.map((operator) => countStates(operator.upstream.map(stateOf))),
+    upstreamCounts: plan.operators.map((operator) => countUpstream(operator, { plan, tasks })),
+    fanOuts: countItems(tasks),
   }
 }
 

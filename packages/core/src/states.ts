@@ -21,6 +21,8 @@ export const operatorTaskStates = [
   'skipped',
   /** Its trigger rule cannot hold any more because of failures upstream. */
   'upstream_failed',
+  /** Waits for a time, its next poll, a decision, a child run or its items. It holds no message and no slot. */
+  'waiting',
 ] as const
 export type OperatorTaskState = (typeof operatorTaskStates)[number]
 
@@ -39,16 +41,17 @@ export const inFlightOperatorTaskStates = ['ready', 'queued', 'running'] as cons
 
 /**
  * Allowed transitions of an operator task. Results may overtake the publisher confirm or the STARTED message,
- * so every in-flight state may go straight to an outcome. Final → `pending` happens on rerun only; in flight → `ready`
+ * so every in-flight state may go straight to an outcome. Final → `pending` happens on rerun and skip only; in flight → `ready`
  * when the broker lost its message or its result, or when a worker was lost that held the attempt by
  * its lease alone; `running` → `queued` when a worker was lost whose delivery the broker hands to another.
  */
 export const operatorTaskTransitions: Readonly<Record<OperatorTaskState, readonly OperatorTaskState[]>> = {
-  pending: ['ready', 'cancelled', 'skipped', 'upstream_failed'],
-  ready: ['queued', 'running', 'retry_wait', 'succeeded', 'failed', 'cancelled', 'skipped'],
-  queued: ['ready', 'running', 'retry_wait', 'succeeded', 'failed', 'cancelled', 'skipped'],
-  running: ['ready', 'queued', 'retry_wait', 'succeeded', 'failed', 'cancelled', 'skipped'],
-  retry_wait: ['ready', 'cancelled'],
+  pending: ['ready', 'waiting', 'cancelled', 'skipped', 'upstream_failed'],
+  ready: ['queued', 'running', 'retry_wait', 'waiting', 'succeeded', 'failed', 'cancelled', 'skipped'],
+  queued: ['ready', 'running', 'retry_wait', 'waiting', 'succeeded', 'failed', 'cancelled', 'skipped'],
+  running: ['ready', 'queued', 'retry_wait', 'waiting', 'succeeded', 'failed', 'cancelled', 'skipped'],
+  retry_wait: ['ready', 'waiting', 'cancelled'],
+  waiting: ['ready', 'retry_wait', 'succeeded', 'failed', 'cancelled', 'skipped'],
   succeeded: ['pending'],
   failed: ['pending'],
   cancelled: ['pending'],
@@ -60,10 +63,10 @@ export const runStates = [
   /** Stored; the engine has not taken it up yet. */
   'queued',
   'running',
-  /** A cancel was accepted; attempts that were running are being stopped. */
+  /** It was cancelled or has timed out. Running attempts are being stopped, and `finally` operators still run. */
   'cancelling',
   'succeeded',
-  /** At least one operator task failed. */
+  /** At least one operator task failed, or the run timed out. */
   'failed',
   'cancelled',
 ] as const
@@ -80,7 +83,7 @@ export type OpenRunState = (typeof openRunStates)[number]
 export const runTransitions: Readonly<Record<RunState, readonly RunState[]>> = {
   queued: ['running', 'cancelled', 'succeeded'],
   running: ['cancelling', 'succeeded', 'failed', 'cancelled'],
-  cancelling: ['cancelled'],
+  cancelling: ['cancelled', 'failed'],
   succeeded: ['queued', 'running'],
   failed: ['queued', 'running'],
   cancelled: ['queued', 'running'],

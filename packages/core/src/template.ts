@@ -19,6 +19,14 @@ export interface Template {
 export const placeholdersOf = ({ parts }: Template): Placeholder[] =>
   parts.filter((part) => typeof part !== 'string')
 
+interface Templated {
+  readonly templates?: readonly Template[]
+}
+
+/** The references of an operator, including those of its `for_each` list. */
+export const placeholdersIn = (operator: Templated & { readonly forEach?: Templated }): Placeholder[] =>
+  [...(operator.templates ?? []), ...(operator.forEach?.templates ?? [])].flatMap(placeholdersOf)
+
 /** 1 minus a number, rounded so that 1 - 0.7 is 0.3. Other values are left for the schema to judge. */
 export const complementOf = (value: JsonValue): JsonValue =>
   typeof value === 'number' ? Number((1 - value).toFixed(15)) : value
@@ -58,7 +66,7 @@ function written({ place }: Placeholder, value: JsonValue): string {
   return place === 'sql_string' ? sqlString(value) : asText(value)
 }
 
-type ValueOf = (reference: Reference) => JsonValue
+type ValueOf = (placeholder: Placeholder) => JsonValue
 
 function filled({ parts }: Template, valueOf: ValueOf): JsonValue {
   const [first] = parts

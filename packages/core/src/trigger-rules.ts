@@ -1,4 +1,7 @@
+import type { DagPlan, PlanOperator } from './plan.ts'
+import type { OperatorTask } from './run.ts'
 import { isFinalTaskState, type OperatorTaskState } from './states.ts'
+import { placeholdersIn } from './template.ts'
 
 /** When an operator may run, given its direct upstream operators. */
 export const triggerRules = [
@@ -8,6 +11,7 @@ export const triggerRules = [
   'none_failed',
   'one_failed',
   'always',
+  'finally',
 ] as const
 export type TriggerRule = (typeof triggerRules)[number]
 export const defaultTriggerRule: TriggerRule = 'all_success'
@@ -29,6 +33,43 @@ export function countStates(states: readonly OperatorTaskState[]): UpstreamCount
   return counts
 }
 
+/** Whether the operator takes an output or a value of `source`, or runs only if that condition holds. */
+export const readsFrom = (operator: PlanOperator, source: number): boolean =>
+  operator.guard === source ||
+  operator.inputs.some(({ from }) => from === source) ||
+  placeholdersIn(operator).some(({ from }) => from === source)
+
+/**
+ * How a task counts for the operator `target` downstream. A failure that is allowed, or that somebody skipped, releases
+ * what only follows it and skips what needs its results. `one_failed` still sees the failure.
+ */
+export function countedFor(
+  target: PlanOperator,
+  source: PlanOperator,
+  task: OperatorTask,
+): keyof UpstreamCounts {
+  const isExcused =
+    task.state === 'failed' ? source.allowFailure === true : task.result?.skippedBy !== undefined
+  if (!isExcused || target.triggerRule === 'one_failed') return countedAs(task.state)
+  return readsFrom(target, source.ordinal) ? 'skipped' : 'succeeded'
+}
+
+export function countUpstream(
+  target: PlanOperator,
+  { plan, tasks }: { readonly plan: DagPlan; readonly tasks: readonly OperatorTask[] },
+): UpstreamCounts {
+  const counts = { open: 0, succeeded: 0, failed: 0, skipped: 0 }
+  for (const ordinal of target.upstream) {
+    const [source, task] = [plan.operators[ordinal], tasks[ordinal]]
+    counts[source === undefined || task === undefined ? 'open' : countedFor(target, source, task)] += 1
+  }
+  return counts
+}
+
+/** Whether the operator runs even after a cancel. An operator with a `when` has handed its rule to its guard. */
+export const isFinally = ({ triggerRule, guard }: PlanOperator, plan: DagPlan): boolean =>
+  triggerRule === 'finally' || (guard !== undefined && plan.operators[guard]?.triggerRule === 'finally')
+
 export const decideTrigger = (rule: TriggerRule, upstream: readonly OperatorTaskState[]): TriggerVerdict =>
   decideByCounts(rule, countStates(upstream))
 
@@ -38,7 +79,7 @@ export const decideTrigger = (rule: TriggerRule, upstream: readonly OperatorTask
  * | rule | run when | upstream_failed when | skip when |
  * | --- | --- | --- | --- |
  * | all_success | all succeeded | any failed | any skipped |
- * | all_done | all final | – | – |
+ * | all_done, finally | all final | – | – |
  * | one_success | any succeeded | all final, none succeeded, any failed | all skipped |
  * | none_failed | all final, none failed | any failed | all skipped |
  * | one_failed | any failed | – | all final, none failed |
@@ -55,6 +96,7 @@ export function decideByCounts(rule: TriggerRule, upstream: Readonly<UpstreamCou
       if (skipped > 0) return 'skip'
       return open > 0 ? 'wait' : 'run'
     case 'all_done':
+    case 'finally':
       return open > 0 ? 'wait' : 'run'
     case 'one_success':
       // mutation point: one-success-any-end (upstream)

@@ -1,6 +1,7 @@
 import type { EngineEvent } from './engine-event.ts'
 import type { Instant } from './json.ts'
-import type { OperatorTask, Run, RunHead } from './run.ts'
+import type { DagPlan, PlanOperator } from './plan.ts'
+import type { OperatorTask, Run, RunHead, TaskWait } from './run.ts'
 
 /** An event that the engine owes a run at a later time. A wake that has become stale is ignored by `advance`. */
 export interface Wake {
@@ -23,6 +24,12 @@ export function wakeOfTask(run: Pick<Run, 'plan'>, task: OperatorTask): Wake | n
   if (task.state === 'retry_wait' && task.retryAt !== null)
     return { at: task.retryAt, event: { type: 'retry_due', ordinal, attempt } }
   const operator = run.plan.operators[ordinal]
+  // The time limit of a `for_each` applies to each of its items.
+  if (operator?.forEach !== undefined) return null
+  if (task.state === 'waiting' && task.wait !== undefined && operator !== undefined) {
+    const at = Math.min(task.wait.until ?? Infinity, waitDeadlineOf(operator, task.wait))
+    return at === Infinity ? null : { at, event: { type: 'wait_due', ordinal, attempt, at } }
+  }
   const isPlainTask = operator?.task !== undefined
   const timeoutMs = operator?.timeoutMs ?? (isPlainTask ? defaultPlainTaskTimeoutMs : null)
   const since = timedSince(task, isPlainTask)
@@ -39,5 +46,19 @@ function timedSince({ state, startedAt, readyAt }: OperatorTask, isPlainTask: bo
   return isPlainTask && state === 'queued' ? readyAt : null
 }
 
-export const wakeOfRun = (head: RunHead): Wake | null =>
-  head.cancelDeadlineAt === null ? null : { at: head.cancelDeadlineAt, event: { type: 'cancel_deadline' } }
+/** When the operator has waited too long. It is infinite without a timeout. */
+export const waitDeadlineOf = ({ timeoutMs }: PlanOperator, { since }: TaskWait): Instant =>
+  since + (timeoutMs ?? Infinity)
+
+export function wakeOfRun(head: RunHead, plan?: Pick<DagPlan, 'timeoutMs'>): Wake | null {
+  if (head.cancelDeadlineAt !== null) {
+    const at = head.cancelDeadlineAt
+    return {
+      at,
+      event: head.stop?.isFinishing ? { type: 'finally_deadline', at } : { type: 'cancel_deadline' },
+    }
+  }
+  if (head.state !== 'running' || head.startedAt === null || plan?.timeoutMs === undefined) return null
+  const at = head.startedAt + plan.timeoutMs
+  return { at, event: { type: 'run_timed_out', at } }
+}

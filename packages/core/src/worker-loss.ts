@@ -17,7 +17,7 @@ export function onLeaseExpired(draft: RunDraft, task: OperatorTask, worker: stri
     message: `the worker ${worker} did not renew its lease on the attempt`,
   } as const
   // What was to be stopped has ended with its worker, or is told so when that comes back.
-  if (draft.head.state === 'cancelling') draft.finish(task, 'cancelled', { error })
+  if (draft.isStopping(task.ordinal)) draft.finish(task, 'cancelled', { error })
   else if (!task.isLeased)
     draft.move(task, { state: 'queued', worker: null, startedAt: null, progress: null })
   else if (task.losses >= maxWorkerLosses) draft.finish(task, 'failed', { error })
@@ -40,7 +40,7 @@ export function onReturned(draft: RunDraft, task: OperatorTask, worker: string |
     code: 'TASK_WORKER_STOPPED',
     message: 'the worker stopped and gave the attempt back',
   } as const
-  if (draft.head.state === 'cancelling') draft.finish(task, 'cancelled', { error })
+  if (draft.isStopping(task.ordinal)) draft.finish(task, 'cancelled', { error })
   else {
     draft.archive({ ...task, error })
     draft.makeReady(task)

@@ -142,6 +142,7 @@ export interface RunRecord extends RunSummary {
   readonly head: RunHead
   /** False: it waits in the database until `admitRuns` lets it through; nobody takes it up before. */
   readonly isAdmitted: boolean
+  /** It includes the items that the run has so far. */
   readonly plan: DagPlan
   readonly tasks: readonly OperatorTask[]
 }
@@ -157,6 +158,8 @@ export interface TaskWrite {
   readonly runId: string
   readonly fromState: OperatorTaskState
   readonly fromAttempt: number
+  /** Present for an item that has no row yet. It counts as `pending` before its first attempt. */
+  readonly isNew?: true
   readonly task: OperatorTask
 }
 

@@ -1,6 +1,5 @@
-import type { DueTimes, Instant } from '@celeriac/core'
+import { zoneClock, type ClockPeriod, type DueTimes, type Instant } from '@celeriac/core'
 import { cronCalendar, type CronCalendar } from './cron-calendar.ts'
-import { zoneClock, type ClockPeriod } from './zone-clock.ts'
 
 const fieldNames = ['minute', 'hour', 'day of month', 'month', 'day of week']
 

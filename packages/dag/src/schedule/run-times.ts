@@ -1,8 +1,7 @@
-import type { DueTimes, Instant, RunTimes } from '@celeriac/core'
+import { zoneClock, type DueTimes, type Instant, type RunTimes } from '@celeriac/core'
 import { parseDurationMs } from '../values/duration.ts'
 import { dueTimesOf, intervalTimes } from './due-times.ts'
 import type { ScheduleSpec } from './schedule-spec.ts'
-import { zoneClock } from './zone-clock.ts'
 
 const iso = (instant: Instant): string => new Date(instant).toISOString()
 const utcDate = (instant: Instant): string => iso(instant).slice(0, 10)

@@ -1,4 +1,4 @@
-import type { Instant } from '@celeriac/core'
+import type { Instant } from './json.ts'
 
 /** Clocks show universal time and `offsetMs`, from `startAt` up to and without `endAt`. The same may go on after either. */
 export interface ClockPeriod {
@@ -50,4 +50,23 @@ function offsetOf(formatted: string): number {
   if (sign === undefined) return 0
   const amount = (Number(hours) * 3_600 + Number(minutes) * 60 + Number(seconds)) * 1_000
   return sign === '-' ? -amount : amount
+}
+
+const isoTime = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(:\d\d(?:\.\d+)?)? ?(Z|[+-]\d\d:\d\d)?)?$/
+const dayMs = 86_400_000
+
+/**
+ * Reads an ISO 8601 date or time, in `timeZone` unless it has an offset. Returns null for anything else. A time that the
+ * clocks show twice is the first of the two, and one that they skip moves forward by the gap.
+ */
+export function parseInstant(text: string, timeZone = 'UTC'): Instant | null {
+  const [, date, time = '00:00', seconds = '', offset] = isoTime.exec(text.trim()) ?? []
+  if (date === undefined) return null
+  const shown = Date.parse(`${date}T${time}${seconds}${offset ?? 'Z'}`)
+  // Date.parse turns 30 February into a day of March.
+  if (Number.isNaN(shown) || !new Date(date).toISOString().startsWith(date)) return null
+  if (offset !== undefined || timeZone === 'UTC') return shown
+  const clock = zoneClock(timeZone)
+  const [before, after] = [clock(shown - dayMs).offsetMs, clock(shown + dayMs).offsetMs]
+  return shown - ([before, after].find((offsetMs) => clock(shown - offsetMs).offsetMs === offsetMs) ?? before)
 }

@@ -1,0 +1,18 @@
+import type { DagPlan, PlanOperator } from './plan.ts'
+import { isLateReference } from './run-context.ts'
+import { placeholdersIn, type Placeholder } from './template.ts'
+
+/**
+ * Returns 2 for a plan that a scheduler of release 0.2 would run wrongly, because it ignores what it does not know. The
+ * database keeps such a scheduler from writing the runs of these plans.
+ */
+export const planFormatOf = ({ timeoutMs, operators }: DagPlan): 1 | 2 =>
+  timeoutMs !== undefined || operators.some(needsFormat2) ? 2 : 1
+
+const needsFormat2 = (operator: PlanOperator): boolean =>
+  (operator.wait ?? operator.forEach ?? operator.allowFailure ?? operator.onTimeout) !== undefined ||
+  operator.triggerRule === 'finally' ||
+  placeholdersIn(operator).some(isUnknownToFormat1)
+
+const isUnknownToFormat1 = (placeholder: Placeholder): boolean =>
+  isLateReference(placeholder) || 'part' in placeholder

@@ -1,0 +1,100 @@
+/** The two requests that take operators out of a final state: rerun and skip. */
+import type { EngineEvent, SkipEvent } from './engine-event.ts'
+import type { OperatorTask } from './run.ts'
+import type { RunDraft } from './run-draft.ts'
+import { decideTask } from './settle.ts'
+import type { IgnoredWhy } from './staleness.ts'
+import { isFinalRunState, isFinalTaskState } from './states.ts'
+import { isFinally } from './trigger-rules.ts'
+
+/**
+ * Resets operators to `pending` and starts the run again. 'failed' takes every operator that did not succeed (and
+ * what hangs on it); an ordinal takes that operator and, unless `only`, all that is downstream of it. Operators
+ * outside the set keep their results, and their artifacts are the inputs of those that run again. So do the other items
+ * of a `for_each`, unless it is named or something upstream of it runs again.
+ */
+export function onRerunRequested(
+  draft: RunDraft,
+  { from, only, version, isQueued = false }: Extract<EngineEvent, { type: 'rerun_requested' }>,
+): IgnoredWhy | null {
+  if (!isFinalRunState(draft.head.state)) return 'not_final'
+  // A request that is delivered again after its rerun has ended must not start another one.
+  // mutation point: rerun-repeats
+  if (version !== undefined && version !== draft.head.version) return 'duplicate'
+  const chosen = new Set<number>()
+  const outdated = new Set(from === 'failed' ? [] : [from])
+  const pile: number[] = []
+  const isUnsuccessful = ({ state }: OperatorTask): boolean => state !== 'succeeded' && state !== 'skipped'
+  for (const { ordinal, itemOf = ordinal } of draft.plan.operators) {
+    const hasFailed = isUnsuccessful(draft.task(ordinal)) && isUnsuccessful(draft.task(itemOf))
+    if (from === 'failed' ? hasFailed : ordinal === from) pile.push(ordinal)
+  }
+  while (pile.length > 0) {
+    const ordinal = pile.pop()
+    if (ordinal === undefined || chosen.has(ordinal)) continue
+    // What a partial run left out, a deployment for example, runs only when it is named.
+    if (ordinal !== from && draft.task(ordinal).result?.reuse?.kind === 'left_out') continue
+    chosen.add(ordinal)
+    // A condition is evaluated anew, because what it read may have been run again since.
+    const { guard, itemOf, downstream } = draft.operator(ordinal)
+    if (guard !== undefined) chosen.add(guard)
+    if (itemOf !== undefined) pile.push(itemOf)
+    if (only && from !== 'failed') continue
+    pile.push(...downstream)
+    for (const down of downstream) outdated.add(down)
+  }
+  if (chosen.size === 0) return 'nothing_to_do'
+  // mutation point: rerun-keeps-outdated-items
+  for (const ordinal of outdated) if (chosen.has(ordinal)) chooseItems(draft, ordinal, chosen)
+  draft.restartRun(isQueued)
+  for (const ordinal of chosen) draft.reset(ordinal)
+  if (!isQueued) for (const ordinal of chosen) decideTask(draft, ordinal)
+  return null
+}
+
+/** Says why nobody may skip the operator, or returns null. */
+export function skipFault(
+  run: Pick<RunDraft, 'head' | 'plan'>,
+  { ordinal, state }: OperatorTask,
+): string | null {
+  const operator = run.plan.operators[ordinal]
+  if (state !== 'failed') return `only a failed operator can be skipped, and its state is ${state}`
+  if (operator?.wait?.kind === 'approval') return 'an approval cannot be skipped; rerun it to ask again'
+  if (run.head.state === 'queued') return 'the run is queued; wait until it has started'
+  if (run.head.state === 'cancelling' || run.head.state === 'cancelled' || run.head.stop !== undefined)
+    return 'the run was cancelled or timed out; rerun it instead'
+  return null
+}
+
+/** Marks a failed operator as skipped, and lets run what its failure has held back. */
+export function onSkipRequested(
+  draft: RunDraft,
+  task: OperatorTask,
+  { attempt, by, isQueued = false }: SkipEvent,
+): IgnoredWhy | null {
+  if (task.attempt !== attempt) return 'stale_attempt'
+  if (skipFault(draft, task) !== null) return 'nothing_to_do'
+  const whole = task.item === undefined ? undefined : draft.task(task.item.of)
+  const released = new Set(whole?.state === 'failed' ? [whole.ordinal] : [])
+  const heldBy = new Set([task.ordinal, ...released])
+  for (const source of heldBy)
+    for (const ordinal of draft.operator(source).downstream) {
+      const { state } = draft.task(ordinal)
+      // A cleanup that has run must run again after the operators that are released now.
+      const cleansUp = source !== task.ordinal && isFinally(draft.operator(ordinal), draft.plan)
+      if (state !== 'upstream_failed' && !(cleansUp && isFinalTaskState(state))) continue
+      heldBy.add(ordinal)
+      released.add(ordinal)
+      chooseItems(draft, ordinal, released)
+    }
+  if (isFinalRunState(draft.head.state)) draft.restartRun(isQueued)
+  for (const ordinal of [task.ordinal, ...released]) draft.reset(ordinal)
+  const result = { outputs: {}, metrics: {}, compat: [], skipped: `skipped by ${by}`, skippedBy: by }
+  draft.finish({ ...draft.task(task.ordinal), ...(task.wait && { wait: task.wait }) }, 'skipped', { result })
+  for (const ordinal of released) draft.undecided.push(ordinal)
+  return null
+}
+
+function chooseItems(draft: RunDraft, ordinal: number, chosen: Set<number>): void {
+  for (const item of draft.fanOut(ordinal).ordinals) chosen.add(item)
+}

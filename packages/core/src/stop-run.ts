@@ -1,0 +1,87 @@
+/**
+ * Stops a run that was cancelled or has timed out. Running attempts get a grace period to report their end. `finally`
+ * operators are spared, and then get as long as their own timeouts and retries allow.
+ */
+import type { Instant } from './json.ts'
+import type { PlanOperator } from './plan.ts'
+import type { RunStop } from './run.ts'
+import type { RunDraft } from './run-draft.ts'
+import type { IgnoredWhy } from './staleness.ts'
+import { isFinalRunState, isFinalTaskState, isInFlightTaskState } from './states.ts'
+import { isFinally } from './trigger-rules.ts'
+import { cancelChild } from './waiting.ts'
+import { deadlineGraceMs, wakeOfRun } from './wake.ts'
+
+/** How long a stopped run waits for each attempt of a `finally` operator that has no timeout: an hour. */
+export const defaultFinallyTimeoutMs = 3_600_000
+
+export function onCancelRequested(draft: RunDraft, isForced: boolean): IgnoredWhy | null {
+  if (isFinalRunState(draft.head.state)) return 'already_final'
+  if (draft.head.state !== 'cancelling') return stopRun(draft)
+  return isForced ? giveUp(draft, openOperators(draft)) : 'duplicate'
+}
+
+export function onRunTimedOut(draft: RunDraft, at: Instant): IgnoredWhy | null {
+  if (draft.head.state !== 'running' || wakeOfRun(draft.head, draft.plan)?.at !== at) return 'nothing_to_do'
+  return stopRun(draft, { isTimeout: true })
+}
+
+function stopRun(draft: RunDraft, stop?: RunStop): null {
+  const revoked: string[] = []
+  for (const operator of openOperators(draft)) {
+    // A run that has not started has nothing to clean up.
+    if (draft.head.state !== 'queued' && isFinally(operator, draft.plan)) continue
+    const task = draft.task(operator.ordinal)
+    if (isInFlightTaskState(task.state) && task.attemptId !== null) revoked.push(task.attemptId)
+    cancelChild(draft, task)
+    // A running attempt reports its own end; what lies in a queue is final now and dropped by whoever receives it.
+    if (task.state !== 'running') draft.finish(task, 'cancelled', {})
+  }
+  if (draft.unfinished > 0) draft.startCancelling(draft.ctx.now + draft.ctx.cancelGraceMs, stop)
+  else draft.finishRun(stop?.isTimeout ? 'failed' : 'cancelled', stop)
+  // mutation point: cancel-revokes-nothing
+  if (revoked.length > 0) draft.effects.push({ type: 'revoke', attemptIds: revoked })
+  return null
+}
+
+export function onCancelDeadline(draft: RunDraft): IgnoredWhy | null {
+  if (draft.head.state !== 'cancelling') return 'already_final'
+  if (draft.head.stop?.isFinishing) return 'duplicate'
+  giveUp(
+    draft,
+    openOperators(draft).filter(({ ordinal }) => draft.isStopping(ordinal)),
+  )
+  const allowedMs = openOperators(draft).reduce(
+    (sum, { timeoutMs, retry }) =>
+      sum +
+      (retry.max + 1) * ((timeoutMs ?? defaultFinallyTimeoutMs) + deadlineGraceMs) +
+      retry.max * retry.backoffMaxMs,
+    0,
+  )
+  if (allowedMs > 0) draft.startFinishing(draft.ctx.now + Math.min(allowedMs, longestFinishMs))
+  return null
+}
+
+/** The sum over many items or retries could otherwise pass the last date that the database can store. */
+const longestFinishMs = 30 * 86_400_000
+
+export function onFinallyDeadline(draft: RunDraft, at: Instant): IgnoredWhy | null {
+  return draft.head.cancelDeadlineAt === at ? giveUp(draft, openOperators(draft)) : 'nothing_to_do'
+}
+
+/** Ends these operators without waiting for their workers. */
+function giveUp(draft: RunDraft, operators: readonly PlanOperator[]): null {
+  const revoked: string[] = []
+  for (const { ordinal } of operators) {
+    const task = draft.task(ordinal)
+    if (isInFlightTaskState(task.state) && task.attemptId !== null) revoked.push(task.attemptId)
+    cancelChild(draft, task)
+    draft.finish(task, 'cancelled', {})
+  }
+  // No answer came in time, so the first revocation may have been lost with a scheduler or a connection.
+  if (revoked.length > 0) draft.effects.push({ type: 'revoke', attemptIds: revoked })
+  return null
+}
+
+const openOperators = (draft: RunDraft): PlanOperator[] =>
+  draft.plan.operators.filter(({ ordinal }) => !isFinalTaskState(draft.task(ordinal).state))

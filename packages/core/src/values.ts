@@ -1,0 +1,68 @@
+import { AppError } from './app-error.ts'
+import type { JsonObject, JsonValue } from './json.ts'
+import { referenceName } from './run-context.ts'
+import type { OperatorTask, TaskItem, TaskResult } from './run.ts'
+import { placementFault, type Placeholder } from './template.ts'
+
+/** The values of one operator, as JSON. They travel in its result message, which may have 256 KiB. */
+export const maxValuesBytes = 200_000
+
+const isMapping = (value: JsonValue | undefined): value is JsonObject =>
+  typeof value === 'object' && value !== null && !Array.isArray(value)
+
+/**
+ * What `operators.ID.NAME` can read. A plain task offers what it returned as `result`, and each key if that is a
+ * mapping. Otherwise a value takes precedence over a metric of the same name.
+ */
+export function valuesOf({ metrics, values, returned }: TaskResult): JsonObject {
+  if (returned === undefined || returned.isCutOff) return { ...metrics, ...values }
+  return { ...metrics, result: returned.value, ...(isMapping(returned.value) && returned.value), ...values }
+}
+
+/** Looks up an item or a value from upstream. Throws TASK_INVALID_PARAMS if it is missing or unsafe in its place. */
+export function lateValue(
+  placeholder: Placeholder,
+  source: { task(ordinal: number): OperatorTask | undefined },
+  item: TaskItem | undefined,
+): JsonValue {
+  const value =
+    placeholder.scope === 'item'
+      ? itemValue(placeholder, item)
+      : upstreamValue(placeholder, source.task(placeholder.from ?? -1))
+  const fault = placementFault(placeholder, value)
+  if (fault === null) return value
+  throw unfit(placeholder, `${fault}; got ${showJson(value)}`)
+}
+
+function itemValue(placeholder: Placeholder, item: TaskItem | undefined): JsonValue {
+  if (item === undefined) throw unfit(placeholder, 'is known only within a for_each')
+  if (placeholder.name === '') return item.value
+  const field = isMapping(item.value) ? ownValue(item.value, placeholder.name) : undefined
+  if (field !== undefined) return field
+  throw unfit(placeholder, `is missing in item ${item.index}, which is ${showJson(item.value)}`)
+}
+
+function upstreamValue(placeholder: Placeholder, task: OperatorTask | undefined): JsonValue {
+  if (task?.state !== 'succeeded' || task.result === null)
+    throw unfit(placeholder, `is missing, because that operator's state is ${task?.state ?? 'unknown'}`)
+  const values = valuesOf(task.result)
+  const value = ownValue(values, placeholder.key ?? '')
+  if (value !== undefined) return value
+  if (task.result.returned?.isCutOff === true)
+    throw unfit(placeholder, 'is missing, because the task returned too much to keep; return less')
+  const names = Object.keys(values).slice(0, 20).join(', ')
+  const hint = task.wait?.items === undefined ? '' : `, and keeps at most ${maxValuesBytes} bytes of lists`
+  throw unfit(placeholder, `is missing; that operator has ${names || 'no values'}${hint}`)
+}
+
+const ownValue = (values: JsonObject, name: string): JsonValue | undefined =>
+  Object.hasOwn(values, name) ? values[name] : undefined
+
+const unfit = (placeholder: Placeholder, fault: string): AppError =>
+  new AppError('TASK_INVALID_PARAMS', `${referenceName(placeholder)} ${fault}`)
+
+/** The start of a value's JSON text, for a message. */
+export function showJson(value: JsonValue): string {
+  const text = JSON.stringify(value)
+  return text.length > 80 ? `${text.slice(0, 79)}…` : text
+}
