@@ -4,7 +4,7 @@ import { sqlErrorOf } from '../sql-error.ts'
 import { storableJson } from '../storable-json.ts'
 
 /**
- * The engine's batch: one call of the SQL function `commit_batch` (migrations/0004_leases.sql), so one round trip
+ * The engine's batch: one call of the SQL function `commit_batch` (migrations/0027_waits_and_items.sql), so one round trip
  * and one transaction.
  *
  * Invariants: while the call runs it holds the partitions' rows FOR SHARE, so a takeover (`claimPartition`) waits for it,
@@ -31,7 +31,7 @@ import { storableJson } from '../storable-json.ts'
  */
 const statement: Statement = {
   name: 'commit_batch',
-  text: 'select commit_batch($1::int[], $2::int[], $3::json, $4, $5::json, $6, $7::json, $8::json)',
+  text: 'select commit_batch($1::int[], $2::int[], $3::json, $4, $5::json, $6, $7::json, $8::json, $9)',
 }
 
 /** SQLSTATEs that the function raises. */
@@ -50,6 +50,7 @@ export const commitBatch: Operation<'commitBatch'> = async (database, batch) => 
       tasks.length,
       jsonOrNull(attempts, attemptRow),
       jsonOrNull(deployments, deploymentRow),
+      tasks.reduce((count, { isNew }) => count + Number(isNew === true), 0),
     ])
     return { kind: 'committed' }
   } catch (error) {
@@ -83,10 +84,11 @@ const headRow = ({ fromVersion, head }: HeadWrite): object => ({
   started_at: head.startedAt,
   finished_at: head.finishedAt,
   cancel_deadline_at: head.cancelDeadlineAt,
+  stop: head.stop,
 })
 
 /** What is null is left out: the function reads it as null, and most of a row is. */
-const taskRow = ({ runId, fromState, fromAttempt, task }: TaskWrite): object => ({
+const taskRow = ({ runId, fromState, fromAttempt, isNew, task }: TaskWrite): object => ({
   run_id: runId,
   ordinal: task.ordinal,
   from_state: fromState,
@@ -105,6 +107,9 @@ const taskRow = ({ runId, fromState, fromAttempt, task }: TaskWrite): object => 
   error: task.error ?? undefined,
   result: task.result ?? undefined,
   progress: task.progress ?? undefined,
+  wait: task.wait,
+  item: task.item,
+  is_new: isNew,
 })
 
 const attemptRow = ({ runId, ordinal, attempt }: AttemptWrite): object => ({

@@ -1,4 +1,4 @@
-import type { DagPlan } from '@celeriac/core'
+import { itemOperator, parseItemId, withItems, type DagPlan, type OperatorTaskRecord } from '@celeriac/core'
 import type { Database, Operation, Statement } from '../database.ts'
 import { PlanCache } from '../plan-cache.ts'
 import { isUuid } from '../uuid.ts'
@@ -35,7 +35,8 @@ export const findRun: Operation<'findRun'> = async (database, id) => {
   if (row === undefined) return null
   const head = toRunHead(row)
   const { dagId, dagVersion, state, version, createdAt, startedAt, finishedAt } = head
-  const plan = await planOfVersion(database, dagId, dagVersion)
+  const tasks = row.tasks.map(toTask)
+  const plan = withItems(await planOfVersion(database, dagId, dagVersion), tasks)
   return {
     id,
     dagId,
@@ -50,7 +51,7 @@ export const findRun: Operation<'findRun'> = async (database, id) => {
     isAdmitted: row.is_admitted,
     submittedBy: row.submitted_by,
     plan,
-    tasks: row.tasks.map(toTask),
+    tasks,
   }
 }
 
@@ -75,6 +76,30 @@ const oneTask: Statement = {
   text: `select ${taskArray} as task from operator_tasks t where t.run_id = $1 and t.ordinal = $2`,
 }
 
+/** Items are appended in the order of their list, so the search can begin past the plan and the earlier items. */
+const oneItem: Statement = {
+  name: 'find_item_task',
+  text: `
+    select ${taskArray} as task from operator_tasks t
+    where t.run_id = $1 and t.ordinal >= $2 and (t.item ->> 'of')::int = $3 and (t.item ->> 'index')::int = $4
+    order by t.ordinal limit 1`,
+}
+
+async function findItem(
+  database: Database,
+  plan: DagPlan,
+  { runId, operatorId }: { readonly runId: string; readonly operatorId: string },
+): Promise<OperatorTaskRecord | null> {
+  const item = parseItemId(operatorId)
+  const whole = plan.operators.find(({ id }) => id === item?.operatorId)
+  if (item === null || whole?.forEach === undefined) return null
+  const first = plan.operators.length + item.index
+  const [row] = await database.call<{ task: TaskRow }>(oneItem, [runId, first, whole.ordinal, item.index])
+  if (row === undefined) return null
+  const task = toTask(row.task)
+  return { operator: itemOperator(plan, task), task }
+}
+
 /**
  * Two rows by their keys, whatever the size of the run: followers of a log ask for it again and again. The statements
  * need no common moment, because a run never changes its DAG version.
@@ -85,7 +110,7 @@ export const findOperatorTask: Operation<'findOperatorTask'> = async (database, 
   if (run === undefined) return null
   const plan = await planOfVersion(database, run.dag_id, run.dag_version)
   const operator = plan.operators.find(({ id }) => id === operatorId)
-  if (operator === undefined) return null
+  if (operator === undefined) return findItem(database, plan, { runId, operatorId })
   const [row] = await database.call<{ task: TaskRow }>(oneTask, [runId, operator.ordinal])
   return row === undefined ? null : { operator, task: toTask(row.task) }
 }

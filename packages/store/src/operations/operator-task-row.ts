@@ -3,8 +3,10 @@ import type {
   OperatorTask,
   OperatorTaskState,
   TaskFailure,
+  TaskItem,
   TaskProgress,
   TaskResult,
+  TaskWait,
 } from '@celeriac/core'
 
 /** An operator task as one JSON array, in a hand-written statement; the table must be called `t`. */
@@ -15,7 +17,7 @@ export const taskArray = `
     round(date_part('epoch', t.started_at) * 1000),
     round(date_part('epoch', t.finished_at) * 1000),
     round(date_part('epoch', t.retry_at) * 1000),
-    t.worker, t.error, t.result, t.progress, t.losses, t.is_leased
+    t.worker, t.error, t.result, t.progress, t.losses, t.is_leased, t.wait, t.item
   )`
 
 export type TaskRow = readonly [
@@ -34,6 +36,8 @@ export type TaskRow = readonly [
   progress: TaskProgress | null,
   losses: number,
   isLeased: boolean,
+  wait: TaskWait | null,
+  item: TaskItem | null,
 ]
 
 export const toTask = (row: TaskRow): OperatorTask => ({
@@ -52,4 +56,6 @@ export const toTask = (row: TaskRow): OperatorTask => ({
   progress: row[12],
   losses: row[13],
   isLeased: row[14],
+  ...(row[15] !== null && { wait: row[15] }),
+  ...(row[16] !== null && { item: row[16] }),
 })

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { and, eq, inArray, sql } from 'drizzle-orm'
 import {
   AppError,
+  planFormatOf,
   type DagVersionRecord,
   type DocumentScheduleChange,
   type NewDag,
@@ -163,6 +164,7 @@ async function insertVersion(db: Queryable, dagId: string, dag: NewDag): Promise
       ...content,
       operatorCount: dag.plan.operators.length,
       notify: dag.plan.notify ?? null,
+      planFormat: planFormatOf(dag.plan),
       createdAt: sql`now()`,
     })
     .returning({ version: dagVersions.version, createdAt: epochMs(dagVersions.createdAt) })

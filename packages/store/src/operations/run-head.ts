@@ -5,6 +5,7 @@ import type {
   RunHead,
   RunSelection,
   RunState,
+  RunStop,
   RunTrigger,
   TraceContext,
 } from '@celeriac/core'
@@ -17,7 +18,7 @@ export const runHeadColumns = `
   r.selection,
   round(date_part('epoch', r.finished_at) * 1000) as finished_at,
   round(date_part('epoch', r.cancel_deadline_at) * 1000) as cancel_deadline_at, r.request_id,
-  run_trigger(r.backfill_limit, r.submitted_by) as trigger, r.is_draft, r.moves_aliases, r.trace_context`
+  run_trigger(r.backfill_limit, r.submitted_by) as trigger, r.is_draft, r.moves_aliases, r.trace_context, r.stop`
 
 export interface RunHeadRow {
   readonly id: string
@@ -40,6 +41,7 @@ export interface RunHeadRow {
   readonly started_at: Instant | null
   readonly finished_at: Instant | null
   readonly cancel_deadline_at: Instant | null
+  readonly stop: RunStop | null
 }
 
 export const toRunHead = (row: RunHeadRow): RunHead => ({
@@ -54,6 +56,7 @@ export const toRunHead = (row: RunHeadRow): RunHead => ({
   finishedAt: row.finished_at,
   cancelDeadlineAt: row.cancel_deadline_at,
   datasets: row.datasets,
+  ...(row.stop !== null && { stop: row.stop }),
   ...(row.context !== null && { context: row.context }),
   ...(row.pool !== null && { pool: row.pool }),
   ...(row.priority !== null && { priority: row.priority }),

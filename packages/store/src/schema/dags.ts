@@ -1,5 +1,16 @@
 import { sql } from 'drizzle-orm'
-import { check, index, integer, jsonb, pgTable, primaryKey, text, unique, uuid } from 'drizzle-orm/pg-core'
+import {
+  check,
+  index,
+  integer,
+  jsonb,
+  pgTable,
+  primaryKey,
+  smallint,
+  text,
+  unique,
+  uuid,
+} from 'drizzle-orm/pg-core'
 import type { DagPlan, JsonObject, NotificationRules } from '@celeriac/core'
 import { instant } from './columns.ts'
 
@@ -39,6 +50,8 @@ export const dagVersions = pgTable(
     operatorCount: integer('operator_count').notNull(),
     /** A copy of that part of the plan, which the triggers on `runs` read without unpacking the plan. */
     notify: jsonb('notify').$type<NotificationRules>(),
+    /** What a scheduler must know to run the plan; see `planFormatOf`. Null: a release before 0.3 registered it. */
+    planFormat: smallint('plan_format'),
     contentHash: text('content_hash').notNull(),
     createdAt: instant('created_at').notNull(),
   },

@@ -6,8 +6,10 @@ import {
   operatorTaskStates,
   type OperatorTaskState,
   type TaskFailure,
+  type TaskItem,
   type TaskProgress,
   type TaskResult,
+  type TaskWait,
 } from '@celeriac/core'
 import { instant, literals } from './columns.ts'
 import { runs } from './runs.ts'
@@ -37,6 +39,9 @@ export const operatorTasks = pgTable(
     error: jsonb('error').$type<TaskFailure>(),
     result: jsonb('result').$type<TaskResult>(),
     progress: jsonb('progress').$type<TaskProgress>(),
+    wait: jsonb('wait').$type<TaskWait>(),
+    /** Set for an item of a `for_each`, whose ordinal lies past those of the plan. */
+    item: jsonb('item').$type<TaskItem>(),
   },
   (table) => [
     primaryKey({ name: 'operator_tasks_pkey', columns: [table.runId, table.ordinal] }),

@@ -20,6 +20,7 @@ import {
   type RunContext,
   type RunSelection,
   type RunState,
+  type RunStop,
   type TraceContext,
 } from '@celeriac/core'
 import { instant, literals } from './columns.ts'
@@ -62,6 +63,7 @@ export const runs = pgTable(
     startedAt: instant('started_at'),
     finishedAt: instant('finished_at'),
     cancelDeadlineAt: instant('cancel_deadline_at'),
+    stop: jsonb('stop').$type<RunStop>(),
   },
   (table) => [
     foreignKey({
