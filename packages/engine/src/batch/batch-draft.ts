@@ -1,6 +1,8 @@
 import {
   advance,
   applyAdvance,
+  isFinalRunState,
+  newOperatorTask,
   type AdvanceContext,
   type AppError,
   type AttemptWrite,
@@ -86,15 +88,15 @@ export class BatchDraft {
     const runId = run.head.id
     const touched = this.#touched.get(runId) ?? { cached, ordinals: new Set<number>() }
     this.#touched.set(runId, touched)
+    if (result.plan !== undefined) cache.extendPlan(cached, result.plan)
     for (const after of result.tasks) {
-      const before = run.tasks[after.ordinal]
+      const before = run.tasks[after.ordinal] ?? newOperatorTask(after.ordinal)
       const operator = run.plan.operators[after.ordinal]
       touched.ordinals.add(after.ordinal)
       cache.indexAttempt(runId, after, before)
-      if (before !== undefined && operator !== undefined)
-        this.moves.push({ runId, operator, before, after, at: ctx.now })
+      if (operator !== undefined) this.moves.push({ runId, operator, before, after, at: ctx.now })
     }
-    const isStart = event.type === 'run_created' || event.type === 'rerun_requested'
+    const isStart = event.type === 'run_created' || isFinalRunState(run.head.state)
     if (isStart && run.head.version > 1) cached.acceptedAt = ctx.now
     applyAdvance(run, result)
     if (isStart) cached.isRequeued = run.head.state === 'queued'
@@ -114,8 +116,10 @@ export class BatchDraft {
       for (const ordinal of ordinals) {
         const task = current[ordinal]
         const stored = cached.storedTasks[ordinal]
-        if (task !== undefined && stored !== undefined)
-          tasks.push({ runId, fromState: stored.state, fromAttempt: stored.attempt, task })
+        if (task === undefined) continue
+        if (stored === undefined)
+          tasks.push({ runId, fromState: 'pending', fromAttempt: 0, isNew: true, task })
+        else tasks.push({ runId, fromState: stored.state, fromAttempt: stored.attempt, task })
       }
     }
     const fences = [...this.#fences].map(([partition, epoch]) => ({ partition, epoch }))

@@ -1,4 +1,11 @@
-import { connectionsOf, isInFlightTaskState, poolNameOf, sumOf, type Requirements } from '@celeriac/core'
+import {
+  connectionsOf,
+  executedOperator,
+  isInFlightTaskState,
+  poolNameOf,
+  sumOf,
+  type Requirements,
+} from '@celeriac/core'
 import { resourceClassKey } from '../dispatch/placement/offers.ts'
 import type { EngineState } from '../engine-state.ts'
 
@@ -32,9 +39,10 @@ export function countDemand(state: Pick<EngineState, 'cache' | 'dispatcher' | 'p
   const limited = new Map<string, LimitedPool>()
   for (const { run } of state.cache.all())
     for (const { ordinal, state: taskState } of run.tasks) {
-      const operator = run.plan.operators[ordinal]
+      const written = run.plan.operators[ordinal]
       // Plain tasks take no operator slot.
-      if (!isInFlightTaskState(taskState) || operator === undefined || operator.task !== undefined) continue
+      if (!isInFlightTaskState(taskState) || written === undefined || written.task !== undefined) continue
+      const operator = executedOperator(written)
       const { executor, resources } = operator
       const { id, partition } = run.head
       const connections = connectionsOf(operator, run.head)

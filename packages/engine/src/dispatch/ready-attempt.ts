@@ -1,4 +1,11 @@
-import { connectionsOf, type OperatorTask, type PlanOperator, type ReadyTask, type Run } from '@celeriac/core'
+import {
+  connectionsOf,
+  executedOperator,
+  type OperatorTask,
+  type PlanOperator,
+  type ReadyTask,
+  type Run,
+} from '@celeriac/core'
 import type { Inbox } from '../batch/inbox.ts'
 import type { EngineDeps } from '../engine-deps.ts'
 import type { Ownership } from '../partitions/ownership.ts'
@@ -26,8 +33,9 @@ export function toAttempt(
   run: Run,
   { ordinal, attempt, attemptId, readyAt }: OperatorTask,
 ): ReadyAttempt | null {
-  const operator = run.plan.operators[ordinal]
-  if (operator === undefined || attemptId === null) return null
+  const written = run.plan.operators[ordinal]
+  if (written === undefined || attemptId === null) return null
+  const operator = executedOperator(written)
   const { executor } = operator
   const connections = connectionsOf(operator, run.head)
   return {

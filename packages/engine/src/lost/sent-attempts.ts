@@ -1,4 +1,5 @@
 import {
+  executedOperator,
   isInFlightTaskState,
   type Instant,
   type OperatorTask,
@@ -62,7 +63,7 @@ export class SentAttempts {
         if (state === 'ready' && !known.has(attemptId)) continue
         const sent = known.get(attemptId) ?? {
           attemptId,
-          queue: around.queueOf(operator),
+          queue: around.queueOf(executedOperator(operator)),
           plainName: operator.task?.name ?? null,
           run,
           task,

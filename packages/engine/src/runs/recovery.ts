@@ -25,5 +25,5 @@ export function recoveryEvents(run: Run, brokerIsDurable: boolean): EngineEvent[
 /** Lists the later events that a loaded run is owed. */
 export function wakesOfRun(run: Run): Wake[] {
   const wakes = run.tasks.filter(({ state }) => !isFinalTaskState(state)).map((task) => wakeOfTask(run, task))
-  return [...wakes, wakeOfRun(run.head)].filter((wake) => wake !== null)
+  return [...wakes, wakeOfRun(run.head, run.plan)].filter((wake) => wake !== null)
 }

@@ -2,6 +2,7 @@ import {
   assembleRun,
   isFinalTaskState,
   isInFlightTaskState,
+  withoutItems,
   type DagPlan,
   type Instant,
   type OperatorTask,
@@ -45,7 +46,7 @@ export interface CacheWatcher {
 
 /** A rerun goes on counting attempts, but counts retries and losses from zero. */
 const isRerun = ({ tasks }: Pick<RunRecord, 'tasks'>): boolean =>
-  tasks.some(({ attempt, retries, losses }) => attempt > 1 + retries + losses)
+  tasks.some(({ attempt, retries, losses, wait }) => wait === undefined && attempt > 1 + retries + losses)
 
 /**
  * The open runs of the partitions that this scheduler owns, and the index from attempt id (what result messages
@@ -89,6 +90,12 @@ export class RunCache {
     this.#tasks += cached.run.tasks.length
     for (const task of record.tasks) this.indexAttempt(record.id, task)
     return cached
+  }
+
+  /** Takes the plan of a run that has gained items, before their tasks are indexed. */
+  extendPlan({ run }: CachedRun, plan: DagPlan): void {
+    this.#tasks += plan.operators.length - run.plan.operators.length
+    run.plan = plan
   }
 
   /** Tells the watcher of every task that is here, and of every change from now on. */
@@ -143,7 +150,7 @@ export class RunCache {
 
   #sharePlan(record: RunRecord): DagPlan {
     const key = `${record.head.dagId}/${record.head.dagVersion}`
-    const shared = this.#plans.get(key) ?? { plan: record.plan, users: 0 }
+    const shared = this.#plans.get(key) ?? { plan: withoutItems(record.plan), users: 0 }
     this.#plans.set(key, shared)
     shared.users++
     return shared.plan

@@ -99,7 +99,7 @@ export class Runs {
       const cached = this.#state.cache.get(head.id)
       if (cached === undefined) continue
       const current = cached.run.head
-      this.#wakes.add(head.id, [wakeOfRun(current)])
+      this.#wakes.add(head.id, [wakeOfRun(current, cached.run.plan)])
       if (isFinalRunState(current.state) || cached.isRequeued === true) this.forget(head.id)
     }
   }
