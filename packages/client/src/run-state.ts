@@ -21,7 +21,11 @@ export function withEvents(run: RunView, events: readonly RunEventView[]): RunVi
       head = data
       changes.clear()
     } else if (event === 'operator') changes.set(data.id, data)
-    else if (event === 'run' || event === 'end') head = { ...head, ...data }
+    else if (event === 'end') head = { ...head, ...data }
+    else if (event === 'run') {
+      const { timed_out: _replaced, ...kept } = head
+      head = { ...kept, ...data }
+    }
   }
   if (changes.size === 0) return head
   return {
@@ -35,8 +39,10 @@ export function withEvents(run: RunView, events: readonly RunEventView[]): RunVi
 
 function withChange(operator: OperatorTaskView, change: OperatorChangeView): OperatorTaskView {
   const { error } = change
+  // A rerun removes these fields, and its change then lacks them.
+  const { wait: _wait, child_run_id: _child, skipped_by: _skippedBy, ...kept } = operator
   return {
-    ...operator,
+    ...kept,
     ...change,
     error:
       error === null

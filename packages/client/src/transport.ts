@@ -115,7 +115,8 @@ export class Transport {
     if (request.operation !== undefined && /\/\.{0,2}(\/|$)/.test(request.path))
       throw new ApiError(404, { code: 'INVALID_PATH', detail: 'a name or id cannot be empty, "." or ".."' })
     const { token, session } = this.#options
-    const headers: Record<string, string> = { accept }
+    // Without revision 2, the server reports a waiting operator as running.
+    const headers: Record<string, string> = { accept, 'x-celeriac-api': '2' }
     if (typeof token === 'string') headers['authorization'] = `Bearer ${token}`
     // Pages of other sites cannot send this header, so the server requires it for changes made with a cookie.
     if (session === true) headers['x-celeriac-console'] = '1'

@@ -9,6 +9,7 @@ import {
   problemSchema,
   textSchema,
 } from './common.ts'
+import { operatorKindSchema } from './operator-flow.ts'
 import { declaredParametersField } from './run-context.ts'
 import { changedSchedulesField, documentScheduleField } from './schedules.ts'
 import { named } from './schema-registry.ts'
@@ -66,7 +67,7 @@ export const dagDocumentSchema = named(
               .min(1)
               .optional()
               .describe(
-                'The plain or full name of an algorithm; `GET /api/v1/algorithms` lists them. Required without `task`.',
+                'The plain or full name of an algorithm; `GET /api/v1/algorithms` lists them. Required without `task`, `wait`, `run`, `command` or `http`.',
               ),
             params: jsonObjectSchema.optional().describe('Parameters of the algorithm.'),
             task: z
@@ -78,6 +79,16 @@ export const dagDocumentSchema = named(
             args: z.array(z.unknown()).optional().describe('Positional arguments of the task.'),
             kwargs: jsonObjectSchema.optional().describe('Keyword arguments of the task.'),
             queue: z.string().min(1).max(255).optional().describe('Queue of the task. Default: `celery`.'),
+            wait: z
+              .unknown()
+              .optional()
+              .describe('A duration, or a mapping with `for`, `until`, `file`, `sql` or `approval`.'),
+            run: jsonObjectSchema.optional().describe('Runs another DAG: `dag`, `parameters`, `output`.'),
+            command: jsonObjectSchema
+              .optional()
+              .describe("Runs a connection's program: `connection`, `args`."),
+            http: jsonObjectSchema.optional().describe('Calls an HTTP connection.'),
+            for_each: z.unknown().optional().describe('A list, or a reference to one. Repeats the operator.'),
           }),
         )
         .describe('The operators, by id.'),
@@ -145,6 +156,13 @@ export const dagOperatorSchema = named(
     trigger_rule: z.string(),
     retries: z.number().int(),
     timeout_s: z.number().nullable(),
+    kind: operatorKindSchema.exactOptional(),
+    child_dag: z.string().exactOptional().describe('The DAG that a `run` starts.'),
+    for_each: z
+      .object({ list: z.unknown(), max_active: z.number().int().nullable() })
+      .exactOptional()
+      .describe('Present when it is repeated for each item of a list.'),
+    allow_failure: z.literal(true).exactOptional(),
   }),
 )
 
@@ -156,6 +174,7 @@ export const dagSchema = named(
     document: jsonObjectSchema.describe('The document as data; keys that Celeriac does not know are kept.'),
     operators: z.array(dagOperatorSchema),
     parameters: declaredParametersField,
+    timeout_s: z.number().optional().describe('Present when a run may take only so long from its start.'),
   }),
 )
 export type DagView = z.output<typeof dagSchema>

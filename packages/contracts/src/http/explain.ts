@@ -1,6 +1,7 @@
-import { operatorTaskStates, runStates } from '@celeriac/core'
+import { runStates } from '@celeriac/core'
 import { z } from 'zod'
 import { countSchema, instantSchema, jsonObjectSchema } from './common.ts'
+import { operatorStateSchema } from './operator-flow.ts'
 import { named } from './schema-registry.ts'
 
 export const reasonSchema = named(
@@ -20,7 +21,7 @@ const explanationFields = {
 
 const operatorFields = {
   operator_id: z.string(),
-  state: z.enum(operatorTaskStates),
+  state: operatorStateSchema,
   attempt: z.number().int().describe('Number of the current or last attempt; 0 before the first.'),
   ...explanationFields,
 }

@@ -6,13 +6,20 @@ import { named } from './schema-registry.ts'
 /** The part of a run that changes while it is worked on. */
 export const runChangeSchema = named(
   'RunChange',
-  runSummarySchema.pick({ id: true, state: true, version: true, started_at: true, finished_at: true }),
+  runSummarySchema.pick({
+    id: true,
+    state: true,
+    version: true,
+    started_at: true,
+    finished_at: true,
+    timed_out: true,
+  }),
 )
 export type RunChangeView = z.output<typeof runChangeSchema>
 
 /**
  * The part of an operator task that changes while it is worked on, as it is now: it replaces the fields of the same name.
- * Tracebacks, outputs and earlier attempts are in the run itself.
+ * An optional field that it lacks is gone. Tracebacks, outputs, values and earlier attempts are in the run itself.
  */
 export const operatorChangeSchema = named(
   'OperatorChange',
@@ -29,6 +36,10 @@ export const operatorChangeSchema = named(
       progress: true,
       metrics: true,
       skipped: true,
+      wait: true,
+      items: true,
+      child_run_id: true,
+      skipped_by: true,
     })
     .extend({
       error: z.object({ code: z.string(), message: z.string(), exc_type: z.string().nullable() }).nullable(),

@@ -14,6 +14,7 @@ import {
   textSchema,
 } from './common.ts'
 import { registerDagQuerySchema } from './dags.ts'
+import { operatorFlowFields, operatorStateSchema } from './operator-flow.ts'
 import { givenParametersSchema, parametersQueryField, runContextField } from './run-context.ts'
 import { selectionFields, selectionQueryFields } from './run-plans.ts'
 import { changedSchedulesField, documentScheduleField } from './schedules.ts'
@@ -39,11 +40,20 @@ const submitterField = z
     'Name of the user, or of the token, that submitted it; `schedule:<name>`. Null: accepted by a version that did not note it.',
   )
 
+const parentField = z
+  .object({ run_id: z.string(), operator_id: z.string() })
+  .optional()
+  .describe('Present for a child run: the `run` operator, or the item, that started it.')
+
+const timedOutField = z.literal(true).optional().describe('Present when the run has exceeded its `timeout`.')
+
 export const runSummarySchema = named(
   'RunSummary',
   z.object({
     ...runFields,
     submitted_by: submitterField.default(null),
+    parent: parentField,
+    timed_out: timedOutField,
     operator_counts: z
       .partialRecord(z.enum(operatorTaskStates), z.number().int())
       .optional()
@@ -60,6 +70,7 @@ export const runsQuerySchema = pageQuerySchema.extend({
     .describe('Only runs in this state; may be given several times.'),
   dag: textSchema(300).optional().describe('Only runs of this DAG, by id or name.'),
   submitted_by: textSchema(300).optional().describe('Only runs that this user, token or schedule submitted.'),
+  parent: z.guid().optional().describe('Only the child runs of this run.'),
   from: instantSchema.optional().describe('Only runs accepted at or after this time.'),
   until: instantSchema.optional().describe('Only runs accepted before this time.'),
   counts: flagSchema.default(false).describe('True: with the number of operators by state.'),
@@ -127,10 +138,10 @@ export const operatorTaskSchema = named(
   'OperatorTask',
   z.object({
     id: z.string(),
-    algo_name: z.string().describe('Empty for a plain task.'),
+    algo_name: z.string().describe('Empty for a plain task, and for the executor `engine`.'),
     task: z.string().nullable().describe('Name of the Celery task, when the operator is one.'),
     executor: z.string().describe('`celery` for a plain task.'),
-    state: z.enum(operatorTaskStates),
+    state: operatorStateSchema,
     attempt: z.number().int().describe('Number of the current or last attempt; 0 before the first.'),
     worker: z.string().nullable(),
     ready_at: instantSchema.nullable(),
@@ -167,6 +178,7 @@ export const operatorTaskSchema = named(
     reuse: reuseSchema
       .exactOptional()
       .describe('Present when the operator uses the cache, or a partial run did not run it.'),
+    ...operatorFlowFields,
     upstream: z.array(z.string()),
     attempts: z.array(attemptSchema).describe('Attempts before the current one, oldest first.'),
   }),
@@ -178,6 +190,9 @@ export const runSchema = named(
   z.object({
     ...runFields,
     submitted_by: submitterField,
+    parent: parentField,
+    timed_out: timedOutField,
+    timeout_s: z.number().optional().describe('Present when the run may take only so long from its start.'),
     context: runContextField,
     models: z
       .array(z.object({ reference: z.string(), name: z.string(), version: z.number().int() }))
@@ -200,7 +215,7 @@ export const runSchema = named(
       )
       .optional()
       .describe('Model versions that the run registered without changing what is served.'),
-    operators: z.array(operatorTaskSchema),
+    operators: z.array(operatorTaskSchema).describe('The operators of its DAG. Items have their own route.'),
     pool: z.string().optional().describe('Its scheduling pool, if its submission or document names one.'),
     priority: z.number().int().optional().describe('Its head start in seconds, if it has one.'),
   }),
@@ -225,7 +240,7 @@ export const rerunBodySchema = named(
       .min(1)
       .default('failed')
       .describe(
-        '`failed`: all operators that did not succeed and those downstream. Otherwise, the id of the operator to start from.',
+        '`failed`: all operators that did not succeed and those downstream. Otherwise, the id of the operator or item to start from.',
       ),
     only: z.boolean().default(false).describe('Rerun only that operator, not its downstream operators.'),
   }),

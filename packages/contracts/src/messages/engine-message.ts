@@ -10,10 +10,32 @@ const aboutRun = {
   partition: z.number().int().nonnegative().lt(maxPartitionCount).optional(),
 }
 
+/** The attempt makes a repeated or late request harmless. `by` names the user or token. */
+const aboutAttempt = {
+  ...aboutRun,
+  ordinal: z.number().int().nonnegative(),
+  attempt: z.number().int().nonnegative(),
+  by: z.string().min(1),
+}
+
 /** What the API and the schedulers themselves say on a partition's event queue. */
 export const engineMessageSchema = z.discriminatedUnion('event', [
   z.object({ event: z.literal('run.created'), ...aboutRun }),
   z.object({ event: z.literal('run.cancel'), ...aboutRun }),
+  /** Also ends the `finally` operators. It is no field of `run.cancel`, which an older scheduler would ignore. */
+  z.object({ event: z.literal('run.force_cancel'), ...aboutRun }),
+  z.object({
+    event: z.literal('operator.decide'),
+    ...aboutAttempt,
+    approved: z.boolean(),
+    comment: z.string().nullable(),
+  }),
+  z.object({
+    event: z.literal('operator.skip'),
+    ...aboutAttempt,
+    /** A finished run has to be admitted again before it starts. */
+    queued: z.boolean().optional(),
+  }),
   z.object({
     event: z.literal('run.rerun'),
     ...aboutRun,
