@@ -11,6 +11,7 @@ import {
 import {
   AppError,
   isAppError,
+  showJson,
   type Delivery,
   type EngineEvent,
   type Run,
@@ -151,10 +152,24 @@ export function endsAttempt(body: Uint8Array): boolean {
   }
 }
 
-/** Returns null for a rerun from an unknown operator. The API refuses those, so somebody else has sent it. */
+/** Returns null for a request about an unknown operator. The API refuses those, so somebody else has sent it. */
 function runEvent(run: Run, message: Extract<EngineMessage, { run_id: string }>): EngineEvent | null {
   if (message.event === 'run.created') return { type: 'run_created' }
   if (message.event === 'run.cancel') return { type: 'cancel_requested' }
+  if (message.event === 'run.force_cancel') return { type: 'cancel_requested', isForced: true }
+  if (message.event !== 'run.rerun') {
+    const { ordinal, attempt, by } = message
+    if (run.tasks[ordinal] === undefined) return null
+    if (message.event === 'operator.skip')
+      return {
+        type: 'skip_requested',
+        ordinal,
+        attempt,
+        by,
+        ...(message.queued === true && { isQueued: true }),
+      }
+    return { type: 'decided', ordinal, attempt, by, isApproved: message.approved, comment: message.comment }
+  }
   const { from, only, version, queued } = message
   const asked = { ...(version !== undefined && { version }), ...(queued === true && { isQueued: true }) }
   if (from === 'failed') return { type: 'rerun_requested', from, only: false, ...asked }
@@ -162,7 +177,25 @@ function runEvent(run: Run, message: Extract<EngineMessage, { run_id: string }>)
   return operator === undefined ? null : { type: 'rerun_requested', from: operator.ordinal, only, ...asked }
 }
 
-function toEngineEvent({ ordinal, attempt }: AttemptPlace, event: ResultEvent): EngineEvent | null {
+const shortestPollMs = 1_000
+/** A year. A longer delay could pass the last date that the database can store. */
+const longestPollMs = 365 * 86_400_000
+
+/** "Not yet" travels as a failure, so that a scheduler that does not know it fails the operator visibly. */
+function notYetEvent(place: AttemptPlace, { message: note, details }: TaskFailure): EngineEvent {
+  const { ordinal, attempt } = place
+  const asked = details?.['after_ms'] ?? null
+  if (asked === null) return { type: 'not_yet', ordinal, attempt, afterMs: null, note }
+  if (typeof asked !== 'number' || asked < 0 || asked > longestPollMs)
+    return failedForGood(place, {
+      code: 'TASK_MALFORMED_RESULT',
+      message: `"not yet" needs a delay between 0 and 365 days; got after_ms ${showJson(asked)}`,
+    })
+  return { type: 'not_yet', ordinal, attempt, afterMs: Math.max(shortestPollMs, Math.ceil(asked)), note }
+}
+
+function toEngineEvent(place: AttemptPlace, event: ResultEvent): EngineEvent | null {
+  const { ordinal, attempt } = place
   switch (event.status) {
     case 'STARTED': {
       const { worker, startedAt, isLeased } = event
@@ -176,6 +209,7 @@ function toEngineEvent({ ordinal, attempt }: AttemptPlace, event: ResultEvent): 
     }
     case 'FAILURE': {
       const { failure, retryable, worker, startedAt } = event
+      if (failure.code === 'TASK_NOT_YET' && !place.isPlainTask) return notYetEvent(place, failure)
       return { type: 'failed', ordinal, attempt, failure, retryable, worker, startedAt }
     }
     case 'REVOKED':
