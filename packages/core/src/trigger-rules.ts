@@ -51,7 +51,8 @@ export function countedFor(
   const isExcused =
     task.state === 'failed' ? source.allowFailure === true : task.result?.skippedBy !== undefined
   if (!isExcused || target.triggerRule === 'one_failed') return countedAs(task.state)
-  return readsFrom(target, source.ordinal) ? 'skipped' : 'succeeded'
+  // What follows an approval needs it, as it would need an output.
+  return source.wait?.kind === 'approval' || readsFrom(target, source.ordinal) ? 'skipped' : 'succeeded'
 }
 
 export function countUpstream(

@@ -4,11 +4,14 @@ import {
   assembleRun,
   defaultRetryPolicy,
   newOperatorTask,
+  wakeOfRun,
+  wakeOfTask,
   type Advance,
   type AdvanceContext,
   type DagPlan,
   type EngineEvent,
   type OperatorTask,
+  type Placeholder,
   type PlainTask,
   type PlanOperator,
   type RetryPolicy,
@@ -25,6 +28,8 @@ export interface OperatorSpec {
   readonly retry?: Partial<RetryPolicy>
   readonly timeoutMs?: number
   readonly task?: PlainTask
+  /** Further fields of the operator, such as `wait`, or `inputs: []` for edges that carry nothing. */
+  readonly with?: Partial<PlanOperator>
 }
 
 /** A plan from operator names and what they come after. */
@@ -49,6 +54,7 @@ export function aPlan(specs: readonly OperatorSpec[]): DagPlan {
     retry: { ...defaultRetryPolicy, jitter: false, ...spec.retry },
     timeoutMs: spec.timeoutMs ?? null,
     ...(spec.task === undefined ? {} : { task: spec.task }),
+    ...spec.with,
   }))
   return { operators }
 }
@@ -73,6 +79,15 @@ export const aResult = (change: Partial<TaskResult> = {}): TaskResult => ({
   metrics: {},
   compat: [],
   ...change,
+})
+
+/** `${{ operators.ID.KEY }}` as a whole value, where the operator has the ordinal `from`. */
+export const aValueOf = (from: number, key: string, place: Placeholder['place'] = 'whole'): Placeholder => ({
+  scope: 'operators',
+  name: `up.${key}`,
+  from,
+  key,
+  place,
 })
 
 /** A run and short words for what happens to it. */
@@ -123,6 +138,29 @@ export class RunHarness {
   start(): this {
     this.send({ type: 'run_created' })
     return this
+  }
+
+  /** Moves the clock to the wake of the operator, or without an id to that of the run, and sends its event. */
+  wake(id?: string): Advance {
+    const { at, event } = (
+      id === undefined ? wakeOfRun(this.run.head, this.run.plan) : wakeOfTask(this.run, this.task(id))
+    )!
+    this.now = at
+    return this.send(event)
+  }
+
+  /** Sends an event about the current attempt of the operator. */
+  tell(id: string, event: { readonly type: EngineEvent['type'] } & Record<string, unknown>): Advance {
+    const { ordinal, attempt } = this.task(id)
+    return this.send({ ordinal, attempt, ...event } as EngineEvent)
+  }
+
+  rerun(from = 'failed', only = false): Advance {
+    return this.send({
+      type: 'rerun_requested',
+      from: from === 'failed' ? from : this.task(from).ordinal,
+      only,
+    })
   }
 
   begin(id: string, worker = 'w1'): Advance {
