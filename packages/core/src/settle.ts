@@ -24,6 +24,8 @@ export function settle(draft: RunDraft): void {
   if (draft.head.state === 'queued') return
   for (let ordinal = draft.undecided.pop(); ordinal !== undefined; ordinal = draft.undecided.pop())
     if (!draft.isStopping(ordinal)) decideTask(draft, ordinal)
+    else if (draft.task(ordinal).state === 'waiting' && draft.fanOut(ordinal).open === 0)
+      draft.finish(draft.task(ordinal), 'cancelled', {})
   if (draft.unfinished > 0) return
   if (draft.head.state === 'cancelling') draft.finishRun(draft.head.stop?.isTimeout ? 'failed' : 'cancelled')
   else if (draft.head.state === 'running') draft.finishRun(hasFailed(draft) ? 'failed' : 'succeeded')

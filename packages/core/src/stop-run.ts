@@ -35,7 +35,9 @@ function stopRun(draft: RunDraft, stop?: RunStop): null {
     if (isInFlightTaskState(task.state) && task.attemptId !== null) revoked.push(task.attemptId)
     cancelChild(draft, task)
     // A running attempt reports its own end; what lies in a queue is final now and dropped by whoever receives it.
-    if (task.state !== 'running') draft.finish(task, 'cancelled', {})
+    // A `for_each` ends with its last item, so that no cleanup begins while one still runs.
+    const parts = [operator.ordinal, ...draft.fanOut(operator.ordinal).ordinals]
+    if (!parts.some((part) => draft.task(part).state === 'running')) draft.finish(task, 'cancelled', {})
   }
   if (draft.unfinished > 0) draft.startCancelling(draft.ctx.now + draft.ctx.cancelGraceMs, stop)
   else draft.finishRun(stop?.isTimeout ? 'failed' : 'cancelled', stop)
