@@ -4,8 +4,8 @@ import type { JsonObject, JsonValue } from './json.ts'
 import type { DagPlan, PlanCondition, PlanOperator } from './plan.ts'
 import { isLateReference, referenceName, referredValue, type Reference } from './run-context.ts'
 import type { OperatorTask, RunHead, TaskItem } from './run.ts'
-import { fillTemplates, placeholdersOf, type Placeholder, type Template } from './template.ts'
-import { lateValue } from './values.ts'
+import { fillTemplates, isLateTemplate, type Placeholder, type Template } from './template.ts'
+import { lateValue, valuesOf } from './values.ts'
 
 type Head = Pick<RunHead, 'id' | 'context'>
 
@@ -50,7 +50,7 @@ export const valuesIn =
 
 /** The part of `resolvedOperator` that is known before anything has run. Texts that need more stay as written. */
 export function filledOperator(operator: PlanOperator, head: Head): PlanOperator {
-  const known = operator.templates?.filter((template) => !placeholdersOf(template).some(isLateReference))
+  const known = operator.templates?.filter((template) => !isLateTemplate(template))
   if (known === undefined) return operator
   return withTemplates(operator, known, (reference) => requiredValue(reference, head))
 }
@@ -76,7 +76,11 @@ function requiredValue(reference: Reference, head: Head): JsonValue {
 }
 
 /** The one row that a condition is evaluated on. An operator that did not succeed has null in place of its metrics. */
-function conditionParams({ upstream }: PlanOperator, condition: PlanCondition, run: RunSoFar): JsonObject {
+function conditionParams(
+  { upstream, params }: PlanOperator,
+  condition: PlanCondition,
+  run: RunSoFar,
+): JsonObject {
   const [named, words] = [new Set(condition.sources), new Set(condition.words)]
   const metrics = upstream.flatMap((ordinal): [string, JsonValue][] => {
     const task = run.tasks[ordinal]
@@ -88,5 +92,19 @@ function conditionParams({ upstream }: PlanOperator, condition: PlanCondition, r
     referenceName(reference),
     { type: reference.type, value: requiredValue(reference, run.head) },
   ])
-  return { values: Object.fromEntries(values), metrics: Object.fromEntries(metrics) }
+  const expression = typeof params['expression'] === 'string' ? params['expression'] : ''
+  const upstreamValues = condition.sources.flatMap((source) => namedValues(expression, source, run))
+  return { values: Object.fromEntries([...upstreamValues, ...values]), metrics: Object.fromEntries(metrics) }
+}
+
+/** Values can be large, so a condition gets only those that it names in full. Its expression has such names in quotes. */
+function namedValues(expression: string, source: number, { plan, tasks }: RunSoFar): [string, JsonValue][] {
+  const task = tasks[source]
+  if (task?.state !== 'succeeded' || task.result === null) return []
+  return Object.entries(valuesOf({ ...task.result, metrics: {} })).flatMap(
+    ([key, value]): [string, JsonValue][] => {
+      const name = `${plan.operators[source]?.id}.${key}`
+      return expression.includes(`"${name}"`) ? [[name, { type: 'json', value }]] : []
+    },
+  )
 }

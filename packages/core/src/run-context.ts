@@ -39,11 +39,13 @@ export type RunContext = RunTimes & { readonly parameters: JsonObject }
 /** `parameters.NAME`, `run.NAME`, `operators.ID.KEY`, `item` or `item.NAME` in a document. */
 export interface Reference {
   readonly scope: 'parameters' | 'run' | 'operators' | 'item'
-  /** All that follows the scope. It is empty for a whole item. */
+  /** All that follows the scope, such as `due_date.year`. It is empty for a whole item. */
   readonly name: string
   /** Present in the scope `operators`: the ordinal of that operator, and the name of its value. */
   readonly from?: number
   readonly key?: string
+  /** Present for a part of a date, such as `year`. The name ends with it. */
+  readonly part?: string
 }
 
 export const referenceName = ({ scope, name }: Reference): string =>
@@ -52,9 +54,26 @@ export const referenceName = ({ scope, name }: Reference): string =>
 /** Whether the value is known only while the run is under way. */
 export const isLateReference = ({ scope }: Reference): boolean => scope === 'operators' || scope === 'item'
 
+/** Where each part stands in the ISO 8601 text of a date or a time. So the parts of a time are in UTC. */
+const partRanges = {
+  year: [0, 4],
+  month: [5, 7],
+  day: [8, 10],
+  compact: [0, 10],
+  hour: [11, 13],
+  minute: [14, 16],
+} as const
+
+const timeParts = Object.keys(partRanges)
+const dateParts = timeParts.filter((part) => part !== 'hour' && part !== 'minute')
+
+/** The parts that a value of this type has, such as the `year` of `run.due_date.year`. */
+export const partsOfType = (type: ParameterType): readonly string[] =>
+  type === 'datetime' ? timeParts : type === 'date' ? dateParts : []
+
 /** Returns undefined if the run has no such value. */
 export function referredValue(
-  { scope, name }: Reference,
+  { scope, name, part }: Reference,
   { id, context, trigger, isDraft }: RunOrigin & { readonly id: string; readonly context?: RunContext },
 ): JsonValue | undefined {
   if (isLateReference({ scope, name })) return undefined
@@ -63,5 +82,9 @@ export function referredValue(
   if (scope === 'run' && name === 'is_backfill') return trigger === 'backfill'
   if (scope === 'run' && name === 'is_draft') return isDraft === true
   const values: JsonObject | undefined = scope === 'run' ? context : context?.parameters
-  return values !== undefined && Object.hasOwn(values, name) ? values[name] : undefined
+  const whole = part === undefined ? name : name.slice(0, -part.length - 1)
+  const value = values !== undefined && Object.hasOwn(values, whole) ? values[whole] : undefined
+  if (part === undefined) return value
+  if (typeof value !== 'string' || !Object.hasOwn(partRanges, part)) return undefined
+  return value.slice(...partRanges[part as keyof typeof partRanges]).replaceAll('-', '')
 }

@@ -9,6 +9,7 @@ export { type ColumnGraph, columnsAfter, type Trail, trailTo } from './document/
 export type { PortColumn } from './document/columns/port-columns.ts'
 export { type OperatorTrails, readTrails } from './document/columns/read-trails.ts'
 export { renameInCondition } from './document/context/condition-names.ts'
+export { renameInReferences } from './document/context/references.ts'
 export { nearestName } from './names/nearest-name.ts'
 export { dagNameFault, operatorIdFault } from './names/name-faults.ts'
 export { type DatasetUse, datasetUsesOf } from './document/dataset-ids.ts'
@@ -26,6 +27,7 @@ export {
   unreadableText,
 } from './document/problems/problem.ts'
 export { deadlineRule, parseDeadlineMs } from './document/settings/read-notify.ts'
+export { usualSchedule } from './document/settings/usual-schedule.ts'
 export { composeYaml } from './document/yaml/compose-yaml.ts'
 export { readYaml } from './document/yaml/read-yaml.ts'
 export { scalarValue } from './document/yaml/scalars.ts'
@@ -67,7 +69,12 @@ export { canonicalParamName, canonicalParams, plainParamName, plainParams } from
 export { aliasFaults, applyWrittenParams, renameWords, spellManifest } from './manifest/written-params.ts'
 export { type ParamViolation, violationsOf } from './manifest/param-violations.ts'
 export { paramsValidatorOf, writeSchemaModule } from './manifest/params-validator.ts'
-export { type BindingFault, bindParameters, bindPlan } from './parameters/bind-parameters.ts'
+export {
+  type BindingFault,
+  bindParameters,
+  bindPlan,
+  checkFilledParams,
+} from './parameters/bind-parameters.ts'
 export {
   cpuForm,
   isLabelText,
@@ -81,8 +88,9 @@ export {
 export type { DocumentSchedule, ScheduleSettingsInput } from './schedule/document-schedule.ts'
 export { dueTimesOf } from './schedule/due-times.ts'
 export { runTimes, type Timetable, timetableOf } from './schedule/run-times.ts'
-export { catchUpKinds, scheduleDefaults } from './schedule/schedule-settings.ts'
+export { catchUpKinds, findAfterConflict, scheduleDefaults } from './schedule/schedule-settings.ts'
 export { type ScheduleSpec, scheduleSpecSchema, storedScheduleSpecSchema } from './schedule/schedule-spec.ts'
+export { eventWhenSchema, isEventWhen, type ScheduleWhen } from './schedule/schedule-spec.ts'
 export { timeZoneWarning } from './schedule/time-zone-name.ts'
 export type { BundleUse } from './steps/bundle-uses.ts'
 export {

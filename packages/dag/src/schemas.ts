@@ -6,4 +6,4 @@ export {
   scheduleSettingFields,
   scheduleSettingsWithDefaults,
 } from './schedule/schedule-settings.ts'
-export { scheduleSpecSchema } from './schedule/schedule-spec.ts'
+export { scheduleSpecSchema, scheduleWhenSchema } from './schedule/schedule-spec.ts'

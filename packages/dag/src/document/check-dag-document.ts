@@ -7,17 +7,21 @@ import { type BundleUse, listBundleUses } from '../steps/bundle-uses.ts'
 import { checkEdges } from './checks/check-edges.ts'
 import { checkGraph, checkTriggerRules } from './checks/check-graph.ts'
 import { checkOperators } from './checks/check-operators.ts'
+import { finallyEdges, referenceEdges } from './checks/implied-edges.ts'
+import { checkItemIds } from './checks/read-for-each.ts'
 import { checkWiring } from './checks/check-wiring.ts'
 import { compilePlan } from './compile-plan.ts'
 import { conditionEdges, readConditions, withGuards } from './context/guards.ts'
 import { mayHoldReference } from './context/near-misses.ts'
 import { ParameterScope } from './context/parameter-scope.ts'
+import { usesWorkflowSyntax } from './context/workflow-syntax.ts'
 import { type DagLimits, defaultDagLimits } from './limits.ts'
 import type { Problem } from './problems/problem.ts'
 import { ProblemList } from './problems/problem-list.ts'
 import { cachedOperators } from './settings/read-cache.ts'
 import { withPools } from './settings/read-pools.ts'
 import { readNotify } from './settings/read-notify.ts'
+import { readRunTimeout } from './settings/read-run-timeout.ts'
 import { readShape } from './read-shape.ts'
 import { readYaml } from './yaml/read-yaml.ts'
 
@@ -63,18 +67,20 @@ export function readDagParts(source: string, options: CheckDagOptions) {
   const shape = readShape(root, limits, problems)
   if (shape === null) return { parts: null, problems }
   const executors = options.executors ?? ['local', 'dc']
-  const { algorithms, validatorOf } = options
-  const scope = new ParameterScope(shape.parameters, root.value, problems)
+  const { algorithms, validatorOf, notifyTargets } = options
+  const scope = new ParameterScope(shape, root.value, usesWorkflowSyntax(shape, text), problems)
   const context = {
     scope: scope.hasTemplates || mayHoldReference(text) ? scope : null,
     algorithms,
     executors,
     limits,
     validatorOf,
+    notifyTargets,
+    shape,
   }
   const operators = checkOperators(shape, context, problems)
   const edges = checkEdges(shape, operators, limits, problems)
-  return { parts: { text, root, shape, operators, edges, scope }, problems }
+  return { parts: { text, root, shape, operators, edges, scope, limits }, problems }
 }
 
 /** As `parseDagDocument`, for places that check parameters by other means. */
@@ -82,11 +88,19 @@ export function checkDagDocument(source: string, options: CheckDagOptions): DagP
   const { parts, problems } = readDagParts(source, options)
   const refused = (): DagParseResult => ({ ok: false, problems: problems.toProblems() })
   if (parts === null) return refused()
-  const { root, shape, operators, edges, scope } = parts
+  const { root, shape, operators, edges, scope, limits } = parts
   const cached = cachedOperators(shape, operators, problems)
   const inputs = checkWiring(operators, edges, problems)
   const conditions = readConditions(parts, problems)
-  const allEdges = edges.edges.concat(conditionEdges(conditions))
+  const stated = edges.edges.concat(
+    conditionEdges(conditions),
+    referenceEdges(scope.late?.reads ?? [], operators, problems),
+  )
+  const allEdges = stated.concat(
+    finallyEdges(operators, { written: edges.edges, all: stated }, limits, problems),
+  )
+  checkItemIds(operators, problems)
+  const timeoutMs = readRunTimeout(shape.timeouts, scope.late !== null, problems)
   const parameters = scope.close(shape.schedule === null ? undefined : shape.writtenSchedule)
   checkTriggerRules(operators, allEdges, problems)
   checkGraph(operators, { edges: allEdges, spokenFor: edges.spokenFor }, problems)
@@ -101,6 +115,7 @@ export function checkDagDocument(source: string, options: CheckDagOptions): DagP
       ...plan,
       ...parameters,
       ...(notify && { notify }),
+      ...(timeoutMs !== null && { timeoutMs }),
       operators: withGuards(plan.operators, conditions),
     },
     name: shape.name,

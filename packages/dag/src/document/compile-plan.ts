@@ -17,12 +17,22 @@ export function compilePlan(
   for (const [ordinal, ordinals] of upstream.entries()) {
     for (const source of ordinals) downstream[source]?.push(ordinal)
   }
+  // Only tables that an operator reads are appended, so a `for_each` at the end of a DAG needs no worker to collect it.
+  const readPorts = checked.map((): number[] => [])
+  for (const { from, fromPort, isOrder } of edges)
+    if (!isOrder && from.forEach !== null) readPorts[from.ordinal]?.push(fromPort)
   return {
     operators: checked.map((operator, ordinal): PlanOperator => ({
       ordinal,
       id: operator.id,
       algoName: operator.manifest?.algo_name ?? operator.algoName,
       ...(operator.task === null ? {} : { task: operator.task }),
+      ...(operator.wait !== null && { wait: operator.wait }),
+      ...(operator.skipsOnTimeout && { onTimeout: 'skip' }),
+      ...(operator.forEach !== null && {
+        forEach: { ...operator.forEach, tablePorts: distinct(readPorts[ordinal] ?? []) },
+      }),
+      ...(operator.allowsFailure && { allowFailure: true }),
       executor: operator.executor,
       ...(operator.platform === null ? {} : { platform: operator.platform }),
       ...(operator.resources && { resources: operator.resources }),

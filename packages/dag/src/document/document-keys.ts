@@ -22,6 +22,7 @@ export const documentKeys: KnownKeys = {
     'cache',
     'notify',
     'max_active_runs',
+    'timeout',
     'pool',
     'priority',
   ],
@@ -37,6 +38,7 @@ export const dagKeys: KnownKeys = {
     'cache',
     'schedule',
     'max_active_runs',
+    'timeout',
     'pool',
     'priority',
   ],
@@ -60,6 +62,14 @@ export const operatorKeys: KnownKeys = {
     'trigger_rule',
     'when',
     ...dependencyKeys,
+    'wait',
+    'run',
+    'command',
+    'http',
+    'for_each',
+    'max_active',
+    'on_timeout',
+    'allow_failure',
     'task',
     'args',
     'kwargs',
@@ -94,7 +104,83 @@ const spellings: Readonly<Record<string, string>> = {
   cron: "schedule: '0 2 * * *'",
   if: 'when: evaluate.auc > 0.75',
   condition: 'when: evaluate.auc > 0.75',
+  withItems: 'for_each: [a, b]',
+  with_items: 'for_each: [a, b]',
+  withSequence: 'for_each: [1, 2, 3]',
+  withParam: "for_each: '${{ operators.ID.NAME }}'",
+  expand: 'for_each: [a, b]',
+  foreach: 'for_each: [a, b]',
+  loop: 'for_each: [a, b]',
+  matrix: 'for_each: [a, b]',
+  parallelism: 'max_active: 8',
+  max_parallel: 'max_active: 8',
+  max_active_tis_per_dag: 'max_active: 8',
+  max_active_tis_per_dagrun: 'max_active: 8',
+  continueOn: 'allow_failure: true',
+  continue_on_error: 'allow_failure: true',
+  'continue-on-error': 'allow_failure: true',
+  ignore_errors: 'allow_failure: true',
+  dagrun_timeout: 'timeout: 2h',
+  soft_fail: 'on_timeout: skip',
+  poke_interval: 'wait: { file: PATH, every: 1m }',
+  filepath: 'wait: { file: PATH, every: 1m }',
+  suspend: 'wait: { approval: { role: editor } }',
+  sleep: 'wait: 10m',
+  trigger_dag_id: 'run: { dag: NAME }',
+  bash_command: 'command: { connection: NAME, args: [a, b] }',
+  onExit: 'trigger_rule: finally',
+  is_teardown: 'trigger_rule: finally',
   catchup: "schedule: { cron: '0 2 * * *', catch_up: none }",
+}
+
+/** Inside `wait` and `run`, where an ignored key would change what is waited for. */
+const innerSpellings: Readonly<Record<string, string>> = {
+  poke_interval: 'every',
+  interval: 'every',
+  filepath: 'file',
+  path: 'file',
+  query: 'sql',
+  conn_id: 'connection',
+  duration: 'for',
+  delta: 'for',
+  target_time: 'until',
+  tz: 'timezone',
+  trigger_dag_id: 'dag',
+  name: 'dag',
+  conf: 'parameters',
+  params: 'parameters',
+}
+
+/** Refuses unknown keys in a mapping below an operator. Returns whether there were none. */
+export function refuseUnknownKeys(
+  mapping: YamlMapping,
+  path: DocumentPath,
+  used: readonly string[],
+  problems: ProblemList,
+): boolean {
+  const unknown = [...mapping.entries.keys()].filter((key) => !used.includes(key) && !key.startsWith('x-'))
+  for (const key of unknown) {
+    const spelt = Object.hasOwn(innerSpellings, key) ? innerSpellings[key] : undefined
+    const suggestion = used.find((each) => each === spelt) ?? problems.nearest(key, used)
+    const outer = Object.hasOwn(spellings, key)
+      ? spellings[key]
+      : operatorKeys.used.find((each) => each === key)
+    const isOuter = outer !== undefined && !used.includes(spelt ?? '')
+    const hint = isOuter
+      ? `write ${outer} on the operator itself`
+      : suggestion === undefined
+        ? `it has ${used.join(', ')}`
+        : `did you mean ${suggestion}?`
+    const message = `this ${path.at(-1)} has no key ${JSON.stringify(key.slice(0, 80))}; ${hint}`
+    problems.add({
+      code: 'invalid_value',
+      message,
+      path: [...path, key],
+      atKey: true,
+      ...(!isOuter && { suggestion }),
+    })
+  }
+  return unknown.length === 0
 }
 
 /** Warns of keys that Celeriac does not know. Keys that begin with `x-` are the author's own. */

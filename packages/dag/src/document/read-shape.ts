@@ -1,7 +1,7 @@
 import type { DocumentSchedule } from '../schedule/document-schedule.ts'
 import { show, typeNameOf } from '../values/show-value.ts'
 import { dagNameFault } from '../names/name-faults.ts'
-import { type DagSetting, findSetting } from './settings/dag-setting.ts'
+import { type DagSetting, findSetting, listSettings } from './settings/dag-setting.ts'
 import { checkKeys, dagKeys, documentKeys } from './document-keys.ts'
 import type { DocumentPath } from './problems/document-path.ts'
 import type { DagLimits } from './limits.ts'
@@ -19,6 +19,9 @@ export interface DagShape {
   /** `parameters` and `schedule` as they are written. */
   readonly parameters: DagSetting | undefined
   readonly writtenSchedule: DagSetting | undefined
+  /** `timeout` at the top and under `dag`, and the top-level `timezone`, as they are written. */
+  readonly timeouts: readonly DagSetting[]
+  readonly timezone: DagSetting | undefined
   readonly maxActiveRuns: number | null
   /** Operator id → its path in operator_list, in the order of the list; without a list, all described operators. */
   readonly listed: ReadonlyMap<string, DocumentPath>
@@ -66,6 +69,8 @@ export function readShape(root: YamlNode, limits: DagLimits, problems: ProblemLi
     name: readName(setting('name'), problems),
     parameters: parameters?.value == null ? undefined : { node: parameters, path: ['parameters'] },
     writtenSchedule,
+    timeouts: listSettings('timeout', document, dag),
+    timezone: ['timezone', 'tz'].flatMap((key) => listSettings(key, document))[0],
     schedule: readSchedule(writtenSchedule, document, problems),
     maxActiveRuns: readMaxActiveRuns(setting('max_active_runs'), problems),
     listed: list ?? describedOperators(details ?? nothing),

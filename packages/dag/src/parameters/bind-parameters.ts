@@ -1,5 +1,10 @@
 import {
+  AppError,
   filledOperator,
+  isLateReference,
+  isLateTemplate,
+  parseInstant,
+  placeholdersIn,
   placeholdersOf,
   placementFault,
   referenceName,
@@ -11,11 +16,14 @@ import {
   type PlanOperator,
   type RunContext,
   type RunTimes,
+  type Template,
 } from '@celeriac/core'
+import { concerns } from '../document/context/template-validator.ts'
 import { formatPath } from '../document/problems/document-path.ts'
 import { defaultDagLimits } from '../document/limits.ts'
 import type { ProblemCode } from '../document/problems/problem.ts'
 import type { AlgorithmCatalog } from '../manifest/algorithm-catalog.ts'
+import type { ParamViolation } from '../manifest/param-violations.ts'
 import { paramsValidatorOf } from '../manifest/params-validator.ts'
 import { nearestName } from '../names/nearest-name.ts'
 import { show } from '../values/show-value.ts'
@@ -92,16 +100,18 @@ export function bindPlan(
   const operators = plan.operators.map((operator) => filledOperator(operator, head))
   const faults: BindingFault[] = []
   for (const operator of operators)
-    if (faults.length < maxFaults) faults.push(...violations(operator, algorithms))
+    if (faults.length < maxFaults) faults.push(...violations(operator, algorithms), ...untilFaults(operator))
   return { plan: { ...plan, operators }, faults }
 }
 
 /** Sizes are added up before anything is written, because one value may be referred to thousands of times. */
 function firstMisplaced(plan: DagPlan, head: Head): BindingFault | null {
   let total = 0
-  for (const { id, templates = [] } of plan.operators) {
+  for (const operator of plan.operators) {
+    const { id } = operator
     const limit = Math.min(total + defaultDagLimits.paramsCharacters, maxAddedCharacters)
-    for (const placeholder of templates.flatMap(placeholdersOf)) {
+    for (const placeholder of placeholdersIn(operator)) {
+      if (isLateReference(placeholder)) continue
       const value = referredValue(placeholder, head) ?? null
       total += JSON.stringify(value).length
       if (total > limit) return tooLarge(`with these values operator ${id} is too large`)
@@ -114,22 +124,54 @@ function firstMisplaced(plan: DagPlan, head: Head): BindingFault | null {
   return null
 }
 
-function violations(
-  { id, algoName, params, templates }: PlanOperator,
+function violationsOf(
+  { algoName, params }: PlanOperator,
   algorithms: AlgorithmCatalog,
-): BindingFault[] {
+): readonly ParamViolation[] {
   const manifest = algorithms.get(algoName)
-  if (templates === undefined || manifest === undefined) return []
-  return paramsValidatorOf(manifest)
-    .apply(params)
-    .violations.slice(0, maxFaults)
-    .map(({ path, message }) => {
-      const own = templates.filter((template) => template.path[1] === path[0])
-      const names = new Set((own.length > 0 ? own : templates).flatMap(placeholdersOf).map(referenceName))
-      return {
-        code: 'invalid_value',
-        path: formatPath(['dag', 'operator_details', id, 'params', ...path]),
-        message: `with this value of ${[...names].join(', ')}, operator ${id} cannot run: ${message}`,
-      }
-    })
+  return manifest === undefined ? [] : paramsValidatorOf(manifest).apply(params).violations
+}
+
+/** The references that a violation is most likely due to. */
+function blame({ path }: Pick<ParamViolation, 'path'>, templates: readonly Template[]): string {
+  const own = templates.filter((template) => template.path[1] === path[0])
+  const names = new Set((own.length > 0 ? own : templates).flatMap(placeholdersOf).map(referenceName))
+  return `with this value of ${[...names].join(', ')}`
+}
+
+/** Texts with late references are still as written here. `checkFilledParams` judges them. */
+function violations(operator: PlanOperator, algorithms: AlgorithmCatalog): BindingFault[] {
+  const { id, templates = [] } = operator
+  const [late, filled] = [templates.filter(isLateTemplate), templates.filter((each) => !isLateTemplate(each))]
+  if (filled.length === 0) return []
+  const isAboutFilled = (violation: ParamViolation): boolean =>
+    filled.some((each) => concerns(violation, each)) && !late.some((each) => concerns(violation, each))
+  return violationsOf(operator, algorithms)
+    .filter((violation) => late.length === 0 || isAboutFilled(violation))
+    .slice(0, maxFaults)
+    .map((violation) => ({
+      code: 'invalid_value',
+      path: formatPath(['dag', 'operator_details', id, 'params', ...violation.path]),
+      message: `${blame(violation, filled)}, operator ${id} cannot run: ${violation.message}`,
+    }))
+}
+
+function untilFaults({ id, wait, params: { until }, templates }: PlanOperator): BindingFault[] {
+  if (wait?.kind !== 'time' || templates === undefined || templates.some(isLateTemplate)) return []
+  if (typeof until === 'string' && parseInstant(until) !== null) return []
+  const path = formatPath(['dag', 'operator_details', id, 'wait', 'until'])
+  const message = `${blame({ path: ['until'] }, templates)}, operator ${id} cannot run: until must be a date and time such as 2026-01-31 06:00; got ${show(until)}`
+  return [{ code: 'invalid_value', path, message }]
+}
+
+/**
+ * Checks an operator whose items and upstream values have been filled in against its manifest. Throws
+ * TASK_INVALID_PARAMS. An operator without such references was checked when its run was created.
+ */
+export function checkFilledParams(operator: PlanOperator, algorithms: AlgorithmCatalog): void {
+  const late = operator.templates?.filter(isLateTemplate) ?? []
+  const found = late.length === 0 ? [] : violationsOf(operator, algorithms)
+  if (found.length === 0) return
+  const faults = found.slice(0, 5).map((violation) => `${blame(violation, late)}, ${violation.message}`)
+  throw new AppError('TASK_INVALID_PARAMS', faults.join('; '))
 }

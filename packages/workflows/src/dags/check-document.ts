@@ -1,5 +1,5 @@
 import type { ProblemView, ValidationView } from '@celeriac/contracts'
-import { AppError, isAppError } from '@celeriac/core'
+import { AppError, isAppError, planFormatOf, type DagPlan } from '@celeriac/core'
 import {
   dagNameFault,
   datasetUsesOf,
@@ -47,7 +47,7 @@ export interface CheckedDocument {
 
 /**
  * Parses and validates a DAG document. The DAG's name is the first of: `givenName` (the caller's), that of the request's
- * body, the document's own, `dag-<first 12 digits of the source's SHA-256>`. Throws VALIDATION_DAG_INVALID with every
+ * body, the document's own, `dag-<first 12 digits of its content hash>`. Throws VALIDATION_DAG_INVALID with every
  * problem, VALIDATION_BODY_INVALID for what is no text.
  */
 export function checkDocument(
@@ -56,7 +56,7 @@ export function checkDocument(
   rules: DocumentRules,
 ): CheckedDocument {
   const { source, name, parsed } = parse(sent, givenName, rules)
-  const contentHash = hashOf(source)
+  const contentHash = contentHashOf(source, parsed.plan)
   return {
     name: name ?? nameByHash(contentHash),
     source,
@@ -91,7 +91,7 @@ export function validateDocument(
       ...(connectionUses.length > 0 && { connectionUses }),
       ...(parsed.bundleUses && { bundleUses: parsed.bundleUses }),
       valid: true,
-      name: name ?? nameByHash(hashOf(source)),
+      name: name ?? nameByHash(contentHashOf(source, parsed.plan)),
       operator_count: parsed.plan.operators.length,
       problems: parsed.warnings.map(problemView),
     }
@@ -132,6 +132,14 @@ function parse(sent: SentDocument, givenName: string | undefined, rules: Documen
 }
 
 export const hashOf = (source: string): string => createHash('sha256').update(source).digest('hex')
+
+/**
+ * Release 0.2 registered documents while it ignored keys such as `for_each`. With the same hash, registering one of them
+ * again would return that old version and its plan. No valid source holds a NUL, so none has this hash by itself.
+ */
+const contentHashOf = (source: string, plan: DagPlan): string =>
+  hashOf(planFormatOf(plan) === 1 ? source : `${source}\0plan format 2`)
+
 const nameByHash = (contentHash: string): string => `dag-${contentHash.slice(0, 12)}`
 
 export const invalidDag = (problems: readonly ProblemView[]): AppError =>

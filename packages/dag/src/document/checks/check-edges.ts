@@ -7,7 +7,7 @@ import { asMapping, type DagShape } from '../read-shape.ts'
 import { converted } from '../problems/schema-problems.ts'
 import { tooManyEdges } from '../yaml/count-parts.ts'
 import type { YamlMapping, YamlNode } from '../yaml/yaml-tree.ts'
-import type { CheckedEdge, CheckedEdges, CheckedOperator } from './operator.ts'
+import { type CheckedEdge, type CheckedEdges, type CheckedOperator, isPortless } from './operator.ts'
 import { listOf, shortEdgePorts } from './ports.ts'
 
 /** Reads `dag.operator_rels`, who feeds whom by which ports, and `depends_on` of the operators: who only comes first. */
@@ -142,7 +142,7 @@ class EdgeReader implements CheckedEdges {
     }
     // Whatever its ports are, the edge says what comes first, and may close a circle.
     this.#connect(from, to, { ports: null, isOrder: true }, path)
-    if (from.manifest === null && !from.isPlainTask) this.#speakFor(to, null)
+    if (from.manifest === null && from.kind !== 'task') this.#speakFor(to, null)
     if (outputs.length === 0 || inputs.length === 0) return
     this.#speakFor(to, null)
     const choices = pairs.map(
@@ -183,7 +183,8 @@ class EdgeReader implements CheckedEdges {
       toPort,
       path,
       isBare: ports === null,
-      isOrder: isOrder || from.isPlainTask || to.isPlainTask || (ports === null && hasNoPorts),
+      isOrder:
+        isOrder || isPortless(from, 'outputs') || isPortless(to, 'inputs') || (ports === null && hasNoPorts),
     })
   }
 

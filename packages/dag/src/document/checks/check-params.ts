@@ -17,7 +17,7 @@ const codeOf: Readonly<Record<ViolationKind, ProblemCode>> = {
 export function checkParams(
   params: JsonObject,
   algorithm: WrittenAlgorithm,
-  path: DocumentPath,
+  locate: (steps: DocumentPath) => DocumentPath,
   problems: ProblemList,
 ): JsonObject {
   const applied = applyWrittenParams(params, algorithm)
@@ -25,7 +25,7 @@ export function checkParams(
     problems.add({
       code: codeOf[violation.kind],
       message: `${algorithm.name}: ${violation.message}`,
-      path: [...path, ...violation.path],
+      path: locate(violation.path),
       atKey: violation.kind === 'unknown',
       suggestion: violation.suggestion,
     })

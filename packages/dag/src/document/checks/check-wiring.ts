@@ -2,7 +2,7 @@ import type { PlanInput } from '@celeriac/core'
 import type { InputPort, OutputPort } from '../../manifest/manifest.ts'
 import { show } from '../../values/show-value.ts'
 import type { ProblemList } from '../problems/problem-list.ts'
-import type { CheckedEdge, CheckedEdges, CheckedOperator } from './operator.ts'
+import { type CheckedEdge, type CheckedEdges, type CheckedOperator, isPortless } from './operator.ts'
 import { portFit, listOf, nameOf } from './ports.ts'
 
 /**
@@ -71,7 +71,13 @@ function checkPorts(edge: CheckedEdge, problems: ProblemList): void {
       suggestion: onlyIndex(to.manifest.inputs),
     })
   }
-  if (output !== undefined && input !== undefined && !fits(from, output, input)) {
+  if (from.forEach !== null && output !== undefined && output.type !== 'Table') {
+    problems.add({
+      code: 'port_type_mismatch',
+      message: `${show(from.id)} has a for_each, and only the tables of its items can be passed on, not output ${nameOf(output)}; put the operators that need it into a DAG of their own, and repeat that with run${bareHint(edge)}`,
+      path: [...edge.path, 'source_index'],
+    })
+  } else if (output !== undefined && input !== undefined && !fits(from, output, input)) {
     reportMismatch(edge, output, input, problems)
   }
 }
@@ -91,17 +97,19 @@ function checkOrderPort(
   problems: ProblemList,
 ): void {
   if ((key === 'source_index' ? edge.fromPort : edge.toPort) === 0) return
-  const task = [edge.from, edge.to].find((end) => end.isPlainTask)
-  const reason =
-    task === undefined
-      ? 'an edge with order: true'
-      : `${show(task.id)} is a task, which has no ports: an edge from or to it`
   problems.add({
     code: 'port_out_of_range',
-    message: `${reason} only sets the order; remove ${key}`,
+    message: `${describeOrderEdge(edge)} only sets the order; remove ${key}`,
     path: [...edge.path, key],
     suggestion: '0',
   })
+}
+
+function describeOrderEdge({ from, to }: CheckedEdge): string {
+  const task = [from, to].find(({ kind }) => kind === 'task')
+  if (task !== undefined) return `${show(task.id)} is a task, which has no ports: an edge from or to it`
+  if (isPortless(from, 'outputs')) return `${show(from.id)} has no outputs: an edge from it`
+  return isPortless(to, 'inputs') ? `${show(to.id)} has no inputs: an edge to it` : 'an edge with order: true'
 }
 
 const fits = (from: CheckedOperator, output: OutputPort, input: InputPort): boolean =>

@@ -19,7 +19,7 @@ import type { YamlMapping } from '../yaml/yaml-tree.ts'
 const day = 86_400_000
 const durationForm = 'must be a duration: seconds, or a string such as "10s", "5m" or "1h30m"'
 
-const duration = (range: { readonly minMs: number; readonly maxMs: number; readonly text: string }) =>
+export const duration = (range: { readonly minMs: number; readonly maxMs: number; readonly text: string }) =>
   z.unknown().transform((value, context) => {
     const ms = parseDurationMs(usualDuration(value))
     if (ms !== null && ms >= range.minMs && ms <= range.maxMs) return ms
@@ -58,11 +58,16 @@ const retriesSchema = z
     error: 'must not be less than backoff',
   })
 
+const timeout = duration({ minMs: 1, maxMs: 365 * day, text: 'must be more than 0 and at most 365 days' })
+
+/** Returns null for what is no valid `timeout`. */
+export const parseTimeoutMs = (value: JsonValue): number | null => timeout.safeParse(value).data ?? null
+
 const settingsSchema = {
   retries: retriesSchema,
   /** `retries: 3` */
   retry_count: retryCount,
-  timeout: duration({ minMs: 1, maxMs: 365 * day, text: 'must be more than 0 and at most 365 days' }),
+  timeout,
   retry_delay: backoff,
   trigger_rule: z.preprocess(
     (value) =>
@@ -84,6 +89,7 @@ export function readOperatorSettings(
   details: YamlMapping,
   path: DocumentPath,
   problems: ProblemList,
+  usualRetries: number | null,
 ): OperatorSettings {
   const read = <K extends keyof typeof settingsSchema>(schema: K, key: string = schema) => {
     const node = details.entries.get(key)?.node
@@ -97,7 +103,10 @@ export function readOperatorSettings(
   const retries = isCount ? { max: read('retry_count', 'retries') ?? 0 } : read('retries')
   return {
     executor: read('executor'),
-    retry: retryPolicyOf(retries, read('retry_delay')),
+    retry: retryPolicyOf(
+      retries ?? (usualRetries === null ? null : { max: usualRetries }),
+      read('retry_delay'),
+    ),
     timeoutMs: read('timeout'),
     triggerRule: isMissingRule(details, path, problems)
       ? defaultTriggerRule

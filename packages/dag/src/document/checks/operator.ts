@@ -1,6 +1,19 @@
-import type { JsonObject, PlainTask, Resources, RetryPolicy, Template, TriggerRule } from '@celeriac/core'
+import type {
+  JsonObject,
+  PlainTask,
+  PlanForEach,
+  PlanWait,
+  Resources,
+  RetryPolicy,
+  Template,
+  TriggerRule,
+} from '@celeriac/core'
 import type { AlgorithmManifest } from '../../manifest/manifest.ts'
 import type { DocumentPath } from '../problems/document-path.ts'
+
+/** The keys that say what an operator is. It has exactly one of them. */
+export const operatorKinds = ['task', 'algo_name', 'wait', 'run', 'command', 'http'] as const
+export type OperatorKind = (typeof operatorKinds)[number]
 
 /** An operator as far as it could be read. In a document without errors nothing of it is missing. */
 export interface CheckedOperator {
@@ -9,12 +22,18 @@ export interface CheckedOperator {
   readonly id: string
   /** `dag.operator_details.<id>`, or its place in the list when it has no details. */
   readonly path: DocumentPath
-  /** Null for a task, and when the algorithm is unknown: nothing can then be said about its ports. */
+  /**
+   * Null for a task, and when the algorithm is unknown: nothing can then be said about its ports. An operator of the
+   * engine has one without a name, for its ports alone.
+   */
   readonly manifest: AlgorithmManifest | null
-  /** It names a Celery task in place of an algorithm: its edges say what comes first, and carry nothing. */
-  readonly isPlainTask: boolean
+  readonly kind: OperatorKind
   /** Null for an algorithm. */
   readonly task: PlainTask | null
+  readonly wait: PlanWait | null
+  readonly forEach: Omit<PlanForEach, 'tablePorts'> | null
+  readonly skipsOnTimeout: boolean
+  readonly allowsFailure: boolean
   /** As it was written. The manifest has the canonical name. */
   readonly algoName: string
   readonly executor: string
@@ -27,6 +46,10 @@ export interface CheckedOperator {
   readonly retry: RetryPolicy
   readonly timeoutMs: number | null
 }
+
+/** Whether an edge at this end can only say what comes first. The ports of an algorithm are checked instead. */
+export const isPortless = ({ kind, manifest }: CheckedOperator, side: 'inputs' | 'outputs'): boolean =>
+  kind !== 'algo_name' && (manifest?.[side].length ?? 0) === 0
 
 export interface CheckedEdge {
   readonly from: CheckedOperator

@@ -4,7 +4,7 @@ import type { DocumentPath } from '../problems/document-path.ts'
 import type { DagLimits } from '../limits.ts'
 import type { ProblemList } from '../problems/problem-list.ts'
 import { converted } from '../problems/schema-problems.ts'
-import type { YamlMapping, YamlNode } from '../yaml/yaml-tree.ts'
+import { present, type YamlMapping } from '../yaml/yaml-tree.ts'
 
 /** AMQP's limit of a queue name. Names of tasks have it too, as everywhere in Celeriac. */
 const longestNameBytes = 255
@@ -16,14 +16,6 @@ const reserved = { task: ['celeriac.'], queue: ['celeriac.', 'amq.'] } as const
 
 /** Celery's built-in tasks that send other tasks. Through them a document could forge an operator's message, with any code. */
 const forwardingTasks = /^celery\.(?:chain|chord|chord_unlock|chunks|group|map|starmap)$/
-
-const present = (details: YamlMapping, key: string): YamlNode | undefined => {
-  const node = details.entries.get(key)?.node
-  return node?.value === null ? undefined : node
-}
-
-/** An operator with the key `task` is a plain task, even if something about it is wrong. */
-export const isPlainTask = (details: YamlMapping): boolean => present(details, 'task') !== undefined
 
 /** Reads `task`, `args`, `kwargs` and `queue`. Null when any of them has a fault: it was reported. */
 export function readPlainTask(

@@ -1,5 +1,6 @@
 import { isRunFact } from '@celeriac/core'
 import { isRunTime } from './declared-parameters.ts'
+import { leadingId, renameInReferences } from './references.ts'
 import { type SqlToken, sqlTokens } from './sql-tokens.ts'
 
 /** A piece of a condition's text. One that reads a value has the name of that value, without quotes. */
@@ -27,22 +28,28 @@ export function piecesOf(tokens: readonly SqlToken[]): Piece[] {
   return pieces
 }
 
-/** The operator whose metric a name is. Ids and metrics may both hold dots, so the longest id that fits is meant. */
+/** The operator whose metric or value a name is. */
 export function operatorNamedBy(name: string, ids: Ids): string | null {
   const runValue = name.startsWith('run.') ? name.slice('run.'.length) : ''
-  if (isRunFact(runValue) || isRunTime(runValue)) return null
-  for (let dot = name.lastIndexOf('.', 200); dot > 0; dot = name.lastIndexOf('.', dot - 1))
-    if (ids.has(name.slice(0, dot))) return name.slice(0, dot)
-  return null
+  if (isRunFact(runValue) || isRunTime(runValue.replace(/\.\w+$/, ''))) return null
+  return leadingId(name, ids)
+}
+
+/** A condition may spell `evaluate.auc` as a reference does: `operators.evaluate.auc`. */
+export function withoutOperatorsScope(name: string, ids: Ids): string {
+  const short = name.replace(/^operators\./, '')
+  return leadingId(name, ids) === null && leadingId(short, ids) !== null ? short : name
 }
 
 /** The condition with other ids for the operators that it names. */
 export function renameInCondition(text: string, ids: Ids, renamed: (id: string) => string): string {
   const pieces = piecesOf(conditionTokens(text))
   const texts = pieces.map(({ written, name }) => {
-    const id = name === null ? null : operatorNamedBy(name, ids)
-    if (name === null || id === null || renamed(id) === id) return written
-    const next = renamed(id) + name.slice(id.length)
+    const short = name === null ? null : withoutOperatorsScope(name, ids)
+    const id = short === null ? null : operatorNamedBy(short, ids)
+    if (short === null || id === null) return renameInReferences(written, ids, renamed)
+    if (renamed(id) === id) return written
+    const next = renamed(id) + short.slice(id.length)
     return /^[a-z_]\w*\.[a-z_]\w*$/i.test(next) ? next : `"${next}"`
   })
   return texts.every((each, at) => each === pieces[at]?.written) ? text : texts.join('')

@@ -13,6 +13,13 @@ import type { DocumentPath } from '../problems/document-path.ts'
 
 export type Declaration = Omit<Parameter, 'isRequired'>
 
+/** What a document tells about a value that it refers to. An item or a value from upstream has the type `any`. */
+export interface ValueTerms extends Omit<Declaration, 'type'> {
+  readonly type: ParameterType | 'any'
+  /** A part of a date. It is a string, but safe in any place. */
+  readonly isDigits?: true
+}
+
 export interface DeclarationFault {
   readonly fault: string
   /** The steps below the parameter's name. */

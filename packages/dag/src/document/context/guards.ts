@@ -1,5 +1,6 @@
-import type { JsonValue, PlanOperator, TriggerRule } from '@celeriac/core'
+import type { JsonValue, PlanOperator } from '@celeriac/core'
 import { show } from '../../values/show-value.ts'
+import { earlyRules, orderEdge } from '../checks/implied-edges.ts'
 import type { CheckedEdge, CheckedOperator } from '../checks/operator.ts'
 import { operatorIdFault } from '../../names/name-faults.ts'
 import type { ProblemList } from '../problems/problem-list.ts'
@@ -9,8 +10,8 @@ import type { ParameterScope } from './parameter-scope.ts'
 import { type Condition, type ConditionSite, readCondition } from './read-condition.ts'
 
 const maxConditionCharacters = 10_000
-/** These rules fire while upstream operators may still run, so which metrics exist by then would be a matter of luck. */
-const earlyRules: readonly TriggerRule[] = ['one_success', 'one_failed', 'always']
+const itemFault =
+  'is not known in when, which decides for the whole operator; filter the list upstream instead'
 
 export type Conditions = ReadonlyMap<CheckedOperator, Condition>
 
@@ -40,7 +41,16 @@ export function readConditions(
       problems.add({ code: 'unsupported_tag', message, path })
     }
     ids ??= new Set(operators.keys())
-    const condition = checkWhen(operator, when.node.value, { operators, ids, scope, problems, path })
+    const [reader, hasItems] = [{ id: operator.id, itemFault }, operator.forEach !== null]
+    const condition = checkWhen(operator, when.node.value, {
+      operators,
+      ids,
+      scope,
+      problems,
+      path,
+      reader,
+      hasItems,
+    })
     if (condition !== null) conditions.set(operator, condition)
   }
   return conditions
@@ -81,15 +91,7 @@ function checkWhen(
 /** An operator runs after those whose metrics its condition names. */
 export const conditionEdges = (conditions: Conditions): CheckedEdge[] =>
   [...conditions].flatMap(([to, { sources }]) =>
-    sources.map((from) => ({
-      from,
-      fromPort: 0,
-      to,
-      toPort: 0,
-      isBare: true,
-      isOrder: true,
-      path: [...to.path, 'when'],
-    })),
+    sources.map((from) => orderEdge(from, to, [...to.path, 'when'])),
   )
 
 /**

@@ -1,7 +1,5 @@
 /** Finds references that are spelled as in Airflow, Argo, Tekton or GitHub Actions. Such text would silently be data. */
-import type { DocumentPath } from '../problems/document-path.ts'
-import type { ProblemList } from '../problems/problem-list.ts'
-import type { ParameterScope } from './parameter-scope.ts'
+import type { TemplateSite } from './read-template.ts'
 
 /** Airflow's template variables, and the closest value of a run. */
 const airflowNames = new Map([
@@ -23,14 +21,22 @@ const lookalike = /\$*\{\{[^{}\n]{1,200}\}\}|\$?\{[^{}\n]{1,200}\}|\$\([^()\n]{1
 const parameterName =
   /^(?:(?:inputs|workflow|pipeline)\.parameters|param(?:eter)?s?|inputs?|vars?|dag_run\.conf)(?:\.(?:get\(['"]|value\.)?|\[['"])(\w+)/i
 
+const itemName = /^(?:item|each\.value)(\.\w+)?\s*\}/
+const upstreamName =
+  /^(?:operators?|tasks|steps|needs|jobs)\.([^\s.]+)\.(?:outputs\.(?:parameters\.)?|results\.)?([\w.-]+)/
+
 /** A quick test that lets most texts skip the search for references and their lookalikes. */
 export const mayHoldReference = (text: string): boolean => /\{\{|\$[({]|\{\s*(?:param|run\.)/i.test(text)
 
 /** The reference that a braced text was probably meant to be, or null if it is correct, escaped or unrelated. */
-export function intendedReference(text: string, scope: ParameterScope): string | null {
-  if (/^\$\$|^\$\{\{\s*(?:parameters|run)\./.test(text)) return null
+export function intendedReference(text: string, { scope, reader }: TemplateSite): string | null {
+  if (text.startsWith('$$') || scope.opensReference(text)) return null
   const inner = text.replace(/^\$?[{(]+-?\s*/, '')
   const isDoubled = text.includes('{{')
+  const item = isDoubled && reader.itemFault === null ? itemName.exec(inner) : null
+  if (item !== null) return `\${{ item${item[1] ?? ''} }}`
+  const upstream = isDoubled ? upstreamName.exec(inner) : null
+  if (upstream !== null && scope.late !== null) return `\${{ operators.${upstream[1]}.${upstream[2]} }}`
   const parameter = parameterName.exec(inner)?.[1]
   // Single braces are common in JSON, shell commands and format strings, so there the name must be a known one.
   if (parameter !== undefined && (isDoubled || scope.declares(parameter)))
@@ -44,17 +50,11 @@ export function intendedReference(text: string, scope: ParameterScope): string |
   return time === undefined ? null : `\${{ run.${time} }}`
 }
 
-export function warnOfNearMisses(
-  text: string,
-  {
-    scope,
-    problems,
-    path,
-  }: { readonly scope: ParameterScope; readonly problems: ProblemList; readonly path: DocumentPath },
-): void {
+export function warnOfNearMisses(text: string, site: TemplateSite): void {
+  const { problems, path } = site
   for (const written of new Set(text.match(lookalike))) {
     if (problems.isFull) return
-    const suggestion = intendedReference(written, scope)
+    const suggestion = intendedReference(written, site)
     if (suggestion === null) continue
     const message = `${written} is not a reference and is left as written; did you mean ${suggestion}?`
     problems.add({ code: 'plain_braces', message, path, suggestion })

@@ -1,15 +1,13 @@
-import { fillTemplates, placeholdersOf, referenceName } from '@celeriac/core'
-import type { JsonObject, JsonValue, ParameterType, Reference, Template } from '@celeriac/core'
+import { isLateReference, placeholdersOf, referenceName } from '@celeriac/core'
+import type { JsonObject, JsonValue, Template } from '@celeriac/core'
 import type { AlgorithmCatalog } from '../../manifest/algorithm-catalog.ts'
 import type { AlgorithmManifest } from '../../manifest/manifest.ts'
 import { aliasesOf, canonicalParamName, nestedAlgorithm } from '../../manifest/param-names.ts'
-import type { ParamViolation } from '../../manifest/param-violations.ts'
-import type { ParamsValidator } from '../../manifest/create-params-validator.ts'
 import { pythonStepAlgorithm } from '../../steps/python-step.ts'
-import type { YamlMapping } from '../yaml/yaml-tree.ts'
+import type { DocumentPath } from '../problems/document-path.ts'
 import { mayHoldReference, warnOfNearMisses } from './near-misses.ts'
-import type { ParameterScope } from './parameter-scope.ts'
-import { languageOf, ownBraces, readTemplate, shortDefault, type TemplateSite } from './read-template.ts'
+import { type Language, languageOf, leftAsWritten, readTemplate, type TemplateSite } from './read-template.ts'
+import { earlyBraces, lateBraces } from './references.ts'
 
 const isObject = (value: JsonValue | undefined): value is JsonObject =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
@@ -31,49 +29,103 @@ const below = (schemas: readonly JsonObject[], step: string | number): JsonObjec
     }),
   )
 
-/** Finds the templates in the params of an algorithm or, without a manifest, in the arguments of a task. */
-export function findTemplates(
-  details: YamlMapping,
-  manifest: AlgorithmManifest | null,
-  site: TemplateSite,
-): Template[] {
-  const templates: Template[] = []
+/** Whether a mapping or a list in this place could bring code or SQL with it. */
+const mayHoldCode = (schema: JsonValue): boolean =>
+  typeof schema === 'object' &&
+  schema !== null &&
+  ((isObject(schema) && languageOf([schema]) !== 'text') || Object.values(schema).some(mayHoldCode))
+
+/** The part of an operator that may hold references. */
+export interface TemplateSource {
+  /** As the plan has them: `params`, `args` and `kwargs`, or the `list` of a `for_each`. */
+  readonly values: JsonObject
+  /** Present when an algorithm reads the `params`. */
+  readonly manifest?: AlgorithmManifest
+  readonly isProse?: boolean
+  /** Where the value at these steps is written. */
+  readonly locate: (steps: Template['path']) => DocumentPath
+}
+
+export function findTemplates(source: TemplateSource, site: Omit<TemplateSite, 'path'>): Template[] {
+  const [templates, bound]: [Template[], Template[]] = [[], []]
   const visit = (value: JsonValue, path: Template['path']): void => {
     if (typeof value === 'object' && value !== null)
       for (const [key, item] of Object.entries(value))
         visit(item, [...path, Array.isArray(value) ? Number(key) : key])
     if (typeof value !== 'string' || !mayHoldReference(value)) return
-    const at = [...site.path, ...path]
-    if (manifest?.algo_name === pythonStepAlgorithm && path[1] !== 'params') {
-      const message = '${{ … }} stays text in code; put it under params, and read the value from there'
-      if (path[1] === 'code' && ownBraces.test(value))
-        site.problems.add({ code: 'plain_braces', message, path: at })
-      return
-    }
-    const steps = path
-      .slice(1)
-      .map((step, depth) =>
-        depth === 0 && manifest !== null ? canonicalParamName(manifest, String(step)) : step,
-      )
-    const schemas = steps.reduce(below, withBranches([manifest?.params as JsonObject | undefined]))
-    // A list in this place would bring whole pieces of code as its items.
-    const language = languageOf(below(schemas, 0)) === 'text' ? languageOf(schemas) : 'code'
-    // Code has braces of its own, and takes no references.
-    if (language !== 'code') warnOfNearMisses(value, { ...site, path: at })
-    if (!value.includes('${{')) return
-    if (!site.scope.hasTemplates) {
-      const message =
-        '${{ … }} is left as written, because it refers to nothing that the document declares; to substitute it, declare it under the top-level parameters key (parameters: {} is enough for the times of the run)'
-      if (ownBraces.test(value)) site.problems.add({ code: 'plain_braces', message, path: at })
-      return
-    }
-    const parts = readTemplate(value, language, { ...site, path: at })
-    if (language === 'bound') templates.push(...boundValues({ path, parts }))
-    else if (parts[0] !== value) templates.push({ path, parts })
+    const read = readText(value, path, source, { ...site, path: source.locate(path) })
+    if (read?.language === 'bound') bound.push(...boundValues({ path, parts: read.parts }))
+    else if (read !== null && read.parts[0] !== value) templates.push({ path, parts: read.parts })
   }
-  for (const key of manifest === null ? ['args', 'kwargs'] : ['params'])
-    visit(details.entries.get(key)?.node.value ?? null, [key])
-  return templates
+  visit(source.values, [])
+  // Bound values join the param `parameters`, which may be a reference itself, so they are filled in last.
+  return [...templates, ...bound]
+}
+
+/** Returns null for a text that stays as it is written. */
+function readText(
+  text: string,
+  path: Template['path'],
+  { manifest, isProse }: TemplateSource,
+  site: TemplateSite,
+): { readonly language: Language; readonly parts: Template['parts'] } | null {
+  const { scope, problems } = site
+  const warn = (message: string): void => problems.add({ code: 'plain_braces', message, path: site.path })
+  if (manifest?.algo_name === pythonStepAlgorithm && path[1] !== 'params') {
+    if (path[1] === 'code' && scope.opensReference(text))
+      warn('${{ … }} stays text in code; put it under params, and read the value from there')
+    return null
+  }
+  const steps = path
+    .slice(1)
+    .map((step, depth) =>
+      depth === 0 && manifest !== undefined ? canonicalParamName(manifest, String(step)) : step,
+    )
+  const schemas = steps.reduce(below, withBranches([manifest?.params]))
+  // A list in this place would bring whole pieces of code as its items.
+  const declared = languageOf(below(schemas, 0)) === 'text' ? languageOf(schemas) : 'code'
+  const language = isProse === true ? 'prose' : declared
+  // Code has braces of its own, and takes no references.
+  if (language !== 'code') warnOfNearMisses(text, site)
+  if (!text.includes('${{')) return null
+  if (!scope.hasTemplates) {
+    if (earlyBraces.test(text))
+      warn(
+        '${{ … }} is left as written, because it refers to nothing that the document declares; to substitute it, declare it under the top-level parameters key (parameters: {} is enough for the times of the run)',
+      )
+    else if (language !== 'code' && lateBraces.test(text)) warn(leftAsWritten(text))
+    return null
+  }
+  const parts = readTemplate(text, language, site)
+  const late = placeholdersOf({ path, parts }).find(isLateReference)
+  const isLoaded = manifest?.algo_name === 'algo_local_load_model' && steps[0] === 'model'
+  const fault = late === undefined || language !== 'text' ? null : lateFault(schemas, isLoaded)
+  if (late !== undefined && fault !== null)
+    problems.add({ code: 'invalid_value', message: `${referenceName(late)} ${fault}`, path: site.path })
+  const isArgument = manifest?.params.properties[String(steps[0])]?.['x-arguments'] === true
+  return { language, parts: isArgument ? markArgumentStart(parts, site) : parts }
+}
+
+/** A value must not turn an argument into an option, unless the author has listed it in an enum. */
+function markArgumentStart(parts: Template['parts'], { scope }: TemplateSite): Template['parts'] {
+  const firstText = parts.findIndex((part) => typeof part === 'string')
+  return parts.map((part, at) =>
+    typeof part === 'string' || (firstText >= 0 && at > firstText) || scope.find(part)?.enum !== undefined
+      ? part
+      : { ...part, startsArgument: true },
+  )
+}
+
+/** Why a value that is known only while the run is under way cannot stand in this place; null if it can. */
+function lateFault(schemas: readonly JsonObject[], isLoadedModel: boolean): string | null {
+  const tooLate = (what: string): string =>
+    `is known only while the run is under way, but ${what} is fixed when the run is created; use a parameter, or pass the value to another DAG with run`
+  if (isLoadedModel) return tooLate('a model')
+  if (schemas.some((schema) => schema['format'] === 'dataset-id')) return tooLate('a data set')
+  if (schemas.some((schema) => schema['x-connection'] === true)) return tooLate('a connection')
+  return schemas.some(mayHoldCode)
+    ? 'would bring code or SQL with it here; write the structure out, and refer to single values inside it'
+    : null
 }
 
 /** Points a template that was found in `params` as they are written at the canonical parameter. */
@@ -104,52 +156,4 @@ export function canonicalTemplate(
 function boundValues(template: Template): Template[] {
   const byName = new Map(placeholdersOf(template).map((each) => [referenceName(each), each]))
   return [...byName].map(([name, each]) => ({ path: ['params', 'parameters', name], parts: [each] }))
-}
-
-const standIns: Readonly<Record<ParameterType, JsonValue>> = {
-  string: 'a',
-  integer: 1,
-  number: 1,
-  boolean: true,
-  date: '2000-01-01',
-  datetime: '2000-01-01T00:00:00.000Z',
-  list: [],
-}
-
-/**
- * Checks params with defaults in place of the references, and leaves the references in what it returns. Where there is
- * no default, only the type can be checked before a run gives a value.
- */
-export function templateValidator(
-  validator: ParamsValidator,
-  templates: readonly Template[],
-  scope: ParameterScope,
-): ParamsValidator {
-  const defaultOf = (reference: Reference): JsonValue | undefined => {
-    const declaration = scope.find(reference)
-    return declaration === null ? undefined : shortDefault(declaration)
-  }
-  const paramsWith = (holds: (reference: Reference) => boolean): ReadonlySet<string | number | undefined> =>
-    new Set(templates.filter((template) => placeholdersOf(template).some(holds)).map(({ path }) => path[1]))
-  const broken = paramsWith((reference) => scope.find(reference) === null)
-  const guessed = paramsWith((reference) => defaultOf(reference) === undefined)
-  const isCertain = ({ kind, path: [name] }: ParamViolation): boolean => {
-    if (broken.has(name)) return kind === 'unknown'
-    if (kind !== 'value' && kind !== 'rejected') return true
-    return name === undefined ? guessed.size === 0 : !guessed.has(name)
-  }
-  return {
-    defaults: validator.defaults,
-    apply(params) {
-      const tried = fillTemplates(
-        { params },
-        templates,
-        (reference) => defaultOf(reference) ?? standIns[scope.find(reference)?.type ?? 'string'],
-      )
-      return {
-        violations: validator.apply(tried.params).violations.filter(isCertain),
-        params: { ...validator.defaults, ...params },
-      }
-    },
-  }
 }

@@ -1,5 +1,6 @@
 import {
   isRunFact,
+  partsOfType,
   referenceName,
   runFactTypes,
   runTimeTypes,
@@ -11,6 +12,7 @@ import {
 } from '@celeriac/core'
 import { maxValueCharacters, readValue } from '../../parameters/parameter-value.ts'
 import { show } from '../../values/show-value.ts'
+import type { DagShape } from '../read-shape.ts'
 import type { DagSetting } from '../settings/dag-setting.ts'
 import type { DocumentPath } from '../problems/document-path.ts'
 import type { ProblemList } from '../problems/problem-list.ts'
@@ -20,7 +22,12 @@ import {
   isRunTime,
   isSpelledOut,
   readDeclaration,
+  type ValueTerms,
 } from './declared-parameters.ts'
+import { LateScope } from './late-scope.ts'
+import { earlyBraces, holdsReference, lateBraces } from './references.ts'
+
+type KnownValue = Declaration & Pick<ValueTerms, 'isDigits'>
 
 const maxParameters = 200
 const tooMuch: DeclarationFault = {
@@ -28,6 +35,11 @@ const tooMuch: DeclarationFault = {
   path: [],
 }
 const runNames = Object.keys({ ...runFactTypes, ...runTimeTypes })
+
+function splitPart(name: string): readonly [whole: string, part?: string] {
+  const dot = name.indexOf('.')
+  return dot < 0 ? [name] : [name.slice(0, dot), name.slice(dot + 1)]
+}
 
 /**
  * The values that a document may refer to, and which of them it does refer to. Documents may hold anything under a key
@@ -39,13 +51,21 @@ export class ParameterScope {
    * text unless that mapping is empty or spells out a declaration, or one of the document's references leads somewhere.
    */
   readonly hasTemplates: boolean
+  /** Null unless the document `usesWorkflowSyntax`, which also turns templates on. */
+  readonly late: LateScope | null
   readonly #isMapping: boolean
   readonly #declared = new Map<string, Declaration | DeclarationFault>()
   readonly #used = new Set<string>()
   readonly #path: DocumentPath
   readonly #problems: ProblemList
 
-  constructor(setting: DagSetting | undefined, document: JsonValue, problems: ProblemList) {
+  constructor(
+    { parameters: setting, listed }: DagShape,
+    document: JsonValue,
+    isWorkflow: boolean,
+    problems: ProblemList,
+  ) {
+    this.late = isWorkflow ? new LateScope(listed.keys(), problems) : null
     this.#problems = problems
     this.#path = setting?.path ?? []
     const entries = setting?.node.kind === 'mapping' ? setting.node.entries : null
@@ -57,10 +77,11 @@ export class ParameterScope {
       this.#declared.set(name, characters > maxValueCharacters ? tooMuch : read)
     }
     this.hasTemplates =
-      entries !== null &&
-      (entries.size === 0 ||
-        [...entries.values()].some(({ node }) => isSpelledOut(node.value)) ||
-        this.#isReferredToIn(document))
+      isWorkflow ||
+      (entries !== null &&
+        (entries.size === 0 ||
+          [...entries.values()].some(({ node }) => isSpelledOut(node.value)) ||
+          holdsReference(document, (reference) => this.find(reference) !== null)))
     if (setting === undefined || entries !== null) return
     const message = 'parameters is ignored: it must be a mapping such as { day: { type: date } }'
     problems.add({ code: 'ignored_key', message, path: setting.path, atKey: true })
@@ -70,8 +91,21 @@ export class ParameterScope {
     return this.#declared.has(name)
   }
 
-  /** Returns null if the reference leads to nothing, or to a faulty declaration. */
-  find({ scope, name }: Reference): Declaration | null {
+  /** Whether the text holds the start of a reference, sound or not. */
+  opensReference(text: string): boolean {
+    return earlyBraces.test(text) || (this.late !== null && lateBraces.test(text))
+  }
+
+  /** Returns null if the reference leads to nothing, to a faulty declaration, or to a value that is known only later. */
+  find({ scope, name }: Reference): KnownValue | null {
+    if (scope !== 'run' && scope !== 'parameters') return null
+    const [whole, part] = splitPart(name)
+    if (part !== undefined) {
+      const type = this.find({ scope, name: whole })?.type
+      return type !== undefined && partsOfType(type).includes(part)
+        ? { name, type: 'string', isDigits: true }
+        : null
+    }
     if (scope === 'run' && isRunFact(name)) return { name, type: runFactTypes[name] }
     if (scope === 'run') return isRunTime(name) ? { name, type: runTimeTypes[name] } : null
     const found = this.#declared.get(name)
@@ -79,11 +113,15 @@ export class ParameterScope {
   }
 
   /** Notes a reference at `path`, and reports it if it leads to nothing. */
-  use(reference: Reference, path: DocumentPath): Declaration | null {
-    const { scope, name } = reference
-    this.#used.add(referenceName(reference))
+  use(reference: Reference, path: DocumentPath): KnownValue | null {
+    const { scope } = reference
+    const [name, part = ''] = splitPart(reference.name)
+    this.#used.add(referenceName({ scope, name }))
     const found = this.find(reference)
-    if (found !== null || (scope === 'parameters' && this.declares(name))) return found
+    if (found !== null) return found
+    const whole = this.find({ scope, name })
+    if (whole !== null) this.#refusePart(`${scope}.${name}`, whole, part, path)
+    if (whole !== null || (scope === 'parameters' && this.declares(name))) return null
     const nearest = this.#problems.nearest(name, scope === 'run' ? runNames : this.#firstNames())
     const otherwise =
       scope === 'run'
@@ -114,16 +152,20 @@ export class ParameterScope {
       const message = `the schedule has no value for ${name}; give the parameter a default, or write parameters: { ${name}: … } under schedule`
       this.#problems.add({ code: 'missing_parameter', message, path: schedule.path, atKey: true })
     }
-    return this.#isMapping || this.#used.size > 0 ? { parameters, scheduleValues } : {}
+    return this.#isMapping || this.late !== null || this.#used.size > 0 ? { parameters, scheduleValues } : {}
   }
 
-  #isReferredToIn(value: JsonValue): boolean {
-    if (typeof value === 'object' && value !== null)
-      return Object.values(value).some((item) => this.#isReferredToIn(item))
-    if (typeof value !== 'string') return false
-    return [...value.matchAll(/\$\{\{\s*(parameters|run)\.(\w+)\s*\}\}/g)].some(
-      ([, area, name = '']) => this.find({ scope: area === 'run' ? 'run' : 'parameters', name }) !== null,
-    )
+  #refusePart(name: string, { type }: Declaration, part: string, path: DocumentPath): void {
+    const parts = partsOfType(type)
+    const suggestion = this.#problems.nearest(part, parts)
+    const hint =
+      parts.length === 0 ? 'only dates and datetimes have parts' : `a ${type} has ${parts.join(', ')}`
+    this.#problems.add({
+      code: 'invalid_value',
+      message: `${name} has no part ${show(part)}; ${hint}`,
+      path,
+      suggestion,
+    })
   }
 
   #firstNames(): string[] {

@@ -1,10 +1,12 @@
 import { referenceName, type PlanCondition, type Reference, type Template } from '@celeriac/core'
 import { show } from '../../values/show-value.ts'
+import { missingValueFault } from '../checks/implied-edges.ts'
 import type { CheckedOperator } from '../checks/operator.ts'
-import { conditionTokens, operatorNamedBy, piecesOf } from './condition-names.ts'
+import { conditionTokens, operatorNamedBy, piecesOf, withoutOperatorsScope } from './condition-names.ts'
 import { findSyntaxError } from './condition-syntax.ts'
 import { warnOfNearMisses } from './near-misses.ts'
 import { readTemplate, type TemplateSite } from './read-template.ts'
+import { referenceTo } from './references.ts'
 
 export interface Condition extends Omit<PlanCondition, 'sources'> {
   readonly expression: string
@@ -15,12 +17,14 @@ export interface Condition extends Omit<PlanCondition, 'sources'> {
 export interface ConditionSite extends TemplateSite {
   readonly operators: ReadonlyMap<string, CheckedOperator>
   readonly ids: ReadonlySet<string>
+  /** The guarded operator has a `for_each`. */
+  readonly hasItems: boolean
 }
 
 /** Finds what an expression reads. Beyond plain syntax errors, DuckDB judges it on a worker. */
 export function readCondition(text: string, site: ConditionSite): Condition {
   const { scope, problems, path } = site
-  const { expression, names, isBalanced } = quoteNames(text)
+  const { expression, names, isBalanced } = quoteNames(text, site.ids)
   const refuse = (message: string): void => problems.add({ code: 'invalid_value', message, path })
   if (!isBalanced) refuse('when has an unmatched quote or parenthesis')
   const syntaxError = isBalanced ? findSyntaxError(conditionTokens(text)) : null
@@ -29,14 +33,20 @@ export function readCondition(text: string, site: ConditionSite): Condition {
   const references: PlanCondition['references'][number][] = []
   const sources = new Set<CheckedOperator>()
   for (const name of names) {
+    if (site.hasItems && /^item(?:\.|$)/.test(name) && !site.ids.has('item') && !scope.declares('item')) {
+      refuse(`${name} ${site.reader.itemFault}`)
+      continue
+    }
     const reference = referenceOf(name, site)
     const type = reference === null ? undefined : scope.use(reference, path)?.type
     if (reference !== null && type === 'list')
       refuse(`${name} is a list; write IN (\${{ ${referenceName(reference)} }})`)
     else if (reference !== null && type !== undefined) references.push({ ...reference, type })
     const source = reference === null && name.includes('.') ? sourceOf(name, site) : undefined
-    if (source?.isPlainTask === true) refuse(`${show(source.id)} is a task, and a task has no metrics`)
-    else if (source !== undefined) sources.add(source)
+    if (source === undefined) continue
+    sources.add(source)
+    const fault = missingValueFault(source, name.slice(source.id.length + 1))
+    if (fault !== null) refuse(fault)
   }
   const parts = readTemplate(expression, 'duckdb', site)
   return {
@@ -52,7 +62,7 @@ function referenceOf(name: string, { scope, ids }: ConditionSite): Reference | n
   if (scope.declares(name)) return { scope: 'parameters', name }
   const [, area, rest = ''] = /^(parameters|run)\.(.*)$/s.exec(name) ?? []
   if (area !== 'parameters' && area !== 'run') return null
-  const reference: Reference = { scope: area, name: rest }
+  const reference = referenceTo(area, rest)
   // An operator may be called run, too.
   return ids.has(area) && scope.find(reference) === null ? null : reference
 }
@@ -75,9 +85,15 @@ function sourceOf(
 }
 
 /** The expression language reads columns of one table, so `evaluate.auc` becomes the one name `"evaluate.auc"`. */
-function quoteNames(text: string): { expression: string; names: ReadonlySet<string>; isBalanced: boolean } {
+function quoteNames(
+  text: string,
+  ids: ReadonlySet<string>,
+): { expression: string; names: ReadonlySet<string>; isBalanced: boolean } {
   const tokens = conditionTokens(text)
-  const pieces = piecesOf(tokens)
+  const pieces = piecesOf(tokens).map(({ written, name }) => ({
+    written,
+    name: name === null ? null : withoutOperatorsScope(name, ids),
+  }))
   const names = new Set(pieces.flatMap(({ name }) => name ?? []))
   const expression = pieces
     .map(({ written, name }) => (name?.includes('.') === true ? `"${name}"` : written))

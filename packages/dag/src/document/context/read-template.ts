@@ -1,4 +1,5 @@
 import {
+  isLateReference,
   placementFault,
   referenceName,
   type JsonObject,
@@ -9,14 +10,16 @@ import {
 import { show } from '../../values/show-value.ts'
 import type { DocumentPath } from '../problems/document-path.ts'
 import type { ProblemList } from '../problems/problem-list.ts'
-import type { Declaration } from './declared-parameters.ts'
+import type { ValueTerms } from './declared-parameters.ts'
+import type { Reader } from './late-scope.ts'
 import { intendedReference } from './near-misses.ts'
 import type { ParameterScope } from './parameter-scope.ts'
+import { braces, lateBraces, parseReference } from './references.ts'
 import { type SqlToken, sqlTokens } from './sql-tokens.ts'
 import { placesInText } from './text-places.ts'
 
-/** What a text is to the algorithm that reads it. `bound` is SQL whose values the algorithm binds itself. */
-export type Language = 'text' | 'duckdb' | 'sql' | 'bound' | 'code'
+/** What a text is to the algorithm that reads it. `bound` is SQL whose values the algorithm binds itself, and `prose` holds no paths. */
+export type Language = 'text' | 'prose' | 'duckdb' | 'sql' | 'bound' | 'code'
 
 export function languageOf(schemas: readonly JsonObject[]): Language {
   const marked = schemas.find((schema) => schema['contentMediaType'] !== undefined)
@@ -30,10 +33,8 @@ export interface TemplateSite {
   readonly path: DocumentPath
   readonly scope: ParameterScope
   readonly problems: ProblemList
+  readonly reader: Reader
 }
-
-const braces = /(\$?\$\{\{[^{}\n]{0,200}\}\})/
-export const ownBraces = /\$\{\{\s*(?:parameters|run)\./
 
 type Placement = Omit<Placeholder, keyof Reference> | { readonly fault: string }
 
@@ -43,6 +44,7 @@ export function readTemplate(text: string, language: Language, site: TemplateSit
     return split(text, site, () => ({
       fault: 'cannot be substituted into code; pass it to the code through its params',
     }))
+  if (language === 'prose') return split(text, site, () => ({ place: 'text' }))
   if (language === 'text') {
     const places = placesInText(text.split(braces).filter((_, index) => index % 2 === 0))
     return split(text, site, ({ enum: choices }, position) => {
@@ -67,7 +69,7 @@ export function readTemplate(text: string, language: Language, site: TemplateSit
 }
 
 /** The algorithm knows the dialect, so it checks the places that are doubtful here. */
-function placeInBoundSql({ kind, text, isDoubtful }: SqlToken, { type }: Declaration): Placement {
+function placeInBoundSql({ kind, text, isDoubtful }: SqlToken, { type }: ValueTerms): Placement {
   if (isDoubtful) return { place: 'whole' }
   if (kind === 'quoted')
     return {
@@ -80,22 +82,22 @@ function placeInBoundSql({ kind, text, isDoubtful }: SqlToken, { type }: Declara
 
 function placeInSql(
   { kind, isDoubtful }: SqlToken,
-  { type, enum: choices }: Declaration,
+  { type, enum: choices, isDigits }: ValueTerms,
   isForeign: boolean,
 ): Placement {
   const isFreeText =
-    (type === 'string' || type === 'list') &&
+    (type === 'string' || type === 'list' || type === 'any') &&
+    isDigits !== true &&
     choices?.every((choice) => typeof choice !== 'string' || /^[\p{L}\p{N}_ .]+$/u.test(choice)) !== true
   if (type === 'list' && kind !== 'reference')
     return { fault: 'is a list; write it without quotes, as in IN (…)' }
   if (isFreeText && kind === 'quoted')
     return {
-      fault: "would be a name here; write a value in 'single quotes', or list the allowed names in its enum",
+      fault: `would be a name here; write a value in 'single quotes'${type === 'any' ? '' : ', or list the allowed names in its enum'}`,
     }
   if (isFreeText && isDoubtful)
     return {
-      fault:
-        "follows SQL that dialects read differently (such as $$, E'…', \\' or a nested comment), so it might not stay a value; rewrite that, or give the parameter an enum",
+      fault: `follows SQL that dialects read differently (such as $$, E'…', \\' or a nested comment), so it might not stay a value; rewrite that${type === 'any' ? '' : ', or give the parameter an enum'}`,
     }
   return { place: kind === 'reference' ? 'sql_value' : 'sql_string', isForeign }
 }
@@ -103,29 +105,27 @@ function placeInSql(
 function split(
   text: string,
   site: TemplateSite,
-  placeOf: (declaration: Declaration, position: number) => Placement,
+  placeOf: (declaration: ValueTerms, position: number) => Placement,
 ): Template['parts'] {
   const { path, scope, problems } = site
   const refuse = (message: string): void => problems.add({ code: 'invalid_value', message, path })
   const parts = text.split(braces).map((piece, index): string | Placeholder => {
     const isBraced = index % 2 === 1
-    if (!ownBraces.test(piece)) {
-      const message = `${show(piece)} is left as written; a reference begins with parameters. or run.`
+    if (!scope.opensReference(piece)) {
       // A near miss has had a warning with the right spelling.
-      if (isBraced && intendedReference(piece, scope) === null)
-        problems.add({ code: 'plain_braces', message, path })
+      if (isBraced && intendedReference(piece, site) === null)
+        problems.add({ code: 'plain_braces', message: leftAsWritten(piece), path })
       return piece
     }
     if (isBraced && piece.startsWith('$$')) return piece.slice(1)
-    const [, area, name] = /^\$\{\{\s*(parameters|run)\.(\w+)\s*\}\}$/.exec(piece) ?? []
-    if (name === undefined) {
+    const written = parseReference(piece)
+    if (written === null) {
       refuse(
         `${show(piece)} is not a reference; write one name between the braces, as in \${{ parameters.day }}`,
       )
       return piece
     }
-    const reference: Reference = { scope: area === 'run' ? 'run' : 'parameters', name }
-    const declaration = scope.use(reference, path)
+    const [reference, declaration] = lookUp(written, site)
     const placement =
       declaration === null ? { place: 'text' as const } : placeOf(declaration, (index - 1) / 2)
     const placeholder: Placeholder = {
@@ -139,11 +139,25 @@ function split(
   return joined(parts)
 }
 
+/** For braces that are no reference in this document. */
+export function leftAsWritten(text: string): string {
+  const why = lateBraces.test(text)
+    ? 'item needs a for_each, and operators.ID.NAME the id of an operator'
+    : 'a reference begins with parameters. or run.'
+  return `${show(text)} is left as written; ${why}`
+}
+
+function lookUp(written: Reference, { scope, reader, path }: TemplateSite): [Reference, ValueTerms | null] {
+  if (!isLateReference(written)) return [written, scope.use(written, path)]
+  const reference = scope.late?.use(written, reader, path) ?? null
+  return reference === null ? [written, null] : [reference, { name: written.name, type: 'any' }]
+}
+
 /** Longer defaults are checked at submission only, so that thousands of references cannot multiply them here. */
-export const shortDefault = ({ default: usual }: Declaration): Declaration['default'] =>
+export const shortDefault = ({ default: usual }: ValueTerms): ValueTerms['default'] =>
   (typeof usual === 'string' ? usual.length > 200 : Array.isArray(usual)) ? undefined : usual
 
-function defaultFault(placeholder: Placeholder, declaration: Declaration | null): string | null {
+function defaultFault(placeholder: Placeholder, declaration: ValueTerms | null): string | null {
   const usual = declaration === null ? undefined : shortDefault(declaration)
   return usual === undefined ? null : placementFault(placeholder, usual)
 }

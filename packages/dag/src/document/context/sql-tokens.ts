@@ -7,7 +7,7 @@ export interface SqlToken {
 
 /** Each alternative also ends with the text, so nothing is read twice. A doubled quote gives two tokens in a row. */
 const token =
-  /(?<string>'[^']*'?)|(?<quoted>"[^"]*"?|`[^`]*`?)|(?<comment>--[^\n]*|\/\*.*?(?:\*\/|$))|(?<reference>\$?\$\{\{[^{}'"`\n]{0,200}\}\}|\$\{\{\s*(?:parameters|run)\.\w*)|(?<name>[\p{L}_][\p{L}\p{N}_]*)|\d+(?:\.\d*)?(?:e\d+)?|./gisu
+  /(?<string>'[^']*'?)|(?<quoted>"[^"]*"?|`[^`]*`?)|(?<comment>--[^\n]*|\/\*.*?(?:\*\/|$))|(?<reference>\$?\$\{\{[^{}'"`\n]{0,200}\}\}|\$\{\{\s*(?:(?:parameters|run|operators)\.\w*|item\b))|(?<name>[\p{L}_][\p{L}\p{N}_]*)|\d+(?:\.\d*)?(?:e\d+)?|./gisu
 const kinds = ['string', 'quoted', 'comment', 'reference', 'name'] as const
 
 /**
@@ -33,7 +33,7 @@ export function sqlTokens(sql: string, isForeign: boolean): SqlToken[] {
 function hasDoubt(kind: SqlToken['kind'], text: string, before: string): boolean {
   if (kind === 'string') return /^(?:e|n?q|&)$/i.test(before)
   if (kind === 'comment') return /.\/\*|\r./s.test(text) || text.startsWith('/*/')
-  if (kind === 'reference') return !/^\$\{\{[\w .]*\}\}$/.test(text)
+  if (kind === 'reference') return !/^\$\{\{(?:[\p{L}\p{M}\p{N}_ .]|-(?!-))*\}\}$/u.test(text)
   return text === '$' || (text.startsWith('`') && /['"$]|--|\/\*/.test(text))
 }
 

@@ -52,6 +52,10 @@ export const problemCodes = {
   failing_schedule: warning(
     'A schedule of the DAG cannot start this version, for lack of a data set or a value.',
   ),
+  unknown_source: error('`schedule.after` names a DAG, data set or model that does not exist.'),
+  event_cycle: error(
+    'DAGs would start each other for ever, through their runs or the data sets that they write.',
+  ),
   malformed_canvas: warning(
     'Canvas data is not in the format that the console writes; the run is not affected.',
   ),

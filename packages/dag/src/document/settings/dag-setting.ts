@@ -7,6 +7,15 @@ export interface DagSetting {
   readonly path: DocumentPath
 }
 
+/** The values of a key at the top and below `dag`. Null counts as absent. */
+export const listSettings = (key: string, document: YamlMapping, dag?: YamlMapping): DagSetting[] =>
+  [document, dag].flatMap((mapping) => {
+    const node = mapping?.entries.get(key)?.node
+    return node === undefined || node.value === null
+      ? []
+      : [{ node, path: mapping === dag ? ['dag', key] : [key] }]
+  })
+
 /** Finds a setting of the whole DAG, which may stand at the top or below `dag`. Null counts as absent. */
 export function findSetting(
   key: string,
@@ -14,12 +23,7 @@ export function findSetting(
   dag: YamlMapping,
   problems: ProblemList,
 ): DagSetting | undefined {
-  const [first, second] = [document, dag].flatMap((mapping) => {
-    const node = mapping.entries.get(key)?.node
-    return node === undefined || node.value === null
-      ? []
-      : [{ node, path: mapping === dag ? ['dag', key] : [key] }]
-  })
+  const [first, second] = listSettings(key, document, dag)
   if (second !== undefined && (key === 'schedule' || second.node.value !== first?.node.value)) {
     const message = `the document has two ${key.replace(/s?$/, 's')}, at the top and under dag; keep one`
     // Registered documents may have `cache` in both places, and must stay valid.

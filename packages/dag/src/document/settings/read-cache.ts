@@ -33,7 +33,7 @@ export function cachedOperators(
     if (!readCache({ node, path }, problems)) continue
     const obstacle = obstacleOf(operator)
     if (obstacle === null) cached.add(operator)
-    else {
+    else if (operator.kind === 'algo_name' || operator.kind === 'task') {
       const message = `cache is ignored: ${obstacle}, so this operator always runs`
       problems.add({ code: 'ignored_key', message, path, atKey: true })
     }
@@ -42,8 +42,9 @@ export function cachedOperators(
 }
 
 /** The worker has the last word, since it knows the manifest and the parameters at the time of the run. */
-function obstacleOf({ isPlainTask, manifest }: CheckedOperator): string | null {
-  if (isPlainTask) return 'a Celery task may have side effects'
+function obstacleOf({ kind, manifest }: CheckedOperator): string | null {
+  if (kind === 'task') return 'a Celery task may have side effects'
+  if (kind !== 'algo_name') return `${kind} has no outputs to reuse`
   if (manifest?.category === 'deploy') return 'deploying or writing is a side effect'
   return manifest?.deterministic === false ? `${manifest.algo_name} is not deterministic` : null
 }

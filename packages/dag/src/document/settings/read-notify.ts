@@ -54,7 +54,7 @@ export function readNotify(
   return { failure, success: targetsOf('success'), deadline, deadlineMs }
 }
 
-function readTargets(
+export function readTargets(
   value: unknown,
   path: DocumentPath,
   known: readonly string[] | undefined,

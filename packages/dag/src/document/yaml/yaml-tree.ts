@@ -97,3 +97,9 @@ export function offsetOf(root: YamlNode, path: DocumentPath, part: 'key' | 'valu
   }
   return part === 'key' ? keyAt : node.at
 }
+
+/** The value of a key. Null counts as absent. */
+export function present(mapping: YamlMapping, key: string): YamlNode | undefined {
+  const node = mapping.entries.get(key)?.node
+  return node?.value === null ? undefined : node
+}

@@ -1,0 +1,97 @@
+/** Which kind an operator is, and which settings that kind can use. */
+import type { JsonValue, PlanWait } from '@celeriac/core'
+import { show } from '../../values/show-value.ts'
+import { yaml11Value } from '../../values/yaml11-values.ts'
+import { present } from '../yaml/yaml-tree.ts'
+import { type CheckedOperator, type OperatorKind, operatorKinds } from './operator.ts'
+import type { OperatorSite } from './operator-site.ts'
+
+/** An operator without a kind counts as an algorithm whose name is missing. */
+export function readKind({ details, path, problems }: OperatorSite): OperatorKind {
+  const [kind = 'algo_name', ...others] = operatorKinds.filter((key) => present(details, key) !== undefined)
+  // The reader of tasks reports an `algo_name` beside `task`.
+  for (const other of others.filter((key) => key !== 'algo_name')) {
+    const message = `an operator has ${kind} or ${other}, not both; make the ${other} an operator of its own, and order the two with depends_on`
+    problems.add({ code: 'invalid_value', message, path: [...path, other], atKey: true })
+  }
+  return kind
+}
+
+type Reasons = Readonly<Record<string, string>>
+
+const neverWaits = 'only an operator that waits can be skipped at its timeout; use allow_failure: true'
+
+/** The settings that would have no effect on this kind, or a harmful one, each with the reason. */
+function idleSettings(kind: OperatorKind, wait: PlanWait | null): Reasons {
+  if (kind === 'algo_name') return {}
+  if (kind === 'task') return { on_timeout: neverWaits }
+  const shared = {
+    params: kind === 'run' ? 'write them under run, as parameters' : `write them under ${kind}`,
+    args: kind === 'command' ? 'write them under command' : 'only a task has them',
+    kwargs: 'only a task has them',
+    queue: 'only a task has one',
+    cache: 'it happens in every run',
+  }
+  const onWorker = {
+    ...shared,
+    executor: 'it always runs on a local worker',
+    platform: 'it always runs on a local worker',
+  }
+  if (kind === 'command' || kind === 'http') return { ...onWorker, on_timeout: neverWaits }
+  if (wait === null) return shared
+  if (wait.kind === 'poll') return onWorker
+  const noWorker = wait.kind === 'run' ? 'set it in the DAG that is run' : 'it needs no worker'
+  const inEngine = { ...shared, executor: noWorker, platform: noWorker, resources: noWorker, pool: noWorker }
+  if (wait.kind === 'run') return inEngine
+  const once = 'it is never retried'
+  if (wait.kind === 'time') return { ...inEngine, retries: once, retry_delay: once }
+  return {
+    ...inEngine,
+    retries: once,
+    retry_delay: once,
+    for_each: 'ask once for the whole list, or put the approval into a DAG that run repeats',
+    allow_failure:
+      'what follows would run after a rejection; to go on without an answer, write on_timeout: skip',
+  }
+}
+
+export function refuseIdleSettings(kind: OperatorKind, wait: PlanWait | null, site: OperatorSite): void {
+  const { details, path, problems } = site
+  for (const [key, reason] of Object.entries(idleSettings(kind, wait))) {
+    const node = present(details, key)
+    // The console writes empty params for every operator, and a shared YAML anchor may turn things off.
+    const isOff = node?.kind === 'mapping' ? node.entries.size === 0 : isOffValue(key, node?.value)
+    if (isOff) continue
+    const what = wait?.kind === 'approval' ? 'an approval' : kind === 'http' ? 'an http call' : `a ${kind}`
+    const message = `${what} takes no ${key}: ${reason}`
+    problems.add({ code: 'invalid_value', message, path: [...path, key], atKey: true })
+  }
+}
+
+const isOffValue = (key: string, value: JsonValue | undefined): boolean =>
+  key === 'on_timeout'
+    ? value !== 'skip'
+    : value === undefined || value === 0 || yaml11Value(value, ['boolean']) === false
+
+/** A fault of a setting is only a warning unless the document `usesWorkflowSyntax`: it may be registered already. */
+export function reportSetting(key: string, fault: string, { path, context, problems }: OperatorSite): void {
+  const isError = (context.scope?.late ?? null) !== null
+  const message = isError ? `${key} ${fault}` : `${key} is ignored: it ${fault}`
+  problems.add({ code: isError ? 'invalid_value' : 'ignored_key', message, path: [...path, key] })
+}
+
+/** Reads `on_timeout` and `allow_failure`. */
+export function readOutcomeSettings(
+  site: OperatorSite,
+): Pick<CheckedOperator, 'skipsOnTimeout' | 'allowsFailure'> {
+  const { details } = site
+  const onTimeout = present(details, 'on_timeout')?.value ?? 'fail'
+  if (onTimeout !== 'fail' && onTimeout !== 'skip')
+    reportSetting('on_timeout', `must be fail or skip; got ${show(onTimeout)}`, site)
+  if (onTimeout === 'skip' && present(details, 'timeout') === undefined)
+    reportSetting('on_timeout', 'needs a timeout on the same operator, such as timeout: 6h', site)
+  const allowed = yaml11Value(present(details, 'allow_failure')?.value ?? false, ['boolean'])
+  if (typeof allowed !== 'boolean')
+    reportSetting('allow_failure', `must be true or false; got ${show(allowed)}`, site)
+  return { skipsOnTimeout: onTimeout === 'skip', allowsFailure: allowed === true }
+}

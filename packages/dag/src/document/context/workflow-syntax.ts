@@ -1,0 +1,46 @@
+import type { JsonValue, Reference } from '@celeriac/core'
+import { isMapping } from '../../manifest/param-names.ts'
+import { isPythonStep } from '../../steps/python-step.ts'
+import { parseTimeoutMs } from '../checks/operator-settings.ts'
+import type { DagShape } from '../read-shape.ts'
+import { yaml11Value } from '../../values/yaml11-values.ts'
+import { isRunTime } from './declared-parameters.ts'
+import { holdsReference, leadingId } from './references.ts'
+
+const workflowKeys = ['wait', 'run', 'command', 'http', 'for_each']
+
+/**
+ * Whether the document waits, fans out, passes values or says how it ends. Such a document has all references on, and
+ * its faults are errors. Any other may have been registered with `${{ item }}` as plain text, which must stay so.
+ */
+export function usesWorkflowSyntax({ details, timeouts, parameters }: DagShape, text: string): boolean {
+  if (timeouts.some(({ node }) => parseTimeoutMs(node.value) !== null)) return true
+  const declared = parameters?.node.kind === 'mapping' ? parameters.node.entries : null
+  const isNew = ({ scope, name }: Reference): boolean => {
+    if (scope === 'operators') return leadingId(name, details) !== null
+    const [whole = '', part] = name.split('.')
+    if (scope === 'item' || part === undefined) return false
+    return scope === 'run' ? isRunTime(whole) : declared?.has(whole) === true
+  }
+  const hasBraces = text.includes('${{')
+  for (const { node } of details.values()) {
+    if (node.kind !== 'mapping') continue
+    const {
+      algo_name: algoName,
+      params = null,
+      args = null,
+      kwargs = null,
+      when = null,
+      ...rest
+    } = node.value
+    if (workflowKeys.some((key) => (rest[key] ?? null) !== null)) return true
+    if (rest['trigger_rule'] === 'finally' || rest['on_timeout'] === 'skip') return true
+    if (yaml11Value(rest['allow_failure'] ?? null, ['boolean']) === true) return true
+    if (!hasBraces) continue
+    // The code of a Python step takes no references.
+    const isStep = typeof algoName === 'string' && isPythonStep(algoName)
+    const filled: JsonValue = isStep && isMapping(params) ? (params['params'] ?? null) : params
+    if (holdsReference([filled, args, kwargs, when], isNew)) return true
+  }
+  return false
+}
