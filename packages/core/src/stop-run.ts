@@ -53,15 +53,16 @@ export function onCancelDeadline(draft: RunDraft): IgnoredWhy | null {
     draft,
     openOperators(draft).filter(({ ordinal }) => draft.isStopping(ordinal)),
   )
-  const allowedMs = openOperators(draft).reduce(
-    (sum, { timeoutMs, retry }) =>
-      sum +
-      (retry.max + 1) * ((timeoutMs ?? defaultFinallyTimeoutMs) + deadlineGraceMs) +
-      retry.max * retry.backoffMaxMs,
-    0,
-  )
+  const allowedMs = openOperators(draft).reduce((sum, operator) => sum + allowanceMs(draft, operator), 0)
   if (allowedMs > 0) draft.startFinishing(draft.ctx.now + Math.min(allowedMs, longestFinishMs))
   return null
+}
+
+function allowanceMs(draft: RunDraft, { ordinal, forEach, timeoutMs, retry }: PlanOperator): number {
+  // Nobody knows yet how many items it will have.
+  if (forEach !== undefined && draft.task(ordinal).state === 'pending') return Infinity
+  const attemptMs = (timeoutMs ?? defaultFinallyTimeoutMs) + deadlineGraceMs
+  return (retry.max + 1) * attemptMs + retry.max * retry.backoffMaxMs
 }
 
 /** The sum over many items or retries could otherwise pass the last date that the database can store. */
