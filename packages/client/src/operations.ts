@@ -87,6 +87,7 @@ export const operations = {
   patchSchedule: ['PATCH /schedules/{name}', 'schedule', { body: 'patchScheduleBody' }],
   deleteSchedule: ['DELETE /schedules/{name}', 'schedule'],
   triggerSchedule: ['POST /schedules/{name}/trigger', 'firing'],
+  releaseSchedule: ['POST /schedules/{name}/release', 'schedule'],
   listFirings: ['GET /schedules/{name}/firings', 'firingPage', { query: 'pageQuery' }],
   backfillDag: ['POST /dags/{id}/backfill', 'backfill', { body: 'backfillBody' }],
   uploadDataset: ['POST /datasets', 'dataset', { body: 'file', query: 'uploadQuery' }],

@@ -94,6 +94,11 @@ export const errorCodes = {
     'The DAG with this name has a schedule or a run limit that the new version would remove.',
   ),
   CONFLICT_SCHEDULE_EXISTS: code(409, false, 'A schedule with this name already exists.'),
+  CONFLICT_SCHEDULE_NOT_HELD: code(
+    409,
+    false,
+    'The schedule does not wait for a due time that has ended without success, so there is nothing to release.',
+  ),
   CONFLICT_SCHEDULE_OWNED: code(
     409,
     false,
@@ -106,6 +111,11 @@ export const errorCodes = {
   ),
   CONFLICT_RUN_FINISHED: code(409, false, 'The run is already in a final state.'),
   CONFLICT_RUN_ACTIVE: code(409, false, 'The run is not finished yet; cancel it or wait.'),
+  CONFLICT_OPERATOR_STATE: code(
+    409,
+    false,
+    'The operator cannot be approved, rejected or skipped as it is now.',
+  ),
   CONFLICT_OLDER_SCHEDULERS: code(
     409,
     false,

@@ -1,5 +1,5 @@
 /** What started a run. A firing that somebody asked for counts as `schedule`, and a rerun keeps its run's trigger. */
-export const runTriggers = ['hand', 'schedule', 'backfill'] as const
+export const runTriggers = ['hand', 'schedule', 'backfill', 'event'] as const
 export type RunTrigger = (typeof runTriggers)[number]
 
 export interface RunOrigin {

@@ -1,4 +1,4 @@
-import type { Instant } from './json.ts'
+import type { Instant, JsonObject } from './json.ts'
 
 /** Due times of a schedule, in ascending order; there may be none left. */
 export interface DueTimes {
@@ -102,3 +102,31 @@ export function decideOverlap(
     ? { kind: 'wait', replaces: false }
     : { kind: 'skip', reason: 'queue_full' }
 }
+
+interface FiringRules {
+  readonly spec: JsonObject
+  readonly overlap: OverlapPolicy
+}
+
+export const followsPrevious = ({ spec }: Pick<FiringRules, 'spec'>): boolean => spec['after'] === 'previous'
+
+/**
+ * `decideOverlap` for any entry. With `after: previous`, a due time that has not succeeded (`isBlocked`) counts as a firing
+ * that still runs, and `allow` acts as `queue`.
+ */
+export function decideFiring(
+  schedule: FiringRules,
+  {
+    active,
+    waiting,
+    isBlocked,
+  }: { readonly active: number; readonly waiting: number; readonly isBlocked: boolean },
+): OverlapDecision {
+  if (!followsPrevious(schedule)) return decideOverlap(schedule.overlap, { active, waiting })
+  const policy = schedule.overlap === 'skip' ? 'skip' : 'queue'
+  return decideOverlap(policy, { active: active + Number(isBlocked), waiting })
+}
+
+/** Whether a firing waits while too many runs are open. With `after` it does: an event does not come again. */
+export const waitsForOpenRuns = ({ spec, overlap }: FiringRules): boolean =>
+  overlap === 'queue' || overlap === 'cancel_previous' || spec['after'] !== undefined

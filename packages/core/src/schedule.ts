@@ -1,4 +1,5 @@
 import type { Instant, JsonObject, JsonValue } from './json.ts'
+import type { ScheduleEvent } from './schedule-events.ts'
 import type { CatchUp, OverlapPolicy } from './schedule-policy.ts'
 
 /** What a firing starts. */
@@ -35,7 +36,7 @@ export interface TaskTarget {
 
 /** When an entry comes due and what happens then; without its name, its target and what the platform keeps about it. */
 export interface ScheduleSettings {
-  /** Cron expression, interval or event of the sun, as contracts' `scheduleSpecSchema` reads it. */
+  /** Its due times or the events that it follows, as `scheduleWhenSchema` reads them. */
   readonly spec: JsonObject
   readonly catchUp: CatchUp
   readonly overlap: OverlapPolicy
@@ -66,7 +67,7 @@ export interface ScheduleRecord extends ScheduleSettings {
 }
 
 /**
- * - `waiting`: earlier firings of the entry have not ended;
+ * - `waiting`: earlier firings of the entry have not ended or, with `after: previous`, not succeeded;
  * - `started`: the run exists, or the task's message is on its way;
  * - `skipped`: not started, by a policy of the entry;
  * - `failed`: could not be started.
@@ -86,8 +87,8 @@ export type FiringState = (typeof firingStates)[number]
 export const skipReasons = ['missed', 'overlap', 'queue_full', 'superseded', 'disabled', 'open_runs'] as const
 export type SkipReason = (typeof skipReasons)[number]
 
-/** `due`: its time came; `manual`: somebody asked for it. */
-export const firingCauses = ['due', 'manual'] as const
+/** `due`: its time came; `manual`: somebody asked for it; `event`: each of its sources had news. */
+export const firingCauses = ['due', 'manual', 'event'] as const
 export type FiringCause = (typeof firingCauses)[number]
 
 export interface FiringRecord {
@@ -96,6 +97,8 @@ export interface FiringRecord {
   readonly scheduleId: string
   readonly dueAt: Instant
   readonly cause: FiringCause
+  /** Set for the cause `event`: one event of each source. */
+  readonly causes?: readonly ScheduleEvent[] | null
   readonly state: FiringState
   /** A skip reason, or the error code of a failed one. */
   readonly reason: string | null

@@ -2,6 +2,8 @@ export { backfill, type BackfillDeps } from './backfill/backfill.ts'
 export { Beat } from './beat/beat.ts'
 export { beatMetricTable, createBeatMetrics } from './beat/metrics.ts'
 export { triggerSchedule } from './beat/trigger-schedule.ts'
+export { checkDagCalls } from './children/check-calls.ts'
+export { childCreator } from './children/create-children.ts'
 export { DocumentDesk } from './dags/document-desk.ts'
 export type { DocumentChecks } from './dags/document-work.ts'
 export { findDag, registerDocument } from './dags/register-document.ts'
@@ -31,7 +33,9 @@ export { planSelection, type SelectedRun, submitSelection } from './runs/partial
 export { runPlanView, selectionOf } from './runs/partial/views.ts'
 export { StoreProbe } from './runs/store-probe.ts'
 export { type Submission, type SubmissionDeps, submitRun } from './runs/submit-run.ts'
-export { runHeadView, runSummaryView, runView, taskStateView } from './runs/views.ts'
+export { runHeadView, runSummaryView, runView, taskViews } from './runs/views.ts'
+export { countItemStates, itemCountsOf, taskStateView } from './runs/flow-views.ts'
+export { requestDecision, requestSkip } from './runs/change-operator.ts'
 export { findSchedule, findSchedulesReading, scheduleNotFound } from './schedules/dag-schedules.ts'
 export {
   createSchedule,
@@ -39,6 +43,8 @@ export {
   replaceSchedule,
   type ScheduleDeps,
 } from './schedules/edit-schedule.ts'
+export { checkDocumentSources } from './schedules/check-sources.ts'
+export { loadScheduleViews, releaseSchedule } from './schedules/schedule-waits.ts'
 export { dueAfter } from './schedules/schedule-times.ts'
 export { documentScheduleView, firingView, scheduleChanged, scheduleView } from './schedules/views.ts'
 export { plainTaskView } from './tasks/plain-task-view.ts'

@@ -11,6 +11,8 @@ export interface AddFlags extends ParamFlags {
   readonly every?: string
   readonly solar?: string
   readonly at?: string
+  readonly after?: readonly string[]
+  readonly afterBackfills?: boolean
   readonly dag?: string
   readonly dagVersion?: number
   readonly task?: string
@@ -30,7 +32,7 @@ type Body = z.input<typeof putScheduleBodySchema>
 /** Builds the body of the request, or throws a usage fault. Undefined fields are left out when it is sent as JSON. */
 export function scheduleBody(flags: AddFlags): Body {
   return {
-    when: whenOf(flags),
+    when: whenWithAfter(flags),
     target: targetOf(flags),
     catch_up: flags.catchUp,
     catch_up_limit: flags.catchUpLimit,
@@ -38,6 +40,31 @@ export function scheduleBody(flags: AddFlags): Body {
     end_at: flags.endAt,
     enabled: flags.disabled === true ? false : undefined,
   } as Body
+}
+
+function whenWithAfter(flags: AddFlags): object {
+  const { after = [], afterBackfills, cron, timezone, every, solar, at } = flags
+  const isPrevious = after.includes('previous')
+  if (afterBackfills === true && !after.some((source) => /^(dag|dataset):/.test(source)))
+    throw usageFault('--after-backfills only applies to --after dag:NAME and --after dataset:ID')
+  if (after.length === 0) return whenOf(flags)
+  if (isPrevious && after.length > 1)
+    throw usageFault('--after previous cannot be combined with other sources')
+  if (isPrevious) return { ...whenOf(flags), after: 'previous' }
+  const sources = after.map((source) => sourceOf(source, afterBackfills))
+  if ([cron, timezone, every, solar, at].some((value) => value !== undefined))
+    throw usageFault(
+      'a schedule starts on events or at due times; beside --cron, --every or --solar, use only --after previous',
+    )
+  return { after: sources }
+}
+
+function sourceOf(written: string, backfills: boolean | undefined): object {
+  const [, kind, name = ''] = /^(dag|dataset|drift):(.+)$/s.exec(written) ?? []
+  if (kind === 'dag') return { dag: name, backfills }
+  if (kind === 'drift') return { drift: name }
+  if (kind === 'dataset' && /^\d+$/.test(name)) return { dataset: Number(name), backfills }
+  throw usageFault(`--after takes dag:NAME, dataset:ID, drift:MODEL or previous, not ${written}`)
 }
 
 export function whenOf({ cron, timezone, every, solar, at }: AddFlags): object {

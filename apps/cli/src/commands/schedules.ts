@@ -9,7 +9,9 @@ import { scheduleBody, type AddFlags } from './schedule-body.ts'
 
 export const scheduleCommands: AddCommands = (program, cli) => {
   const { io } = cli
-  const schedules = program.command('schedules').description('start DAGs and plain tasks at set times')
+  const schedules = program
+    .command('schedules')
+    .description('start DAGs and plain tasks at set times or on events')
 
   withPage(withServer(schedules.command('list')))
     .description('list schedules by name, with their next due times in their time zones')
@@ -64,6 +66,13 @@ export const scheduleCommands: AddCommands = (program, cli) => {
       )
     })
 
+  withServer(schedules.command('release'))
+    .description('let a schedule go on although the previous due time has not succeeded')
+    .argument('<name>', 'name of the schedule')
+    .action(async (name: string, flags: RemoteFlags) => {
+      print(await (await connect(flags)).releaseSchedule(name), flags, cli)
+    })
+
   withPage(withServer(schedules.command('firings')))
     .description("show a schedule's history, newest first")
     .argument('<name>', 'name of the schedule')
@@ -86,6 +95,12 @@ function addCommand(command: Command, cli: Cli): void {
     .option('--every <duration>', 'an interval: 30s, 15m, 1h30m')
     .option('--solar <event>', 'sunrise, sunset, dawn_civil, solar_noon …')
     .option('--at <north,east>', 'latitude and longitude for --solar, such as 52.5,13.4')
+    .option(
+      '--after <source>',
+      'start on events: dag:NAME, dataset:ID or drift:MODEL; repeat it to wait for all. With due times, previous holds each run until the one before has succeeded',
+      (source: string, earlier: readonly string[] = []) => [...earlier, source],
+    )
+    .option('--after-backfills', 'let runs of backfills count as events too')
     .option('--dag <dag>', 'run this DAG, by id or name')
     .option(
       '--dag-version <number>',

@@ -1,4 +1,5 @@
-import type { DocumentScheduleView, FiringView, ScheduleView } from '@celeriac/contracts'
+import type { DocumentScheduleView, FiringView, ScheduleEventView, ScheduleView } from '@celeriac/contracts'
+import { isFinalRunState } from '@celeriac/core'
 import type { Io } from '../io.ts'
 import { legible } from './legible.ts'
 import { renderTable } from './table.ts'
@@ -21,11 +22,38 @@ export function zonedTime(instant: string | null, zone: string): string {
 /** Due times are shown in the time zone that the schedule is written in; all but cron have none. */
 export const zoneOf = ({ when }: Pick<ScheduleView, 'when'>): string => text(when['timezone']) || 'UTC'
 
-/** `cron 0 2 * * *`, `every 1h`, `sunset 51.48, 0`. */
+type Fields = Readonly<Record<string, unknown>>
+
+const followsEvents = ({ when }: Pick<ScheduleView, 'when'>): boolean => Array.isArray(when['after'])
+
+/** `dag ingest`, `dataset 7`, `drift churn`. */
+function sourceText(source: Fields): string {
+  const kind = ['dag', 'dataset', 'drift'].find((key) => key in source) ?? ''
+  return `${kind} ${legible(text(source[kind]))}${source['backfills'] === true ? ' (with backfills)' : ''}`
+}
+
+/** `for 2026-11-22, run f4d463d6`, `version 2, PSI 0.61`; '' for an upload. */
+const eventFacts = (event: ScheduleEventView): string =>
+  [
+    event.due_date && `for ${event.due_date}`,
+    event.run_id && `${event.is_backfill === true ? 'backfill run' : 'run'} ${event.run_id.slice(0, 8)}`,
+    event.model_version && `version ${event.model_version}`,
+    event.psi && `PSI ${event.psi.toFixed(2)}`,
+  ]
+    .filter(Boolean)
+    .join(', ')
+
+/** `cron 0 2 * * *`, `every 1h after previous`, `sunset 51.48, 0`, `after dag ingest and dataset 7`. */
 export function whenText({ when }: Pick<ScheduleView, 'when'>): string {
+  const { after } = when
+  if (Array.isArray(after)) return `after ${(after as readonly Fields[]).map(sourceText).join(' and ')}`
+  return `${timesText(when)}${after === 'previous' ? ' after previous' : ''}`
+}
+
+function timesText(when: Fields): string {
   if ('cron' in when) return `cron ${text(when['cron'])}`
   if ('every' in when) return `every ${text(when['every'])}${typeof when['every'] === 'number' ? ' s' : ''}`
-  const solar = (when['solar'] ?? {}) as Readonly<Record<string, unknown>>
+  const solar = (when['solar'] ?? {}) as Fields
   return `${text(solar['event'])} ${text(solar['latitude'])}, ${text(solar['longitude'])}`
 }
 
@@ -46,7 +74,35 @@ const text = (value: unknown): string =>
 
 const nextText = (schedule: ScheduleView): string => {
   if (!schedule.enabled) return 'disabled'
+  if (followsEvents(schedule) && (schedule.end_at === null || Date.parse(schedule.end_at) > Date.now()))
+    return 'on events'
   return schedule.next_due_at === null ? 'ended' : zonedTime(schedule.next_due_at, zoneOf(schedule))
+}
+
+/** The sources without news, or the due time that has not succeeded. */
+function waitText(schedule: ScheduleView): string {
+  const { previous, sources = [] } = schedule.waits_for ?? {}
+  if (previous) return `${zonedTime(previous.due_at, zoneOf(schedule))} (${previous.state ?? 'no run'})`
+  return sources.flatMap(({ source, news }) => (news === null ? [sourceText(source)] : [])).join(', ')
+}
+
+function waitFacts(schedule: ScheduleView, zone: string): (readonly [string, string])[] {
+  const { previous, sources = [], due_date: dueDate } = schedule.waits_for ?? {}
+  if (previous === undefined)
+    return sources.map(({ source, news }) => {
+      const name = sourceText(source)
+      if (news === null) return ['waits for', dueDate && 'dag' in source ? `${name} for ${dueDate}` : name]
+      return [
+        'has news',
+        [`${name} at ${zonedTime(news.at, zone)} ${zone}`, eventFacts(news)].filter(Boolean).join(', '),
+      ]
+    })
+  const { due_at: dueAt, run_id: runId, state, held } = previous
+  const run = runId === null ? 'its run could not start' : `run ${runId} ${state ?? 'was deleted'}`
+  const facts = [['waits for', `${zonedTime(dueAt, zone)} ${zone}: ${run}; firings held: ${held}`] as const]
+  if (state !== null && !isFinalRunState(state)) return facts
+  const repeat = state === null ? 'backfill that due time' : `celeriac rerun ${runId}`
+  return [...facts, ['to go on', `${repeat}, or celeriac schedules release ${schedule.name}`]]
 }
 
 const failureColumn = (io: Io) => ({
@@ -69,6 +125,9 @@ export const scheduleTable = (schedules: readonly ScheduleView[], io: Io): strin
         paint: (cell, { enabled }) => (enabled ? cell : io.paint('dim', cell)),
       },
       { title: 'zone', value: zoneOf },
+      ...(schedules.some(({ waits_for: wait }) => wait)
+        ? [{ title: 'waits for', value: waitText, shrinksTo: 10 }]
+        : []),
       ...(schedules.some(({ failure }) => failure) ? [failureColumn(io)] : []),
     ],
     schedules,
@@ -80,7 +139,8 @@ export function documentScheduleLine(schedule: DocumentScheduleView | null | und
   if (!schedule || schedule.change === 'unchanged') return null
   const { name, change, enabled, next_due_at: nextDueAt } = schedule
   const zone = zoneOf(schedule)
-  const next = nextDueAt === null ? 'ended' : `next due ${zonedTime(nextDueAt, zone)} ${zone}`
+  const idle = followsEvents(schedule) ? 'waiting for events' : 'ended'
+  const next = nextDueAt === null ? idle : `next due ${zonedTime(nextDueAt, zone)} ${zone}`
   const now = change === 'removed' ? 'the document has none' : enabled ? next : 'disabled'
   return `schedule ${name} ${change}: ${change === 'removed' ? '' : `${whenText(schedule)}, `}${now}`
 }
@@ -103,6 +163,7 @@ export function scheduleLines(schedule: ScheduleView): readonly string[] {
       'last due',
       schedule.last_due_at === null ? 'never' : `${zonedTime(schedule.last_due_at, zone)} ${zone}`,
     ],
+    ...waitFacts(schedule, zone),
     ...(schedule.failure
       ? [
           [
@@ -113,12 +174,22 @@ export function scheduleLines(schedule: ScheduleView): readonly string[] {
       : []),
     ...(schedule.warnings ?? []).map((warning) => ['warning', warning] as const),
     ['overlap', schedule.overlap],
-    ['catch-up', schedule.catch_up === 'all' ? `all, ${schedule.catch_up_limit} at most` : schedule.catch_up],
+    ...(followsEvents(schedule)
+      ? []
+      : [
+          [
+            'catch-up',
+            schedule.catch_up === 'all' ? `all, ${schedule.catch_up_limit} at most` : schedule.catch_up,
+          ] as const,
+        ]),
     ['ends', schedule.end_at === null ? 'never' : `${zonedTime(schedule.end_at, zone)} ${zone}`],
     ['made by', schedule.origin === 'document' ? 'the DAG document' : 'hand'],
   ]
   return facts.map(([name, value]) => `${name.padEnd(10)}${value}`)
 }
+
+const causeText = (event: ScheduleEventView): string =>
+  `${sourceText(event.source)} ${eventFacts(event)}`.trim()
 
 /** '' when there are none. */
 export const firingTable = (firings: readonly FiringView[], zone: string, io: Io): string =>
@@ -134,7 +205,8 @@ export const firingTable = (firings: readonly FiringView[], zone: string, io: Io
       { title: 'run or task', value: ({ run_id: run, task_id: task }) => run ?? task ?? '' },
       {
         title: 'why',
-        value: ({ reason, message }) => [reason, message].filter((part) => part !== null).join(': '),
+        value: ({ reason, message, causes = [] }) =>
+          [reason, message, causes.map(causeText).join('; ')].filter(Boolean).join(': '),
         shrinksTo: 10,
       },
     ],

@@ -8,16 +8,18 @@ import {
   schedulePreviewSchema,
   scheduleSchema,
 } from '@celeriac/contracts'
-import type { ScheduleRecord } from '@celeriac/core'
+import type { ScheduleRecord, Store } from '@celeriac/core'
 import { isoOf } from '@celeriac/runtime'
 import { jsonBody } from '@celeriac/runtime/http'
 import {
   dueAfter,
+  loadScheduleViews,
   scheduleView,
   findSchedule,
   scheduleNotFound,
   createSchedule,
   patchSchedule,
+  releaseSchedule,
   replaceSchedule,
   type ScheduleDeps,
 } from '@celeriac/workflows'
@@ -27,10 +29,14 @@ import { scheduleParams } from '../http/path-params.ts'
 
 const described = (description: string) => ({ description, schema: scheduleSchema })
 const created = { ...described('The schedule was created'), location: 'The schedule' }
-const createdAnswer = (schedule: ScheduleRecord): RouteAnswer => ({
+const shown = async (schedule: ScheduleRecord, store: Store): Promise<RouteAnswer> => ({
+  status: 200,
+  body: (await loadScheduleViews([schedule], store))(schedule),
+})
+const createdAnswer = async (schedule: ScheduleRecord, store: Store): Promise<RouteAnswer> => ({
+  ...(await shown(schedule, store)),
   status: 201,
   headers: { location: `/api/v1/schedules/${encodeURIComponent(schedule.name)}` },
-  body: scheduleView(schedule),
 })
 
 export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
@@ -46,11 +52,7 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
     errors: [],
     async handle({ query }, { store }) {
       const page = await store.listSchedules(given(query))
-      const failed = await store.findFailedFirings(page.items.map(({ id }) => id))
-      return {
-        status: 200,
-        body: pageView(page, (schedule) => scheduleView(schedule, failed.get(schedule.id))),
-      }
+      return { status: 200, body: pageView(page, await loadScheduleViews(page.items, store)) }
     },
   }),
   defineRoute({
@@ -59,14 +61,15 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
     operationId: 'createSchedule',
     tag: 'schedules',
     summary: 'Creates a schedule for a DAG or a plain Celery task.',
-    description: 'The first due time is in the future; intervals are counted from now.',
+    description:
+      'The first due time is in the future; intervals are counted from now. Only later events count.',
     access: 'editor',
     audit: { action: 'schedule.create', target: (_params, { name }) => name },
     body: jsonBody(createScheduleBodySchema),
     answers: { 201: created },
     errors: ['CONFLICT_SCHEDULE_EXISTS', 'VALIDATION_PARAMETERS_INVALID', 'VALIDATION_SCHEDULE_INVALID'],
     handle: async ({ body: { name, ...body } }, deps) =>
-      createdAnswer(await createSchedule(name, body, deps)),
+      createdAnswer(await createSchedule(name, body, deps), deps.store),
   }),
   defineRoute({
     method: 'post',
@@ -88,15 +91,13 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
     path: '/api/v1/schedules/{name}',
     operationId: 'getSchedule',
     tag: 'schedules',
-    summary: 'A schedule with its next due time.',
+    summary: 'A schedule with its next due time, or what it waits for.',
     access: 'viewer',
     params: scheduleParams,
     answers: { 200: described('The schedule') },
     errors: ['NOT_FOUND_SCHEDULE'],
     async handle({ params }, { store }) {
-      const schedule = await findSchedule(params.name, store)
-      const failed = await store.findFailedFirings([schedule.id])
-      return { status: 200, body: scheduleView(schedule, failed.get(schedule.id)) }
+      return shown(await findSchedule(params.name, store), store)
     },
   }),
   defineRoute({
@@ -119,8 +120,8 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
     ],
     async handle({ params: { name }, body }, deps) {
       const known = await deps.store.findSchedule(name)
-      if (known === null) return createdAnswer(await createSchedule(name, body, deps))
-      return { status: 200, body: scheduleView(await replaceSchedule(known, body, deps)) }
+      if (known === null) return createdAnswer(await createSchedule(name, body, deps), deps.store)
+      return shown(await replaceSchedule(known, body, deps), deps.store)
     },
   }),
   defineRoute({
@@ -144,8 +145,23 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
       'STORE_CONFLICT',
     ],
     async handle({ params, body }, deps) {
-      return { status: 200, body: scheduleView(await patchSchedule(params.name, body, deps)) }
+      return shown(await patchSchedule(params.name, body, deps), deps.store)
     },
+  }),
+  defineRoute({
+    method: 'post',
+    path: '/api/v1/schedules/{name}/release',
+    operationId: 'releaseSchedule',
+    tag: 'schedules',
+    summary:
+      'Lets a schedule with `after: previous` go on although the due time that it waits for has not succeeded.',
+    description: 'The run of that due time must have ended. The next firing starts within a second.',
+    access: 'editor',
+    audit: { action: 'schedule.release', target: ({ name }) => name },
+    params: scheduleParams,
+    answers: { 200: described('The released schedule') },
+    errors: ['NOT_FOUND_SCHEDULE', 'CONFLICT_SCHEDULE_NOT_HELD'],
+    handle: async ({ params }, { store }) => shown(await releaseSchedule(params.name, store), store),
   }),
   defineRoute({
     method: 'delete',

@@ -1,6 +1,6 @@
-import { firingCauses, firingStates } from '@celeriac/core'
+import { firingCauses, firingStates, runStates } from '@celeriac/core'
 import {
-  scheduleSpecSchema,
+  scheduleWhenSchema,
   scheduleSettingFields,
   scheduleSettingsWithDefaults,
 } from '@celeriac/dag/schemas'
@@ -86,7 +86,7 @@ export const scheduleNameSchema = textSchema(200)
 export const putScheduleBodySchema = named(
   'PutScheduleBody',
   z.strictObject({
-    when: scheduleSpecSchema,
+    when: scheduleWhenSchema,
     target: scheduleTargetSchema,
     ...scheduleSettingsWithDefaults,
   }),
@@ -97,7 +97,7 @@ export const createScheduleBodySchema = named(
   'CreateScheduleBody',
   z.strictObject({
     name: scheduleNameSchema,
-    when: scheduleSpecSchema,
+    when: scheduleWhenSchema,
     target: scheduleTargetSchema,
     ...scheduleSettingsWithDefaults,
   }),
@@ -108,7 +108,7 @@ export const patchScheduleBodySchema = named(
   'PatchScheduleBody',
   z
     .strictObject({
-      when: scheduleSpecSchema,
+      when: scheduleWhenSchema,
       target: scheduleTargetSchema,
       ...scheduleSettingFields,
     })
@@ -116,11 +116,57 @@ export const patchScheduleBodySchema = named(
 )
 export type PatchScheduleBody = z.output<typeof patchScheduleBodySchema>
 
+const scheduleEventSchema = named(
+  'ScheduleEvent',
+  z.object({
+    source: jsonObjectSchema.describe('`{dag}`, `{dataset}` or `{drift}`.'),
+    at: instantSchema,
+    run_id: z.string().optional().describe('The run that succeeded, or that wrote the data set.'),
+    due_date: z.string().optional().describe('The due date of the run of a DAG source.'),
+    is_backfill: z
+      .boolean()
+      .optional()
+      .describe('Present if that run belongs to a backfill, or follows one.'),
+    model_version: count.optional().describe('The version that drifts.'),
+    psi: z.number().optional(),
+  }),
+)
+export type ScheduleEventView = z.output<typeof scheduleEventSchema>
+
+const waitsForSchema = z.object({
+  sources: z
+    .array(
+      z.object({
+        source: jsonObjectSchema.describe('An entry of `when.after`.'),
+        news: scheduleEventSchema.nullable().describe('Null: the schedule waits for this source.'),
+      }),
+    )
+    .optional()
+    .describe('Present for a schedule that starts on events.'),
+  due_date: z
+    .string()
+    .optional()
+    .describe(
+      'The due date that `sources` reports on: the latest of those for which most DAG sources have news.',
+    ),
+  previous: z
+    .object({
+      due_at: instantSchema,
+      run_id: z.string().nullable().describe('Null if its firing could not start a run.'),
+      state: z.enum(runStates).nullable().describe('Null if there is no run, or it was deleted.'),
+      held: count.describe('Firings that wait for it.'),
+    })
+    .optional()
+    .describe('Present with `after: previous` while this due time has not succeeded.'),
+})
+
 export const scheduleSchema = named(
   'Schedule',
   z.object({
     name: z.string(),
-    when: jsonObjectSchema.describe('`{cron, timezone}`, `{every}` or `{solar}`.'),
+    when: jsonObjectSchema.describe(
+      '`{cron, timezone}`, `{every}` or `{solar}`, perhaps with `after: previous`; or `{after: [sources]}`.',
+    ),
     target: jsonObjectSchema.describe('`{dag, …}` or `{task, …}`.'),
     catch_up: scheduleSettingFields.catch_up,
     catch_up_limit: scheduleSettingFields.catch_up_limit,
@@ -136,12 +182,15 @@ export const scheduleSchema = named(
     version: count.describe('Increases with each edit.'),
     next_due_at: instantSchema
       .nullable()
-      .describe('Null if the schedule has ended. Has no meaning for a disabled schedule.'),
+      .describe(
+        'Null if the schedule has ended or starts on events. Has no meaning for a disabled schedule.',
+      ),
     last_due_at: instantSchema.nullable(),
     failure: z
       .object({ due_at: instantSchema, code: z.string(), message: z.string() })
       .optional()
-      .describe('Present when schedules are read, if the latest firing could not start anything.'),
+      .describe('Present if the latest firing could not start anything.'),
+    waits_for: waitsForSchema.optional().describe('Present if a schedule with `after` waits for something.'),
     warnings: z
       .array(z.string())
       .optional()
@@ -155,7 +204,7 @@ export const schedulePageSchema = pageSchema('SchedulePage', scheduleSchema)
 
 export const previewScheduleBodySchema = named(
   'PreviewScheduleBody',
-  z.strictObject({ when: scheduleSpecSchema, count: count.min(1).max(50).default(5) }),
+  z.strictObject({ when: scheduleWhenSchema, count: count.min(1).max(50).default(5) }),
 )
 export const schedulePreviewSchema = named(
   'SchedulePreview',
@@ -169,6 +218,10 @@ export const firingSchema = named(
     id: z.string(),
     due_at: instantSchema,
     cause: z.enum(firingCauses),
+    causes: z
+      .array(scheduleEventSchema)
+      .optional()
+      .describe('For the cause `event`: one event of each source.'),
     state: z
       .enum(firingStates)
       .describe(
@@ -199,7 +252,7 @@ export const documentScheduleSchema = named(
       .enum(['created', 'changed', 'removed', 'unchanged'])
       .describe('`removed`: the previous document had a schedule, this one has none.'),
     when: jsonObjectSchema.describe(
-      '`{cron, timezone}`, `{every}` or `{solar}`; for a removed schedule, its last value.',
+      '`{cron, timezone}`, `{every}`, `{solar}` or `{after}`; for a removed schedule, its last value.',
     ),
     enabled: z
       .boolean()

@@ -10,6 +10,7 @@ import type {
   ScheduleTarget,
   TaskTarget,
 } from '../schedule.ts'
+import type { PendingEvent, ScheduleEvent } from '../schedule-events.ts'
 import type { SubmissionGate } from './admission-store.ts'
 import type { Page } from './page.ts'
 
@@ -28,6 +29,9 @@ export type FiringStart =
       readonly context?: RunContext | undefined
       readonly trace?: TraceContext
       readonly gate?: SubmissionGate
+      /** Present when events start the run, which makes its trigger `event`. See `ScheduleEvent.depth`. */
+      readonly eventDepth?: number
+      readonly movesAliases?: false
     }
   | { readonly kind: 'task'; readonly task: TaskTarget }
   | { readonly kind: 'refused'; readonly code: string; readonly message: string }
@@ -57,7 +61,15 @@ export interface FireRequest {
   readonly schedule: ScheduleRecord
   readonly cause: FiringCause
   /** Due times with the ids of their firings, ascending. One with a `start` of its own starts that. */
-  readonly due: readonly { readonly id: string; readonly dueAt: Instant; readonly start?: FiringStart }[]
+  readonly due: readonly (Pick<FiringRecord, 'id' | 'dueAt' | 'causes'> & { readonly start?: FiringStart })[]
+  /**
+   * Present for the cause `event`. Nothing is fired unless each event that was `read` is unchanged and no other is seen.
+   * Those that are `kept` become seen, and the rest of them are deleted.
+   */
+  readonly news?: {
+    readonly read: readonly Pick<PendingEvent, 'id' | 'isSeen'>[]
+    readonly kept: readonly Pick<ScheduleEvent, 'id'>[]
+  }
   /** A due time to record as missed. */
   readonly missed: { readonly id: string; readonly dueAt: Instant } | null
   /** The due time to wait for from now on; a firing that was asked for changes nothing about it. */
@@ -81,6 +93,23 @@ export interface WaitingFiring {
   readonly schedule: ScheduleRecord
   /** What it waits for. */
   readonly active: readonly ActiveFiring[]
+}
+
+/** The due time that has to succeed before a schedule with `after: previous` starts another. */
+export interface Blocker {
+  readonly dueAt: Instant
+  /** Null if its firing could not start a run. */
+  readonly runId: string | null
+  /** Null if there is no such run, or retention has deleted it. */
+  readonly state: RunState | null
+  /** Firings that wait for it. */
+  readonly held: number
+}
+
+/** What a schedule with `after` waits for. */
+export interface ScheduleWait {
+  readonly events: readonly PendingEvent[]
+  readonly blocker: Blocker | null
 }
 
 /** A task of a firing that the broker has not confirmed yet. */
@@ -132,7 +161,7 @@ export interface ScheduleStore {
    * asked for throws LIMIT_OPEN_RUNS.
    */
   fireSchedule(request: FireRequest): Promise<FireOutcome>
-  /** Of each enabled entry the firing that has waited longest. */
+  /** Of each enabled entry that has no blocker, the firing that has waited longest. */
   listWaitingFirings(query: { readonly limit: number }): Promise<readonly WaitingFiring[]>
   /** Starts a firing that waits, unless something of its entry is active or too many runs are open. */
   startWaitingFiring(request: {
@@ -150,6 +179,29 @@ export interface ScheduleStore {
   findFailedFirings(scheduleIds: readonly string[]): Promise<ReadonlyMap<string, FiringRecord>>
   /** Deletes firings that were recorded longer ago and do not wait, `limit` at most; gives how many. */
   deleteOldFirings(batch: { readonly olderThanMs: number; readonly limit: number }): Promise<number>
+
+  /** Enabled entries that have unseen events, each with all its seen events and then its oldest unseen ones. */
+  listScheduleNews(query: {
+    readonly limit: number
+    readonly unseenLimit: number
+  }): Promise<readonly { readonly schedule: ScheduleRecord; readonly events: readonly PendingEvent[] }[]>
+  /** By schedule id. The events come without their data sets. */
+  findScheduleWaits(scheduleIds: readonly string[]): Promise<ReadonlyMap<string, ScheduleWait>>
+  /** Removes the blocker of the entry if it is that of this due time. Returns whether it was. */
+  releaseSchedule(blocker: { readonly scheduleId: string; readonly dueAt: Instant }): Promise<boolean>
+  /** Deletes seen events of DAG sources that are older, and the events of entries that no longer listen. Returns how many. */
+  deleteOldEvents(batch: { readonly olderThanMs: number; readonly limit: number }): Promise<number>
+  /** All entries that follow events, enabled or not. */
+  listEventSchedules(): Promise<readonly ScheduleRecord[]>
+  /** Whether the newest version of any DAG writes the data set. Reads every such plan. */
+  isDatasetWritten(datasetId: number): Promise<boolean>
+  /** Begins or ends an episode of drift. Only the call that begins it writes events. */
+  recordDrift(look: {
+    readonly name: string
+    readonly version: number
+    readonly isDrifting: boolean
+    readonly psi: number
+  }): Promise<void>
 
   /** Tasks to publish, for the caller alone until the lease ends: who publishes one removes it. */
   claimScheduledTasks(claim: {

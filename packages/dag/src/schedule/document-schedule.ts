@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import { scheduleSpecSchema, type ScheduleSpec } from './schedule-spec.ts'
-import { scheduleSettingsWithDefaults } from './schedule-settings.ts'
+import { eventWhenSchema, scheduleWhenSchema, type ScheduleWhen } from './schedule-spec.ts'
+import { findAfterConflict, scheduleSettingsWithDefaults } from './schedule-settings.ts'
 
 /** `schedule` of a DAG document beside its times: `{cron, timezone}`, `{every}` or `{solar}` stand among them. */
 // Not `enabled`: a document that pauses its own schedule could never be told from somebody who did.
@@ -9,8 +9,10 @@ const settingsSchema = z.object(documentFields)
 export type ScheduleSettingsInput = z.output<typeof settingsSchema>
 
 export interface DocumentSchedule {
-  readonly spec: ScheduleSpec
+  readonly spec: ScheduleWhen
   readonly settings: ScheduleSettingsInput
+  /** Where the list of sources stands in the document, for problems that only the database can show. */
+  readonly afterPath?: string
 }
 
 const settingNames: ReadonlySet<string> = new Set(Object.keys(documentFields))
@@ -21,17 +23,29 @@ const settingNames: ReadonlySet<string> = new Set(Object.keys(documentFields))
  */
 export function readDocumentSchedule(
   value: unknown,
-): DocumentSchedule | { readonly problems: readonly (readonly [readonly string[], string])[] } {
+): DocumentSchedule | { readonly problems: readonly (readonly [readonly (string | number)[], string])[] } {
   const given = typeof value === 'string' ? { cron: value } : value
   if (typeof given !== 'object' || given === null || Array.isArray(given))
-    return { problems: [[[], 'expected a cron expression, or a mapping with cron, every or solar']] }
+    return { problems: [[[], 'expected a cron expression, or a mapping with cron, every, solar or after']] }
   // Its `parameters` are read together with those of the document.
   const entries = Object.entries(given).filter(([key]) => key !== 'parameters')
   const pick = (isSetting: boolean): object =>
     Object.fromEntries(entries.filter(([key]) => settingNames.has(key) === isSetting))
-  const spec = scheduleSpecSchema.safeParse(pick(false))
+  // Without the union, a problem keeps the place of its source.
+  const isEvents = 'after' in given && !['cron', 'every', 'solar'].some((key) => key in given)
+  const spec = (isEvents ? eventWhenSchema : scheduleWhenSchema).safeParse(pick(false))
   const settings = settingsSchema.safeParse(pick(true))
-  if (spec.success && settings.success) return { spec: spec.data, settings: settings.data }
+  if (spec.success && settings.success) {
+    const conflict = findAfterConflict(spec.data, settings.data)
+    return conflict === null
+      ? { spec: spec.data, settings: settings.data }
+      : { problems: [[[conflict[0]], conflict[1]]] }
+  }
   const issues = [...(spec.error?.issues ?? []), ...(settings.error?.issues ?? [])]
-  return { problems: issues.map((issue) => [issue.path.map(String), issue.message] as const) }
+  return {
+    problems: issues.map(
+      (issue) =>
+        [issue.path.map((step) => (typeof step === 'number' ? step : String(step))), issue.message] as const,
+    ),
+  }
 }

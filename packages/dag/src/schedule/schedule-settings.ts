@@ -64,3 +64,18 @@ export const scheduleSettingsWithDefaults = {
   end_at: scheduleSettingFields.end_at.default(scheduleDefaults.end_at),
   enabled: scheduleSettingFields.enabled.default(scheduleDefaults.enabled),
 } as const
+
+/** A setting that contradicts `after`, as its name and a message. Null if there is none. */
+export function findAfterConflict(
+  { after }: { readonly after?: unknown },
+  settings: { readonly overlap: string; readonly catch_up: string },
+): readonly [setting: string, message: string] | null {
+  if (after === 'previous' && settings.overlap === 'cancel_previous')
+    return [
+      'overlap',
+      'cancel_previous would cancel the run that `after: previous` waits for; use queue or skip',
+    ]
+  if (Array.isArray(after) && settings.catch_up !== scheduleDefaults.catch_up)
+    return ['catch_up', 'catch_up is for due times, and events are never missed; remove it']
+  return null
+}

@@ -1,3 +1,4 @@
+import { sourceKey } from '@celeriac/core'
 import { z } from 'zod'
 import { parseDurationMs } from '../values/duration.ts'
 import { cronProblem } from './cron-times.ts'
@@ -50,27 +51,90 @@ const solarSpec = z.strictObject({ solar: solarSchema })
  * or an event of the sun. Times are UTC unless `timezone` says otherwise.
  */
 export const scheduleSpecSchema = z.union([cronSpec, intervalSpec, solarSpec], {
-  error: ({ input }) => specProblem(input),
+  error: ({ input }) =>
+    meantProblem({ cron: cronSpec, every: intervalSpec, solar: solarSpec }, input) ??
+    'expected one of cron, every and solar',
 })
 export type ScheduleSpec = z.output<typeof scheduleSpecSchema>
 
+const previous = z
+  .literal('previous', {
+    error: 'beside cron, every or solar it can only be `previous`; a list of sources stands in place of them',
+  })
+  .optional()
+  .describe('Holds each run until the run of the due time before it has succeeded.')
+const cronWhen = cronSpec.extend({ after: previous })
+const intervalWhen = intervalSpec.extend({ after: previous })
+const solarWhen = solarSpec.extend({ after: previous })
+
+const maxSources = 20
+const sourceName = (maxLength: number) =>
+  z
+    .string()
+    .min(1)
+    .max(maxLength)
+    .regex(/^[^\p{Cc}\p{Cs}]*$/u, 'a name cannot contain control characters')
+const backfills = z.boolean().optional().describe('True: runs of backfills count too.')
+const sourceSchemas = {
+  dag: z.strictObject({ dag: sourceName(500).describe('Name of a DAG whose run succeeds.'), backfills }),
+  dataset: z.strictObject({
+    dataset: z.number().int().min(1).max(2_147_483_647).describe('Id of a data set that is replaced.'),
+    backfills,
+  }),
+  drift: z.strictObject({ drift: sourceName(200).describe('Name of a model that begins to drift.') }),
+}
+
+const sourceSchema = z.union([sourceSchemas.dag, sourceSchemas.dataset, sourceSchemas.drift], {
+  error: ({ input }) =>
+    meantProblem(sourceSchemas, input) ?? 'expected { dag: NAME }, { dataset: ID } or { drift: MODEL }',
+})
+
+export const eventWhenSchema = z.strictObject({
+  after: z
+    .array(sourceSchema, {
+      error: ({ input }) =>
+        input === 'previous'
+          ? '`previous` needs due times; add cron, every or solar'
+          : 'expected a list of sources, such as [{ dag: ingest }]',
+    })
+    .min(1, 'list at least one source')
+    .max(maxSources, `a schedule can have at most ${maxSources} sources`)
+    .superRefine((sources, context) => {
+      const keys = sources.map(sourceKey)
+      const index = keys.findIndex((key, at) => keys.indexOf(key) < at)
+      if (index >= 0)
+        context.addIssue({ code: 'custom', message: 'this source is listed twice', path: [index] })
+    })
+    .describe('The schedule fires when each of these has news.'),
+})
+
+/** When a schedule fires: at due times, perhaps only after the one before has succeeded, or on events. */
+export const scheduleWhenSchema = z.union([cronWhen, intervalWhen, solarWhen, eventWhenSchema], {
+  error: ({ input }) =>
+    meantProblem({ cron: cronWhen, every: intervalWhen, solar: solarWhen, after: eventWhenSchema }, input) ??
+    'expected one of cron, every and solar, or a list of sources in after',
+})
+export type ScheduleWhen = z.output<typeof scheduleWhenSchema>
+export type EventWhen = z.output<typeof eventWhenSchema>
+
+export const isEventWhen = (when: ScheduleWhen): when is EventWhen => Array.isArray(when.after)
+
 /**
- * The same as it was kept: a schedule that was made while abbreviations of time zones were accepted goes on in the zone in
+ * Due times as they were kept: a schedule that was made while abbreviations of time zones were accepted goes on in the zone in
  * which it has always been.
  */
 export const storedScheduleSpecSchema = z.union([
-  cronSpec.extend({ timezone: z.string().refine(isKnownTimeZone).default('UTC') }),
-  intervalSpec,
-  solarSpec,
+  cronWhen.extend({ timezone: z.string().refine(isKnownTimeZone).default('UTC') }),
+  intervalWhen,
+  solarWhen,
 ])
 
-/** What is wrong, by the kind of schedule that was meant: a union alone would say that none of three fits. */
-function specProblem(input: unknown): string {
+/** What is wrong, by the first of the keys that the input has: a union alone would say that nothing fits. */
+function meantProblem(schemas: Readonly<Record<string, z.ZodType>>, input: unknown): string | undefined {
   const given = typeof input === 'object' && input !== null ? input : {}
-  const meant =
-    'cron' in given ? cronSpec : 'every' in given ? intervalSpec : 'solar' in given ? solarSpec : null
+  const meant = Object.entries(schemas).find(([key]) => key in given)?.[1]
   const issue = meant?.safeParse(input).error?.issues[0]
-  if (issue === undefined) return 'expected one of cron, every and solar'
+  if (issue === undefined) return undefined
   const place = issue.path.map(String).join('.')
   return place === '' ? issue.message : `${place}: ${issue.message}`
 }

@@ -1,9 +1,10 @@
-import type { Clock, Instant, ModelRegistry } from '@celeriac/core'
+import type { Clock, Instant, Store } from '@celeriac/core'
 import { within, type Logger } from '@celeriac/runtime'
-import type { ScoreWatch, WatchedVersion } from './score-watch.ts'
+import { verdictOf } from './psi.ts'
+import { measureWatched, type ScoreWatch, type WatchedVersion } from './score-watch.ts'
 import { oldestSliceAt, sumCounts } from './score-window.ts'
 
-export type DriftStore = Pick<ModelRegistry, 'saveDriftCounts' | 'listDriftCounts'>
+export type DriftStore = Pick<Store, 'saveDriftCounts' | 'listDriftCounts' | 'recordDrift'>
 
 interface DriftSaverDeps {
   readonly watch: Pick<ScoreWatch, 'versions'>
@@ -13,14 +14,19 @@ interface DriftSaverDeps {
 }
 
 const saveEveryMs = 5_000
-/** Only the metrics use the loaded counts. The API reads them from the database on every request. */
+/** The metrics and the events use the loaded counts. The API reads them from the database on every request. */
 const loadEveryMs = 300_000
 const stopPatienceMs = 2_000
 
-/** Saves this scheduler's drift counts, and loads those of other and earlier schedulers. Predictions never wait for it. */
+/**
+ * Saves this scheduler's drift counts, loads those of other and earlier schedulers, and records when a version begins or
+ * ceases to drift. Predictions never wait for it.
+ */
 export class DriftSaver {
   readonly #deps: DriftSaverDeps
   readonly #loadedAt = new WeakMap<WatchedVersion, Instant>()
+  /** Whether a version drifted when this scheduler last told the database. */
+  readonly #recorded = new WeakMap<WatchedVersion, boolean>()
   #running: Promise<void> = Promise.resolve()
   #cancelTimer: (() => void) | null = null
 
@@ -45,8 +51,13 @@ export class DriftSaver {
     this.#running = this.#running
       .then(async () => {
         const versions = this.#deps.watch.versions()
-        for (const watched of versions) await this.#save(watched)
-        for (const watched of versions) await this.#load(watched)
+        const served = new Set<WatchedVersion>()
+        for (const watched of versions) if (await this.#save(watched)) served.add(watched)
+        for (const watched of versions) {
+          const isStale = this.#deps.clock.now() - (this.#loadedAt.get(watched) ?? -Infinity) >= loadEveryMs
+          if (isStale || (served.has(watched) && this.#seemsChanged(watched)))
+            await this.#loadAndRecord(watched)
+        }
       })
       .catch((error: unknown) =>
         this.#deps.logger.debug({ err: error }, 'drift counts not saved, will retry'),
@@ -54,19 +65,45 @@ export class DriftSaver {
     return this.#running
   }
 
-  async #save({ name, version, writer, window }: WatchedVersion): Promise<void> {
+  /** Returns whether there were new counts. */
+  async #save({ name, version, writer, window }: WatchedVersion): Promise<boolean> {
     const oldestSlice = oldestSliceAt(this.#deps.clock.now())
-    await window.save((entry) =>
-      this.#deps.store.saveDriftCounts({ name, version, writer, oldestSlice, ...entry }),
-    )
+    let hasSaved = false
+    await window.save(async (entry) => {
+      await this.#deps.store.saveDriftCounts({ name, version, writer, oldestSlice, ...entry })
+      hasSaved = true
+    })
+    return hasSaved
   }
 
-  async #load(watched: WatchedVersion): Promise<void> {
+  #seemsChanged(watched: WatchedVersion): boolean {
+    const episode = judgeEpisode(watched, this.#deps.clock.now())
+    return episode !== null && episode.isDrifting !== this.#recorded.get(watched)
+  }
+
+  /** Only fresh counts begin or end an episode, or two schedulers with different old ones would undo each other. */
+  async #loadAndRecord(watched: WatchedVersion): Promise<void> {
     const { name, version, writer, window } = watched
     const now = this.#deps.clock.now()
-    if (now - (this.#loadedAt.get(watched) ?? -Infinity) < loadEveryMs) return
     const query = { name, version, oldestSlice: oldestSliceAt(now), exceptWriter: writer }
     watched.elsewhere = sumCounts(window.width, await this.#deps.store.listDriftCounts(query))
+    const episode = judgeEpisode(watched, now)
+    if (episode !== null) {
+      await this.#deps.store.recordDrift({ name, version, ...episode })
+      this.#recorded.set(watched, episode.isDrifting)
+    }
     this.#loadedAt.set(watched, now)
   }
+}
+
+/**
+ * An episode begins at `shifted` and ends at `stable`, so a PSI that hovers around one threshold fires once. Returns null in
+ * between, and for too few rows. Inputs count only if the scores have no reference: one input that always grows, such as an
+ * id, would otherwise keep the episode open for ever.
+ */
+function judgeEpisode(watched: WatchedVersion, now: Instant): { isDrifting: boolean; psi: number } | null {
+  const drift = measureWatched(watched, now)
+  const psi = drift.reference === null ? (drift.inputs[0]?.psi ?? null) : drift.psi
+  if (psi === null || verdictOf(psi) === 'moderate') return null
+  return { isDrifting: verdictOf(psi) === 'shifted', psi }
 }

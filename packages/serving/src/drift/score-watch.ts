@@ -129,14 +129,10 @@ export class ScoreWatch {
 
   /** The watched versions with their drift, including the other writers' counts as last loaded. */
   all(): readonly (WatchedVersion & { readonly drift: Drift })[] {
-    return this.versions().map((watched) => {
-      const { reference, histograms, window, elsewhere } = watched
-      const counts = sumCounts(window.width, [
-        { counts: window.counts(this.#clock.now()) },
-        { counts: elsewhere },
-      ])
-      return { ...watched, drift: measureDrift(reference, histograms, counts) }
-    })
+    return this.versions().map((watched) => ({
+      ...watched,
+      drift: measureWatched(watched, this.#clock.now()),
+    }))
   }
 
   #begin(
@@ -181,6 +177,15 @@ export class ScoreWatch {
     if (idlest === undefined || now - idlest[1].usedAt < settledMs) return false
     return this.#watched.delete(idlest[0])
   }
+}
+
+/** The drift of this scheduler's counts and the other writers' as last loaded. */
+export function measureWatched(
+  { reference, histograms, window, elsewhere }: WatchedVersion,
+  now: Instant,
+): Drift {
+  const counts = sumCounts(window.width, [{ counts: window.counts(now) }, { counts: elsewhere }])
+  return measureDrift(reference, histograms, counts)
 }
 
 function measureDrift(

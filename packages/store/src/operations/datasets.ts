@@ -6,6 +6,7 @@ import type { Operation, Queryable } from '../database.ts'
 import { readPageRequest } from '../page.ts'
 import { epochMs, fromEpochMs } from '../schema/columns.ts'
 import { datasets, runs } from '../schema/index.ts'
+import { rowsOf } from '../sql-rows.ts'
 import { storable } from '../storable-json.ts'
 
 /** Columns of a data set as the port's record. */
@@ -97,8 +98,8 @@ export const deleteDataset: Operation<'deleteDataset'> = async (database, id) =>
 }
 
 /**
- * Whether a data set has this file, or a run was pinned to it and may be run again. Reads every run: nothing but a removal
- * by hand asks for it.
+ * Whether a data set has this file, an event is about to pin it, or a run was pinned to it and may be run again. Reads every
+ * run: nothing but a removal by hand asks for it.
  */
 export const isDatasetFileUsed: Operation<'isDatasetFileUsed'> = async (database, uri) => {
   const key = relativeReference(uri)
@@ -108,6 +109,19 @@ export const isDatasetFileUsed: Operation<'isDatasetFileUsed'> = async (database
     db.select({ id: datasets.id }).from(datasets).where(hasFile).limit(1),
   )
   if (named !== undefined) return true
+  // An event becomes a waiting firing and then a run. Looking in that order cannot miss one that moves on meanwhile.
+  const ofEvent = sql`${pathToArtifact('$.datasets[*].uri', uri)}::jsonpath`
+  const awaited = await database.query((db) =>
+    rowsOf(
+      db,
+      sql`
+        select 1 from schedule_events where jsonb_path_exists(facts, ${ofEvent})
+        union all
+        select 1 from schedule_firings where state = 'waiting' and jsonb_path_exists(causes, ${ofEvent})
+        limit 1`,
+    ),
+  )
+  if (awaited.length > 0) return true
   const isPinned = sql`jsonb_path_exists(${runs.datasets}, ${pathToArtifact('$.*.uri', uri)}::jsonpath)`
   const [pinned] = await database.query((db) =>
     db.select({ id: runs.id }).from(runs).where(isPinned).limit(1),

@@ -19,6 +19,7 @@ export {
   updateUser,
 } from './accounts/users.ts'
 export { admitRuns } from './admit-runs.ts'
+export { createChildRuns, listChildRuns } from './child-runs.ts'
 export { commitBatch } from './commit-batch.ts'
 export { countOpenWork } from './count-open-work.ts'
 export { countOperatorTasks } from './count-operator-tasks.ts'
@@ -63,6 +64,8 @@ export {
   settleNotification,
 } from './notifications/outbox.ts'
 export { expireRunDeadlines, setNotificationDefaults } from './notifications/rules.ts'
+export { countWaits, listOpenApprovals } from './open-waits.ts'
+export { findRunOutline, listItemTasks, listTaskAttempts } from './run-views.ts'
 export { claimPartition, countRunsByPartition, readPartitionLayout, setPartitionCount } from './partitions.ts'
 export { ping } from './ping.ts'
 export { deletePool, listPools, savePools } from './pools.ts'
@@ -82,6 +85,13 @@ export {
   listOpenBackfillRuns,
 } from './run-history.ts'
 export {
+  deleteOldEvents,
+  isDatasetWritten,
+  listEventSchedules,
+  listScheduleNews,
+  recordDrift,
+} from './schedules/events.ts'
+export {
   findSchedule,
   listDagSchedules,
   listDueSchedules,
@@ -93,6 +103,7 @@ export { listDueRuns } from './schedules/list-due-runs.ts'
 export { deleteOldFirings, findFailedFirings, listFirings } from './schedules/list-firings.ts'
 export { claimScheduledTasks, removeScheduledTasks } from './schedules/scheduled-tasks.ts'
 export { listWaitingFirings, startWaitingFiring } from './schedules/waiting-firings.ts'
+export { findScheduleWaits, releaseSchedule } from './schedules/waits.ts'
 export { createSchedule, deleteSchedule, updateSchedule } from './schedules/write-schedule.ts'
 export { deleteExpiredTaskResults } from './task-results/delete-expired-task-results.ts'
 export { findTaskResults } from './task-results/task-results.ts'

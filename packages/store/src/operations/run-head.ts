@@ -3,12 +3,19 @@ import type {
   JsonValue,
   RunContext,
   RunHead,
+  RunParent,
   RunSelection,
   RunState,
   RunStop,
   RunTrigger,
   TraceContext,
 } from '@celeriac/core'
+import type { StoredParent } from '../schema/runs.ts'
+
+/** What started the run `r`, or the run that it descends from. */
+export const triggerOfRun = `coalesce(
+  r.parent ->> 'trigger', case when r.event_depth is not null then 'event' end, run_trigger(r.backfill_limit, r.submitted_by)
+)`
 
 /** Columns of a run's head in a hand-written statement; the table must be called `r`. */
 export const runHeadColumns = `
@@ -18,7 +25,7 @@ export const runHeadColumns = `
   r.selection,
   round(date_part('epoch', r.finished_at) * 1000) as finished_at,
   round(date_part('epoch', r.cancel_deadline_at) * 1000) as cancel_deadline_at, r.request_id,
-  run_trigger(r.backfill_limit, r.submitted_by) as trigger, r.is_draft, r.moves_aliases, r.trace_context, r.stop`
+  ${triggerOfRun} as trigger, r.is_draft, r.moves_aliases, r.trace_context, r.stop, r.parent`
 
 export interface RunHeadRow {
   readonly id: string
@@ -26,6 +33,7 @@ export interface RunHeadRow {
   readonly request_id: string | null
   readonly trace_context: TraceContext | null
   readonly trigger: RunTrigger
+  readonly parent: StoredParent | null
   readonly is_draft: boolean
   readonly moves_aliases: boolean | null
   readonly dag_version: number
@@ -62,8 +70,17 @@ export const toRunHead = (row: RunHeadRow): RunHead => ({
   ...(row.priority !== null && { priority: row.priority }),
   ...(row.selection && { selection: row.selection }),
   ...(row.trigger !== 'hand' && { trigger: row.trigger }),
+  ...(row.parent !== null && { parent: toRunParent(row.parent) }),
   ...(row.is_draft && { isDraft: true }),
   ...(row.moves_aliases !== null && { movesAliases: row.moves_aliases }),
   ...(row.request_id !== null && { requestId: row.request_id }),
   ...(row.trace_context !== null && { trace: row.trace_context }),
+})
+
+export const toRunParent = ({ runId, ordinal, attempt, operatorId, depth }: StoredParent): RunParent => ({
+  runId,
+  ordinal,
+  attempt,
+  operatorId,
+  depth,
 })

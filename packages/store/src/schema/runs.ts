@@ -7,6 +7,7 @@ import {
   integer,
   jsonb,
   pgTable,
+  primaryKey,
   smallint,
   text,
   unique,
@@ -18,13 +19,18 @@ import {
   runStates,
   type JsonValue,
   type RunContext,
+  type RunParent,
   type RunSelection,
   type RunState,
   type RunStop,
+  type RunTrigger,
   type TraceContext,
 } from '@celeriac/core'
 import { instant, literals } from './columns.ts'
 import { dagVersions } from './dags.ts'
+
+/** With the operator task that started a child, what the database needs of its parent after that has been deleted. */
+export type StoredParent = RunParent & { readonly trigger: RunTrigger; readonly isPartial?: true }
 
 /** Heads of runs. Written by the owner of the run's partition only, except for the insert. */
 export const runs = pgTable(
@@ -40,11 +46,13 @@ export const runs = pgTable(
     context: jsonb('context').$type<RunContext>(),
     /** Set for a run of a backfill, which waits while so many backfill runs of its DAG are active. */
     backfillLimit: integer('backfill_limit'),
-    /** Shared by the runs of one backfill request. */
+    /** Shared by the runs of one backfill request, and by their children. */
     backfillId: uuid('backfill_id'),
     isDraft: boolean('is_draft').notNull().default(false),
     /** Null leaves the decision to the trigger `hold_model_version`. */
     movesAliases: boolean('moves_aliases'),
+    /** Set for a run that events started: how many such runs lead up to it, itself included. */
+    eventDepth: smallint('event_depth'),
     idempotencyKey: text('idempotency_key'),
     /** Who asked for it; null: accepted by a version that did not write it down. */
     submittedBy: text('submitted_by'),
@@ -64,6 +72,9 @@ export const runs = pgTable(
     finishedAt: instant('finished_at'),
     cancelDeadlineAt: instant('cancel_deadline_at'),
     stop: jsonb('stop').$type<RunStop>(),
+    /** No foreign key, because a child may outlive its parent. */
+    parentId: uuid('parent_id'),
+    parent: jsonb('parent').$type<StoredParent>(),
   },
   (table) => [
     foreignKey({
@@ -96,6 +107,19 @@ export const runs = pgTable(
       .where(
         sql`${table.state} in ('running', 'cancelling') or (${table.state} = 'queued' and ${table.admittedAt} is not null)`,
       ),
+    index('runs_active_roots')
+      .on(table.dagId, table.dagVersion)
+      .where(
+        sql`${table.parentId} is null and (${table.state} in ('running', 'cancelling') or (${table.state} = 'queued' and ${table.admittedAt} is not null))`,
+      ),
+    index('runs_children')
+      .on(table.parentId, table.createdAt, table.id)
+      .where(sql`${table.parentId} is not null`),
+    index('runs_waiting_children')
+      .on(table.dagId, table.createdAt, table.id)
+      .where(
+        sql`${table.state} = 'queued' and ${table.admittedAt} is null and ${table.parentId} is not null`,
+      ),
     index('runs_due')
       .on(table.dagId, sql`(${table.context} ->> 'due_at')`)
       .where(sql`${table.context} is not null`),
@@ -120,5 +144,26 @@ export const runs = pgTable(
     check('runs_started_at', sql`${table.state} <> 'queued' or ${table.startedAt} is null`),
     check('runs_version', sql`${table.version} >= 1`),
     check('runs_partition', sql`${table.partition} >= 0`),
+  ],
+)
+
+/** The DAG versions that a run may call. The trigger `runs_pin_dags` copies them from the run's pins. */
+export const pinnedDagVersions = pgTable(
+  'pinned_dag_versions',
+  {
+    runId: uuid('run_id')
+      .notNull()
+      .references(() => runs.id, { onDelete: 'cascade' }),
+    dagId: uuid('dag_id').notNull(),
+    version: integer('version').notNull(),
+  },
+  (table) => [
+    primaryKey({ name: 'pinned_dag_versions_pkey', columns: [table.runId, table.dagId] }),
+    foreignKey({
+      name: 'pinned_dag_versions_version_fkey',
+      columns: [table.dagId, table.version],
+      foreignColumns: [dagVersions.dagId, dagVersions.version],
+    }),
+    index('pinned_dag_versions_of_version').on(table.dagId, table.version),
   ],
 )

@@ -3,7 +3,7 @@
  * whoever locks it first, for as long as one transaction takes. There is no leader, so nothing has to be noticed or
  * taken over when a scheduler dies.
  *
- * A pass: fire what is due → start what has waited long enough → send the messages of plain tasks. Each step's work is in
+ * A pass: fire what is due or has news → start what has waited long enough → send the messages of plain tasks. Each step's work is in
  * the database before the next one needs it, so a pass may end anywhere, and any scheduler's next pass goes on:
  *
  *     due entry ──fireSchedule──▶ firing + run                   (the run's row is its outbox)
@@ -17,6 +17,7 @@ import { createMessageCodec, type MessageCodec } from '@celeriac/queue'
 import { Loop, type Service } from '@celeriac/runtime'
 import type { BeatDeps, Look } from './beat-deps.ts'
 import { fireDue } from './fire-due.ts'
+import { fireEvents } from './fire-events.ts'
 import { publishBatch, publishTasks } from './publish-tasks.ts'
 import { WaitingFirings, type WaitingLook } from './start-waiting.ts'
 
@@ -27,6 +28,8 @@ const pauseMs = 50
 const hourMs = 3_600_000
 /** What became of a due time can be read for so long. */
 export const firingRetentionMs = 30 * 24 * hourMs
+/** How long the run of one DAG source waits for the other sources of a schedule. */
+const newsRetentionMs = 90 * 24 * hourMs
 const deleteBatch = 1_000
 
 /** What one pass did. */
@@ -72,7 +75,14 @@ export class Beat implements Service {
   /** One pass. Rejects when the database does not answer. */
   async passOnce(): Promise<Pass> {
     const { signal } = this.#loop
-    const look = await fireDue(this.#deps, signal)
+    const timed = await fireDue(this.#deps, signal)
+    const news = await fireEvents(this.#deps, signal)
+    const look: Look = {
+      fired: timed.fired + news.fired,
+      failed: timed.failed + news.failed,
+      due: timed.due + news.due,
+      nextDueInMs: timed.nextDueInMs,
+    }
     const waiting = await this.#waiting.startOnce(signal)
     this.#codec ??= await createMessageCodec()
     const published = await publishTasks(this.#codec, this.#deps)
@@ -100,8 +110,9 @@ export class Beat implements Service {
   async #cleanUp(): Promise<void> {
     const { store, clock } = this.#deps
     if (clock.now() < this.#cleanAt) return
-    const deleted = await store.deleteOldFirings({ olderThanMs: firingRetentionMs, limit: deleteBatch })
+    const firings = await store.deleteOldFirings({ olderThanMs: firingRetentionMs, limit: deleteBatch })
+    const events = await store.deleteOldEvents({ olderThanMs: newsRetentionMs, limit: deleteBatch })
     // A full batch: more are left for the next pass.
-    if (deleted < deleteBatch) this.#cleanAt = clock.now() + hourMs
+    if (Math.max(firings, events) < deleteBatch) this.#cleanAt = clock.now() + hourMs
   }
 }

@@ -1,4 +1,10 @@
-import { skipReasons, type FiringRecord, type Instant, type PublishOutcome } from '@celeriac/core'
+import {
+  skipReasons,
+  type FiringRecord,
+  type Instant,
+  type PublishOutcome,
+  type ScheduleEvent,
+} from '@celeriac/core'
 import type { MetricsRegistry, MetricTable } from '@celeriac/runtime'
 
 /** `superseded` and `disabled` befall firings that were counted as waiting. */
@@ -17,6 +23,18 @@ export const beatMetricTable = {
     name: 'schedule_firings_total',
     help: 'Due times of schedules by outcome: started, waiting for an earlier firing, failed, or why it was skipped. One that waited counts again when it starts.',
     labels: { outcome: outcomes },
+  },
+  events: {
+    type: 'counter',
+    name: 'schedule_events_total',
+    help: 'Events that reached a schedule, by the kind of their source. An event counts once for each schedule that follows it.',
+    labels: { source: ['dag', 'dataset', 'drift'] },
+  },
+  eventFirings: {
+    type: 'counter',
+    name: 'schedule_event_firings_total',
+    help: 'The part of schedule_firings_total that events caused.',
+    labels: { outcome: outcomes.filter((outcome) => outcome !== 'missed') },
   },
   lag: {
     type: 'histogram',
@@ -41,6 +59,8 @@ export const beatMetricTable = {
 export interface BeatMetrics {
   /** A firing as it was stored. */
   firing(firing: FiringRecord): void
+  /** An event that a beat has dealt with for the first time. */
+  event(event: ScheduleEvent): void
   /** The clock and the earliest due time of a look; null: nothing was due. */
   looked(now: Instant, dueAt: Instant | null): void
   published(outcome: PublishOutcome): void
@@ -49,12 +69,15 @@ export interface BeatMetrics {
 export function createBeatMetrics(registry: MetricsRegistry): BeatMetrics {
   const metrics = registry.register(beatMetricTable)
   return {
-    firing({ state, reason, startedAt, createdAt, dueAt }) {
-      metrics.firings.inc({ outcome: state === 'skipped' ? (reason ?? state) : state })
+    firing({ state, reason, cause, startedAt, createdAt, dueAt }) {
+      const outcome = state === 'skipped' ? (reason ?? state) : state
+      metrics.firings.inc({ outcome })
+      if (cause === 'event') metrics.eventFirings.inc({ outcome })
       // What waited was created before it was started, in another transaction.
       if (state === 'started' && startedAt === createdAt)
         metrics.lag.observe(Math.max(0, startedAt - dueAt) / 1_000)
     },
+    event: ({ source }) => metrics.events.inc({ source: source.slice(0, source.indexOf(':')) }),
     looked(now, dueAt) {
       metrics.overdue.set(dueAt === null ? 0 : Math.max(0, now - dueAt) / 1_000)
     },

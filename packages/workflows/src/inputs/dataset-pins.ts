@@ -3,11 +3,12 @@
  * replacing a data set later changes no run that exists, and a rerun reads the same bytes as the first try.
  */
 import type { ProblemView } from '@celeriac/contracts'
-import { AppError, type DagPlan, type DatasetRecord, type JsonObject, type Store } from '@celeriac/core'
+import { AppError, type DagPlan, type DatasetSnapshot, type JsonObject, type Store } from '@celeriac/core'
 import { datasetUsesOf, type AlgorithmCatalog, type DatasetUse } from '@celeriac/dag'
+import { pinDags } from './dag-pins.ts'
 import { pinModels } from './model-pins.ts'
 
-/** Data set id, as the parameter says it → how an operator reads it. Also holds the pins of `pinModels`. */
+/** Data set id, as the parameter says it → how an operator reads it. Also holds the pins of `pinModels` and `pinDags`. */
 export type DatasetPins = Readonly<Record<string, JsonObject>>
 
 /** Throws VALIDATION_DATASET_MISSING with every operator that reads a data set which does not exist. */
@@ -16,7 +17,7 @@ export async function pinDatasets(
   deps: { readonly store: Store; readonly algorithms: AlgorithmCatalog },
 ): Promise<DatasetPins> {
   const uses = datasetUsesOf(plan, deps.algorithms)
-  const pins = await pinModels(plan, deps.store)
+  const pins = { ...(await pinModels(plan, deps.store)), ...(await pinDags(plan, deps.store)) }
   if (uses.length === 0) return pins
   const ids = new Set(uses.map((use) => idOf(use.datasetId)).filter((id) => id !== null))
   const found = new Map((await deps.store.findDatasets([...ids])).map((dataset) => [dataset.id, dataset]))
@@ -47,7 +48,7 @@ const typeLetters = {
   string: 's',
 } as const
 
-const pinOf = (dataset: DatasetRecord): JsonObject => ({
+export const pinOf = (dataset: DatasetSnapshot): JsonObject => ({
   uri: dataset.uri,
   format: dataset.format,
   name: dataset.name,

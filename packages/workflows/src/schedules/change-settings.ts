@@ -3,7 +3,7 @@ import {
   scheduleDefaults,
   storedScheduleSpecSchema,
   type ScheduleSettingsInput,
-  type ScheduleSpec,
+  type ScheduleWhen,
 } from '@celeriac/dag'
 import { dueTimesOfSchedule, settingsAt } from './schedule-times.ts'
 
@@ -27,11 +27,11 @@ export const inputOf = (schedule: ScheduleSettings): SettingsInput => ({
 export function changedSettings(
   before: ScheduleRecord,
   now: Instant,
-  spec: ScheduleSpec,
+  spec: ScheduleWhen,
   input: SettingsInput,
 ): ScheduleSettings {
   const after = settingsAt(now, spec, input)
-  if (!isSameSpec(before, spec)) return after
+  if (!hasSameTimes(before, spec)) return after
   const { anchorAt } = before
   const isWaiting = before.isEnabled && after.isEnabled && before.endAt === after.endAt
   const times = dueTimesOfSchedule({ spec: after.spec, anchorAt })
@@ -43,7 +43,9 @@ export function changedSettings(
 }
 
 /** Both go through the schema, which puts keys in one order. */
-function isSameSpec(before: ScheduleRecord, spec: ScheduleSpec): boolean {
-  const known = storedScheduleSpecSchema.safeParse(before.spec)
-  return known.success && JSON.stringify(known.data) === JSON.stringify(storedScheduleSpecSchema.parse(spec))
+function hasSameTimes(before: ScheduleRecord, spec: ScheduleWhen): boolean {
+  const [known, given] = [before.spec, spec].map((each) =>
+    JSON.stringify(storedScheduleSpecSchema.safeParse({ ...each, after: undefined }).data),
+  )
+  return known !== undefined && known === given
 }

@@ -1,6 +1,6 @@
 /** How schedules bear on a DAG or a data set that somebody is about to run or change. */
 import type { ProblemView } from '@celeriac/contracts'
-import { AppError, type RunTimes, type ScheduleRecord, type Store } from '@celeriac/core'
+import { AppError, sourcesOf, type RunTimes, type ScheduleRecord, type Store } from '@celeriac/core'
 import { runTimes, type AlgorithmCatalog } from '@celeriac/dag'
 import { fieldProblem } from '@celeriac/runtime/http'
 import { findStarter, resolveStart, type Starter } from './resolve-start.ts'
@@ -29,8 +29,11 @@ export async function presentTimes(
   return date === undefined || other !== undefined ? runTimes(now) : runTimes(now, now, () => date)
 }
 
-export const followsNewest = ({ isEnabled, nextDueAt, target }: ScheduleRecord): boolean =>
-  isEnabled && nextDueAt !== null && target.kind === 'dag' && target.version === null
+const willFire = (schedule: ScheduleRecord): boolean =>
+  schedule.isEnabled && (schedule.nextDueAt !== null || sourcesOf(schedule).length > 0)
+
+export const followsNewest = (schedule: ScheduleRecord): boolean =>
+  willFire(schedule) && schedule.target.kind === 'dag' && schedule.target.version === null
 
 const nextFiring = ({ id, nextDueAt, createdAt }: ScheduleRecord) => ({ id, dueAt: nextDueAt ?? createdAt })
 
@@ -43,7 +46,10 @@ export async function checkNextFirings(
   for (const schedule of schedules) {
     const start = await resolveStart(schedule, nextFiring(schedule), deps)
     if (start.kind !== 'refused') continue
-    const message = `the schedule ${schedule.name} will fail at its next due time: ${start.message}`
+    const followsEvents = sourcesOf(schedule).length > 0
+    // A source may be about to write the data set.
+    if (followsEvents && start.code === 'VALIDATION_DATASET_MISSING') continue
+    const message = `the schedule ${schedule.name} will fail at its next ${followsEvents ? 'event' : 'due time'}: ${start.message}`
     warnings.push({ ...fieldProblem('', message), code: 'failing_schedule', severity: 'warning' })
   }
   return warnings
@@ -57,8 +63,8 @@ export async function findSchedulesReading(datasetId: number, deps: Deps): Promi
   do {
     const page = await deps.store.listSchedules({ limit: 500, ...(cursor !== undefined && { cursor }) })
     for (const schedule of page.items) {
-      const { target, isEnabled, nextDueAt } = schedule
-      if (target.kind !== 'dag' || !isEnabled || nextDueAt === null) continue
+      const { target } = schedule
+      if (target.kind !== 'dag' || !willFire(schedule)) continue
       const key = `${target.version} ${target.dag}`
       const starter = starters.get(key) ?? (await findStarter(target, deps))
       starters.set(key, starter)

@@ -1,15 +1,25 @@
 import type { putScheduleBodySchema, PatchScheduleBody, ScheduleTargetView } from '@celeriac/contracts'
 import {
   AppError,
+  followsPrevious,
+  sourcesOf,
   type Instant,
+  type NewSchedule,
   type ScheduleRecord,
   type ScheduleSettings,
   type Store,
 } from '@celeriac/core'
-import { storedScheduleSpecSchema, type AlgorithmCatalog } from '@celeriac/dag'
+import {
+  eventWhenSchema,
+  findAfterConflict,
+  storedScheduleSpecSchema,
+  type AlgorithmCatalog,
+} from '@celeriac/dag'
+import { isDeepStrictEqual } from 'node:util'
 import type { z } from 'zod'
 import { checkValues } from '../inputs/run-inputs.ts'
 import { changedSettings, inputOf } from './change-settings.ts'
+import { checkScheduleSources } from './check-sources.ts'
 import { findSchedule } from './dag-schedules.ts'
 import { settingsAt } from './schedule-times.ts'
 import { targetOf } from './views.ts'
@@ -29,7 +39,10 @@ export async function createSchedule(
 ): Promise<ScheduleRecord> {
   await requireValues(target, store, algorithms)
   const settings = requireDue(settingsAt(await store.readClock(), when, input))
-  return store.createSchedule({ ...settings, name, target: targetOf(target) })
+  const schedule = { ...settings, name, target: targetOf(target) }
+  requireFitting(schedule)
+  await requireSources(schedule, { store, algorithms })
+  return store.createSchedule(schedule)
 }
 
 export async function replaceSchedule(
@@ -39,7 +52,7 @@ export async function replaceSchedule(
 ): Promise<ScheduleRecord> {
   await requireValues(target, store, algorithms)
   requireOwn(known)
-  return change(known, store, (before, now) => ({
+  return change(known, { store, algorithms }, (before, now) => ({
     settings: requireDue(changedSettings(before, now, when, input)),
     target: targetOf(target),
   }))
@@ -53,7 +66,7 @@ export async function patchSchedule(
   const known = await findSchedule(name, store)
   if (Object.keys(body).some((key) => key !== 'enabled')) requireOwn(known)
   if (body.target !== undefined) await requireValues(body.target, store, algorithms)
-  return change(known, store, (before, now) => patched(before, now, body))
+  return change(known, { store, algorithms }, (before, now) => patched(before, now, body))
 }
 
 type Change = Pick<Parameters<Store['updateSchedule']>[0], 'settings' | 'target'>
@@ -61,17 +74,19 @@ type Change = Pick<Parameters<Store['updateSchedule']>[0], 'settings' | 'target'
 /** Edits that meet are carried out one after the other. Throws NOT_FOUND_SCHEDULE, STORE_CONFLICT. */
 async function change(
   known: ScheduleRecord,
-  store: Store,
+  deps: ScheduleDeps,
   changeOf: (before: ScheduleRecord, now: Instant) => Change,
 ): Promise<ScheduleRecord> {
+  const { store } = deps
   let before = known
   for (let tries = 0; tries < mostTries; tries += 1) {
     const { id, version: fromVersion } = before
-    const after = await store.updateSchedule({
-      id,
-      fromVersion,
-      ...changeOf(before, await store.readClock()),
-    })
+    const { settings, target } = changeOf(before, await store.readClock())
+    requireFitting({ ...settings, target })
+    // A schedule whose source was removed can still be disabled.
+    if (!isDeepStrictEqual([settings.spec, target], [before.spec, before.target]))
+      await requireSources({ ...settings, name: before.name, target }, deps)
+    const after = await store.updateSchedule({ id, fromVersion, settings, target })
     if (after !== null) return after
     before = await findSchedule(known.name, store)
   }
@@ -99,7 +114,7 @@ function patched(
 
 /** Times that an earlier version could read, and this one cannot, have to be given anew. */
 function readSpec({ name, spec }: ScheduleRecord) {
-  const known = storedScheduleSpecSchema.safeParse(spec)
+  const known = storedScheduleSpecSchema.or(eventWhenSchema).safeParse(spec)
   if (known.success) return known.data
   throw new AppError('VALIDATION_SCHEDULE_INVALID', 'the times of the schedule cannot be read; give `when`', {
     details: { schedule: name },
@@ -120,8 +135,29 @@ async function requireValues(
 
 /** An entry that never fires is a mistake. Throws VALIDATION_SCHEDULE_INVALID. */
 function requireDue(settings: ScheduleSettings): ScheduleSettings {
-  if (settings.nextDueAt !== null) return settings
+  const { nextDueAt, endAt, anchorAt } = settings
+  const canFire = sourcesOf(settings).length > 0 ? endAt === null || endAt > anchorAt : nextDueAt !== null
+  if (canFire) return settings
   throw new AppError('VALIDATION_SCHEDULE_INVALID', 'the schedule never comes due; see `when` and `end_at`')
+}
+
+/** Throws VALIDATION_SCHEDULE_INVALID if `after` contradicts the target or a setting. */
+function requireFitting(schedule: Omit<NewSchedule, 'name'>): void {
+  const conflict =
+    followsPrevious(schedule) && schedule.target.kind === 'task'
+      ? '`after: previous` needs a DAG as its target; for a task, use overlap: queue'
+      : findAfterConflict(schedule.spec, inputOf(schedule))?.[1]
+  if (conflict !== undefined) throw new AppError('VALIDATION_SCHEDULE_INVALID', conflict)
+}
+
+/** Throws VALIDATION_SCHEDULE_INVALID for unknown sources and cycles. */
+async function requireSources(schedule: NewSchedule, deps: ScheduleDeps): Promise<void> {
+  const problems = await checkScheduleSources(schedule, deps)
+  const [first] = problems
+  if (first === undefined) return
+  throw new AppError('VALIDATION_SCHEDULE_INVALID', `${first.path}: ${first.message}`, {
+    details: { problems: problems.map((problem) => ({ ...problem })) },
+  })
 }
 
 /** Throws CONFLICT_SCHEDULE_OWNED. */

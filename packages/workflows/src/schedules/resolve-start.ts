@@ -1,6 +1,8 @@
 import { operatorTaskName } from '@celeriac/contracts'
 import {
+  inheritFromCauses,
   isAppError,
+  maxEventDepth,
   type AppError,
   type DagPlan,
   type FiringRecord,
@@ -11,10 +13,11 @@ import {
   type Store,
 } from '@celeriac/core'
 import { runTimes, type AlgorithmCatalog } from '@celeriac/dag'
+import { idOf, pinOf } from '../inputs/dataset-pins.ts'
 import { inputsOfPlan } from '../inputs/run-inputs.ts'
 import { timetableOfSchedule } from './schedule-times.ts'
 
-type Firing = Pick<FiringRecord, 'id' | 'dueAt'>
+type Firing = Pick<FiringRecord, 'id' | 'dueAt' | 'causes'>
 
 /** Tells for a schedule what each of its firings starts. Firings differ in their times, and schedules in their values. */
 export type Starter = (schedule: ScheduleRecord) => (firing: Firing) => Promise<FiringStart>
@@ -55,19 +58,45 @@ export async function findStarter(target: ScheduleTarget, deps: StartDeps): Prom
   const inputsOf = inputsOfPlan(dag.plan, deps)
   return (schedule) => {
     const timetable = timetableOfSchedule(schedule)
-    return async ({ id, dueAt }) => {
+    return async ({ id, dueAt, causes }) => {
+      const inherited = causes ? inheritFromCauses(causes) : null
+      if (inherited !== null && inherited.depth > maxEventDepth) return chainTooLong
       try {
         const inputs = await inputsOf(
           id,
           valuesOf(schedule, dag.plan),
-          timetable?.timesAt(dueAt) ?? runTimes(dueAt),
+          inherited?.times ?? timetable?.timesAt(dueAt) ?? runTimes(dueAt),
         )
-        return { kind: 'run', dagId: dag.dagId, dagVersion: dag.version, ...inputs }
+        const start = { kind: 'run', dagId: dag.dagId, dagVersion: dag.version, ...inputs } as const
+        return inherited === null ? start : startedByEvents(start, inherited)
       } catch (error) {
         if (!isAppError(error) || error.retryable) throw error
         return { kind: 'refused', code: error.code, message: refusalOf(error) }
       }
     }
+  }
+}
+
+const chainTooLong: FiringStart = {
+  kind: 'refused',
+  code: 'VALIDATION_SCHEDULE_INVALID',
+  message: `${maxEventDepth} runs in a row have started each other; look for a cycle through a data set that one of them writes`,
+}
+
+/** The run reads the very data that caused it, even if that was replaced again while the firing waited. */
+function startedByEvents(
+  start: Extract<FiringStart, { kind: 'run' }>,
+  { datasets, depth, isBackfill }: ReturnType<typeof inheritFromCauses>,
+): FiringStart {
+  const pins = Object.entries(start.datasets).map(([key, pin]) => {
+    const snapshot = datasets.get(idOf(key) ?? -1)
+    return [key, snapshot === undefined ? pin : pinOf(snapshot)] as const
+  })
+  return {
+    ...start,
+    datasets: Object.fromEntries(pins),
+    eventDepth: depth,
+    ...(isBackfill && { movesAliases: false }),
   }
 }
 

@@ -6,14 +6,16 @@ import {
   type FiringPlan,
   type Instant,
   type JsonObject,
+  type ScheduleEvent,
   type ScheduleRecord,
   type ScheduleSettings,
 } from '@celeriac/core'
 import {
   dueTimesOf,
+  isEventWhen,
   storedScheduleSpecSchema,
   type ScheduleSettingsInput,
-  type ScheduleSpec,
+  type ScheduleWhen,
   timetableOf,
   type Timetable,
 } from '@celeriac/dag'
@@ -23,13 +25,17 @@ import { derivedId } from '@celeriac/runtime'
 export const firingId = (scheduleId: string, dueAt: Instant): string =>
   derivedId(new Date(dueAt).toISOString(), scheduleId)
 
-/** Null: this version cannot read the entry's times (a time zone that is not known here, for example). */
+/** The id of the firing that these events cause, and of the run or task that it starts. */
+export const eventFiringId = (scheduleId: string, causes: readonly Pick<ScheduleEvent, 'id'>[]): string =>
+  derivedId(causes.map(({ id }) => id).join(), scheduleId)
+
+/** Null: the entry follows events, or this version cannot read its times (a time zone that is not known here, for example). */
 export function dueTimesOfSchedule(schedule: Pick<ScheduleRecord, 'spec' | 'anchorAt'>): DueTimes | null {
   const spec = storedScheduleSpecSchema.safeParse(schedule.spec)
   return spec.success ? dueTimesOf(spec.data, schedule.anchorAt) : null
 }
 
-/** Returns null if its times cannot be read. */
+/** Returns null if it has no due times, or they cannot be read. */
 export function timetableOfSchedule(schedule: Pick<ScheduleRecord, 'spec' | 'anchorAt'>): Timetable | null {
   const spec = storedScheduleSpecSchema.safeParse(schedule.spec)
   return spec.success ? timetableOf(spec.data, schedule.anchorAt) : null
@@ -42,7 +48,8 @@ export function planOf(schedule: ScheduleRecord, now: Instant): FiringPlan | nul
 }
 
 /** The next due times after `now`, as many as there are. */
-export function dueAfter(now: Instant, spec: ScheduleSpec, count: number): readonly Instant[] {
+export function dueAfter(now: Instant, spec: ScheduleWhen, count: number): readonly Instant[] {
+  if (isEventWhen(spec)) return []
   const times = dueTimesOf(spec, now)
   const due: Instant[] = []
   for (let after = now; due.length < count;) {
@@ -57,7 +64,7 @@ export function dueAfter(now: Instant, spec: ScheduleSpec, count: number): reado
 /** Settings as they are kept. Intervals are counted from `now`, and what was due before does not count. */
 export function settingsAt(
   now: Instant,
-  spec: ScheduleSpec,
+  spec: ScheduleWhen,
   input: ScheduleSettingsInput & { readonly enabled: boolean },
 ): ScheduleSettings {
   const endAt = input.end_at === null ? null : Date.parse(input.end_at)
@@ -69,7 +76,7 @@ export function settingsAt(
     endAt,
     isEnabled: input.enabled,
     anchorAt: now,
-    nextDueAt: nextDueTime(endAt, now, dueTimesOf(spec, now)),
+    nextDueAt: isEventWhen(spec) ? null : nextDueTime(endAt, now, dueTimesOf(spec, now)),
   }
 }
 

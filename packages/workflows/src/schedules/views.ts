@@ -2,16 +2,19 @@ import {
   documentScheduleSchema,
   type DocumentScheduleView,
   type FiringView,
+  type ScheduleEventView,
   type ScheduleTargetView,
   type ScheduleView,
 } from '@celeriac/contracts'
-import type {
-  DocumentScheduleChange,
-  FiringRecord,
-  JsonObject,
-  JsonValue,
-  ScheduleRecord,
-  ScheduleTarget,
+import {
+  parseSourceKey,
+  type DocumentScheduleChange,
+  type FiringRecord,
+  type JsonObject,
+  type JsonValue,
+  type ScheduleEvent,
+  type ScheduleRecord,
+  type ScheduleTarget,
 } from '@celeriac/core'
 import { timeZoneWarning } from '@celeriac/dag'
 import { isoOf, isoOrNull } from '@celeriac/runtime'
@@ -58,6 +61,7 @@ export const firingView = (firing: FiringRecord): FiringView => ({
   id: firing.id,
   due_at: isoOf(firing.dueAt),
   cause: firing.cause,
+  ...(firing.causes && { causes: firing.causes.map(eventView) }),
   state: firing.state,
   reason: firing.reason,
   message: firing.message,
@@ -65,6 +69,15 @@ export const firingView = (firing: FiringRecord): FiringView => ({
   task_id: firing.state === 'started' && firing.kind === 'task' ? firing.id : null,
   created_at: isoOf(firing.createdAt),
   started_at: isoOrNull(firing.startedAt),
+})
+
+export const eventView = (event: ScheduleEvent): ScheduleEventView => ({
+  source: { ...parseSourceKey(event.source) },
+  at: isoOf(event.at),
+  ...(event.runId !== undefined && { run_id: event.runId }),
+  ...(event.times && { due_date: event.times.due_date }),
+  ...(event.isBackfill && { is_backfill: true }),
+  ...(event.modelVersion !== undefined && { model_version: event.modelVersion, psi: event.psi }),
 })
 
 const targetView = (target: ScheduleTarget): ScheduleView['target'] =>

@@ -376,6 +376,7 @@ export const schemaExamples: Readonly<Record<string, unknown>> = {
   Schedule: scheduled,
   DocumentSchedule: documentSchedule,
   SchedulePage: { items: [scheduled], next_cursor: null },
+  ScheduleEvent: { source: { dag: 'ingest' }, at: createdAt, run_id: runId, due_date: '2026-11-21' },
   Firing: firing,
   FiringPage: { items: [firing], next_cursor: null },
   ...modelExamples,

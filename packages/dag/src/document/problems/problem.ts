@@ -68,6 +68,9 @@ export const problemCodes = {
   unlisted_operator: error('operator_details describes an operator that operator_list does not name.'),
   unknown_operator: error('operator_rels names an operator that does not exist.'),
   unknown_algorithm: error('algo_name is not an algorithm of this installation.'),
+  unknown_dag: error('`run` names a DAG that is not registered.'),
+  dag_cycle: error('DAGs would run each other for ever.'),
+  nesting_too_deep: error('Runs would be nested deeper than the limit.'),
   // Parameters
   params_too_large: error('The parameters of an operator are larger than the limit.'),
   unknown_parameter: error('The algorithm has no such parameter.'),

@@ -1,7 +1,8 @@
 import { readDocumentSchedule, type DocumentSchedule } from '../../schedule/document-schedule.ts'
+import { isEventWhen } from '../../schedule/schedule-spec.ts'
 import { timeZoneWarning } from '../../schedule/time-zone-name.ts'
 import type { DagSetting } from './dag-setting.ts'
-import type { DocumentPath } from '../problems/document-path.ts'
+import { formatPath, type DocumentPath } from '../problems/document-path.ts'
 import type { ProblemList } from '../problems/problem-list.ts'
 import { usualSchedule, zoneKeys } from './usual-schedule.ts'
 import type { YamlMapping } from '../yaml/yaml-tree.ts'
@@ -21,7 +22,7 @@ export function readSchedule(
   if (usual === null) return null
   const read = readDocumentSchedule(usual)
   const keys = setting.node.kind === 'mapping' ? setting.node.entries : null
-  const locate = (path: readonly string[]): DocumentPath => {
+  const locate = (path: DocumentPath): DocumentPath => {
     const ownZone = zoneKeys.find((key) => keys?.has(key) === true)
     const isOfDocument = path[0] === 'timezone' && ownZone === undefined && zoneKey !== undefined
     // A text stands for a mapping with `cron`, which has no place of its own.
@@ -33,6 +34,7 @@ export function readSchedule(
       problems.add({ code: 'invalid_value', message: `schedule: ${message}`, path: locate(path) })
     return null
   }
+  if (isEventWhen(read.spec)) return { ...read, afterPath: formatPath(locate(['after'])) }
   const warning = 'timezone' in read.spec ? timeZoneWarning(read.spec.timezone) : null
   if (warning !== null)
     problems.add({ code: 'fixed_time_zone', message: `schedule: ${warning}`, path: locate(['timezone']) })

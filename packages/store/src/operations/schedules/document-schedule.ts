@@ -24,10 +24,14 @@ export async function setDocumentSchedule(
   dag: Pick<DagVersionRecord, 'dagId' | 'name'>,
   settings: ScheduleSettings | null,
 ): Promise<DocumentScheduleChange | null> {
-  const [row] = await rowsOf<ScheduleRecord & { readonly is_same_spec: boolean }>(
+  const spec = sql`${storableJson(settings?.spec ?? {})}::jsonb`
+  const [row] = await rowsOf<
+    ScheduleRecord & { readonly is_same_spec: boolean; readonly has_same_times: boolean }
+  >(
     db,
     sql`
-      select ${sql.raw(scheduleColumns)}, s.spec = ${storableJson(settings?.spec ?? null)}::jsonb as is_same_spec
+      select ${sql.raw(scheduleColumns)}, s.spec = ${spec} as is_same_spec,
+        s.spec - 'after' = ${spec} - 'after' as has_same_times
       from schedules s where s.owner_dag_id = ${dag.dagId}::uuid for update`,
   )
   const target: ScheduleTarget = { kind: 'dag', dag: dag.dagId, version: null }
@@ -36,7 +40,7 @@ export async function setDocumentSchedule(
     const schedule = await insertSchedule(db, { ...settings, name: dag.name, target }, dag.dagId)
     return { kind: 'created', schedule }
   }
-  const { is_same_spec: isSameSpec, ...known } = row
+  const { is_same_spec: isSameSpec, has_same_times: hasSameTimes, ...known } = row
   if (settings === null) {
     await rowsOf(db, sql`delete from schedules where id = ${known.id}::uuid`)
     return { kind: 'removed', schedule: known }
@@ -48,7 +52,7 @@ export async function setDocumentSchedule(
     target,
     settings: {
       ...settings,
-      ...(isSameSpec && isDueWithin(known, settings.endAt)
+      ...(hasSameTimes && isDueWithin(known, settings.endAt)
         ? { anchorAt: known.anchorAt, nextDueAt: known.nextDueAt }
         : {}),
       isEnabled: isEnabled && settings.isEnabled,

@@ -1,7 +1,9 @@
 import { sql } from 'drizzle-orm'
 import {
-  decideOverlap,
+  decideFiring,
+  followsPrevious,
   maxWaitingFirings,
+  waitsForOpenRuns,
   type FireRequest,
   type FiringRecord,
   type FiringStart,
@@ -12,18 +14,23 @@ import { rowsOf } from '../../sql-rows.ts'
 import { isUuid } from '../../uuid.ts'
 import { openRunLimitReached } from '../open-run-limits.ts'
 import { settleActiveFirings } from './active-firings.ts'
+import { isEnabledText } from './columns.ts'
+import { takeNews } from './events.ts'
 import { fateOfStart, insertFiring, reachedByStart, writeStart, type FiringFate } from './start-firing.ts'
+import { blockUntilSuccess, hasBlocker } from './waits.ts'
 
 /**
  * Fires due times of one entry, in one transaction: the lock on the entry, its firings, what they start, its next due
  * time. Whoever comes second finds the row locked, or another due time in it, and goes on to the next entry; and should
  * both of that fail, the id of a firing is made from its due time, and there is one row of an id. A process that dies
- * before the commit leaves everything as it was.
+ * before the commit leaves everything as it was. For an entry that follows events, its inbox takes the place of the due time.
  */
 export const fireSchedule: Operation<'fireSchedule'> = async (database, request) => {
   if (!isUuid(request.schedule.id)) return { kind: 'taken' }
   return database.transaction(async (db) => {
     if (!(await lockEntry(db, request))) return { kind: 'taken' }
+    if (request.news !== undefined && !(await takeNews(db, request.schedule, request.news)))
+      return { kind: 'taken' }
     const firings: FiringRecord[] = []
     if (request.missed !== null) {
       const fate: FiringFate = { state: 'skipped', reason: 'missed' }
@@ -33,7 +40,7 @@ export const fireSchedule: Operation<'fireSchedule'> = async (database, request)
     firings.push(
       ...(request.cause === 'manual' ? await fireNow(db, request) : await fireInOrder(db, request)),
     )
-    if (request.cause === 'due') await moveOn(db, request)
+    if (request.cause !== 'manual') await moveOn(db, request)
     return { kind: 'fired', firings }
   })
 }
@@ -45,9 +52,9 @@ async function lockEntry(db: Queryable, { schedule, cause }: FireRequest): Promi
     cause === 'manual'
       ? sql`select 1 from schedules where id = ${schedule.id}::uuid for update`
       : sql`
-          select 1 from schedules
-          where id = ${schedule.id}::uuid and is_enabled and version = ${schedule.version}
-            and next_due_at = to_timestamp(${schedule.nextDueAt}::float8 / 1000)::timestamptz(3)
+          select 1 from schedules s
+          where id = ${schedule.id}::uuid and ${sql.raw(isEnabledText)} and version = ${schedule.version}
+            and next_due_at is not distinct from to_timestamp(${schedule.nextDueAt}::float8 / 1000)::timestamptz(3)
           for update skip locked`,
   )
   return rows.length > 0
@@ -69,13 +76,14 @@ async function fireNow(db: Queryable, request: FireRequest): Promise<readonly Fi
 }
 
 async function fireInOrder(db: Queryable, request: FireRequest): Promise<readonly FiringRecord[]> {
-  const { schedule } = request
-  const isWatched = schedule.overlap !== 'allow' && request.due.length > 0
+  const { schedule, cause } = request
+  const isWatched = (schedule.overlap !== 'allow' || followsPrevious(schedule)) && request.due.length > 0
+  let isBlocked = await hasBlocker(db, schedule)
   let active = isWatched ? (await settleActiveFirings(db, schedule)).length : 0
-  let waiting = isWatched ? await countWaiting(db, schedule) : 0
+  let waiting = isWatched || cause === 'event' ? await countWaiting(db, schedule) : 0
   const fired: FiringRecord[] = []
-  for (const { id, dueAt, start = request.start } of request.due) {
-    const decision = decideOverlap(schedule.overlap, { active, waiting })
+  for (const { start = request.start, ...due } of request.due) {
+    const decision = decideFiring(schedule, { active, waiting, isBlocked })
     const fate: FiringFate =
       decision.kind === 'start'
         ? await fateOfDue(db, schedule, start, waiting)
@@ -86,12 +94,13 @@ async function fireInOrder(db: Queryable, request: FireRequest): Promise<readonl
       await supersede(db, schedule)
       waiting = 0
     }
-    const firing = await insertFiring(db, schedule, { id, dueAt, cause: 'due' }, fate)
+    const firing = await insertFiring(db, schedule, { ...due, cause }, fate)
     if (firing === null) continue
     fired.push(firing)
     if (firing.state === 'waiting') waiting += 1
+    if (await blockUntilSuccess(db, schedule, firing, start)) isBlocked = true
     if (firing.state !== 'started') continue
-    await writeStart(db, id, start, schedule)
+    await writeStart(db, firing.id, start, schedule)
     active += 1
   }
   return fired
@@ -105,8 +114,7 @@ async function fateOfDue(
   waiting: number,
 ): Promise<FiringFate> {
   if ((await reachedByStart(db, start)) === null) return fateOfStart(start, schedule)
-  const mayWait = schedule.overlap === 'queue' || schedule.overlap === 'cancel_previous'
-  return mayWait && waiting < maxWaitingFirings
+  return waitsForOpenRuns(schedule) && waiting < maxWaitingFirings
     ? { state: 'waiting' }
     : { state: 'skipped', reason: 'open_runs' }
 }
@@ -130,12 +138,12 @@ const supersede = (db: Queryable, { id }: ScheduleRecord): Promise<unknown> =>
   )
 
 /** `version` stays: it counts edits. The due time itself is what fences the next one who fires. */
-const moveOn = (db: Queryable, { schedule, nextDueAt }: FireRequest): Promise<unknown> =>
+const moveOn = (db: Queryable, { schedule, due, nextDueAt }: FireRequest): Promise<unknown> =>
   rowsOf(
     db,
     sql`
       update schedules set
-        last_due_at = next_due_at,
+        last_due_at = coalesce(next_due_at, to_timestamp(${due.at(-1)?.dueAt ?? null}::float8 / 1000), last_due_at),
         next_due_at = to_timestamp(${nextDueAt}::float8 / 1000)::timestamptz(3)
       where id = ${schedule.id}::uuid`,
   )

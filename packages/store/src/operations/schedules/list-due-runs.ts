@@ -15,7 +15,7 @@ const statement: Statement = {
       select id, state, created_at, context -> 'parameters' as parameters, backfill_limit is not null as "isBackfill"
       from runs where dag_id = $1 and context is not null and context ->> 'due_at' = d."dueAt"
         and (context ->> 'interval_start' = d."intervalStart" or id = d."firingId")
-        and (selection is null or backfill_limit is not null)
+        and parent_id is null and (selection is null or backfill_limit is not null)
       union all
       select id, state, created_at, null, false from runs where id = d."firingId" and context is null
       union all

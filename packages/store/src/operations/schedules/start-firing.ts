@@ -32,17 +32,18 @@ const fateColumns = (fate: FiringFate): SQL => sql`
 export async function insertFiring(
   db: Queryable,
   schedule: ScheduleRecord,
-  firing: Pick<FiringRecord, 'id' | 'dueAt' | 'cause'>,
+  firing: Pick<FiringRecord, 'id' | 'dueAt' | 'cause' | 'causes'>,
   fate: FiringFate,
 ): Promise<FiringRecord | null> {
   const [row] = await rowsOf<FiringRecord>(
     db,
     sql`
       insert into schedule_firings as f
-        (id, schedule_id, due_at, cause, kind, created_at, state, reason, message, started_at, is_open)
+        (id, schedule_id, due_at, cause, causes, kind, created_at, state, reason, message, started_at, is_open)
       values (
         ${firing.id}::uuid, ${schedule.id}::uuid, to_timestamp(${firing.dueAt}::float8 / 1000)::timestamptz(3),
-        ${firing.cause}, ${kindOf(schedule)}, now(), ${fateColumns(fate)}
+        ${firing.cause}, ${firing.causes ? storableJson(firing.causes) : null}::jsonb,
+        ${kindOf(schedule)}, now(), ${fateColumns(fate)}
       )
       on conflict do nothing
       returning ${sql.raw(firingColumns)}`,
@@ -89,7 +90,7 @@ export async function writeStart(
       )
       return
     case 'run': {
-      const { dagId, dagVersion, datasets, context, trace, gate = openGate } = start
+      const { dagId, dagVersion, datasets, context, trace, eventDepth, movesAliases, gate = openGate } = start
       const submittedBy = `schedule:${schedule.name}`
       const run = {
         id: firingId,
@@ -100,11 +101,14 @@ export async function writeStart(
         trace,
         idempotencyKey: null,
         submittedBy,
+        ...(movesAliases === false && { movesAliases }),
       }
       const [inserted] = await rowsOf(db, inlined(insertRun, insertRunParams(run, gate.isAdmitted)))
-      if (inserted !== undefined) return
       // The id is the firing's own and the firing is new, so it is the DAG that is missing.
-      throw new AppError('NOT_FOUND_DAG', 'no such DAG version', { details: { dagId, dagVersion } })
+      if (inserted === undefined)
+        throw new AppError('NOT_FOUND_DAG', 'no such DAG version', { details: { dagId, dagVersion } })
+      if (eventDepth !== undefined)
+        await rowsOf(db, sql`update runs set event_depth = ${eventDepth} where id = ${firingId}::uuid`)
     }
   }
 }

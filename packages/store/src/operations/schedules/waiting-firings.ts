@@ -1,11 +1,12 @@
 import { sql } from 'drizzle-orm'
-import { decideOverlap, type ScheduleRecord } from '@celeriac/core'
+import { decideFiring, type ScheduleRecord } from '@celeriac/core'
 import type { Operation, Statement } from '../../database.ts'
 import { rowsOf } from '../../sql-rows.ts'
 import { isUuid } from '../../uuid.ts'
 import { hasEnded, settleActiveFirings } from './active-firings.ts'
-import { firingColumns, scheduleColumns } from './columns.ts'
+import { firingColumns, isEnabledText, scheduleColumns } from './columns.ts'
 import { fateOfStart, reachedByStart, settleFiring, writeStart } from './start-firing.ts'
+import { blockUntilSuccess, hasBlocker } from './waits.ts'
 
 /**
  * The oldest of each entry. The index of what waits is read whole: 100 firings of an entry at most. What is active is a
@@ -28,7 +29,8 @@ const oldestWaiting: Statement = {
       select distinct on (schedule_id) id, schedule_id from schedule_firings
       where state = 'waiting' order by schedule_id, due_at, id
     ) w
-    cross join lateral (select * from schedules where id = w.schedule_id and is_enabled offset 0) s
+    cross join lateral (select * from schedules s where id = w.schedule_id and ${isEnabledText} offset 0) s
+    where (select 1 from schedule_blockers b where b.schedule_id = s.id) is null
     limit $1`,
 }
 
@@ -46,7 +48,7 @@ export const startWaitingFiring: Operation<'startWaitingFiring'> = async (databa
       db,
       sql`
         select ${sql.raw(scheduleColumns)} from schedules s
-        where s.id = ${scheduleId}::uuid and s.is_enabled for update skip locked`,
+        where s.id = ${scheduleId}::uuid and ${sql.raw(isEnabledText)} for update skip locked`,
     )
     if (schedule === undefined) return { kind: 'taken' }
 
@@ -55,11 +57,13 @@ export const startWaitingFiring: Operation<'startWaitingFiring'> = async (databa
       sql`select 1 from schedule_firings where id = ${firingId}::uuid and state = 'waiting'`,
     )
     const active = await settleActiveFirings(db, schedule)
-    const decision = decideOverlap(schedule.overlap, { active: active.length, waiting: 0 })
+    const isBlocked = await hasBlocker(db, schedule)
+    const decision = decideFiring(schedule, { active: active.length, waiting: 0, isBlocked })
     if (waits.length === 0 || decision.kind !== 'start') return { kind: 'taken' }
     if ((await reachedByStart(db, start)) !== null) return { kind: 'taken' }
     const firing = await settleFiring(db, firingId, fateOfStart(start, schedule))
     await writeStart(db, firingId, start, schedule)
+    await blockUntilSuccess(db, schedule, firing, start)
     return { kind: 'fired', firings: [firing] }
   })
 }

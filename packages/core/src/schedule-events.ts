@@ -1,0 +1,179 @@
+/**
+ * Schedules that start on events. The transaction in which something happens writes one event for each schedule that
+ * listens, and the transaction that fires deletes the events that it used. No reader keeps a position in a log, so the order
+ * in which transactions commit does not matter.
+ */
+import type { Instant } from './json.ts'
+import type { DatasetRecord } from './ports/store.ts'
+import type { RunTimes } from './run-context.ts'
+import type { ScheduleSettings } from './schedule.ts'
+
+/** An entry of `after`, as users write it. */
+export type EventSource =
+  | { readonly dag: string; readonly backfills?: boolean | undefined }
+  | { readonly dataset: number; readonly backfills?: boolean | undefined }
+  | { readonly drift: string }
+
+/** A data set as it was at the moment of an event. */
+export type DatasetSnapshot = Pick<
+  DatasetRecord,
+  'id' | 'name' | 'format' | 'uri' | 'sha256' | 'rename' | 'columns' | 'reading'
+>
+
+export interface ScheduleEvent {
+  readonly id: string
+  /** The `sourceKey` of its source. */
+  readonly source: string
+  readonly at: Instant
+  /** The run that succeeded, or that wrote the data set. */
+  readonly runId?: string
+  /** Present for a DAG source. */
+  readonly times?: RunTimes
+  /** The data set that was replaced, or those that the run wrote. */
+  readonly datasets?: readonly DatasetSnapshot[]
+  /** The run belongs to a backfill, or follows one. */
+  readonly isBackfill?: true
+  /** How many runs that events started lead up to this event. */
+  readonly depth?: number
+  /** Present for a drift source. */
+  readonly modelVersion?: number
+  readonly psi?: number
+}
+
+/** An event that no firing has used. It is seen once a beat has found that it must wait for other sources. */
+export interface PendingEvent extends ScheduleEvent {
+  readonly isSeen: boolean
+}
+
+/** A longer chain of runs that start each other is taken for a cycle that registration could not see. */
+export const maxEventDepth = 50
+
+export const sourceKey = (source: EventSource): string =>
+  'dag' in source
+    ? `dag:${source.dag}`
+    : 'dataset' in source
+      ? `dataset:${source.dataset}`
+      : `drift:${source.drift}`
+
+/** The reverse of `sourceKey`. */
+export function parseSourceKey(key: string): EventSource {
+  const name = key.slice(key.indexOf(':') + 1)
+  if (key.startsWith('dag:')) return { dag: name }
+  return key.startsWith('dataset:') ? { dataset: Number(name) } : { drift: name }
+}
+
+/** Empty for a schedule that has due times. */
+export const sourcesOf = ({ spec: { after } }: Pick<ScheduleSettings, 'spec'>): readonly EventSource[] =>
+  Array.isArray(after) ? (after as readonly EventSource[]) : []
+
+export interface EventFiring {
+  /** When the last source had news. Each firing of a schedule has a later one, which keeps waiting firings in order. */
+  readonly dueAt: Instant
+  /** One event of each source, in the order of the sources. */
+  readonly causes: readonly ScheduleEvent[]
+}
+
+export interface EventPlan {
+  readonly firings: readonly EventFiring[]
+  /** The events that go on waiting. All others caused a firing or gave way to a later event of their source. */
+  readonly kept: readonly ScheduleEvent[]
+}
+
+/**
+ * Decides what the events fire. They are taken one by one, oldest first, so the result does not depend on how often a
+ * scheduler looks.
+ */
+export function planEventFirings(
+  sources: readonly EventSource[],
+  events: readonly ScheduleEvent[],
+  lastDueAt: Instant | null,
+): EventPlan {
+  const news = new News(sources)
+  const firings: EventFiring[] = []
+  for (const event of events) {
+    const causes = news.add(event)
+    if (causes === null) continue
+    const after = firings.at(-1)?.dueAt ?? lastDueAt ?? Number.NEGATIVE_INFINITY
+    firings.push({ dueAt: Math.max(event.at, after + 1), causes })
+  }
+  return { firings, kept: news.all() }
+}
+
+/** What each source has to offer. DAG sources are reported for one due date: the latest of those with the most news. */
+export function describeNews(
+  sources: readonly EventSource[],
+  events: readonly ScheduleEvent[],
+): { readonly dueDate: string | null; readonly events: readonly (ScheduleEvent | null)[] } {
+  const byDate = new Map<string, Set<string>>()
+  for (const { source, times } of events)
+    if (times !== undefined) byDate.set(times.due_date, (byDate.get(times.due_date) ?? new Set()).add(source))
+  const [best] = [...byDate].toSorted(([a, one], [b, other]) => other.size - one.size || b.localeCompare(a))
+  const dueDate = best?.[0] ?? null
+  const current = events.filter(({ times }) => times === undefined || times.due_date === dueDate)
+  return {
+    dueDate,
+    events: sources.map((each) => current.findLast(({ source }) => source === sourceKey(each)) ?? null),
+  }
+}
+
+/** The latest event of each source. DAG sources have one for each due date. */
+class News {
+  readonly #keys: readonly string[]
+  readonly #dagCount: number
+  readonly #undated = new Map<string, ScheduleEvent>()
+  readonly #byDate = new Map<string, Map<string, ScheduleEvent>>()
+  /** The dates for which every DAG source has news. */
+  #agreed: string[] = []
+
+  constructor(sources: readonly EventSource[]) {
+    this.#keys = sources.map(sourceKey)
+    this.#dagCount = sources.filter((source) => 'dag' in source).length
+  }
+
+  /** Returns the causes of a firing if every source has news now, and forgets that news. */
+  add(event: ScheduleEvent): readonly ScheduleEvent[] | null {
+    if (!this.#keys.includes(event.source)) return null
+    if (event.times === undefined) this.#undated.set(event.source, event)
+    else this.#addDated(event, event.times)
+    if (this.#undated.size + (this.#agreed.length > 0 ? this.#dagCount : 0) < this.#keys.length) return null
+    // Several dates may have waited for a data set or a model. Taking the oldest would lag further behind each time.
+    const dated = this.#byDate.get(this.#agreed.toSorted().at(-1) ?? '')
+    const causes = this.#keys.flatMap((key) => dated?.get(key) ?? this.#undated.get(key) ?? [])
+    for (const date of this.#agreed) this.#byDate.delete(date)
+    this.#agreed = []
+    this.#undated.clear()
+    return causes
+  }
+
+  all(): readonly ScheduleEvent[] {
+    return [this.#undated, ...this.#byDate.values()].flatMap((events) => [...events.values()])
+  }
+
+  #addDated(event: ScheduleEvent, { due_date: date, due_at: dueAt }: RunTimes): void {
+    const ofDate = this.#byDate.get(date) ?? new Map<string, ScheduleEvent>()
+    this.#byDate.set(date, ofDate)
+    const known = ofDate.get(event.source)
+    if (dueAt >= (known?.times?.due_at ?? '')) ofDate.set(event.source, event)
+    if (known === undefined && ofDate.size === this.#dagCount) this.#agreed.push(date)
+  }
+}
+
+/** What the run of a firing takes over from its causes. */
+export function inheritFromCauses(causes: readonly ScheduleEvent[]): {
+  /** Those of the first DAG source. */
+  readonly times: RunTimes | undefined
+  readonly datasets: ReadonlyMap<number, DatasetSnapshot>
+  readonly isBackfill: boolean
+  readonly depth: number
+} {
+  // A data set that is a source itself takes precedence over what a DAG source wrote.
+  const ordered = causes.toSorted((a, b) => Number(a.times === undefined) - Number(b.times === undefined))
+  return {
+    times: ordered[0]?.times,
+    datasets: new Map(
+      ordered.flatMap(({ datasets = [] }) => datasets.map((each) => [each.id, each] as const)),
+    ),
+    isBackfill: causes.some(({ isBackfill }) => isBackfill === true),
+    depth: 1 + Math.max(0, ...causes.map(({ depth = 0 }) => depth)),
+  }
+}

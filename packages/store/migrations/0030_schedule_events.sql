@@ -1,0 +1,232 @@
+-- compatible: adds tables, columns that may be null, and triggers. The triggers also write the events of what an earlier
+-- scheduler commits. To that scheduler a schedule with "after" looks disabled, so it neither fires nor ends it.
+
+-- Takes all locks or none, as 0018 does, because schedulers lock these tables in several orders.
+DO $$
+BEGIN
+	LOOP
+		BEGIN
+			SET LOCAL lock_timeout = '200ms';
+			LOCK TABLE datasets, model_versions, operator_tasks IN SHARE ROW EXCLUSIVE MODE;
+			LOCK TABLE schedules, schedule_firings, runs IN ACCESS EXCLUSIVE MODE;
+			SET LOCAL lock_timeout TO DEFAULT;
+			RETURN;
+		EXCEPTION WHEN lock_not_available OR deadlock_detected THEN
+			PERFORM pg_sleep(0.2);
+		END;
+	END LOOP;
+END
+$$;
+
+ALTER TABLE "runs" ADD COLUMN "event_depth" smallint;
+ALTER TABLE "schedule_firings" ADD COLUMN "causes" jsonb;
+-- The old rows have passed the narrower constraint, so they are not read again.
+ALTER TABLE "schedule_firings" DROP CONSTRAINT "schedule_firings_cause";
+ALTER TABLE "schedule_firings" ADD CONSTRAINT "schedule_firings_cause" CHECK ("schedule_firings"."cause" in ('due', 'manual', 'event')) NOT VALID;
+
+-- An earlier scheduler does not write this column, so the constraint also refuses its edits of such a schedule.
+ALTER TABLE "schedules" ADD COLUMN "after_enabled" boolean;
+ALTER TABLE "schedules" ADD CONSTRAINT "schedules_after_needs_newer_scheduler" CHECK (case when "schedules"."spec" -> 'after' is null then "schedules"."after_enabled" is null else "schedules"."after_enabled" is not null and not "schedules"."is_enabled" end);
+CREATE INDEX "schedules_next_due" ON "schedules" USING btree ("next_due_at") WHERE coalesce("schedules"."after_enabled", "schedules"."is_enabled");
+CREATE INDEX "schedules_listening" ON "schedules" USING gin (("spec" -> 'after') jsonb_path_ops) WITH (fastupdate=false) WHERE "schedules"."after_enabled" is not null;
+
+CREATE TABLE "schedule_events" (
+	"id" uuid PRIMARY KEY NOT NULL,
+	"position" bigint GENERATED ALWAYS AS IDENTITY,
+	"schedule_id" uuid NOT NULL,
+	"source" text NOT NULL,
+	"facts" jsonb NOT NULL,
+	"is_seen" boolean NOT NULL,
+	"created_at" timestamp(3) with time zone NOT NULL
+);
+CREATE INDEX "schedule_events_of_schedule" ON "schedule_events" USING btree ("schedule_id","is_seen","position");
+CREATE INDEX "schedule_events_unseen" ON "schedule_events" USING btree ("schedule_id") WHERE not "schedule_events"."is_seen";
+
+CREATE TABLE "schedule_blockers" (
+	"schedule_id" uuid PRIMARY KEY NOT NULL,
+	"due_at" timestamp(3) with time zone NOT NULL,
+	"dag_id" uuid,
+	"run_id" uuid,
+	"parameters" jsonb NOT NULL
+);
+CREATE INDEX "schedule_blockers_of_dag" ON "schedule_blockers" USING btree ("dag_id");
+
+CREATE TABLE "drift_episodes" (
+	"name" text NOT NULL,
+	"version" integer NOT NULL,
+	"began_at" timestamp(3) with time zone NOT NULL,
+	CONSTRAINT "drift_episodes_pkey" PRIMARY KEY("name","version")
+);
+ALTER TABLE "drift_episodes" ADD CONSTRAINT "drift_episodes_version_fk" FOREIGN KEY ("name","version") REFERENCES "model_versions"("name","version") ON DELETE cascade;
+
+-- The schedules that follow a source. It locks none of them, so a commit of the engine never waits for a beat.
+CREATE FUNCTION find_listeners(p_kind text, p_name jsonb, p_is_backfill boolean) RETURNS uuid[]
+LANGUAGE plpgsql STABLE
+SET enable_seqscan = off
+AS $$
+DECLARE
+	v_sources jsonb := jsonb_build_array(
+		jsonb_build_object(p_kind, p_name) || CASE WHEN p_is_backfill THEN '{"backfills": true}' ELSE '{}' END::jsonb
+	);
+BEGIN
+	RETURN ARRAY(
+		SELECT s.id FROM schedules s
+		WHERE s.after_enabled IS NOT NULL AND s.spec -> 'after' @> v_sources
+			AND s.after_enabled AND coalesce(s.end_at >= now(), true)
+	);
+END
+$$;
+
+-- p_facts has the optional fields of ScheduleEvent in packages/core.
+CREATE FUNCTION write_events(p_listeners uuid[], p_source text, p_facts jsonb) RETURNS void
+LANGUAGE plpgsql
+AS $$
+BEGIN
+	INSERT INTO schedule_events (id, schedule_id, source, facts, is_seen, created_at)
+	SELECT gen_random_uuid(), l.id, p_source, p_facts, false, date_trunc('milliseconds', clock_timestamp())
+	FROM unnest(p_listeners) AS l(id);
+END
+$$;
+
+-- Drafts, partial runs and child runs cause nothing.
+CREATE FUNCTION is_whole_run(p_run runs) RETURNS boolean
+LANGUAGE plpgsql IMMUTABLE
+AS $$
+BEGIN
+	RETURN NOT p_run.is_draft AND p_run.parent_id IS NULL
+		AND NOT coalesce(p_run.selection ?| ARRAY['from', 'to', 'only'], false);
+END
+$$;
+
+-- The follower of a backfill moves no aliases, and counts as a backfill for its own followers.
+CREATE FUNCTION run_event_facts(p_run runs) RETURNS jsonb
+LANGUAGE sql IMMUTABLE
+AS $$
+	SELECT jsonb_strip_nulls(jsonb_build_object(
+		'runId', p_run.id, 'depth', p_run.event_depth,
+		'isBackfill', CASE WHEN p_run.backfill_limit IS NOT NULL OR NOT p_run.moves_aliases THEN true END
+	))
+$$;
+
+CREATE FUNCTION dataset_snapshot(p_dataset datasets) RETURNS jsonb
+LANGUAGE sql IMMUTABLE
+AS $$
+	SELECT jsonb_build_object(
+		'id', p_dataset.id, 'name', p_dataset.name, 'format', p_dataset.format, 'uri', p_dataset.uri,
+		'sha256', p_dataset.sha256, 'rename', p_dataset.rename, 'columns', p_dataset.columns,
+		'reading', CASE WHEN p_dataset.reading ->> 'sha256' = p_dataset.sha256 THEN p_dataset.reading - 'sha256' END
+	)
+$$;
+
+-- Releases the schedules that wait for this run, and writes its event. Without either, it costs three index look-ups.
+CREATE FUNCTION announce_success() RETURNS trigger
+LANGUAGE plpgsql
+SET enable_seqscan = off
+AS $$
+DECLARE
+	v_facts jsonb := run_event_facts(NEW);
+	v_name text;
+	v_listeners uuid[];
+	v_at text;
+BEGIN
+	DELETE FROM schedule_blockers b
+	WHERE b.dag_id = NEW.dag_id AND (b.run_id = NEW.id OR (
+		NEW.backfill_limit IS NOT NULL AND (NEW.context ->> 'due_at')::timestamptz = b.due_at
+		AND NEW.context -> 'parameters' @> b.parameters AND is_whole_run(NEW)
+	));
+	SELECT d.name INTO v_name FROM dags d WHERE d.id = NEW.dag_id;
+	v_listeners := find_listeners('dag', to_jsonb(v_name), v_facts ? 'isBackfill');
+	IF cardinality(v_listeners) = 0 OR NOT is_whole_run(NEW) THEN
+		RETURN NULL;
+	END IF;
+	-- A run without a due time stands for the moment of its submission.
+	v_at := to_char(NEW.created_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"');
+	PERFORM write_events(v_listeners, 'dag:' || v_name, v_facts || jsonb_build_object(
+		'times', coalesce(NEW.context - 'parameters', jsonb_build_object(
+			'due_at', v_at, 'due_date', left(v_at, 10), 'interval_start', v_at, 'interval_end', v_at,
+			'interval_date', left(v_at, 10)
+		)),
+		-- What this run wrote, although another may have replaced it since.
+		'datasets', to_jsonb(ARRAY(
+			SELECT dataset_snapshot(d) || jsonb_build_object(
+				'format', 'parquet', 'uri', w.facts -> 'uri', 'sha256', w.facts -> 'sha256', 'rename', '{}'::jsonb,
+				'columns', w.facts -> 'columns', 'reading', NULL
+			)
+			FROM operator_tasks t
+			CROSS JOIN LATERAL (SELECT t.result -> 'written_dataset' AS facts) w
+			JOIN datasets d ON d.id = (w.facts ->> 'id')::bigint
+			WHERE t.run_id = NEW.id AND t.state = 'succeeded'
+			ORDER BY t.finished_at, t.ordinal
+		))
+	));
+	RETURN NULL;
+END
+$$;
+-- It waits for the commit, because commit_batch writes the operator tasks after the head of their run.
+CREATE CONSTRAINT TRIGGER run_succeeded AFTER UPDATE OF state ON "runs" INITIALLY DEFERRED FOR EACH ROW
+	WHEN (NEW.state = 'succeeded' AND NEW.parent_id IS NULL AND (OLD.state <> 'succeeded' OR NEW.finished_at <> OLD.finished_at))
+	EXECUTE FUNCTION announce_success();
+
+-- An upload that changes nothing is no news, so a request that is sent again fires once.
+CREATE FUNCTION announce_upload() RETURNS trigger
+LANGUAGE plpgsql
+AS $$
+BEGIN
+	IF TG_OP = 'INSERT' OR dataset_snapshot(NEW) - 'name' - 'uri' <> dataset_snapshot(OLD) - 'name' - 'uri' THEN
+		PERFORM write_events(
+			find_listeners('dataset', to_jsonb(NEW.id), false), 'dataset:' || NEW.id,
+			jsonb_build_object('datasets', jsonb_build_array(dataset_snapshot(NEW)))
+		);
+	END IF;
+	RETURN NULL;
+END
+$$;
+-- The depth leaves out what the trigger dataset_written stores: that event depends on the run.
+CREATE TRIGGER dataset_uploaded AFTER INSERT OR UPDATE ON "datasets" FOR EACH ROW
+	WHEN (pg_trigger_depth() = 0) EXECUTE FUNCTION announce_upload();
+
+CREATE FUNCTION announce_written_dataset() RETURNS trigger
+LANGUAGE plpgsql
+SET enable_seqscan = off
+AS $$
+DECLARE
+	v_id bigint := (NEW.result #>> '{written_dataset,id}')::bigint;
+	v_run runs;
+	v_listeners uuid[];
+BEGIN
+	SELECT * INTO v_run FROM runs r WHERE r.id = NEW.run_id;
+	v_listeners := find_listeners('dataset', to_jsonb(v_id), run_event_facts(v_run) ? 'isBackfill');
+	IF cardinality(v_listeners) > 0 AND is_whole_run(v_run) THEN
+		PERFORM write_events(v_listeners, 'dataset:' || v_id, run_event_facts(v_run) || jsonb_build_object(
+			'datasets', to_jsonb(ARRAY(SELECT dataset_snapshot(d) FROM datasets d WHERE d.id = v_id))
+		));
+	END IF;
+	RETURN NULL;
+END
+$$;
+-- The triggers of a row fire in the order of their names, so this one reads what dataset_written has just stored.
+CREATE TRIGGER dataset_written_event AFTER UPDATE OF state ON "operator_tasks" FOR EACH ROW
+	WHEN (NEW.state = 'succeeded' AND (OLD.state <> 'succeeded' OR OLD.attempt <> NEW.attempt) AND NEW.result ? 'written_dataset')
+	EXECUTE FUNCTION announce_written_dataset();
+
+-- News goes stale while a schedule is disabled, and belongs to the sources for which it was gathered.
+CREATE FUNCTION forget_schedule_waits() RETURNS trigger
+LANGUAGE plpgsql
+SET enable_seqscan = off
+AS $$
+BEGIN
+	DELETE FROM schedule_events e WHERE e.schedule_id = OLD.id;
+	IF NEW.spec ->> 'after' IS DISTINCT FROM 'previous' OR NEW.target -> 'dag' <> OLD.target -> 'dag' THEN
+		DELETE FROM schedule_blockers b WHERE b.schedule_id = OLD.id;
+	END IF;
+	RETURN NULL;
+END
+$$;
+CREATE TRIGGER schedule_changed AFTER UPDATE OF spec, target, after_enabled ON "schedules" FOR EACH ROW
+	WHEN (OLD.after_enabled IS NOT NULL AND (
+		NEW.spec <> OLD.spec OR NEW.after_enabled IS DISTINCT FROM OLD.after_enabled
+		OR (NEW.spec ->> 'after' = 'previous' AND NEW.target <> OLD.target)
+	))
+	EXECUTE FUNCTION forget_schedule_waits();
+CREATE TRIGGER schedule_removed AFTER DELETE ON "schedules" FOR EACH ROW
+	WHEN (OLD.after_enabled IS NOT NULL) EXECUTE FUNCTION forget_schedule_waits();

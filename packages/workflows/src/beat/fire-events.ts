@@ -1,0 +1,69 @@
+import {
+  isAppError,
+  planEventFirings,
+  sourcesOf,
+  type FireRequest,
+  type PendingEvent,
+  type ScheduleRecord,
+} from '@celeriac/core'
+import type { BeatDeps, Look } from './beat-deps.ts'
+import { inParallel } from './in-parallel.ts'
+import { reportFirings } from './report-firings.ts'
+import { gated } from '../runs/admission.ts'
+import { withTrace } from '../runs/run-trace.ts'
+import { findStarter } from '../schedules/resolve-start.ts'
+import { eventFiringId } from '../schedules/schedule-times.ts'
+
+/** Entries of one look, and new events of each. An event may carry the columns of a data set, so both are small. */
+const batch = { limit: 20, unseenLimit: 50 }
+/** Transactions at a time: a part of the store's connections. */
+const parallel = 4
+
+/**
+ * Fires the entries whose sources all have news. As in `fireDue`, the work is done before the transaction, which is fenced
+ * by the entry's version and its events. Rejects when the database does not answer or takes no writes.
+ */
+export async function fireEvents(deps: BeatDeps, signal: AbortSignal): Promise<Omit<Look, 'nextDueInMs'>> {
+  const { store, logger, metrics } = deps
+  const found = await store.listScheduleNews(batch)
+  let fired = 0
+  let failed = 0
+  await inParallel(found, parallel, async ({ schedule, events }) => {
+    if (signal.aborted) return
+    try {
+      const outcome = await store.fireSchedule(await requestOf(schedule, events, deps))
+      if (outcome.kind === 'taken') return
+      fired += 1
+      for (const event of events) if (!event.isSeen) metrics.event(event)
+      reportFirings(outcome.firings, schedule.name, deps)
+    } catch (err) {
+      if (isAppError(err) && err.retryable) throw err
+      failed += 1
+      logger.warn({ err, schedule: schedule.name }, 'schedule was not fired; it is tried again')
+    }
+  })
+  return { fired, failed, due: found.length }
+}
+
+async function requestOf(
+  schedule: ScheduleRecord,
+  read: readonly PendingEvent[],
+  deps: BeatDeps,
+): Promise<FireRequest> {
+  const events = read.map(({ isSeen: _, ...event }) => event)
+  const { firings, kept } = planEventFirings(sourcesOf(schedule), events, schedule.lastDueAt)
+  const due: FireRequest['due'][number][] = []
+  if (firings.length > 0) {
+    const startOf = (await findStarter(schedule.target, deps))(schedule)
+    const gate = deps.admission.gate(schedule.target.kind === 'dag' ? firings.length : 0)
+    for (const planned of firings) {
+      const firing = { ...planned, id: eventFiringId(schedule.id, planned.causes) }
+      const start = withTrace(await startOf(firing), schedule.name, firing.id)
+      due.push({ ...firing, start: gated(start, { gate: () => gate }) })
+    }
+  }
+  return { schedule, cause: 'event', due, news: { read, kept }, missed: null, nextDueAt: null, start: unused }
+}
+
+/** Every firing brings a start of its own. */
+const unused = { kind: 'refused', code: 'INTERNAL_ERROR', message: 'the firing has no start' } as const
