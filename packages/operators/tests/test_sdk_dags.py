@@ -208,7 +208,7 @@ def takes_tuple(rows: pd.DataFrame, pair: tuple[int, int] = (1, 2)): ...
         (lambda: ops.load_model("churn"), "pass parameters by name"),
         (lambda: 1 if ops.describe(DATA).rows > 1 else 2, "pass the condition as when="),
         (lambda: ops.sample(DATA).dropna(), "move this code into an @operator"),
-        (lambda n=1: ops.sample(DATA, rows=n + 1), "use metrics and arithmetic only in when="),
+        (lambda n=1: ops.sample(DATA, rows=n + 1), "use arithmetic only in when="),
         (lambda: ops.sample(DATA, fraction=float("nan")), "the parameter fraction of sample cannot be nan"),
         (lambda: ops.sample(DATA).options(retry=1), "there is no setting retry"),
         (lambda: ops.sample(DATA, id="read_file"), "the id 'read_file' is taken"),

@@ -5,10 +5,12 @@ from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
     from .sdk.algorithms import ops
+    from .sdk.approvals import Approval
     from .sdk.client import Client
-    from .sdk.dags import Dag, dag
+    from .sdk.dags import Dag, Drift, dag
     from .sdk.errors import ApiError, CeleriacError, DagError, RunFailed
-    from .sdk.expressions import Expression, current_run
+    from .sdk.expressions import Expression, current_run, item
+    from .sdk.flow import run_dag, send_task, wait
     from .sdk.frames import Dataset
     from .sdk.graph import Step
     from .sdk.hints import Report
@@ -16,15 +18,18 @@ if TYPE_CHECKING:
     from .sdk.operators import operator
     from .sdk.outputs import Output
     from .sdk.runs import Run
+    from .steps.step_context import StepContext
 
 __version__ = "0.2.0"
 __all__ = [
     "ApiError",
+    "Approval",
     "CeleriacError",
     "Client",
     "Dag",
     "DagError",
     "Dataset",
+    "Drift",
     "Expression",
     "Model",
     "Output",
@@ -32,22 +37,29 @@ __all__ = [
     "Run",
     "RunFailed",
     "Step",
+    "StepContext",
     "current_run",
     "dag",
+    "item",
     "operator",
     "ops",
+    "run_dag",
+    "send_task",
+    "wait",
 ]
 
 # Workers import this package too, so a module of the SDK is loaded only when one of its names is used.
 _MODULES = {
     "algorithms": ["ops"],
+    "approvals": ["Approval"],
     "client": ["Client"],
-    "dags": ["Dag", "dag"],
+    "dags": ["Dag", "Drift", "dag"],
     "errors": ["ApiError", "CeleriacError", "DagError", "RunFailed"],
-    "expressions": ["Expression", "current_run"],
+    "expressions": ["Expression", "current_run", "item"],
+    "flow": ["run_dag", "send_task", "wait"],
     "frames": ["Dataset"],
     "graph": ["Step"],
-    "hints": ["Report"],
+    "hints": ["Report", "StepContext"],
     "models": ["Model"],
     "operators": ["operator"],
     "outputs": ["Output"],

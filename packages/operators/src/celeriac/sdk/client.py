@@ -11,12 +11,13 @@ from pathlib import Path
 from typing import IO, TYPE_CHECKING, Any
 
 from . import frames
-from .dags import Dag
+from .approvals import Approval, list_approvals
+from .dags import Dag, Events, write_events
 from .display import notify
 from .documents import Document, read_document
 from .errors import ApiError, CeleriacError, Json, describe_problem
 from .estimators import export_estimator
-from .expressions import to_json
+from .expressions import omit_none, to_json
 from .frames import Dataset
 from .models import Model
 from .runs import Run
@@ -89,7 +90,7 @@ class Client:
 
         `params` are the algorithm's. `options` are further fields of `POST /train`, such as `features` or `group_col`.
         """
-        stored = _omit_none({"alias": alias, "threshold": threshold})
+        stored = omit_none({"alias": alias, "threshold": threshold})
         if stored and deploy is None:
             raise CeleriacError(f"{next(iter(stored))} needs deploy, the name of the model")
         body = {
@@ -100,7 +101,7 @@ class Client:
             "params": params,
             **options,
         }
-        body = {**to_json(_omit_none(body), "the options"), "dataset": self._find_dataset_id(data)}
+        body = {**to_json(omit_none(body), "the options"), "dataset": self._find_dataset_id(data)}
         task = self._transport.send("POST", "train", body, key=_create_key())
         _report(task, None)
         return Run(self._transport, task["run_id"])
@@ -120,10 +121,10 @@ class Client:
         such as `pool`, `cache`, `only`, and `version` for a registered DAG.
         """
         values = None if parameters is None else to_json(parameters, "parameters")
-        options = _omit_none({**options, "draft": draft or None})
+        options = omit_none({**options, "draft": draft or None})
         key, document = idempotency_key or _create_key(), _load_document(dag)
         if document is None:
-            body = _omit_none({**options, "parameters": values})
+            body = omit_none({**options, "parameters": values})
             view = self._transport.send("POST", route("dags", str(dag), "runs"), body, key=key)
             _report(view, None)
             return Run(self._transport, view["id"])
@@ -149,18 +150,22 @@ class Client:
         cron: str | None = None,
         *,
         every: str | float | None = None,
+        after: Events | None = None,
         timezone: str | None = None,
         name: str | None = None,
         parameters: Mapping[str, Any] | None = None,
         **settings: Any,
     ) -> Json:
         """Creates or replaces a schedule, named after the DAG by default. `settings` are such as `overlap="skip"`."""
-        if (cron is None) == (every is None):
-            raise CeleriacError('give either a cron expression or an interval, such as every="1h"')
+        events = None if after is None else write_events(after)
+        if [cron is not None, every is not None, isinstance(events, list)].count(True) != 1:
+            raise CeleriacError(
+                'give either a cron expression or an interval, such as every="1h", or events, such as after=["ingest"]'
+            )
         dag_name = dag if isinstance(dag, str) and read_document(dag) is None else self.register(dag)["name"]
         body = {
-            "when": _omit_none({"cron": cron, "every": every, "timezone": timezone}),
-            "target": _omit_none({"dag": dag_name, "parameters": parameters}),
+            "when": omit_none({"cron": cron, "every": every, "after": events, "timezone": timezone}),
+            "target": omit_none({"dag": dag_name, "parameters": parameters}),
             **settings,
         }
         path = route("schedules", name or dag_name)
@@ -176,6 +181,10 @@ class Client:
             reason = firing["message"] or firing["reason"] or "it started no DAG yet"
             raise CeleriacError(f"the firing of {schedule} is {firing['state']}: {reason}")
         return Run(self._transport, firing["run_id"])
+
+    def release(self, schedule: str) -> Json:
+        """Lets a schedule with `after="previous"` go on, although its previous run has not succeeded."""
+        return self._transport.send("POST", route("schedules", schedule, "release"))
 
     def unschedule(self, schedule: str) -> None:
         self._transport.send("DELETE", route("schedules", schedule))
@@ -193,6 +202,10 @@ class Client:
             if (cursor := page["next_cursor"]) is None:
                 break
         return runs
+
+    def approvals(self) -> list[Approval]:
+        """The pending approvals of all runs, oldest first."""
+        return list_approvals(self._transport)
 
     def model(self, reference: str) -> Model:
         """A model by `name@alias`, `name/version`, or just `name` for the version that serves."""
@@ -253,17 +266,15 @@ def _report(answer: Json, document: Document | None) -> None:
     schedule = answer.get("schedule")
     if schedule and schedule["change"] != "unchanged":
         is_due = schedule["change"] != "removed" and schedule["enabled"]
-        notify(f"schedule {schedule['name']} {schedule['change']}" + is_due * f"; next at {schedule['next_due_at']}")
+        # A schedule that starts on events has no next time.
+        due_at = is_due and schedule["next_due_at"]
+        notify(f"schedule {schedule['name']} {schedule['change']}" + (f"; next at {due_at}" if due_at else ""))
     for name in answer.get("changed_schedules", []):
         notify(f"schedule {name} runs version {answer['dag_version']} from now on; draft=True would not change it")
 
 
 def _read_dataset(view: Json) -> Dataset:
     return Dataset(view["id"], view["name"], view["rows"], view["columns"])
-
-
-def _omit_none(fields: Mapping[str, Any]) -> Json:
-    return {name: value for name, value in fields.items() if value is not None}
 
 
 def _create_key() -> str:

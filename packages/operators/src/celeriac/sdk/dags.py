@@ -5,24 +5,38 @@ from __future__ import annotations
 import datetime
 import functools
 import inspect
-from collections.abc import Callable, Mapping
-from typing import Any, TypedDict, Unpack, overload
+import re
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any, Literal, TypedDict, Unpack, overload
 
 from . import hints
 from .display import Card, Displayed
 from .documents import Document, dump_yaml
 from .errors import DagError, Json
-from .expressions import Expression, to_json
+from .expressions import DateExpression, Expression, omit_none, to_json
 from .figures import draw_graph
 from .frames import Dataset
-from .graph import Graph, Node, building
+from .graph import Duration, Graph, Node, building
+
+_WORKFLOW_KEYS = {"wait", "run", "for_each", "allow_failure", "on_timeout"}
+_WORKFLOW_ALGORITHMS = {"command", "http", "values", "wait_file", "wait_sql"}
+
+
+@dataclass(frozen=True)
+class Drift:
+    """The event that the served version of a model has drifted, as in `@dag(after=[Drift("churn")])`."""
+
+    model: str
 
 
 class DagSettings(TypedDict, total=False):
-    """The top-level keys in docs/reference/document-format.md."""
+    """The top-level keys in docs/reference/document-format.md. `after` is that of `schedule`."""
 
     name: str
     schedule: str | Mapping[str, Any] | None
+    after: Events
+    timeout: Duration
     timezone: str
     cache: bool
     notify: Mapping[str, Any]
@@ -67,7 +81,7 @@ class Dag(Displayed):
             self.function(**arguments)
             if not graph.nodes:
                 raise DagError(f"{self.name} calls no operator; call ops.… or an @operator function in it")
-            settings = to_json({"name": self.name, **self._settings}, "an option of @dag")
+            settings = self._write_settings()
         except DagError as error:
             line, step = code.co_firstlineno, error.__traceback__
             while step is not None:
@@ -79,15 +93,24 @@ class Dag(Displayed):
         finally:
             building.reset(token)
         details = {node.id: node.details for node in graph.nodes.values()}
-        content = {key: value for key, value in settings.items() if value is not None}
-        # Without this key, references to the run's times would stay text.
-        if parameters or "run." in str(details):
+        content = omit_none(settings)
+        if parameters or _needs_parameters_key(content, details):
             content["parameters"] = parameters
         content["dag"] = {"operator_rels": _write_edges(graph), "operator_details": details}
         return Document(dump_yaml(content), graph.nodes, code.co_filename, code.co_firstlineno)
 
+    def _write_settings(self) -> Json:
+        settings: Json = {"name": self.name, **self._settings}
+        if (after := settings.pop("after", None)) is not None:
+            schedule = settings.get("schedule") or {}
+            if isinstance(schedule, str):
+                schedule = {"cron": schedule}
+            settings["schedule"] = {**schedule, "after": write_events(after)}
+        return dict(to_json(settings, "an option of @dag"))
+
     def _declare_parameters(self) -> tuple[Json, dict[str, Expression]]:
-        declarations, arguments = {}, {}
+        declarations: Json = {}
+        arguments: dict[str, Expression] = {}
         for name, each in inspect.signature(self.function).parameters.items():
             if each.kind not in (each.POSITIONAL_OR_KEYWORD, each.KEYWORD_ONLY) or each.default is None:
                 raise DagError(f"{each} cannot be a parameter of a DAG; each needs a name, and a value other than None")
@@ -99,7 +122,10 @@ class Dag(Displayed):
                 declaration["default"] = to_json(each.default, f"the parameter {name}")
             if description := hints.read_description(inspect.getdoc(self.function) or "", name, hint):
                 declaration["description"] = description
-            arguments[name] = Expression(f"parameters.{name}", is_name=True, is_dataset=hint is Dataset)
+            if declaration.get("type") in ("date", "datetime"):
+                arguments[name] = DateExpression(f"parameters.{name}")
+            else:
+                arguments[name] = Expression(f"parameters.{name}", is_name=True, is_dataset=hint is Dataset)
         return declarations, arguments
 
     def __repr__(self) -> str:
@@ -107,11 +133,12 @@ class Dag(Displayed):
 
     def _describe(self) -> Card:
         document = self.compile()
-        upstream = {
-            node.id: [*(source.id for source, _ in node.sources.values()), *node.details.get("depends_on", [])]
-            for node in document.nodes.values()
-        }
+        upstream = {node.id: _list_upstream(node, document.nodes) for node in document.nodes.values()}
         return Card(f"DAG {self.name}").add_figure(draw_graph(upstream)).add_source("document", document.source)
+
+
+Event = Dag | Dataset | Drift | str | Mapping[str, Any]
+Events = Literal["previous"] | Dag | Dataset | Drift | Sequence[Event]
 
 
 @overload
@@ -121,6 +148,51 @@ def dag(**settings: Unpack[DagSettings]) -> Callable[[Callable[..., Any]], Dag]:
 def dag(function: Callable[..., Any] | None = None, /, **settings: Unpack[DagSettings]) -> Any:
     """Makes a DAG of a function that calls `ops` and `@operator` functions. Its arguments become parameters."""
     return (lambda function: Dag(function, settings)) if function is None else Dag(function, settings)
+
+
+def write_events(events: object) -> str | list[Json]:
+    """The `after` of a schedule. Inside a list, a string names a DAG."""
+    if isinstance(events, str):
+        if events != "previous":
+            raise DagError(f'after takes "previous" or a list; for the DAG of that name, write after=[{events!r}]')
+        return events
+    return [*map(_write_event, events if isinstance(events, list | tuple) else [events])]
+
+
+def _write_event(event: object) -> Json:
+    match event:
+        case Dag():
+            return {"dag": event.name}
+        case str():
+            return {"dag": event}
+        case Dataset():
+            return {"dataset": event.id}
+        case Drift():
+            return {"drift": event.model}
+        case Mapping():
+            return dict(event)
+    raise DagError(
+        f'after cannot hold a {type(event).__name__}; use a DAG or its name, a Dataset, {{"dataset": 7}} '
+        'or Drift("model")'
+    )
+
+
+def _needs_parameters_key(settings: Json, details: dict[str, Json]) -> bool:
+    """Without the key, references to the run's times stay text, and release 0.2 takes any other for text too."""
+    schedule = settings.get("schedule")
+    return (
+        re.search(r"run\.|\$\{\{ (operators\.|item\b)", str(details)) is not None
+        or "timeout" in settings
+        or (isinstance(schedule, dict) and "after" in schedule)
+        or any(_WORKFLOW_KEYS & each.keys() or each.get("trigger_rule") == "finally" for each in details.values())
+        or any(each.get("algo_name") in _WORKFLOW_ALGORITHMS for each in details.values())
+    )
+
+
+def _list_upstream(node: Node, nodes: Mapping[str, Node]) -> list[str]:
+    referred = re.findall(r"\$\{\{ operators\.([^}]+)\.[^.}]+ \}\}", str(node.details))
+    ordered = [*node.details.get("depends_on", []), *(name for name in dict.fromkeys(referred) if name in nodes)]
+    return [*(source.id for source, _ in node.sources.values()), *ordered]
 
 
 def _declare_type(hint: object, name: str) -> Json:

@@ -95,7 +95,9 @@ class Progress:
 
 
 def notify(text: str) -> None:
-    print(legible(text), file=sys.stderr, flush=True)
+    # In a terminal, replace the progress line that may be showing.
+    erase = "\r\x1b[K" if sys.stderr.isatty() and not _is_in_notebook() else ""
+    print(erase + legible(text), file=sys.stderr, flush=True)
 
 
 def _is_in_notebook() -> bool:

@@ -52,7 +52,8 @@ class Document:
         return lines
 
     def relocate(self, operator: str, text: str) -> str:
-        node = self.nodes.get(operator)
+        # An item, such as `train.3`, runs the code of its for_each.
+        node = self.nodes.get(operator) or self.nodes.get(operator.rpartition(".")[0])
         return node.bundle.relocate(text) if node and node.bundle else text
 
 

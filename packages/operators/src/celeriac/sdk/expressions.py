@@ -1,4 +1,4 @@
-"""Values that only a run knows: its parameters, its times and the metrics of its operators."""
+"""Values that only a run knows: its parameters and times, the values of its operators, and the items of a list."""
 
 from __future__ import annotations
 
@@ -6,11 +6,14 @@ import datetime
 import math
 import numbers
 import os
+import re
 from collections.abc import Callable, Mapping
 from typing import Any, NoReturn
 
-from .errors import DagError
+from .errors import DagError, Json
 from .frames import Dataset
+
+DATE_PARTS = {"%Y": "year", "%m": "month", "%d": "day", "%H": "hour", "%M": "minute"}
 
 
 def _infix(sign: str, *, is_reflected: bool = False) -> Callable[[Expression, object], Expression]:
@@ -29,8 +32,12 @@ class Expression:
     # Makes numpy's scalars leave `0.5 < expression` to this class.
     __array_ufunc__ = None
 
-    def __init__(self, sql: str, *, is_name: bool = False, is_dataset: bool = False) -> None:
+    def __init__(
+        self, sql: str, *, is_name: bool = False, is_dataset: bool = False, reference: str | None = None
+    ) -> None:
+        """`sql` is its form in a condition. `reference` is its form inside `${{ }}`, by default that of a name."""
         self.sql = sql
+        self._reference = reference or (sql if is_name else None)
         self.is_name = is_name
         self.is_dataset = is_dataset
 
@@ -66,35 +73,103 @@ class Expression:
         raise DagError(f"{self.sql} cannot be called: a step holds no data yet; move this code into an @operator")
 
     def __iter__(self) -> NoReturn:
-        raise DagError(f"{self.sql} is known only when the DAG runs; move this code into an @operator")
+        raise DagError(
+            f"{self.sql} is known only when the DAG runs; move this code into an @operator, "
+            "or repeat a step for a list with step.for_each(…)"
+        )
 
     __index__ = __float__ = __iter__
 
     def __format__(self, spec: str) -> str:
-        if spec or not (self.is_name and self.sql.startswith(("parameters.", "run."))):
+        if spec or self._reference is None:
             raise DagError(
-                f"{self.sql}{spec and ':'}{spec} cannot be passed to an operator; pass a parameter of the DAG as it "
-                "is or in an f-string, and use metrics and arithmetic only in when="
+                f"{self.sql}{spec and ':'}{spec} cannot be passed to an operator; pass a value as it is or in an "
+                "f-string without a format, and use arithmetic only in when= or inside an @operator"
             )
-        return f"${{{{ {self.sql} }}}}"
+        return f"${{{{ {self._reference} }}}}"
 
     def __str__(self) -> str:
         return format(self)
 
     def __repr__(self) -> str:
         # In an f-string, `{region!r}` is a common way to quote a value.
-        return f"'{self}'" if self.is_name and self.sql.startswith(("parameters.", "run.")) else f"<{self.sql}>"
+        return f"'{self}'" if self._reference is not None else f"<{self.sql}>"
+
+
+class DateExpression(Expression):
+    """A date or a time of the run. Use its parts as `day.month`, or in an f-string as `{day:%Y/%m/%d}`.
+
+    A part is a number in a condition, and zero-padded text anywhere else. The parts of a time are in UTC.
+    """
+
+    def __init__(self, name: str) -> None:
+        super().__init__(name, is_name=True)
+        self.year, self.month, self.day, self.hour, self.minute = (
+            Expression(f"{part}({name})", is_name=True, reference=f"{name}.{part}") for part in DATE_PARTS.values()
+        )
+
+    def strftime(self, pattern: str) -> str:
+        def write_part(found: re.Match[str]) -> str:
+            if found[0] != "%%" and found[0] not in DATE_PARTS:
+                raise DagError(f"{self.sql} cannot be formatted with {found[0]}; use {', '.join(DATE_PARTS)}")
+            return "%" if found[0] == "%%" else str(getattr(self, DATE_PARTS[found[0]]))
+
+        return re.sub("%.?", write_part, pattern)
+
+    def __format__(self, spec: str) -> str:
+        return self.strftime(spec) if spec else super().__format__(spec)
+
+
+class Item:
+    """The current item of a `for_each`. For a list of dicts, pick a field as `item.name` or `item["name"]`.
+
+    It is no Expression, whose attributes would hide fields of the same names.
+    """
+
+    def __init__(self, field: str | None = None) -> None:
+        self._reference = "item" if field is None else f"item.{field}"
+
+    def __getitem__(self, field: str) -> Any:
+        if self._reference != "item" or not isinstance(field, str):
+            raise DagError(f"{self._reference} has no part {field!r} here; pass it whole to an @operator")
+        return Item(field)
+
+    def __getattr__(self, field: str) -> Any:
+        if field.startswith("_"):
+            raise AttributeError(field)
+        return self[field]
+
+    def _refuse(self, *_: object) -> NoReturn:
+        raise DagError(
+            f"{self._reference} is known only when the DAG runs; pass it to a step as it is or in an f-string, "
+            "and filter the list or compute with it in an @operator"
+        )
+
+    __bool__ = __iter__ = __call__ = __eq__ = __ne__ = __lt__ = __le__ = __gt__ = __ge__ = _refuse
+    __add__ = __radd__ = __sub__ = __rsub__ = __mul__ = __rmul__ = __truediv__ = __rtruediv__ = _refuse
+
+    def __format__(self, spec: str) -> str:
+        return self._refuse() if spec else str(self)
+
+    def __str__(self) -> str:
+        return f"${{{{ {self._reference} }}}}"
+
+    def __repr__(self) -> str:
+        return f"'{self}'"
+
+
+item: Any = Item()
 
 
 class CurrentRun:
     """The values that docs/guide/parameters.md lists under `run`."""
 
     id = Expression("run.id", is_name=True)
-    due_at = Expression("run.due_at", is_name=True)
-    due_date = Expression("run.due_date", is_name=True)
-    interval_start = Expression("run.interval_start", is_name=True)
-    interval_end = Expression("run.interval_end", is_name=True)
-    interval_date = Expression("run.interval_date", is_name=True)
+    due_at = DateExpression("run.due_at")
+    due_date = DateExpression("run.due_date")
+    interval_start = DateExpression("run.interval_start")
+    interval_end = DateExpression("run.interval_end")
+    interval_date = DateExpression("run.interval_date")
     trigger = Expression("run.trigger", is_name=True)
     is_backfill = Expression("run.is_backfill", is_name=True)
     is_draft = Expression("run.is_draft", is_name=True)
@@ -106,6 +181,8 @@ current_run = CurrentRun()
 def _to_operand(value: object) -> str:
     if isinstance(value, Expression):
         return value.sql if value.is_name else f"({value.sql})"
+    if isinstance(value, Item):
+        raise DagError("when= decides for the whole for_each, so it cannot use item; filter the list instead")
     if isinstance(value, datetime.date):
         return f"{'TIMESTAMPTZ' if isinstance(value, datetime.datetime) else 'DATE'} '{value.isoformat()}'"
     plain = to_json(value, "a condition")
@@ -129,7 +206,7 @@ def to_json(value: object, what: str) -> Any:
         if not math.isfinite(value):
             raise DagError(f"{what} cannot be {value}; use a finite number or None")
         return float(value)
-    if isinstance(value, Expression | os.PathLike):
+    if isinstance(value, Expression | Item | os.PathLike):
         return str(value)
     if isinstance(value, Dataset):
         return value.id
@@ -138,10 +215,16 @@ def to_json(value: object, what: str) -> Any:
     if isinstance(value, datetime.timedelta):
         return value.total_seconds()
     if isinstance(value, Mapping):
-        return {str(key): to_json(item, what) for key, item in value.items()}
+        return {str(key): to_json(each, what) for key, each in value.items()}
     if isinstance(value, list | tuple | range):
-        return [to_json(item, what) for item in value]
+        return [to_json(each, what) for each in value]
     # Arrays and scalars of numpy, and pandas' Series and Index.
     if hasattr(type(value), "tolist"):
         return to_json(value.tolist(), what)  # type: ignore[attr-defined]
+    if type(value).__name__ == "Step":
+        raise DagError(f"{what} cannot hold a whole step; pick one of its values, as in step.rows")
     raise DagError(f"{what} cannot hold a {type(value).__name__}; use numbers, strings, dates, lists and dicts")
+
+
+def omit_none(fields: Mapping[str, Any]) -> Json:
+    return {name: value for name, value in fields.items() if value is not None}

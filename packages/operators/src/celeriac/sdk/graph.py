@@ -5,36 +5,39 @@ from __future__ import annotations
 import itertools
 import re
 import sys
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextvars import ContextVar
 from dataclasses import dataclass, field
+from datetime import timedelta
 from typing import TYPE_CHECKING, Any, Literal, NoReturn, Self, TypedDict, Unpack
 
 from .errors import DagError, Json
-from .expressions import Expression, to_json
+from .expressions import Expression, omit_none, to_json
 from .frames import Dataset
 
 if TYPE_CHECKING:
-    from datetime import timedelta
-
     from .capture.bundle import Bundle
 
 Condition = Expression | str | bool
+# A number is in seconds.
+Duration = str | float | timedelta
 
 
 class Settings(TypedDict, total=False):
     """The keys of an operator in docs/reference/document-format.md."""
 
     retries: int | Mapping[str, Any]
-    retry_delay: str | float | timedelta
-    timeout: str | float | timedelta
+    retry_delay: Duration
+    timeout: Duration
+    on_timeout: Literal["fail", "skip"]
+    allow_failure: bool
     cache: bool
     pool: str
     priority: int
     resources: Mapping[str, Any]
     executor: str
     platform: str
-    trigger_rule: Literal["all_success", "all_done", "one_success", "none_failed", "one_failed", "always"]
+    trigger_rule: Literal["all_success", "all_done", "one_success", "none_failed", "one_failed", "always", "finally"]
 
 
 @dataclass(frozen=True)
@@ -61,7 +64,8 @@ class Node:
 class Step:
     """An operator of a DAG, or one of its outputs. It holds no data.
 
-    Unpack it to get its outputs, or pick one as `step.report` or `step[1]`. Any other name is a metric, for `when`.
+    Unpack it to get its outputs, or pick one as `step.report` or `step[1]`. Any other name is one of its values,
+    such as a metric. Use that in `when`, as an argument of a later step, or in an f-string.
     """
 
     def __init__(self, node: Node, port: int | None = None) -> None:
@@ -80,6 +84,21 @@ class Step:
         self._node.details.setdefault("depends_on", []).extend(step._node.id for step in steps)
         return self
 
+    def for_each(self, items: Iterable[object] | Expression, *, max_active: int | None = None) -> Self:
+        """Repeats the operator for each `item` of a list. Its tables are appended, and its values become lists."""
+        if "for_each" in self._node.details:
+            raise DagError(f"{self._node.id} has a for_each already; to nest lists, repeat a run_dag(…)")
+        if isinstance(items, Step):
+            raise DagError(
+                f"for_each takes a list, not the step {items._node.id}; pick one of its values, "
+                'or for a table write ops.values(table, column="…").items'
+            )
+        listed = to_json(list(items) if isinstance(items, Iterator) else items, "for_each")
+        if not isinstance(items, Expression) and not isinstance(listed, list):
+            raise DagError(f"for_each takes a list, a parameter or a value of a step, not a {type(items).__name__}")
+        self._node.details |= omit_none({"for_each": listed, "max_active": to_json(max_active, "max_active")})
+        return self
+
     def __getitem__(self, key: int | str) -> Any:
         node = self._node
         names = [port.name for port in node.outputs or ()]
@@ -92,7 +111,8 @@ class Step:
         if key in names:
             return Step(node, names.index(key))
         name = f"{node.id}.{key}"
-        return Expression(name if re.fullmatch(r"[A-Za-z_]\w*\.[A-Za-z_]\w*", name) else f'"{name}"', is_name=True)
+        sql = name if re.fullmatch(r"[A-Za-z_]\w*\.[A-Za-z_]\w*", name) else f'"{name}"'
+        return Expression(sql, is_name=True, reference=f"operators.{name}")
 
     def __getattr__(self, name: str) -> Any:
         if name.startswith("_"):
@@ -133,6 +153,9 @@ class Graph:
             if not isinstance(when, Condition):
                 raise DagError(f"when takes a condition such as report.auc > 0.75, not a {type(when).__name__}")
             node.details["when"] = when.sql if isinstance(when, Expression) else str(when)
+        for found in re.finditer(r"<step ([^>]+)>", str(node.details)):
+            if found[1] in self.nodes:
+                raise DagError(f"a text holds the whole step {found[1]}; pick one of its values, as in {{step.rows}}")
         frame: Any = sys._getframe()
         while frame is not None and frame.f_code.co_filename != self._filename:
             frame = frame.f_back

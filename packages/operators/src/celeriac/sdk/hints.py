@@ -11,6 +11,7 @@ import types
 from collections.abc import Callable
 from typing import Annotated, Any, Literal, Union, get_args, get_origin
 
+from ..steps.step_context import StepContext
 from .errors import DagError, Json
 from .models import Model
 
@@ -44,6 +45,7 @@ def resolve_hint(hint: object, owner: Callable[..., Any]) -> Any:
     frame = type("DataFrame", (), {"__module__": "pandas"})
     pandas = types.SimpleNamespace(DataFrame=frame)
     known = {"pd": pandas, "pandas": pandas, "DataFrame": frame, "Model": Model, "Report": Report}
+    known["StepContext"] = StepContext
     try:
         return resolve_hint(eval(hint, known | names), owner)
     except (NameError, AttributeError, SyntaxError, TypeError) as problem:

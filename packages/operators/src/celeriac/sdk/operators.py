@@ -10,6 +10,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Generic, ParamSpec, Protocol, TypeVar, Unpack, get_args, get_origin, overload
 
+from ..steps.step_context import StepContext
 from . import hints
 from .errors import DagError, Json
 from .expressions import to_json
@@ -61,7 +62,8 @@ class Decorator:
         try:
             values = signature.bind(*args, **keywords).arguments
         except TypeError as problem:
-            raise DagError(f"{name}({', '.join(own)}): {problem}") from None
+            advice = "; for the step's context, write ctx: StepContext" if "'ctx'" in str(problem) else ""
+            raise DagError(f"{name}({', '.join(own)}): {problem}{advice}") from None
         wired = {index: values.pop(port.name, None) for index, port in enumerate(inputs)}
         outputs = [Port(port.name, port.types) for port in _FITTED_PORTS] if is_class else _read_outputs(target)
         bundle = capture_code(target, self.files)
@@ -91,8 +93,18 @@ class Operator(Generic[P, R]):
     def __call__(self, /, *args: P.args, **keywords: P.kwargs) -> R: ...
     def __call__(self, /, *args: Any, **keywords: Any) -> Any:
         if (graph := building.get()) is None:
-            return self.function(*args, **keywords)
+            return self._call_locally(args, keywords)
         return self._decorator.add_step(graph, self.function, args, keywords)
+
+    def _call_locally(self, args: tuple[Any, ...], keywords: Json) -> R:
+        """Supplies a context unless the caller passes one, so that the call looks as it does in a DAG."""
+        function: Callable[..., R] = self.function
+        if not _takes_context(function):
+            return function(*args, **keywords)
+        names = [name for name in inspect.signature(function).parameters if name != "ctx"]
+        if len(args) > len(names):
+            return function(*args, **keywords)
+        return function(**dict(zip(names, args, strict=False)), **{"ctx": StepContext(), **keywords})
 
     def __reduce__(self) -> str:
         return self.function.__qualname__
@@ -155,7 +167,10 @@ def _read_interface(target: Any) -> tuple[list[Port], Json, inspect.Signature]:
     inputs = list(_FITTED_PORTS) if is_class else []
     properties: Json = {}
     required = []
-    parameters = list(inspect.signature(target).parameters.values())
+    has_context = not is_class and _takes_context(target)
+    parameters = [
+        each for each in inspect.signature(target).parameters.values() if each.name != "ctx" or not has_context
+    ]
     for each in parameters:
         name, has_default = each.name, each.default is not each.empty
         if each.kind not in (each.POSITIONAL_OR_KEYWORD, each.KEYWORD_ONLY):
@@ -164,7 +179,10 @@ def _read_interface(target: Any) -> tuple[list[Port], Json, inspect.Signature]:
             raise DagError(f"{name} is an input of the class {target.__name__}; rename its parameter")
         hint = hints.resolve_hint(each.annotation, target)
         if hint is each.empty and not has_default and not is_class and each is not parameters[0]:
-            raise DagError(f"give {name} of {target.__name__} a type hint, such as pd.DataFrame or float")
+            example = "StepContext" if name == "ctx" else "pd.DataFrame or float"
+            raise DagError(f"give {name} of {target.__name__} a type hint, such as {example}")
+        if StepContext in hints.list_choices(hint):
+            raise DagError(f"only a function can take a StepContext, and it must name it ctx, not {name}")
         kind = "Table" if hint is each.empty and not has_default else hints.find_port_type(hint)
         if kind is not None and not is_class:
             inputs.append(Port(name, (kind,), not has_default and type(None) not in hints.list_choices(hint)))
@@ -188,6 +206,12 @@ def _read_interface(target: Any) -> tuple[list[Port], Json, inspect.Signature]:
         parameters = [table, table.replace(name="transform", default=None), *named]
     schema = {key: value for key, value in schema.items() if value} | {"properties": properties}
     return inputs, schema, inspect.Signature(parameters)
+
+
+def _takes_context(function: Callable[..., Any]) -> bool:
+    """Only the hint decides: without it, `ctx` is an ordinary input or parameter."""
+    found = inspect.signature(function).parameters.get("ctx")
+    return found is not None and StepContext in hints.list_choices(hints.resolve_hint(found.annotation, function))
 
 
 def _read_outputs(function: Callable[..., Any]) -> list[Port]:

@@ -2,23 +2,23 @@
 
 from __future__ import annotations
 
+import shlex
 import time
-from collections.abc import Callable
-from datetime import datetime
-from typing import Self
+from collections.abc import Generator
+from contextlib import closing
+from typing import Any, Self
 
 from ..errors import did_you_mean
-from .display import MAX_ROWS, Card, Displayed, Progress, notify
+from .approvals import Approval, ApprovalFinder, send_decision
+from .display import Card, Displayed, Progress, notify
 from .errors import ApiError, CeleriacError, Json, RunFailed, legible
 from .models import Model
 from .outputs import Output
+from .run_display import FINAL_STATES, Relocate, draw_run, list_warnings, summarize_run
 from .transport import Transport, route
 
-FINAL_STATES = ("succeeded", "failed", "cancelled")
 MAX_OUTAGE_S = 600
-
-# Takes an operator's id and a text from the worker, and names the user's own files and cells in it.
-Relocate = Callable[[str, str], str]
+MAX_ANNOUNCED_APPROVALS = 10
 
 
 class Run(Displayed):
@@ -30,6 +30,7 @@ class Run(Displayed):
         self._transport = transport
         self._relocate = relocate
         self._view: Json = {}
+        self._finder = ApprovalFinder(transport, run_id)
 
     @property
     def state(self) -> str:
@@ -53,6 +54,49 @@ class Run(Displayed):
             raise CeleriacError(f"run {self.id} has registered no model; its state is {self.state}")
         return Model(self._transport, model["name"], version=model["version"])
 
+    @property
+    def parent(self) -> Run | None:
+        """The run that started this one with `run_dag`."""
+        parent = (self._view or self._read()).get("parent")
+        return Run(self._transport, parent["run_id"]) if parent else None
+
+    def children(self, *, state: str | None = None) -> list[Run]:
+        """The runs that this one started, newest first. A retry starts a new one, and the earlier one stays listed."""
+        listed = self._transport.paginate("runs", parent=self.id, state=state)
+        return [Run(self._transport, each["id"]) for each in listed]
+
+    def items(self, operator: str, *, state: str | None = None) -> list[Json]:
+        """The items of a `for_each` in list order, each described like an operator. An id is such as `train.3`."""
+        found = self._find(operator)
+        if "items" not in found:
+            raise CeleriacError(f"{operator} has no for_each, so it has no items")
+        return list(self._transport.paginate(route("runs", self.id, "operators", operator, "items"), state=state))
+
+    def values(self, operator: str) -> dict[str, Any]:
+        """Everything that later steps can read from an operator: its metrics, its values and a task's result."""
+        found = self._find(operator)
+        if found["state"] != "succeeded":
+            raise CeleriacError(f"{operator} has no values: its state is {found['state']}")
+        if found.get("values_left_out"):
+            found = self._transport.get(route("runs", self.id, "operators", operator))
+        values = dict(found["metrics"])
+        if (returned := found.get("returned")) and not returned["is_cut_off"]:
+            result = returned["value"]
+            values |= {"result": result, **(result if isinstance(result, dict) else {})}
+        return {**values, **found.get("values", {})}
+
+    def approvals(self) -> list[Approval]:
+        """The pending approvals of this run and of its child runs, oldest first."""
+        return self._finder.find(self._read())
+
+    def approve(self, operator: str, comment: str | None = None) -> Self:
+        send_decision(self._transport, self.id, operator, "approve", comment)
+        return self.refresh()
+
+    def reject(self, operator: str, comment: str | None = None) -> Self:
+        send_decision(self._transport, self.id, operator, "reject", comment)
+        return self.refresh()
+
     def refresh(self) -> Self:
         self._view = self._transport.get(route("runs", self.id))
         return self
@@ -62,49 +106,66 @@ class Run(Displayed):
 
         Neither Ctrl-C nor the TimeoutError after `timeout` seconds stops the run.
         """
+        announced: set[Approval] = set()
+        with closing(self._follow(timeout, progress=progress)) as states:
+            for pending in states:
+                if progress:
+                    _announce(pending, announced)
+        if progress:
+            for warning in list_warnings(self._view):
+                notify(warning)
+        if check and self.state != "succeeded":
+            raise self._describe_failure()
+        return self
+
+    def wait_for_approval(self, timeout: float | None = None, *, progress: bool = True) -> Approval:
+        """Waits until this run or a child run asks for a decision. Raises an error if the run finishes first."""
+        with closing(self._follow(timeout, progress=progress)) as states:
+            for pending in states:
+                if pending:
+                    return pending[0]
+        if self.state != "succeeded":
+            raise self._describe_failure()
+        raise CeleriacError(f"run {self.id} has succeeded, so it waits for no approval")
+
+    def _follow(self, timeout: float | None, *, progress: bool) -> Generator[list[Approval], None, None]:
+        """Yields the pending approvals after each poll, until the run has finished."""
         display = Progress() if progress else None
         resume = f"run {self.id} continues; get it with client.get_run({self.id!r})"
+        delay_s, reached_at = 0.05, time.monotonic()
+        deadline = float("inf") if timeout is None else reached_at + timeout
+        pending: list[Approval] = []
         try:
-            has_finished = self._follow(display, float("inf") if timeout is None else time.monotonic() + timeout)
+            while True:
+                asked_at = time.monotonic()
+                try:
+                    self._view = self._transport.send("GET", route("runs", self.id), patience_s=0)
+                    pending = self._finder.find(self._view)
+                    reached_at = time.monotonic()
+                except ApiError as error:
+                    if not error.is_transient or time.monotonic() - reached_at > MAX_OUTAGE_S:
+                        raise
+                    if display is not None:
+                        state = f"run {self.id}: the server is unreachable; still waiting"
+                        display.show(Card(state), state, "")
+                else:
+                    if display is not None:
+                        display.show(draw_run(self._view, self.url, self._relocate), *summarize_run(self._view))
+                    if self._view["state"] in FINAL_STATES:
+                        return
+                    yield pending
+                now = time.monotonic()
+                if now >= deadline:
+                    raise TimeoutError("\n".join([f"after {timeout} s, {resume}", *map(str, pending[:1])]))
+                # Large runs have large answers, so spend at most a fifth of the time on asking.
+                time.sleep(min(max(delay_s, 4 * (now - asked_at)), 5, deadline - now))
+                delay_s = min(delay_s * 1.3, 1)
         except (KeyboardInterrupt, ApiError) as interruption:
             interruption.add_note(resume)
             raise
         finally:
             if display is not None:
                 display.close()
-        if not has_finished:
-            raise TimeoutError(f"after {timeout} s, {resume}")
-        if progress:
-            for warning in self._list_warnings():
-                notify(warning)
-        if check and self.state != "succeeded":
-            raise self._describe_failure()
-        return self
-
-    def _follow(self, display: Progress | None, deadline: float) -> bool:
-        delay_s, reached_at = 0.05, time.monotonic()
-        while True:
-            asked_at = time.monotonic()
-            try:
-                self._view = self._transport.send("GET", route("runs", self.id), patience_s=0)
-                reached_at = time.monotonic()
-            except ApiError as error:
-                if not error.is_transient or time.monotonic() - reached_at > MAX_OUTAGE_S:
-                    raise
-                if display is not None:
-                    state = f"run {self.id}: the server is unreachable; still waiting"
-                    display.show(Card(state), state, "")
-            else:
-                if display is not None:
-                    display.show(self._draw(), *self._summarize())
-                if self._view["state"] in FINAL_STATES:
-                    return True
-            now = time.monotonic()
-            if now >= deadline:
-                return False
-            # Large runs have large answers, so spend at most a fifth of the time on asking.
-            time.sleep(min(max(delay_s, 4 * (now - asked_at)), 5, deadline - now))
-            delay_s = min(delay_s * 1.3, 1)
 
     def output(self, operator: str, port: int = 0) -> Output:
         """An output of an operator. Ports are numbered from 0, so the test rows of `split` are port 1."""
@@ -136,6 +197,7 @@ class Run(Displayed):
             offset, attempt = page["next_offset"], page["attempt"]
 
     def cancel(self) -> Self:
+        """Also cancels child runs. Steps with the rule `finally` still run, unless you cancel a second time."""
         self._view = self._transport.send("POST", route("runs", self.id, "cancel"))
         return self
 
@@ -144,11 +206,19 @@ class Run(Displayed):
         self._view = self._transport.send("POST", route("runs", self.id, "rerun"), {"from": start, "only": only})
         return self
 
+    def skip(self, operator: str) -> Self:
+        """Skips a failed operator, so that the steps that only follow it run. Steps that read from it are skipped."""
+        self._view = self._transport.send("POST", route("runs", self.id, "operators", operator, "skip"), {})
+        return self
+
     def _read(self) -> Json:
         return self._view if self._view.get("state") in FINAL_STATES else self.refresh()._view
 
     def _find(self, name: str) -> Json:
         operators = self.operators
+        owner, _, index = name.rpartition(".")
+        if name not in operators and index.isdecimal() and "items" in operators.get(owner, {}):
+            return self._transport.get(route("runs", self.id, "operators", name))
         if name not in operators:
             advice = did_you_mean(name, operators) or f"; it has {', '.join(list(operators)[:30])}"
             raise CeleriacError(f'run {self.id} has no operator "{name}"{advice}')
@@ -157,9 +227,18 @@ class Run(Displayed):
     def _describe_failure(self) -> RunFailed:
         title = f"run {self.id} of {self._view['dag_name']}"
         failed = [each for each in self._view["operators"] if each["state"] == "failed" and each["error"]]
+        failed = [each for each in failed if not each.get("allow_failure")]
+        if self._view.get("timed_out"):
+            message = f"{title} failed: it took longer than its timeout of {self._view['timeout_s']:g} s"
+            return RunFailed(message, self, None, None, None)
         if self._view["state"] == "cancelled" or not failed:
             return RunFailed(f"{title} ended as {self._view['state']}", self, None, None, None)
         first, *others = sorted(failed, key=lambda each: each["finished_at"] or "")
+        if "items" in first:
+            # An item's own error has the traceback. A for_each can also fail before it has any item.
+            path = route("runs", self.id, "operators", first["id"], "items")
+            items = self._transport.get(path, state="failed", limit=20)["items"]
+            first, others = (items or [first])[0], items[1:] + others
         name, error = first["id"], first["error"]
         message = f"{name} failed in {title}: {self._relocate(name, error['message'])}"
         if others:
@@ -167,52 +246,16 @@ class Run(Displayed):
         traceback = error["traceback"] and self._relocate(name, error["traceback"])
         return RunFailed(message, self, name, error["code"], traceback)
 
-    def _list_warnings(self) -> list[str]:
-        warnings = [(each["id"], w["message"]) for each in self._view["operators"] for w in each.get("warnings", [])]
-        warnings += [
-            (held["operator_id"], f"{held['model']} version {held['version']} got no alias ({held['reason']})")
-            for held in self._view.get("held_versions", [])
-        ]
-        return [f"warning: {name}: {message}" for name, message in warnings]
-
-    def _summarize(self) -> tuple[str, str]:
-        view, operators = self._view, self._view["operators"]
-        done = sum(each["state"] in (*FINAL_STATES, "skipped", "upstream_failed") for each in operators)
-        running = [f"{each['id']} {_describe_progress(each)}" for each in operators if each["state"] == "running"]
-        return f"{view['dag_name']} {view['state']}: {done}/{len(operators)} operators", "; ".join(running)
-
     def _describe(self) -> Card:
-        self._read()
-        return self._draw()
-
-    def _draw(self) -> Card:
-        view, operators = self._view, self._view["operators"]
-        if len(operators) > MAX_ROWS:
-            operators = sorted(operators, key=lambda each: each["state"] not in ("failed", "running"))
-        card = Card(f"run {self.id} of {view['dag_name']} v{view['dag_version']}: {view['state']}", self.url)
-        rows = [
-            [each["id"], each["state"], _describe_duration(each), self._describe_detail(each)] for each in operators
-        ]
-        return card.add_table(["operator", "state", "time", "detail"], rows)
-
-    def _describe_detail(self, operator: Json) -> str:
-        if operator["error"]:
-            return self._relocate(operator["id"], operator["error"]["message"])
-        if operator["state"] == "running":
-            return _describe_progress(operator)
-        leading = ("auc", "accuracy", "rmse", "r2", "rows")
-        metrics = sorted(operator["metrics"].items(), key=lambda metric: metric[0] not in leading)
-        return operator["skipped"] or ", ".join(f"{name} {round(value, 4)}" for name, value in metrics[:4])
+        return draw_run(self._read(), self.url, self._relocate)
 
 
-def _describe_progress(operator: Json) -> str:
-    progress = operator["progress"] or {"total": 0, "message": ""}
-    share = f"{progress['current'] / progress['total']:.0%} " if progress["total"] else ""
-    return f"{share}{progress['message']}"
-
-
-def _describe_duration(operator: Json) -> str:
-    if not (operator["started_at"] and operator["finished_at"]):
-        return ""
-    duration = datetime.fromisoformat(operator["finished_at"]) - datetime.fromisoformat(operator["started_at"])
-    return f"{duration.total_seconds():.1f} s"
+def _announce(pending: list[Approval], announced: set[Approval]) -> None:
+    """Reports each approval once, so that a wait for a person does not look like a hung run."""
+    fresh = [each for each in pending if each not in announced]
+    announced.update(fresh)
+    for each in fresh[:MAX_ANNOUNCED_APPROVALS]:
+        command = shlex.join(["celeriac", "approve", each.run_id, each.operator])
+        notify(f"{each}\n  decide in the console, or with `{command}` or `reject`")
+    if len(fresh) > MAX_ANNOUNCED_APPROVALS:
+        notify(f"and {len(fresh) - MAX_ANNOUNCED_APPROVALS} more approvals; list them with run.approvals()")

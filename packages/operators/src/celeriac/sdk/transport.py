@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import re
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from contextvars import ContextVar
 from typing import IO, TYPE_CHECKING, Any, TypeVar
 from urllib.parse import quote, urlencode
@@ -50,6 +50,15 @@ class Transport:
 
     def get(self, path: str, **query: object) -> Json:
         return self.send("GET", path, query=query, is_repeatable=True)
+
+    def paginate(self, path: str, **query: object) -> Iterator[Json]:
+        """Yields the items of all pages of a list."""
+        cursor = None
+        while True:
+            page = self.get(path, **query, cursor=cursor, limit=200)
+            yield from page["items"]
+            if (cursor := page["next_cursor"]) is None:
+                return
 
     def send(
         self,
@@ -113,6 +122,8 @@ class Transport:
         import urllib3
 
         headers = {"idempotency-key": _check_header("the idempotency key", key)} if key is not None else {}
+        # Without this header, the server reports a waiting operator as running.
+        headers["x-celeriac-api"] = "2"
         if token := self.target.load_token():
             headers["authorization"] = f"Bearer {_check_header('the API token', token.strip())}"
         content: bytes | IO[bytes] | None = None

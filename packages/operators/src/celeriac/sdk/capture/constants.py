@@ -105,7 +105,7 @@ def _write(value: Any, refer: Callable[[Any], str]) -> str:
         return refer(value)
     if kind.__name__ in ("DataFrame", "Series"):
         raise CannotTravel(f"holds a {kind.__name__}; make it an input of the operator, and pass client.upload(frame)")
-    if kind.__name__ in ("Expression", "Step", "Dataset") and library == "celeriac":
+    if kind.__name__ in ("Expression", "DateExpression", "Item", "Step", "Dataset") and library == "celeriac":
         raise CannotTravel("belongs to the DAG; pass it to the operator as an argument")
     raise CannotTravel(
         f"holds a {kind.__name__}, which cannot travel as code; create it inside the operator, or save it and list it "
