@@ -31,7 +31,7 @@ const folderOrders = {
   ],
   workflows: [
     ['inputs', 'pools', 'tasks'],
-    ['schedules'],
+    ['children', 'schedules'],
     ['dags'],
     ['runs'],
     ['beat', 'training'],

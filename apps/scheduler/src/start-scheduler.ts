@@ -1,7 +1,7 @@
 import { type ArtifactLayout, localDirectoryOf, withResolvedReferences } from '@celeriac/artifacts'
 import { measureBroker, type Topology } from '@celeriac/broker'
 import type { Broker, CodeRole, Role, Store, WorkerGroup } from '@celeriac/core'
-import type { AlgorithmCatalog } from '@celeriac/dag'
+import { checkFilledParams, type AlgorithmCatalog } from '@celeriac/dag'
 import {
   Engine,
   createEngineMetrics,
@@ -33,6 +33,7 @@ import { defaultHttpTimes } from '@celeriac/runtime/http'
 import { createPredictions, ModelMemory, PredictionCounts } from '@celeriac/serving'
 import {
   Beat,
+  childCreator,
   createBeatMetrics,
   Admission,
   DocumentDesk,
@@ -173,6 +174,8 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
     random: Math.random,
     poolSources: { defined: pools.defined, slots: () => workers.counts().slots },
     workers,
+    checkParams: (operator) => checkFilledParams(operator, parts.algorithms),
+    createChildren: childCreator({ store, algorithms: parts.algorithms, admission }),
     onCommitted: (runs) => {
       const changed = admission.isWaiting ? [...runs] : runs
       if (admission.isWaiting) admission.committed(changed)

@@ -1,7 +1,8 @@
 import type { ArtifactLayout } from '@celeriac/artifacts'
 import type { Topology } from '@celeriac/broker'
-import type { Broker, Clock, Pool, Store, WorkerGroup } from '@celeriac/core'
+import type { Broker, Clock, PlanOperator, Pool, Store, WorkerGroup } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
+import type { CreateChildren } from './children/child-request.ts'
 import type { ChangedRun } from './runs/run-cache.ts'
 import type { EngineMetrics } from './metrics.ts'
 import type { FleetCounts, WorkerRegistry } from './leases/worker-registry.ts'
@@ -31,6 +32,12 @@ export interface EngineDeps {
   readonly workerGroups?: readonly WorkerGroup[]
   /** The pause between two looks for lost messages. The default is 4,000. */
   readonly lossSweepMs?: number
+  /** Without it, an operator that runs another DAG fails. */
+  readonly createChildren?: CreateChildren
+  /** Throws if the items and upstream values that were filled into an operator's params do not fit its algorithm. */
+  readonly checkParams?: (operator: PlanOperator) => void
+  /** Replaces the artifact store for the files that the engine writes itself. */
+  readonly putArtifact?: (uri: string, content: string) => Promise<void>
   /** Is told what each batch has stored, before anything is published. It must return at once. */
   readonly onCommitted?: (runs: Iterable<ChangedRun>) => void
   /** Is told which models a batch has registered versions of. It must return at once. */

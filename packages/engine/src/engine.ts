@@ -135,10 +135,12 @@ export class Engine {
   async stop(): Promise<void> {
     this.#runs.stop()
     this.#state.dispatcher.placement.stop()
+    this.#state.dispatcher.itemLists.stop()
     await this.#state.database.stop()
     await this.#partitions.stop()
     await this.#state.dispatcher.pools.stop()
     await this.#batches.stop()
+    await this.#runs.children.stop()
   }
 
   /** Perhaps only this scheduler is cut off, so a peer gets its work. Writes that are still on their way are fenced. */

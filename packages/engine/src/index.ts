@@ -1,3 +1,4 @@
+export type { ChildCreation, ChildRequest, CreateChildren } from './children/child-request.ts'
 export { demandMetricTable, reportDemand } from './demand/demand-metrics.ts'
 export { DeclarationRecorder } from './dispatch/placement/declaration-recorder.ts'
 export { changeOf, poolView, poolViews, shownShare } from './dispatch/pools/views.ts'
@@ -15,3 +16,4 @@ export { createEngineMetrics, type EngineMetrics, engineMetricTable, reportEngin
 export { changePartitionCount, hearSchedulers, partitionStandings } from './partitions/change-count.ts'
 export type { ChangedRun } from './runs/run-cache.ts'
 export { type RunEvent, runMessage } from './runs/run-message.ts'
+export type { CommittedRun } from './batch/report-committed.ts'

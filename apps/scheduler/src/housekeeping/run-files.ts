@@ -15,6 +15,7 @@ import {
   isFinalRunState,
   type FileRemoval,
   type RetentionLimits,
+  type RunHead,
   type RunRecord,
   type Store,
 } from '@celeriac/core'
@@ -51,7 +52,9 @@ export async function removeRunFiles(
   const limit = kind === 'leftovers' ? Number.POSITIVE_INFINITY : limits[kind]
   if (run === null || limit === null || !isOld(run, limit)) return
   const runs = openFolder(artifacts, 'runs')
-  const isUnchanged = async (): Promise<boolean> => (await store.findRunHead(runId))?.version === run.version
+  const isUnchanged = async (): Promise<boolean> =>
+    (await store.findRunHead(runId))?.version === run.version &&
+    (kind === 'leftovers' || (await hasOnlyOldAncestors(run.head, limit, store)))
   if (isObjectStore(artifacts.root)) {
     const keys = (await findRunObjects(run, kind, runs)).map(({ key }) => key)
     while (keys.length > 0 && (await isUnchanged())) await runs.deleteObjects(keys.splice(0, objectsAtOnce))
@@ -63,7 +66,17 @@ export async function removeRunFiles(
   }
 }
 
-const isOld = ({ state, finishedAt }: RunRecord, limit: number): boolean =>
+/** A parent that is run again reads the outputs of its children. It brings them up again when it is old itself. */
+async function hasOnlyOldAncestors(
+  { parent }: RunHead,
+  limit: number,
+  store: RunFilesDeps['store'],
+): Promise<boolean> {
+  const head = parent && (await store.findRunHead(parent.runId))
+  return !head || (isOld(head, limit) && (await hasOnlyOldAncestors(head, limit, store)))
+}
+
+const isOld = ({ state, finishedAt }: Pick<RunHead, 'state' | 'finishedAt'>, limit: number): boolean =>
   isFinalRunState(state) && finishedAt !== null && finishedAt < limit
 
 async function* filesOf(

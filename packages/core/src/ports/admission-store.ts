@@ -51,6 +51,9 @@ export interface AdmissionFacts {
  * Limits of runs. Slots are derived from rows, never counted up and down: a run is open until it is final; it is active
  * once it is admitted or taken up, and until it is final. An open run that is not active waits, `queued`, in the
  * database; the engine is not given it.
+ *
+ * The overall limits neither hold nor count a child run. Once the overall limit of active runs is reached, it does not
+ * count runs that only wait for times, polls or decisions.
  */
 export interface AdmissionStore {
   /**

@@ -9,6 +9,7 @@ import type { OpenRunState, OperatorTaskState, RunState } from '../states.ts'
 import type { ScheduleRecord, ScheduleSettings } from '../schedule.ts'
 import type { AccountStore } from './account-store.ts'
 import type { AdmissionStore, SubmissionGate } from './admission-store.ts'
+import type { ChildRunStore } from './child-run-store.ts'
 import type { PoolStore } from './pool-store.ts'
 import type { IrisStore } from '../deprecated.ts'
 import type { ModelRegistry } from './model-registry.ts'
@@ -20,6 +21,7 @@ import type { ScheduleStore } from './schedule-store.ts'
 import type { RunOrigin } from '../run-origin.ts'
 import type { PlacementStore } from './placement-store.ts'
 import type { RunHistoryStore } from './run-history-store.ts'
+import type { RunViewStore } from './run-view-store.ts'
 import type { TaskResultStore } from './task-result-store.ts'
 import type { UnusedStore } from './unused-store.ts'
 
@@ -109,6 +111,8 @@ export interface RunListQuery {
   readonly states?: readonly RunState[]
   /** The first hexadecimal digits of the id; dashes do not count. */
   readonly idPrefix?: string
+  /** The runs that this run has started. */
+  readonly parentId?: string
   readonly dagId?: string
   readonly submittedBy?: string
   /** When they were accepted: from then on, and before then. */
@@ -124,7 +128,9 @@ export interface ListedDag extends DagListItem {
   readonly lastRun: { readonly id: string; readonly state: RunState; readonly createdAt: Instant } | null
 }
 
-export interface RunSummary {
+export interface RunSummary extends Pick<RunHead, 'parent'> {
+  /** Present when the run exceeded its timeout. */
+  readonly isTimedOut?: true
   readonly id: string
   readonly dagId: string
   readonly dagName: string
@@ -241,6 +247,7 @@ export interface Store
   extends
     ScheduleStore,
     AdmissionStore,
+    ChildRunStore,
     PartitionStore,
     RetentionStore,
     UnusedStore,
@@ -250,6 +257,7 @@ export interface Store
     PoolStore,
     PlacementStore,
     RunHistoryStore,
+    RunViewStore,
     ModelRegistry,
     Pick<TaskResultStore, 'findTaskResults'> {
   /** Opens connections and checks the schema version. STORE_SCHEMA_OLDER / STORE_SCHEMA_NEWER. */
@@ -315,6 +323,8 @@ export interface Store
   listQueuedRuns(query: {
     readonly partitions: readonly number[]
     readonly limit: number
+    /** Only child runs at this depth. */
+    readonly depth?: number
   }): Promise<readonly { readonly id: string; readonly partition: number }[]>
   /** For metrics. Costs in proportion to what is unfinished, whatever number of finished runs there are. */
   countOpenWork(): Promise<OpenWork>

@@ -82,7 +82,8 @@ export class BatchDraft {
 
   apply(cache: RunCache, cached: CachedRun, event: EngineEvent, ctx: AdvanceContext): EventDisposition {
     const { run } = cached
-    if (event.type === 'run_created' && cached.isRequeued === true) return 'ignored'
+    if (event.type === 'run_created' && (cached.isRequeued === true || cached.isAbandoned === true))
+      return 'ignored'
     const result = advance(run, event, ctx)
     if (result.kind !== 'applied') return result.kind
     const runId = run.head.id

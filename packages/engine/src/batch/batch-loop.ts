@@ -90,8 +90,8 @@ export class BatchLoop {
     }
     const changed = draft.markStored()
     reportCommitted(draft, changed, this.#deps)
-    runs.committed(changed)
     const { effects, unreadable } = draft
+    runs.committed(changed, effects)
     dispatcher.dispatch(effects, () => this.#acknowledge(deliveries, unreadable))
     metrics.batch(items.length, clock.now() - startedAt)
   }

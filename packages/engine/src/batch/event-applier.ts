@@ -105,8 +105,13 @@ export class EventApplier {
     const partition = cached?.run.head.partition ?? item.partition
     if (partition === undefined || !ownership.owns(partition)) return true
     if (cached === undefined) {
-      if (!setAside.isTried(runId) && !runs.backpressure.mayTakeUp(runId)) return true
-      return runs.load(runId, partition).then((loaded) => loaded === null || this.#takeEvent(draft, item))
+      // The cancel of a child would not come again, and frees what the child holds.
+      const isCancel = event.type === 'cancel_requested'
+      if (!isCancel && !setAside.isTried(runId) && !runs.backpressure.mayTakeUp(runId, item.depth))
+        return true
+      return runs
+        .load(runId, partition, { evenWaiting: isCancel })
+        .then((loaded) => loaded === null || this.#takeEvent(draft, item))
     }
     // An attempt that was handed over while this event waited has a worker, and must keep its lease.
     if (

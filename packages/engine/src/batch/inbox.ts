@@ -16,6 +16,8 @@ export interface EventItem {
   readonly event: EngineEvent
   /** With a partition, a run that is not in memory is loaded for the event. */
   readonly partition?: number | undefined
+  /** The depth of a child run, which may be loaded although memory is full of its ancestors. */
+  readonly depth?: number | undefined
 }
 
 /** A worker runs an attempt of the run that is not in flight any more, unless something that waits here says otherwise. */

@@ -1,11 +1,16 @@
+import type { ArtifactLayout, AttemptKey } from '@celeriac/artifacts'
 import { encodeTaskMessage, operatorTaskMessage, plainTaskMessage } from '@celeriac/contracts'
-import { AppError, connectionsOf, maxMessageBytes, resolvedOperator } from '@celeriac/core'
-import type { ArtifactRef, JsonObject, OutgoingMessage, Run } from '@celeriac/core'
+import { AppError, connectionsOf, isDagPinKey, maxMessageBytes, resolvedOperator } from '@celeriac/core'
+import type { ArtifactRef, JsonObject, OutgoingMessage, PlanOperator, Run } from '@celeriac/core'
 import { activeTracer, startPublishSpan } from '@celeriac/runtime'
 import type { EngineDeps } from '../engine-deps.ts'
 
 /** A task is asked to end at its soft limit, and its process is killed this much later. */
 const hardLimitGraceS = 5
+
+/** Where a collecting attempt finds its items. The scheduler must leave the folder of the outputs to the worker. */
+export const itemListUri = (artifacts: ArtifactLayout, key: AttemptKey): string =>
+  `${artifacts.attemptPrefix(key)}.job/items.json`
 
 /**
  * Builds the Celery task of an operator's current attempt, or returns null if there is no attempt. Throws
@@ -29,6 +34,7 @@ function encodeAttempt(run: Run, ordinal: number, deps: EngineDeps): OutgoingMes
   const state = run.tasks[ordinal]
   if (state === undefined || state.attemptId === null) return null
   const operator = resolvedOperator(run, ordinal)
+  deps.checkParams?.(operator)
   const { attemptId, attempt } = state
   const { id: runId, partition, datasets, context } = run.head
   const replyTo = topology.eventQueue(partition)
@@ -46,7 +52,8 @@ function encodeAttempt(run: Run, ordinal: number, deps: EngineDeps): OutgoingMes
     )
     return withinLimit(encodeTaskMessage(message, task.queue ?? topology.celeryQueue))
   }
-  const outputPrefix = artifacts.attemptPrefix({ runId, operatorId: operator.id, attempt })
+  const key = { runId, operatorId: operator.id, attempt }
+  const poll = state.wait?.polls === undefined ? '' : `.${state.wait.polls}`
   const message = operatorTaskMessage(
     {
       attemptId,
@@ -54,11 +61,11 @@ function encodeAttempt(run: Run, ordinal: number, deps: EngineDeps): OutgoingMes
       operatorId: operator.id,
       attempt,
       algoName: operator.algoName,
-      params: operator.params,
-      inputs: inputsOf(run, ordinal),
-      outputPrefix,
+      params: operator.forEach === undefined ? operator.params : { list_uri: itemListUri(artifacts, key) },
+      inputs: inputsOf(run, operator),
+      outputPrefix: artifacts.attemptPrefix(key),
       artifactRoot: artifacts.root,
-      datasets,
+      datasets: withoutDagPins(datasets),
       context,
       ...limits,
       ...(operator.cache && {
@@ -68,15 +75,21 @@ function encodeAttempt(run: Run, ordinal: number, deps: EngineDeps): OutgoingMes
       ...(operator.connectionParams && { connectionNames: connectionsOf(operator, run.head) }),
       ...(operator.platform === undefined ? {} : { platform: operator.platform }),
       // The version of the head stays the same from the start of a run, or of a rerun, until it is cancelled or ends.
-      // The creation time tells the run from one with the same id that a restore forgot.
+      // The creation time tells the run from one with the same id that a restore forgot. Each poll is new work.
       ...(operator.executor === 'dc' || operator.algoName === 'algo_local_write_sql'
-        ? { workKey: `${run.head.version}.${state.retries}.${run.head.createdAt}` }
+        ? { workKey: `${run.head.version}.${state.retries}.${run.head.createdAt}${poll}` }
         : {}),
     },
     { replyTo, origin },
   )
   return withinLimit(encodeTaskMessage(message, topology.executorQueue(operator.executor)))
 }
+
+/** Only the scheduler needs them, and operators would take them for data sets. */
+const withoutDagPins = (pins: Run['head']['datasets']): Run['head']['datasets'] =>
+  Object.keys(pins).some(isDagPinKey)
+    ? Object.fromEntries(Object.entries(pins).filter(([key]) => !isDagPinKey(key)))
+    : pins
 
 /** Whoever reruns an operator wants it computed, and a retry has had its miss already. */
 function mustCompute({ head }: Run, attempt: number): boolean {
@@ -95,9 +108,9 @@ function withinLimit(message: OutgoingMessage): OutgoingMessage {
  * Lists the upstream artifacts of each input port. The outputs of a failed upstream do not exist and are left out. A
  * skipped upstream gives an empty list, which lets an operator join branches.
  */
-function inputsOf(run: Run, ordinal: number): Record<string, JsonObject[]> {
+function inputsOf(run: Run, operator: PlanOperator): Record<string, JsonObject[]> {
   const inputs: Record<string, JsonObject[]> = {}
-  for (const { port, from, fromPort } of run.plan.operators[ordinal]?.inputs ?? []) {
+  for (const { port, from, fromPort } of operator.inputs) {
     const artifact: ArtifactRef | undefined = run.tasks[from]?.result?.outputs[String(fromPort)]
     if (artifact !== undefined) (inputs[String(port)] ??= []).push({ uri: artifact.uri, type: artifact.type })
     else if (run.tasks[from]?.state === 'skipped') inputs[String(port)] ??= []

@@ -8,8 +8,10 @@
  *
  * The task stays `ready` until the broker or a worker has it. So no stage stores anything, and after a crash the next
  * owner of the run dispatches the attempt again. Without pools, resources or locality, the first two stages keep nothing.
+ * The attempt that collects the items of a `for_each` first waits in `ItemLists` for its file.
  */
 import type { RunEffect } from '../batch/batch-draft.ts'
+import { ItemLists } from './item-lists.ts'
 import { Outbox } from './outbox.ts'
 import { Offers } from './placement/offers.ts'
 import { Placement } from './placement/placement.ts'
@@ -21,6 +23,7 @@ export class Dispatcher {
   readonly pools: Pools
   readonly placement: Placement
   readonly outbox: Outbox
+  readonly itemLists: ItemLists
   readonly #deps: DispatchDeps
 
   constructor(deps: DispatchDeps) {
@@ -28,6 +31,7 @@ export class Dispatcher {
     this.#deps = deps
     this.offers = new Offers(clock, deps.workerGroups)
     // An attempt that a stage has kept goes on from there.
+    this.itemLists = new ItemLists(deps, (listed) => this.#send(listed, []))
     this.pools = new Pools(deps, this.offers, (admitted) =>
       this.outbox.publish(this.placement.place(admitted)),
     )
@@ -53,12 +57,14 @@ export class Dispatcher {
         if (attempt !== null) ready.push(attempt)
       }
     }
-    this.#send(ready, revoked, acknowledge)
+    this.#send(this.itemLists.prepare(ready), revoked, acknowledge)
   }
 
   /** Whether the next owner of the run could dispatch this ready task without running it twice. */
   readonly isSettled = (runId: string, ordinal: number): boolean =>
-    this.pools.holds(runId, ordinal) || this.placement.isSettled(runId, ordinal)
+    this.pools.holds(runId, ordinal) ||
+    this.placement.isSettled(runId, ordinal) ||
+    this.itemLists.holds(runId, ordinal)
 
   #send(ready: readonly ReadyAttempt[], revoked: readonly string[], acknowledge?: () => Promise<void>): void {
     const admitted = this.pools.admit(ready)

@@ -138,7 +138,7 @@ export class Outbox {
   }
 }
 
-const failureOf = (error: unknown): TaskFailure =>
+export const failureOf = (error: unknown): TaskFailure =>
   isAppError(error)
     ? { code: error.code, message: error.message, details: error.details }
     : { code: 'INTERNAL_ERROR', message: messageOf(error) }

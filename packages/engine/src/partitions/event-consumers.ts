@@ -16,9 +16,15 @@ interface EventConsumersDeps extends Pick<EngineState, Shared> {
   /** Whether the partition has `ready` rows, which its next owner would send even if they were sent already. */
   readonly hasUnsettled: (partition: number) => boolean
   /** Is given the queued runs that a scan has found. `isAll` says that there are no more. */
-  readonly onQueuedRuns: (queued: readonly Pick<RunHead, 'id' | 'partition'>[], isAll: boolean) => void
+  readonly onQueuedRuns: (
+    queued: readonly Pick<RunHead, 'id' | 'partition'>[],
+    isAll: boolean,
+    depth?: number,
+  ) => void
   /** Returns false while the engine has enough to do, so that queued runs wait in the database. */
   readonly mayTakeUp: () => boolean
+  /** The depths at which child runs are taken up all the same. */
+  readonly depthsWithRoom?: () => readonly number[]
   /** Counts the runs that are set aside. A scan may find them too, so it asks for that many more. */
   readonly setAside: () => number
   /** Is called once a second while the broker and the database are there. */
@@ -104,12 +110,21 @@ export class EventConsumers {
   }
 
   async #scan(): Promise<void> {
-    const { store, database, ownership, mayTakeUp, setAside, onQueuedRuns } = this.#deps
+    const { store, database, ownership, mayTakeUp, depthsWithRoom, setAside, onQueuedRuns } = this.#deps
     const partitions = ownership.owned().filter((partition) => !this.#held.has(partition))
     // Whatever was left in the database is for others to find.
     if (partitions.length === 0) return onQueuedRuns([], true)
-    if (this.#isSuspended || !mayTakeUp()) return
+    if (this.#isSuspended) return
     const limit = scanLimit + setAside()
+    if (!mayTakeUp()) {
+      for (const depth of depthsWithRoom?.() ?? [])
+        onQueuedRuns(
+          await database.whileThere(() => store.listQueuedRuns({ partitions, limit, depth })),
+          false,
+          depth,
+        )
+      return
+    }
     const queued = await database.whileThere(() => store.listQueuedRuns({ partitions, limit }))
     onQueuedRuns(queued, queued.length < limit)
   }

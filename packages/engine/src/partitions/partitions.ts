@@ -30,8 +30,9 @@ export class Partitions {
       // What was sent to a broker inside this process is gone with it, and is sent again in any case.
       hasUnsettled: (partition) => broker.isDurable && cache.hasReady(partition, dispatcher.isSettled),
       mayTakeUp: () => !runs.backpressure.isBehind(),
+      depthsWithRoom: () => runs.backpressure.depthsWithRoom(),
       setAside: () => setAside.size,
-      onQueuedRuns: (queued, isAll) => runs.takeUp(queued, isAll),
+      onQueuedRuns: (queued, isAll, depth) => runs.takeUp(queued, isAll, depth),
       onBeat: () => runs.retrySetAside(),
     })
   }

@@ -21,6 +21,8 @@ export interface CachedRun {
   acceptedAt: Instant
   /** A rerun has put it back into the queue. It must not start until it has been admitted and loaded again. */
   isRequeued?: boolean
+  /** It is a child that nothing waits for. It must not start before its cancel has come through the inbox. */
+  isAbandoned?: boolean
 }
 
 /** A run with the tasks that a batch changed. Later changes replace head and tasks, and never alter these objects. */
@@ -57,6 +59,7 @@ export class RunCache {
   readonly #attempts = new Map<string, AttemptPlace>()
   readonly #plans = new Map<string, { plan: DagPlan; users: number }>()
   #tasks = 0
+  readonly #tasksByDepth: number[] = []
   #watcher: CacheWatcher | null = null
 
   get size(): number {
@@ -66,6 +69,11 @@ export class RunCache {
   /** How many operator tasks all runs have together. They are what takes the memory. */
   get tasks(): number {
     return this.#tasks
+  }
+
+  /** How many of them belong to the child runs at this depth. */
+  tasksAtDepth(depth: number): number {
+    return this.#tasksByDepth[depth] ?? 0
   }
 
   get(runId: string): CachedRun | undefined {
@@ -87,14 +95,14 @@ export class RunCache {
       acceptedAt: (isRerun(record) ? record.head.startedAt : null) ?? record.head.createdAt,
     }
     this.#runs.set(record.id, cached)
-    this.#tasks += cached.run.tasks.length
+    this.#count(record.head, cached.run.tasks.length)
     for (const task of record.tasks) this.indexAttempt(record.id, task)
     return cached
   }
 
   /** Takes the plan of a run that has gained items, before their tasks are indexed. */
   extendPlan({ run }: CachedRun, plan: DagPlan): void {
-    this.#tasks += plan.operators.length - run.plan.operators.length
+    this.#count(run.head, plan.operators.length - run.plan.operators.length)
     run.plan = plan
   }
 
@@ -124,7 +132,7 @@ export class RunCache {
     this.#runs.delete(runId)
     this.#watcher?.runRemoved(runId)
     const { head, tasks } = cached.run
-    this.#tasks -= tasks.length
+    this.#count(head, -tasks.length)
     for (const task of tasks)
       if (task.attemptId !== null && !isFinalTaskState(task.state)) this.#attempts.delete(task.attemptId)
     const key = `${head.dagId}/${head.dagVersion}`
@@ -146,6 +154,11 @@ export class RunCache {
   /** Ids of the cached runs of a partition. */
   ofPartition(partition: number): string[] {
     return [...this.#runs].filter(([, { run }]) => run.head.partition === partition).map(([id]) => id)
+  }
+
+  #count({ parent }: RunHead, tasks: number): void {
+    this.#tasks += tasks
+    if (parent !== undefined) this.#tasksByDepth[parent.depth] = this.tasksAtDepth(parent.depth) + tasks
   }
 
   #sharePlan(record: RunRecord): DagPlan {

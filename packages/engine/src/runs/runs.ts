@@ -1,5 +1,7 @@
 import { isFinalRunState, wakeOfRun, wakeOfTask, type EngineEvent, type RunHead } from '@celeriac/core'
 import { isOutage } from '@celeriac/runtime'
+import type { RunEffect } from '../batch/batch-draft.ts'
+import { Children } from '../children/children.ts'
 import type { EngineState } from '../engine-state.ts'
 import { LeaseWatch } from '../leases/lease-watch.ts'
 import { LossWatch } from '../lost/loss-watch.ts'
@@ -16,6 +18,7 @@ export class Runs {
   readonly leases: LeaseWatch
   readonly losses: LossWatch
   readonly backpressure: Backpressure
+  readonly children: Children
   readonly #state: EngineState
   readonly #wakes: WakeTimer
 
@@ -24,6 +27,7 @@ export class Runs {
     this.#state = state
     this.#wakes = new WakeTimer(clock, ({ runId, event }) => inbox.send(runId, event))
     this.backpressure = new Backpressure(state)
+    this.children = new Children(state)
     this.losses = new LossWatch(state, (attemptId) => !this.leases.isLost(attemptId))
     this.leases = new LeaseWatch({
       ...state,
@@ -40,12 +44,13 @@ export class Runs {
   }
 
   /** Starts the queued runs that a scan has found. `isAll` says that the database has no more of them. */
-  takeUp(queued: readonly Pick<RunHead, 'id' | 'partition'>[], isAll: boolean): void {
+  takeUp(queued: readonly Pick<RunHead, 'id' | 'partition'>[], isAll: boolean, depth?: number): void {
     const { cache, setAside, inbox } = this.#state
     if (isAll) this.backpressure.noneLeft()
     // mutation point: no-scan
     for (const { id, partition } of queued)
-      if (cache.get(id) === undefined && !setAside.has(id)) inbox.send(id, { type: 'run_created' }, partition)
+      if (cache.get(id) === undefined && !setAside.has(id))
+        inbox.add({ kind: 'event', runId: id, event: { type: 'run_created' }, partition, depth })
   }
 
   /**
@@ -61,7 +66,12 @@ export class Runs {
       if (record?.head.partition !== partition || !ownership.owns(partition)) return null
       const isWaiting = record.head.state === 'queued' && !record.isAdmitted
       if (isWaiting && !evenWaiting) return null
+      const reading = this.children.readFamily(record)
+      const family = reading && (await reading)
+      if (!ownership.owns(partition)) return null
       const cached = cache.add(record)
+      // An abandoned child is cancelled before anything of it is sent again.
+      if (family !== null) this.children.loaded(cached, family)
       const events = isWaiting ? [] : this.#owed(cached)
       // mutation point: no-wakes-at-takeover
       this.#wakes.add(runId, wakesOfRun(cached.run))
@@ -91,7 +101,8 @@ export class Runs {
   }
 
   /** Sets the timers that stored changes ask for, and drops the runs that have ended or wait for admission again. */
-  committed(changed: readonly ChangedRun[]): void {
+  committed(changed: readonly ChangedRun[], effects: readonly RunEffect[]): void {
+    this.children.committed(effects, changed)
     for (const run of changed)
       for (const task of run.tasks) this.#wakes.add(run.head.id, [wakeOfTask(run, task)])
     for (const { head } of changed) {

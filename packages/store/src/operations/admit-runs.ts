@@ -2,11 +2,11 @@ import type { Admitted } from '@celeriac/core'
 import type { Operation, Statement } from '../database.ts'
 
 /**
- * One call of the SQL function `admit_runs` (migrations/*_run_context.sql). Slots are counted from the rows, under an
+ * One call of the SQL function `admit_runs` (migrations/*_child_runs.sql). Slots are counted from the rows, under an
  * advisory lock that all calls share: two of them never give the same slot away. A process that dies at any moment
  * leaves a run admitted, which the engine's scan finds, or waiting, which the next call finds.
  *
- * Indexes: `runs_waiting`, empty at most times; `runs_active`; `runs_open` for the count of open runs.
+ * Indexes: `runs_waiting`, empty at most times; `runs_active` and `runs_active_roots`; `runs_open` for the count of open runs.
  */
 const statement: Statement = {
   name: 'admit_runs',

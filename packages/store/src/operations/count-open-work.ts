@@ -45,7 +45,7 @@ export const countOpenWork: Operation<'countOpenWork'> = async (database) => {
   return {
     runs: countsOf(openRunStates, rows, 'run'),
     operatorTasks: countsOf(operatorTaskStates, rows, 'task'),
-    waitingRuns: rows.find(({ state }) => state === 'waiting')?.count ?? 0,
+    waitingRuns: rows.find(({ kind, state }) => kind === 'run' && state === 'waiting')?.count ?? 0,
     ...(readyAts.length === 0 ? {} : { waitingSince: Math.min(...readyAts) }),
   }
 }

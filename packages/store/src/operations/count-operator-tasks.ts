@@ -5,10 +5,10 @@ const count: Statement = {
   name: 'count_operator_tasks',
   text: `
     select run_id, state, count(*)::int as tasks from operator_tasks
-    where run_id = any($1::uuid[]) group by run_id, state`,
+    where run_id = any($1::uuid[]) and item is null group by run_id, state`,
 }
 
-/** Run → how many of its operator tasks are in each state; states that none is in are left out. */
+/** Run → how many of its operator tasks are in each state; items, and states that none is in, are left out. */
 export const countOperatorTasks: Operation<'countOperatorTasks'> = async (database, runIds) => {
   if (runIds.length === 0) return new Map()
   type Row = { readonly run_id: string; readonly state: OperatorTaskState; readonly tasks: number }

@@ -3,8 +3,7 @@ import type { Operation, Statement } from '../database.ts'
 import { isUuid } from '../uuid.ts'
 
 /**
- * Counts go no further than what they are compared with. Indexes: `runs_active`, `runs_waiting`. The order of the count of
- * all is that of the index: without it the plan for any limit reads the table.
+ * Counts go no further than what they are compared with. Indexes: `runs_active`, `runs_waiting`.
  */
 const statement: Statement = {
   name: 'find_admission',
@@ -20,14 +19,7 @@ const statement: Statement = {
           limit d.max_active_runs
         ) x
       ) as active_of_dag,
-      (
-        select count(*)::int from (
-          select 1 from runs a
-          where $2::int is not null
-            and (a.state in ('running', 'cancelling') or (a.state = 'queued' and a.admitted_at is not null))
-          order by a.dag_id limit $2::int
-        ) x
-      ) as active,
+      case when $2::int is null or r.parent_id is not null then 0 else count_active_runs($2::int, true) end as active,
       (
         select count(*)::int from (
           select 1 from runs a

@@ -50,6 +50,8 @@ export const findRun: Operation<'findRun'> = async (database, id) => {
     head,
     isAdmitted: row.is_admitted,
     submittedBy: row.submitted_by,
+    ...(head.stop?.isTimeout && { isTimedOut: true }),
+    ...(head.parent && { parent: head.parent }),
     plan,
     tasks,
   }
@@ -123,7 +125,7 @@ const findPlan: Statement = {
 const caches = new WeakMap<Database, PlanCache>()
 
 /** Reads the plan of a DAG version. A run names that version, so it exists. */
-function planOfVersion(database: Database, dagId: string, version: number): Promise<DagPlan> {
+export function planOfVersion(database: Database, dagId: string, version: number): Promise<DagPlan> {
   const plans = caches.get(database) ?? new PlanCache()
   caches.set(database, plans)
   return plans.get(dagId, version, async () => {

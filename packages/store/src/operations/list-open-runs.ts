@@ -29,6 +29,7 @@ const queued: Statement = {
     cross join lateral (
       select id, partition, created_at from runs
       where partition = owned.partition and state = 'queued' and admitted_at is not null
+        and ($3::int is null or (parent ->> 'depth')::int = $3)
       order by created_at, id limit $2
     ) q
     order by q.created_at, q.id limit $2`,
@@ -36,5 +37,5 @@ const queued: Statement = {
 
 /** Admitted runs that the engine has not taken up, oldest first: the outbox of `run.created`. */
 export const listQueuedRuns: Operation<'listQueuedRuns'> = async (database, query) => {
-  return database.call(queued, [query.partitions, query.limit])
+  return database.call(queued, [query.partitions, query.limit, query.depth ?? null])
 }

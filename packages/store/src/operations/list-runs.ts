@@ -5,11 +5,13 @@ import type { Database, Operation } from '../database.ts'
 import { readPageRequest } from '../page.ts'
 import { epochMs, epochMsOrNull, fromEpochMs } from '../schema/columns.ts'
 import { dags, runs } from '../schema/index.ts'
+import { isUuid } from '../uuid.ts'
+import { toRunParent } from './run-head.ts'
 
 type After = readonly [createdAt: number, id: string] | null
 
 /**
- * Runs, newest first. What narrows them most has an index that gives this order: the beginning of an id, the DAG, who
+ * Runs, newest first. What narrows them most has an index that gives this order: the parent, the beginning of an id, the DAG, who
  * submitted them, the state; the rest is looked at row by row. A run added meanwhile moves no page.
  */
 export const listRuns: Operation<'listRuns'> = async (database, query) => {
@@ -23,7 +25,16 @@ async function readRows(
   query: RunListQuery,
   after: After,
 ): Promise<readonly RunSummary[]> {
-  const { idPrefix, dagId, submittedBy, states = [] } = query
+  const { idPrefix, parentId, dagId, submittedBy, states = [] } = query
+  if (parentId !== undefined) {
+    if (!isUuid(parentId)) return []
+    const others = [
+      dagId === undefined ? undefined : eq(runs.dagId, dagId),
+      submittedBy === undefined ? undefined : eq(runs.submittedBy, submittedBy),
+      idPrefix === undefined ? isBefore(after) : withPrefix(idPrefix, after),
+    ]
+    return select(database, query, [only(runs.parentId, parentId), ...others], [runs.parentId])
+  }
   if (idPrefix !== undefined) return select(database, query, [withPrefix(idPrefix, after)], [])
   if (dagId !== undefined)
     return select(database, query, [only(runs.dagId, dagId), isBefore(after)], [runs.dagId])
@@ -48,13 +59,13 @@ const newestFirst = (a: RunSummary, b: RunSummary): number =>
   b.createdAt - a.createdAt || (a.id < b.id ? 1 : -1)
 
 /** `leading`: columns of an index that stand before the time. */
-const select = (
+async function select(
   database: Database,
   { limit, states = [], from, until, idPrefix }: RunListQuery,
   conditions: readonly (SQL | undefined)[],
   leading: readonly PgColumn[],
-): Promise<RunSummary[]> =>
-  database.query((db) =>
+): Promise<RunSummary[]> {
+  const rows = await database.query((db) =>
     db
       .select({
         id: runs.id,
@@ -68,6 +79,8 @@ const select = (
         startedAt: epochMsOrNull(runs.startedAt),
         finishedAt: epochMsOrNull(runs.finishedAt),
         version: runs.version,
+        parent: runs.parent,
+        stop: runs.stop,
       })
       .from(runs)
       .where(
@@ -82,6 +95,14 @@ const select = (
       .orderBy(...(idPrefix === undefined ? [...leading, runs.createdAt, runs.id] : [runs.id]).map(desc))
       .limit(limit),
   )
+  return rows.map(({ parent, stop, ...run }) =>
+    Object.assign(
+      run,
+      parent && { parent: toRunParent(parent) },
+      stop?.isTimeout && { isTimedOut: stop.isTimeout },
+    ),
+  )
+}
 
 /**
  * A range instead of `=`, with the column in the order: so the only index that gives this order is the one that begins with

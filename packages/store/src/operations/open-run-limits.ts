@@ -16,6 +16,7 @@ const lockSpace = 1_869_636_974
  * The limit that leaves no room for one more run of the DAG; null: there is room, until this transaction ends. Open runs
  * are counted from their rows (indexes `runs_open`, `runs_active` and `runs_waiting`), no further than the limit. Who
  * counts holds a lock until the run is committed, so that two do not take the last place; locks come in one order.
+ * Child runs do not count, or one large `for_each` would refuse every submission.
  */
 export async function reachedLimit(
   db: Queryable,
@@ -24,16 +25,16 @@ export async function reachedLimit(
 ): Promise<ReachedLimit | null> {
   if (maxOpenRuns !== null) {
     await lockCount(db, sql`0`)
-    const open = sql`select 1 from runs where state in ('queued', 'running', 'cancelling')`
+    const open = sql`select 1 from runs where state in ('queued', 'running', 'cancelling') and parent_id is null`
     if (await hasAtLeast(db, maxOpenRuns, open)) return { scope: 'overall', limit: maxOpenRuns }
   }
   if (maxOpenRunsPerDag !== null) {
     await lockCount(db, sql`hashtext(${dagId})`)
     const open = sql`
-      select 1 from runs where dag_id = ${dagId}::uuid
+      select 1 from runs where dag_id = ${dagId}::uuid and parent_id is null
         and (state in ('running', 'cancelling') or (state = 'queued' and admitted_at is not null))
       union all
-      select 1 from runs where dag_id = ${dagId}::uuid and state = 'queued' and admitted_at is null`
+      select 1 from runs where dag_id = ${dagId}::uuid and parent_id is null and state = 'queued' and admitted_at is null`
     if (await hasAtLeast(db, maxOpenRunsPerDag, open)) return { scope: 'dag', limit: maxOpenRunsPerDag }
   }
   return null

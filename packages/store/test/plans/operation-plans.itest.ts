@@ -126,6 +126,19 @@ const operations: Record<keyof Store, string | readonly Case[]> = {
       sorts: 'two rows: the one with the id, the one with the key',
     },
   ],
+  createChildRuns: [
+    {
+      what: 'one child',
+      run: (store) =>
+        store.createChildRuns([
+          { ...newRun, parent: { runId: runningRun, ordinal: 0, attempt: 1, operatorId: 'op-0', depth: 1 } },
+        ]),
+      sorts: 'the children that are created together',
+    },
+  ],
+  listChildRuns: [
+    { what: 'of one run', run: (store) => store.listChildRuns(runningRun), index: 'runs_children' },
+  ],
   findRun: [{ what: 'a finished run', run: (store) => store.findRun(finishedRun) }],
   findRunHead: [{ what: 'a finished run', run: (store) => store.findRunHead(finishedRun) }],
   findOperatorTask: [
@@ -136,6 +149,11 @@ const operations: Record<keyof Store, string | readonly Case[]> = {
   ],
   listRuns: [
     { what: 'the first page', run: (store) => store.listRuns({ limit }), index: 'runs_list' },
+    {
+      what: 'the children of a run',
+      run: (store) => store.listRuns({ limit, parentId: runningRun }),
+      index: 'runs_children',
+    },
     {
       what: 'a later page',
       run: (store) => store.listRuns({ limit, cursor: runsCursor }),

@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe } from 'vitest'
+import { exerciseChildRuns } from './child-runs.ts'
 import { exerciseCommitBatch } from './commit-batch.ts'
 import { exerciseCommitBatchModel } from './commit-batch-model.ts'
 import { exerciseConstraints } from './constraints.ts'
@@ -23,6 +24,7 @@ export function exerciseEngineStore(name: string, makeStore: MakeStore): void {
     })
 
     describe('runs', () => exerciseRuns(use))
+    describe('child runs', () => exerciseChildRuns(use))
     describe('commitBatch', () => exerciseCommitBatch(use))
     describe('commitBatch against a model', () => exerciseCommitBatchModel(use))
     describe('fencing', () => exerciseFencing(use))

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { exerciseAccounts } from './accounts.ts'
 import { exerciseAdmission } from './admission.ts'
+import { exerciseChildAdmission, exerciseChildRuns } from './child-runs.ts'
 import { exerciseCommitBatch } from './commit-batch.ts'
 import { exerciseCommitBatchModel } from './commit-batch-model.ts'
 import { exerciseConstraints } from './constraints.ts'
@@ -41,6 +42,10 @@ export function exerciseStore(name: string, makeStore: MakeStore): void {
     describe('DAGs', () => exerciseDags(use))
     describe('runs', () => exerciseRuns(use))
     describe('limits and admission of runs', () => exerciseAdmission(use))
+    describe('child runs', () => {
+      exerciseChildRuns(use)
+      exerciseChildAdmission(use)
+    })
     describe('commitBatch', () => exerciseCommitBatch(use))
     describe('commitBatch against a model', () => exerciseCommitBatchModel(use))
     describe('fencing', () => exerciseFencing(use))

@@ -8,9 +8,12 @@ import {
   type Store,
 } from '@celeriac/core'
 import type { DatasetUse, AlgorithmCatalog } from '@celeriac/dag'
+import { checkDagCalls } from '../children/check-calls.ts'
 import { checkPools, poolUsesOf } from '../pools/unknown-pools.ts'
+import { checkDocumentSources, effectsOf } from '../schedules/check-sources.ts'
 import { checkNextFirings, followsNewest } from '../schedules/dag-schedules.ts'
 import { settingsAt } from '../schedules/schedule-times.ts'
+import { invalidDag } from './check-document.ts'
 import type { DocumentChecks } from './document-work.ts'
 import { sentText, type SentDocument } from './sent-document.ts'
 import { admitSteps, type CodeGate } from './step-code.ts'
@@ -59,7 +62,12 @@ export async function registerDocument(
   const { schedule, warnings, documentJson, planJson, operatorCount, datasetUses, bundleUses, ...dag } =
     await deps.documents.do('check', sent, name)
   const plan = JSON.parse(planJson) as DagPlan
+  const problems = await checkDagCalls({ name: dag.name, plan, source: dag.source }, store)
+  if (problems.length > 0) throw invalidDag(problems)
   await admitSteps({ name: dag.name, contentHash: dag.contentHash, plan, bundleUses }, codeGate, store)
+  const effects = { name: dag.name, ...effectsOf(plan, deps.algorithms) }
+  const sourceProblems = isDraft ? [] : await checkDocumentSources(effects, schedule, deps)
+  if (sourceProblems.length > 0) throw invalidDag(sourceProblems)
   const settings =
     schedule === null
       ? null

@@ -2,7 +2,7 @@ import { sql, type SQL } from 'drizzle-orm'
 import type { ExpiredCounts, Instant, RetentionLimits } from '@celeriac/core'
 import type { Operation } from '../../database.ts'
 import { rowsOf } from '../../sql-rows.ts'
-import { finishedBefore, madeAModel } from './expired-runs.ts'
+import { finishedBefore, hasParent, keepsFiles, madeAModel } from './expired-runs.ts'
 
 /** Nothing is old enough. */
 const never = sql`false`
@@ -20,7 +20,13 @@ const archivedBefore = (moment: Instant | null): SQL =>
   moment === null ? never : sql`v.archived_at < to_timestamp(${moment}::float8 / 1000)`
 
 /** Those that stay: what goes with its run is counted there. */
-const staying = ({ runs }: RetentionLimits): SQL => sql`(not (${expired(runs)}) or ${madeAModel})`
+const staying = ({ runs }: RetentionLimits): SQL =>
+  sql`(not (${expired(runs)}) or ${madeAModel} or ${hasParent})`
+
+const losesFiles = (kind: 'logs' | 'artifacts', moment: Instant | null): SQL =>
+  moment === null
+    ? never
+    : sql`${finishedBefore(moment)} and ${behindTheMark(kind)} and not ${keepsFiles(kind, moment)}`
 
 /** Costs in proportion to what has expired: for somebody who asks, not for a metric. */
 export const countExpired: Operation<'countExpired'> = async (database, limits) => {
@@ -32,12 +38,11 @@ export const countExpired: Operation<'countExpired'> = async (database, limits) 
           gone.runs, gone.tasks as "operatorTasks", gone.kept as "runsKeptForModels",
           (
             select count(*)::int from runs r
-            where ${expired(limits.logs)} and ${behindTheMark('logs')} and ${staying(limits)}
+            where ${losesFiles('logs', limits.logs)} and ${staying(limits)}
           ) as logs,
           (
             select count(*)::int from runs r
-            where ${expired(limits.artifacts)} and ${behindTheMark('artifacts')} and not ${madeAModel}
-              and ${staying(limits)}
+            where ${losesFiles('artifacts', limits.artifacts)} and ${staying(limits)}
           ) as artifacts,
           (
             select count(*) from task_results where expires_at < now()
@@ -56,7 +61,8 @@ export const countExpired: Operation<'countExpired'> = async (database, limits) 
           select count(*) filter (where not e.is_kept)::int as runs, count(*) filter (where e.is_kept)::int as kept,
             coalesce(sum(v.operator_count) filter (where not e.is_kept), 0)::int as tasks
           from (
-            select r.dag_id, r.dag_version, ${madeAModel} as is_kept from runs r where ${expired(limits.runs)}
+            select r.dag_id, r.dag_version, ${madeAModel} as is_kept from runs r
+            where ${expired(limits.runs)} and not ${hasParent}
           ) e
           join dag_versions v on v.dag_id = e.dag_id and v.version = e.dag_version
         ) gone`,
@@ -71,16 +77,14 @@ export const listExpiredRuns: Operation<'listExpiredRuns'> = async (
   { kind, finishedBefore: moment, limit },
 ) => {
   const condition =
-    kind === 'logs'
-      ? behindTheMark('logs')
-      : kind === 'artifacts'
-        ? sql`${behindTheMark('artifacts')} and not ${madeAModel}`
-        : sql`not ${madeAModel}`
+    kind === 'logs' || kind === 'artifacts'
+      ? losesFiles(kind, moment)
+      : sql`${finishedBefore(moment)} and not ${madeAModel} and not ${hasParent}`
   const rows = await database.query((db) =>
     rowsOf<{ readonly id: string }>(
       db,
       sql`
-        select r.id from runs r where ${finishedBefore(moment)} and ${condition}
+        select r.id from runs r where ${condition}
         order by r.finished_at, r.id limit ${limit}`,
     ),
   )

@@ -19,3 +19,12 @@ export const finishedAfter = ({ finishedAt, runId }: FinishedRunCursor): SQL =>
  * read the whole table of versions for each batch.
  */
 export const madeAModel: SQL = sql`((select 1 from model_versions m where m.run_id = r.id limit 1) is not null)`
+
+/** The run `r` is a child whose parent is still there. It is deleted after its parent, whose results may name its files. */
+export const hasParent: SQL = sql`(r.parent_id is not null and (select 1 from runs p where p.id = r.parent_id) is not null)`
+
+/** The files of the run `r`, which finished before the moment, must stay all the same. */
+export const keepsFiles = (kind: 'logs' | 'artifacts', moment: Instant): SQL => sql`(
+  ${kind === 'artifacts' ? madeAModel : sql`false`}
+  or (r.parent_id is not null and needs_child_files(r.parent_id, ${fromEpochMs(moment)}, ${kind === 'artifacts'}::boolean))
+)`

@@ -24,6 +24,7 @@ const isMortal = sql`v.created_at >= (select applied_at from schema_migrations w
 const isUnused = (moment: Instant): SQL => sql`
   ${isMortal} and ((${wasReplaced(moment)}) or (${isOldAndNameless(moment)}))
   and (select 1 from runs r where r.dag_id = v.dag_id and r.dag_version = v.version limit 1) is null
+  and (select 1 from pinned_dag_versions p where p.dag_id = v.dag_id and p.version = v.version limit 1) is null
   and (
     select count(*) from schedules s
     where lower(s.target ->> 'dag') in (lower(d.name), d.id::text)

@@ -3,7 +3,7 @@ import type { FinishedRunCursor, Instant } from '@celeriac/core'
 import type { Operation } from '../../database.ts'
 import { epochMs } from '../../schema/columns.ts'
 import { rowsOf } from '../../sql-rows.ts'
-import { finishedAfter, finishedBefore, madeAModel } from './expired-runs.ts'
+import { finishedAfter, finishedBefore, hasParent, madeAModel } from './expired-runs.ts'
 import { shortTransaction } from './short-transaction.ts'
 
 interface Retired {
@@ -31,7 +31,7 @@ export const retireRuns: Operation<'retireRuns'> = async (
         with seen as materialized (
           select r.id, r.finished_at, r.dag_id, r.dag_version from runs r
           where ${finishedBefore(moment)} ${after === null ? sql`` : sql`and ${finishedAfter(after)}`}
-            and not ${madeAModel}
+            and not ${madeAModel} and not ${hasParent}
           order by r.finished_at, r.id limit ${maxRuns}
           for update of r skip locked
         ), counted as (
@@ -39,7 +39,10 @@ export const retireRuns: Operation<'retireRuns'> = async (
             row_number() over in_order as number, sum(v.operator_count) over in_order as tasks
           from seen s
           cross join lateral (
-            select operator_count from dag_versions where dag_id = s.dag_id and version = s.dag_version limit 1
+            -- Only a run of a later plan format can have items, which follow the operators of its plan.
+            select case when plan_format > 1 then (select max(ordinal) + 1 from operator_tasks where run_id = s.id)
+              else operator_count end as operator_count
+            from dag_versions where dag_id = s.dag_id and version = s.dag_version limit 1
           ) v
           window in_order as (order by s.finished_at, s.id)
         ), chosen as materialized (

@@ -1,0 +1,65 @@
+import {
+  valuesOf,
+  type ChildEndedEvent,
+  type DagPlan,
+  type OperatorTask,
+  type RunHead,
+  type TaskFailure,
+} from '@celeriac/core'
+
+export interface EndedChild {
+  readonly head: RunHead
+  readonly plan: DagPlan
+  readonly tasks: readonly OperatorTask[]
+}
+
+/** An error passes through up to eight runs, and each adds its own words. */
+const maxErrorCharacters = 1_000
+
+/** What a final run means to the operator that started it and takes the result of its operator `output`. */
+export function childOutcome(child: EndedChild, output: string | undefined): ChildEndedEvent['outcome'] {
+  const { head, plan, tasks } = child
+  // Somebody who cancels a child does not want a retry to start another.
+  if (head.state !== 'succeeded') return { failure: runFailure(child), retryable: head.state === 'failed' }
+  const empty = { outputs: {}, metrics: {}, compat: [], values: { run_id: head.id } }
+  if (output === undefined) return { result: empty }
+  const task = tasks[plan.operators.findIndex(({ id }) => id === output)]
+  if (task?.state === 'skipped')
+    return { result: { ...empty, skipped: `${output} was skipped in the child run ${head.id}` } }
+  if (task?.state !== 'succeeded' || task.result === null) {
+    const reason = task?.error?.message ?? `its state is ${task?.state ?? 'unknown'}`
+    const message = `the child run ${head.id} has no result of ${output}: ${reason.slice(0, maxErrorCharacters)}`
+    const details = { run_id: head.id, state: head.state, operator_id: output }
+    return { failure: { code: 'TASK_CHILD_FAILED', message, details }, retryable: true }
+  }
+  const { outputs, metrics, warnings } = task.result
+  // Integer keys are listed in ascending order.
+  const table = Object.values(outputs).find(({ type }) => type === 'Table')
+  const values = { ...valuesOf({ ...task.result, metrics: {} }), run_id: head.id }
+  return {
+    result: { ...empty, outputs: table ? { 0: table } : {}, metrics, values, ...(warnings && { warnings }) },
+  }
+}
+
+function runFailure(child: EndedChild): TaskFailure {
+  const { head, plan } = child
+  const ending = head.stop?.isTimeout ? 'timed out' : head.state === 'failed' ? 'failed' : 'was cancelled'
+  const message = `the child run ${head.id} ${ending}`
+  const details = { run_id: head.id, state: head.state }
+  const first = firstFailure(child)
+  if (first?.error == null) return { code: 'TASK_CHILD_FAILED', message, details }
+  const operatorId = plan.operators[first.ordinal]?.id ?? ''
+  return {
+    code: 'TASK_CHILD_FAILED',
+    message: `${message}; ${operatorId}: ${first.error.message.slice(0, maxErrorCharacters)}`,
+    details: { ...details, operator_id: operatorId, code: first.error.code },
+  }
+}
+
+/** The earliest failure that the run did not allow. An item counts through its operator. */
+const firstFailure = ({ plan, tasks }: EndedChild): OperatorTask | undefined =>
+  tasks
+    .filter(
+      ({ ordinal, state, item }) => state === 'failed' && !item && !plan.operators[ordinal]?.allowFailure,
+    )
+    .toSorted((a, b) => (a.finishedAt ?? 0) - (b.finishedAt ?? 0))[0]

@@ -1,0 +1,143 @@
+/**
+ * Keeps runs and their children in step. A child has the id of the attempt that waits for it, and is in the partition of
+ * its parent, so one scheduler has both.
+ *
+ *   parent waits ──start_child──▶ child's row ──▶ child runs ──▶ its end is committed ──child_ended──▶ parent goes on
+ *
+ * Each arrow exists only in memory. The rows make up for one that is lost, because a crash or a refused commit always
+ * makes the runs load again:
+ * - A parent that is loaded recounts its children. Missing ones are created, and ended ones are reported.
+ * - A child that is loaded looks at its parent. It is cancelled if nothing waits for it, and reported if it has ended.
+ */
+import { isFinalRunState, type RunHead, type RunParent, type RunRecord } from '@celeriac/core'
+import type { RunEffect } from '../batch/batch-draft.ts'
+import type { EngineState } from '../engine-state.ts'
+import type { CachedRun } from '../runs/run-cache.ts'
+import { childOutcome, type EndedChild } from './child-outcome.ts'
+import { awaitedChildId } from './child-request.ts'
+import { ChildStarter } from './child-starter.ts'
+
+/** What the database says about the parent and the children of a run that is being loaded. */
+export interface Family {
+  /** The run is a child that nothing waits for. */
+  readonly isAbandoned: boolean
+  /** The ordinals of the tasks whose children do not exist. */
+  readonly missing: readonly number[]
+  readonly ended: readonly EndedChild[]
+  /** The ids of the children that nothing waits for. */
+  readonly abandoned: readonly string[]
+}
+
+/** A rerun raises the version further. Somebody has asked for that, so it does not need the parent. */
+const isInFirstExecution = ({ state, version }: Pick<RunHead, 'state' | 'version'>): boolean =>
+  (state === 'queued' && version === 1) || (state === 'running' && version === 2)
+
+export class Children {
+  readonly #state: EngineState
+  readonly #starter: ChildStarter
+
+  constructor(state: EngineState) {
+    this.#state = state
+    this.#starter = new ChildStarter(state)
+  }
+
+  stop(): Promise<void> {
+    return this.#starter.stop()
+  }
+
+  /** Carries out the effects of a committed batch. Call it while the batch's runs are still in memory. */
+  committed(effects: readonly RunEffect[], changed: readonly { readonly head: RunHead }[]): void {
+    const { cache } = this.#state
+    for (const { runId, effect } of effects) {
+      if (effect.type === 'start_child') this.#starter.start(runId, effect.ordinal)
+      else if (effect.type === 'cancel_child')
+        this.#cancel(effect.childId, cache.get(runId)?.run.head.partition)
+    }
+    for (const { head } of changed) {
+      const child = head.parent && cache.get(head.id)?.run
+      // mutation point: child-end-not-reported
+      if (child) this.#reportIfEnded(child)
+    }
+  }
+
+  /** Returns null at once for a run without a parent or children. Rejects with whatever the store throws. */
+  readFamily(record: RunRecord): Promise<Family> | null {
+    const hasCalled = record.plan.operators.some(
+      ({ wait, ordinal }) => wait?.kind === 'run' && record.tasks[ordinal]?.attempt !== 0,
+    )
+    if (!hasCalled && record.head.parent === undefined) return null
+    return this.#state.database.whileThere(async () => ({
+      isAbandoned: await this.#isAbandoned(record.head),
+      ...(hasCalled ? await this.#recount(record) : { missing: [], ended: [], abandoned: [] }),
+    }))
+  }
+
+  /** Sends the events that a loaded run and its family are owed. */
+  loaded(cached: CachedRun, { isAbandoned, missing, ended, abandoned }: Family): void {
+    const { id, partition, parent } = cached.run.head
+    // The id of a child does not tell its partition.
+    if (parent !== undefined) this.#state.ownership.locate(id, partition)
+    // mutation point: orphan-keeps-running
+    if (isAbandoned) this.#abandon(cached)
+    this.#reportIfEnded(cached.run)
+    // mutation point: no-recount-of-children
+    for (const child of ended) this.#reportIfEnded(child)
+    for (const ordinal of missing) this.#starter.start(id, ordinal)
+    for (const childId of abandoned) this.#cancel(childId, partition)
+  }
+
+  #abandon(cached: CachedRun): void {
+    cached.isAbandoned = true
+    this.#state.inbox.send(cached.run.head.id, { type: 'cancel_requested' })
+  }
+
+  #cancel(childId: string, partition: number | undefined): void {
+    this.#starter.cancel(childId)
+    this.#state.inbox.send(childId, { type: 'cancel_requested' }, partition)
+  }
+
+  /** A parent that is not in memory has ended, or will recount when it is loaded. */
+  #reportIfEnded(child: EndedChild): void {
+    const { id, state, parent } = child.head
+    if (parent === undefined || !isFinalRunState(state) || !this.#isAwaitedInMemory(id, parent)) return
+    const { runId, ordinal, attempt } = parent
+    const wait = this.#state.cache.get(runId)?.run.plan.operators[ordinal]?.wait
+    const outcome = childOutcome(child, wait?.kind === 'run' ? wait.output : undefined)
+    this.#state.inbox.send(runId, { type: 'child_ended', ordinal, attempt, outcome })
+  }
+
+  #isAwaitedInMemory(childId: string, { runId, ordinal }: RunParent): boolean {
+    const parent = this.#state.cache.get(runId)?.run
+    return awaitedChildId(parent?.plan.operators[ordinal], parent?.tasks[ordinal]) === childId
+  }
+
+  /** Only the database can say no: the parent may be set aside or not loaded yet, and memory may be ahead of a commit. */
+  async #isAbandoned(head: RunHead): Promise<boolean> {
+    const { id, parent } = head
+    if (parent === undefined || !isInFirstExecution(head) || this.#isAwaitedInMemory(id, parent)) return false
+    const found = await this.#state.store.findOperatorTask({
+      runId: parent.runId,
+      operatorId: parent.operatorId,
+    })
+    return awaitedChildId(found?.operator, found?.task) !== id
+  }
+
+  async #recount({ id, plan, tasks }: RunRecord): Promise<Omit<Family, 'isAbandoned'>> {
+    const { store } = this.#state
+    const missing = new Map<string, number>()
+    for (const task of tasks) {
+      const childId = awaitedChildId(plan.operators[task.ordinal], task)
+      if (childId !== null) missing.set(childId, task.ordinal)
+    }
+    const ended: EndedChild[] = []
+    const abandoned: string[] = []
+    for (const child of await store.listChildRuns(id)) {
+      const isAwaited = missing.delete(child.id)
+      if (!isAwaited && isInFirstExecution(child)) abandoned.push(child.id)
+      // These are few: only those that ended while their parent was not in memory, or just before a crash.
+      const record = isAwaited && isFinalRunState(child.state) ? await store.findRun(child.id) : null
+      if (record !== null) ended.push(record)
+    }
+    return { missing: [...missing.values()], ended, abandoned }
+  }
+}

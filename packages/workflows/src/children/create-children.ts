@@ -1,0 +1,107 @@
+import {
+  AppError,
+  isAppError,
+  maxChildDepth,
+  type DagVersionRecord,
+  type NewChildRun,
+  type RunHead,
+  type RunTimes,
+  type Store,
+  type TaskFailure,
+} from '@celeriac/core'
+import { runTimes, type AlgorithmCatalog } from '@celeriac/dag'
+import type { ChildCreation, ChildRequest, CreateChildren } from '@celeriac/engine'
+import { isOutage } from '@celeriac/runtime'
+import { findPinnedDag } from '../inputs/dag-pins.ts'
+import { inputsOfPlan, type InputsOf } from '../inputs/run-inputs.ts'
+
+export interface ChildCreatorDeps {
+  readonly store: Store
+  readonly algorithms: AlgorithmCatalog
+  readonly admission: { kick(): void }
+}
+
+interface CalledDag {
+  readonly dag: DagVersionRecord
+  readonly inputsOf: InputsOf
+}
+
+/**
+ * Checks and pins child runs like any other, and inserts them together. Only the newest version of a DAG is ever pinned,
+ * never a draft. So a caller runs no code that an editor could not start by hand.
+ */
+export const childCreator =
+  (deps: ChildCreatorDeps): CreateChildren =>
+  async (parent, requests) => {
+    const { store, admission } = deps
+    const called = new Map<string, CalledDag | null>()
+    for (const name of new Set(requests.map(({ dag }) => dag))) {
+      const dag = await findPinnedDag(parent, name, store)
+      called.set(name, dag && { dag, inputsOf: inputsOfPlan(dag.plan, deps) })
+    }
+    const times = timesOf(parent)
+    const children: NewChildRun[] = []
+    const refusals = new Map<string, TaskFailure>()
+    for (const request of requests) {
+      try {
+        children.push(await planChild(request, called.get(request.dag) ?? null, times))
+      } catch (error) {
+        if (!isAppError(error) || isOutage(error as unknown)) throw error
+        refusals.set(request.id, refusalOf(request, error))
+      }
+    }
+    const created = new Map((await store.createChildRuns(children)).map((child) => [child.id, child]))
+    if ([...created.values()].some(({ isAdmitted }) => !isAdmitted)) admission.kick()
+    // An earlier try may have created a child before its data set was deleted. The scan starts that one.
+    for (const id of refusals.keys())
+      if ((await store.findRunHead(id)) !== null) created.set(id, { id, isAdmitted: false })
+    return requests.map(
+      (request): ChildCreation =>
+        created.get(request.id) ?? {
+          id: request.id,
+          refusal: refusals.get(request.id) ?? refusalOf(request, unknownDag()),
+        },
+    )
+  }
+
+/** A parent that needed no times of its own stands for the moment of its submission. */
+function timesOf({ context, createdAt }: RunHead): RunTimes {
+  if (context === undefined) return runTimes(createdAt)
+  const { parameters: _values, ...times } = context
+  return times
+}
+
+async function planChild(
+  request: ChildRequest,
+  called: CalledDag | null,
+  times: RunTimes,
+): Promise<NewChildRun> {
+  const { id, parent, output } = request
+  if (parent.depth > maxChildDepth)
+    throw new AppError('TASK_INVALID_PARAMS', `runs may be nested ${maxChildDepth} deep; remove a level`)
+  if (called === null) throw unknownDag()
+  const { dagId, version, plan } = called.dag
+  if (output !== undefined && !plan.operators.some((operator) => operator.id === output))
+    throw new AppError(
+      'NOT_FOUND_OPERATOR',
+      `its version ${version} has no operator ${output}; change output`,
+    )
+  return {
+    id,
+    parent,
+    dagId,
+    dagVersion: version,
+    ...(await called.inputsOf(id, request.parameters, times)),
+    // The run's choice would take precedence over the document's, whose pool may protect something.
+    ...(plan.pool === undefined && { pool: request.pool }),
+    ...(plan.pool === undefined && plan.priority === undefined && { priority: request.priority }),
+  }
+}
+
+const unknownDag = (): AppError => new AppError('NOT_FOUND_DAG', 'there is no such DAG; register it')
+
+/** An operator keeps one sentence, so it has to name the value or the data set at fault. */
+function refusalOf({ dag }: ChildRequest, { code, message, details }: AppError): TaskFailure {
+  const [first] = (details['problems'] ?? []) as readonly { readonly message: string }[]
+  return { code, message: `${dag} cannot be started: ${first?.message ?? message}`, details: { dag } }
+}
