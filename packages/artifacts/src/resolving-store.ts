@@ -52,6 +52,16 @@ export function withResolvedReferences(store: Store, artifacts: ArtifactRoot): S
       const tasks = await resolve(run.tasks, run.tasks.flatMap(urisOfTask))
       return { ...run, head: await head(run.head), tasks }
     },
+    async findRunOutline(id) {
+      const run = await store.findRunOutline(id)
+      if (run === null) return null
+      const tasks = await resolve(run.tasks, run.tasks.flatMap(urisOfTask))
+      return { ...run, head: await head(run.head), tasks }
+    },
+    async listItemTasks(query) {
+      const found = await store.listItemTasks(query)
+      return resolve(found, found.items.flatMap(urisOfTask))
+    },
     async findOperatorTask(query) {
       const found = await store.findOperatorTask(query)
       return found && { ...found, task: await resolve(found.task, urisOfTask(found.task)) }

@@ -1,8 +1,14 @@
+import type { Role } from './access.ts'
 import type { Instant } from './json.ts'
 import type { OperatorTaskState, RunState } from './states.ts'
 
+/** The events of a whole run, for which documents and targets have rules. */
 export const notificationEvents = ['failure', 'success', 'deadline'] as const
 export type NotificationEvent = (typeof notificationEvents)[number]
+
+/** An approval names its own targets, so no rule mentions it. */
+export const notifiedEvents = [...notificationEvents, 'approval'] as const
+export type NotifiedEvent = (typeof notifiedEvents)[number]
 
 /** A `pending` notification will be tried, and a `failed` one has been given up. */
 export const notificationStates = ['pending', 'delivered', 'failed'] as const
@@ -31,9 +37,21 @@ export interface NotifiedRun {
   readonly isBackfill?: true
   /** Present when a schedule could not start the run. The id is then that of the firing, and no run exists. */
   readonly firing?: { readonly schedule: string; readonly code: string; readonly message: string }
+  /** Present when the run had exceeded its timeout. */
+  readonly isTimedOut?: true
+  /** Present for a child run. Of the children that one run starts of a DAG, only the first is notified. */
+  readonly parentRunId?: string
+  /** Present for the event `approval`. */
+  readonly approval?: {
+    readonly operatorId: string
+    readonly attempt: number
+    readonly question: string | null
+    readonly role: Role
+    readonly deadlineAt: Instant | null
+  }
   readonly createdAt: Instant
   readonly finishedAt: Instant | null
-  /** The first ten operators that had failed or were under way. */
+  /** The first ten operators that had failed or were under way. Allowed failures are left out. */
   readonly operators: readonly {
     readonly id: string
     readonly state: OperatorTaskState
@@ -47,7 +65,7 @@ export interface NotifiedRun {
 export interface NotificationRecord {
   readonly id: string
   readonly runId: string
-  readonly event: NotificationEvent
+  readonly event: NotifiedEvent
   readonly target: string
   readonly run: NotifiedRun
   readonly state: NotificationState

@@ -12,6 +12,7 @@ const builtFiles = resolve(import.meta.dirname, '../../../web/dist')
 /** The first part of the addresses of its pages. Whatever else is asked for needs a token, so that nothing can be probed. */
 export const consolePages = [
   'admin',
+  'approvals',
   'compare',
   'dags',
   'datasets',

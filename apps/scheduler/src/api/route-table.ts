@@ -21,6 +21,7 @@ import { modelDriftRoutes } from '../models/drift-routes.ts'
 import { modelImportRoutes } from '../models/import-routes.ts'
 import { modelRoutes } from '../models/routes.ts'
 import { notificationRoutes } from '../notifications/routes.ts'
+import { operatorRoutes } from '../runs/operator-routes.ts'
 import { outputRoutes } from '../runs/output-routes.ts'
 import { poolRoutes } from '../runs/pool-routes.ts'
 import { predictRoutes } from '../predict/routes.ts'
@@ -41,7 +42,7 @@ import { tokenRoutes } from '../accounts/routes/tokens.ts'
 const features = {
   dags: dagRoutes,
   bundles: bundleRoutes,
-  runs: [...runRoutes, ...runPlanRoutes, ...runChangeRoutes],
+  runs: [...runRoutes, ...runPlanRoutes, ...runChangeRoutes, ...operatorRoutes],
   explain: explainRoutes,
   runEvents: runEventRoutes,
   results: [...logRoutes, ...outputRoutes],

@@ -28,7 +28,8 @@ export class ChangeInbox {
   put({ run, operators, partial }: RunChanges): void {
     if (this.#run === null || run.version >= this.#run.version) this.#run = run
     for (const change of operators) this.#putOperator(change, run.version)
-    if (partial === true) this.#mustCheck = true
+    // A skip takes final operators back to `pending` under the same version, which looks like a late broadcast.
+    if (partial === true || operators.some(({ skipped_by: by }) => by !== undefined)) this.#mustCheck = true
     this.#wake()
   }
 

@@ -1,6 +1,6 @@
 /** The changes of runs and operator tasks as watchers are told of them: small, and each complete in itself. */
 import type { OperatorChangeView, RunChangeView } from '@celeriac/contracts'
-import type { OperatorTask, RunHead } from '@celeriac/core'
+import type { ItemCounts, OperatorTask, PlanOperator, RunHead } from '@celeriac/core'
 import { isoOrNull } from '@celeriac/runtime'
 import { taskStateView } from '@celeriac/workflows'
 
@@ -13,11 +13,16 @@ export const runChangeOf = (head: RunHead): RunChangeView => ({
   version: head.version,
   started_at: isoOrNull(head.startedAt),
   finished_at: isoOrNull(head.finishedAt),
+  ...(head.stop?.isTimeout && { timed_out: true }),
 })
 
-export const operatorChangeOf = (id: string, task: OperatorTask): OperatorChangeView => ({
-  id,
-  ...taskStateView(task),
+export const operatorChangeOf = (
+  operator: PlanOperator,
+  task: OperatorTask,
+  itemCounts?: ItemCounts,
+): OperatorChangeView => ({
+  id: operator.id,
+  ...taskStateView(operator, task, itemCounts),
   error:
     task.error === null
       ? null

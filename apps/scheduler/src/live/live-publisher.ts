@@ -16,11 +16,13 @@ import {
   type Clock,
   type DagPlan,
   type Instant,
+  type ItemCounts,
   type OperatorTask,
   type RunHead,
 } from '@celeriac/core'
-import type { ChangedRun } from '@celeriac/engine'
+import type { CommittedRun } from '@celeriac/engine'
 import type { Logger } from '@celeriac/runtime'
+import { countItemStates } from '@celeriac/workflows'
 import { operatorChangeOf, runChangeOf } from './changes.ts'
 import { packRunChanges } from './pack-run-changes.ts'
 
@@ -35,6 +37,7 @@ interface PendingRun {
   head: RunHead
   readonly plan: DagPlan
   readonly tasks: Map<number, OperatorTask>
+  itemCounts?: ReadonlyMap<number, ItemCounts>
 }
 
 export interface LivePublisherDeps {
@@ -66,16 +69,26 @@ export class LivePublisher {
   }
 
   /** Takes what is in the database now. Returns at once. */
-  committed(runs: Iterable<ChangedRun>): void {
+  committed(runs: Iterable<CommittedRun>): void {
     if (this.#watched.size === 0 || this.#isStopped || this.#deps.broker.state !== 'open') return
     const now = this.#deps.clock.now()
-    for (const { head, plan, tasks } of runs) {
+    for (const { head, plan, tasks, allTasks = [] } of runs) {
       if ((this.#watched.get(head.id) ?? 0) <= now) continue
-      const pending = this.#pending.get(head.id) ?? { head, plan, tasks: new Map<number, OperatorTask>() }
+      const pending: PendingRun = this.#pending.get(head.id) ?? {
+        head,
+        plan,
+        tasks: new Map<number, OperatorTask>(),
+      }
       this.#pending.set(head.id, pending)
       pending.head = head
       const before = pending.tasks.size
-      for (const task of tasks) pending.tasks.set(task.ordinal, task)
+      for (const task of tasks) {
+        // An item is reported through the counts of its operator.
+        const shown = task.item === undefined ? task : allTasks[task.item.of]
+        if (shown !== undefined) pending.tasks.set(shown.ordinal, shown)
+      }
+      if (tasks.some(({ item, wait }) => item !== undefined || wait?.items !== undefined))
+        pending.itemCounts = countItemStates(allTasks)
       this.#pendingTasks += pending.tasks.size - before
     }
     if (this.#pendingTasks > mostPending) this.#drop()
@@ -122,11 +135,12 @@ export class LivePublisher {
 }
 
 function* changesOf(runs: Iterable<PendingRun>): Generator<RunChanges> {
-  for (const { head, plan, tasks } of runs)
+  for (const { head, plan, tasks, itemCounts } of runs)
     yield {
       run: runChangeOf(head),
-      operators: [...tasks.values()].map((task) =>
-        operatorChangeOf(plan.operators[task.ordinal]?.id ?? String(task.ordinal), task),
-      ),
+      operators: [...tasks.values()].flatMap((task) => {
+        const operator = plan.operators[task.ordinal]
+        return operator === undefined ? [] : operatorChangeOf(operator, task, itemCounts?.get(task.ordinal))
+      }),
     }
 }

@@ -17,8 +17,8 @@ export interface TaskPlace {
 
 /** How far a state is within its attempt. */
 const stageOf = (state: OperatorTaskState): number => {
-  if (isFinalTaskState(state)) return 5
-  return ['pending', 'ready', 'queued', 'running', 'retry_wait'].indexOf(state)
+  if (isFinalTaskState(state)) return 6
+  return ['pending', 'ready', 'queued', 'running', 'waiting', 'retry_wait'].indexOf(state)
 }
 
 /** True when `place` is not behind `known`. Equal places count as newer: they may differ in progress. */

@@ -1,4 +1,5 @@
-import { isFinalRunState, type RunRecord } from '@celeriac/core'
+import { isFinalRunState, operatorTaskStates, withoutItems, type RunRecord } from '@celeriac/core'
+import { itemCountsOf } from '@celeriac/workflows'
 import type { OperatorChangeView, RunChangeView, RunEventView } from '@celeriac/contracts'
 import type { InboxContent } from './change-inbox.ts'
 import { operatorChangeOf, runChangeOf } from './changes.ts'
@@ -8,7 +9,7 @@ import { isNewer, type TaskPlace } from './newer.ts'
 export type RunNews = Pick<Extract<RunEventView, { event: 'run' | 'operator' }>, 'event' | 'data'>
 
 interface ToldOperator extends TaskPlace {
-  /** Tells apart what is worth an event within one state: progress. */
+  /** Tells apart what is worth an event within one state: progress and item counts. */
   readonly detail: string
 }
 
@@ -63,20 +64,23 @@ export class ToldRun {
 
   /** True when it differs from what was told before. */
   #tell(change: OperatorChangeView, version: number): boolean {
-    const { id, attempt, state, progress } = change
+    const { id, attempt, state, progress, items } = change
     const told = this.#operators.get(id)
     const detail =
       progress === null
-        ? ''
+        ? items === undefined
+          ? ''
+          : operatorTaskStates.map((each) => items.counts[each]).join()
         : `${progress.current}/${progress.total} ${progress.message} ${progress.job?.url ?? ''}`
     this.#operators.set(id, { version, attempt, state, detail })
     return told === undefined || told.attempt !== attempt || told.state !== state || told.detail !== detail
   }
 }
 
-function* changesOf({ plan, tasks }: RunRecord): Generator<OperatorChangeView> {
-  for (const { id, ordinal } of plan.operators) {
-    const task = tasks[ordinal]
-    if (task !== undefined) yield operatorChangeOf(id, task)
+function* changesOf(record: RunRecord): Generator<OperatorChangeView> {
+  const itemCounts = itemCountsOf(record)
+  for (const operator of withoutItems(record.plan).operators) {
+    const task = record.tasks[operator.ordinal]
+    if (task !== undefined) yield operatorChangeOf(operator, task, itemCounts.get(operator.ordinal))
   }
 }

@@ -1,5 +1,5 @@
 /** What a notification says. It holds no parameters, tracebacks or logs, because it leaves the installation. */
-import type { Instant, JsonObject, NotificationEvent, NotificationRecord, NotifiedRun } from '@celeriac/core'
+import type { Instant, JsonObject, NotificationRecord, NotifiedEvent, NotifiedRun } from '@celeriac/core'
 import { isoOf, isoOrNull, hideSecrets } from '@celeriac/runtime'
 
 export interface Notice {
@@ -11,10 +11,11 @@ export interface Notice {
   readonly payload: { readonly type: string; readonly timestamp: string; readonly data: JsonObject }
 }
 
-const wording: Readonly<Record<NotificationEvent, { readonly type: string; readonly verb: string }>> = {
+const wording: Readonly<Record<NotifiedEvent, { readonly type: string; readonly verb: string }>> = {
   failure: { type: 'run.failed', verb: 'failed' },
   success: { type: 'run.succeeded', verb: 'succeeded' },
   deadline: { type: 'run.deadline_missed', verb: 'missed its deadline' },
+  approval: { type: 'run.approval_requested', verb: 'is waiting for approval' },
 }
 
 export function noticeOf(
@@ -22,7 +23,9 @@ export function noticeOf(
   publicUrl: string | null,
 ): Notice {
   if (run.firing !== undefined) return firingNotice({ id, runId, run, createdAt }, run.firing)
-  const { type, verb } = wording[event]
+  const { type, verb: usualVerb } = wording[event]
+  const verb = event === 'failure' && run.isTimedOut ? 'timed out' : usualVerb
+  const approval = run.approval && approvalData(runId, run.approval)
   const operators = run.operators.map((each) => ({
     ...each,
     message: each.message && hideSecrets(each.message),
@@ -35,6 +38,9 @@ export function noticeOf(
     submitted_by: run.submittedBy,
     is_partial: run.isPartial,
     ...(run.isBackfill && { is_backfill: true }),
+    ...(run.isTimedOut && { timed_out: true }),
+    ...(run.parentRunId !== undefined && { parent_run_id: run.parentRunId }),
+    ...(approval && { approval }),
     due_at: run.dueAt,
     created_at: isoOf(run.createdAt),
     finished_at: isoOrNull(run.finishedAt),
@@ -45,9 +51,11 @@ export function noticeOf(
   const due = run.dueAt === null ? '' : `Due:      ${run.dueAt}\n`
   const paragraphs = [
     `A run of ${what} (version ${run.dagVersion}) ${verb}.`,
+    ...(approval ? approvalText(approval) : []),
     `Run:      ${runId}\nState:    ${run.state}\n${due}Accepted: ${data.created_at}\nFinished: ${data.finished_at ?? 'not yet'}`,
     ...operators.map(operatorText),
     ...(run.isBackfill && event === 'failure' ? [aboutBackfill] : []),
+    ...(run.parentRunId === undefined || approval ? [] : [aboutChild(run.parentRunId)]),
     data.url ?? `For more: celeriac explain ${runId}`,
   ]
   const payload = { type, timestamp: isoOf(createdAt), data }
@@ -56,6 +64,32 @@ export function noticeOf(
 
 const aboutBackfill =
   'Further failures of this backfill are not notified. To list them, repeat the backfill command with --plan.'
+
+const aboutChild = (parentRunId: string): string =>
+  `The run ${parentRunId} started it. Its other child runs of this DAG are not notified of this event. To list them: celeriac runs --parent ${parentRunId}`
+
+function approvalData(runId: string, approval: NonNullable<NotifiedRun['approval']>) {
+  const { operatorId, attempt, question, role, deadlineAt } = approval
+  const subject = `${runId} ${shellWord(operatorId)} --attempt ${attempt}`
+  return {
+    operator_id: operatorId,
+    attempt,
+    message: question && hideSecrets(question),
+    role,
+    deadline_at: isoOrNull(deadlineAt),
+    approve_command: `celeriac approve ${subject}`,
+    reject_command: `celeriac reject ${subject}`,
+  }
+}
+
+const shellWord = (word: string): string =>
+  /^[\w.-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`
+
+const approvalText = (approval: ReturnType<typeof approvalData>): string[] => [
+  `Operator ${approval.operator_id}${approval.message === null ? '' : ` asks:\n${approval.message}`}`,
+  `It needs the role ${approval.role}${approval.deadline_at === null ? '' : `, and waits until ${approval.deadline_at}`}.`,
+  `${approval.approve_command}\n${approval.reject_command}`,
+]
 
 function firingNotice(
   { id, runId, run, createdAt }: Pick<NotificationRecord, 'id' | 'runId' | 'run' | 'createdAt'>,

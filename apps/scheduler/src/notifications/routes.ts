@@ -12,6 +12,7 @@ import { AppError, type NotificationRecord, type Store } from '@celeriac/core'
 import { isoOf, isoOrNull } from '@celeriac/runtime'
 import { given, pageView } from '../http/page-view.ts'
 import { defineRoute, type Route } from '../http/route.ts'
+import { isCurrentClient, revisionHeader } from '../http/api-revision.ts'
 import type { Notifier } from './notifier.ts'
 
 export interface NotificationDeps {
@@ -28,10 +29,12 @@ export const notificationRoutes: readonly Route<NotificationDeps>[] = [
     summary: 'Lists notifications and their delivery status, newest first.',
     access: 'viewer',
     query: notificationQuerySchema,
+    headers: revisionHeader,
     answers: { 200: { description: 'A page of notifications', schema: notificationPageSchema } },
     errors: [],
-    async handle({ query: { run_id: runId, ...query } }, { store }) {
-      const page = await store.listNotifications(given({ runId, ...query }))
+    async handle({ query: { run_id: runId, ...query }, headers }, { store }) {
+      const withoutApprovals = !isCurrentClient(headers)
+      const page = await store.listNotifications(given({ runId, withoutApprovals, ...query }))
       return { status: 200, body: pageView(page, notificationView) }
     },
   }),

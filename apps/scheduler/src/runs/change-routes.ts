@@ -1,17 +1,20 @@
 import type { ArtifactLayout } from '@celeriac/artifacts'
-import { rerunBodySchema, runSchema } from '@celeriac/contracts'
+import { rerunBodySchema, runSchema, skipBodySchema } from '@celeriac/contracts'
 import type { CodeRole } from '@celeriac/core'
 import { jsonBody } from '@celeriac/runtime/http'
 import {
   requestCancel,
   requestRerun,
+  requestSkip,
   refuseImportRerun,
   type ChangeRunDeps,
   type Admission,
 } from '@celeriac/workflows'
 import { defineRoute, type Route } from '../http/route.ts'
-import { requireRunId } from './operator-task.ts'
-import { runParams } from '../http/path-params.ts'
+import { revisionHeader, runFor } from '../http/api-revision.ts'
+import { findOperatorTask, requireRunId } from './operator-task.ts'
+import { nameOf } from '../http/caller.ts'
+import { operatorParams, runParams } from '../http/path-params.ts'
 import { readRun } from './routes.ts'
 
 const accepted = { description: "Accepted; the run's current state", schema: runSchema, location: 'The run' }
@@ -28,16 +31,19 @@ export const runChangeRoutes: readonly Route<RunChangeDeps>[] = [
     path: '/api/v1/runs/{id}/cancel',
     operationId: 'cancelRun',
     tag: 'runs',
-    summary: 'Cancels a run: stops its running operators and starts no new ones. Safe to repeat.',
+    summary: 'Cancels a run: stops its running operators and starts no new ones.',
+    description:
+      '`finally` operators still run. Cancelling a run that is `cancelling` ends them too; otherwise a repeat changes nothing.',
     access: 'editor',
     audit: { action: 'run.cancel', target: ({ id }) => id },
     params: runParams,
+    headers: revisionHeader,
     answers: { 202: accepted },
     errors: ['NOT_FOUND_RUN', 'CONFLICT_RUN_FINISHED', 'BROKER_UNAVAILABLE'],
-    async handle({ params }, deps) {
+    async handle({ params, headers }, deps) {
       requireRunId(params.id)
-      await requestCancel(params.id, deps)
-      return changed(params.id, await readRun(params.id, deps))
+      await requestCancel(params.id, deps, { mayForce: true })
+      return changed(params.id, runFor(headers, await readRun(params.id, deps)))
     },
   }),
   defineRoute({
@@ -50,15 +56,39 @@ export const runChangeRoutes: readonly Route<RunChangeDeps>[] = [
     access: 'editor',
     audit: { action: 'run.rerun', target: ({ id }) => id },
     params: runParams,
+    headers: revisionHeader,
     body: jsonBody(rerunBodySchema, { optional: true }),
     answers: { 202: accepted },
     errors: ['NOT_FOUND_RUN', 'NOT_FOUND_OPERATOR', 'CONFLICT_RUN_ACTIVE', 'CONFLICT_RUN_FINISHED'],
     takesWork: true,
-    async handle({ params, body, caller }, deps) {
+    async handle({ params, body, headers, caller }, deps) {
       requireRunId(params.id)
       await refuseImportRerun(params.id, caller, deps)
       await requestRerun({ runId: params.id, from: body.from, only: body.only }, deps)
-      return changed(params.id, await readRun(params.id, deps))
+      return changed(params.id, runFor(headers, await readRun(params.id, deps)))
+    },
+  }),
+  defineRoute({
+    method: 'post',
+    path: '/api/v1/runs/{id}/operators/{operator}/skip',
+    operationId: 'skipOperator',
+    tag: 'runs',
+    summary: 'Skips a failed operator or item, so that the operators that it has held back run.',
+    description:
+      'Refused for an approval, and for an operator whose outputs or values another operator reads.',
+    access: 'editor',
+    audit: { action: 'run.skip', target: ({ id, operator }) => `${String(id)}/${String(operator)}` },
+    params: operatorParams,
+    headers: revisionHeader,
+    body: jsonBody(skipBodySchema, { optional: true }),
+    answers: { 202: accepted },
+    errors: ['NOT_FOUND_RUN', 'NOT_FOUND_OPERATOR', 'CONFLICT_OPERATOR_STATE'],
+    takesWork: true,
+    async handle({ params, body: { attempt }, headers, caller }, deps) {
+      const found = await findOperatorTask(params, deps)
+      await refuseImportRerun(params.id, caller, deps)
+      await requestSkip({ ...found, runId: params.id, attempt, by: nameOf(caller) }, deps)
+      return changed(params.id, runFor(headers, await readRun(params.id, deps)))
     },
   }),
 ]

@@ -6,6 +6,7 @@ import { z } from 'zod'
 import { hasSeenEnd, parseEventId, runEvents } from '../live/run-events.ts'
 import { eventStreamAnswer } from '../http/event-stream.ts'
 import { defineRoute, type Route } from '../http/route.ts'
+import { eventsFor, revisionHeader } from '../http/api-revision.ts'
 import { requireRunId } from './operator-task.ts'
 import { runParams } from '../http/path-params.ts'
 import type { LiveFeed } from '../live/live-feed.ts'
@@ -37,6 +38,7 @@ export const runEventRoutes: readonly Route<RunEventDeps>[] = [
     access: 'viewer',
     params: runParams,
     headers: {
+      ...revisionHeader,
       'Last-Event-ID': {
         description: 'Id of the last event received for this run. Any other value is ignored.',
         schema: z.string(),
@@ -56,14 +58,17 @@ export const runEventRoutes: readonly Route<RunEventDeps>[] = [
       const lastEventId = parseEventId(headers['last-event-id']?.toString())
       // Before the run is read, so that no change falls between.
       const inbox = live.watch(params.id, signal)
-      const [record, attempts] = await Promise.all([store.findRun(params.id), store.listAttempts(params.id)])
+      const [record, attempts] = await Promise.all([
+        store.findRunOutline(params.id),
+        store.listTaskAttempts({ runId: params.id }),
+      ])
       if (record === null) throw runNotFound(params.id)
       if (hasSeenEnd(record, lastEventId)) return { status: 204 }
       const events = runEvents(
         { inbox, record, view: runView(record, attempts), lastEventId },
-        { findRun: (id) => store.findRun(id), clock, logger },
+        { findRun: (id) => store.findRunOutline(id), clock, logger },
       )
-      return eventStreamAnswer(events)
+      return eventStreamAnswer(eventsFor(headers, events))
     },
   }),
 ]

@@ -17,6 +17,7 @@ import {
 import { isoOf } from '@celeriac/runtime'
 import { runNotFound } from '@celeriac/workflows'
 import { defineRoute, type Route } from '../http/route.ts'
+import { operatorFor, revisionHeader } from '../http/api-revision.ts'
 import { requireRunId } from './operator-task.ts'
 import { operatorParams, runParams } from '../http/path-params.ts'
 
@@ -30,10 +31,11 @@ export const explainRoutes: readonly Route<GatherDeps>[] = [
     description: "Based on stored state and on this scheduler's view of the workers.",
     access: 'viewer',
     params: runParams,
+    headers: revisionHeader,
     query: explainRunQuerySchema,
     answers: { 200: { description: 'The explanation', schema: runExplanationSchema } },
     errors: ['NOT_FOUND_RUN'],
-    async handle({ params, query }, deps) {
+    async handle({ params, query, headers }, deps) {
       const facts = await factsOf(params.id, deps)
       const { state, summary, reasons, next } = explainRun(facts)
       const ordinals = ordinalsOfInterest(facts)
@@ -47,7 +49,9 @@ export const explainRoutes: readonly Route<GatherDeps>[] = [
           summary,
           reasons: reasons.map(reasonView),
           next,
-          operators: shown.map((ordinal) => taskExplanationView(explainTask(facts, ordinal))),
+          operators: shown.map((ordinal) =>
+            operatorFor(headers, taskExplanationView(explainTask(facts, ordinal))),
+          ),
           left_out: ordinals.length - shown.length,
         },
       }
@@ -62,9 +66,10 @@ export const explainRoutes: readonly Route<GatherDeps>[] = [
     description: "Based on stored state and on this scheduler's view of the workers.",
     access: 'viewer',
     params: operatorParams,
+    headers: revisionHeader,
     answers: { 200: { description: 'The explanation', schema: operatorExplanationSchema } },
     errors: ['NOT_FOUND_RUN', 'NOT_FOUND_OPERATOR'],
-    async handle({ params }, deps) {
+    async handle({ params, headers }, deps) {
       const facts = await factsOf(params.id, deps, params.operator)
       const operator = facts.run.plan.operators.find(({ id }) => id === params.operator)
       if (operator === undefined)
@@ -74,7 +79,7 @@ export const explainRoutes: readonly Route<GatherDeps>[] = [
       const body: OperatorExplanationView = {
         run_id: params.id,
         as_of: isoOf(facts.now),
-        ...taskExplanationView(explainTask(facts, operator.ordinal)),
+        ...operatorFor(headers, taskExplanationView(explainTask(facts, operator.ordinal))),
       }
       return { status: 200, body }
     },
@@ -91,7 +96,7 @@ async function factsOf(runId: string, deps: GatherDeps, operatorId?: string): Pr
 function ordinalsOfInterest({ run }: Facts): readonly number[] {
   const isOver = isFinalRunState(run.head.state)
   return run.tasks
-    .filter(({ state }) => (isOver ? state !== 'succeeded' : !isFinalTaskState(state)))
+    .filter(({ state, item }) => !item && (isOver ? state !== 'succeeded' : !isFinalTaskState(state)))
     .map(({ ordinal }) => ordinal)
 }
 

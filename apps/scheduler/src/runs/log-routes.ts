@@ -1,6 +1,6 @@
 import { readLogPage, readLogTail, type ArtifactLayout } from '@celeriac/artifacts'
 import { logPageSchema, logsQuerySchema, type LogPageView } from '@celeriac/contracts'
-import { AppError, isFinalTaskState, type Store } from '@celeriac/core'
+import { AppError, engineExecutor, isFinalTaskState, type OperatorTask, type Store } from '@celeriac/core'
 import { isoOf } from '@celeriac/runtime'
 import type { z } from 'zod'
 import { defineRoute, type Route } from '../http/route.ts'
@@ -31,6 +31,8 @@ export const logRoutes: readonly Route<LogDeps>[] = [
   }),
 ]
 
+const isBetweenAttempts = ({ state }: OperatorTask): boolean => state === 'retry_wait' || state === 'waiting'
+
 /** Throws NOT_FOUND_RUN, NOT_FOUND_OPERATOR, NOT_FOUND_OUTPUT. */
 export async function readLogs(
   params: { readonly id: string; readonly operator: string },
@@ -45,8 +47,11 @@ export async function readLogs(
     throw new AppError('NOT_FOUND_OUTPUT', 'the operator task has no such attempt', {
       details: { run_id: params.id, operator_id: operator.id, attempt, last_attempt: task.attempt },
     })
-  const hasEnded = attempt < task.attempt || isFinalTaskState(task.state) || task.state === 'retry_wait'
-  if (attempt === 0)
+  const hasEnded = attempt < task.attempt || isFinalTaskState(task.state) || isBetweenAttempts(task)
+  // The engine writes no log, and a `for_each` has one only if a worker collects its tables.
+  const isOfEngine =
+    operator.forEach === undefined ? operator.executor === engineExecutor : task.worker === null
+  if (attempt === 0 || isOfEngine)
     return { attempt, lines: [], next_offset: query.offset, complete: isFinalTaskState(task.state) }
   const uri = deps.artifacts.logUri({ runId: params.id, operatorId: operator.id, attempt })
   const owner =

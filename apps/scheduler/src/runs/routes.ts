@@ -35,6 +35,7 @@ import { openCodeGate, type CodeGateDeps } from '../dags/code-gate.ts'
 import { documentBody } from '../dags/document-body.ts'
 import { defineRoute, type Route, type RouteAnswer } from '../http/route.ts'
 import { idempotencyHeader, idempotencyKeyOf } from '../http/idempotency-key.ts'
+import { countsFor, revisionHeader, runFor } from '../http/api-revision.ts'
 import { requireRunId } from './operator-task.ts'
 import { dagParams, runParams } from '../http/path-params.ts'
 
@@ -153,16 +154,17 @@ export const runRoutes: readonly Route<RunDeps>[] = [
     summary: 'Lists runs, newest first.',
     access: 'viewer',
     query: runsQuerySchema,
+    headers: revisionHeader,
     answers: { 200: { description: 'A page of runs', schema: runPageSchema } },
     errors: ['NOT_FOUND_DAG'],
-    async handle({ query }, deps) {
+    async handle({ query, headers }, deps) {
       const { store } = deps
       const found = await store.listRuns(given(await listQueryOf(query, deps)))
       if (!query.counts) return { status: 200, body: pageView(found, runSummaryView) }
       const counts = await store.countOperatorTasks(found.items.map(({ id }) => id))
       const view = (run: RunSummary) => ({
         ...runSummaryView(run),
-        operator_counts: counts.get(run.id) ?? {},
+        operator_counts: countsFor(headers, counts.get(run.id) ?? {}),
       })
       return { status: 200, body: pageView(found, view) }
     },
@@ -175,10 +177,11 @@ export const runRoutes: readonly Route<RunDeps>[] = [
     summary: 'A run with its operator tasks.',
     access: 'viewer',
     params: runParams,
+    headers: revisionHeader,
     answers: { 200: { description: 'The run', schema: runSchema } },
     errors: ['NOT_FOUND_RUN'],
-    async handle({ params }, deps) {
-      return { status: 200, body: await readRun(params.id, deps) }
+    async handle({ params, headers }, deps) {
+      return { status: 200, body: runFor(headers, await readRun(params.id, deps)) }
     },
   }),
 ]
@@ -191,6 +194,7 @@ async function listQueryOf(query: z.output<typeof runsQuerySchema>, deps: RunDep
     states: query.state,
     idPrefix: query.id_prefix,
     submittedBy: query.submitted_by,
+    parentId: query.parent,
     dagId: dag === undefined ? undefined : (await findDag({ idOrName: dag }, deps)).dagId,
     from: from === undefined ? undefined : Date.parse(from),
     until: until === undefined ? undefined : Date.parse(until),
@@ -200,10 +204,11 @@ async function listQueryOf(query: z.output<typeof runsQuerySchema>, deps: RunDep
 /** The run as clients see it. Throws NOT_FOUND_RUN. */
 export async function readRun(runId: string, { store }: Pick<RunDeps, 'store'>) {
   requireRunId(runId)
-  const [run, attempts] = await Promise.all([store.findRun(runId), store.listAttempts(runId)])
+  const [run, attempts] = await Promise.all([store.findRunOutline(runId), store.listTaskAttempts({ runId })])
   if (run === null) throw runNotFound(runId)
-  const hasDeployed = run.tasks.some(({ result }) => result?.deployment !== undefined)
-  const held = hasDeployed ? await store.listHeldVersions(runId) : []
+  const mayHaveDeployed =
+    run.itemCounts.size > 0 || run.tasks.some(({ result }) => result?.deployment !== undefined)
+  const held = mayHaveDeployed ? await store.listHeldVersions(runId) : []
   return { ...runView(run, attempts), ...(held.length > 0 && { held_versions: held.map(heldVersionView) }) }
 }
 

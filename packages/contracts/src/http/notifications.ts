@@ -1,4 +1,4 @@
-import { notificationEvents, notificationStates, targetNamePattern } from '@celeriac/core'
+import { notificationEvents, notificationStates, notifiedEvents, targetNamePattern } from '@celeriac/core'
 import { z } from 'zod'
 import { instantSchema, pageQuerySchema, pageSchema } from './common.ts'
 import { named } from './schema-registry.ts'
@@ -9,7 +9,7 @@ export const notificationSchema = named(
     id: z.string().describe('The same in every attempt: the `webhook-id`, or the id of the task.'),
     run_id: z.string(),
     dag: z.string(),
-    event: z.enum(notificationEvents),
+    event: z.enum(notifiedEvents).describe('`approval` is listed only with the header `x-celeriac-api: 2`.'),
     target: z.string(),
     state: z
       .enum(notificationStates)

@@ -1,5 +1,5 @@
 /** The fields of an operator task that describe its wait, its items and its child run. */
-import { operatorTaskStates, roles } from '@celeriac/core'
+import { operatorTaskStates, roles, waitKinds } from '@celeriac/core'
 import { z } from 'zod'
 import { instantSchema, jsonObjectSchema } from './common.ts'
 import { named } from './schema-registry.ts'
@@ -21,9 +21,7 @@ export const operatorKindSchema = z
 export const operatorWaitSchema = named(
   'OperatorWait',
   z.object({
-    kind: z
-      .enum(['time', 'poll', 'approval', 'run', 'items'])
-      .describe('`poll` also covers an algorithm that has answered "not yet".'),
+    kind: z.enum(waitKinds).describe('`poll` also covers an algorithm that has answered "not yet".'),
     since: instantSchema,
     until: instantSchema.nullable().describe('The end of a wait for a time.'),
     next_poll_at: instantSchema.nullable().describe('Set only between two polls.'),

@@ -18,6 +18,7 @@ export interface NotificationQuery {
   readonly cursor?: string
   readonly state?: NotificationState
   readonly runId?: string
+  readonly withoutApprovals?: boolean
 }
 
 /**

@@ -1,18 +1,29 @@
 import { JobFolder } from '@celeriac/artifacts'
-import { isFinalRunState } from '@celeriac/core'
+import { isFinalRunState, type OperatorTask } from '@celeriac/core'
 import type { EngineDeps } from '../engine-deps.ts'
-import type { ChangedRun } from '../runs/run-cache.ts'
+import type { ChangedRun, RunCache } from '../runs/run-cache.ts'
 import type { BatchDraft, TaskMove } from './batch-draft.ts'
 import { logRuns } from './run-log.ts'
 import { recordRunSpans } from './run-spans.ts'
+
+export interface CommittedRun extends ChangedRun {
+  /** Every task of the run, as stored. The next batch changes this array, so read it at once. */
+  readonly allTasks?: readonly OperatorTask[] | undefined
+}
 
 /**
  * Counts, logs and tells what a batch did. It is called after the commit, because what was not stored did not happen. It
  * never throws, because the messages that the batch owes are still to be sent.
  */
-export function reportCommitted(draft: BatchDraft, changed: readonly ChangedRun[], deps: EngineDeps): void {
+export function reportCommitted(
+  draft: BatchDraft,
+  changed: readonly ChangedRun[],
+  deps: EngineDeps & { readonly cache: Pick<RunCache, 'get'> },
+): void {
   const tellListeners = (): void => {
-    deps.onCommitted?.(changed)
+    deps.onCommitted?.(
+      changed.map((run): CommittedRun => ({ allTasks: deps.cache.get(run.head.id)?.run.tasks, ...run })),
+    )
     if (draft.deployedModels.length > 0) deps.onDeployed?.(draft.deployedModels)
   }
   for (const report of [countAndLog, recordRunSpans, tellListeners]) {
@@ -36,7 +47,10 @@ const abandoned: ReadonlySet<string> = new Set(['cancelled', 'failed', 'retry_wa
 
 /** True when the engine no longer waits for what a job on a compute platform may still be doing. */
 const leavesJob = ({ operator, before, after }: TaskMove): boolean =>
-  operator.executor === 'dc' && after.state !== before.state && abandoned.has(after.state)
+  operator.executor === 'dc' &&
+  operator.forEach === undefined &&
+  after.state !== before.state &&
+  abandoned.has(after.state)
 
 /**
  * A revocation reaches only workers, and a job outlives its worker. So the job is told through the artifact store.

@@ -1,13 +1,27 @@
 import { sql } from 'drizzle-orm'
-import { check, index, integer, jsonb, pgTable, smallint, text, uuid } from 'drizzle-orm/pg-core'
+import {
+  check,
+  doublePrecision,
+  foreignKey,
+  index,
+  integer,
+  jsonb,
+  pgTable,
+  primaryKey,
+  smallint,
+  text,
+  uuid,
+} from 'drizzle-orm/pg-core'
 import {
   notificationStates,
-  type NotificationEvent,
   type NotificationRules,
   type NotificationState,
+  type NotifiedEvent,
   type NotifiedRun,
+  type Role,
 } from '@celeriac/core'
 import { instant, literals } from './columns.ts'
+import { dagVersions } from './dags.ts'
 
 /** The one row holds the rules of the installation, where the triggers on `runs` can read them. */
 export const notificationDefaults = pgTable(
@@ -23,13 +37,35 @@ export const runDeadlines = pgTable(
   (table) => [index('run_deadlines_due').on(table.dueAt)],
 )
 
+/** The approvals of each DAG version. A trigger copies them from its plan, so that nothing else has to unpack it. */
+export const approvalSteps = pgTable(
+  'approval_steps',
+  {
+    dagId: uuid('dag_id').notNull(),
+    dagVersion: integer('dag_version').notNull(),
+    ordinal: integer('ordinal').notNull(),
+    operatorId: text('operator_id').notNull(),
+    role: text('role').$type<Role>().notNull(),
+    targets: jsonb('targets').$type<readonly string[]>().notNull(),
+    timeoutMs: doublePrecision('timeout_ms'),
+  },
+  (table) => [
+    primaryKey({ name: 'approval_steps_pkey', columns: [table.dagId, table.dagVersion, table.ordinal] }),
+    foreignKey({
+      name: 'approval_steps_version',
+      columns: [table.dagId, table.dagVersion],
+      foreignColumns: [dagVersions.dagId, dagVersions.version],
+    }).onDelete('cascade'),
+  ],
+)
+
 /** The outbox and its history. There is no reference to the run, which may be deleted before a delivery succeeds. */
 export const notifications = pgTable(
   'notifications',
   {
     id: uuid('id').primaryKey(),
     runId: uuid('run_id').notNull(),
-    event: text('event').$type<NotificationEvent>().notNull(),
+    event: text('event').$type<NotifiedEvent>().notNull(),
     target: text('target').notNull(),
     run: jsonb('run').$type<NotifiedRun>().notNull(),
     state: text('state').$type<NotificationState>().notNull(),

@@ -1,5 +1,13 @@
-import type { DagSummaryView, DagView, ListedDagView } from '@celeriac/contracts'
-import type { DagListItem, DagPlan, DagVersionRecord, JsonObject, ListedDag, Parameter } from '@celeriac/core'
+import type { DagSummaryView, DagView, ListedDagView, OperatorTaskView } from '@celeriac/contracts'
+import type {
+  DagListItem,
+  DagPlan,
+  DagVersionRecord,
+  JsonObject,
+  ListedDag,
+  Parameter,
+  PlanOperator,
+} from '@celeriac/core'
 import { isoOf } from '@celeriac/runtime'
 
 export const dagSummaryView = (dag: DagListItem): DagSummaryView => ({
@@ -22,6 +30,7 @@ export const dagView = (dag: DagVersionRecord): DagView => ({
   document: inWrittenOrder(dag),
   operators: operatorViews(dag.plan),
   ...(dag.plan.parameters && { parameters: dag.plan.parameters.map(parameterView) }),
+  ...(dag.plan.timeoutMs !== undefined && { timeout_s: dag.plan.timeoutMs / 1_000 }),
 })
 
 /** The database sorts keys, but without `operator_list` the order of `operator_details` is that of the operators. */
@@ -45,6 +54,9 @@ const parameterView = ({
   default_from: defaultFrom,
 })
 
+export const operatorKindOf = ({ wait, task }: PlanOperator): NonNullable<OperatorTaskView['kind']> =>
+  wait?.kind ?? (task === undefined ? 'algorithm' : 'task')
+
 const operatorViews = (plan: DagPlan): DagView['operators'] =>
   plan.operators.map((operator) => ({
     id: operator.id,
@@ -56,4 +68,10 @@ const operatorViews = (plan: DagPlan): DagView['operators'] =>
     trigger_rule: operator.triggerRule,
     retries: operator.retry.max,
     timeout_s: operator.timeoutMs === null ? null : operator.timeoutMs / 1_000,
+    kind: operatorKindOf(operator),
+    ...(operator.wait?.kind === 'run' && { child_dag: operator.wait.dag }),
+    ...(operator.forEach && {
+      for_each: { list: operator.forEach.list, max_active: operator.forEach.maxActive },
+    }),
+    ...(operator.allowFailure && { allow_failure: true }),
   }))

@@ -9,6 +9,7 @@
 import type { Topology } from '@celeriac/broker'
 import {
   AppError,
+  isFinally,
   isFinalRunState,
   mustWaitForAdmission,
   type Broker,
@@ -34,18 +35,43 @@ export interface ChangeRunDeps {
 const takeUpTimeoutMs = 3_000
 const pollIntervalMs = 25
 
-/** Throws NOT_FOUND_RUN, CONFLICT_RUN_FINISHED, BROKER_UNAVAILABLE. Cancelling twice is no error. */
-export async function requestCancel(runId: string, deps: ChangeRunDeps): Promise<void> {
+/**
+ * Cancelling twice is no error. With `mayForce`, the second cancel also ends the `finally` operators.
+ * Throws NOT_FOUND_RUN, CONFLICT_RUN_FINISHED, BROKER_UNAVAILABLE.
+ */
+export async function requestCancel(
+  runId: string,
+  deps: ChangeRunDeps,
+  { mayForce = false } = {},
+): Promise<void> {
   const head = await deps.store.findRunHead(runId)
   if (head === null) throw runNotFound(runId)
   if (isFinalRunState(head.state))
     throw new AppError('CONFLICT_RUN_FINISHED', 'the run is already finished', {
       details: { run_id: runId, state: head.state },
     })
-  if (head.state === 'cancelling') return
-  const isTakenUp = (now: RunHead): boolean => now.state === 'cancelling' || isFinalRunState(now.state)
-  await tellEngine({ event: 'run.cancel', run_id: runId }, head.partition, isTakenUp, deps)
+  if (head.state !== 'cancelling') {
+    const isTakenUp = isHead(runId, ({ state }) => state === 'cancelling' || isFinalRunState(state), deps)
+    await tellEngine({ event: 'run.cancel', run_id: runId }, head.partition, isTakenUp, deps)
+  } else if (mayForce && (await hasOpenFinally(runId, deps))) {
+    const isTakenUp = isHead(runId, ({ state }) => state !== 'cancelling', deps)
+    await tellEngine({ event: 'run.force_cancel', run_id: runId }, head.partition, isTakenUp, deps)
+  }
 }
+
+async function hasOpenFinally(runId: string, { store }: ChangeRunDeps): Promise<boolean> {
+  const run = await store.findRunOutline(runId)
+  if (run === null) return false
+  const { plan, tasks } = run
+  return plan.operators.some((each) => isFinally(each, plan) && tasks[each.ordinal]?.finishedAt === null)
+}
+
+const isHead =
+  (runId: string, holds: (head: RunHead) => boolean, { store }: ChangeRunDeps) =>
+  async (): Promise<boolean> => {
+    const head = await store.findRunHead(runId)
+    return head === null || holds(head)
+  }
 
 /** Throws NOT_FOUND_RUN, NOT_FOUND_OPERATOR, CONFLICT_RUN_ACTIVE, CONFLICT_RUN_FINISHED, BROKER_UNAVAILABLE. */
 export async function requestRerun(
@@ -60,7 +86,7 @@ export async function requestRerun(
       details: { run_id: runId, state: run.state },
     })
   requireSomethingToRerun(run, from)
-  const isTakenUp = (now: RunHead): boolean => now.version !== run.version
+  const isTakenUp = isHead(runId, (now) => now.version !== run.version, deps)
   const { version } = run.head
   const limits = await deps.store.findAdmission({ runId, maxActiveRuns: null })
   if (limits === null) throw runNotFound(runId)
@@ -81,7 +107,7 @@ function requireSomethingToRerun(run: RunRecord, from: string): void {
       details: { run_id: run.id, operator_id: from },
     })
   }
-  if (run.tasks.some((task) => task.state !== 'succeeded' && task.state !== 'skipped')) return
+  if (run.tasks.some(({ state, item }) => !item && state !== 'succeeded' && state !== 'skipped')) return
   throw new AppError('CONFLICT_RUN_FINISHED', 'nothing in the run failed; name an operator to rerun from', {
     details: { run_id: run.id, state: run.state },
   })
@@ -90,11 +116,12 @@ function requireSomethingToRerun(run: RunRecord, from: string): void {
 export const runNotFound = (runId: string): AppError =>
   new AppError('NOT_FOUND_RUN', 'there is no such run', { details: { run_id: runId } })
 
-async function tellEngine(
+/** Publishes the event, and waits a short time until `isTakenUp`. Throws BROKER_UNAVAILABLE. */
+export async function tellEngine(
   message: RunEvent,
   partition: number,
-  isTakenUp: (head: RunHead) => boolean,
-  { store, broker, topology, clock, logger, requestId }: ChangeRunDeps,
+  isTakenUp: () => Promise<boolean>,
+  { broker, topology, clock, logger, requestId }: ChangeRunDeps,
 ): Promise<void> {
   const runId = message.run_id
   const [outcome] = await broker.publish([runMessage(message, partition, topology)])
@@ -105,8 +132,7 @@ async function tellEngine(
   logger.info({ run_id: runId, request_id: requestId, event: message.event }, 'change of run accepted')
   const deadlineAt = clock.now() + takeUpTimeoutMs
   while (clock.now() < deadlineAt) {
-    const head = await store.findRunHead(runId)
-    if (head === null || isTakenUp(head)) return
+    if (await isTakenUp()) return
     await new Promise<void>((resolve) => void clock.after(pollIntervalMs, resolve))
   }
 }

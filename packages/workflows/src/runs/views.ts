@@ -1,16 +1,20 @@
 import type { OperatorTaskView, RunSummaryView, RunView } from '@celeriac/contracts'
 import type {
   AttemptRecord,
+  DagPlan,
+  ItemCounts,
   OperatorTask,
-  PlanOperator,
   RunHead,
+  RunOutline,
   RunRecord,
   RunSummary,
   TaskFailure,
 } from '@celeriac/core'
-import { traceFields } from '@celeriac/core'
+import { isFinally, itemOperator, traceFields, withoutItems } from '@celeriac/core'
 import { isoOf, isoOrNull } from '@celeriac/runtime'
+import { operatorKindOf } from '../dags/views.ts'
 import { listPinnedModels } from '../inputs/model-pins.ts'
+import { itemCountsOf, taskStateView, valuesView } from './flow-views.ts'
 
 export const runSummaryView = (run: RunSummary): RunSummaryView => ({
   id: run.id,
@@ -23,6 +27,12 @@ export const runSummaryView = (run: RunSummary): RunSummaryView => ({
   started_at: isoOrNull(run.startedAt),
   finished_at: isoOrNull(run.finishedAt),
   submitted_by: run.submittedBy,
+  ...originView(run.parent, run.isTimedOut),
+})
+
+const originView = (parent: RunSummary['parent'], isTimedOut: true | undefined) => ({
+  ...(parent && { parent: { run_id: parent.runId, operator_id: parent.operatorId } }),
+  ...(isTimedOut && { timed_out: isTimedOut }),
 })
 
 /** Of a run of which only the head was read. */
@@ -31,17 +41,13 @@ export const runHeadView = (head: RunHead, dagName: string): Omit<RunSummaryView
   return view
 }
 
-export function runView(run: RunRecord, attempts: readonly AttemptRecord[]): RunView {
-  const byOrdinal = new Map<number, AttemptRecord[]>()
-  for (const attempt of attempts) {
-    const earlier = byOrdinal.get(attempt.ordinal)
-    if (earlier === undefined) byOrdinal.set(attempt.ordinal, [attempt])
-    else earlier.push(attempt)
-  }
-  const idOf = (ordinal: number): string => run.plan.operators[ordinal]?.id ?? String(ordinal)
+export function runView(run: RunRecord | RunOutline, attempts: readonly AttemptRecord[]): RunView {
+  const { operators, timeoutMs } = withoutItems(run.plan)
+  const tasks = run.tasks.slice(0, operators.length)
   const models = listPinnedModels(run.head.datasets)
   return {
     ...runSummaryView(run),
+    ...originView(run.head.parent, run.head.stop?.isTimeout),
     ...traceFields(run.head.trace),
     ...(run.head.context && { context: run.head.context }),
     ...(models.length > 0 && { models }),
@@ -49,27 +55,54 @@ export function runView(run: RunRecord, attempts: readonly AttemptRecord[]): Run
     ...(run.head.isDraft && { is_draft: true }),
     pool: run.head.pool ?? run.plan.pool,
     priority: run.head.priority ?? run.plan.priority,
-    operators: run.plan.operators.flatMap((operator) => {
-      const task = run.tasks[operator.ordinal]
-      if (task === undefined) return []
-      return [taskView(operator, task, byOrdinal.get(operator.ordinal) ?? [], idOf)]
-    }),
+    ...(timeoutMs !== undefined && { timeout_s: timeoutMs / 1_000 }),
+    operators: taskViews(run, tasks, attempts),
   }
 }
 
+/** Where many operators are listed, each shows this many characters of its values. */
+const listedValuesRoom = 2_000
+
+/** Views of these operator tasks or items of the run. */
+export function taskViews(
+  run: RunRecord | RunOutline,
+  tasks: readonly OperatorTask[],
+  attempts: readonly AttemptRecord[],
+  valuesRoom = listedValuesRoom,
+): OperatorTaskView[] {
+  const byOrdinal = new Map<number, AttemptRecord[]>()
+  for (const attempt of attempts) {
+    const earlier = byOrdinal.get(attempt.ordinal)
+    if (earlier === undefined) byOrdinal.set(attempt.ordinal, [attempt])
+    else earlier.push(attempt)
+  }
+  const itemCounts = itemCountsOf(run)
+  return tasks.map((task) =>
+    taskView(run.plan, task, byOrdinal.get(task.ordinal) ?? [], itemCounts.get(task.ordinal), valuesRoom),
+  )
+}
+
 function taskView(
-  operator: PlanOperator,
+  plan: DagPlan,
   task: OperatorTask,
   attempts: readonly AttemptRecord[],
-  idOf: (ordinal: number) => string,
+  itemCounts: ItemCounts | undefined,
+  valuesRoom: number,
 ): OperatorTaskView {
-  const { result } = task
+  const operator = plan.operators[task.ordinal] ?? itemOperator(plan, task)
+  const idOf = (ordinal: number): string => plan.operators[ordinal]?.id ?? String(ordinal)
+  const { result, item } = task
   return {
     id: operator.id,
     algo_name: operator.algoName,
     task: operator.task?.name ?? null,
     executor: operator.executor,
-    ...taskStateView(task),
+    kind: operatorKindOf(operator),
+    ...taskStateView(operator, task, itemCounts),
+    ...(item && { item: { of: idOf(item.of), index: item.index, value: item.value } }),
+    ...valuesView(result?.values, valuesRoom),
+    ...(operator.allowFailure && { allow_failure: true }),
+    ...(isFinally(operator, plan) && { is_finally: true }),
     error: task.error === null ? null : failureView(task.error),
     progress: task.progress === null ? null : { ...task.progress },
     metrics: { ...result?.metrics },
@@ -105,15 +138,4 @@ const failureView = (failure: TaskFailure) => ({
   exc_type: failure.excType ?? null,
   traceback: failure.traceback ?? null,
   details: { ...failure.details },
-})
-
-/** A run and its live changes both have these fields of an operator task. */
-export const taskStateView = (task: OperatorTask) => ({
-  state: task.state,
-  attempt: task.attempt,
-  worker: task.worker,
-  ready_at: isoOrNull(task.readyAt),
-  started_at: isoOrNull(task.startedAt),
-  finished_at: isoOrNull(task.finishedAt),
-  retry_at: isoOrNull(task.retryAt),
 })

@@ -1,6 +1,6 @@
 import type { RunRecord } from '@celeriac/core'
 import type { RunEventView, TaskEventView, TaskStageView, TaskView } from '@celeriac/contracts'
-import { taskStatus, type RunStatus } from './task-status.ts'
+import { stageStateOf, taskStatus, type RunStatus } from './task-status.ts'
 
 export interface TaskEventsDeps {
   /** The task, whole, as it is in the database. */
@@ -58,7 +58,7 @@ const changed = (
   { state, attempt, progress }: Extract<RunEventView, { event: 'operator' }>['data'],
 ): TaskStageView => ({
   ...known,
-  state,
+  state: stageStateOf(state),
   attempt,
   progress:
     progress === null ? null : { n: progress.current, total: progress.total, message: progress.message },

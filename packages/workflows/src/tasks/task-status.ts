@@ -23,6 +23,10 @@ const doneStates: ReadonlySet<OperatorTaskState> = new Set(['succeeded', 'skippe
 /** A task that has not succeeded is not done, though its last stage may have told that it is. */
 const mostShare = 0.9999
 
+/** A task has no notion of waits: a stage that waits has begun and has not ended. */
+export const stageStateOf = (state: OperatorTaskState): OperatorTaskState =>
+  state === 'waiting' ? 'running' : state
+
 export type TaskStatus = Omit<TaskNewsView, 'stage'>
 
 export function taskStatus(run: RunStatus, stages: readonly TaskStageView[]): TaskStatus {

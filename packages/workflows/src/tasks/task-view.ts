@@ -1,6 +1,7 @@
 import type { TaskResultView, TaskStageView, TaskView } from '@celeriac/contracts'
 import {
   isFinalRunState,
+  withoutItems,
   type OperatorTask,
   type PlanOperator,
   type RunRecord,
@@ -8,7 +9,7 @@ import {
 } from '@celeriac/core'
 import type { AlgorithmCatalog } from '@celeriac/dag'
 import { isoOf, isoOrNull } from '@celeriac/runtime'
-import { taskStatus } from './task-status.ts'
+import { stageStateOf, taskStatus } from './task-status.ts'
 
 /** Versions of a run that are looked through, newest first; hardly any run registers more. */
 const mostVersions = 50
@@ -21,7 +22,9 @@ export interface TaskViewDeps {
 }
 
 /** A run as a task, with its result when it has one. */
-export async function runTaskView(run: RunRecord, deps: TaskViewDeps): Promise<TaskView> {
+export async function runTaskView(record: RunRecord, deps: TaskViewDeps): Promise<TaskView> {
+  const plan = withoutItems(record.plan)
+  const run = { ...record, plan, tasks: record.tasks.slice(0, plan.operators.length) }
   const stages = stagesOf(run)
   return {
     ...taskStatus(run, stages),
@@ -38,7 +41,7 @@ export async function runTaskView(run: RunRecord, deps: TaskViewDeps): Promise<T
 
 /** In the order of the document. */
 export const stagesOf = ({ plan, tasks }: Pick<RunRecord, 'plan' | 'tasks'>): TaskStageView[] =>
-  plan.operators.flatMap((operator) => {
+  withoutItems(plan).operators.flatMap((operator) => {
     const task = tasks[operator.ordinal]
     return task === undefined ? [] : [stageOf(operator, task)]
   })
@@ -49,7 +52,7 @@ const stageOf = (
 ): TaskStageView => ({
   id,
   algo_name: plainTask?.name ?? algoName,
-  state,
+  state: stageStateOf(state),
   attempt,
   progress:
     progress === null ? null : { n: progress.current, total: progress.total, message: progress.message },
@@ -105,8 +108,17 @@ async function modelOf(run: RunRecord, { store }: TaskViewDeps): Promise<TaskRes
 
 /** Of what failed the first: what failed later may have failed because of it. */
 function errorOf(run: RunRecord): TaskView['error'] {
+  if (run.head.stop?.isTimeout)
+    return {
+      code: 'TASK_TIMED_OUT',
+      message: 'the run exceeded its timeout',
+      traceback: null,
+      operator_id: null,
+      details: {},
+    }
   const [first] = run.tasks
     .filter(({ state, error }) => state === 'failed' && error !== null)
+    .filter(({ ordinal }) => run.plan.operators[ordinal]?.allowFailure !== true)
     .toSorted((a, b) => (a.finishedAt ?? 0) - (b.finishedAt ?? 0))
   if (first?.error === undefined || first.error === null) return null
   const { code, message, traceback, details } = first.error

@@ -7,6 +7,7 @@ import { fleetExamples } from './fleet.ts'
 import { inferenceExamples } from './inference.ts'
 import { irisExamples } from '../../iris/examples.ts'
 import { bundleExamples } from './bundle.ts'
+import { operatorExamples } from './operator.ts'
 import { poolExamples } from './pool.ts'
 import { taskExamples } from './task.ts'
 import { modelExamples } from './model.ts'
@@ -266,6 +267,13 @@ export const schemaExamples: Readonly<Record<string, unknown>> = {
   Attempt: attempt,
   Artifact: artifact,
   OperatorTask: operatorTask,
+  ItemPage: {
+    items: [
+      { ...operatorTask, id: 'select.0', item: { of: 'select', index: 0, value: 'berlin' }, upstream: [] },
+    ],
+    next_cursor: null,
+  },
+  ...operatorExamples,
   Run: run,
   RunChange: runChange,
   OperatorChange: operatorChange,

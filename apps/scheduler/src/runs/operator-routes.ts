@@ -1,0 +1,147 @@
+import {
+  approvalPageSchema,
+  approvalsQuerySchema,
+  decisionBodySchema,
+  decisionSchema,
+  itemPageSchema,
+  itemsQuerySchema,
+  operatorTaskSchema,
+  type ApprovalView,
+  type DecisionView,
+} from '@celeriac/contracts'
+import { AppError, type OpenApproval, type RunOutline } from '@celeriac/core'
+import { isoOf, isoOrNull } from '@celeriac/runtime'
+import { jsonBody } from '@celeriac/runtime/http'
+import { requestDecision, runNotFound, taskViews, type ChangeRunDeps } from '@celeriac/workflows'
+import { nameOf } from '../http/caller.ts'
+import { given, pageView } from '../http/page-view.ts'
+import { operatorParams } from '../http/path-params.ts'
+import { defineRoute, type Route } from '../http/route.ts'
+import { findOperatorTask } from './operator-task.ts'
+
+export const operatorRoutes: readonly Route<ChangeRunDeps>[] = [
+  defineRoute({
+    method: 'get',
+    path: '/api/v1/runs/{id}/operators/{operator}',
+    operationId: 'getOperator',
+    tag: 'runs',
+    summary: 'One operator task or item of a run, with all its values.',
+    access: 'viewer',
+    params: operatorParams,
+    answers: { 200: { description: 'The operator task', schema: operatorTaskSchema } },
+    errors: ['NOT_FOUND_RUN', 'NOT_FOUND_OPERATOR'],
+    async handle({ params }, deps) {
+      const { task } = await findOperatorTask(params, deps)
+      const [run, attempts] = await Promise.all([
+        readOutline(params.id, deps),
+        deps.store.listTaskAttempts({ runId: params.id, ordinals: [task.ordinal] }),
+      ])
+      // The outline's own task is of the same moment as its item counts.
+      const [view] = taskViews(run, [run.tasks[task.ordinal] ?? task], attempts, Infinity)
+      return { status: 200, body: view }
+    },
+  }),
+  defineRoute({
+    method: 'get',
+    path: '/api/v1/runs/{id}/operators/{operator}/items',
+    operationId: 'listItems',
+    tag: 'runs',
+    summary: 'Lists the items of a `for_each` operator, in the order of its list.',
+    description: 'The list is empty until the operator has read it, and for an operator without `for_each`.',
+    access: 'viewer',
+    params: operatorParams,
+    query: itemsQuerySchema,
+    answers: { 200: { description: 'A page of items', schema: itemPageSchema } },
+    errors: ['NOT_FOUND_RUN', 'NOT_FOUND_OPERATOR'],
+    async handle({ params, query: { state: states, ...query } }, deps) {
+      const { id: runId } = params
+      const { operator } = await findOperatorTask(params, deps)
+      const page = await deps.store.listItemTasks(given({ runId, of: operator.ordinal, states, ...query }))
+      const [run, attempts] = await Promise.all([
+        readOutline(runId, deps),
+        deps.store.listTaskAttempts({ runId, ordinals: page.items.map(({ ordinal }) => ordinal) }),
+      ])
+      return { status: 200, body: { items: taskViews(run, page.items, attempts), next_cursor: page.cursor } }
+    },
+  }),
+  decisionRoute(
+    'approve',
+    'approved',
+    'Approves an operator that waits for a decision, so that its run goes on.',
+  ),
+  decisionRoute('reject', 'rejected', 'Rejects an operator that waits for a decision, so that it fails.'),
+  defineRoute({
+    method: 'get',
+    path: '/api/v1/approvals',
+    operationId: 'listApprovals',
+    tag: 'runs',
+    summary: 'Lists the operators of all runs that wait for a decision, oldest first.',
+    access: 'viewer',
+    query: approvalsQuerySchema,
+    answers: { 200: { description: 'A page of approvals', schema: approvalPageSchema } },
+    errors: [],
+    async handle({ query: { run_id: runId, ...query } }, { store }) {
+      const page = await store.listOpenApprovals(given({ runId, ...query }))
+      return { status: 200, body: pageView(page, approvalView) }
+    },
+  }),
+]
+
+function decisionRoute(
+  verb: 'approve' | 'reject',
+  decision: DecisionView['decision'],
+  summary: string,
+): Route<ChangeRunDeps> {
+  return defineRoute({
+    method: 'post',
+    path: `/api/v1/runs/{id}/operators/{operator}/${verb}`,
+    operationId: `${verb}Operator`,
+    tag: 'runs',
+    summary,
+    description:
+      'You also need the role that the operator names. The first decision wins; later ones get 409.',
+    access: 'editor',
+    audit: {
+      action: `run.${verb}`,
+      target: ({ id }) => id,
+      details: (answer) => {
+        const { operator_id, attempt, comment, is_applied } = answer as DecisionView
+        return { operator_id, attempt, comment, is_applied }
+      },
+    },
+    params: operatorParams,
+    body: jsonBody(decisionBodySchema, { optional: true }),
+    answers: {
+      200: { description: 'The decision has taken effect', schema: decisionSchema },
+      202: {
+        description: 'The decision is queued; the engine has not taken it up yet',
+        schema: decisionSchema,
+      },
+    },
+    errors: ['NOT_FOUND_RUN', 'NOT_FOUND_OPERATOR', 'CONFLICT_OPERATOR_STATE', 'BROKER_UNAVAILABLE'],
+    async handle({ params, body: { attempt, comment = null }, caller }, deps) {
+      if (caller === null) throw new AppError('AUTH_TOKEN_MISSING', 'a decision needs a token')
+      const found = await findOperatorTask(params, deps)
+      const request = { ...found, runId: params.id, attempt, decision, comment }
+      const body = await requestDecision({ ...request, by: nameOf(caller), grant: caller }, deps)
+      return { status: body.is_applied ? 200 : 202, body }
+    },
+  })
+}
+
+async function readOutline(runId: string, { store }: ChangeRunDeps): Promise<RunOutline> {
+  const run = await store.findRunOutline(runId)
+  if (run === null) throw runNotFound(runId)
+  return run
+}
+
+const approvalView = (approval: OpenApproval): ApprovalView => ({
+  run_id: approval.runId,
+  dag_name: approval.dagName,
+  operator_id: approval.operatorId,
+  attempt: approval.attempt,
+  message: approval.question,
+  role: approval.role,
+  since: isoOf(approval.since),
+  deadline_at: isoOrNull(approval.deadlineAt),
+})
