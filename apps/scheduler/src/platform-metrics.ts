@@ -1,5 +1,12 @@
 import { type Topology, queueNames } from '@celeriac/broker'
-import { openRunStates, operatorTaskStates, type Broker, type Clock, type Store } from '@celeriac/core'
+import {
+  openRunStates,
+  operatorTaskStates,
+  waitKinds,
+  type Broker,
+  type Clock,
+  type Store,
+} from '@celeriac/core'
 import type { FleetCounts } from '@celeriac/engine'
 import { CachedReading, type MetricsOf, type MetricsRegistry, type MetricTable } from '@celeriac/runtime'
 
@@ -24,6 +31,12 @@ export const platformMetricTable = {
     name: 'operator_tasks',
     help: 'Operator tasks of unfinished runs, from the database. The same on every scheduler: use max.',
     labels: { state: operatorTaskStates },
+  },
+  waits: {
+    type: 'gauge',
+    name: 'operator_waits',
+    help: 'Operator tasks in the state waiting, by what they wait for, from the database. They hold no slot. The same on every scheduler: use max.',
+    labels: { kind: waitKinds },
   },
   oldestWait: {
     type: 'gauge',
@@ -76,7 +89,10 @@ export function reportPlatform(registry: MetricsRegistry, parts: PlatformParts):
     ...patience,
     clock,
     freshMs: 5_000,
-    read: () => store.countOpenWork(),
+    read: async () => {
+      const work = await store.countOpenWork()
+      return { ...work, waits: work.operatorTasks.waiting > 0 ? await store.countWaits() : {} }
+    },
   })
   const depths = new CachedReading({
     ...patience,
@@ -93,6 +109,7 @@ export function reportPlatform(registry: MetricsRegistry, parts: PlatformParts):
     metrics.waitingRuns.remove()
     metrics.oldestWait.remove()
     metrics.operatorTasks.reset()
+    metrics.waits.reset()
     metrics.queueMessages.reset()
     metrics.queueConsumers.reset()
     if (work !== null) {
@@ -101,6 +118,7 @@ export function reportPlatform(registry: MetricsRegistry, parts: PlatformParts):
       metrics.oldestWait.set(Math.max(0, waitedMs) / 1_000)
       for (const state of openRunStates) metrics.runs.set({ state }, work.runs[state])
       for (const state of operatorTaskStates) metrics.operatorTasks.set({ state }, work.operatorTasks[state])
+      for (const kind of waitKinds) metrics.waits.set({ kind }, work.waits[kind] ?? 0)
     }
     for (const { queue: name, messages, consumers } of queueDepths ?? []) {
       const queue = name.slice(topology.prefix.length)

@@ -1,6 +1,7 @@
 import { executorNames } from '@celeriac/broker'
 import {
   errorCodes,
+  executedOperator,
   finalOperatorTaskStates,
   finalRunStates,
   isFinalTaskState,
@@ -37,6 +38,13 @@ const eventNames = Object.keys({
   lease_expired: true,
   returned: true,
   message_lost: true,
+  run_timed_out: true,
+  finally_deadline: true,
+  wait_due: true,
+  not_yet: true,
+  decided: true,
+  child_ended: true,
+  skip_requested: true,
   stale: true,
   malformed: true,
   unknown_version: true,
@@ -161,6 +169,34 @@ export const engineMetricTable = {
     help: 'Runs that reached a final state.',
     labels: { outcome: finalRunStates },
   },
+  childRuns: {
+    type: 'counter',
+    name: 'dag_child_runs_finished_total',
+    help: 'Finished runs that an operator of another run started. They are also in dag_runs_finished_total.',
+    labels: { outcome: finalRunStates },
+  },
+  runTimeouts: {
+    type: 'counter',
+    name: 'dag_run_timeouts_total',
+    help: 'Runs that failed because they exceeded their timeout.',
+  },
+  items: {
+    type: 'counter',
+    name: 'items_finished_total',
+    help: 'Items of a for_each that reached a final state. They are also in tasks_finished_total.',
+    labels: { outcome: finalOperatorTaskStates },
+  },
+  polls: {
+    type: 'counter',
+    name: 'task_polls_total',
+    help: 'Attempts that answered "not yet".',
+  },
+  approvals: {
+    type: 'counter',
+    name: 'approvals_total',
+    help: 'Approvals that were decided, or that nobody decided before their timeout.',
+    labels: { decision: ['approved', 'rejected', 'timed_out'] },
+  },
   runTime: {
     type: 'histogram',
     name: 'dag_run_duration_seconds',
@@ -194,12 +230,12 @@ export function createEngineMetrics(
   for (const { algo_name: algorithm, executor } of algorithms)
     metrics.runDuration.zero({ executor, algorithm })
   const events = new Tally<EventName, EventDisposition | 'parked'>()
-  const tasks = new Tally<'published' | 'finished', string>()
+  const tasks = new Tally<'published' | 'finished' | 'items', string>()
   registry.onExpose(() => {
     events.take((event, disposition, count) => metrics.events.inc({ event, disposition }, count))
     tasks.take((what, label, count) => {
       if (what === 'published') metrics.published.inc({ executor: label }, count)
-      else metrics.finished.inc({ outcome: label }, count)
+      else metrics[what].inc({ outcome: label }, count)
     })
   })
   // Looking a child up by its labels costs more than counting: each is looked up once.
@@ -217,9 +253,15 @@ export function createEngineMetrics(
     },
     published: (executor) => tasks.add('published', executor),
     task: ({ operator, before, after, at }) => {
-      const { executor, algoName } = operator
+      const { executor, algoName } = executedOperator(operator)
       const { startedAt, readyAt } = after
-      if (startedAt !== null && before.startedAt === null && readyAt !== null)
+      // A wait begins at once, and says nothing about any queue.
+      if (
+        startedAt !== null &&
+        before.startedAt === null &&
+        readyAt !== null &&
+        isInFlightTaskState(before.state)
+      )
         queueWaitOf(executor).observe(seconds(startedAt - readyAt))
       if (startedAt !== null && isInFlightTaskState(before.state) && !isInFlightTaskState(after.state))
         runDurationOf(executor)(algoName).observe(seconds((after.finishedAt ?? at) - startedAt))
@@ -227,13 +269,22 @@ export function createEngineMetrics(
         const code = after.error?.code ?? other
         metrics.retries.inc({ reason: retryReasons.includes(code) ? code : other })
       }
-      if (isFinalTaskState(after.state) && !isFinalTaskState(before.state)) tasks.add('finished', after.state)
+      if ((after.wait?.polls ?? 0) > (before.wait?.polls ?? 0)) metrics.polls.inc()
+      if (!isFinalTaskState(after.state) || isFinalTaskState(before.state)) return
+      tasks.add('finished', after.state)
+      if (after.item !== undefined) tasks.add('items', after.state)
+      const isApproval = operator.wait?.kind === 'approval' && operator.forEach === undefined
+      if (!isApproval || before.state !== 'waiting' || after.state === 'cancelled') return
+      const refusal = after.error?.code === 'TASK_REJECTED' ? 'rejected' : 'timed_out'
+      metrics.approvals.inc({ decision: after.state === 'succeeded' ? 'approved' : refusal })
     },
     leaseExpired: () => metrics.leasesExpired.inc(),
     messageLost: () => metrics.messagesLost.inc(),
     steppedDown: () => metrics.stepDowns.inc(),
     runFinished: (head, acceptedAt) => {
       metrics.runs.inc({ outcome: head.state })
+      if (head.parent !== undefined) metrics.childRuns.inc({ outcome: head.state })
+      if (head.stop?.isTimeout) metrics.runTimeouts.inc()
       metrics.runTime.observe({ outcome: head.state }, seconds((head.finishedAt ?? acceptedAt) - acceptedAt))
     },
   }

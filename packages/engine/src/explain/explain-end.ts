@@ -7,6 +7,12 @@ import {
   type OperatorTaskState,
   type Reuse,
 } from '@celeriac/core'
+import {
+  allowedFailure,
+  explainFlowFailure,
+  explainFlowSkip,
+  explainFlowSuccess,
+} from './explain-flow-end.ts'
 import { reason, type Reason } from './explanation.ts'
 import type { Subject, Told } from './facts.ts'
 import { counted, isoOf, lasting, listed, ruleInWords } from './wording.ts'
@@ -17,11 +23,19 @@ const rerunHint = 'rerun it with `celeriac rerun`; it does not restart automatic
 export function explainEnd(subject: Subject, state: FinalOperatorTaskState): Told {
   switch (state) {
     case 'succeeded':
-      return { reasons: withReuse(succeeded(subject), subject.task.result?.reuse), next: null }
-    case 'failed':
-      return { reasons: failed(subject), next: rerunHint }
+      return {
+        reasons: withReuse(explainFlowSuccess(subject) ?? succeeded(subject), subject.task.result?.reuse),
+        next: null,
+      }
+    case 'failed': {
+      const { reasons, next } = explainFlowFailure(subject) ?? { reasons: failed(subject), next: rerunHint }
+      return { reasons: [...reasons, ...allowedFailure(subject)], next }
+    }
     case 'skipped':
-      return { reasons: withReuse(skipped(subject), subject.task.result?.reuse), next: null }
+      return {
+        reasons: withReuse(explainFlowSkip(subject) ?? skipped(subject), subject.task.result?.reuse),
+        next: null,
+      }
     case 'upstream_failed':
       return { reasons: [upstreamFailed(subject)], next: rerunHint }
     case 'cancelled':
@@ -111,7 +125,12 @@ function skipped(subject: Subject): Reason {
 }
 
 function upstreamFailed(subject: Subject): Reason {
-  const { operator } = subject
+  const { operator, facts } = subject
+  const whole = facts.run.plan.operators[operator.itemOf ?? -1]
+  if (whole !== undefined)
+    return reason('item_dropped', `it did not run, because ${whole.id} could not begin`, {
+      operator: whole.id,
+    })
   const names = upstreamIn(subject, ['failed', 'upstream_failed', 'cancelled'])
   const roots = rootsOf(subject)
   const from = roots.every((root) => names.includes(root)) ? '' : `; the failure started at ${listed(roots)}`
@@ -126,10 +145,15 @@ function cancelled({ task, facts }: Subject): Reason {
   const at = task.finishedAt
   const when = at === null ? '' : ` at ${isoOf(at)}`
   const what =
-    task.attempt === 0 || task.startedAt === null
-      ? 'before it had started'
-      : `while attempt ${task.attempt} was running`
-  return reason('cancelled_with_run', `the run was cancelled${when}, ${what}`, {
+    task.wait !== undefined
+      ? 'while it was waiting'
+      : task.attempt === 0 || task.startedAt === null
+        ? 'before it had started'
+        : `while attempt ${task.attempt} was running`
+  const [code, verb] = facts.run.head.stop?.isTimeout
+    ? (['stopped_by_run_timeout', 'timed out'] as const)
+    : (['cancelled_with_run', 'was cancelled'] as const)
+  return reason(code, `the run ${verb}${when}, ${what}`, {
     at: at === null ? null : isoOf(at),
     run_state: facts.run.head.state,
     error_code: task.error?.code ?? null,

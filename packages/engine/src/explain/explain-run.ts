@@ -1,14 +1,15 @@
-import { isFinalRunState } from '@celeriac/core'
+import { isFinally, isFinalRunState } from '@celeriac/core'
 import { reason, type Reason, type ReasonCode, type RunExplanation } from './explanation.ts'
 import type { Facts } from './facts.ts'
-import { counted, isoOf, lasting } from './wording.ts'
+import { counted, isoOf, lasting, listed } from './wording.ts'
 
 /** An engine takes up what it is told of at once, and finds the rest by a scan every second. */
 const promptMs = 2_000
 
 /** Why the run as a whole is where it is. Pure. */
 export function explainRun(facts: Facts): RunExplanation {
-  const { head, tasks } = facts.run
+  const { head } = facts.run
+  const tasks = facts.run.tasks.filter(({ item }) => item === undefined)
   const reasons = runReasons(facts)
   const [first] = reasons
   if (first !== undefined) return { state: head.state, summary: first.message, reasons, next: nextOf(first) }
@@ -29,12 +30,35 @@ export function explainRun(facts: Facts): RunExplanation {
 /** What holds up every operator of the run, most important first. */
 export function runReasons(facts: Facts): readonly Reason[] {
   const { head } = facts.run
-  if (isFinalRunState(head.state)) return []
+  if (isFinalRunState(head.state)) return timedOut(facts)
   const admission = head.state === 'queued' ? admissionReason(facts) : null
   const owner = ownerReasons(facts)
   if (admission !== null) return [admission, ...owner]
   if (head.state === 'queued') return [...owner, notTakenUp(facts)]
-  return [...owner, ...(head.state === 'cancelling' ? [cancelling(facts)] : [])]
+  return head.state === 'cancelling' ? [...owner, ...timedOut(facts), ...stopping(facts)] : owner
+}
+
+function timedOut({ run: { head, plan } }: Facts): Reason[] {
+  if (head.stop?.isTimeout === undefined) return []
+  const { timeoutMs = 0 } = plan
+  return [
+    reason('run_timed_out', `the run exceeded its timeout of ${lasting(timeoutMs)}`, {
+      timeout_ms: timeoutMs,
+    }),
+  ]
+}
+
+function stopping(facts: Facts): Reason[] {
+  const { plan, tasks } = facts.run
+  const open = plan.operators.filter(({ ordinal }) => tasks[ordinal]?.finishedAt === null)
+  const ids = open.filter((each) => each.itemOf === undefined && isFinally(each, plan)).map(({ id }) => id)
+  const others = open.filter((each) => !isFinally(each, plan))
+  const running = others.filter(({ ordinal }) => tasks[ordinal]?.state === 'running').length
+  if (ids.length === 0) return [cancelling(facts, running)]
+  const finishing = reason('run_finishing', `the run is waiting for its finally operators: ${listed(ids)}`, {
+    operators: ids.slice(0, 20),
+  })
+  return others.length === 0 ? [finishing] : [cancelling(facts, running), finishing]
 }
 
 function admissionReason({ run, admission, maxActiveRuns }: Facts): Reason | null {
@@ -124,9 +148,8 @@ function notTakenUp({ run, partition, now }: Facts): Reason {
   )
 }
 
-function cancelling({ run, now }: Facts): Reason {
+function cancelling({ run, now }: Facts, running: number): Reason {
   const { cancelDeadlineAt } = run.head
-  const running = run.tasks.filter(({ state }) => state === 'running').length
   const until =
     cancelDeadlineAt === null ? '' : `; they will be abandoned in ${lasting(cancelDeadlineAt - now)}`
   return reason(
@@ -152,4 +175,6 @@ const next: Partial<Readonly<Record<ReasonCode, string>>> = {
   database_away: 'the database becomes reachable',
   run_set_aside: "fix the problem shown in the scheduler's log; the engine retries automatically",
   run_cancelling: 'the attempts stop or time out',
+  run_finishing: 'they finish, or you end them with another `celeriac cancel`',
+  run_timed_out: 'once it has ended, `celeriac rerun` continues it with the full timeout',
 }

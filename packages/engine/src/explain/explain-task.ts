@@ -1,4 +1,11 @@
-import { isFinalTaskState, type FinalOperatorTaskState, type OperatorTaskState } from '@celeriac/core'
+import {
+  executedOperator,
+  isFinally,
+  isInFlightTaskState,
+  isFinalTaskState,
+  type FinalOperatorTaskState,
+  type OperatorTaskState,
+} from '@celeriac/core'
 import { explainCondition } from './explain-condition.ts'
 import { explainEnd } from './explain-end.ts'
 import { explainPool } from './explain-pool.ts'
@@ -6,6 +13,7 @@ import { explainPlacement, withMisfit } from './explain-placement.ts'
 import { explainMissing } from './explain-missing.ts'
 import { nextOf, runReasons } from './explain-run.ts'
 import { explainRunning } from './explain-running.ts'
+import { explainPendingItem, explainWaiting } from './explain-wait.ts'
 import { reason, type Reason, type TaskExplanation } from './explanation.ts'
 import type { Facts, Subject, Told } from './facts.ts'
 import { counted, isoOf, lasting, listed, ruleInWords } from './wording.ts'
@@ -15,7 +23,9 @@ export function explainTask(facts: Facts, ordinal: number): TaskExplanation {
   const operator = facts.run.plan.operators[ordinal]
   const task = facts.run.tasks[ordinal]
   if (operator === undefined || task === undefined) throw new RangeError(`no operator ${ordinal} in the run`)
-  const { reasons, next } = tell({ operator, task, facts })
+  // A `for_each` is with a worker only to collect the tables of its items.
+  const executed = isInFlightTaskState(task.state) ? executedOperator(operator) : operator
+  const { reasons, next } = tell({ operator: executed, task, facts })
   const [first] = reasons
   if (first === undefined) throw new Error('an explanation without a reason')
   return {
@@ -40,8 +50,13 @@ function tell(subject: Subject): Told {
   const [first] = ofRun
   if (state === 'pending' && facts.run.head.state === 'queued' && first !== undefined)
     return { reasons: [...ofRun, ...own.reasons], next: nextOf(first) }
-  return { reasons: [...own.reasons, ...history(subject), ...ofRun], next: own.next }
+  return { reasons: [...own.reasons, ...history(subject), ...spared(subject), ...ofRun], next: own.next }
 }
+
+const spared = ({ operator, facts: { run } }: Subject): Reason[] =>
+  run.head.state === 'cancelling' && isFinally(operator, run.plan)
+    ? [reason('finally_spared', 'its trigger rule is finally, so it runs although the run is being stopped')]
+    : []
 
 function explainPending({ operator, facts }: Subject): Told {
   const { plan, tasks } = facts.run
@@ -211,11 +226,12 @@ function history({ operator, task, facts }: Subject): readonly Reason[] {
 const byState: Readonly<
   Record<Exclude<OperatorTaskState, FinalOperatorTaskState>, (subject: Subject) => Told>
 > = {
-  pending: (subject) => withMisfit(explainPending(subject), subject),
+  pending: (subject) => withMisfit(explainPendingItem(subject) ?? explainPending(subject), subject),
   ready: (subject) => explainPlacement(subject) ?? explainPool(subject) ?? explainReady(subject),
   queued: explainQueued,
   running: explainRunning,
   retry_wait: explainRetryWait,
+  waiting: explainWaiting,
 }
 
 /** To the broker a worker with a full disk looks like no worker at all. Only its heartbeats tell the cause. */

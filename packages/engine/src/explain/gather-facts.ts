@@ -1,6 +1,7 @@
 import { type Topology, queueOfOperator } from '@celeriac/broker'
 import {
   AppError,
+  executedOperator,
   type Broker,
   type Clock,
   type Instant,
@@ -91,7 +92,10 @@ async function depthsOf(
   const waiting = plan.operators.filter(
     ({ id, ordinal }) => tasks[ordinal]?.state === 'queued' && (operatorId === null || id === operatorId),
   )
-  const queues = [...new Set(waiting.map(queueOf))].slice(0, mostQueues)
+  const queues = [...new Set(waiting.map((operator) => queueOf(executedOperator(operator))))].slice(
+    0,
+    mostQueues,
+  )
   if (queues.length === 0 || broker.state === 'connecting' || broker.state === 'closed') return new Map()
   try {
     const depths = await within(brokerPatienceMs, broker.depths(queues), clock)

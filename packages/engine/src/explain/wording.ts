@@ -36,5 +36,6 @@ export const ruleInWords: Readonly<Record<TriggerRule, string>> = {
   one_success: 'as soon as one upstream operator has succeeded',
   none_failed: 'when all upstream operators have finished and none has failed',
   one_failed: 'as soon as one upstream operator has failed',
+  finally: 'when all upstream operators have finished, even if the run is cancelled or times out',
   always: 'as soon as its run starts',
 }
