@@ -102,6 +102,14 @@ export const commandHelp: Readonly<Record<string, CommandHelp>> = {
     group: runs,
     examples: [`celeriac rerun ${exampleRun}`, `celeriac rerun ${exampleRun} --from gbdt --watch`],
   },
+  skip: { group: runs, examples: [`celeriac skip ${exampleRun} report --watch`] },
+  approvals: { group: runs, examples: ['celeriac approvals', 'celeriac approvals --run latest --json'] },
+  approve: {
+    group: runs,
+    examples: ['celeriac approve latest', `celeriac approve ${exampleRun} sign_off --comment checked`],
+  },
+  reject: { group: runs, examples: [`celeriac reject ${exampleRun} sign_off --comment outdated`] },
+  items: { group: runs, examples: ['celeriac items latest train --state failed'] },
   logs: {
     group: runs,
     examples: [`celeriac logs ${exampleRun} gbdt -f`, `celeriac logs ${exampleRun} gbdt --attempt 1 --json`],

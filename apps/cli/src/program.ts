@@ -3,6 +3,8 @@ import { Command, CommanderError } from 'commander'
 import type { AddCommands, Cli } from './cli.ts'
 import { CliFault, toFault } from './cli-fault.ts'
 import { algorithmCommands } from './commands/algorithms.ts'
+import { approvalCommands } from './commands/approvals.ts'
+import { itemsCommand } from './commands/items.ts'
 import { auditCommand, userCommands } from './commands/users.ts'
 import { addCommandHelp } from './command-help.ts'
 import { batchPredictCommand } from './commands/batch-predict.ts'
@@ -41,6 +43,8 @@ const clientCommands = [
   validateCommand,
   runCommands,
   runChangeCommands,
+  approvalCommands,
+  itemsCommand,
   logsCommand,
   outputCommands,
   explainCommand,

@@ -24,7 +24,7 @@ export const logsCommand: AddCommands = (program, cli) => {
   withServer(program.command('logs'))
     .description("print an operator's log; with --json one object per line")
     .argument(...runArgument)
-    .argument('<operator>', 'id of the operator')
+    .argument('<operator>', 'id of the operator, or of an item such as train.3')
     .option('-f, --follow', 'keep printing until the operator finishes')
     .option('--tail <lines>', `start with this many of the last lines, up to ${pageLines}`, wholeNumber)
     .option('--attempt <number>', 'which attempt (default: the last one)', wholeNumber)
@@ -91,7 +91,7 @@ async function readThroughOutage(read: () => Promise<LogPageView>, cli: Cli): Pr
   }
 }
 
-/** The attempt after this one; null when there will be none. Waits while the operator waits for its retry. */
+/** The attempt after this one; null when there will be none. Waits while the operator waits for its retry or its next poll. */
 async function nextAttempt(
   client: Client,
   key: OperatorKey,
@@ -100,9 +100,11 @@ async function nextAttempt(
 ): Promise<number | null> {
   for (;;) {
     const askedAt = Date.now()
+    // Only items need the newer route, so this still works against an older scheduler.
     const run = await client.getRun(key.runId)
-    const operator = run.operators.find((candidate) => candidate.id === key.operatorId)
-    if (operator === undefined) return null
+    const operator =
+      run.operators.find((candidate) => candidate.id === key.operatorId) ??
+      (await client.getOperator(key.runId, key.operatorId))
     if (operator.attempt > attempt) return attempt + 1
     if (isFinalTaskState(operator.state)) return null
     await delay(Math.max(followMs, (Date.now() - askedAt) * restFactor), undefined, { signal })

@@ -28,7 +28,7 @@ interface DownloadFlags extends OutputFlags {
 const withPort = (command: Command): Command =>
   command
     .argument(...runArgument)
-    .argument('<operator>', 'id of the operator')
+    .argument('<operator>', 'id of the operator, or of an item such as train.3')
     .option('--port <number>', 'number of the output port', wholeNumber, 0)
 
 export const outputCommands: AddCommands = (program, { io }) => {

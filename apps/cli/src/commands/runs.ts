@@ -11,6 +11,7 @@ import { planTable } from '../output/plan-table.ts'
 import { problemLines } from '../output/problem-lines.ts'
 import { contextLines, failureLines, operatorTable, runHeadline, runListTable } from '../output/run-table.ts'
 import { documentScheduleLine } from '../output/schedule-tables.ts'
+import { decisionLines, valueLines } from '../output/wait-lines.ts'
 import { submitDocument } from '../steps/submit-document.ts'
 import { followRun } from '../watch/watch-run.ts'
 import {
@@ -32,6 +33,7 @@ export interface SubmitFlags extends RemoteFlags, ParamFlags, SelectionFlags {
 
 interface ListFlags extends PageFlags {
   readonly dag?: string
+  readonly parent?: string
   readonly submittedBy?: string
   readonly from?: string
   readonly until?: string
@@ -79,6 +81,7 @@ export const runCommands: AddCommands = (program, cli) => {
     .description('list runs, newest first')
     .addOption(new Option('--state <state>', 'only runs in this state').choices([...runStates]))
     .option('--dag <dag>', 'only runs of this DAG, by name or id')
+    .option('--parent <run>', 'only the child runs of this run: its id, an id prefix, or latest')
     .option('--submitted-by <who>', 'only runs that this user, token or schedule submitted')
     .option('--from <time>', 'only runs accepted at or after this time, such as 2026-01-31T00:00:00Z')
     .option('--until <time>', 'only runs accepted before this time')
@@ -87,7 +90,8 @@ export const runCommands: AddCommands = (program, cli) => {
     .action(async (flags: ListFlags) => {
       const client = await connect(flags)
       const { limit, state, cursor, dag, from, until } = flags
-      const query = { limit, state, cursor, dag, from, until, submitted_by: flags.submittedBy }
+      const parent = flags.parent && (await runIdOf(client, flags.parent))
+      const query = { limit, state, cursor, dag, parent, from, until, submitted_by: flags.submittedBy }
       const page = await client.listRuns(query as QueryOf<'listRuns'>)
       printResult(io, flags, page, () => runListTable(page.items, Date.now(), io) || 'no runs')
     })
@@ -147,11 +151,12 @@ function printRun(run: RunView, cli: Cli): void {
   for (const line of contextLines(run)) cli.io.out(line)
   cli.io.out(operatorTable(run, Date.now(), cli.io))
   printEnd(run, cli)
+  for (const line of decisionLines(run)) cli.io.out(line)
 }
 
 function printEnd(run: RunView, { io }: Cli): void {
   const metrics = metricsTable(run, io)
   if (metrics !== '') io.out(`\n${metrics}`)
-  for (const line of heldVersionLines(run)) io.out(line)
+  for (const line of [...valueLines(run), ...heldVersionLines(run)]) io.out(line)
   for (const line of failureLines(run, io)) io.out(line)
 }

@@ -5,6 +5,7 @@ import { attemptText, elapsedText, localTime } from './duration.ts'
 import { oneLine } from './legible.ts'
 import { signColumn, stateColumn, stateSign, stateStyle } from './state-style.ts'
 import { renderTable } from './table.ts'
+import { waitNote } from './wait-lines.ts'
 
 export const runListTable = (runs: readonly RunSummaryView[], now: number, io: Io): string =>
   renderTable<RunSummaryView>(
@@ -29,20 +30,25 @@ export function runHeadline(
   now: number,
   io: Pick<Io, 'paint'>,
 ): string {
-  const state = io.paint(stateStyle(run.state), `${stateSign(run.state)} ${run.state}`)
+  const state = io.paint(
+    stateStyle(run.state),
+    `${stateSign(run.state)} ${run.state}${run.timed_out ? ' (timed out)' : ''}`,
+  )
   const took = elapsedText(run.started_at, run.finished_at, now)
   const by = run.submitted_by ?? ''
   return `${run.id}  ${run.dag_name} v${run.dag_version}  ${state}${took === '' ? '' : `  ${took}`}${by === '' ? '' : `  by ${by}`}`
 }
 
 /** The interval that the run stands for, its values, the models that it loads and its trace, as far as it has any. */
-export function contextLines({ context, models = [], trace_id: traceId }: RunView): string[] {
+export function contextLines({ context, models = [], trace_id: traceId, parent }: RunView): string[] {
+  const started = parent ? [oneLine(`started by ${parent.operator_id} of run ${parent.run_id}`)] : []
   const loaded = models.map(({ reference, name, version }) => `model ${reference} is ${name} v${version}`)
   const traced = traceId === undefined ? [] : [`trace ${traceId}`]
-  if (context === undefined) return [...loaded, ...traced]
+  if (context === undefined) return [...started, ...loaded, ...traced]
   const { interval_start: start, interval_end: end, parameters } = context
   const values = Object.entries(parameters).map(([name, value]) => `${name}=${JSON.stringify(value)}`)
   return [
+    ...started,
     ...(start === end ? [] : [`for ${start} to ${end}`]),
     ...(values.length === 0 ? [] : [`with ${values.join(' ')}`]),
     ...loaded,
@@ -55,7 +61,7 @@ export const operatorTable = (run: RunView, now: number, io: Io): string =>
     [
       signColumn(io),
       { title: 'operator', value: (operator) => operator.id, shrinksTo: 16 },
-      algorithmColumn((operator) => operator.task ?? operator.algo_name),
+      algorithmColumn((operator) => operator.task ?? (operator.algo_name || (operator.kind ?? ''))),
       stateColumn(io),
       { title: 'try', align: 'right', value: (operator) => String(operator.attempt) },
       {
@@ -75,8 +81,11 @@ const longestReturned = 200
 /** What there is to say about an operator beyond its state: its error, its progress, what it returned, why it was skipped. */
 export function noteOf(operator: OperatorTaskView): string {
   if (operator.error !== null && operator.state !== 'succeeded')
-    return `${operator.error.code}: ${operator.error.message}`
+    return oneLine(`${operator.error.code}: ${operator.error.message}`)
   if (operator.skipped !== null) return operator.skipped
+  const waits = waitNote(operator)
+  if (waits !== '') return waits
+  if (operator.child_run_id !== undefined) return `run ${operator.child_run_id}`
   if (operator.reuse?.kind === 'hit') return 'from the cache'
   if (operator.reuse?.kind === 'taken') return `reused from ${operator.reuse.run}`
   const { progress, returned } = operator
@@ -99,17 +108,20 @@ export const warningLine = (
 
 /** The warnings of a run, and its errors in full: code, message, and the operator's own traceback. */
 export function failureLines(run: RunView, io: Pick<Io, 'paint'>): string[] {
-  return run.operators.flatMap((operator) => {
-    if (operator.state !== 'failed' || operator.error === null)
-      return (operator.warnings ?? []).map((warning) => warningLine(operator.id, warning, io))
-    const { code, message, traceback } = operator.error
-    return [
-      `${io.paint('red', '✗')} ${operator.id}: ${code}: ${message}`,
-      ...(traceback ?? '')
-        .split('\n')
-        .filter((line) => line !== '')
-        .slice(-12)
-        .map((line) => io.paint('dim', `    ${line}`)),
-    ]
-  })
+  const timedOut = run.timed_out ? [`${io.paint('red', '✗')} the run exceeded its timeout`] : []
+  return timedOut.concat(
+    run.operators.flatMap((operator) => {
+      if (operator.state !== 'failed' || operator.error === null)
+        return (operator.warnings ?? []).map((warning) => warningLine(operator.id, warning, io))
+      const { code, message, traceback } = operator.error
+      return [
+        `${io.paint('red', '✗')} ${operator.id}${operator.allow_failure ? ' (failure allowed)' : ''}: ${code}: ${code === 'TASK_REJECTED' ? oneLine(message) : message}`,
+        ...(traceback ?? '')
+          .split('\n')
+          .filter((line) => line !== '')
+          .slice(-12)
+          .map((line) => io.paint('dim', `    ${line}`)),
+      ]
+    }),
+  )
 }

@@ -9,6 +9,7 @@ const stateStyles: Readonly<Record<OperatorTaskState | RunState, { sign: string;
   queued: { sign: '·', style: 'dim' },
   running: { sign: '▸', style: 'blue' },
   retry_wait: { sign: '↻', style: 'yellow' },
+  waiting: { sign: '…', style: 'blue' },
   cancelling: { sign: '▸', style: 'yellow' },
   succeeded: { sign: '✓', style: 'green' },
   failed: { sign: '✗', style: 'red' },

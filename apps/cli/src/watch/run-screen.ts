@@ -6,6 +6,7 @@ import { attemptText, elapsedText } from '../output/duration.ts'
 import { metricsTable } from '../output/metrics-table.ts'
 import { failureLines, noteOf } from '../output/run-table.ts'
 import { stateSign, stateStyle } from '../output/state-style.ts'
+import { decisionHint, valueLines } from '../output/wait-lines.ts'
 import { fit, fitMiddle, pad, padLeft, widthOf } from '../output/text-width.ts'
 
 type Screen = Pick<Io, 'columns' | 'rows' | 'paint'>
@@ -26,10 +27,14 @@ const mostOfLine = 0.35
 const linesAround = 4
 /** Of a long end (errors with tracebacks) the screen keeps at least these operators. */
 const leastOperators = 3
+const mostHints = 3
 
 /** At most `io.rows` lines of at most `io.columns` cells; fewer at the end, so that the results fit below. */
 export function runScreen(run: RunView, now: number, io: Screen): string[] {
-  const room = Math.max(1, io.rows - linesAround)
+  const hints = run.operators
+    .flatMap((operator) => decisionHint(run.id, operator) ?? [])
+    .slice(0, Math.max(0, Math.min(mostHints, io.rows - linesAround - leastOperators)))
+  const room = Math.max(1, io.rows - linesAround - hints.length)
   const shown = chooseOperators(
     run.operators,
     Math.min(room, Math.max(leastOperators, room - linesBelow(run, io))),
@@ -40,6 +45,7 @@ export function runScreen(run: RunView, now: number, io: Screen): string[] {
     io.paint('dim', fit(titles(widths), io.columns)),
     ...shown.map((operator) => operatorLine(operator, widths, now, io)),
     io.paint('dim', fit(summaryLine(run.operators, shown.length), io.columns)),
+    ...hints.map((hint) => fit(hint, io.columns)),
   ]
 }
 
@@ -47,7 +53,12 @@ export function runScreen(run: RunView, now: number, io: Screen): string[] {
 function linesBelow(run: RunView, io: Screen): number {
   if (!isFinalRunState(run.state)) return 0
   const metrics = metricsTable(run, io)
-  return (metrics === '' ? 0 : metrics.split('\n').length + 1) + failureLines(run, io).length + 1
+  return (
+    (metrics === '' ? 0 : metrics.split('\n').length + 1) +
+    valueLines(run).length +
+    failureLines(run, io).length +
+    1
+  )
 }
 
 /** The state is never cut; the name of the DAG is, and on narrow terminals the id is left out. */
@@ -102,6 +113,7 @@ const attention = (operator: OperatorTaskView): number => {
     case 'failed':
       return 1
     case 'retry_wait':
+    case 'waiting':
       return 2
     case 'queued':
     case 'ready':
@@ -144,7 +156,7 @@ function operatorLine(operator: OperatorTaskView, widths: Widths, now: number, i
 }
 
 function operatorNote(operator: OperatorTaskView): string {
-  const again = operator.attempt > 1 ? `attempt ${operator.attempt} ` : ''
+  const again = operator.attempt > 1 && operator.wait === undefined ? `attempt ${operator.attempt} ` : ''
   const { progress } = operator
   if (progress === null || operator.state !== 'running' || progress.total <= 0)
     return again + noteOf(operator)

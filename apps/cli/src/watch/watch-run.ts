@@ -12,6 +12,7 @@ import { legibleLines } from '../output/legible.ts'
 import { attemptText } from '../output/duration.ts'
 import { noteOf } from '../output/run-table.ts'
 import { stateSign, stateStyle } from '../output/state-style.ts'
+import { decisionHint } from '../output/wait-lines.ts'
 import { MisfitWatch } from './misfit-watch.ts'
 import { runScreen } from './run-screen.ts'
 
@@ -121,10 +122,16 @@ function lineViewer(io: Io): Viewer {
   return {
     update(run) {
       for (const operator of run.operators) {
-        const key = `${operator.state} ${operator.attempt}`
+        // Polls would fill the log, so only the first of a wait is reported.
+        const isPolling =
+          operator.wait?.kind === 'poll' && operator.wait.polls > 0 && operator.finished_at === null
+        if (isPolling && operator.state !== 'waiting' && operator.state !== 'retry_wait') continue
+        const key = `${operator.state} ${isPolling && operator.state === 'waiting' ? '' : operator.attempt} ${tenthsDone(operator)}`
         if (seen.get(operator.id) === key) continue
         seen.set(operator.id, key)
         if (!waiting.has(operator.state)) io.out(changeLine(operator, io))
+        const hint = decisionHint(run.id, operator)
+        if (hint !== null) io.out(`  ${hint}`)
       }
     },
     warn: (line) => io.err(line),
@@ -132,11 +139,17 @@ function lineViewer(io: Io): Viewer {
   }
 }
 
+/** A `for_each` gets a line for each tenth of its items. */
+const tenthsDone = ({ items }: OperatorTaskView): number =>
+  items?.total
+    ? Math.floor((10 * ((items.counts.succeeded ?? 0) + (items.counts.failed ?? 0))) / items.total)
+    : 0
+
 /** One change of one operator. */
 export function changeLine(operator: OperatorTaskView, io: Io): string {
   const state = io.paint(stateStyle(operator.state), `${stateSign(operator.state)} ${operator.state}`)
   const took = attemptText(operator, Date.now())
-  const again = operator.attempt > 1 ? ` (attempt ${operator.attempt})` : ''
+  const again = operator.attempt > 1 && operator.wait === undefined ? ` (attempt ${operator.attempt})` : ''
   const note = noteOf(operator)
   return `${state}  ${operator.id}${again}${took === '' ? '' : `  ${took}`}${note === '' ? '' : `  ${note}`}`
 }

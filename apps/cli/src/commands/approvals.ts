@@ -1,0 +1,93 @@
+import type { Client } from '@celeriac/client'
+import type { ApprovalView, DecisionView } from '@celeriac/contracts/http'
+import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
+import { CliFault } from '../cli-fault.ts'
+import { connect } from '../client/connect.ts'
+import { runArgument, runIdOf } from '../client/run-reference.ts'
+import type { Io } from '../io.ts'
+import { elapsedText } from '../output/duration.ts'
+import { oneLine } from '../output/legible.ts'
+import { renderTable } from '../output/table.ts'
+import { wholeNumber, withPage, type PageFlags } from './options.ts'
+
+interface DecisionFlags extends RemoteFlags {
+  readonly comment?: string
+  readonly attempt?: number
+}
+
+const decisions = [
+  ['approve', 'approve an operator that waits for a decision, so that its run goes on'],
+  ['reject', 'reject an operator that waits for a decision, so that it fails'],
+] as const
+
+export const approvalCommands: AddCommands = (program, { io }) => {
+  withPage(withServer(program.command('approvals')))
+    .description('list the operators of all runs that wait for a decision, oldest first')
+    .option('--run <run>', 'only those of this run: its id, an id prefix, or latest')
+    .action(async (flags: PageFlags & { readonly run?: string }) => {
+      const client = await connect(flags)
+      const { limit, cursor, run } = flags
+      const page = await client.listApprovals({ limit, cursor, run_id: run && (await runIdOf(client, run)) })
+      printResult(io, flags, page, () => approvalTable(page.items, io) || 'nothing waits for a decision')
+      if (flags.json !== true && page.next_cursor !== null) io.out(`more with --cursor ${page.next_cursor}`)
+    })
+
+  for (const [verb, description] of decisions)
+    withServer(program.command(verb))
+      .description(description)
+      .argument(...runArgument)
+      .argument('[operator]', 'id of the operator or item (default: the only one that waits)')
+      .option('-m, --comment <text>', 'kept with the decision and in the audit log')
+      .option('--attempt <number>', 'decide only if the operator is still at this attempt', wholeNumber)
+      .action(async (given: string, operatorId: string | undefined, flags: DecisionFlags) => {
+        const client = await connect(flags)
+        const runId = await runIdOf(client, given)
+        const { operator_id: operator, attempt } =
+          operatorId === undefined
+            ? await findOnlyApproval(client, runId)
+            : { operator_id: operatorId, attempt: undefined }
+        const body = { comment: flags.comment || undefined, attempt: flags.attempt ?? attempt }
+        const decision = await client[`${verb}Operator`](runId, operator, body)
+        printResult(io, flags, decision, () => decisionLine(decision))
+      })
+}
+
+async function findOnlyApproval(client: Client, runId: string): Promise<ApprovalView> {
+  const { items } = await client.listApprovals({ run_id: runId, limit: 10 })
+  const [only, other] = items
+  if (only !== undefined && other === undefined) return only
+  if (only !== undefined)
+    throw new CliFault('usage', 'several operators of the run wait for a decision; name one', {
+      hint: oneLine(items.map(({ operator_id: id }) => id).join(', ')),
+    })
+  // Reports a run that does not exist as such.
+  const { state } = await client.getRun(runId)
+  throw new CliFault('conflict', `no operator of the run waits for a decision; the run is ${state}`, {
+    code: 'CONFLICT_OPERATOR_STATE',
+    hint: 'celeriac approvals lists those of all runs, including child runs',
+  })
+}
+
+const decisionLine = ({ run_id: runId, operator_id: id, decision, is_applied }: DecisionView): string =>
+  is_applied
+    ? `${decision} ${oneLine(id)} of run ${runId}`
+    : `the decision is queued, and takes effect unless an earlier one does; check with: celeriac status ${runId}`
+
+const approvalTable = (approvals: readonly ApprovalView[], io: Io): string =>
+  renderTable<ApprovalView>(
+    [
+      { title: 'run', value: (approval) => approval.run_id },
+      { title: 'operator', value: (approval) => approval.operator_id, shrinksTo: 12 },
+      { title: 'dag', value: (approval) => approval.dag_name, shrinksTo: 8 },
+      { title: 'role', value: (approval) => approval.role, isOptional: true },
+      {
+        title: 'waited',
+        align: 'right',
+        value: ({ since }) => elapsedText(since, null, Date.now()),
+        isOptional: true,
+      },
+      { title: 'question', value: ({ message }) => oneLine(message ?? ''), shrinksTo: 12 },
+    ],
+    approvals,
+    io,
+  )

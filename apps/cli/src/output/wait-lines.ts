@@ -1,0 +1,61 @@
+/** How waits, items, child runs and values read in a terminal. Users' text is kept to one line. */
+import type { ItemCountsView, OperatorTaskView, RunView } from '@celeriac/contracts'
+import { isFinalTaskState, operatorTaskStates } from '@celeriac/core'
+import { localTime } from './duration.ts'
+import { oneLine } from './legible.ts'
+
+/** Empty unless the operator is waiting, or is a `for_each` that has read its list. */
+export function waitNote({ state, wait, items, child_run_id: child }: OperatorTaskView): string {
+  if (items !== undefined && wait !== undefined) return itemProgress(items)
+  if (state !== 'waiting' || wait === undefined) return ''
+  const said = wait.note ? `: ${oneLine(wait.note)}` : ''
+  if (wait.kind === 'time') return `until ${localTime(wait.until)}`
+  if (wait.kind === 'approval') return `for approval by an ${wait.role}${said}`
+  if (wait.kind === 'run') return `for run ${child}`
+  return `looks again at ${localTime(wait.next_poll_at)}${said}`
+}
+
+function itemProgress({ total, counts }: ItemCountsView): string {
+  const done = operatorTaskStates.reduce(
+    (sum, state) => sum + (isFinalTaskState(state) ? (counts[state] ?? 0) : 0),
+    0,
+  )
+  const notable = (['running', 'waiting', 'retry_wait', 'failed', 'skipped'] as const)
+    .filter((state) => counts[state] !== undefined)
+    .map((state) => `${counts[state]} ${state}`)
+  return [`${done}/${total ?? 0} items`, ...notable].join(', ')
+}
+
+/** Quotes a word of a command that the reader is meant to paste. */
+export const shellWord = (word: string): string =>
+  /^[\w.-]+$/.test(word) ? word : `'${oneLine(word).replaceAll("'", String.raw`'\''`)}'`
+
+/** The command that moves a waiting approval on, or null. */
+export function decisionHint(runId: string, { id, state, kind, items }: OperatorTaskView): string | null {
+  if (state !== 'waiting' || kind !== 'approval') return null
+  return items === undefined
+    ? `celeriac approve ${runId} ${shellWord(id)}`
+    : `celeriac approvals --run ${runId}`
+}
+
+export const decisionLines = (run: RunView): string[] =>
+  run.operators.flatMap((operator) => {
+    const hint = decisionHint(run.id, operator)
+    if (hint === null) return []
+    const question = operator.wait?.note ? `: ${oneLine(operator.wait.note)}` : ''
+    return [`${oneLine(operator.id)} needs approval${question}`, `  ${hint}`]
+  })
+
+const longestValue = 200
+
+export function valueText(value: unknown): string {
+  const text = JSON.stringify(value) ?? ''
+  return text.length > longestValue ? `${text.slice(0, longestValue)}…` : text
+}
+
+export const valueLines = (run: RunView): string[] =>
+  run.operators.flatMap(({ id, values = {}, values_left_out: leftOut = [] }) =>
+    Object.entries(values)
+      .map(([name, value]) => oneLine(`${id}.${name} = ${valueText(value)}`))
+      .concat(leftOut.map((name) => oneLine(`${id}.${name} is too large to show`))),
+  )
