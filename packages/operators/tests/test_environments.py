@@ -13,7 +13,7 @@ import pytest
 
 from celeriac.environments import UnusableRequirements, prepare
 from celeriac.environments.index_settings import load_index_settings
-from celeriac.errors import OperatorError, describe
+from celeriac.errors import NotYet, OperatorError, describe
 from runner_client import SOURCES, RunnerClient
 from wheels import index_variables, write_wheel
 
@@ -250,3 +250,11 @@ def test_limits_cancels_and_kills_leave_no_process_behind(workspace, wheels, tmp
         left += wait_for(lambda: {*map(int, children.read_text().split())} - {*left})
     # Leaving the block closes the socket, as the death of the worker does.
     assert not any(map(is_running, left))
+
+
+def test_values_and_not_yet_come_back_from_an_environment(workspace, wheels):
+    code = "import numpy, rates\ndef run(inputs, params, ctx): ctx.value('rate', numpy.array([rates.RATE]))"
+    assert workspace.run(STEP, step(code, "rates==2.0", outputs=[])).raw["values"] == {"rate": [2]}
+    with pytest.raises(NotYet, match="soon") as raised:
+        workspace.run(STEP, step("def run(inputs, params, ctx): ctx.not_yet('soon', 2)", "rates==2.0"))
+    assert raised.value.details == {"after_ms": 2000}

@@ -124,3 +124,9 @@ def test_a_job_dies_with_the_process_that_started_it(folder):
         process.kill()
         # The pipe ends only when the job, which has it open too, is gone.
         assert process.communicate(timeout=120)[0] == ""
+
+
+def test_a_job_that_says_not_yet_ends_without_a_failure(folder):
+    ended = run(pack(folder, "from .errors import NotYet; raise NotYet('soon')"))
+    assert (ended.returncode, ended.stderr) == (0, "")
+    assert read(folder, "outcome")["error"].items() >= {"code": "TASK_NOT_YET", "message": "soon"}.items()

@@ -178,7 +178,7 @@ def test_repeated_names_are_numbered(db):
 def test_a_large_result_is_streamed_and_has_the_same_hash_each_time(db, monkeypatch):
     monkeypatch.setattr("celeriac.databases.database.PART_BYTES", 2_000)
     monkeypatch.setattr("celeriac.databases.postgresql.PART_BYTES", 500)
-    monkeypatch.setattr("celeriac.databases.reading.HELD_BYTES", 1_000)
+    monkeypatch.setattr("celeriac.table_parts.HELD_BYTES", 1_000)
     db.sql("CREATE TABLE t (id int, price decimal(9, 2))")
     db.sql("INSERT INTO t VALUES " + ", ".join(f"({n}, {n}.25)" for n in range(300)))
     first, second = (db.read("SELECT id, price FROM t ORDER BY id") for _ in range(2))

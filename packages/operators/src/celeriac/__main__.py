@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from . import registry
-from .errors import Cancelled, describe
+from .errors import Cancelled, NotYet, describe
 
 
 def main(argv: list[str] | None = None) -> int:
@@ -58,7 +58,7 @@ def run_operator(file: str, events_fd: int | None = None, soft_time_limit_s: flo
     try:
         with signals.task(soft_time_limit_s):
             result = execute(task, report, signals.shielded)
-    except (Exception, Cancelled) as error:
+    except (Exception, Cancelled, NotYet) as error:
         listener.failure(describe(error))
         return 1
     listener.success(result)
@@ -75,7 +75,8 @@ class Terminal:
         print(json.dumps(result, ensure_ascii=False, indent=2))
 
     def failure(self, error: dict[str, Any]) -> None:
-        print(error.pop("traceback"), file=sys.stderr)
+        if traceback := error.pop("traceback"):
+            print(traceback, file=sys.stderr)
         print(json.dumps(error, ensure_ascii=False, indent=2))
 
 

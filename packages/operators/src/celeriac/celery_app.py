@@ -10,8 +10,10 @@ import os
 from typing import Any
 
 from celery import Celery
+from celery.exceptions import Ignore
 from kombu import Exchange, Queue
 
+from .errors import NotYet, describe
 from .logs.capture import capture_output
 from .operator_task import execute
 
@@ -59,5 +61,10 @@ def run_operator(self: Any, **task: Any) -> dict[str, Any]:
         self.update_state(state="PROGRESS", meta={"current": current, "total": total, "message": message})
 
     task = {"attempt_id": self.request.id, **task}
-    with capture_output(task):
-        return execute(task, report if self.request.id else None)
+    try:
+        with capture_output(task):
+            return execute(task, report if self.request.id else None)
+    except NotYet as waiting:
+        # For a raised error, Celery would log a traceback, send task-failed and drop the details.
+        self.update_state(state="FAILURE", meta=describe(waiting))
+        raise Ignore from None

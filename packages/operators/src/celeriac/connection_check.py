@@ -13,6 +13,7 @@ from concurrent.futures import ThreadPoolExecutor
 from http import HTTPStatus
 from typing import Any
 
+from .commands import find_program
 from .connections import Connection
 from .errors import OperatorError
 
@@ -50,7 +51,14 @@ def check_http(connection: Connection, timeout_s: float) -> str:
     return f"HTTP {status}"
 
 
+def check_command(connection: Connection, _timeout_s: float) -> str:
+    """The program is not started, because that could have effects."""
+    return f"{find_program(connection)} is executable"
+
+
 def find_check(connection: Connection) -> Check:
+    if connection.kind == "command":
+        return check_command
     if connection.kind == "http":
         return check_http
     from .databases import check

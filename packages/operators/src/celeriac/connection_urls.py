@@ -41,6 +41,32 @@ def read_definition(text: str) -> tuple[str, str, dict[str, str]]:
     return kind, url, headers
 
 
+def read_command(text: str) -> dict[str, Any] | None:
+    """Returns `command`, `cwd` and `env`, or None if the text defines no command. Raises as `read_definition` does."""
+    try:
+        given = json.loads(text)
+    except ValueError:
+        return None
+    if not isinstance(given, dict) or "command" not in given:
+        return None
+    command, cwd, env = given["command"], given.get("cwd"), given.get("env", {})
+    command = [command] if isinstance(command, str) else command
+    if not (
+        given.keys() <= {"command", "cwd", "env"}
+        and isinstance(command, list)
+        and isinstance(env, dict)
+        and all(isinstance(each, str) and "\0" not in each for each in [*command, given.get("cwd", ""), *env.values()])
+        and all(re.fullmatch("[^=\0]+", name) for name in env)
+        and "".join(command[:1]).strip()
+    ):
+        raise ValueError('must have "command", a list of texts, and may have "cwd" and "env", whose values are texts')
+    if cwd is not None and not cwd.startswith("/"):
+        raise ValueError('must have an absolute path as its "cwd"')
+    if cwd is None and "/" in command[0][1:] and not command[0].startswith("/"):
+        raise ValueError('names its program by a relative path, so it needs a "cwd"')
+    return {"command": command, "cwd": cwd, "env": env}
+
+
 def _read_json(text: str) -> dict[str, Any]:
     try:
         given: dict[str, Any] = json.loads(text)

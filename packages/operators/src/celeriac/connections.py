@@ -1,4 +1,4 @@
-"""Named connections: the databases and HTTP servers that workers are configured with, and that documents only name."""
+"""Named connections: the databases, HTTP servers and programs that workers are configured with. Documents name them."""
 
 from __future__ import annotations
 
@@ -6,13 +6,14 @@ import base64
 import json
 import os
 import re
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
+from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING
 from urllib.parse import SplitResult, parse_qsl, quote, unquote, urlsplit
 
-from .connection_urls import read_definition
+from .connection_urls import read_command, read_definition
 from .errors import InvalidParams, did_you_mean
 
 if TYPE_CHECKING:
@@ -30,12 +31,16 @@ SHORTEST_INSIDE_WORDS = 12
 class Connection:
     """`url` starts with postgresql://, mysql://, sqlite:///, http:// or https://, and its user and password are
     percent-encoded. `headers` holds the configured HTTP headers, with `Authorization` for a token or a password.
+    A connection of the kind `command` has no URL, but `command` (the program and its first arguments), `cwd` and `env`.
     """
 
     name: str
     kind: str
     url: str = field(repr=False)
     headers: Mapping[str, str] = field(default_factory=dict, repr=False, hash=False)
+    command: Sequence[str] = field(default_factory=list, repr=False, hash=False)
+    cwd: str | None = None
+    env: Mapping[str, str] = field(default_factory=dict, repr=False, hash=False)
 
     def __post_init__(self) -> None:
         if self.kind == "http" and self._parts.username and "authorization" not in map(str.lower, self.headers):
@@ -72,17 +77,38 @@ class Connection:
     def redact(self, text: str) -> str:
         """Replaces the connection's secrets, also where they are percent-encoded or quoted."""
         text = re.sub(r"(://[^\s:/@]*):[^\s/]*@", r"\1:***@", text)
+        return self._any_secret.sub("***", text)
+
+    @cached_property
+    def _any_secret(self) -> re.Pattern[str]:
         secrets = [self.password or "", *(value for key, value in self.options.items() if SECRET_OPTION.search(key))]
+        if self.kind == "http" and not self.password:  # Some APIs take their key as the user.
+            secrets.append(self.user or "")
         for name, value in self.headers.items():
             if SECRET_OPTION.search(name) or name.lower() == "cookie":
                 secrets += [value, value.partition(" ")[2]]
+        secrets += _find_command_secrets(self.command, self.env)
         forms = {form for s in secrets for form in (s, quote(s, safe=""), repr(s)[1:-1], json.dumps(s)[1:-1])}
-        for form in sorted(forms, key=len, reverse=True):
-            if len(form) >= SHORTEST_INSIDE_WORDS:
-                text = text.replace(form, "***")
-            elif len(form) >= SHORTEST_SECRET:
-                text = re.sub(rf"(?<![A-Za-z0-9]){re.escape(form)}(?![A-Za-z0-9])", "***", text)
-        return text
+        patterns = [
+            re.escape(form)
+            if len(form) >= SHORTEST_INSIDE_WORDS
+            else rf"(?<![A-Za-z0-9]){re.escape(form)}(?![A-Za-z0-9])"
+            for form in sorted(forms, key=len, reverse=True)
+            if len(form) >= SHORTEST_SECRET
+        ]
+        return re.compile("|".join(patterns) or r"\A(?!)")
+
+
+def _find_command_secrets(command: Sequence[str], env: Mapping[str, str]) -> list[str]:
+    """Variables and options whose name suggests a secret, line by line, and the passwords of URLs."""
+    named = list(env.items())
+    for argument, following in zip(command, [*command[1:], ""], strict=False):
+        name, equals, value = argument.partition("=")
+        if equals or (name.startswith("-") and not following.startswith("-")):
+            named.append((name, value if equals else following))
+    secrets = [line for name, value in named if SECRET_OPTION.search(name) for line in value.splitlines()]
+    passwords = [found for text in (*command, *env.values()) for found in re.findall(r"://[^\s:/@]*:([^\s/]*)@", text)]
+    return [*secrets, *passwords, *map(unquote, passwords)]
 
 
 def find_connection(ctx: Context, param: str, kinds: Collection[str]) -> Connection:
@@ -111,7 +137,10 @@ def read_from_environment(name: str) -> Connection | None:
     if not text and not file:
         return None
     try:
-        return Connection(name, *read_definition(text or Path(file or "").read_text(encoding="utf-8")))
+        text = text or Path(file or "").read_text(encoding="utf-8")
+        if (command := read_command(text)) is not None:
+            return Connection(name, "command", "", **command)
+        return Connection(name, *read_definition(text))
     except OSError as error:
         problem = f"{variable}_FILE cannot be read: {error.strerror}"
     except UnicodeError:

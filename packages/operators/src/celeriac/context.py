@@ -27,7 +27,9 @@ from .artifacts.models import ModelArtifact
 from .artifacts.table_writer import TableWriter
 from .artifacts.tables import TableArtifact
 from .errors import InvalidInput, InvalidParams, OperatorError, Skipped
+from .polling import Duration, create_not_yet
 from .transforms import Transform
+from .values import Values
 
 PROGRESS_INTERVAL_S = 0.1
 SKIP_REASON_LIMIT = 1_000
@@ -75,6 +77,7 @@ class Context:
         self._reported_at = 0.0
         self._left_out: set[int] = set()
         self._fitted: list[lineage.Step] = []
+        self._values = Values()
         self._result: dict[str, Any] = {"outputs": {}, "metrics": {}, "compat": []}
 
     # The run
@@ -99,6 +102,10 @@ class Context:
     def skip(self, reason: str = "") -> NoReturn:
         """Ends the operator as `skipped`. What it has written so far is discarded."""
         raise Skipped(str(reason)[:SKIP_REASON_LIMIT])
+
+    def not_yet(self, note: str = "", after: Duration | None = None) -> NoReturn:
+        """Ends this attempt without a failure or outputs. The operator runs again later, or `after` that long."""
+        raise create_not_yet(note, after)
 
     # Resources
 
@@ -192,6 +199,10 @@ class Context:
         return next((spec["name"] for spec in self._manifest["inputs"] if spec["index"] == port), "no such port")
 
     # Outputs
+
+    def declare_tables(self, ports: Iterable[int]) -> None:
+        """Replaces the manifest's outputs, for an algorithm that learns its ports only when it runs."""
+        self._manifest = self._manifest | {"outputs": [{"index": port, "type": "Table"} for port in ports]}
 
     def write_table(
         self,
@@ -300,6 +311,11 @@ class Context:
     def metric(self, name: str, value: float | None) -> None:
         """Records a flat metric of this operator task."""
         self._result["metrics"][name] = value
+
+    def value(self, name: str, value: object) -> None:
+        """Passes a small JSON value to other operators, which read it as `${{ operators.ID.NAME }}`."""
+        self._values.set(name, value)
+        self._result["values"] = self._values.by_name
 
     def warn(self, code: str, message: str) -> None:
         """Logs a warning and attaches it to the result, where the API, the CLI and the console show it."""

@@ -37,6 +37,24 @@ class Skipped(BaseException):
     """Raised by `ctx.skip`. It is no Exception, so that an algorithm's own `except Exception` lets it pass."""
 
 
+class NotYet(BaseException):
+    """Raised by `ctx.not_yet`. Like Skipped it is no Exception. It travels as a failure, and the engine polls again."""
+
+    code = "TASK_NOT_YET"
+    retryable = False
+
+    def __init__(self, note: str, details: dict[str, int] | None = None) -> None:
+        super().__init__(note)
+        self.details = details or {}
+
+
+class InvalidValue(OperatorError):
+    """A value for other operators cannot be sent as JSON, or is too large."""
+
+    code = "TASK_MALFORMED_RESULT"
+    retryable = False
+
+
 class InvalidParams(OperatorError):
     """A parameter is missing, unknown or has a value the algorithm does not take."""
 
@@ -152,7 +170,7 @@ def describe(error: BaseException, memory_limit_bytes: int | None = None) -> dic
         "exc_module": type(error).__module__,
         "exc_message": [_json_safe(arg) for arg in error.args[:10]],
         "message": _one_line(message) or type(error).__name__,
-        "traceback": _traceback(error),
+        "traceback": "" if isinstance(error, NotYet) else _traceback(error),
         "retryable": bool(retryable),
     }
     details = getattr(error, "details", None)

@@ -67,7 +67,7 @@ def _execute(
     try:
         cached = CachedAttempt(task, algorithm, ctx) if isinstance(ctx, WatchedContext) else None
         result = cached.result(lambda: _computed(algorithm, ctx)) if cached else _computed(algorithm, ctx)
-        size = len(strict_json.dumps(result))
+        size = len(strict_json.dumps(result | {"values": {}}))  # Values have a limit of their own.
         if size > RESULT_LIMIT_BYTES:
             raise OperatorError(f"the result has {size} bytes, more than {RESULT_LIMIT_BYTES}; write a report instead")
         with shield():

@@ -22,8 +22,14 @@ def readable(ctx: Context, uri: str) -> str:
     roots = [*filter(None, [ctx.artifact_root]), *_listed("CELERIAC_READ_ROOTS")]
     uri = references.resolve(uri, ctx.artifact_root)
     if uris.is_s3(uri):
-        return _below_prefix(ctx, "uri", uri, "CELERIAC_READ_ROOTS")
-    return _below(ctx, "uri", uri, roots, "the artifact root or a directory listed in CELERIAC_READ_ROOTS")
+        return _below_prefix(ctx, name_read_param(ctx), uri, "CELERIAC_READ_ROOTS")
+    places = "the artifact root or a directory listed in CELERIAC_READ_ROOTS"
+    return _below(ctx, name_read_param(ctx), uri, roots, places)
+
+
+def name_read_param(ctx: Context) -> str:
+    """The parameter that a refused read is blamed on."""
+    return "path" if "path" in ctx.params and "uri" not in ctx.params else "uri"
 
 
 def writable(ctx: Context, uri: str) -> str:

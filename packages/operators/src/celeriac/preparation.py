@@ -78,14 +78,19 @@ def key_column(table: pa.Table, name: str) -> pa.ChunkedArray:
     return decoded(table.column(name))
 
 
+def find_common_type(kinds: Sequence[pa.DataType]) -> pa.DataType:
+    """The type to which all of these distinct types widen. Raises ArrowInvalid or ArrowTypeError if there is none."""
+    # Arrow does not widen a date to a time by itself.
+    widened = [pa.timestamp("s") if pa.types.is_date(kind) and len(kinds) > 1 else kind for kind in kinds]
+    return pa.unify_schemas([pa.schema({"": each}) for each in widened], promote_options="permissive").types[0]
+
+
 def in_one_type(name: str, columns: Sequence[pa.ChunkedArray]) -> list[pa.ChunkedArray]:
     """The columns in a type that holds all their values. The type of a column without values does not count."""
     columns = [decoded(column) for column in columns]
     kinds = list(dict.fromkeys(c.type for c in columns if c.null_count < len(c))) or [columns[0].type]
     try:
-        # Arrow does not widen a date to a time by itself.
-        widened = [pa.timestamp("s") if pa.types.is_date(kind) and len(kinds) > 1 else kind for kind in kinds]
-        kind = pa.unify_schemas([pa.schema({name: each}) for each in widened], promote_options="permissive").types[0]
+        kind = find_common_type(kinds)
         return [c.cast(kind) if c.null_count < len(c) else pa.chunked_array([pa.nulls(len(c), kind)]) for c in columns]
     except (pa.ArrowInvalid, pa.ArrowTypeError) as problem:
         listed = " and ".join(map(str, kinds))

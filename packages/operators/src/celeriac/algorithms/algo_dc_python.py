@@ -16,6 +16,7 @@ from ..spark.failures import failure, is_from_spark
 from ..spark.lazy import LazyModule, sql
 from ..spark.session import session
 from ..spark.tables import read_wired, write_table
+from ..steps.step_context import PARAMETER, StepContext, takes_context
 from .algo_local_read_file import read_content
 
 MODULE = "celeriac_user_code"
@@ -37,7 +38,11 @@ def run(ctx: Context) -> None:
         exec(program, module.__dict__)
         if not callable(getattr(module, "run", None)):
             raise ctx.invalid(param, "must define run(spark, inputs, params)")
-        returned = module.run(spark, inputs, dict(ctx.params["params"]))
+        step = StepContext()
+        offered = {PARAMETER: step} if takes_context(module.run, skipped=3) else {}
+        returned = module.run(spark, inputs, dict(ctx.params["params"]), **offered)
+    for value_name, value in step.values.items():
+        ctx.value(value_name, value)
     frames = list(returned) if isinstance(returned, list | tuple) else [] if returned is None else [returned]
     if len(frames) > len(ROW_METRICS) or not all(isinstance(frame, sql.DataFrame) for frame in frames):
         got = ", ".join(f"{type(each).__module__}.{type(each).__name__}" for each in frames[:3])

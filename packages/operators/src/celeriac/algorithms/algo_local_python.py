@@ -61,8 +61,10 @@ def run_once(ctx: Context, program: AnyProgram) -> None:
     inputs, outputs = ctx.ports("inputs"), ctx.ports("outputs")
     values = {port["name"]: read_input(ctx, port) for port in inputs}
     ctx.progress(1, 3, "running", at_once=True)
-    results = program.call("run", values, [(port["name"], port["type"]) for port in outputs])
+    results, passed = program.call("run", values, [(port["name"], port["type"]) for port in outputs])
     del values
+    for name, value in passed.items():
+        ctx.value(name, value)
     ctx.progress(2, 3, "writing", at_once=True)
     tables = 0
     for port, result in zip(outputs, results, strict=True):

@@ -54,6 +54,16 @@ def session() -> Iterator[None]:
         _sessions.pop()
 
 
+@contextlib.contextmanager
+def own_session() -> Iterator[None]:
+    """Forgets at its end what was read in it, for an operator that reads thousands of artifacts."""
+    _sessions.append(Session())
+    try:
+        yield
+    finally:
+        _sessions.pop()
+
+
 def current() -> Session:
     """Outside of a session, nothing is remembered."""
     return _sessions[-1] if _sessions else Session()

@@ -106,6 +106,9 @@ class Bucket:
             facts = self._store.get(key).meta
         return facts["size"], facts["e_tag"] or ""
 
+    def read_change_time(self, key: str) -> float:
+        return float(self._store.head(key)["last_modified"].timestamp())
+
     def browse(self, prefix: str) -> tuple[dict[str, tuple[int, str]], list[str]]:
         """The size and ETag of each object directly below the prefix, and the prefixes of its folders."""
         listed = self._store.list_with_delimiter(prefix or None)

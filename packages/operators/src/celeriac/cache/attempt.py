@@ -107,7 +107,7 @@ class CachedAttempt:
         result = compute()
         if "deployment" in result:
             return result | _bypassed("deploying or writing is a side effect")
-        if folder and not result["outputs"] and not result["metrics"]:
+        if folder and not result["outputs"] and not result["metrics"] and "values" not in result:
             return result | _bypassed("it has neither outputs nor metrics, so it runs for its side effects")
         try:
             modules = code.loose_modules(folder) if folder else {}

@@ -6,17 +6,16 @@ import itertools
 import pickle
 import tempfile
 from collections.abc import Generator, Iterator
-from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing, suppress
+from contextlib import closing
+from typing import Any
 
 import pyarrow as pa
 
 from ..context import Context
+from ..table_parts import store_parts
 from .database import Database, Part
 from .result_columns import ResultColumn
 from .statement import Statement
-
-HELD_BYTES = 16 * 2**20
 
 
 def read_table(ctx: Context, database: Database, query: Statement) -> None:
@@ -24,13 +23,24 @@ def read_table(ctx: Context, database: Database, query: Statement) -> None:
     with database.explaining(query), database.select(query) as (columns, parts):
         _rename_repeated(ctx, columns)
         with closing(_convert(columns, _report_progress(ctx, parts))) as tables:
-            rows = _store(ctx, tables, {"source": {"connection": database.connection.name}})
+            rows = store_parts(ctx, 0, tables, {"source": {"connection": database.connection.name}})
     for column in columns:
         for note in column.notes:
             ctx.warn("sql_value_changed", f'column "{column.name}": {note}')
     ctx.metric("rows", rows)
     ctx.metric("columns", len(columns))
     ctx.progress(1, 1, f"{rows} rows, {len(columns)} columns")
+
+
+def read_first_row(ctx: Context, database: Database, query: Statement) -> dict[str, Any] | None:
+    """The cells by column, or None if there are no rows. At most one part of the result is fetched."""
+    with database.explaining(query), database.select(query) as (columns, parts):
+        part = next((each for each in parts if len(each[0])), None)
+        if part is None:
+            return None
+        _rename_repeated(ctx, columns)
+        (table,) = _convert(columns, iter([[cells[:1] for cells in part]]))
+    return dict(table.to_pylist()[0])
 
 
 def _rename_repeated(ctx: Context, columns: list[ResultColumn]) -> None:
@@ -80,33 +90,3 @@ def _settle_types(columns: list[ResultColumn], parts: Iterator[Part]) -> Iterato
         file.seek(0)
         while file.tell() < end:
             yield pickle.load(file)
-
-
-def _store(ctx: Context, tables: Iterator[pa.Table], facts: dict[str, object]) -> int:
-    """A result that fits into memory gets all statistics, such as histograms."""
-    held: list[pa.Table] = []
-    for table in tables:
-        held.append(table)
-        if sum(each.nbytes for each in held) > HELD_BYTES:
-            break
-    else:
-        whole = pa.concat_tables(held)
-        ctx.write_table(0, whole, facts=facts)
-        return int(whole.num_rows)
-    writer = ctx.table_writer(0, held[0].schema, sample=held[0])
-    try:
-        while held:
-            writer.write(held.pop(0))
-        # The server stops sending while nobody reads, so each part is written while the next one arrives.
-        with ThreadPoolExecutor(1) as background:
-            written = background.submit(lambda: None)
-            for table in tables:
-                written.result()
-                written = background.submit(writer.write, table)
-            written.result()
-    except BaseException:
-        with suppress(OSError):
-            writer.close()
-        raise
-    ctx.end_table(0, writer, facts)
-    return writer.rows

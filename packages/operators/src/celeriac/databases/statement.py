@@ -9,7 +9,7 @@ from typing import Any, NamedTuple
 
 from ..errors import InvalidParams, did_you_mean
 
-REFERENCE = r"\$?\$\{\{\s*((?:parameters|run)\.\w+)\s*\}\}"
+REFERENCE = r"\$?\$\{\{\s*((?:parameters|run)\.\w+%s)\s*\}\}"
 SHOWN_LINE_LIMIT = 200
 QUERY_STARTS = ("select", "with", "values", "table", "(")
 
@@ -39,6 +39,8 @@ class Statement:
     def __init__(self, param: str, text: str, parameters: Mapping[str, Any], syntax: Syntax) -> None:
         self.param, self._text, self._parameters = param, text.removeprefix("\ufeff"), parameters
         self._used: set[str] = set()
+        # Other references, such as `item`, count only if the scheduler has bound them. Elsewhere they are plain text.
+        self._reference = REFERENCE % "".join(f"|{re.escape(name)}" for name in parameters if _is_reference(name))
         self.tokens: list[Token] = []
         self._code: list[Token] = []
         depth, has_ended = 0, False
@@ -58,8 +60,8 @@ class Statement:
             raise self.invalid("holds no SQL")
         if depth > 0:
             raise self.invalid("a ( is not closed", self._code[-1].line)
-        # References have a dot, and the scheduler may add those that stand in comments.
-        if unused := [name for name in parameters if name not in self._used and "." not in name]:
+        # The scheduler may add references that stand in comments.
+        if unused := [name for name in parameters if name not in self._used and not _is_reference(name)]:
             raise self.invalid(f'parameters has "{unused[0]}", but there is no :{unused[0]} outside of quotes')
 
     @property
@@ -96,7 +98,7 @@ class Statement:
         kinds = {
             "space": r"\s+",
             "comment": syntax.comment,
-            "reference": REFERENCE,
+            "reference": self._reference,
             "escaped_string": syntax.escaped_string,
             "string": syntax.string,
             "quoted": syntax.quoted,
@@ -120,16 +122,16 @@ class Statement:
 
     def _bind(self, token: Token) -> list[Token]:
         kind, text, line, _ = token
-        references = [match for match in re.finditer(REFERENCE, text) if not match[0].startswith("$$")]
+        references = [match for match in re.finditer(self._reference, text) if not match[0].startswith("$$")]
         if kind == "name":
             value = self._look_up(text[1:], line)
         elif not references:
-            return [token._replace(text=re.sub(REFERENCE, lambda match: match[0][1:], text))]
+            return [token._replace(text=re.sub(self._reference, lambda match: match[0][1:], text))]
         elif kind == "reference":
             value = self._look_up(references[0][1], line)
         elif text.startswith("'") and (kind == "string" or "\\" not in text):
             # A text such as '%${{ parameters.word }}%' becomes one value.
-            value = re.sub(REFERENCE, lambda match: self._as_text(match, line), text[1:-1].replace("''", "'"))
+            value = re.sub(self._reference, lambda match: self._as_text(match, line), text[1:-1].replace("''", "'"))
         else:
             raise self.invalid(f"{references[0][0]} cannot be bound inside these quotes; write it without them", line)
         if not isinstance(value, list):
@@ -154,6 +156,10 @@ class Statement:
         if "." in name:
             raise self.invalid(f"{name} has no value; declare it under the document's top-level parameters", line)
         raise self.invalid(f'parameters has no "{name}"{did_you_mean(name, self._parameters)}', line)
+
+
+def _is_reference(name: str) -> bool:
+    return "." in name or name == "item"
 
 
 def _value_token(value: Any, line: int) -> Token:

@@ -93,6 +93,8 @@ def _read(stream: socket.socket, size: int) -> bytearray:
 
 def make_portable(error: BaseException) -> BaseException:
     """The error as an instance of a class that the other side has too."""
+    if isinstance(error, errors.NotYet):
+        return errors.NotYet(str(error), error.details)
     if isinstance(error, MemoryError):
         return MemoryError(str(error))
     described = errors.describe(error)

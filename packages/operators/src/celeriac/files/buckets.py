@@ -13,6 +13,10 @@ from ..errors import OperatorError
 WRITING_MARKER = "_celeriac_writing"
 
 
+class FolderBeingWritten(OperatorError):
+    """`write_file` has not finished a folder."""
+
+
 class Facts(NamedTuple):
     size: int
     etag: str
@@ -24,6 +28,10 @@ def stat(uri: str) -> Facts | None:
         return Facts(*_send("stat", uri)) if _split(uri)[1] else None
     except FileNotFoundError:
         return None
+
+
+def read_change_time(uri: str) -> float:
+    return float(_send("read_change_time", uri))
 
 
 def is_folder(uri: str) -> bool:
@@ -62,7 +70,7 @@ def swap(uri: str, content: bytes, etag: str | None) -> bool:
 
 def require_complete(folder: str) -> None:
     if stat(f"{folder}/{WRITING_MARKER}") is not None:
-        raise OperatorError(
+        raise FolderBeingWritten(
             f"write_file is replacing {unquote(folder)}, or was interrupted there, so its files may not belong "
             "together; read it again when that operator has succeeded"
         )

@@ -68,6 +68,16 @@ def list_folder(uri: str) -> list[Entry]:
     return [_describe_remote(uris.join(uri, key.rpartition("/")[2]), listed[key]) for key in sorted(listed)]
 
 
+def read_change_time(uri: str) -> float:
+    """When a file last changed, in seconds since 1970. Locally that is its ctime, which a copy cannot backdate."""
+    if uris.is_local(uri):
+        return uris.to_path(uri).stat().st_ctime
+    if uris.is_s3(uri):
+        return buckets.read_change_time(uri)
+    fs, path = storage.filesystem(uri)
+    return float(fs.modified(path).timestamp())
+
+
 def _describe_local(path: Path) -> Entry:
     uri, facts = uris.from_path(path), path.lstat()
     if is_link := stat.S_ISLNK(facts.st_mode):

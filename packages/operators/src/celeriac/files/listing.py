@@ -11,7 +11,7 @@ from urllib.parse import unquote
 from ..artifacts import uris
 from ..context import Context
 from ..errors import EmptyInputFolder, InputFileMissing, InvalidInput, InvalidParams
-from ..permissions import is_in_store, readable
+from ..permissions import is_in_store, name_read_param, readable
 from . import buckets, file_system
 from .file_system import Entry, display
 
@@ -106,4 +106,4 @@ def _follow_link(ctx: Context, link: Entry) -> Entry:
         return link._replace(uri=readable(ctx, link.uri))
     except InvalidParams:
         message = f"the link {link.uri} leads outside the artifact root and the directories in CELERIAC_READ_ROOTS"
-        raise ctx.invalid("uri", message) from None
+        raise ctx.invalid(name_read_param(ctx), message) from None

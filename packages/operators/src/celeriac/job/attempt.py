@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Any
 
 from ..artifacts import outages, uris
-from ..errors import Cancelled, describe
+from ..errors import Cancelled, NotYet, describe
 from ..runner.limits import TaskSignals
 from .folder import STORE_ERRORS, JobFolder, prepare_object_store
 from .watch import Watch
@@ -54,6 +54,9 @@ def run(code: Path) -> int:
             result = _execute(order, watch)
     except Cancelled:
         sys.exit(f"celeriac: the job was stopped: {folder.stop_reason() or 'it got SIGTERM'}")
+    except NotYet as waiting:
+        _write_outcome(folder, {"error": describe(waiting)})
+        return 0
     except BaseException as error:
         failure = _failure(error)
         print(f"celeriac: the operator failed: {failure['message']}", file=sys.stderr)

@@ -40,11 +40,14 @@ class AttemptLog:
             for line in lines:
                 self._add(stream, line)
 
-    def close(self) -> None:
+    def close(self, last_note: str | None = None) -> None:
         """Waits until the log is stored. If the store is unreachable, the thread goes on after half a minute."""
         for stream, rest in self._partial.items():
             if rest:
                 self.write(stream, "\n")
+        if last_note is not None:
+            with self._lock:
+                self._add("system", last_note)
         self._closed_at = time.monotonic()
         self._wake.set()
         self._thread.join(MAX_WAIT_S)

@@ -9,7 +9,9 @@ import threading
 from collections.abc import Iterator
 from typing import Any, TextIO
 
+from ..errors import NotYet
 from .attempt_log import AttemptLog
+from .poll_logs import POLL_MARK, delete_previous_poll
 
 _logs_by_thread: dict[int, AttemptLog] = {}
 # A process that an operator forks has no thread to store its lines, and may inherit a held lock.
@@ -43,8 +45,14 @@ def capture_output(task: dict[str, Any]) -> Iterator[None]:
             setattr(sys, name, _Tee(name, getattr(sys, name)))
     log = AttemptLog(f"{task['output_prefix'].rstrip('/')}.log.jsonl", task["attempt_id"])
     _logs_by_thread[threading.get_ident()] = log
+    poll_note = None
     try:
         yield
+    except NotYet as waiting:
+        poll_note = f"{POLL_MARK}{waiting}"
+        raise
     finally:
         _logs_by_thread.pop(threading.get_ident(), None)
-        log.close()
+        log.close(poll_note)
+        if poll_note is not None:
+            delete_previous_poll(task["output_prefix"], task.get("attempt", 1))

@@ -20,6 +20,8 @@ from opentelemetry.sdk.trace.id_generator import IdGenerator
 from opentelemetry.sdk.trace.sampling import ALWAYS_OFF, ParentBased
 from opentelemetry.trace.propagation.tracecontext import TraceContextTextMapPropagator
 
+from ..errors import NotYet
+
 # Half of a frame. The rest is room for the result.
 MAX_BYTES = 512 * 1024
 # The operator's own span ends last, and must fit too.
@@ -50,6 +52,8 @@ class SpanRecorder(SpanProcessor):
         token = context.attach(trace.set_span_in_context(span, parent))
         try:
             yield
+        except NotYet:
+            raise
         except BaseException as error:
             # Only the class is recorded, because a message may quote parameters or rows.
             span.set_attribute("error.type", type(error).__name__)

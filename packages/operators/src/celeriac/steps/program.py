@@ -20,6 +20,7 @@ from .frames import describe_value, to_frame, to_report, to_table
 from .modules import CODE_NAME, UserModules
 from .probing import Findings, probe_step
 from .source import Source
+from .step_context import PARAMETER, StepContext, takes_context
 
 _MOMENT = re.compile(r"((\w+\.)?Optional\[)?(\w+\.)?date(?P<time>time)?(\]| \| None)?")
 
@@ -58,20 +59,22 @@ class Program:
     def has_fit(self) -> bool:
         return self._callable is None or inspect.isclass(self._callable)
 
-    def run(self, inputs: dict[str, Any], outputs: list[tuple[str, str]]) -> list[Any]:
-        """A table or a report for each (name, type) of `outputs`. A callable among the `inputs` is a model."""
+    def run(self, inputs: dict[str, Any], outputs: list[tuple[str, str]]) -> tuple[list[Any], dict[str, Any]]:
+        """A table or a report for each (name, type) of `outputs`, and the step's values. Callables are models."""
         tables = [value for value in inputs.values() if isinstance(value, pa.Table)]
         known = {field.name: field.type for table in reversed(tables) for field in table.schema}
         values = {
             name: to_frame(value) if isinstance(value, pa.Table) else Model(value) if callable(value) else value
             for name, value in inputs.items()
         }
+        ctx = StepContext()
         with self._running():
-            returned = self._call(values)
-        return [
+            returned = self._call(values, ctx)
+        results = [
             to_table(value, name, known) if kind == "Table" else to_report(value, name)
             for (name, kind), value in zip(outputs, _by_port(returned, [name for name, _ in outputs]), strict=True)
         ]
+        return results, ctx.values
 
     def fit(self, table: pa.Table, target: str | None) -> bytes:
         """Returns the fitted state, which a new Program takes. This one goes on with a copy, as a served one does."""
@@ -138,18 +141,33 @@ class Program:
             )
         return found
 
-    def _call(self, values: dict[str, Any]) -> Any:
+    def _call(self, values: dict[str, Any], ctx: StepContext | None = None) -> Any:
         if self._source["function"] is None:
-            return self._callable(list(values.values()), self._copy_params())
+            offered = self._offer_context(ctx) if takes_context(self._callable, skipped=2) else {}
+            return self._callable(list(values.values()), self._copy_params(), **offered)
+        keywords = self._keywords()
+        if takes_context(self._callable) and PARAMETER not in values | keywords:
+            keywords |= self._offer_context(ctx)
         declared = inspect.signature(self._callable).parameters
         if len(values) == 1 and values.keys().isdisjoint(declared):
             (only,) = values.values()
-            is_taken = only is not None and bool(_positional(self._callable))
+            positional = [name for name in _positional(self._callable) if name != PARAMETER]
+            is_taken = only is not None and bool(positional)
+            if is_taken and next(iter(declared)) == PARAMETER:
+                return self._callable(**{positional[0]: only}, **keywords)
             if is_taken or only is None:
-                return self._callable(*([only] if is_taken else []), **self._keywords())
+                return self._callable(*([only] if is_taken else []), **keywords)
         defaults = {name for name, parameter in declared.items() if parameter.default is not parameter.empty}
         wired = {name: value for name, value in values.items() if value is not None or name not in defaults}
-        return self._callable(**wired, **self._keywords())
+        return self._callable(**wired, **keywords)
+
+    def _offer_context(self, ctx: StepContext | None) -> dict[str, Any]:
+        if ctx is None:
+            raise InvalidParams(
+                f"{self._entry}: a row-wise step cannot take ctx, because a served model repeats it; "
+                "set values and wait in another step"
+            )
+        return {PARAMETER: ctx}
 
     def _copy_params(self) -> dict[str, Any]:
         """A copy for each call, because a served step is called many times and may change what it gets."""

@@ -1,0 +1,169 @@
+"""Appends the tables of the items of a `for_each`, port by port. It holds only a few of them at a time."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+from typing import Any
+from urllib.parse import unquote
+
+import pyarrow as pa
+
+from ..artifacts import inventory, lineage, references, storage
+from ..artifacts.tables import COLUMN_FACTS, TableArtifact
+from ..context import Context
+from ..errors import ArtifactNotFound, InvalidInput
+from ..preparation import find_common_type
+from ..table_parts import store_parts
+
+PART_BYTES = 16 << 20
+PART_BATCHES = 1_000
+SHARED_FACTS = (*COLUMN_FACTS, "transforms", "positive", "threshold", "task", "classes")
+
+Item = dict[str, Any]
+
+
+def run(ctx: Context) -> None:
+    listed = read_list(ctx)
+    ctx.declare_tables(listed["ports"])
+    for port in listed["ports"]:
+        uris = {
+            item["index"]: references.resolve(output["uri"], ctx.artifact_root)
+            for item in listed["items"]
+            if (output := item["outputs"].get(str(port))) and output.get("type", "Table") == "Table"
+        }
+        if uris:
+            schema, facts = survey(ctx, uris)
+            store_parts(ctx, port, read_parts(ctx, uris, schema), facts)
+        else:
+            ctx.write_table(port, tabulate(listed["items"]))
+
+
+def read_list(ctx: Context) -> dict[str, Any]:
+    given, root = ctx.params["list_uri"], (ctx.artifact_root or "").rstrip("/")
+    uri = f"{root}/{given}" if given.startswith("runs/") else references.resolve(given, root)
+    if not uri.startswith(f"{root}/runs/") or ".." in unquote(uri).split("/"):
+        raise ctx.invalid("list_uri", "must be a file of a run in the artifact store; use for_each instead")
+    try:
+        return dict(json.loads(storage.read_bytes(uri)))
+    except FileNotFoundError:
+        raise ArtifactNotFound(f"the list of items {uri} does not exist; rerun this operator", uri=uri) from None
+
+
+class Columns:
+    """Finds the type of each column that holds the values of all items."""
+
+    def __init__(self) -> None:
+        # For each column, the first item that has each type.
+        self._seen: dict[str, dict[pa.DataType, int]] = {}
+
+    def add(self, index: int, name: str, kind: pa.DataType) -> None:
+        seen = self._seen.setdefault(name, {})
+        kind = kind.value_type if pa.types.is_dictionary(kind) else kind
+        if kind in seen:
+            return
+        try:
+            find_common_type([*seen, kind])
+        except (pa.ArrowInvalid, pa.ArrowTypeError):
+            earlier = " and ".join(f"{each} in item {first}" for each, first in seen.items())
+            message = f'column "{name}" is {kind} in item {index}, but {earlier}; give it one type in all items'
+            raise InvalidInput(message, column=name, item=index) from None
+        seen[kind] = index
+
+    def find_type(self, name: str, fallback: pa.DataType) -> pa.DataType:
+        return find_common_type(list(self._seen[name])) if name in self._seen else fallback
+
+
+def survey(ctx: Context, uris: dict[int, str]) -> tuple[pa.Schema, dict[str, Any]]:
+    """The schema of the whole table, and the facts that all items share. Columns without values have no say."""
+    columns, steps = Columns(), list[lineage.Step]()
+    first: tuple[int, pa.Schema] | None = None
+    facts: dict[str, Any] = {}
+    for done, (index, uri) in enumerate(uris.items()):
+        ctx.progress(done, 2 * len(uris), "comparing the items' columns")
+        with inventory.own_session():
+            table = TableArtifact(uri)
+            if table.rows == 0 and (first is not None or done < len(uris) - 1):
+                continue
+            schema, sidecar = table.schema, table.sidecar
+        if first is None:
+            first, facts = (index, schema), {name: sidecar[name] for name in SHARED_FACTS if name in sidecar}
+        require_same_names(first, (index, schema))
+        facts = {name: value for name, value in facts.items() if sidecar.get(name) == value}
+        steps = lineage.merge_steps([*steps, *own]) if (own := lineage.steps_of(sidecar)) else steps
+        nulls = {column["name"]: column.get("nulls") for column in sidecar["columns"]}
+        for field in schema:
+            if nulls.get(field.name) != table.rows:
+                columns.add(index, field.name, field.type)
+    assert first is not None
+    fields = [(field.name, columns.find_type(field.name, field.type)) for field in first[1]]
+    return pa.schema(fields), facts | {"lineage": {"steps": steps}}
+
+
+def require_same_names(*items: tuple[int, pa.Schema]) -> None:
+    for (index, schema), (other, others) in (items, reversed(items)):
+        if missing := sorted(set(schema.names) - set(others.names)):
+            message = (
+                f'item {other} has no column "{missing[0]}", but item {index} has; give all items the same columns'
+            )
+            raise InvalidInput(message, column=missing[0], item=other)
+
+
+def read_parts(ctx: Context, uris: dict[int, str], schema: pa.Schema) -> Iterator[pa.Table]:
+    """Joins small tables, because a row group for each would make the file slow to read."""
+    held: list[pa.RecordBatch] = []
+    size = 0
+    for done, (index, uri) in enumerate(uris.items()):
+        ctx.progress(len(uris) + done, 2 * len(uris), f"appending item {index}")
+        for batch in read_batches(uri):
+            held.append(pa.record_batch([convert(batch[each.name], each, index) for each in schema], schema=schema))
+            size += held[-1].nbytes
+            if size >= PART_BYTES or len(held) >= PART_BATCHES:
+                yield pa.Table.from_batches(held).combine_chunks()
+                held, size = [], 0
+    yield pa.Table.from_batches(held, schema).combine_chunks()
+
+
+def read_batches(uri: str) -> Iterator[pa.RecordBatch]:
+    with inventory.own_session():
+        table = TableArtifact(uri)
+    for part in table.parts if table.rows else []:
+        with table.open_part(part) as file:
+            yield from file.iter_batches(use_threads=False)
+
+
+def convert(cells: pa.Array, field: pa.Field, index: int) -> pa.Array:
+    if cells.type == field.type:
+        return cells
+    try:
+        return pa.nulls(len(cells), field.type) if cells.null_count == len(cells) else cells.cast(field.type)
+    except (pa.ArrowInvalid, pa.ArrowNotImplementedError) as problem:
+        raise InvalidInput(
+            f'column "{field.name}" is {cells.type} in item {index}, and does not fit into the {field.type} of other '
+            f"items ({problem}); give it one type in all items",
+            column=field.name,
+            item=index,
+        ) from None
+
+
+def tabulate(items: list[Item]) -> pa.Table:
+    """One row for each item, with its scalar values. A value that has the name of an item's field gets a suffix."""
+    rows = [dict(item["item"]) if isinstance(item["item"], dict) else {"item": item["item"]} for item in items]
+    fields = {name for row in rows for name in row}
+    columns = Columns()
+    kinds = {bool: pa.bool_(), int: pa.int64(), float: pa.float64(), str: pa.string()}
+    for row, item in zip(rows, items, strict=True):
+        for name, value in (item.get("values") or {}).items():
+            while name in fields:
+                name += "_value"
+            if not isinstance(value, list | dict):
+                row[name] = value
+        for name, value in row.items():
+            if isinstance(value, list | dict):
+                row[name] = json.dumps(value, ensure_ascii=False)
+            elif type(value) is int and abs(value) > 2**53:  # The scheduler writes a large double without a point.
+                row[name] = float(value)
+            if value is not None:
+                columns.add(item["index"], name, kinds[type(row[name])])
+    names = dict.fromkeys(name for row in rows for name in row) or ["item"]
+    return pa.table({n: pa.array([row.get(n) for row in rows], columns.find_type(n, pa.string())) for n in names})

@@ -1,0 +1,92 @@
+"""Runs the program of a command connection with the document's arguments."""
+
+from __future__ import annotations
+
+import collections
+import contextlib
+import errno
+import json
+import os
+import shlex
+import signal
+import sys
+import tempfile
+
+from ..artifacts import storage
+from ..commands import build_environment, find_program, run_program
+from ..connections import Connection, find_connection
+from ..context import Context
+from ..errors import InvalidParams, OperatorError
+from ..foreign_values import offer_values, parse_json
+from ..values import UNSTORABLE
+
+TAIL_LINES = 10
+TAIL_LINE_CHARS = 300
+
+
+class Output:
+    """Copies the program's output to the log, and keeps its last lines."""
+
+    def __init__(self, connection: Connection) -> None:
+        self._connection = connection
+        self.tail: collections.deque[str] = collections.deque(maxlen=TAIL_LINES)
+        self.last_stdout = ""
+
+    def add(self, stream: str, lines: list[str]) -> None:
+        text = self._connection.redact("\n".join(lines))
+        print(text, file=getattr(sys, stream), flush=True)
+        self.tail.extend(line[:TAIL_LINE_CHARS] for line in text.split("\n") if line.strip())
+        if stream == "stdout":
+            self.last_stdout = next((line for line in reversed(lines) if line.strip()), self.last_stdout)
+
+
+def run(ctx: Context) -> None:
+    connection = find_connection(ctx, "connection", ["command"])
+    program, args = find_program(connection), read_args(ctx)
+    # The connection's own arguments are not shown, because they may hold secrets that no name gives away.
+    print(connection.redact(f'running the connection "{connection.name}" with: {shlex.join(args) or "no arguments"}'))
+    output = Output(connection)
+    code = execute(ctx, connection, [program, *connection.command[1:], *args], output)
+    if code != 0:
+        end = f"exited with code {code}" if code > 0 else f"was ended by signal {-code} ({signal.strsignal(-code)})"
+        lines = f"its last lines: {' | '.join(output.tail)}" if output.tail else "it printed nothing"
+        failure = OperatorError(f'the command of connection "{connection.name}" {end}; {lines}', exit_code=code)
+        failure.user_traceback = "\n".join(output.tail)
+        raise failure
+    fields = {}
+    with contextlib.suppress(ValueError):
+        fields = parse_json(output.last_stdout) if output.last_stdout.lstrip().startswith("{") else {}
+    # The keys come before the line itself, which doubles them and may not fit any more.
+    keys = [(name, value) for name, value in fields.items() if name != "stdout"]
+    offer_values(ctx, [("exit_code", code), *keys, ("stdout", output.last_stdout)], connection)
+    # Only an attempt that wrote something is committed, and without a commit a redelivery would run it again.
+    storage.write_bytes(ctx.outputs.place("ran"), b"")
+
+
+def read_args(ctx: Context) -> list[str]:
+    args = [each if isinstance(each, str) else json.dumps(each) for each in ctx.params["args"]]
+    for index, text in enumerate(args):
+        if UNSTORABLE.search(text):
+            raise ctx.invalid(f"args[{index}]", "holds a NUL character or invalid Unicode, which no program can take")
+    return args
+
+
+def execute(ctx: Context, connection: Connection, arguments: list[str], output: Output) -> int:
+    env = build_environment(connection) | {
+        "CELERIAC_RUN_ID": ctx.run_id,
+        "CELERIAC_OPERATOR_ID": ctx.operator_id,
+        "CELERIAC_ATTEMPT": str(ctx.attempt),
+    }
+    scratch = os.environ.get("CELERIAC_SCRATCH_DIR")
+    with tempfile.TemporaryDirectory(prefix="celeriac-command-", dir=scratch, ignore_cleanup_errors=True) as empty:
+        try:
+            return run_program(arguments, connection.cwd or empty, env, output.add)
+        except OSError as problem:
+            if problem.errno == errno.E2BIG:
+                raise ctx.invalid("args", "are too long for this system; pass the path of a file instead") from None
+            if problem.errno not in (errno.ENOEXEC, errno.ENOENT, errno.EACCES):
+                raise
+            raise InvalidParams(
+                f'connection "{connection.name}": {arguments[0]} cannot be started ({problem.strerror}); '
+                "a script needs a first line such as #!/bin/sh that names an installed interpreter"
+            ) from None

@@ -1,0 +1,101 @@
+"""Looks once for a file, or for the files of a folder or a glob. The engine repeats it until they are there."""
+
+from __future__ import annotations
+
+import email.utils
+import errno
+import http.client
+import os
+import time
+from http import HTTPStatus
+
+from ..artifacts import uris
+from ..connections import find_connection
+from ..context import Context
+from ..errors import EmptyInputFolder, InputFileMissing, InvalidInput, OperatorError
+from ..files import file_system
+from ..files.buckets import FolderBeingWritten
+from ..files.http_download import request_file
+from ..files.listing import find_files
+from ..foreign_values import offer_values
+from ..http_requests import build_url, naming_failures
+from ..permissions import readable
+from ..polling import to_seconds
+
+HTTP_TIMEOUT_S = 60
+CHUNK_BYTES = 1 << 20
+
+
+def run(ctx: Context) -> None:
+    paths = look_at_files(ctx) if ctx.params["connection"] is None else [look_at_server(ctx)]
+    print(f"found {paths[0]}" + (f" and {len(paths) - 1:,} more" if len(paths) > 1 else ""))
+    offer_values(ctx, [("path", paths[0]), ("count", len(paths)), ("paths", paths)])
+
+
+def look_at_files(ctx: Context) -> list[str]:
+    try:
+        _, files = find_files(ctx, readable(ctx, ctx.params["path"]))
+        paths = []
+        for uri, size in ((file.entry.uri, file.entry.size) for file in files):
+            path = str(uris.to_path(uri)) if uris.is_local(uri) else file_system.display(uri)
+            require_size(ctx, path, size)
+            if ctx.params["stable_for"]:
+                require_age(ctx, path, time.time() - file_system.read_change_time(uri))
+            if uris.is_local(uri) and not os.access(path, os.R_OK):
+                uris.to_path(uri).open("rb").close()  # Raises the reason, which may be that it is gone again.
+            paths.append(path)
+        return paths
+    except (InputFileMissing, EmptyInputFolder, FolderBeingWritten) as missing:
+        ctx.not_yet(missing.message)
+    except FileNotFoundError:
+        ctx.not_yet(f"a file of {ctx.params['path']} was moved or deleted just now")
+    except PermissionError as problem:
+        place, reason = problem.filename or ctx.params["path"], os.strerror(problem.errno or errno.EACCES)
+        raise InvalidInput(f"this worker cannot read {place}: {reason}; give its user access") from None
+
+
+def look_at_server(ctx: Context) -> str:
+    """Sends a GET and leaves the body unread, because servers and signed URLs often refuse a HEAD."""
+    connection, path = find_connection(ctx, "connection", ["http"]), str(ctx.params["path"])
+    url, where = build_url(ctx, "path", connection, path), f'connection "{connection.name}", {path.partition("?")[0]}'
+    try:
+        with (
+            naming_failures(connection, where, HTTP_TIMEOUT_S, advice=""),
+            request_file(connection, url, where, HTTP_TIMEOUT_S, coding="identity") as response,
+        ):
+            if ctx.params["stable_for"]:
+                require_age(ctx, where, read_age(ctx, response))
+            require_size(ctx, where, measure(response, ctx.params["min_bytes"]))
+    except OperatorError as problem:
+        if problem.details.get("status") in (HTTPStatus.NOT_FOUND, HTTPStatus.ACCEPTED):
+            ctx.not_yet(problem.message)
+        raise
+    return path
+
+
+def measure(response: http.client.HTTPResponse, enough: int) -> int:
+    """The size of the body. If the server does not declare it, counting stops at `enough`."""
+    if response.length is not None:
+        return response.length
+    size = 0
+    while size < enough and (chunk := response.read1(CHUNK_BYTES)):
+        size += len(chunk)
+    return size
+
+
+def read_age(ctx: Context, response: http.client.HTTPResponse) -> float:
+    """Uses the server's own clock if it sends its time."""
+    changed, now = (email.utils.parsedate_tz(response.headers.get(name, "")) for name in ("Last-Modified", "Date"))
+    if changed is None:
+        raise ctx.invalid("stable_for", "the server sends no Last-Modified header; leave stable_for out")
+    return (time.time() if now is None else email.utils.mktime_tz(now)) - email.utils.mktime_tz(changed)
+
+
+def require_size(ctx: Context, name: str, size: int) -> None:
+    if size < ctx.params["min_bytes"]:
+        ctx.not_yet(f"{name} has {size:,} bytes, and min_bytes is {ctx.params['min_bytes']:,}")
+
+
+def require_age(ctx: Context, name: str, age_s: float) -> None:
+    if age_s < (wanted := to_seconds(ctx.params["stable_for"])):
+        ctx.not_yet(f"{name} changed {max(age_s, 0):.0f} s ago, and stable_for is {wanted:g} s")

@@ -1,0 +1,59 @@
+"""Values that come from a program, a server or a database. The work is done by then, so none of them fails it."""
+
+from __future__ import annotations
+
+import json
+import math
+from collections.abc import Iterable
+from typing import Any
+
+from .connections import Connection
+from .context import Context
+from .errors import InvalidValue
+from .values import LARGEST_INTEGER, MOST_LEVELS, UNSTORABLE
+
+
+def offer_values(ctx: Context, values: Iterable[tuple[str, Any]], connection: Connection | None = None) -> None:
+    """Sets the values that fit, without the connection's secrets, and warns about the others.
+
+    The first of two values with one name stays.
+    """
+    taken = set()
+    for name, value in values:
+        if name in taken:
+            print(f'there are two values named "{name}", and the first is kept')
+            continue
+        taken.add(name)
+        if connection is not None and (hidden := _hide({name: value}, connection)) != {name: value}:
+            ((name, value),) = hidden.items()
+            ctx.warn("value_masked", f'the value "{name}" held a secret or a NUL character, which was replaced')
+        try:
+            ctx.value(name, value)
+        except InvalidValue as problem:
+            ctx.warn("value_left_out", f"other operators cannot read a value: {problem.message}")
+
+
+def parse_json(text: str) -> Any:
+    """Numbers that a double cannot hold, such as long ids, become text. Raises ValueError if it is no JSON."""
+    try:
+        return json.loads(text, parse_int=_read_integer, parse_float=_read_float, parse_constant=str)
+    except RecursionError:
+        raise ValueError("the JSON is nested too deeply") from None
+
+
+def _read_integer(digits: str) -> int | str:
+    return int(digits) if len(digits) < 20 and abs(int(digits)) <= LARGEST_INTEGER else digits
+
+
+def _read_float(digits: str) -> float | str:
+    return float(digits) if math.isfinite(float(digits)) else digits
+
+
+def _hide(value: Any, connection: Connection, level: int = 0) -> Any:
+    if level > MOST_LEVELS + 1:  # `ctx.value` refuses it.
+        return value
+    if isinstance(value, dict):
+        return {_hide(key, connection): _hide(item, connection, level + 1) for key, item in value.items()}
+    if isinstance(value, list):
+        return [_hide(item, connection, level + 1) for item in value]
+    return UNSTORABLE.sub("\ufffd", connection.redact(value)) if isinstance(value, str) else value

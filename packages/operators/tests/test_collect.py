@@ -1,0 +1,79 @@
+"""algo_local_collect, on lists as the scheduler writes them."""
+
+import json
+
+import pyarrow as pa
+import pytest
+
+from celeriac.algorithms import algo_local_collect
+from celeriac.artifacts import storage, uris
+from celeriac.errors import InvalidInput, InvalidParams
+
+
+@pytest.fixture
+def collect(workspace):
+    def collect(*items, ports=(0,)):
+        listed = [{"index": 2 * n, "item": n, "outputs": {}, "values": {}, **item} for n, item in enumerate(items)]
+        uri = uris.join(workspace.uri, "runs", "run-1", "list.json")
+        storage.write_bytes(uri, json.dumps({"ports": ports, "items": listed}).encode())
+        return workspace.run("algo_local_collect", {"list_uri": uri})
+
+    return collect
+
+
+@pytest.fixture
+def item(workspace):
+    return lambda columns, **facts: {"outputs": {"0": workspace.table(columns, **facts)}}
+
+
+def test_tables_are_appended_in_order_with_their_types_promoted(collect, item):
+    result = collect(
+        item({"other": pa.array([], pa.int8())}),
+        item({"x": [1], "late": [None]}, score_column="x", positive=1),
+        item({"late": [True], "x": [0.5]}, score_column="x", positive=0),
+    )
+    assert result.columns() == {"x": [1.0, 0.5], "late": [None, True]}
+    assert (result.sidecar()["score_column"], "positive" in result.sidecar()) == ("x", False)
+
+
+@pytest.mark.parametrize(
+    ("columns", "message"),
+    [
+        ({"x": ["a"]}, 'column "x" is string in item 2, but double in item 0'),
+        ({"y": [1]}, 'item 2 has no column "x", but item 0 has'),
+        ({"x": [1], "y": [1]}, 'item 0 has no column "y", but item 2 has'),
+        ({"x": [2**60 + 1]}, 'column "x" is int64 in item 2, and does not fit'),
+    ],
+)
+def test_a_mismatch_names_the_item_and_the_column(collect, item, columns, message):
+    with pytest.raises(InvalidInput, match=message):
+        collect(item({"x": [0.5]}), item(columns))
+
+
+def test_each_listed_port_is_written_in_parts(collect, workspace, monkeypatch):
+    monkeypatch.setattr(algo_local_collect, "PART_BATCHES", 2)
+    monkeypatch.setattr("celeriac.table_parts.HELD_BYTES", 1)
+    items = [{"outputs": {"1": workspace.table({"x": [n]}), "2": workspace.table({"y": ["a"]})}} for n in range(4)]
+    result = collect(*items, ports=[1, 2])
+    assert (result.columns(1), result.out(2)["rows"]) == ({"x": [0, 1, 2, 3]}, 4)
+    assert result.sidecar(1)["reduced"]
+
+
+def test_items_without_tables_give_a_row_each(collect):
+    result = collect(
+        {"item": {"id": 1, "tags": ["a"]}, "values": {"auc": 1, "id": "r", "list": [1]}},
+        {"item": {"id": 2}, "values": {"auc": 0.5}},
+    )
+    assert result.columns() == {"id": [1, 2], "tags": ['["a"]', None], "auc": [1.0, 0.5], "id_value": ["r", None]}
+    assert collect({"item": "a"}).columns() == {"item": ["a"]}
+
+
+def test_nothing_to_append_gives_an_empty_table(collect, item):
+    assert collect().columns() == {"item": []}
+    assert collect(*[item({"x": pa.array([], pa.int8())})] * 2).columns() == {"x": []}
+
+
+def test_the_list_must_belong_to_a_run(workspace):
+    for path in ("datasets/list.json", "runs/%2e%2e/list.json"):
+        with pytest.raises(InvalidParams, match="file of a run"):
+            workspace.run("algo_local_collect", {"list_uri": f"{workspace.uri}/{path}"})
