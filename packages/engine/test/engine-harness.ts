@@ -26,6 +26,7 @@ import {
   UndeliveredConsumer,
   WorkerRegistry,
   runMessage,
+  type EngineDeps,
   type RunEvent,
 } from '@celeriac/engine'
 import {
@@ -81,7 +82,7 @@ function withEventDeliveryLimit(topology: Topology, deliveryLimit?: number): Top
   return { ...topology, queues }
 }
 
-export interface EngineOptions {
+export interface EngineOptions extends Pick<EngineDeps, 'createChildren' | 'putArtifact'> {
   readonly clock?: Clock
   readonly maxLoadedTasks?: number
   readonly lossSweepMs?: number

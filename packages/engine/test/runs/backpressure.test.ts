@@ -13,6 +13,8 @@ function setup() {
       get tasks() {
         return state.tasks
       },
+      all: () => [],
+      tasksAtDepth: () => 0,
       get: (runId) => (state.known.has(runId) ? ({} as never) : undefined),
     },
   })

@@ -1,0 +1,173 @@
+import { AppError, defaultRetryPolicy } from '@celeriac/core'
+import { failed, succeeded, type Script } from '@celeriac/testkit'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { EngineHarness, planOf } from '../engine-harness.ts'
+import { calling, childrenOf, errorOf, gate, overItems, patience, realCreator, register } from './family.ts'
+
+let harness: EngineHarness
+/** What operators do, by their ids. */
+const scripts = new Map<string, Script>()
+const files = new Map<string, string>()
+let isArtifactStoreDown = false
+let refusedWrites = 0
+
+beforeAll(async () => {
+  harness = await EngineHarness.create()
+  await harness.startEngine('a', harness.store, {
+    createChildren: realCreator(harness.store),
+    async putArtifact(uri, content) {
+      if (isArtifactStoreDown && ++refusedWrites) throw new AppError('STORE_UNAVAILABLE', 'down')
+      files.set(uri, content)
+    },
+  })
+  await harness.startWorker((attempt) => (scripts.get(attempt.operatorId) ?? succeeded)(attempt), 16)
+})
+afterAll(() => harness.close())
+
+const leaf = (name: string, maxActiveRuns?: number) =>
+  register(harness.store, name, planOf({ [name]: [] }), maxActiveRuns)
+const table = { type: 'Table', uri: 'file:///artifacts/table' } as const
+
+test('the operator takes the values, the metrics and the first table of the output of its child', async () => {
+  await leaf('score')
+  const outputs = { 0: { type: 'Model', uri: 'file:///artifacts/model' }, 1: table } as const
+  scripts.set('score', () => ({
+    status: 'succeeded',
+    result: { outputs, metrics: { auc: 0.9 }, values: { best: 'gbdt' }, compat: [] },
+  }))
+  const id = await harness.submit(calling('score', { wait: { kind: 'run', dag: 'score', output: 'score' } }))
+  const { tasks } = await harness.waitFor(id, 'succeeded')
+  expect(await childrenOf(harness, id)).toEqual([tasks[0]!.attemptId])
+  expect(tasks[0]!.result).toEqual({
+    outputs: { 0: table },
+    metrics: { auc: 0.9 },
+    values: { best: 'gbdt', run_id: tasks[0]!.attemptId },
+    compat: [],
+  })
+})
+
+const retry = { ...defaultRetryPolicy, max: 1, backoffMs: 1, backoffMaxMs: 1 }
+
+test('a retry starts a new child, and the failure names the last one and its first error', async () => {
+  await leaf('broken')
+  scripts.set('broken', () => failed(false))
+  const run = await harness.waitFor(await harness.submit(calling('broken', { retry })), 'failed')
+  const [, last] = await childrenOf(harness, run.id, 2)
+  expect(errorOf(run)).toMatchObject({
+    code: 'TASK_CHILD_FAILED',
+    message: `the child run ${last} failed; broken: scripted`,
+  })
+})
+
+test('a child that somebody cancels fails its operator without a retry', async () => {
+  await leaf('unwanted')
+  scripts.set('unwanted', gate().script)
+  const id = await harness.submit(calling('unwanted', { retry }), { partition: 3 })
+  const [child] = await childrenOf(harness, id)
+  await harness.tell({ event: 'run.cancel', run_id: child! }, 3)
+  expect(errorOf(await harness.waitFor(id, 'failed'))?.message).toBe(`the child run ${child} was cancelled`)
+})
+
+test.each([
+  [
+    'an unknown DAG',
+    { wait: { kind: 'run', dag: 'nowhere' } },
+    'nowhere cannot be started: there is no such DAG',
+  ],
+  ['an unknown parameter', { params: { parameters: { shop: 1 } } }, 'has no parameter "shop"'],
+  ['an unknown output', { wait: { kind: 'run', dag: 'plain', output: 'x' } }, 'has no operator x'],
+] as const)('%s fails the operator without a child or a retry', async (_what, change, message) => {
+  await leaf('plain')
+  const run = await harness.waitFor(await harness.submit(calling('plain', { retry, ...change })), 'failed')
+  expect([run.tasks[0]!.attempt, errorOf(run)?.message]).toEqual([1, expect.stringContaining(message)])
+  expect(await harness.store.listChildRuns(run.id)).toEqual([])
+})
+
+test('a DAG that calls itself ends at the eighth level', async () => {
+  await register(harness.store, 'endless', calling('endless'))
+  const run = await harness.waitFor(await harness.submit(calling('endless')), 'failed')
+  expect(errorOf(run)?.message).toMatch(/^(the child run \S+ failed; call: ){8}endless .* nested 8 deep/)
+})
+
+test('a cancel reaches grandchildren, also one that waits for its admission', async () => {
+  await leaf('slow')
+  await leaf('limited', 1)
+  scripts.set('slow', gate().script)
+  const [slow, limited] = [calling('slow'), calling('limited', { id: 'other', ordinal: 1 })]
+  await register(harness.store, 'middle', { operators: [...slow.operators, ...limited.operators] })
+  const id = await harness.submit(calling('middle'))
+  const [child] = await childrenOf(harness, id)
+  const grandchildren = await childrenOf(harness, child!, 2)
+  await expect.poll(() => harness.states(grandchildren[0]!), patience).toEqual({ slow: 'running' })
+  await harness.tell({ event: 'run.cancel', run_id: id })
+  for (const each of [id, child!, ...grandchildren]) await harness.waitFor(each, 'cancelled')
+})
+
+test('a rerun repeats only the failed items, and a child that is rerun by hand is left alone', async () => {
+  await leaf('shop')
+  const isSecond = async (runId: string) =>
+    (await harness.store.findRunHead(runId))?.parent?.operatorId === 'call.1'
+  scripts.set('shop', async ({ runId }) => ((await isSecond(runId)) ? failed(false) : succeeded()))
+  const id = await harness.submit(calling('shop', overItems(['a', 'b', 'c'])), { partition: 5 })
+  expect(errorOf(await harness.waitFor(id, 'failed'))?.message).toContain('1 of 3 items failed, first call.1')
+  const { script, open } = gate()
+  scripts.set('shop', script)
+  const [, old] = await childrenOf(harness, id, 3)
+  await harness.tell({ event: 'run.rerun', run_id: old!, from: 'failed', only: false }, 5)
+  await harness.waitFor(old!, 'running')
+  await harness.tell({ event: 'run.rerun', run_id: id, from: 'failed', only: false })
+  const [first, , again, third] = await childrenOf(harness, id, 4)
+  open()
+  expect((await harness.waitFor(id, 'succeeded')).tasks[0]!.result?.values).toEqual({
+    run_id: [first, again, third],
+  })
+  await harness.waitFor(old!, 'succeeded')
+})
+
+test('the collector is sent only once its list is stored, and other runs go on meanwhile', async () => {
+  for (const index of [0, 2])
+    scripts.set(`each.${index}`, () => ({
+      status: 'succeeded',
+      result: { outputs: { 0: { ...table, rows: 3 } }, metrics: { index }, compat: [] },
+    }))
+  scripts.set('each.1', () => ({
+    status: 'succeeded',
+    result: { outputs: {}, metrics: {}, compat: [], skipped: 'nothing to do' },
+  }))
+  const received: unknown[] = []
+  scripts.set('each', ({ algoName, params, inputs }) => {
+    received.push([algoName, inputs, JSON.parse(files.get(params['list_uri'] as string) ?? 'null')])
+    return succeeded()
+  })
+  scripts.set('source', () => ({
+    status: 'succeeded',
+    result: { outputs: { 0: table }, metrics: {}, compat: [] },
+  }))
+  isArtifactStoreDown = true
+  const id = await harness.submit(
+    planOf({ source: [], each: ['source'] }, (name) =>
+      name === 'each' ? overItems(['a', 'b', 'c'], [0]) : {},
+    ),
+  )
+  await expect.poll(() => refusedWrites, patience).toBeGreaterThan(0)
+  await harness.waitFor(await harness.submit(planOf({ other: [] })), 'succeeded')
+  isArtifactStoreDown = false
+  await harness.waitFor(id, 'succeeded')
+  const items = [
+    { index: 0, item: 'a', outputs: { 0: table }, values: { index: 0 } },
+    { index: 2, item: 'c', outputs: { 0: table }, values: { index: 2 } },
+  ]
+  expect(received).toEqual([['algo_local_collect', {}, { ports: [0], items }]])
+})
+
+test('each poll is new work for a compute platform', async () => {
+  const keys: unknown[] = []
+  scripts.set('poll', ({ workKey }) =>
+    keys.push(workKey) > 2
+      ? succeeded()
+      : { status: 'failed', failure: { code: 'TASK_NOT_YET', message: 'later' }, retryable: false },
+  )
+  const poll = { algoName: 'algo_local_write_sql', wait: { kind: 'poll', everyMs: 1 } } as const
+  await harness.waitFor(await harness.submit(planOf({ poll: [] }, () => poll)), 'succeeded')
+  expect(new Set(keys).size).toBe(3)
+})
