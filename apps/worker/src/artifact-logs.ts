@@ -1,6 +1,13 @@
-import { artifactLayout, createLogWriter, isObjectStore, type LogWriter } from '@celeriac/artifacts'
+import {
+  artifactLayout,
+  createLogWriter,
+  deletePreviousPoll,
+  isObjectStore,
+  pollMark,
+  type LogWriter,
+} from '@celeriac/artifacts'
 import type { OperatorAttempt } from '@celeriac/core'
-import type { Logger } from '@celeriac/runtime'
+import { systemClock, type Logger } from '@celeriac/runtime'
 import { logFields, type LogSink } from '@celeriac/tasks'
 
 /**
@@ -35,13 +42,19 @@ export function createArtifactLogs(logger: Logger): LogSink {
   }
   return {
     append: (attempt, lines) => findOrOpen(attempt)?.append(lines),
-    close: async (attempt) => {
+    close: async (attempt, pollNote) => {
+      if (pollNote !== undefined)
+        findOrOpen(attempt)?.append([{ at: systemClock.now(), stream: 'system', text: pollMark + pollNote }])
       // On an object store, even an attempt without output has a log, so that a missing one is noticed.
       const writer = isObjectStore(attempt.artifactRoot)
         ? findOrOpen(attempt)
         : writers.get(attempt.attemptId)
       writers.delete(attempt.attemptId)
       await writer?.close()
+      if (pollNote === undefined) return
+      await deletePreviousPoll(artifactLayout(attempt.artifactRoot), attempt).catch((err: unknown) =>
+        logger.warn({ ...logFields(attempt), err }, 'the log of the previous poll could not be deleted'),
+      )
     },
   }
 }

@@ -1,7 +1,7 @@
 import type { OperatorAttempt } from '@celeriac/core'
 import { artifactLayout, fileUrlOf, pathOf, readLogPage } from '@celeriac/artifacts'
 import { createLogger, silentLogger } from '@celeriac/runtime'
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
@@ -63,4 +63,19 @@ test('a disk that takes nothing costs the log, not the attempt, and is reported 
   await logs.close(attempt)
   expect(records).toHaveLength(1)
   expect(JSON.parse(records[0] ?? '')).toMatchObject({ level: 'error', task_id: attempt.attemptId })
+})
+
+test('of many polls only the last leaves files, and a failure between them keeps its log', async () => {
+  const { attempt, logs } = await setup()
+  const layout = artifactLayout(attempt.artifactRoot)
+  for (const [index, note] of ['a', 'b', undefined, 'c', 'd', 'e'].entries()) {
+    const poll = { ...attempt, attempt: index + 1 }
+    await mkdir(`${pathOf(layout.attemptPrefix(poll))}.job`, { recursive: true })
+    logs.append(poll, [{ at: 1, stream: 'stdout', text: 'not yet: printed' }])
+    await logs.close(poll, note)
+  }
+  const last = pathOf(layout.logUri({ ...attempt, attempt: 6 }))
+  const left = (await readdir(path.dirname(last))).toSorted()
+  expect(left).toEqual([2, 3, 6].flatMap((number) => [`${number}.job`, `${number}.log.jsonl`]))
+  expect((await readLogPage(last, { offset: 0 })).lines.at(-1)?.text).toBe('not yet: e')
 })

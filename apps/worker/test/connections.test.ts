@@ -1,5 +1,7 @@
 import type { AppError } from '@celeriac/core'
-import { loadConfig } from '@celeriac/runtime'
+import { BaseExecutor } from '@celeriac/executors'
+import { loadConfig, silentLogger } from '@celeriac/runtime'
+import { hearingListener, operatorAttempts } from '@celeriac/testkit'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -7,6 +9,7 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { inheritedEnvironment, workerConfigSchema } from '../src/config.ts'
 import { readConnection } from '../src/connections/connection-url.ts'
 import { createRedactor } from '../src/connections/redaction.ts'
+import { withConnections } from '../src/connections/with-connections.ts'
 
 const cases: Record<'accepted' | 'refused', Record<'given' | 'url' | 'message', string>[]> = JSON.parse(
   readFileSync(new URL('../../../test/data/connection-urls.json', import.meta.url), 'utf8'),
@@ -98,4 +101,29 @@ test('a short password is hidden as a word and in URLs, and garbles nothing else
   expect(redact('postgresql: "postgres" in line 1 of mysql://u:1@db')).toBe(
     'postgresql: "***" in line 1 of mysql://u:***@db',
   )
+})
+
+test('commands are read, and their secrets hidden, as Python does it', () => {
+  const { accepted, refused, secrets } = JSON.parse(
+    readFileSync(new URL('../../../test/data/command-connections.json', import.meta.url), 'utf8'),
+  )
+  const read = (given: string) => load({ CELERIAC_CONNECTION_TOOL: given }).config.connections!['tool']!
+  for (const { given, ...fields } of accepted)
+    expect(read(given)).toEqual({ kind: 'command', url: '', headers: {}, ...fields })
+  for (const { given, message } of refused) {
+    expect(problemsOf({ CELERIAC_CONNECTION_TOOL: given })).toContain(message)
+    expect(problemsOf({ CELERIAC_CONNECTION_TOOL: given })).not.toContain('SECRET')
+  }
+  expect(createRedactor([read(secrets.given)])(secrets.text)).toBe(secrets.redacted)
+})
+
+test('a secret in a value is hidden, with a warning', async () => {
+  const behaviour = { execute: async () => ({ values: { seen: [{ token1: 'Bearer token1' }], n: 1 } }) }
+  const executor = withConnections(new BaseExecutor({ name: 'local', behaviour, logger: silentLogger() }), {
+    api: readConnection({ url: 'https://api', token: 'token1' }),
+  })
+  const attempt = { ...operatorAttempts('file:///none').succeeding(), connectionNames: ['api'] }
+  expect(await executor.run(attempt, hearingListener()).outcome).toMatchObject({
+    result: { values: { seen: [{ '***': '***' }], n: 1 }, warnings: [{ code: 'value_masked' }] },
+  })
 })

@@ -47,6 +47,7 @@ export {
   ReferenceResolver,
   relativeReference,
 } from './references.ts'
+export { deletePreviousPoll, pollMark } from './logs/poll-logs.ts'
 export { withResolvedReferences } from './resolving-store.ts'
 export { checkArtifactStore } from './s3/check-store.ts'
 export { artifactStoreCommand, ensureStoreId, holdsStore, readStoreId } from './store-id.ts'

@@ -37,7 +37,7 @@ export const connectionCommands: AddCommands = (program, cli) => {
     })
 
   withServer(connections.command('check'))
-    .description('try connections from every worker that has them')
+    .description('try connections from every worker that has them; a command is found, not run')
     .argument('[name]', 'name of the connection; default: all')
     .option('--timeout <seconds>', 'how long to wait for each server, at most 60', wholeNumber, 10)
     .action(async (name: string | undefined, flags: RemoteFlags & { readonly timeout: number }) => {

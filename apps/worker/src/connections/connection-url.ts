@@ -1,13 +1,17 @@
 /** Reads a connection as people write it. Python's `connection_urls.py` is its twin; both pass the same cases. */
 import path from 'node:path'
 
-type Kind = 'postgresql' | 'mysql' | 'sqlite' | 'http'
+type Kind = 'postgresql' | 'mysql' | 'sqlite' | 'http' | 'command'
 
 export interface Connection {
   readonly kind: Kind
-  /** It has a plain scheme, and its user and password are percent-encoded. */
+  /** It has a plain scheme, and its user and password are percent-encoded. A command has an empty one. */
   readonly url: string
   readonly headers: Readonly<Record<string, string>>
+  /** The program of a command connection, and its first arguments. */
+  readonly command?: readonly string[]
+  readonly cwd?: string | null
+  readonly env?: Readonly<Record<string, string>>
 }
 
 export interface ConnectionDefinition {

@@ -1,6 +1,7 @@
 import { connectionNameForm, connectionPrefix, isConnectionName } from '@celeriac/core'
 import { optionalSetting } from '@celeriac/runtime'
 import { z } from 'zod'
+import { readCommand } from './command-connection.ts'
 import { InvalidConnection, readConnection, type Connection } from './connection-url.ts'
 
 export type Connections = Readonly<Record<string, Connection>>
@@ -28,7 +29,9 @@ function parseIfJson(given: unknown): unknown {
 }
 
 function readDefinition(given: unknown): Connection {
-  const { data } = definitionSchema.safeParse(parseIfJson(given))
+  const parsed = parseIfJson(given)
+  if (typeof parsed === 'object' && parsed !== null && 'command' in parsed) return readCommand(parsed)
+  const { data } = definitionSchema.safeParse(parsed)
   if (data !== undefined) return readConnection(data)
   throw new InvalidConnection(
     'must be a URL, or JSON with "url" and any of "user", "password", "token" and "headers"',
@@ -60,5 +63,5 @@ export const connectionsSetting = optionalSetting<Connections>({
   entryPrefix: connectionPrefix,
   secret: true,
   description:
-    'Databases and HTTP servers that operators can name, as JSON of the form {"name": "url"}. A variable such as CELERIAC_CONNECTION_SHOP sets one of them.',
+    'Databases, HTTP servers and programs that operators can name, as JSON of the form {"name": "url"}. A variable such as CELERIAC_CONNECTION_SHOP sets one of them.',
 })

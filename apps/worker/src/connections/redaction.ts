@@ -22,6 +22,20 @@ function secretsOf({ url, headers }: Connection): string[] {
   return secrets
 }
 
+/** Variables and options whose name suggests a secret, line by line, and the passwords of URLs. */
+function commandSecretsOf({ command = [], env = {} }: Connection): string[] {
+  const options = command.flatMap((argument, index): [string, string][] => {
+    const following = command[index + 1] ?? ''
+    if (argument.includes('=')) return [splitOnce(argument, /=/)]
+    return argument.startsWith('-') && !following.startsWith('-') ? [[argument, following]] : []
+  })
+  const named = [...Object.entries(env), ...options].filter(([name]) => secretName.test(name))
+  const passwords = [...command, ...Object.values(env)].flatMap((text) =>
+    [...text.matchAll(/:\/\/[^\s:/@]*:([^\s/]*)@/g)].map(([, password = '']) => password),
+  )
+  return [...named.flatMap(([, value]) => value.split(/\r?\n/)), ...passwords, ...passwords.map(decode)]
+}
+
 const escapeUnits = (text: string, prefix: string, digits: number): string =>
   text.replaceAll(/[^ -~]/g, (unit) => `${prefix}${unit.charCodeAt(0).toString(16).padStart(digits, '0')}`)
 
@@ -45,7 +59,9 @@ function spellingsOf(secret: string): string[] {
 }
 
 export function createRedactor(connections: readonly Connection[]): Redact {
-  const secrets = connections.flatMap(secretsOf).filter(({ length }) => length >= shortestSecret)
+  const secrets = connections
+    .flatMap((each) => [...secretsOf(each), ...commandSecretsOf(each)])
+    .filter(({ length }) => length >= shortestSecret)
   const patterns = [...new Set(secrets.flatMap(spellingsOf))]
     .toSorted((a, b) => b.length - a.length)
     .map((spelling) => {

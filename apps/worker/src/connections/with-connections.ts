@@ -1,4 +1,4 @@
-import type { AttemptOutcome, Executor, JsonObject, JsonValue } from '@celeriac/core'
+import type { AttemptOutcome, Executor, JsonObject, JsonValue, TaskResult } from '@celeriac/core'
 import type { Connections } from './connections-setting.ts'
 import { createRedactor, type Redact } from './redaction.ts'
 
@@ -43,7 +43,25 @@ function redactOutcome(outcome: AttemptOutcome, redact: Redact): AttemptOutcome 
     return { ...outcome, failure: { ...redactTexts(outcome.failure, redact), code: outcome.failure.code } }
   const { warnings, skipped } = outcome.result
   const texts = { ...(warnings && { warnings }), ...(skipped !== undefined && { skipped }) }
-  return { ...outcome, result: { ...outcome.result, ...redactTexts(texts, redact) } }
+  return { ...outcome, result: redactValues({ ...outcome.result, ...redactTexts(texts, redact) }, redact) }
+}
+
+/** Other operators compute with values, so a change to one is never silent. */
+function redactValues(result: TaskResult, redact: Redact): TaskResult {
+  if (result.values === undefined) return result
+  const values = redactJson(result.values, redact) as JsonObject
+  if (JSON.stringify(values) === JSON.stringify(result.values)) return result
+  const warning = { code: 'value_masked', message: "a value held a connection's secret, which was replaced" }
+  return { ...result, values, warnings: [...(result.warnings ?? []), warning] }
+}
+
+function redactJson(value: JsonValue, redact: Redact): JsonValue {
+  if (typeof value === 'string') return redact(value)
+  if (typeof value !== 'object' || value === null) return value
+  if (Array.isArray(value)) return value.map((item: JsonValue) => redactJson(item, redact))
+  return Object.fromEntries(
+    Object.entries(value).map(([key, item]) => [redact(key), redactJson(item, redact)]),
+  )
 }
 
 const redactTexts = <T extends object>(value: T, redact: Redact): T =>

@@ -71,5 +71,6 @@ const operatorCodes = new Map<string, ErrorCode>([
   ['InvalidParams', 'TASK_INVALID_PARAMS'],
   ['InvalidInput', 'TASK_INVALID_INPUT'],
   ['ArtifactNotFound', 'TASK_ARTIFACT_NOT_FOUND'],
+  ['InvalidValue', 'TASK_MALFORMED_RESULT'],
   ['Cancelled', 'TASK_CANCELLED'],
 ])

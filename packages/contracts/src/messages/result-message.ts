@@ -1,5 +1,6 @@
 import { writeResult } from '@celeriac/celery/protocol'
 import {
+  maxValuesBytes,
   type AttemptOutcome,
   type Delivery,
   type Instant,
@@ -58,9 +59,13 @@ export const taskResultSchema = z.object({
   outputs: z.record(z.string().regex(/^\d+$/), artifactSchema).default({}),
   metrics: z.record(z.string(), z.number()).default({}),
   compat: z.array(jsonObject).default([]),
-  // An executor of the user's may return fields of these two names that mean something else.
+  // An executor of the user's may return fields of these three names that mean something else.
   reuse: reuseSchema.optional().catch(undefined),
   warnings: z.array(operatorWarningSchema).optional().catch(undefined),
+  values: jsonObject
+    .refine((values) => encodeJson(values).byteLength <= maxValuesBytes)
+    .optional()
+    .catch(undefined),
   deployment: jsonObject.optional(),
   written_dataset: writtenDatasetSchema.optional(),
   skipped: z.string().optional(),

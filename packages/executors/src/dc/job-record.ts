@@ -39,9 +39,16 @@ export async function findRecord(attempt: OperatorAttempt, retry: RetryRequest):
     // An attempt that a restore forgot can have the same number.
     if (isOwn && stored.attempt_id !== attempt.attemptId) continue
     if (!isOwn && (!isSameWork(stored.work_key, attempt) || (await folder.has('stop')))) return null
+    // Polls share a work key, and each must look again.
+    if (!isOwn && (await hasAnsweredNotYet(folder))) return null
     return { folder, attemptId: stored.attempt_id, platform: stored.platform }
   }
   return null
+}
+
+async function hasAnsweredNotYet(folder: JobFolder): Promise<boolean> {
+  const outcome = parse(outcomeSchema, await folder.read('outcome'), folder)
+  return outcome !== null && 'error' in outcome && outcome.error.code === 'TASK_NOT_YET'
 }
 
 /** A key in a record may lack the last part, the creation time of the run. */

@@ -54,7 +54,8 @@ export class JobView {
       return await work()
     } catch (error) {
       if (this.#job.isHandedBack()) end = 'handed_back'
-      else end = this.#job.stopSignal.aborted ? 'stopped' : 'failed'
+      else if (this.#job.stopSignal.aborted) end = 'stopped'
+      else end = (error as { code?: unknown } | null)?.code === 'TASK_NOT_YET' ? 'not_yet' : 'failed'
       throw error
     } finally {
       this.#hasEnded = true

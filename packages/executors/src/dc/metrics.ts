@@ -1,7 +1,7 @@
 import { remoteJobStates, type RemoteJobState } from '@celeriac/core'
 import type { MetricsRegistry, MetricTable } from '@celeriac/runtime'
 
-const jobEnds = ['succeeded', 'failed', 'stopped', 'handed_back'] as const
+const jobEnds = ['succeeded', 'failed', 'stopped', 'handed_back', 'not_yet'] as const
 export type JobEnd = (typeof jobEnds)[number]
 
 /** Metrics of the executor `dc`; the reference page lists the same (test-synced). */
@@ -15,7 +15,7 @@ export const dcMetricTable = {
   ended: {
     type: 'counter',
     name: 'dc_jobs_ended_total',
-    help: 'Attempts on a compute platform that ended in this worker. stopped: by a cancel or the hard time limit; handed_back: left to another worker.',
+    help: 'Attempts on a compute platform that ended in this worker. stopped: by a cancel or the hard time limit; handed_back: left to another worker; not_yet: the operator polls again later.',
     labels: { platform: 'open', outcome: jobEnds },
   },
   adopted: {

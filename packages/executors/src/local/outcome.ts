@@ -42,8 +42,9 @@ export function isTainted(end: JobEnd): boolean {
 
 /** True when a signal from outside may have caused this end: to the process, its parent or a program that it started. */
 export function mayBeSignalled(end: JobEnd): boolean {
-  if (end.kind === 'result') return end.frame.status === 'FAILURE' && end.frame.had_processes === true
-  return end.kind === 'died' && end.exitCode === null
+  if (end.kind !== 'result') return end.kind === 'died' && end.exitCode === null
+  const { frame } = end
+  return frame.status === 'FAILURE' && frame.had_processes === true && frame.error.code !== 'TASK_NOT_YET'
 }
 
 export function succeeded(result: unknown, author = 'operator'): AttemptOutcome {

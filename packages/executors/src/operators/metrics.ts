@@ -1,9 +1,9 @@
 import { executorNames } from '@celeriac/broker'
 import type { SlotCounts } from '@celeriac/contracts/messages'
-import type { AttemptOutcome } from '@celeriac/core'
 import type { MetricsOf } from '@celeriac/runtime'
+import type { AttemptEnd } from './outcome-message.ts'
 
-const outcomes = ['succeeded', 'failed', 'revoked'] as const satisfies readonly AttemptOutcome['status'][]
+const outcomes = ['succeeded', 'failed', 'revoked', 'not_yet'] as const satisfies readonly AttemptEnd[]
 
 /** What a worker does with a delivery on an executor queue. */
 const dispositions = [
@@ -54,14 +54,12 @@ export const taskWorkerMetricTable = {
 
 export type TaskWorkerMetrics = MetricsOf<typeof taskWorkerMetricTable>
 
-type Outcome = AttemptOutcome['status']
-
 /** The metrics of one queue. Their labels are looked up once, so that no attempt pays for it. */
 export interface QueueMeters {
   /** Attempts that run, and attempts that could run besides. */
   slots(counts: SlotCounts): void
   executed(durationMs: number): void
-  finished(outcome: Outcome): void
+  finished(outcome: AttemptEnd): void
   delivery(disposition: (typeof dispositions)[number]): void
 }
 

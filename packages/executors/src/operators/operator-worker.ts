@@ -4,7 +4,7 @@ import { type Room, returnUnspent, Reservations, SlotConsumer } from '@celeriac/
 import { every, type Logger } from '@celeriac/runtime'
 import { FreezeWatch } from './freeze-watch.ts'
 import { createQueueMeters, type TaskWorkerMetrics } from './metrics.ts'
-import { outcomeMessage } from './outcome-message.ts'
+import { endOf, outcomeMessage } from './outcome-message.ts'
 import type { PlacedAttempts } from './placed-attempts.ts'
 import {
   answerOf,
@@ -194,13 +194,14 @@ export class OperatorWorker extends SlotConsumer<
     if (outcome === null) return this.#meters.delivery('requeued')
     this.held.ends.set(running.key, outcome)
     this.#meters.delivery('acked')
-    this.#meters.finished(outcome.status)
+    const end = endOf(outcome)
+    this.#meters.finished(end)
     const { logger } = this.options
     // An operator's own failure is news for its user, and no fault of the worker.
-    if (outcome.status === 'failed')
+    if (end === 'failed' && 'failure' in outcome)
       logger.info({ ...logFields(running.attempt), code: outcome.failure.code }, 'attempt failed')
     else if (logger.isLevelEnabled('debug'))
-      logger.debug({ ...logFields(running.attempt), outcome: outcome.status }, 'attempt ended')
+      logger.debug({ ...logFields(running.attempt), outcome: end }, 'attempt ended')
   }
 
   protected refuse(reserved: RunningAttempt, reason: 'revoked'): void {

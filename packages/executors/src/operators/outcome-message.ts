@@ -4,6 +4,16 @@ import { failedForGood, type Answer } from './read-attempt.ts'
 
 const keptTextChars = 4_096
 
+/** The note of an attempt that answered "not yet". That travels as a failure, but is none. */
+export const pollNoteOf = (outcome: AttemptOutcome): string | undefined =>
+  outcome.status === 'failed' && outcome.failure.code === 'TASK_NOT_YET' ? outcome.failure.message : undefined
+
+export type AttemptEnd = AttemptOutcome['status'] | 'not_yet'
+
+/** How metrics, logs and traces name an outcome. */
+export const endOf = (outcome: AttemptOutcome): AttemptEnd =>
+  pollNoteOf(outcome) === undefined ? outcome.status : 'not_yet'
+
 /**
  * The result message of an outcome. What is too large for a message is cut down to one that fits: the sender must learn
  * that the attempt ended.

@@ -16,7 +16,7 @@ import {
 } from '@celeriac/core'
 import { ReceivedTask, returnUnspent, type WorkerNode } from '@celeriac/queue/worker'
 import { activeTracer, startRunSpan } from '@celeriac/runtime'
-import { outcomeMessage } from './outcome-message.ts'
+import { endOf, outcomeMessage, pollNoteOf } from './outcome-message.ts'
 import { failedForGood, type Answer, type AttemptCall } from './read-attempt.ts'
 
 /** Where the output of attempts goes. @internal */
@@ -25,9 +25,9 @@ export interface LogSink {
   append(attempt: OperatorAttempt, lines: readonly LogLine[]): void
   /**
    * Resolves when everything appended for the attempt can be read; no more lines follow. Never rejects: a log that
-   * cannot be written does not change the outcome.
+   * cannot be written does not change the outcome. `pollNote` is given if the attempt answered "not yet".
    */
-  close(attempt: OperatorAttempt): Promise<void>
+  close(attempt: OperatorAttempt, pollNote?: string): Promise<void>
 }
 
 /** Forgets all output. @internal */
@@ -141,7 +141,7 @@ export class RunningAttempt extends ReceivedTask {
     this.#cancelProgress?.()
     cancelHandOver?.()
     owner.onExecuted(this, clock.now() - (this.startedAt ?? beganAt))
-    await logs.close(this.attempt)
+    await logs.close(this.attempt, pollNoteOf(outcome))
     // What the engine hears last must be the end, and who guards the attempt must be settled by then.
     if (this.#handingOver !== null) await this.#handingOver
     if (this.#goesBack(outcome)) await this.#tellReturned()
@@ -209,8 +209,9 @@ export class RunningAttempt extends ReceivedTask {
     this.attempt = { ...this.attempt, trace: span.context }
     return span.run(async () => {
       const outcome = await this.#runExecutor()
-      const error = outcome.status === 'failed' ? outcome.failure.code : undefined
-      span.end({ error, attributes: { 'celeriac.outcome': outcome.status } })
+      const end = endOf(outcome)
+      const error = end === 'failed' && 'failure' in outcome ? outcome.failure.code : undefined
+      span.end({ error, attributes: { 'celeriac.outcome': end } })
       return outcome
     })
   }

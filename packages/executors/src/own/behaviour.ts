@@ -1,4 +1,4 @@
-import type { JsonObject, OperatorAttempt, TaskProgress } from '@celeriac/core'
+import type { JsonObject, JsonValue, OperatorAttempt, TaskProgress } from '@celeriac/core'
 import type { PythonCommand } from '@celeriac/python'
 import type { Logger } from '@celeriac/runtime'
 
@@ -43,6 +43,10 @@ export interface Job {
   write(stream: 'stdout' | 'stderr', chunk: Uint8Array | string): void
   /** A line about the attempt that is not its own output; shown in the log as of the stream `system`. */
   note(line: string): void
+  /** Passes a value to other operators, as `ctx.value` does. Throws if it is not plain JSON or is too large. */
+  value(name: string, value: JsonValue): void
+  /** Throws the error that ends this attempt without a failure. The operator runs again later, or after `afterMs`. */
+  notYet(note?: string, afterMs?: number): never
 }
 
 /** What a worker tells the factory of an executor. */

@@ -2,6 +2,7 @@ import { taskProgressSchema } from '@celeriac/contracts'
 import {
   errorCodes,
   isErrorCode,
+  maxValuesBytes,
   messageOf,
   type AttemptOutcome,
   type ErrorCode,
@@ -12,6 +13,7 @@ import { Attempt, type AttemptOptions } from '../attempts.ts'
 import { maxMessageChars, succeeded } from '../local/outcome.ts'
 import { operatorTaskOf } from '../operator-task.ts'
 import type { Job } from './behaviour.ts'
+import { notYetError, withValue } from './job-answers.ts'
 
 interface OwnAttemptOptions extends AttemptOptions {
   /** An executor that has stopped refuses the attempt. */
@@ -36,6 +38,7 @@ export class OwnAttempt extends Attempt<OwnAttemptOptions> {
   readonly #budget = new LogBudget(this.options.logs, this.options.clock)
   readonly #splitters = { stdout: this.#splitter('stdout'), stderr: this.#splitter('stderr') }
   #isHandedBack = false
+  #values: JsonObject | undefined
 
   start(): void {
     if (this.options.isStopped) this.finish({ status: 'revoked', reason: 'the executor was stopped' })
@@ -50,12 +53,28 @@ export class OwnAttempt extends Attempt<OwnAttemptOptions> {
   async #execute(): Promise<void> {
     let outcome: AttemptOutcome
     try {
-      outcome = succeeded(await this.options.execute(this.#job()), 'executor')
+      const job = this.#job()
+      outcome = this.#succeeded(await this.options.execute(job), job)
     } catch (error) {
       outcome = failed(error)
     }
     const isLate = this.decided?.status === 'failed' && outcome.status === 'succeeded'
     this.finish(isLate ? outcome : (this.decided ?? outcome))
+  }
+
+  /** Adds the values of `job.value` to those that the behaviour has returned. */
+  #succeeded(returned: unknown, job: Job): AttemptOutcome {
+    const outcome = succeeded(returned, 'executor')
+    if (outcome.status !== 'succeeded') return outcome
+    const { result } = outcome
+    if (result.values === undefined && ((returned as JsonObject)['values'] ?? null) !== null)
+      job.note(`the result's values are ignored: they must be a mapping of at most ${maxValuesBytes} bytes`)
+    if (this.#values === undefined) return outcome
+    const values = Object.entries(result.values ?? {}).reduce(
+      (all, [name, value]) => withValue(all, name, value),
+      this.#values,
+    )
+    return { ...outcome, result: { ...result, values } }
   }
 
   #job(): Job {
@@ -77,6 +96,12 @@ export class OwnAttempt extends Attempt<OwnAttemptOptions> {
       }),
       write: whileRunning((stream, chunk) => this.#splitters[stream].push(Buffer.from(chunk))),
       note: whileRunning((text) => listener.onLog([{ at: clock.now(), stream: 'system', text }])),
+      value: (name, value) => {
+        this.#values = withValue(this.#values ?? {}, name, value)
+      },
+      notYet: (note, afterMs) => {
+        throw notYetError(note, afterMs)
+      },
     }
   }
 

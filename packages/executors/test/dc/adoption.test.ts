@@ -116,3 +116,16 @@ test.each([
   await finish(first)
   expect(await running.outcome).toEqual(succeeded)
 })
+
+test('a poll does not adopt the answer of the poll before it, and is no failed job', async () => {
+  const { cluster, first, second, folder, worker } = await setup()
+  const { run, metrics } = worker()
+  const poll = run(first)
+  await poll.reaches('pending')
+  await folder.write('outcome', JSON.stringify({ error: { code: 'TASK_NOT_YET', message: 'soon' } }))
+  cluster.jobs[0]!.state = 'finished'
+  expect(await poll.outcome).toMatchObject({ failure: { code: 'TASK_NOT_YET' }, retryable: false })
+  expect(await metrics()).toContain('celeriac_dc_jobs_ended_total{platform="big",outcome="failed"} 0')
+  await run(second).reaches('pending')
+  expect(cluster.jobs).toHaveLength(2)
+})

@@ -51,3 +51,16 @@ test('the log holds neither parameters nor results of an operator', async () => 
   await expect.poll(() => records.map(({ msg }) => msg)).toContain('attempt failed')
   expect(JSON.stringify(records)).not.toContain('payload-of-the-operator')
 })
+
+test('a poll is not logged as a failure', async () => {
+  const { records, logger } = recording()
+  const { send, executor, startWorker } = await setup()
+  await startWorker({ logger })
+  const attempt = anAttempt()
+  await send(attempt)
+  await expect.poll(() => executor.running).toEqual([attempt.attemptId])
+  const failure = { code: 'TASK_NOT_YET', message: 'soon' } as const
+  executor.finish(attempt.attemptId, { status: 'failed', failure, retryable: false })
+  await expect.poll(() => records).toContainEqual(expect.objectContaining({ outcome: 'not_yet' }))
+  expect(records.map(({ msg }) => msg)).not.toContain('attempt failed')
+})

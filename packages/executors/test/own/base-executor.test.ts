@@ -10,8 +10,11 @@ import { inProcess } from './in-process.ts'
 const anExecutor = (options: Partial<BaseExecutorOptions> = {}) =>
   new BaseExecutor({ name: 'gpu', behaviour: inProcess, logger: silentLogger(), ...options })
 
-const outcomeOf = (execute: () => unknown): Promise<AttemptOutcome> =>
-  anExecutor({ behaviour: { execute: async () => execute() } }).run(anAttempt(), hearingListener()).outcome
+const outcomeOf = (execute: (job: Job) => unknown): Promise<AttemptOutcome> =>
+  anExecutor({ behaviour: { execute: async (_attempt, job) => execute(job) } }).run(
+    anAttempt(),
+    hearingListener(),
+  ).outcome
 
 const thrower = (error: unknown) => () => {
   throw error
@@ -235,4 +238,30 @@ test('a behaviour that cannot start says why, and is stopped', async () => {
   })
   expect(stop).toHaveBeenCalledOnce()
   expect(await executor.run(anAttempt(), hearingListener()).outcome).toMatchObject({ status: 'revoked' })
+})
+
+test('values of job.value join those of the result', async () => {
+  const outcome = await outcomeOf((job) => {
+    job.value('shops', ['a'])
+    return { values: { n: 1 } }
+  })
+  expect(outcome).toMatchObject({ status: 'succeeded', result: { values: { shops: ['a'], n: 1 } } })
+})
+
+test.each([
+  [[Number.NaN], 'holds NaN'],
+  ['x'.repeat(200_000), 'is too large'],
+])('a value that would not arrive as it is fails the attempt for good: %#', async (value, message) => {
+  expect(await outcomeOf((job) => job.value('v', value))).toMatchObject({
+    failure: { code: 'TASK_MALFORMED_RESULT', message: expect.stringContaining(message) },
+    retryable: false,
+  })
+})
+
+test('job.notYet ends the attempt as a poll', async () => {
+  expect(await outcomeOf((job) => job.notYet('no GPU is free', 5_000))).toEqual({
+    status: 'failed',
+    failure: { code: 'TASK_NOT_YET', message: 'no GPU is free', details: { after_ms: 5_000 } },
+    retryable: false,
+  })
 })
