@@ -9,7 +9,7 @@ export { type ColumnGraph, columnsAfter, type Trail, trailTo } from './document/
 export type { PortColumn } from './document/columns/port-columns.ts'
 export { type OperatorTrails, readTrails } from './document/columns/read-trails.ts'
 export { renameInCondition } from './document/context/condition-names.ts'
-export { renameInReferences } from './document/context/references.ts'
+export { braces, leadingId, parseReference, renameInReferences } from './document/context/references.ts'
 export { nearestName } from './names/nearest-name.ts'
 export { dagNameFault, operatorIdFault } from './names/name-faults.ts'
 export { type DatasetUse, datasetUsesOf } from './document/dataset-ids.ts'

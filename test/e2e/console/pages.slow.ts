@@ -43,6 +43,7 @@ const paths = (): readonly string[] => [
   '/runs',
   `/runs/${runId}`,
   `/compare?runs=${runId}.${otherId}`,
+  '/approvals',
   '/schedules',
   '/datasets',
   '/datasets/40',

@@ -68,7 +68,17 @@ export function usePages<T>(request: ApiRequest<Page<T>>, { everyMs }: ReadOptio
 
 /** The first path segment after `/api/v1` or `/api`. */
 export type Resource =
-  'dags' | 'datasets' | 'iris' | 'models' | 'retention' | 'runs' | 'schedules' | 'tasks' | 'tokens' | 'users'
+  | 'approvals'
+  | 'dags'
+  | 'datasets'
+  | 'iris'
+  | 'models'
+  | 'retention'
+  | 'runs'
+  | 'schedules'
+  | 'tasks'
+  | 'tokens'
+  | 'users'
 
 /** Reads everything below these resources again. */
 export const refresh = (...resources: readonly Resource[]): Promise<void> =>

@@ -15,6 +15,7 @@ import {
   Settings2,
   ShieldCheck,
   Sparkles,
+  UserCheck,
 } from 'lucide-react'
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
@@ -32,6 +33,7 @@ const groups = [
     [
       ['/dags', 'dags', Network],
       ['/runs', 'runs', Play],
+      ['/approvals', 'approvals', UserCheck],
       ['/schedules', 'schedules', CalendarClock],
     ],
   ],

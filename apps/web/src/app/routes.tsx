@@ -28,6 +28,7 @@ export const routeTree = root.addChildren([
   page('/dags/$dag', () => import('../pages/editor/editor-page.tsx'), 'EditorPage'),
   page('/runs', () => import('../pages/runs/runs-page.tsx'), 'RunsPage'),
   page('/runs/$run', () => import('../pages/run/run-page.tsx'), 'RunPage'),
+  page('/approvals', () => import('../pages/approvals/approvals-page.tsx'), 'ApprovalsPage'),
   page('/compare', () => import('../pages/compare/compare-page.tsx'), 'ComparePage'),
   page('/schedules', () => import('../pages/schedules/schedules-page.tsx'), 'SchedulesPage'),
   page('/datasets', () => import('../pages/datasets/datasets-page.tsx'), 'DatasetsPage'),

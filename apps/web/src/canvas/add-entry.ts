@@ -7,7 +7,7 @@ import {
   disconnect,
   moveOperators,
 } from '../document/commands/index.ts'
-import type { DagDocument, Edge, Point, Manifests } from '../document/document.ts'
+import { manifestOf, type DagDocument, type Edge, type Point, type Manifests } from '../document/document.ts'
 import { firstFit, fitsWith, reachedFrom } from '../document/ports.ts'
 import { operatorSize } from '../graph/graph-data.ts'
 import type { PortPlace } from '../graph/port.tsx'
@@ -34,7 +34,11 @@ export function addEntry(editor: Editor, entry: PaletteEntry, place: Place = { a
     place.at ??
     (near === undefined ? middleOf(editor) : { x: near.x + step.x, y: near.y + step.y })
   const what =
-    entry.kind === 'task' ? { task: entry.name ?? newTask } : { algorithm: plainName(entry.manifest) }
+    entry.kind === 'task'
+      ? { task: entry.name ?? newTask }
+      : entry.kind === 'flow'
+        ? { flow: entry.flow }
+        : { algorithm: plainName(entry.manifest) }
   const after = addOperator(gap?.document ?? document, {
     what,
     params: isPythonStep(what.algorithm ?? null) ? { code: starterCode } : {},
@@ -101,8 +105,9 @@ function wired(document: DagDocument, manifests: Manifests, { id, only, place }:
     return connect(document, { edge: { source: after, sourcePort: null, target: id, targetPort: null } })
   if (only === undefined || place.at !== null) return document
   const fit = firstFit(document, manifests, { source: only, target: id })
-  // An operator that reads nothing is not asked to wait for the one above it.
-  return fit === null || fit.edge.sourcePort === null
+  const isFlow = [only, id].some((each) => document.operators.get(each)?.flow != null)
+  // An algorithm that reads nothing is not asked to wait for the one above it. Flow operators exist to be ordered.
+  return fit === null || (fit.edge.sourcePort === null && !isFlow)
     ? document
     : connect(document, { edge: fit.edge, isMultiple: fit.isMultiple })
 }
@@ -113,7 +118,7 @@ function wiredTo(
   manifests: Manifests,
   { id, from }: { readonly id: string; readonly from: PortPlace },
 ): DagDocument {
-  const manifest = manifests.get(document.operators.get(id)?.algoName ?? '')
+  const manifest = manifestOf(manifests, document.operators.get(id))
   const isOut = from.side === 'out'
   const ports = (isOut ? manifest?.inputs : manifest?.outputs) ?? []
   const fitOf = fitsWith(document, manifests, {

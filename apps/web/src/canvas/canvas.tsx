@@ -169,7 +169,7 @@ function useEditing(): GraphEditing {
   return useMemo(() => {
     const fitOf = fitsAsked(editor)
     return {
-      labels: { remove: t('edge.remove'), insert: t('edge.insert') },
+      labels: { remove: t('edge.remove'), insert: t('edge.insert'), implied: t('edge.implied') },
       onMove: (ids, by) =>
         editor.change((document) =>
           moveOperators(document, { ids, by, shownAt: editor.store.getState().places }),

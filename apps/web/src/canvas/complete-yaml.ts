@@ -3,6 +3,8 @@ import { spellManifest } from '@celeriac/dag'
 import { plainName } from '../api/algorithm-names.ts'
 import type { Algorithms } from '../api/algorithms.ts'
 import type { DagDocument } from '../document/document.ts'
+import { flowKeys } from '../document/flow-operators.ts'
+import { referenceChoices } from '../forms/reference-choices.ts'
 
 export interface CompletionSources {
   readonly document: DagDocument
@@ -19,6 +21,11 @@ const detailKeys = [
   'coordinate',
   'retries',
   'timeout',
+  'on_timeout',
+  'allow_failure',
+  'for_each',
+  'max_active',
+  ...flowKeys,
   'trigger_rule',
   'when',
   'cache',
@@ -83,6 +90,7 @@ export function completeYaml(
 
   const id = place === -1 ? undefined : above[place + 1]
   if (id === undefined) return null
+  if (/\$\{\{\s*[\w.-]*$/.test(before)) return result(plain(referenceChoices(document, id), 'variable'))
   const { algoName, params } = document.operators.get(id) ?? {}
   const manifest = algorithms.get(algoName ?? '')
   if (/:\s*\[?[^:]*$/.test(before) && before.includes(':')) return result(plain(columnsOf(id), 'property'))

@@ -1,8 +1,16 @@
 import type { JsonObject, JsonValue } from '@celeriac/core'
 import { useTranslation } from 'react-i18next'
-import { setKey, setMaxActiveRuns, setName, setSchedule } from '../document/commands/index.ts'
+import {
+  readKey,
+  setAfter,
+  setKey,
+  setMaxActiveRuns,
+  setName,
+  setSchedule,
+} from '../document/commands/index.ts'
+import { AfterField } from '../forms/after-field.tsx'
 import { FieldFrame } from '../forms/field-frame.tsx'
-import { showValue } from '../forms/param-kind.ts'
+import { readScalar, showValue } from '../forms/param-kind.ts'
 import { SchedulingFields } from '../forms/scheduling-fields.tsx'
 import { TypedInput } from '../forms/typed-input.tsx'
 import { useEditor, useEditorState } from './editor-state.ts'
@@ -19,9 +27,7 @@ export function DocumentPanel({ name }: DocumentPanelProps) {
   const editor = useEditor()
   const document = useEditorState((state) => state.document)
   const isOff = useEditorState((state) => state.readOnly !== null || state.fault !== null)
-  const dag = document.data['dag']
-  const below = typeof dag === 'object' && dag !== null && !Array.isArray(dag) ? (dag as JsonObject) : {}
-  const given = (key: string): JsonValue | undefined => document.data[key] ?? below[key] ?? undefined
+  const given = (key: Parameters<typeof readKey>[1]): JsonValue | undefined => readKey(document, key)
   const schedule = given('schedule')
   return (
     <section className={styles['panel']} aria-label={t('dag.title')}>
@@ -63,6 +69,23 @@ export function DocumentPanel({ name }: DocumentPanelProps) {
               onChange={(value) =>
                 editor.change((now) => setSchedule(now, value as string | JsonObject | undefined), 'schedule')
               }
+            />
+          )}
+        </FieldFrame>
+        <AfterField
+          schedule={schedule}
+          onChange={(after) => editor.change((now) => setAfter(now, after), 'after')}
+        />
+        <FieldFrame label={t('dag.timeout')} description={t('dag.timeoutMore')}>
+          {(names) => (
+            <TypedInput<JsonValue>
+              {...names}
+              value={given('timeout')}
+              placeholder={t('settings.noLimit')}
+              show={showValue}
+              fault=""
+              read={(text) => (text.trim() === '' ? undefined : readScalar(text, ['number']))}
+              onChange={(value) => editor.change((now) => setKey(now, 'timeout', value), 'timeout')}
             />
           )}
         </FieldFrame>

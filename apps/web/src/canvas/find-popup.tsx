@@ -2,6 +2,8 @@ import { useCallback } from 'react'
 import { useTranslation } from 'react-i18next'
 import { useAlgorithms } from '../api/algorithms.ts'
 import type { Point } from '../document/document.ts'
+import { manifestOf } from '../document/document.ts'
+import { categoryOf } from '../graph/graph-data.ts'
 import { categoryIcons } from '../graph/operator-node.tsx'
 import { editorCommands } from './editor-commands.ts'
 import { useEditor } from './editor-state.ts'
@@ -28,15 +30,16 @@ export function FindPopup({ screen }: { readonly screen: Point | null }) {
       const words = search.toLowerCase().split(/\s+/)
       const fits = (text: string): boolean => words.every((word) => text.toLowerCase().includes(word))
       const operators: Found[] = []
-      for (const [id, { algoName, taskName, params }] of screen === null ? state.document.operators : []) {
+      for (const [id, operator] of screen === null ? state.document.operators : []) {
         if (operators.length >= shownOperators) break
+        const { algoName, taskName, params } = operator
         const title = titles.operator(id)
-        const manifest = algorithms.get(algoName ?? '')
+        const manifest = manifestOf(algorithms, operator)
         const names = `${title} ${id} ${algoName} ${taskName} ${manifest?.en_name} ${manifest?.cn_name}`
         const isNamed = fits(names)
         // Columns are in the parameters.
         if (!isNamed && (search.trim().length < 3 || !fits(JSON.stringify(params)))) continue
-        const category = taskName === null ? (manifest?.category ?? 'unknown') : 'task'
+        const category = categoryOf(operator, manifest)
         operators.push({
           id: `operator ${id}`,
           label: title,

@@ -3,6 +3,7 @@ import { useMemo, useRef, useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { useAlgorithmName, useAlgorithms } from '../api/algorithms.ts'
 import { manifestOf, type Operator } from '../document/document.ts'
+import { categoryOf } from '../graph/graph-data.ts'
 import { categoryIcons } from '../graph/operator-node.tsx'
 import { useEditor, useEditorState } from './editor-state.ts'
 import { InputChoice } from './operator-inputs.tsx'
@@ -88,7 +89,7 @@ function Cells({ operator }: { readonly operator: Operator }) {
   const manifest = manifestOf(useAlgorithms(), operator)
   const isSelected = useEditorState(({ selected }) => selected.has(id))
   const count = useProblemCounts().get(id)
-  const Icon = categoryIcons[taskName === null ? (manifest?.category ?? 'unknown') : 'task']
+  const Icon = categoryIcons[categoryOf(operator, manifest)]
   const title = titles.operator(id)
   const what = taskName ?? (manifest === undefined ? algoName : nameOf(manifest))
   return (

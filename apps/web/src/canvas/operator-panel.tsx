@@ -14,11 +14,14 @@ import {
   type OperatorSetting,
 } from '../document/commands/index.ts'
 import { manifestOf, type Operator } from '../document/document.ts'
+import { flowPath } from '../document/flow-operators.ts'
 import { columnsAt } from '../forms/columns-at.ts'
 import type { FieldFault } from '../forms/field-frame.tsx'
 import { FaultLines, FieldFrame } from '../forms/field-frame.tsx'
+import { FlowForm } from '../forms/flow-form.tsx'
 import { ParamForm } from '../forms/param-form.tsx'
 import { showValue } from '../forms/param-kind.ts'
+import { referenceChoices, ReferenceChoicesContext } from '../forms/reference-choices.ts'
 import { SettingsForm } from '../forms/settings-form.tsx'
 import { TaskForm } from '../forms/task-form.tsx'
 import { TypedInput } from '../forms/typed-input.tsx'
@@ -38,6 +41,10 @@ const none: readonly DatasetView[] = []
 const settings: ReadonlySet<string> = new Set<OperatorSetting>([
   'retries',
   'timeout',
+  'on_timeout',
+  'allow_failure',
+  'for_each',
+  'max_active',
   'trigger_rule',
   'when',
   'cache',
@@ -67,12 +74,12 @@ export function OperatorPanel({
   const datasets = useDatasets()
   const document = useEditorState((state) => state.document)
   const isOff = useEditorState((state) => state.readOnly !== null || state.fault !== null)
-  const faults = useFaults(operator.id)
+  const faults = useFaults(operator)
   const [tab, setTab] = useState<'params' | 'settings' | 'data'>('params')
-  const { id, algoName, taskName } = operator
+  const { id, algoName, taskName, flow } = operator
   const found = manifestOf(algorithms, operator)
   // The form reads and writes each parameter under the name that this operator uses.
-  const manifest = found && spellManifest(found, algoName ?? '', operator.params)
+  const manifest = flow === null ? found && spellManifest(found, algoName ?? '', operator.params) : found
   const what = taskName !== null ? t('palette.task') : manifest === undefined ? algoName : nameOf(manifest)
   // What is about no field of the form: parameters and keys that nobody knows, edges that are wrong.
   const others = [...faults].flatMap(([field, about]) =>
@@ -82,6 +89,7 @@ export function OperatorPanel({
     () => columnsFor({ document, algorithms, datasets }, operator),
     [document, algorithms, datasets, operator],
   )
+  const choices = () => referenceChoices(document, id)
   const change = (setting: OperatorSetting, value: JsonValue | undefined): void =>
     editor.change((now) => setSetting(now, { ids: [id], setting, value }), `${id} ${setting}`)
   const changeParam = (name: string, value: JsonValue | undefined): void =>
@@ -97,66 +105,76 @@ export function OperatorPanel({
       </header>
       <FaultLines faults={others} />
 
-      <Tabs
-        label={t('panel.parts')}
-        value={tab}
-        onChange={setTab}
-        tabs={[
-          {
-            id: 'params',
-            title: t('panel.params'),
-            content: () =>
-              manifest !== undefined && isPythonStep(algoName) ? (
-                <StepForm
-                  {...{ dag, operator, manifest, columns, datasets, faults }}
-                  onChange={changeParam}
-                />
-              ) : (
+      <ReferenceChoicesContext value={choices}>
+        <Tabs
+          label={t('panel.parts')}
+          value={tab}
+          onChange={setTab}
+          tabs={[
+            {
+              id: 'params',
+              title: t('panel.params'),
+              content: () =>
+                manifest !== undefined && isPythonStep(algoName) ? (
+                  <StepForm
+                    {...{ dag, operator, manifest, columns, datasets, faults }}
+                    onChange={changeParam}
+                  />
+                ) : (
+                  <fieldset disabled={isOff} className={styles['fields']}>
+                    {manifest !== undefined && manifest.inputs.length > 0 && (
+                      <OperatorInputs operator={id} manifest={manifest} />
+                    )}
+                    {taskName !== null && <TaskForm operator={operator} faults={faults} onChange={change} />}
+                    {flow !== null && manifest !== undefined && (
+                      <FlowForm
+                        key={id}
+                        {...{ flow, manifest, faults }}
+                        params={operator.params}
+                        onChange={changeParam}
+                      />
+                    )}
+                    {taskName === null && flow === null && manifest !== undefined && (
+                      <ParamForm
+                        key={`${id} ${algoName} ${Object.keys(manifest.params.properties).join()}`}
+                        manifest={manifest}
+                        params={operator.params}
+                        columns={columns}
+                        datasets={datasets}
+                        faults={faults}
+                        onChange={changeParam}
+                      />
+                    )}
+                  </fieldset>
+                ),
+            },
+            {
+              id: 'settings',
+              title: t('panel.settings'),
+              content: () => (
                 <fieldset disabled={isOff} className={styles['fields']}>
-                  {manifest !== undefined && manifest.inputs.length > 0 && (
-                    <OperatorInputs operator={id} manifest={manifest} />
-                  )}
-                  {taskName !== null && <TaskForm operator={operator} faults={faults} onChange={change} />}
-                  {taskName === null && manifest !== undefined && (
-                    <ParamForm
-                      key={`${id} ${algoName} ${Object.keys(manifest.params.properties).join()}`}
-                      manifest={manifest}
-                      params={operator.params}
-                      columns={columns}
-                      datasets={datasets}
-                      faults={faults}
-                      onChange={changeParam}
-                    />
-                  )}
+                  <Names operator={operator} onChange={change} />
+                  <SettingsForm
+                    usualExecutor={manifest?.executor}
+                    operator={operator}
+                    faults={faults}
+                    onChange={change}
+                  />
                 </fieldset>
               ),
-          },
-          {
-            id: 'settings',
-            title: t('panel.settings'),
-            content: () => (
-              <fieldset disabled={isOff} className={styles['fields']}>
-                <Names operator={operator} onChange={change} />
-                <SettingsForm
-                  usualExecutor={manifest?.executor}
-                  operator={operator}
-                  faults={faults}
-                  onChange={change}
-                />
-              </fieldset>
-            ),
-          },
-          {
-            id: 'data',
-            title: t('panel.data'),
-            content: () => (
-              <div className={styles['fields']}>
-                <LastOutputs dag={dag} operator={operator} />
-              </div>
-            ),
-          },
-        ]}
-      />
+            },
+            {
+              id: 'data',
+              title: t('panel.data'),
+              content: () => (
+                <div className={styles['fields']}>
+                  <LastOutputs dag={dag} operator={operator} />
+                </div>
+              ),
+            },
+          ]}
+        />
+      </ReferenceChoicesContext>
     </section>
   )
 }
@@ -221,8 +239,18 @@ function columnsFor(sources: Parameters<typeof columnsAt>[0], { id, params }: Op
   return own?.columns ?? columnsAt(sources, id, 0)
 }
 
+/** The field of a flow operator's form that this place in the document belongs to. */
+function flowFieldAt({ id, flow }: Operator, path: string): string | undefined {
+  if (flow === null) return undefined
+  if (path.endsWith('.wait') && flow === 'duration') return 'for'
+  if (path.endsWith('.run') && flow === 'run') return 'dag'
+  const prefix = `.${flowPath(flow).join('.')}.`
+  const at = path.indexOf(prefix, 'dag.operator_details.'.length + id.length)
+  return at < 0 ? undefined : /^\w+/.exec(path.slice(at + prefix.length))?.[0]
+}
+
 /** Problems of an operator by field; those of none of its fields under ''. */
-function useFaults(id: string): ReadonlyMap<string, readonly FieldFault[]> {
+function useFaults(operator: Operator): ReadonlyMap<string, readonly FieldFault[]> {
   const { t } = useTranslation('editor')
   const editor = useEditor()
   const problems = useEditorState((state) => state.problems)
@@ -230,9 +258,9 @@ function useFaults(id: string): ReadonlyMap<string, readonly FieldFault[]> {
     const faults = new Map<string, FieldFault[]>()
     const { text } = editor.store.getState()
     for (const problem of problems) {
-      const field = problem.parameter ?? problem.setting ?? ''
       // An input that lacks its edge says so itself.
-      if (problem.operator_id !== id || problem.code === 'input_unwired') continue
+      if (problem.operator_id !== operator.id || problem.code === 'input_unwired') continue
+      const field = flowFieldAt(operator, problem.path) ?? problem.parameter ?? problem.setting ?? ''
       const fixed = text === null ? null : withSuggestion(text, problem)
       const fault: FieldFault = {
         message: problemText({ ...problem, message: problem.message.replace(/^\w+: /, '') }),
@@ -248,5 +276,5 @@ function useFaults(id: string): ReadonlyMap<string, readonly FieldFault[]> {
       else known.push(fault)
     }
     return faults
-  }, [editor, problems, id, t])
+  }, [editor, problems, operator, t])
 }

@@ -1,22 +1,34 @@
 import { algorithmCategories, portCoercions, type AlgorithmManifest, type PortType } from '@celeriac/dag'
 import { isOnSpark, plainName } from '../api/algorithm-names.ts'
 import type { Algorithms } from '../api/algorithms.ts'
+import { flowAlgorithms, flowManifest } from '../document/flow-manifests.ts'
+import { flowKinds, type FlowKind } from '../document/flow-operators.ts'
 
-/** What can be put on the canvas: an algorithm, or a Celery task whose name is typed. */
+/** What can be put on the canvas: an algorithm, a flow operator, or a Celery task whose name is typed. */
 export type PaletteEntry =
   | { readonly kind: 'algorithm'; readonly manifest: AlgorithmManifest }
+  | { readonly kind: 'flow'; readonly manifest: AlgorithmManifest; readonly flow: FlowKind }
   | { readonly kind: 'task'; readonly name: string | null }
 
 export const idOfEntry = (entry: PaletteEntry): string =>
   entry.kind === 'task' ? 'task' : entry.manifest.algo_name
 
+const flowEntries = (algorithms: Algorithms): readonly PaletteEntry[] =>
+  flowKinds.flatMap((flow) => {
+    const manifest = flowManifest(algorithms, flow)
+    return manifest === undefined ? [] : [{ kind: 'flow', manifest, flow } as const]
+  })
+
 /** What an id of the palette stands for; undefined: nothing of this installation. */
 export function entryOf(id: string, algorithms: Algorithms): PaletteEntry | undefined {
+  const flow = flowEntries(algorithms).find((entry) => idOfEntry(entry) === id)
+  if (flow !== undefined) return flow
   const manifest = algorithms.get(id)
   if (manifest !== undefined) return { kind: 'algorithm', manifest }
   return id === 'task' ? { kind: 'task', name: null } : undefined
 }
 
+const flowWords = 'flow 流程'
 const taskWords = 'celery task 任务 plain'
 
 /** Whatever the language of the page: English, Chinese, the name in documents, and what it is about. */
@@ -27,7 +39,7 @@ function rankOf(entry: PaletteEntry, words: readonly string[]): number | null {
       : {
           names:
             `${entry.manifest.en_name} ${entry.manifest.cn_name} ${entry.manifest.algo_name} ${plainName(entry.manifest)} ${isOnSpark(entry.manifest) ? 'spark' : ''}`.toLowerCase(),
-          more: `${entry.manifest.category} ${entry.manifest.cn_category} ${entry.manifest.description} ${entry.manifest.cn_description}`.toLowerCase(),
+          more: `${entry.kind === 'flow' ? flowWords : `${entry.manifest.category} ${entry.manifest.cn_category}`} ${entry.manifest.description} ${entry.manifest.cn_description}`.toLowerCase(),
         }
   if (entry.kind === 'task' && entry.name !== null) return 0
   if (words.every((word) => names.includes(word))) return names.startsWith(words[0] ?? '') ? 0 : 1
@@ -67,16 +79,18 @@ export function findEntries(
     .filter((word) => word !== '')
   // The categories are listed in the order in which work is done.
   const order = (entry: PaletteEntry): number =>
-    entry.kind === 'task' ? algorithmCategories.length : algorithmCategories.indexOf(entry.manifest.category)
+    entry.kind === 'algorithm'
+      ? algorithmCategories.indexOf(entry.manifest.category)
+      : algorithmCategories.length
   // Of twins, the one that needs no cluster comes first.
   const needsCluster = (entry: PaletteEntry): number =>
     Number(entry.kind === 'algorithm' && isOnSpark(entry.manifest))
   const all = [...algorithms.values()]
-    .filter(({ hidden }) => !hidden)
+    .filter(({ hidden, algo_name: name }) => !hidden && !Object.values(flowAlgorithms).includes(name))
     .map((manifest): PaletteEntry => ({ kind: 'algorithm', manifest }))
   // Who types `reports.tell` means the task of this name.
   const typed = /^[\w-]+(\.[\w-]+)+$/.test(search.trim()) ? search.trim() : null
-  return [...all, { kind: 'task' as const, name: typed }]
+  return [...all, ...flowEntries(algorithms), { kind: 'task' as const, name: typed }]
     .filter((entry) => suits(entry, wanted))
     .flatMap((entry) => {
       const rank = rankOf(entry, words)

@@ -19,7 +19,7 @@ export interface PaletteProps {
 
 /** What needs a cluster stands apart, at the end: many installations have none. */
 const groupOf = (entry: PaletteEntry) =>
-  entry.kind === 'task' ? 'task' : isOnSpark(entry.manifest) ? 'spark' : entry.manifest.category
+  entry.kind !== 'algorithm' ? entry.kind : isOnSpark(entry.manifest) ? 'spark' : entry.manifest.category
 
 /** All operators by category. Arrows move through them, Enter adds one below the selected operator. */
 export function Palette({ algorithms, whyNot, onAdd }: PaletteProps) {
@@ -27,7 +27,7 @@ export function Palette({ algorithms, whyNot, onAdd }: PaletteProps) {
   const [search, setSearch] = useState('')
   const frame = useRef<HTMLDivElement>(null)
   const entries = useMemo(() => findEntries(algorithms, { search }), [algorithms, search])
-  const groups = [...algorithmCategories, 'task' as const, 'spark' as const]
+  const groups = [...algorithmCategories, 'flow' as const, 'task' as const, 'spark' as const]
     .map((category) => ({
       category,
       items: entries.filter((entry) => groupOf(entry) === category),
@@ -124,6 +124,7 @@ export function useEntryText() {
         return { name: t('palette.task'), about: t('palette.taskMore'), category: 'task' } as const
       const { manifest } = entry
       const about = i18n.language === 'zh' ? manifest.cn_description : manifest.description
+      if (entry.kind === 'flow') return { name: nameOf(manifest), about, category: 'flow' } as const
       return {
         name: nameOf(manifest),
         about: `${plainName(manifest)}: ${about}`,

@@ -5,10 +5,14 @@ import {
   createAlgorithmCatalog,
   dependencyKeys,
   isPythonStep,
+  leadingId,
   manifestForOperator,
   shortEdgePorts,
 } from '@celeriac/dag'
-import { listIn, numberIn, objectIn, textIn } from './json.ts'
+import { flowManifest } from './flow-manifests.ts'
+import { flowFieldsOf, type FlowKind, flowKindOf } from './flow-operators.ts'
+import { isEqual, listIn, numberIn, objectIn, textIn } from './json.ts'
+import { listReferences } from './references.ts'
 
 export type Manifests = ReadonlyMap<string, AlgorithmManifest>
 
@@ -38,12 +42,16 @@ export interface Operator {
   readonly algoName: string | null
   /** The Celery task, in place of an algorithm. */
   readonly taskName: string | null
+  /** A wait, a child run, a command or an HTTP call, in place of an algorithm. */
+  readonly flow: FlowKind | null
   /** `cn_name`: what its author calls it. */
   readonly title: string | null
   /** Null: the document has no place for it. */
   readonly at: Point | null
-  /** Of a task: its keyword arguments. */
+  /** For a task these are its keyword arguments, and for a `flow` the fields of its form. */
   readonly params: JsonObject
+  /** See `listReferences`. */
+  readonly references: readonly string[]
   /** All of it, keys that nobody knows included. */
   readonly details: JsonObject
 }
@@ -54,6 +62,8 @@ export interface Edge {
   readonly sourcePort: number | null
   readonly target: string
   readonly targetPort: number | null
+  /** Present when only a reference to a value of the source orders the two. Such an edge cannot be cut. */
+  readonly isImplied?: true
 }
 
 export interface DagDocument {
@@ -71,6 +81,7 @@ export function manifestOf(
   manifests: Manifests,
   operator: Operator | undefined,
 ): AlgorithmManifest | undefined {
+  if (operator?.flow != null) return flowManifest(manifests, operator.flow)
   const manifest = manifests.get(operator?.algoName ?? '')
   return operator && manifest && manifestForOperator(manifest, operator.params)
 }
@@ -92,8 +103,9 @@ export function readDocument(data: JsonObject, previous?: DagDocument): DagDocum
     if (operators.has(id)) return
     const own = objectIn(details[id])
     const known = previous?.operators.get(id)
-    isWiredAlike &&= known !== undefined && areWiredAlike(known.details, own)
-    operators.set(id, known?.details === own ? known : readOperator(id, own))
+    const operator = known?.details === own ? known : readOperator(id, own)
+    isWiredAlike &&= known !== undefined && areWiredAlike(known, operator)
+    operators.set(id, operator)
   }
   for (const id of listIn(dag['operator_list'])) if (typeof id === 'string') take(id)
   for (const id of Object.keys(details)) take(id)
@@ -106,13 +118,14 @@ export function readDocument(data: JsonObject, previous?: DagDocument): DagDocum
 }
 
 /** Nothing that edges are read from differs. */
-const areWiredAlike = (a: JsonObject, b: JsonObject): boolean =>
+const areWiredAlike = (a: Operator, b: Operator): boolean =>
   a === b ||
-  (a['algo_name'] === b['algo_name'] &&
-    a['task'] === b['task'] &&
-    dependencyKeys.every((key) => a[key] === b[key]) &&
-    (!isPythonStep(textIn(a['algo_name'])) ||
-      ['inputs', 'outputs'].every((side) => objectIn(a['params'])[side] === objectIn(b['params'])[side])))
+  (a.algoName === b.algoName &&
+    a.taskName === b.taskName &&
+    a.flow === b.flow &&
+    isEqual(a.references, b.references) &&
+    dependencyKeys.every((key) => a.details[key] === b.details[key]) &&
+    (!isPythonStep(a.algoName) || ['inputs', 'outputs'].every((side) => a.params[side] === b.params[side])))
 
 export const emptyDocument: DagDocument = readDocument({
   dag: { operator_rels: {}, operator_details: {} },
@@ -128,13 +141,16 @@ export const paramsKey = (details: JsonObject): 'params' | 'kwargs' =>
 function readOperator(id: string, details: JsonObject): Operator {
   const { x, y } = objectIn(details['coordinate'])
   const [left, top] = [numberIn(x), numberIn(y)]
+  const flow = flowKindOf(details)
   return {
     id,
     algoName: textIn(details['algo_name']),
     taskName: textIn(details['task']),
+    flow,
     title: textIn(details['cn_name']),
     at: left === null || top === null ? null : { x: left, y: top },
-    params: objectIn(details[paramsKey(details)]),
+    params: flow === null ? objectIn(details[paramsKey(details)]) : flowFieldsOf(flow, details),
+    references: listReferences(details),
     details,
   }
 }
@@ -150,6 +166,21 @@ function readEdges(relations: JsonObject, context: EdgeContext): readonly Edge[]
   for (const { id, details } of context.operators.values()) {
     for (const source of dependenciesOf(details)) edges.push(orderEdge(source, id))
   }
+  return edges.concat(impliedEdges(edges, context))
+}
+
+function impliedEdges(written: readonly Edge[], { operators }: EdgeContext): readonly Edge[] {
+  const readers = [...operators.values()].filter(({ references }) => references.length > 0)
+  if (readers.length === 0) return []
+  const joined = new Set(written.map(({ source, target }) => `${source}\n${target}`))
+  const edges: Edge[] = []
+  for (const { id, references } of readers)
+    for (const name of references) {
+      const source = leadingId(name, operators)
+      if (source === null || source === id || joined.has(`${source}\n${id}`)) continue
+      joined.add(`${source}\n${id}`)
+      edges.push({ ...orderEdge(source, id), isImplied: true })
+    }
   return edges
 }
 
@@ -183,6 +214,9 @@ export function readEdge(source: string, item: JsonValue, context: EdgeContext):
   if (target === null) return null
   if (edge['order'] === true || isTask(source) || isTask(target)) return orderEdge(source, target)
   if (typeof item === 'string') return shortEdge(source, target, context)
+  const [from, to] = [source, target].map((id) => context.operators.get(id)?.flow ?? null)
+  // Of the flow operators only `run` has a port.
+  if (to !== null || (from !== null && from !== 'run')) return orderEdge(source, target)
   return {
     source,
     sourcePort: numberIn(edge['source_index']) ?? 0,
@@ -213,5 +247,5 @@ const areSameEdges = (a: readonly Edge[], b: readonly Edge[]): boolean =>
   a.length === b.length &&
   a.every((edge, at) => {
     const other = b[at]
-    return other !== undefined && isSameEdge(edge, other)
+    return other !== undefined && isSameEdge(edge, other) && edge.isImplied === other.isImplied
   })

@@ -1,7 +1,7 @@
 import type { JsonObject, JsonValue } from '@celeriac/core'
 import { dumpDagDocument } from '@celeriac/dag'
 import { withDependencies } from './commands/connect.ts'
-import { withConditionIds } from './commands/rename-operator.ts'
+import { withReferredIds } from './commands/rename-operator.ts'
 import { type DagDocument, targetOf, withTarget } from './document.ts'
 import { isObject, listIn, objectIn } from './json.ts'
 
@@ -36,7 +36,7 @@ export function partOf(document: DagDocument, change: IdChange): JsonObject {
     operator_details: Object.fromEntries(
       entries(dag['operator_details'], (own) =>
         isObject(own)
-          ? withConditionIds(withDependencies(own, change), document, (id) => change(id) ?? id)
+          ? withReferredIds(withDependencies(own, change), document, (id) => change(id) ?? id)
           : own,
       ),
     ),

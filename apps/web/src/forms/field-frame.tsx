@@ -19,6 +19,8 @@ export interface FieldFrameProps {
   readonly isRequired?: boolean
   /** Stands in the document: can be taken out, so that the default counts. */
   readonly onReset?: (() => void) | undefined
+  /** Further buttons beside the label. */
+  readonly actions?: ReactNode
   readonly faults?: readonly FieldFault[] | undefined
   /** Gets what the control needs to be named and described. */
   readonly children: (names: ControlNames) => ReactNode
@@ -33,7 +35,7 @@ export interface ControlNames {
 
 /** Name, explanation and problems around one control. */
 export function FieldFrame(props: FieldFrameProps) {
-  const { label, description, isRequired = false, onReset, faults = [], children } = props
+  const { label, description, isRequired = false, onReset, actions, faults = [], children } = props
   const { t } = useTranslation('editor')
   const id = useId()
   const isInvalid = faults.some(({ isWarning }) => isWarning !== true)
@@ -49,6 +51,7 @@ export function FieldFrame(props: FieldFrameProps) {
             </span>
           )}
         </label>
+        {actions}
         {description !== undefined && (
           <IconButton icon={CircleHelp} label={description} excludeFromTabOrder />
         )}

@@ -1,12 +1,16 @@
 import type { AlgorithmManifest, ParamSpec } from '@celeriac/dag'
 import type { DatasetView } from '@celeriac/contracts/http'
 import type { JsonValue } from '@celeriac/core'
+import { Braces } from 'lucide-react'
+import { useContext, useState, type ReactNode } from 'react'
 import { useTranslation } from 'react-i18next'
+import { IconButton } from '../ui/button.tsx'
 import type { ColumnChoice } from './columns-at.ts'
 import { ColumnsField } from './columns-field.tsx'
 import { ConnectionInput } from './connection-input.tsx'
 import { FieldFrame, type ControlNames, type FieldFault } from './field-frame.tsx'
 import styles from './forms.module.css'
+import { ListInput } from './list-input.tsx'
 import {
   choicesOf,
   isReference,
@@ -17,7 +21,9 @@ import {
   sameValue,
   showValue,
   typesOf,
+  type ParamKind,
 } from './param-kind.ts'
+import { ReferenceChoicesContext } from './reference-choices.ts'
 import { TypedInput } from './typed-input.tsx'
 
 export interface ParamFieldProps {
@@ -28,18 +34,36 @@ export interface ParamFieldProps {
   readonly columns: readonly ColumnChoice[] | null
   readonly datasets: readonly DatasetView[]
   readonly faults?: readonly FieldFault[] | undefined
+  /** Replaces the control that the schema would get. */
+  readonly control?: ((names: ControlNames) => ReactNode) | undefined
   /** Undefined takes it out of the document. */
   readonly onChange: (value: JsonValue | undefined) => void
 }
 
+/** A reference cannot be typed into these controls, so they can be switched to a text field. */
+const closedKinds: readonly ParamKind[] = ['switch', 'choice', 'choices', 'columns', 'texts', 'arguments']
+
 /** One parameter. What equals its default and was not written before is not written. */
 export function ParamField(props: ParamFieldProps) {
-  const { manifest, name, spec, value, faults, onChange } = props
+  const { manifest, name, spec, value, faults, control, onChange } = props
   const { t, i18n } = useTranslation('editor')
   const title = i18n.language === 'zh' ? showValue(spec['x-cn-title'] ?? spec.title) : spec.title
   const change = (next: JsonValue | undefined): void => {
     if (value === undefined && sameValue(next, spec['default'])) return
     if (!sameValue(next, value)) onChange(next)
+  }
+  const isClosed = control === undefined && closedKinds.includes(kindOf(spec))
+  const takesReferences = useContext(ReferenceChoicesContext) !== null
+  const [wantsText, setWantsText] = useState(false)
+  const isText = isClosed && (wantsText || isReference(value))
+  const toggleText = (): void => {
+    setWantsText(!isText)
+    if (isText && isReference(value)) onChange(undefined)
+  }
+  // Deleting the braces must not take the field away from the person who is typing in it.
+  const changeText = (next: JsonValue | undefined): void => {
+    setWantsText(true)
+    change(next)
   }
   return (
     <FieldFrame
@@ -47,9 +71,19 @@ export function ParamField(props: ParamFieldProps) {
       description={spec.description === '' ? name : `${name}: ${spec.description}`}
       isRequired={isRequired(manifest, name)}
       onReset={value === undefined ? undefined : () => onChange(undefined)}
+      actions={
+        isClosed &&
+        takesReferences && (
+          <IconButton icon={Braces} label={t('form.reference')} isOn={isText} onPress={toggleText} />
+        )
+      }
       faults={faults}
     >
-      {(names) => <Control {...props} title={title} names={names} t={t} change={change} />}
+      {(names) =>
+        control?.(names) ?? (
+          <Control {...props} {...{ title, names, t, isText }} change={isText ? changeText : change} />
+        )
+      }
     </FieldFrame>
   )
 }
@@ -57,15 +91,14 @@ export function ParamField(props: ParamFieldProps) {
 interface ControlProps extends ParamFieldProps {
   readonly title: string
   readonly names: ControlNames
+  readonly isText: boolean
   readonly t: ReturnType<typeof useTranslation<'editor'>>['t']
   readonly change: (value: JsonValue | undefined) => void
 }
 
 function Control(props: ControlProps) {
-  const { manifest, name, spec, value, columns, datasets, title, names, t, change } = props
-  const usual = kindOf(spec)
-  const kind =
-    isReference(value) && ['switch', 'columns', 'choices', 'texts'].includes(usual) ? 'text' : usual
+  const { manifest, name, spec, value, columns, datasets, title, names, t, isText, change } = props
+  const kind = kindOf(spec)
   const standard = spec['default']
   const types = typesOf(spec)
   const isNeeded = isRequired(manifest, name)
@@ -85,6 +118,15 @@ function Control(props: ControlProps) {
     show: (given: JsonValue) => (given === null ? (standard === null ? '' : 'null') : showValue(given)),
   }
   if (spec['x-connection'] === true) return <ConnectionInput {...text} />
+  if (isText)
+    return (
+      <TypedInput<JsonValue>
+        {...text}
+        placeholder="${{ … }}"
+        fault={t('form.notAReference')}
+        read={(given) => (given === '' ? undefined : isReference(given) ? given : null)}
+      />
+    )
   const emptyMeans = (given: string): boolean => given.trim() === ''
   switch (kind) {
     case 'switch':
@@ -170,6 +212,8 @@ function Control(props: ControlProps) {
         </div>
       )
     }
+    case 'arguments':
+      return <ListInput {...{ title, names, value }} addLabel={t('form.addArgument')} onChange={change} />
     case 'number':
       return (
         <TypedInput<JsonValue>

@@ -12,6 +12,8 @@ export type ParamKind =
   | 'number'
   | 'text'
   | 'texts'
+  /** The arguments of a program, each in a field of its own. */
+  | 'arguments'
   /** Text of several lines, such as SQL or Python. */
   | 'code'
   /** One of several scalar types, as YAML would read it. */
@@ -34,6 +36,7 @@ export function kindOf(spec: ParamSpec): ParamKind {
   const [only] = types.length === 1 ? types : []
   const hasColumns = spec['x-columns'] === true
   if (spec['format'] === 'dataset-id') return 'dataset'
+  if (spec['x-arguments'] === true) return 'arguments'
   if (spec['enum'] !== undefined) return 'choice'
   if (types.includes('object')) return 'data'
   if (only === 'array') {

@@ -12,6 +12,7 @@ export interface SchedulingFieldsProps {
   readonly given: (key: Key) => JsonValue | undefined
   /** What an empty field stands for. */
   readonly otherwise: string
+  readonly isCacheable?: boolean
   readonly faults?: ReadonlyMap<string, readonly FieldFault[]>
   readonly onChange: (key: Key, value: JsonValue | undefined) => void
 }
@@ -22,7 +23,13 @@ const readers = {
 }
 
 /** The settings that a DAG has for all of its operators, and that each of them may have for itself. */
-export function SchedulingFields({ given, otherwise, faults, onChange }: SchedulingFieldsProps) {
+export function SchedulingFields({
+  given,
+  otherwise,
+  isCacheable = true,
+  faults,
+  onChange,
+}: SchedulingFieldsProps) {
   const { t } = useTranslation('editor')
   const frame = (key: Key) => ({
     label: t(`settings.${key}`),
@@ -32,24 +39,26 @@ export function SchedulingFields({ given, otherwise, faults, onChange }: Schedul
   const cache = showValue(given('cache'))
   return (
     <>
-      <FieldFrame {...frame('cache')}>
-        {(names) => (
-          <select
-            {...names}
-            className={styles['input']}
-            data-default={cache === '' || undefined}
-            value={cache}
-            onChange={({ target }) =>
-              onChange('cache', target.value === '' ? undefined : target.value === 'true')
-            }
-          >
-            <option value="">{otherwise}</option>
-            <option value="true">{t('form.yes')}</option>
-            <option value="false">{t('form.no')}</option>
-            {!['', 'true', 'false'].includes(cache) && <option>{cache}</option>}
-          </select>
-        )}
-      </FieldFrame>
+      {(isCacheable || cache !== '') && (
+        <FieldFrame {...frame('cache')}>
+          {(names) => (
+            <select
+              {...names}
+              className={styles['input']}
+              data-default={cache === '' || undefined}
+              value={cache}
+              onChange={({ target }) =>
+                onChange('cache', target.value === '' ? undefined : target.value === 'true')
+              }
+            >
+              <option value="">{otherwise}</option>
+              <option value="true">{t('form.yes')}</option>
+              <option value="false">{t('form.no')}</option>
+              {!['', 'true', 'false'].includes(cache) && <option>{cache}</option>}
+            </select>
+          )}
+        </FieldFrame>
+      )}
       <div className={styles['pair']}>
         {(['pool', 'priority'] as const).map((key) => (
           <FieldFrame key={key} {...frame(key)}>

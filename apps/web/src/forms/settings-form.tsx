@@ -1,34 +1,21 @@
 import { triggerRules, type JsonObject, type JsonValue } from '@celeriac/core'
 import { useTranslation } from 'react-i18next'
-import type { OperatorSetting } from '../document/commands/index.ts'
-import type { Operator } from '../document/document.ts'
-import { FieldFrame, type FieldFault } from './field-frame.tsx'
+import { needsNoWorker } from '../document/flow-operators.ts'
+import { objectIn } from '../document/json.ts'
+import { FieldFrame } from './field-frame.tsx'
 import styles from './forms.module.css'
+import { FailureFields, ForEachFields, type SettingsFormProps } from './outcome-fields.tsx'
 import { readScalar, showValue } from './param-kind.ts'
 import { SchedulingFields, schedulingKeys } from './scheduling-fields.tsx'
 import { TypedInput } from './typed-input.tsx'
 
-export interface SettingsFormProps {
-  readonly operator: Operator
-  /** That of its algorithm. */
-  readonly usualExecutor?: string | undefined
-  readonly faults: ReadonlyMap<string, readonly FieldFault[]>
-  /** Undefined takes it out of the document. */
-  readonly onChange: (setting: OperatorSetting, value: JsonValue | undefined) => void
-}
-
-export const objectIn = (value: JsonValue | undefined): JsonObject =>
-  typeof value === 'object' && value !== null && !Array.isArray(value) ? (value as JsonObject) : {}
-
 /** When and how often an operator runs. */
-export function SettingsForm({
-  operator: { details, taskName },
-  usualExecutor,
-  faults,
-  onChange,
-}: SettingsFormProps) {
+export function SettingsForm(props: SettingsFormProps) {
+  const { operator, usualExecutor, faults, onChange } = props
+  const { details, taskName, flow } = operator
   const { t } = useTranslation('editor')
   const { retries } = details
+  const canRetry = flow === 'run' || !needsNoWorker(flow)
   const given: JsonObject = typeof retries === 'number' ? { max: retries } : objectIn(retries)
   const setRetries = (name: string, value: JsonValue | undefined): void => {
     const next = Object.fromEntries(
@@ -41,26 +28,29 @@ export function SettingsForm({
     text.trim() === '' ? undefined : readScalar(text, ['number', 'string'])
   return (
     <div className={styles['form']}>
-      <FieldFrame
-        label={t('settings.retries')}
-        description={t('settings.retriesMore')}
-        faults={faults.get('retries')}
-      >
-        {(names) => (
-          <TypedInput<JsonValue>
-            {...names}
-            inputMode="numeric"
-            placeholder="0"
-            value={given['max']}
-            show={showValue}
-            fault={t('form.notANumber')}
-            read={(text) =>
-              text.trim() === '' ? undefined : /^\d+$/.test(text.trim()) ? Number(text) : null
-            }
-            onChange={(value) => setRetries('max', value)}
-          />
-        )}
-      </FieldFrame>
+      <ForEachFields {...props} />
+      {(canRetry || retries !== undefined) && (
+        <FieldFrame
+          label={t('settings.retries')}
+          description={t('settings.retriesMore')}
+          faults={faults.get('retries')}
+        >
+          {(names) => (
+            <TypedInput<JsonValue>
+              {...names}
+              inputMode="numeric"
+              placeholder={flow === 'file' || flow === 'sql' ? '3' : '0'}
+              value={given['max']}
+              show={showValue}
+              fault={t('form.notANumber')}
+              read={(text) =>
+                text.trim() === '' ? undefined : /^\d+$/.test(text.trim()) ? Number(text) : null
+              }
+              onChange={(value) => setRetries('max', value)}
+            />
+          )}
+        </FieldFrame>
+      )}
       {given['max'] !== undefined && (
         <div className={styles['pair']}>
           {(['backoff', 'backoff_max'] as const).map((name) => (
@@ -97,6 +87,7 @@ export function SettingsForm({
           />
         )}
       </FieldFrame>
+      <FailureFields {...props} />
       <FieldFrame label={t('settings.trigger_rule')} faults={faults.get('trigger_rule')}>
         {(names) => (
           <select
@@ -129,7 +120,7 @@ export function SettingsForm({
           />
         )}
       </FieldFrame>
-      {taskName === null && (
+      {taskName === null && (flow === null || 'executor' in details) && (
         <FieldFrame
           label={t('settings.executor')}
           description={t('settings.executorMore')}
@@ -169,9 +160,10 @@ export function SettingsForm({
           )}
         </FieldFrame>
       )}
-      {(taskName === null || schedulingKeys.some((key) => key in details)) && (
+      {((taskName === null && !needsNoWorker(flow)) || schedulingKeys.some((key) => key in details)) && (
         <SchedulingFields
           given={(key) => details[key] ?? undefined}
+          isCacheable={flow === null}
           otherwise={t('settings.asDag')}
           faults={faults}
           onChange={onChange}

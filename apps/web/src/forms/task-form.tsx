@@ -3,7 +3,7 @@ import { useTranslation } from 'react-i18next'
 import { FieldFrame } from './field-frame.tsx'
 import styles from './forms.module.css'
 import { showValue } from './param-kind.ts'
-import type { SettingsFormProps } from './settings-form.tsx'
+import type { SettingsFormProps } from './outcome-fields.tsx'
 import { TypedInput } from './typed-input.tsx'
 
 const readJson =

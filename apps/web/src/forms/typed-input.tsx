@@ -1,5 +1,6 @@
-import { useState, type InputHTMLAttributes } from 'react'
+import { useContext, useState, type InputHTMLAttributes } from 'react'
 import styles from './forms.module.css'
+import { completeReference, ReferenceChoicesContext } from './reference-choices.ts'
 
 export interface TypedInputProps<Value> extends Omit<
   InputHTMLAttributes<HTMLInputElement>,
@@ -20,12 +21,14 @@ export interface TypedInputProps<Value> extends Omit<
  * value. When the value changes elsewhere, by an undo for instance, the field follows.
  */
 export function TypedInput<Value>(props: TypedInputProps<Value>) {
-  const { value, show, read, onChange, fault, suggestions, ...rest } = props
+  const { value, show, read, onChange, fault, suggestions: usual, ...rest } = props
   const shown = value === undefined ? '' : show(value)
   const [typed, setTyped] = useState<string | null>(null)
   const meant = typed === null ? undefined : read(typed)
   const isOwn =
     typed !== null && (meant === null || (meant === undefined ? shown === '' : show(meant) === shown))
+  const choices = useContext(ReferenceChoicesContext)
+  const suggestions = (isOwn && choices !== null ? completeReference(typed, choices) : null) ?? usual
   const list = suggestions === undefined ? undefined : `${rest.id}-list`
   return (
     <>

@@ -15,7 +15,7 @@ export interface GraphEditing {
   readonly onDropOnNothing: (from: PortPlace | null, operator: string, place: Point, screen: Point) => void
   readonly onAddAt: (place: Point, screen: Point) => void
   readonly onOpen: (id: string) => void
-  readonly labels: { readonly remove: string; readonly insert: string }
+  readonly labels: { readonly remove: string; readonly insert: string; readonly implied: string }
 }
 
 export const EditingContext = createContext<GraphEditing | null>(null)

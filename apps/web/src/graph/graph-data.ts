@@ -19,8 +19,10 @@ export interface GraphOperator {
   readonly title: string
   /** Its other name: that of the document, or of what it does; else its id. */
   readonly subtitle: string
-  readonly category: AlgorithmManifest['category'] | 'task' | 'unknown'
+  readonly category: AlgorithmManifest['category'] | 'flow' | 'task' | 'unknown'
   readonly isOnSpark?: boolean
+  /** It has a `for_each`. */
+  readonly isRepeated?: boolean
   readonly at: Point
   readonly inputs: readonly GraphPort[]
   readonly outputs: readonly GraphPort[]
@@ -43,6 +45,12 @@ export function titleOf(
   const own = title === manifest?.cn_name ? null : title
   return own ?? (manifest === undefined ? (taskName ?? algoName ?? id) : nameOf(manifest))
 }
+
+export const categoryOf = (
+  { taskName, flow }: Operator,
+  manifest: AlgorithmManifest | undefined,
+): GraphOperator['category'] =>
+  taskName !== null ? 'task' : flow !== null ? 'flow' : (manifest?.category ?? 'unknown')
 
 /**
  * Operators with the ports of their manifests. `places` are those of a layout, for operators that the document gives no
@@ -70,7 +78,8 @@ export function graphOperator(
     id: operator.id,
     title,
     subtitle: others[0] ?? operator.id,
-    category: operator.taskName === null ? (manifest?.category ?? 'unknown') : 'task',
+    category: categoryOf(operator, manifest),
+    isRepeated: operator.details['for_each'] != null,
     isOnSpark: manifest !== undefined && isOnSpark(manifest),
     at: operator.at ?? at,
     inputs: (manifest?.inputs ?? []).map((port) => ({

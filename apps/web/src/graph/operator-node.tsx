@@ -9,6 +9,7 @@ import {
   Sparkles,
   Wand2,
   Waypoints,
+  Workflow,
   CircleHelp,
   type LucideIcon,
 } from 'lucide-react'
@@ -31,6 +32,7 @@ export const categoryIcons: Readonly<Record<GraphOperator['category'], LucideIco
   evaluate: BarChart3,
   deploy: Rocket,
   test: FlaskConical,
+  flow: Workflow,
   task: ListTodo,
   unknown: CircleHelp,
 }
@@ -97,6 +99,7 @@ export const OperatorNode = memo(function OperatorNode({
         {state === undefined ? <small title={id}>{subtitle}</small> : <OperatorStatus progress={state} />}
       </div>
       {operator.isOnSpark === true && <span className={styles['platform']}>Spark</span>}
+      {operator.isRepeated === true && <span className={styles['repeated']}>for_each</span>}
       {count > 0 && (
         <span className={styles['mark']} data-tone={mark?.errors === 0 ? 'warn' : 'bad'}>
           {count}

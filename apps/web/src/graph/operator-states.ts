@@ -3,7 +3,7 @@ import { createContext, useContext, useSyncExternalStore } from 'react'
 
 export type OperatorProgress = Pick<
   OperatorTaskView,
-  'state' | 'attempt' | 'progress' | 'started_at' | 'finished_at'
+  'state' | 'attempt' | 'progress' | 'started_at' | 'finished_at' | 'wait' | 'items'
 >
 
 /**

@@ -23,6 +23,7 @@ const toneOf: Readonly<Record<GraphOperator['category'], string>> = {
   evaluate: '--good',
   deploy: '--busy',
   test: '--accent',
+  flow: '--wait',
   task: '--idle',
   unknown: '--bad',
 }

@@ -61,14 +61,18 @@ export function Wire({ id, data, selected, markerEnd, ...ends }: EdgeProps<WireF
                 <Plus size={15} aria-hidden />
               </button>
             )}
-            <button
-              type="button"
-              aria-label={editing.labels.remove}
-              title={editing.labels.remove}
-              onClick={() => editing.onDisconnect(data.edge)}
-            >
-              <X size={15} aria-hidden />
-            </button>
+            {data.edge.isImplied === true ? (
+              <small>{editing.labels.implied}</small>
+            ) : (
+              <button
+                type="button"
+                aria-label={editing.labels.remove}
+                title={editing.labels.remove}
+                onClick={() => editing.onDisconnect(data.edge)}
+              >
+                <X size={15} aria-hidden />
+              </button>
+            )}
           </div>
         </EdgeLabelRenderer>
       )}

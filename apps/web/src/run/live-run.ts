@@ -1,8 +1,9 @@
-import { pause, withEvents } from '@celeriac/client'
+import { pause, withEvents, type ApiRequest } from '@celeriac/client'
 import type { RunEventView, RunView } from '@celeriac/contracts/http'
+import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { useEffect, useState } from 'react'
-import { api, requests } from '../api/client.ts'
-import { keyOf, queryClient, useRead } from '../api/queries.ts'
+import { api, requests, type ApiError } from '../api/client.ts'
+import { keyOf, queryClient, readQuery, useRead } from '../api/queries.ts'
 import { useMay } from '../api/session.ts'
 import { OperatorStates } from '../graph/operator-states.ts'
 import { useIsVisible } from '../ui/visible.ts'
@@ -31,6 +32,16 @@ export function useLiveRun(id: string) {
   }, [id, isOpen, isVisible, isSignedIn])
   return run
 }
+
+/** Reads a part of a run that its events leave out, such as items: repeatedly while it is open, and once when it ends. */
+export const useRunPart = <T>({ state, version }: RunView, request: ApiRequest<T>, isOff = false) =>
+  useQuery<T, ApiError>({
+    ...readQuery(request),
+    queryKey: [...keyOf(request), state, version],
+    placeholderData: keepPreviousData,
+    enabled: !isOff,
+    refetchInterval: isFinalRun(state) ? false : 2_000,
+  })
 
 function keepUpToDate(id: string, signal: AbortSignal): void {
   let waiting: RunEventView[] = []

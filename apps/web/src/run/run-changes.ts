@@ -4,7 +4,14 @@ export type OperatorState = OperatorTaskView['state']
 
 export { isFinalRun } from '@celeriac/client'
 
-const openStates: readonly OperatorState[] = ['pending', 'ready', 'queued', 'running', 'retry_wait']
+const openStates: readonly OperatorState[] = [
+  'pending',
+  'ready',
+  'queued',
+  'running',
+  'waiting',
+  'retry_wait',
+]
 export const isFinalOperator = (state: OperatorState): boolean => !openStates.includes(state)
 
 /** When its last attempt ended: before a retry only the list of attempts knows. */
@@ -20,6 +27,19 @@ export const saysMoreNow = (events: readonly RunEventView[]): boolean =>
   )
 
 export type StateCounts = Partial<Readonly<Record<OperatorState, number>>>
+
+/** How many of these operators, or items, have ended. */
+export const countFinal = (counts: StateCounts): number =>
+  Object.entries(counts).reduce(
+    (sum, [state, count]) => sum + (isFinalOperator(state as OperatorState) ? count : 0),
+    0,
+  )
+
+/** The attempts that can be looked at. A poll that answered "not yet" uses up a number, but leaves no history. */
+export const listAttempts = ({ attempt, attempts, wait }: OperatorTaskView): readonly number[] =>
+  wait === undefined || wait.polls === 0
+    ? Array.from({ length: attempt }, (_, index) => index + 1)
+    : [...new Set([...attempts.map((each) => each.attempt), attempt])]
 
 export function countStates(operators: readonly Pick<OperatorTaskView, 'state'>[]): StateCounts {
   const counts: Partial<Record<OperatorState, number>> = {}

@@ -55,7 +55,14 @@ export function RunTable({ label, runs, empty, chosen, choose, isShort = false }
   }
   const by: Column<RunSummaryView> = {
     title: t('common:column.by'),
-    cell: ({ submitted_by: name }) => <StartedBy by={name} />,
+    cell: ({ submitted_by: name, parent }) =>
+      parent === undefined ? (
+        <StartedBy by={name} />
+      ) : (
+        <Link to="/runs/$run" params={{ run: parent.run_id }} search={{ operator: parent.operator_id }}>
+          {t('origin.parent', { operator: parent.operator_id })}
+        </Link>
+      ),
   }
   const took: Column<RunSummaryView> = {
     title: t('common:column.took'),
@@ -85,13 +92,14 @@ export function RunTable({ label, runs, empty, chosen, choose, isShort = false }
           },
           {
             title: t('column.run'),
-            cell: ({ id, dag_name: name, dag_version: version }) => (
+            cell: ({ id, dag_name: name, dag_version: version, timed_out: isTimedOut }) => (
               <>
                 <Link to="/runs/$run" params={{ run: id }} className={styles['name'] ?? ''}>
                   {name}
                 </Link>
                 <span className={styles['sub']} title={id}>
                   {t('list.version', { version })} · {id.slice(0, 13)}
+                  {isTimedOut === true && ` · ${t('list.timedOut')}`}
                 </span>
               </>
             ),

@@ -4,11 +4,12 @@ import type { OperatorState, StateCounts as Counts } from './run-changes.ts'
 import styles from './state-counts.module.css'
 
 /** What needs attention first. */
-const order: readonly OperatorState[] = [
+export const statesByUrgency: readonly OperatorState[] = [
   'failed',
   'upstream_failed',
   'retry_wait',
   'running',
+  'waiting',
   'queued',
   'ready',
   'pending',
@@ -20,7 +21,7 @@ const order: readonly OperatorState[] = [
 /** The operators of a run by state: a bar for the eye, signs and numbers for reading. */
 export function StateCounts({ counts }: { readonly counts: Counts }) {
   const { t } = useTranslation()
-  const shown = order.flatMap((state) => {
+  const shown = statesByUrgency.flatMap((state) => {
     const count = counts[state] ?? 0
     return count === 0 ? [] : [{ state, count, ...stateLook[state] }]
   })

@@ -49,7 +49,7 @@ export const Note = ({
   tone = 'idle',
 }: {
   readonly children: ReactNode
-  readonly tone?: 'idle' | 'warn' | 'good'
+  readonly tone?: 'idle' | 'warn' | 'good' | 'wait'
 }) => (
   <div className={styles['note']} data-tone={tone} role="status">
     {children}

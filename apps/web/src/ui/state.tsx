@@ -7,6 +7,7 @@ import {
   CornerDownRight,
   Hourglass,
   LoaderCircle,
+  PauseCircle,
   RotateCw,
   SkipForward,
   XCircle,
@@ -16,7 +17,7 @@ import { useTranslation } from 'react-i18next'
 import styles from './state.module.css'
 
 export type AnyState = OperatorTaskView['state'] | RunView['state']
-export type Tone = 'good' | 'bad' | 'warn' | 'busy' | 'idle'
+export type Tone = 'good' | 'bad' | 'warn' | 'busy' | 'wait' | 'idle'
 
 /** No state by colour alone: each has its sign, and its word beside it or as its name. */
 export const stateLook: Readonly<Record<AnyState, { readonly tone: Tone; readonly icon: LucideIcon }>> = {
@@ -24,6 +25,7 @@ export const stateLook: Readonly<Record<AnyState, { readonly tone: Tone; readonl
   ready: { tone: 'idle', icon: Clock },
   queued: { tone: 'idle', icon: Hourglass },
   running: { tone: 'busy', icon: LoaderCircle },
+  waiting: { tone: 'wait', icon: PauseCircle },
   cancelling: { tone: 'warn', icon: Ban },
   retry_wait: { tone: 'warn', icon: RotateCw },
   succeeded: { tone: 'good', icon: CheckCircle2 },

@@ -70,3 +70,9 @@ describe('the timeline of a run', () => {
     }
   })
 })
+
+it('a waiting operator has one bar, which goes on until now', () => {
+  const operator = anOperator({ id: 'a', state: 'waiting', ready_at: at(1), started_at: at(1) })
+  const [row] = timelineOf([operator], { since: time(0), now: time(9) })
+  expect(row?.bars.map(({ outcome, from, to }) => [outcome, to - from])).toEqual([['waiting', 8_000]])
+})

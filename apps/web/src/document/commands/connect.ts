@@ -18,8 +18,8 @@ export function connect(document: DagDocument, { edge: drawn, isMultiple = false
   const edge =
     isTask(source) || isTask(target) ? { source, target, sourcePort: null, targetPort: null } : drawn
   const isKnown = document.operators.has(source) && document.operators.has(target)
-  if (!isKnown || source === target || document.edges.some((other) => isSameEdge(other, edge)))
-    return document
+  const isWritten = document.edges.some((other) => other.isImplied !== true && isSameEdge(other, edge))
+  if (!isKnown || source === target || isWritten) return document
   const givesWay = (other: Edge): boolean =>
     !isMultiple && edge.targetPort !== null && other.target === target && other.targetPort === edge.targetPort
   // An edge from the same operator is changed where it stands, so that what is said of it stays with it.

@@ -4,7 +4,16 @@ export { addedOperators } from './operator-ids.ts'
 export { moveOperators, placeOperators } from './place-operators.ts'
 export { removeOperators } from './remove-operators.ts'
 export { renameOperator, renamingFault } from './rename-operator.ts'
-export { keepView, setKey, setMaxActiveRuns, setName, setSchedule, viewOf } from './set-document.ts'
+export {
+  keepView,
+  readKey,
+  setAfter,
+  setKey,
+  setMaxActiveRuns,
+  setName,
+  setSchedule,
+  viewOf,
+} from './set-document.ts'
 export { type OperatorSetting, setParam, setSetting } from './set-params.ts'
 export { setPorts } from './set-ports.ts'
 export { pasteFragment } from './paste.ts'

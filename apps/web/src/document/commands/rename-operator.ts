@@ -1,7 +1,8 @@
 import type { JsonObject, JsonValue } from '@celeriac/core'
-import { operatorIdFault, renameInCondition } from '@celeriac/dag'
+import { operatorIdFault, renameInCondition, renameInReferences } from '@celeriac/dag'
 import { type DagDocument, targetOf, withTarget } from '../document.ts'
 import { isObject, listIn, withKey } from '../json.ts'
+import { mapTemplates } from '../references.ts'
 import { changeDag } from './change-dag.ts'
 import { withDependencies } from './connect.ts'
 
@@ -38,7 +39,7 @@ export function renameOperator(document: DagDocument, { from, to }: Renaming): D
         key([
           id,
           isObject(own)
-            ? withConditionIds(withDependencies(own as JsonObject, renamed), document, renamed)
+            ? withReferredIds(withDependencies(own as JsonObject, renamed), document, renamed)
             : own,
         ]),
       ),
@@ -46,14 +47,15 @@ export function renameOperator(document: DagDocument, { from, to }: Renaming): D
   }))
 }
 
-/** Rewrites the ids in the operator's `when`. */
-export function withConditionIds(
+/** Rewrites the ids in the operator's `when` and in its references. */
+export function withReferredIds(
   details: JsonObject,
   { operators }: DagDocument,
   renamed: (id: string) => string,
 ): JsonObject {
   const { when } = details
+  const changed = mapTemplates(details, (text) => renameInReferences(text, operators, renamed))
   return typeof when === 'string'
-    ? withKey(details, 'when', renameInCondition(when, operators, renamed))
-    : details
+    ? withKey(changed, 'when', renameInCondition(when, operators, renamed))
+    : changed
 }

@@ -1,10 +1,14 @@
 import type { JsonObject, JsonValue } from '@celeriac/core'
+import { usualSchedule } from '@celeriac/dag'
 import type { DagDocument, Point } from '../document.ts'
 import { isObject, listIn, numberIn, objectIn, withKey } from '../json.ts'
 import { withData } from './change-dag.ts'
 
 /** These may stand at the top or below `dag`: they are changed where they are, and new ones come to the top. */
-type DocumentKey = 'name' | 'schedule' | 'max_active_runs' | 'cache' | 'pool' | 'priority'
+type DocumentKey = 'name' | 'schedule' | 'max_active_runs' | 'timeout' | 'cache' | 'pool' | 'priority'
+
+export const readKey = ({ data }: DagDocument, key: DocumentKey): JsonValue | undefined =>
+  data[key] ?? objectIn(data['dag'])[key] ?? undefined
 
 export function setKey(document: DagDocument, key: DocumentKey, value: JsonValue | undefined): DagDocument {
   const { data } = document
@@ -22,6 +26,14 @@ export const setName = (document: DagDocument, name: string | undefined): DagDoc
 /** A cron expression or a mapping; undefined: the DAG runs when asked to. */
 export const setSchedule = (document: DagDocument, schedule: string | JsonObject | undefined): DagDocument =>
   setKey(document, 'schedule', schedule)
+
+/** Sets `schedule.after`. A schedule that is written as a text becomes a mapping. */
+export function setAfter(document: DagDocument, after: JsonValue | undefined): DagDocument {
+  const written = readKey(document, 'schedule')
+  const usual = typeof written === 'string' ? usualSchedule(written, null) : written
+  const schedule = withKey(typeof usual === 'string' ? { cron: usual } : objectIn(usual), 'after', after)
+  return setSchedule(document, Object.keys(schedule).length === 0 ? undefined : schedule)
+}
 
 export const setMaxActiveRuns = (document: DagDocument, limit: number | undefined): DagDocument =>
   setKey(document, 'max_active_runs', limit)

@@ -1,5 +1,6 @@
 import type { JsonObject, JsonValue } from '@celeriac/core'
 import { type DagDocument, paramsKey } from '../document.ts'
+import { flowKindOf, withFlowField } from '../flow-operators.ts'
 import { objectIn, withKey } from '../json.ts'
 import { changeDetails } from './change-dag.ts'
 
@@ -12,6 +13,8 @@ export interface ParamChange {
 
 export const setParam = (document: DagDocument, { id, name, value }: ParamChange): DagDocument =>
   changeDetails(document, [id], (details) => {
+    const flow = flowKindOf(details)
+    if (flow !== null) return withFlowField(flow, details, name, value)
     const key = paramsKey(details)
     const params = objectIn(details[key])
     const next = withKey(params, name, value)
@@ -23,6 +26,10 @@ export type OperatorSetting =
   | 'retries'
   | 'retry_delay'
   | 'timeout'
+  | 'on_timeout'
+  | 'allow_failure'
+  | 'for_each'
+  | 'max_active'
   | 'trigger_rule'
   | 'when'
   | 'cache'

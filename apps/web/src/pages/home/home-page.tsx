@@ -7,6 +7,7 @@ import { useRead } from '../../api/queries.ts'
 import { useSession } from '../../api/session.ts'
 import { nameOfCaller } from '../../app/account-menu.tsx'
 import { RunTable } from '../../run/run-table.tsx'
+import { Note } from '../../ui/fault.tsx'
 import { Loaded } from '../../ui/loaded.tsx'
 import { Card, Page } from '../../ui/page.tsx'
 import { DagList } from './dag-list.tsx'
@@ -26,6 +27,7 @@ export function HomePage() {
           ) : (
             <>
               <Fleet />
+              <PendingApprovals />
               <UnderWay />
               <div className={styles['columns']}>
                 <FailedLately />
@@ -36,6 +38,17 @@ export function HomePage() {
         }
       </Loaded>
     </Page>
+  )
+}
+
+function PendingApprovals() {
+  const { t } = useTranslation('runs')
+  const { data } = useRead(requests.listApprovals({ limit: 1 }), { everyMs: 5_000 })
+  if (data === undefined || data.items.length === 0) return null
+  return (
+    <Note tone="wait">
+      <Link to="/approvals">{t('approval.pending')}</Link>
+    </Note>
   )
 }
 

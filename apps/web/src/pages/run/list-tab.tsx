@@ -5,15 +5,17 @@ import { useSearchState } from '../../app/search.ts'
 import { endOf } from '../../run/run-changes.ts'
 import { Button } from '../../ui/button.tsx'
 import { TextField } from '../../ui/fields.tsx'
-import { Took, useFormats, When } from '../../ui/format.tsx'
+import { Took, When } from '../../ui/format.tsx'
 import { State } from '../../ui/state.tsx'
 import { Table } from '../../ui/table.tsx'
+import { StatusLine } from './operator-wait.tsx'
 import styles from './run.module.css'
 
 const urgency: readonly OperatorTaskView['state'][] = [
   'failed',
   'retry_wait',
   'running',
+  'waiting',
   'queued',
   'ready',
   'upstream_failed',
@@ -32,7 +34,6 @@ export interface ListTabProps extends ChooseProps {
 /** The operators as a table, what needs attention first: for screen readers, and for graphs of thousands. */
 export function ListTab({ run, titleOf, chosen, choose }: ListTabProps) {
   const { t } = useTranslation(['runs', 'common'])
-  const { number } = useFormats()
   const [wanted, setWanted] = useSearchState<string>('find', '')
   const [most, setMost] = useState(atOnce)
   const words = wanted.toLowerCase().split(' ')
@@ -78,15 +79,7 @@ export function ListTab({ run, titleOf, chosen, choose }: ListTabProps) {
           },
           {
             title: t('column.says'),
-            cell: ({ error, progress, skipped, state }) =>
-              error !== null ? (
-                <span className={styles['badText']}>{error.message.split('\n')[0]?.slice(0, 160)}</span>
-              ) : (
-                (skipped ??
-                (progress !== null && progress.total > 0 && state !== 'succeeded'
-                  ? `${number(progress.current)} / ${number(progress.total)} ${progress.message}`
-                  : (progress?.message ?? '')))
-              ),
+            cell: (operator) => <StatusLine operator={operator} />,
           },
         ]}
       />

@@ -1,9 +1,11 @@
 import type { OperatorTaskView, RunView } from '@celeriac/contracts/http'
 import { useTranslation } from 'react-i18next'
 import type { RemoteJob } from '@celeriac/core'
-import { ExternalLink } from 'lucide-react'
+import { ExternalLink, SkipForward } from 'lucide-react'
 import type { ReactNode } from 'react'
+import { api } from '../../api/client.ts'
 import { useSearchState } from '../../app/search.ts'
+import { ActButton } from '../../learn/act-button.tsx'
 import { Failure } from '../../run/failure.tsx'
 import { Measures } from '../../report/measure-list.tsx'
 import { endOf, isFinalOperator } from '../../run/run-changes.ts'
@@ -11,9 +13,11 @@ import { Warnings } from '../../run/warnings.tsx'
 import { WhyOperator } from '../../run/why.tsx'
 import { Took, useFormats, When } from '../../ui/format.tsx'
 import { Note } from '../../ui/fault.tsx'
-import { Facts } from '../../ui/page.tsx'
+import { Facts, Row } from '../../ui/page.tsx'
 import { State } from '../../ui/state.tsx'
 import { Table } from '../../ui/table.tsx'
+import { JsonText, OperatorValues } from './operator-values.tsx'
+import { OperatorWait } from './operator-wait.tsx'
 import styles from './run.module.css'
 
 export interface OperatorOverviewProps {
@@ -32,9 +36,17 @@ export function OperatorOverview({ run, operator, showLog, children }: OperatorO
   const isStuck = state === 'upstream_failed' || state === 'cancelled' || state === 'skipped'
   return (
     <div className={styles['section']}>
+      {operator.item !== undefined && (
+        <Facts facts={[[t('items.value'), <JsonText key="item" value={operator.item.value} />]]} />
+      )}
       {error !== null && <Failure error={error} />}
       {children}
-      {(!isFinalOperator(state) || isStuck || operator.reuse != null) && (
+      {state === 'failed' && operator.allow_failure === true && (
+        <Note tone="warn">{t('failure.isAllowed')}</Note>
+      )}
+      {state === 'failed' && <SkipButton run={run} operator={operator} />}
+      <OperatorWait run={run.id} operator={operator} />
+      {((!isFinalOperator(state) && state !== 'waiting') || isStuck || operator.reuse != null) && (
         <Note tone={state === 'retry_wait' ? 'warn' : 'idle'}>
           <WhyOperator run={run.id} operator={operator.id} />
         </Note>
@@ -67,6 +79,7 @@ export function OperatorOverview({ run, operator, showLog, children }: OperatorO
         ]}
       />
       {Object.keys(metrics).length > 0 && <Measures metrics={metrics} />}
+      <OperatorValues run={run} operator={operator} />
       {returned !== null && (
         <section>
           <h3>{t('overview.returned')}</h3>
@@ -77,6 +90,25 @@ export function OperatorOverview({ run, operator, showLog, children }: OperatorO
       )}
       {operator.attempts.length > 0 && <Attempts operator={operator} showLog={showLog} />}
     </div>
+  )
+}
+
+function SkipButton({ run, operator }: Pick<OperatorOverviewProps, 'run' | 'operator'>) {
+  const { t } = useTranslation('runs')
+  const { id, attempt, kind } = operator
+  const isStopped = run.state === 'cancelling' || run.state === 'cancelled' || run.timed_out === true
+  return (
+    <Row>
+      <ActButton
+        icon={SkipForward}
+        label={t('skip.label')}
+        title={t('skip.title', { id })}
+        meaning={t('skip.meaning')}
+        whyNot={kind === 'approval' ? t('skip.approval') : isStopped ? t('skip.stopped') : null}
+        act={() => api.skipOperator(run.id, id, attempt > 0 ? { attempt } : {})}
+        changes="runs"
+      />
+    </Row>
   )
 }
 

@@ -1,6 +1,7 @@
 import type { OperatorTaskView, RunView } from '@celeriac/contracts/http'
+import { engineExecutor } from '@celeriac/core'
 import { isPythonStep } from '@celeriac/dag'
-import { Maximize2, Minimize2, RotateCw, X } from 'lucide-react'
+import { ArrowLeft, Maximize2, Minimize2, RotateCw, X } from 'lucide-react'
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { useMay } from '../../api/session.ts'
@@ -17,32 +18,36 @@ import { State } from '../../ui/state.tsx'
 import { Tabs } from '../../ui/tabs.tsx'
 import { OperatorOutputs } from '../../run/output/operator-outputs.tsx'
 import { OperatorCode } from './operator-code.tsx'
+import { OperatorItems, type OperatorItemsProps } from './operator-items.tsx'
 import { OperatorOverview } from './operator-overview.tsx'
 import { OperatorParameters } from './operator-parameters.tsx'
 import { PartialRunDialog, runParts, type RunPart } from './partial-run-dialog.tsx'
 import styles from './run.module.css'
 
-export interface OperatorPanelProps {
+export interface OperatorPanelProps extends Pick<OperatorItemsProps, 'page' | 'onPage' | 'choose'> {
   readonly run: RunView
   readonly operator: OperatorTaskView
   readonly graph: RunGraph
-  readonly onClose: () => void
 }
 
-type View = 'overview' | 'log' | 'outputs' | 'parameters' | 'code'
+type View = 'items' | 'overview' | 'log' | 'outputs' | 'parameters' | 'code'
 
-export function OperatorPanel({ run, operator, graph, onClose }: OperatorPanelProps) {
+export function OperatorPanel({ run, operator, graph, choose, ...paging }: OperatorPanelProps) {
   const { t } = useTranslation(['runs', 'common'])
-  const [view, setView] = useSearchState<View>('view', 'overview')
+  const { id, item, items } = operator
+  // A `for_each` opens at its items unless it has something else to say.
+  const first = items?.total != null && items.total > 0 ? 'items' : 'overview'
+  const [view, setView] = useSearchState<View>('view', first)
   const [isWide, setWide] = useState(false)
   const rerun = useRerun()
   const [part, setPart] = useState<RunPart | null>(null)
   const mayRun = useMay('editor')
   const canRun = mayRun && isFinalRun(run.state)
-  const { id } = operator
-  const title = graph.titleOf(id)
+  const onClose = (): void => choose('')
+  const written = item?.of ?? id
+  const title = graph.titleOf(written)
   const count = Object.keys(operator.outputs).length
-  const { algoName = null, params = {} } = graph.documentOf(id) ?? {}
+  const { algoName = null, params = {} } = graph.documentOf(written) ?? {}
   const isStep = isPythonStep(algoName)
   const failed = isStep ? findFailedLine(operator.error) : null
   const codeTab = {
@@ -50,6 +55,19 @@ export function OperatorPanel({ run, operator, graph, onClose }: OperatorPanelPr
     title: t('panel.code'),
     content: () => <OperatorCode key={id} params={params} failed={failed} />,
   }
+  const itemsTab = items && {
+    id: 'items' as const,
+    title: t('panel.items'),
+    content: () => <OperatorItems {...{ run, items, choose }} {...paging} operatorId={id} />,
+  }
+  const logTab = {
+    id: 'log' as const,
+    title: t('panel.log'),
+    content: () => <LogView run={run.id} operator={operator} />,
+  }
+  const hasLog = operator.executor !== engineExecutor
+  const isMissing =
+    (view === 'code' && !isStep) || (view === 'items' && !itemsTab) || (view === 'log' && !hasLog)
   return (
     <aside
       className={styles['panel']}
@@ -58,6 +76,9 @@ export function OperatorPanel({ run, operator, graph, onClose }: OperatorPanelPr
       onKeyDown={({ key }) => key === 'Escape' && onClose()}
     >
       <header className={styles['panelHeader']}>
+        {item !== undefined && (
+          <IconButton icon={ArrowLeft} label={t('items.back')} onPress={() => choose(item.of)} />
+        )}
         <div>
           <h2>{title}</h2>
           <code className="ellipsis" title={id}>
@@ -81,7 +102,7 @@ export function OperatorPanel({ run, operator, graph, onClose }: OperatorPanelPr
               isDisabled: !canRun,
               act: () => rerun.mutate({ id: run.id, from: id, only: true }),
             },
-            ...runParts.map((each) => ({
+            ...(item === undefined ? runParts : []).map((each) => ({
               id: `new-${each}`,
               label: t(`part.${each}`),
               isDisabled: !mayRun,
@@ -103,10 +124,11 @@ export function OperatorPanel({ run, operator, graph, onClose }: OperatorPanelPr
       <div className={styles['panelBody']}>
         <Tabs<View>
           label={t('panel.parts')}
-          value={view === 'code' && !isStep ? 'overview' : view}
+          value={isMissing ? 'overview' : view}
           onChange={setView}
           isFull
           tabs={[
+            ...(itemsTab ? [itemsTab] : []),
             {
               id: 'overview',
               title: t('panel.overview'),
@@ -120,7 +142,7 @@ export function OperatorPanel({ run, operator, graph, onClose }: OperatorPanelPr
                 </OperatorOverview>
               ),
             },
-            { id: 'log', title: t('panel.log'), content: () => <LogView run={run.id} operator={operator} /> },
+            ...(hasLog ? [logTab] : []),
             {
               id: 'outputs',
               title: count === 0 ? t('panel.outputs') : `${t('panel.outputs')} (${count})`,
@@ -129,7 +151,7 @@ export function OperatorPanel({ run, operator, graph, onClose }: OperatorPanelPr
                   <OperatorOutputs
                     run={run.id}
                     operator={operator}
-                    ports={graph.byId.get(id)?.outputs ?? []}
+                    ports={graph.byId.get(written)?.outputs ?? []}
                   />
                 </div>
               ),
@@ -140,8 +162,8 @@ export function OperatorPanel({ run, operator, graph, onClose }: OperatorPanelPr
               content: () => (
                 <OperatorParameters
                   operator={operator}
-                  document={graph.documentOf(id)}
-                  manifest={graph.manifestOf(id)}
+                  document={graph.documentOf(written)}
+                  manifest={graph.manifestOf(written)}
                 />
               ),
             },

@@ -1,8 +1,10 @@
 import type { RunView } from '@celeriac/contracts/http'
 import { Ban, Play, RotateCw } from 'lucide-react'
 import { useTranslation } from 'react-i18next'
+import { api } from '../../api/client.ts'
 import { useWhyNot } from '../../api/session.ts'
-import { isFinalRun } from '../../run/run-changes.ts'
+import { ActButton } from '../../learn/act-button.tsx'
+import { isFinalOperator, isFinalRun } from '../../run/run-changes.ts'
 import { useCancelRun, useRerun } from '../../run/run-commands.ts'
 import { useStartRun } from '../../run/start/use-start-run.tsx'
 import { Button } from '../../ui/button.tsx'
@@ -12,6 +14,21 @@ export function RunActions({ run }: { readonly run: RunView }) {
   const { t } = useTranslation(['runs', 'common'])
   const whyNot = useWhyNot('editor')
   const [cancel, rerun, anew] = [useCancelRun(), useRerun(), useStartRun()]
+  const cleanup = run.operators.filter(
+    (operator) => operator.is_finally === true && !isFinalOperator(operator.state),
+  )
+  if (run.state === 'cancelling' && cleanup.length > 0)
+    return (
+      <ActButton
+        isDangerous
+        icon={Ban}
+        label={t('act.force')}
+        title={t('act.forceTitle')}
+        meaning={t('act.forceMeaning', { operators: cleanup.map(({ id }) => id).join(', ') })}
+        act={() => api.cancelRun(run.id)}
+        changes="runs"
+      />
+    )
   if (!isFinalRun(run.state))
     return (
       <>
@@ -20,6 +37,8 @@ export function RunActions({ run }: { readonly run: RunView }) {
           icon={Ban}
           look="danger"
           whyNot={whyNot ?? (run.state === 'cancelling' ? t('common:state.cancelling') : null)}
+          // A second request would also end the `finally` operators.
+          isDisabled={cancel.isPending || cancel.data?.version === run.version}
           onPress={() => cancel.mutate(run.id)}
         >
           {t('act.cancel')}

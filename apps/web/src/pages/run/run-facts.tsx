@@ -1,5 +1,15 @@
 import type { RunView } from '@celeriac/contracts/http'
-import { CalendarClock, Hash, Timer, TriangleAlert, UserRound, Waypoints, XCircle } from 'lucide-react'
+import { Link } from '@tanstack/react-router'
+import {
+  CalendarClock,
+  Hash,
+  Timer,
+  TriangleAlert,
+  UserCheck,
+  UserRound,
+  Waypoints,
+  XCircle,
+} from 'lucide-react'
 import { useTranslation } from 'react-i18next'
 import { valueText } from '../../run/parameters.ts'
 import { countStates, isFinalRun } from '../../run/run-changes.ts'
@@ -18,6 +28,9 @@ export interface RunFactsProps {
 
 export function RunFacts({ run, choose }: RunFactsProps) {
   const { t } = useTranslation('runs')
+  const { duration } = useFormats()
+  const { parent, timeout_s: timeout } = run
+  const limit = timeout === undefined ? '' : duration(timeout * 1_000)
   return (
     <div className={styles['facts']}>
       <StateCounts counts={countStates(run.operators)} />
@@ -27,6 +40,9 @@ export function RunFacts({ run, choose }: RunFactsProps) {
         <span>
           <Took from={run.started_at ?? run.created_at} to={run.finished_at} />
         </span>
+        {limit !== '' && run.timed_out !== true && (
+          <span className="muted">{t('fact.limit', { limit })}</span>
+        )}
       </span>
       <span title={t('fact.created')}>
         <CalendarClock size={14} aria-hidden />
@@ -48,6 +64,17 @@ export function RunFacts({ run, choose }: RunFactsProps) {
           <CopyButton text={run.trace_id} label={t('fact.copyTraceId')} />
         </span>
       )}
+      {parent !== undefined && (
+        <Link to="/runs/$run" params={{ run: parent.run_id }} search={{ operator: parent.operator_id }}>
+          {t('origin.parent', { operator: parent.operator_id })}
+        </Link>
+      )}
+      {run.operators.some(({ kind, attempt }) => kind === 'run' && attempt > 0) && (
+        <Link to="/runs" search={{ parent: run.id }}>
+          {t('origin.children')}
+        </Link>
+      )}
+      {run.trigger === 'event' && <span>{t('origin.event')}</span>}
       {run.is_draft === true && <span>{t('origin.draft')}</span>}
       {run.trigger === 'backfill' && <span>{t('origin.backfill')}</span>}
       {run.held_versions?.map(({ model, version, reason }) => (
@@ -60,7 +87,12 @@ export function RunFacts({ run, choose }: RunFactsProps) {
         <code key={reference}>{`${reference} = v${version}`}</code>
       ))}
       {!isFinalRun(run.state) && run.state !== 'running' && <WhyRun run={run.id} />}
+      {run.timed_out === true && (
+        <strong className={styles['badText']}>{t('fact.timedOut', { limit })}</strong>
+      )}
+      <FirstApproval run={run} choose={choose} />
       <FirstFailure run={run} choose={choose} />
+      <AllowedFailures run={run} choose={choose} />
       <LastWarning run={run} choose={choose} />
     </div>
   )
@@ -111,11 +143,38 @@ function LastWarning({ run, choose }: RunFactsProps) {
   )
 }
 
+function FirstApproval({ run, choose }: RunFactsProps) {
+  const { t } = useTranslation('runs')
+  const first = run.operators.find(({ kind, state }) => kind === 'approval' && state === 'waiting')
+  if (first === undefined) return null
+  return (
+    <button type="button" className={styles['failure']} data-tone="wait" onClick={() => choose(first.id)}>
+      <UserCheck size={14} aria-hidden />
+      {t('approval.needed', { operator: first.id })}
+    </button>
+  )
+}
+
+function AllowedFailures({ run, choose }: RunFactsProps) {
+  const { t } = useTranslation('runs')
+  const ids = run.operators
+    .filter((each) => each.state === 'failed' && each.allow_failure === true)
+    .map(({ id }) => id)
+  const [first] = ids
+  if (first === undefined) return null
+  return (
+    <button type="button" className={styles['failure']} data-tone="warn" onClick={() => choose(first)}>
+      <TriangleAlert size={14} aria-hidden />
+      {t('failure.allowed', { operators: ids.join(', ') })}
+    </button>
+  )
+}
+
 /** What began it, one click away: the others often failed because of it. */
 function FirstFailure({ run, choose }: RunFactsProps) {
   const { t } = useTranslation('runs')
   const [first] = run.operators
-    .filter(({ state }) => state === 'failed')
+    .filter(({ state, allow_failure: isAllowed }) => state === 'failed' && isAllowed !== true)
     .toSorted((a, b) => (a.finished_at ?? '').localeCompare(b.finished_at ?? ''))
   if (first === undefined) return null
   const message = first.error?.message.split('\n')[0] ?? ''

@@ -14,9 +14,9 @@ import { Page } from '../../ui/page.tsx'
 import { State } from '../../ui/state.tsx'
 import { Tabs, type TabsProps } from '../../ui/tabs.tsx'
 import { countStates } from '../../run/run-changes.ts'
+import { ChosenOperator, findOwner } from './chosen-operator.tsx'
 import { ExplainTab } from './explain-tab.tsx'
 import { type ChooseProps, ListTab } from './list-tab.tsx'
-import { OperatorPanel } from './operator-panel.tsx'
 import { RunActions } from './run-actions.tsx'
 import { RunFacts } from './run-facts.tsx'
 import styles from './run.module.css'
@@ -40,8 +40,8 @@ function RunView({ run }: { readonly run: RunView }) {
   const graph = useRunGraph(run)
   const [tab, setTab] = useSearchState<Tab>('tab', 'graph')
   const [chosen, choose] = useSearchState<string>('operator', '')
-  const operator = run.operators.find(({ id }) => id === chosen)
-  const shared = { run, chosen, choose }
+  const operator = findOwner(run, chosen)
+  const shared = { run, chosen: operator?.id ?? chosen, choose }
   const views = (loaded: RunGraph): TabsProps<Tab>['tabs'] => [
     { id: 'graph', title: t('tab.graph'), content: () => <LiveGraph {...shared} graph={loaded} /> },
     { id: 'gantt', title: t('tab.gantt'), content: () => <Gantt {...shared} titleOf={loaded.titleOf} /> },
@@ -71,12 +71,13 @@ function RunView({ run }: { readonly run: RunView }) {
           )}
         </Loaded>
         {operator !== undefined && graph.data !== undefined && (
-          <OperatorPanel
+          <ChosenOperator
             key={operator.id}
             run={run}
             operator={operator}
             graph={graph.data}
-            onClose={() => choose('')}
+            chosen={chosen}
+            choose={choose}
           />
         )}
       </div>

@@ -1,5 +1,5 @@
 import type { RunSummaryView } from '@celeriac/contracts/http'
-import { useNavigate } from '@tanstack/react-router'
+import { Link, useNavigate } from '@tanstack/react-router'
 import { X } from 'lucide-react'
 import { useId, useMemo, useState } from 'react'
 import { ToggleButton, ToggleButtonGroup } from 'react-aria-components'
@@ -24,6 +24,7 @@ export function useRunFilters() {
   const [dag, setDag] = useSearchState<string>('dag', '')
   const [by, setBy] = useSearchState<string>('by', '')
   const [age, setAge] = useSearchState<Age>('age', 'any')
+  const [parent] = useSearchState<string>('parent', '')
   // Ages are counted from when the list was opened: a limit that moves would begin the list anew each time.
   const [openedAt] = useState(Date.now)
   const query = useMemo(
@@ -31,12 +32,13 @@ export function useRunFilters() {
       state: state === '' ? undefined : state.replace('running', 'running.cancelling').split('.'),
       dag,
       submitted_by: by,
+      parent,
       from: age in ages ? new Date(openedAt - ages[age as keyof typeof ages]).toISOString() : undefined,
     }),
-    [state, dag, by, age, openedAt],
+    [state, dag, by, parent, age, openedAt],
   )
-  const isEmpty = state === '' && dag === '' && by === '' && age === 'any'
-  return { state, setState, dag, setDag, by, setBy, age, setAge, query, isEmpty }
+  const isEmpty = state === '' && dag === '' && by === '' && parent === '' && age === 'any'
+  return { state, setState, dag, setDag, by, setBy, age, setAge, parent, query, isEmpty }
 }
 
 export function RunFilters({ filters }: { readonly filters: ReturnType<typeof useRunFilters> }) {
@@ -82,6 +84,11 @@ export function RunFilters({ filters }: { readonly filters: ReturnType<typeof us
           }))}
         />
       </div>
+      {filters.parent !== '' && (
+        <Link to="/runs/$run" params={{ run: filters.parent }}>
+          {t('filter.parent', { id: filters.parent.slice(0, 13) })}
+        </Link>
+      )}
       {!filters.isEmpty && (
         <Button icon={X} look="quiet" onPress={() => void navigate({ to: '/runs', search: {} })}>
           {t('common:action.clear')}

@@ -7,6 +7,8 @@ import { When } from '../../ui/format.tsx'
 import { Card, Grid } from '../../ui/page.tsx'
 import { Table } from '../../ui/table.tsx'
 import { DueTimes } from './due-times.tsx'
+import { Causes, WaitsFor } from './schedule-events.tsx'
+import { sourcesOf } from './schedule-times.ts'
 
 /** When it comes next, and what became of the last times. */
 export function ScheduleDetails({ schedule }: { readonly schedule: ScheduleView }) {
@@ -15,9 +17,12 @@ export function ScheduleDetails({ schedule }: { readonly schedule: ScheduleView 
   const { items } = usePages(requests.listFirings(schedule.name, { limit: 20 }), { everyMs: 5_000 })
   return (
     <Grid>
-      <Card title={t('nextOf', { name: schedule.name })}>
-        <DueTimes when={schedule.when} />
-      </Card>
+      <WaitsFor schedule={schedule} />
+      {sourcesOf(schedule.when) === null && (
+        <Card title={t('nextOf', { name: schedule.name })}>
+          <DueTimes when={schedule.when} />
+        </Card>
+      )}
       <Card title={t('firings')}>
         <Table
           label={t('firings')}
@@ -28,7 +33,12 @@ export function ScheduleDetails({ schedule }: { readonly schedule: ScheduleView 
             { title: t('due'), cell: ({ due_at: due }) => <When at={due} /> },
             {
               title: common('column.state'),
-              cell: ({ state, cause }) => `${t(`states.${state}`)} (${t(`causes.${cause}`)})`,
+              cell: ({ state, cause, causes = [] }) => (
+                <>
+                  {`${t(`states.${state}`)} (${t(`causes.${cause}`)})`}
+                  <Causes causes={causes} />
+                </>
+              ),
             },
             {
               title: t('became'),

@@ -3,14 +3,16 @@ import { useDeferredValue, useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { api, requests } from '../../api/client.ts'
 import { useChange, usePages, useRead } from '../../api/queries.ts'
+import { SourceList } from '../../forms/after-field.tsx'
 import { dagRequest } from '../../run/start/run-values.ts'
 import { ValueFields } from '../../run/start/value-fields.tsx'
 import { Dialog } from '../../ui/dialog.tsx'
-import { Select, TextField } from '../../ui/fields.tsx'
+import { Checkbox, Select, TextField } from '../../ui/fields.tsx'
 import { useFormats } from '../../ui/format.tsx'
 import { Stack } from '../../ui/page.tsx'
 import { DueTimes } from './due-times.tsx'
 import { bodyOf, formOf, newForm, whenOf } from './schedule-form.ts'
+import { sourcesOf } from './schedule-times.ts'
 import styles from './schedules.module.css'
 
 export interface ScheduleDialogProps {
@@ -72,10 +74,11 @@ export function ScheduleDialog({ schedule, onClose }: ScheduleDialogProps) {
             choices={[
               { value: 'cron', label: t('cron') },
               { value: 'every', label: t('every') },
+              { value: 'after', label: t('onEvents') },
             ]}
             onChange={(kind) => set({ kind })}
           />
-          {form.kind === 'cron' ? (
+          {form.kind === 'cron' && (
             <TextField
               label={t('cronLabel')}
               isMono
@@ -83,7 +86,8 @@ export function ScheduleDialog({ schedule, onClose }: ScheduleDialogProps) {
               value={form.cron}
               onChange={(cron) => set({ cron })}
             />
-          ) : (
+          )}
+          {form.kind === 'every' && (
             <TextField
               label={t('everyLabel')}
               isMono
@@ -101,7 +105,18 @@ export function ScheduleDialog({ schedule, onClose }: ScheduleDialogProps) {
             />
           )}
         </div>
-        <DueTimes when={when} />
+        {form.kind === 'after' ? (
+          <SourceList sources={form.sources} onChange={(sources) => set({ sources })} />
+        ) : (
+          <>
+            {sourcesOf(when) === null && <DueTimes when={when} />}
+            <Checkbox
+              label={t('followsPrevious')}
+              isSelected={form.followsPrevious}
+              onChange={(followsPrevious) => set({ followsPrevious })}
+            />
+          </>
+        )}
         <div className={styles['two']}>
           <Select
             label={t('overlap')}
@@ -109,12 +124,14 @@ export function ScheduleDialog({ schedule, onClose }: ScheduleDialogProps) {
             choices={overlaps.map((value) => ({ value, label: t(`overlaps.${value}`) }))}
             onChange={(overlap) => set({ overlap })}
           />
-          <Select
-            label={t('catchUp')}
-            value={form.catchUp}
-            choices={catchUps.map((value) => ({ value, label: t(`catchUps.${value}`) }))}
-            onChange={(catchUp) => set({ catchUp })}
-          />
+          {form.kind !== 'after' && (
+            <Select
+              label={t('catchUp')}
+              value={form.catchUp}
+              choices={catchUps.map((value) => ({ value, label: t(`catchUps.${value}`) }))}
+              onChange={(catchUp) => set({ catchUp })}
+            />
+          )}
         </div>
         <ValueFields
           declared={declared ?? []}

@@ -1,14 +1,17 @@
 import type { PutScheduleBody, ScheduleView } from '@celeriac/contracts/http'
+import type { JsonValue } from '@celeriac/core'
 import { valuesToSend, type Declaration, type RunValues } from '../../run/start/run-values.ts'
-import { textOf } from './schedule-times.ts'
+import { sourcesOf, textOf } from './schedule-times.ts'
 
 /** What the form holds: texts, as people type them. */
 export interface ScheduleForm {
   readonly name: string
-  readonly kind: 'cron' | 'every'
+  readonly kind: 'cron' | 'every' | 'after'
   readonly cron: string
   readonly timezone: string
   readonly every: string
+  readonly sources: readonly JsonValue[]
+  readonly followsPrevious: boolean
   readonly dag: string
   /** The form has no field for it, and keeps it for as long as the DAG stays. */
   readonly version: number | null
@@ -23,6 +26,8 @@ export const newForm = (timezone: string): ScheduleForm => ({
   cron: '0 2 * * *',
   timezone,
   every: '1h',
+  sources: [{ dag: '' }],
+  followsPrevious: false,
   dag: '',
   version: null,
   values: {},
@@ -32,6 +37,7 @@ export const newForm = (timezone: string): ScheduleForm => ({
 
 export function formOf(schedule: ScheduleView, timezone: string): ScheduleForm {
   const { name, when, target, overlap, catch_up: catchUp } = schedule
+  const sources = sourcesOf(when)
   return {
     ...newForm(timezone),
     name,
@@ -40,14 +46,23 @@ export function formOf(schedule: ScheduleView, timezone: string): ScheduleForm {
     dag: textOf(target['dag']),
     version: typeof target['version'] === 'number' ? target['version'] : null,
     values: (target['parameters'] ?? {}) as RunValues,
-    ...('every' in when
-      ? { kind: 'every', every: textOf(when['every']) }
-      : { cron: textOf(when['cron']), timezone: textOf(when['timezone'], 'UTC') }),
+    followsPrevious: when['after'] === 'previous',
+    ...(sources !== null
+      ? { kind: 'after', sources }
+      : 'every' in when
+        ? { kind: 'every', every: textOf(when['every']) }
+        : { cron: textOf(when['cron']), timezone: textOf(when['timezone'], 'UTC') }),
   }
 }
 
-export const whenOf = ({ kind, cron, timezone, every }: ScheduleForm): ScheduleView['when'] =>
-  kind === 'cron' ? { cron, timezone } : { every }
+export function whenOf(form: ScheduleForm): ScheduleView['when'] {
+  const { kind, cron, timezone, every, sources, followsPrevious } = form
+  if (kind === 'after') return { after: sources }
+  return {
+    ...(kind === 'cron' ? { cron, timezone } : { every }),
+    ...(followsPrevious && { after: 'previous' }),
+  }
+}
 
 /** Without the declarations, as for a DAG that is not registered yet, the values stay as they are. */
 export function bodyOf(
@@ -64,6 +79,6 @@ export function bodyOf(
       ...(Object.keys(parameters).length > 0 && { parameters }),
     } as PutScheduleBody['target'],
     overlap: form.overlap,
-    catch_up: form.catchUp,
+    catch_up: form.kind === 'after' ? 'last' : form.catchUp,
   }
 }

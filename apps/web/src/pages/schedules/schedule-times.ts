@@ -1,10 +1,15 @@
 import type { ScheduleView } from '@celeriac/contracts/http'
+import type { JsonObject } from '@celeriac/core'
 
 type When = ScheduleView['when']
 
 /** Shapes of the answer are open: what is no text or number is not shown. */
 export const textOf = (value: unknown, otherwise = ''): string =>
   typeof value === 'string' || typeof value === 'number' ? String(value) : otherwise
+
+/** The sources of a schedule that starts on events; null for one with times. */
+export const sourcesOf = ({ after }: When): readonly JsonObject[] | null =>
+  Array.isArray(after) ? (after as JsonObject[]) : null
 
 /** What a person reads of it: `0 2 * * * (Europe/Berlin)`, `15m`, `sunrise`. */
 export function whenText(when: When): string {

@@ -14,7 +14,8 @@ import { Page, Row } from '../../ui/page.tsx'
 import { Table } from '../../ui/table.tsx'
 import { ScheduleDetails } from './schedule-details.tsx'
 import { ScheduleDialog } from './schedule-dialog.tsx'
-import { targetText, whenText } from './schedule-times.ts'
+import { ScheduleWhen } from './schedule-events.tsx'
+import { sourcesOf, targetText } from './schedule-times.ts'
 import styles from './schedules.module.css'
 
 export function SchedulesPage() {
@@ -59,13 +60,23 @@ export function SchedulesPage() {
               </Button>
             ),
           },
-          { title: t('when'), cell: ({ when }) => <code>{whenText(when)}</code> },
+          { title: t('when'), cell: ({ when }) => <ScheduleWhen when={when} /> },
           { title: t('starts'), cell: targetText },
           {
             title: t('nextDue'),
-            cell: ({ enabled, next_due_at: due }) =>
+            cell: ({ enabled, next_due_at: due, when, end_at: end, waits_for: waits }) =>
               enabled ? (
-                <When at={due} otherwise={t('ended')} />
+                <>
+                  <When
+                    at={due}
+                    otherwise={t(
+                      sourcesOf(when) !== null && (end === null || Date.parse(end) > schedules.dataUpdatedAt)
+                        ? 'onEvents'
+                        : 'ended',
+                    )}
+                  />
+                  {(waits?.previous?.held ?? 0) > 0 && <p className="hint">{t('isHeld')}</p>}
+                </>
               ) : (
                 <span className="muted">{t('disabled')}</span>
               ),

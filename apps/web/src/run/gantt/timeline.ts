@@ -66,7 +66,8 @@ function barsOf(operator: OperatorTaskView, now: number): readonly Bar[] {
       started: timeOf(earlier.started_at),
       ended: timeOf(earlier.finished_at),
     }))
-  const isWaiting = !isFinalOperator(state) && state !== 'running'
+  // In the state `waiting`, the attempt's own bar goes on.
+  const isWaiting = !isFinalOperator(state) && state !== 'running' && state !== 'waiting'
   const own = operator.attempts.find((earlier) => earlier.attempt === attempt)
   // An operator that waits to retry still names the attempt that failed.
   const latest =

@@ -11,6 +11,7 @@ import { saveText } from '../../ui/copy-text.ts'
 import { Fault } from '../../ui/fault.tsx'
 import { Select } from '../../ui/fields.tsx'
 import { useFormats } from '../../ui/format.tsx'
+import { listAttempts } from '../run-changes.ts'
 import { findLines, logAsText } from './log-lines.ts'
 import { LogRow } from './log-row.tsx'
 import styles from './log.module.css'
@@ -33,10 +34,12 @@ export function LogView({ run, operator }: LogViewProps) {
   const [line, setLine] = useSearchState<string>('line', '')
   const [wanted, setWanted] = useState('')
   const [doesWrap, setWrap] = useState(false)
+  // As text, so that the log is not read again whenever the operator's state changes.
+  const listed = listAttempts(operator).join()
   const attempts = useMemo(() => {
-    const known = Array.from({ length: operator.attempt }, (_, index) => index + 1)
+    const known = listed === '' ? [] : listed.split(',').map(Number)
     return attempt === all ? known : attempt === latest ? known.slice(-1) : [Number(attempt)]
-  }, [attempt, operator.attempt])
+  }, [attempt, listed])
   const [isAskedFor, setAskedFor] = useState(false)
   // A search and a line's number are about the whole log.
   const wantsWhole = isAskedFor || wanted !== '' || line !== ''

@@ -1,0 +1,130 @@
+/** The settings that repeat an operator, and those that decide what its failure means. */
+import type { JsonValue } from '@celeriac/core'
+import { isPythonStep } from '@celeriac/dag'
+import { useTranslation } from 'react-i18next'
+import type { OperatorSetting } from '../document/commands/index.ts'
+import type { Operator } from '../document/document.ts'
+import { isWait } from '../document/flow-operators.ts'
+import { isList } from '../document/json.ts'
+import { FieldFrame, type FieldFault } from './field-frame.tsx'
+import styles from './forms.module.css'
+import { isReference, showValue } from './param-kind.ts'
+import { TypedInput } from './typed-input.tsx'
+
+export interface SettingsFormProps {
+  readonly operator: Operator
+  /** That of its algorithm. */
+  readonly usualExecutor?: string | undefined
+  readonly faults: ReadonlyMap<string, readonly FieldFault[]>
+  /** Undefined takes it out of the document. */
+  readonly onChange: (setting: OperatorSetting, value: JsonValue | undefined) => void
+}
+
+/** Reads a JSON list or a reference. Returns null for any other text. */
+function readList(text: string): JsonValue | undefined {
+  if (text.trim() === '') return undefined
+  if (!text.trim().startsWith('[')) return isReference(text) ? text : null
+  try {
+    const list = JSON.parse(text) as JsonValue
+    return isList(list) ? list : null
+  } catch {
+    return null
+  }
+}
+
+export function ForEachFields({ operator: { details, flow }, faults, onChange }: SettingsFormProps) {
+  const { t } = useTranslation('editor')
+  if (flow === 'approval' && !('for_each' in details)) return null
+  const frame = (key: 'for_each' | 'max_active') => ({
+    label: t(`settings.${key}`),
+    description: t(`settings.${key}More`),
+    faults: faults.get(key),
+  })
+  return (
+    <>
+      <FieldFrame {...frame('for_each')}>
+        {(names) => (
+          <TypedInput<JsonValue>
+            {...names}
+            placeholder={t('settings.once')}
+            value={details['for_each']}
+            show={showValue}
+            fault={t('form.notAList')}
+            read={readList}
+            onChange={(value) => onChange('for_each', value)}
+          />
+        )}
+      </FieldFrame>
+      {('for_each' in details || 'max_active' in details) && (
+        <FieldFrame {...frame('max_active')}>
+          {(names) => (
+            <TypedInput<JsonValue>
+              {...names}
+              inputMode="numeric"
+              placeholder={t('form.automatic')}
+              value={details['max_active']}
+              show={showValue}
+              fault={t('form.notANumber')}
+              read={(text) =>
+                text.trim() === '' ? undefined : /^[1-9]\d*$/.test(text.trim()) ? Number(text) : null
+              }
+              onChange={(value) => onChange('max_active', value)}
+            />
+          )}
+        </FieldFrame>
+      )}
+    </>
+  )
+}
+
+export function FailureFields({
+  operator: { details, flow, algoName },
+  faults,
+  onChange,
+}: SettingsFormProps) {
+  const { t } = useTranslation('editor')
+  // A Python step waits by calling `ctx.not_yet()`.
+  const canWait = isWait(flow) || flow === 'run' || isPythonStep(algoName)
+  const isAllowed = details['allow_failure'] === true
+  return (
+    <>
+      {(canWait || 'on_timeout' in details) && (
+        <FieldFrame label={t('settings.on_timeout')} faults={faults.get('on_timeout')}>
+          {(names) => (
+            <select
+              {...names}
+              className={styles['input']}
+              data-default={details['on_timeout'] === undefined || undefined}
+              value={showValue(details['on_timeout'] ?? 'fail')}
+              onChange={({ target }) =>
+                onChange('on_timeout', target.value === 'fail' ? undefined : target.value)
+              }
+            >
+              <option value="fail">{t('settings.timeouts.fail')}</option>
+              <option value="skip">{t('settings.timeouts.skip')}</option>
+            </select>
+          )}
+        </FieldFrame>
+      )}
+      {(flow !== 'approval' || isAllowed) && (
+        <FieldFrame
+          label={t('settings.allow_failure')}
+          description={t('settings.allow_failureMore')}
+          faults={faults.get('allow_failure')}
+        >
+          {(names) => (
+            <label className={styles['switch']} data-default={!isAllowed || undefined}>
+              <input
+                {...names}
+                type="checkbox"
+                checked={isAllowed}
+                onChange={({ target }) => onChange('allow_failure', target.checked || undefined)}
+              />
+              {t(isAllowed ? 'form.yes' : 'form.no')}
+            </label>
+          )}
+        </FieldFrame>
+      )}
+    </>
+  )
+}
