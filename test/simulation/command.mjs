@@ -6,6 +6,7 @@ import { mutations } from './mutations.mjs'
 const usage = `npm run simulate -- [options]
   --seeds N        how many seeds (default 1000; of mutations: at most so many each, default 5000)
   --from N         the first of them (default 1; of mutations: a seed that is known to find each)
+  --flows          count only the seeds with waits, items, child runs and event starts
   --jobs N         processes (default 2)
   --keep-going     do not end at the first violation
   --seed N         one seed alone; with --trace its whole story
@@ -24,6 +25,7 @@ const { values } = parseArgs({
     from: { type: 'string' },
     jobs: { type: 'string', default: '2' },
     seed: { type: 'string' },
+    flows: { type: 'boolean', default: false },
     trace: { type: 'boolean', default: false },
     'keep-going': { type: 'boolean', default: false },
     mutations: { type: 'boolean', default: false },
@@ -52,6 +54,7 @@ const request = {
   seeds: Number(values.seeds ?? (values.mutations ? 5_000 : 1_000)),
   jobs: Number(values.jobs),
   replay: values.seed === undefined ? null : Number(values.seed),
+  isFlowsOnly: values.flows,
   isTraced: values.trace,
   keepsGoing: values['keep-going'],
   bugs: values.mutations

@@ -194,4 +194,94 @@ export const mutations = [
     seed: 191,
     points: { 'waiting-taken-for-lost': { before: (queues) => `${queues}.clear()` } },
   },
+  {
+    name: 'wait-event-of-any-attempt',
+    what: 'a decision for an earlier attempt ends the current wait',
+    seed: 2,
+    points: { 'wait-event-of-any-attempt': skip },
+  },
+  {
+    name: 'poll-without-pause',
+    what: 'an operator that answers "not yet" is polled again at once',
+    seed: 2,
+    points: { 'poll-without-pause': { before: (afterMs) => `${afterMs} = 0` } },
+  },
+  {
+    name: 'timeout-taken-for-due',
+    what: 'a wait that reaches its timeout ends as if its time had come',
+    seed: 2,
+    points: {
+      'timeout-taken-for-due': {
+        before: (task, at) => `${task} = { ...${task}, wait: { ...${task}.wait, until: ${at} } }`,
+      },
+    },
+  },
+  {
+    name: 'max-active-ignored',
+    what: 'all items of a for_each begin at once',
+    seed: 2,
+    points: {
+      'max-active-ignored': { before: (forEach) => `${forEach} = { ...${forEach}, maxActive: null }` },
+    },
+  },
+  {
+    name: 'fan-out-ends-early',
+    what: 'a for_each ends while its last item is open',
+    seed: 2,
+    points: { 'fan-out-ends-early': { instead: (fanOut) => `if (${fanOut}.open > 1) return` } },
+  },
+  {
+    name: 'rerun-keeps-outdated-items',
+    what: 'items keep their results although what they read was run again',
+    seed: 2,
+    points: { 'rerun-keeps-outdated-items': skip },
+  },
+  {
+    name: 'cancel-stops-finally',
+    what: 'a cancel or a timeout ends the finally operators too',
+    seed: 2,
+    points: { 'cancel-stops-finally': { before: () => `return this.head.state === 'cancelling'` } },
+  },
+  {
+    name: 'cancel-spares-children',
+    what: 'a child run goes on after its parent has stopped waiting',
+    seed: 2,
+    points: { 'cancel-spares-children': skip },
+  },
+  {
+    name: 'child-end-not-reported',
+    what: 'a parent is not told that its child has ended',
+    seed: 2,
+    points: { 'child-end-not-reported': skip },
+  },
+  {
+    name: 'no-recount-of-children',
+    what: 'a parent that is loaded misses the children that ended meanwhile',
+    seed: 2,
+    points: { 'no-recount-of-children': skip },
+  },
+  {
+    name: 'orphan-keeps-running',
+    what: 'a child whose cancel was lost in a crash goes on',
+    seed: 2,
+    points: { 'orphan-keeps-running': skip },
+  },
+  {
+    name: 'children-wait-for-memory',
+    what: 'children wait for the memory that their parents hold',
+    seed: 2,
+    points: { 'children-wait-for-memory': { before: () => 'return true' } },
+  },
+  {
+    name: 'news-used-twice',
+    what: 'an event that has caused a firing counts for the next one too',
+    seed: 2,
+    points: { 'news-used-twice': skip },
+  },
+  {
+    name: 'waiting-news-dropped',
+    what: 'an event that has to wait for another source is deleted',
+    seed: 2,
+    points: { 'waiting-news-dropped': { before: (firings) => `return { firings: ${firings}, kept: [] }` } },
+  },
 ]

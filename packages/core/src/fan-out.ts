@@ -89,13 +89,13 @@ export function continueFanOut(draft: RunDraft, task: OperatorTask, forEach: Pla
   const of = task.ordinal
   const { ordinals, next: first } = draft.fanOut(of)
   let next = first
-  // mutation point: max-active-ignored
+  // mutation point: max-active-ignored (forEach)
   while (next < ordinals.length && draft.fanOut(of).active < (forEach.maxActive ?? Infinity)) {
     const item = draft.task(ordinals[next++] ?? -1)
     if (item.state === 'pending') beginAttempt(draft, item)
   }
   if (next !== first) draft.putFanOut(of, { ...draft.fanOut(of), next })
-  // mutation point: fan-out-ends-early
+  // mutation point: fan-out-ends-early (draft.fanOut(of))
   if (draft.fanOut(of).open > 0) return
   const items = currentItems(draft, task)
   const failed = items.filter(({ state }) => countedAs(state) === 'failed')

@@ -96,6 +96,7 @@ export function planEventFirings(
     const after = firings.at(-1)?.dueAt ?? lastDueAt ?? Number.NEGATIVE_INFINITY
     firings.push({ dueAt: Math.max(event.at, after + 1), causes })
   }
+  // mutation point: waiting-news-dropped (firings)
   return { firings, kept: news.all() }
 }
 
@@ -141,6 +142,7 @@ class News {
     const causes = this.#keys.flatMap((key) => dated?.get(key) ?? this.#undated.get(key) ?? [])
     for (const date of this.#agreed) this.#byDate.delete(date)
     this.#agreed = []
+    // mutation point: news-used-twice
     this.#undated.clear()
     return causes
   }

@@ -74,6 +74,7 @@ export function onNotYet(draft: RunDraft, task: OperatorTask, { afterMs, note }:
   const wait = { since, polls: polls + 1, note: note.slice(0, maxNoteCharacters) }
   const deadlineAt = waitDeadlineOf(operator, wait)
   const everyMs = operator.wait?.kind === 'poll' ? operator.wait.everyMs : defaultPollMs
+  // mutation point: poll-without-pause (afterMs)
   if (draft.isStopping(task.ordinal)) draft.finish(task, 'cancelled', {})
   else if (now >= deadlineAt) timeOut(draft, { ...task, wait })
   else
@@ -113,6 +114,7 @@ export function onWaitEvent(draft: RunDraft, task: OperatorTask, event: WaitEven
 
 function onWaitDue(draft: RunDraft, task: OperatorTask, at: Instant): IgnoredWhy | null {
   if (wakeOfTask(draft, task)?.at !== at) return 'nothing_to_do'
+  // mutation point: timeout-taken-for-due (task, at)
   if (task.wait?.until !== at) timeOut(draft, task)
   else if (task.wait.polls !== undefined) draft.makeReady(task)
   else draft.finish(task, 'succeeded', { result: noResult })

@@ -7,7 +7,9 @@ export interface Execution {
   readonly attempt: OperatorAttempt
   readonly process: string
   readonly startedAt: number
-  end: 'running' | 'succeeded' | 'failed' | 'skipped' | 'revoked' | 'killed'
+  end: 'running' | 'succeeded' | 'failed' | 'skipped' | 'revoked' | 'killed' | 'not_yet'
+  /** The pause that it asked for with "not yet". */
+  notYetMs?: number | null
 }
 
 /** What really ran, where, and what came of it: told by the executors themselves, behind everybody's back. */

@@ -3,6 +3,7 @@ import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { syncBuiltinESMExports } from 'node:module'
 import os from 'node:os'
+import { hasFlows } from './flows/draw-flows.ts'
 import { simulateSeed, type SeedOptions, type SeedResult } from './simulate-seed.ts'
 
 /** What command.mjs asks for. */
@@ -11,6 +12,7 @@ interface Request {
   readonly seeds: number
   readonly jobs: number
   readonly replay: number | null
+  readonly isFlowsOnly: boolean
   readonly isTraced: boolean
   readonly keepsGoing: boolean
   readonly bugs: readonly { readonly name: string; readonly what: string; readonly from: number }[]
@@ -68,7 +70,14 @@ async function inProcesses(
   await Promise.all(Array.from({ length: count }, inProcess))
 }
 
-async function runSeeds({ from, seeds, jobs, keepsGoing }: Request): Promise<void> {
+function listSeeds(from: number, { seeds: count, isFlowsOnly }: Request): number[] {
+  const seeds: number[] = []
+  for (let seed = from; seeds.length < count; seed++) if (!isFlowsOnly || hasFlows(seed)) seeds.push(seed)
+  return seeds
+}
+
+async function runSeeds(request: Request): Promise<void> {
+  const { from, seeds, jobs, keepsGoing } = request
   const totals = { seeds: 0, violations: 0, steps: 0, virtualMs: 0, faults: 0, executions: 0, digest: 0 }
   const startedAt = Date.now()
   const elapsed = (): string => `${((Date.now() - startedAt) / 1_000).toFixed(1)} s`
@@ -76,10 +85,11 @@ async function runSeeds({ from, seeds, jobs, keepsGoing }: Request): Promise<voi
     () => print(`${totals.seeds} of ${seeds} seeds, ${elapsed()}, ${totals.violations} violations`),
     5_000,
   ).unref()
-  let next = from
+  const waiting = listSeeds(from, request).values()
   await inProcesses(jobs, async (run) => {
-    while (next < from + seeds && (keepsGoing || totals.violations === 0)) {
-      const result = await run({ seed: next++ })
+    for (const seed of waiting) {
+      if (!keepsGoing && totals.violations > 0) break
+      const result = await run({ seed })
       totals.seeds++
       totals.digest ^= result.digest
       for (const sum of ['steps', 'virtualMs', 'faults', 'executions'] as const) totals[sum] += result[sum]
@@ -97,17 +107,18 @@ async function runSeeds({ from, seeds, jobs, keepsGoing }: Request): Promise<voi
   )
 }
 
-async function findBugs({ bugs, seeds, jobs }: Request): Promise<void> {
+async function findBugs(request: Request): Promise<void> {
+  const { bugs, seeds, jobs } = request
   const waiting = bugs.values()
   let found = 0
   await inProcesses(Math.min(jobs, bugs.length), async (run) => {
     for (const { name, what, from } of waiting) {
       let verdict = `NOT FOUND in ${seeds} seeds`
-      for (let seed = from; seed < from + seeds; seed++) {
+      for (const [index, seed] of listSeeds(from, request).entries()) {
         const { violation } = await run({ seed, bug: name })
         // A seed that fails without the bug as well says nothing about the bug.
         if (violation === null || (await run({ seed })).violation !== null) continue
-        verdict = `found after ${seed - from + 1} seeds by seed ${seed}: ${violation.invariant}`
+        verdict = `found after ${index + 1} seeds by seed ${seed}: ${violation.invariant}`
         found++
         break
       }

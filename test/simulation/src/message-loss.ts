@@ -38,14 +38,19 @@ export class MessageLoss {
     })
   }
 
-  /** Cancels and reruns are spared, because no row stands behind them: their users have to ask again. */
+  /** Requests of users are spared, because no row stands behind them: their users have to ask again. */
   swallows(message: OutgoingMessage): boolean {
     if (
       this.#network.loop.now >= this.#endsAt ||
       this.#topology.partitionOfQueue(message.routingKey) === null
     )
       return false
-    if (/"run\.(?:cancel|rerun)"/.test(new TextDecoder().decode(message.body))) return false
+    if (
+      /"(?:run\.(?:cancel|force_cancel|rerun)|operator\.(?:decide|skip))"/.test(
+        new TextDecoder().decode(message.body),
+      )
+    )
+      return false
     this.#watch.onMessageLost(message)
     return true
   }

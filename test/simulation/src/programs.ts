@@ -2,9 +2,18 @@
 import { artifactLayout } from '@celeriac/artifacts'
 import type { Topology } from '@celeriac/broker'
 import type { Pool, Store } from '@celeriac/core'
-import { type EngineMetrics, Engine, UndeliveredConsumer, WorkerRegistry } from '@celeriac/engine'
+import { createAlgorithmCatalog } from '@celeriac/dag'
+import {
+  type EngineDeps,
+  type EngineMetrics,
+  Engine,
+  UndeliveredConsumer,
+  WorkerRegistry,
+} from '@celeriac/engine'
 import { createMetrics, type Logger } from '@celeriac/runtime'
 import { createTaskWorker } from '@celeriac/tasks'
+import { childCreator } from '../../../packages/workflows/src/children/create-children.ts'
+import { createEventBeat } from './flows/event-starts.ts'
 import type { ScriptedExecutor } from './scripted-executor.ts'
 import type { SimBroker } from './sim-broker.ts'
 import type { SimProcess } from './sim-process.ts'
@@ -24,6 +33,10 @@ export interface ProgramParts {
 
 /** Counted for nobody, but the workers want one. */
 const registry = createMetrics({ processMetrics: false })
+const algorithms = createAlgorithmCatalog([])
+/** No limit holds a run back. */
+const admission = { gate: () => undefined as never, kick: () => {} }
+const uncounted = new Proxy({}, { get: () => () => {} }) as never
 
 export function createScheduler(
   parts: ProgramParts & {
@@ -31,6 +44,8 @@ export function createScheduler(
     readonly pools: ReadonlyMap<string, Pool>
     readonly metrics: EngineMetrics
     readonly random: () => number
+    readonly hasBeat: boolean
+    readonly engine: Pick<EngineDeps, 'putArtifact' | 'maxLoadedTasks'>
   },
 ): Program {
   const { process, broker, topology, logger, store, metrics, random } = parts
@@ -38,6 +53,8 @@ export function createScheduler(
   const workers = new WorkerRegistry({ ...deps, onLeases: (event) => engine.workerHeard(event) })
   const engine = new Engine({
     ...deps,
+    ...parts.engine,
+    createChildren: childCreator({ store, algorithms, admission }),
     artifacts: artifactLayout('file:///artifacts'),
     metrics,
     random,
@@ -45,14 +62,17 @@ export function createScheduler(
     workers,
   })
   const undelivered = new UndeliveredConsumer(deps)
+  const beat = parts.hasBeat ? createEventBeat({ ...deps, algorithms, admission, metrics: uncounted }) : null
   return {
     start: async () => {
       await broker.start()
       await workers.start()
       await undelivered.start()
       await engine.start()
+      if (beat !== null) await beat.start()
     },
     stop: async () => {
+      if (beat !== null) await beat.stop()
       await engine.stop()
       await undelivered.stop()
       await broker.stop()

@@ -5,9 +5,11 @@ import type {
   AttemptOutcome,
   AttemptStatus,
   Executor,
+  JsonObject,
   OperatorAttempt,
 } from '@celeriac/core'
 import type { Execution, Executions } from './executions.ts'
+import { drawFlowScript, notYetOutcome } from './flows/flow-script.ts'
 import { Random } from './random.ts'
 import { cachedExecution } from './reuse.ts'
 import type { SimProcess } from './sim-process.ts'
@@ -28,6 +30,7 @@ export interface ScriptedExecutorOptions {
   readonly process: SimProcess
   readonly executions: Executions
   readonly seed: number
+  readonly runName: (runId: string) => string
   readonly now: () => number
   readonly poisonChance: number
   readonly held: () => Pick<ArtifactRef, 'held'>
@@ -71,7 +74,9 @@ export class ScriptedExecutor implements Executor {
   #execute(attempt: OperatorAttempt, listener: AttemptListener): Promise<AttemptOutcome> {
     const { runId, operatorId, attempt: number, attemptId, timeLimitS } = attempt
     const { process, executions, now, onPoisoned } = this.#options
-    const script = this.#script(`${runId}/${operatorId}/${number}`)
+    const name = `${this.#options.runName(runId)}/${operatorId}/${number}`
+    const script = this.#script(name)
+    const { notYet, values } = drawFlowScript(attempt, this.#chance(name, 4))
     const execution = executions.begin(attempt, process.name, now())
     const cached = cachedExecution(execution, executions.all)
     listener.onStarted()
@@ -87,11 +92,15 @@ export class ScriptedExecutor implements Executor {
         this.#running.delete(attemptId)
         resolve(outcome)
       }
+      if (notYet !== undefined) {
+        execution.notYetMs = notYet.afterMs
+        process.after(script.durationMs / 10, 'not yet', () => end('not_yet', notYetOutcome(notYet.afterMs)))
+      }
       process.after(cached ? 1 : script.durationMs, 'execution', () => {
         const [how, outcome] = endOf(
           cached ? 'succeeded' : script.end,
           execution,
-          this.#options.held(),
+          { held: this.#options.held(), values },
           cached,
         )
         end(how, outcome)
@@ -128,13 +137,14 @@ export class ScriptedExecutor implements Executor {
 function endOf(
   end: Script['end'],
   { number, attempt }: Execution,
-  held: Pick<ArtifactRef, 'held'>,
+  { held, values }: { readonly held: Pick<ArtifactRef, 'held'>; readonly values: JsonObject | undefined },
   cached?: Execution,
 ): [Execution['end'], AttemptOutcome] {
   const result = {
     outputs: { '0': { type: 'Table', uri: `${attempt.outputPrefix}/${number}`, ...held } },
     metrics: { execution: number },
     compat: [],
+    ...(values && { values }),
     ...(cached && { reuse: { kind: 'hit' as const, run: cached.attempt.runId } }),
   } as const
   switch (end) {

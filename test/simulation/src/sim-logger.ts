@@ -8,6 +8,9 @@ const defects: ReadonlySet<string> = new Set([
   'engine batch failed',
   'event refused by the database',
   'the executor broke its contract',
+  'child runs cannot be created',
+  'schedule was not fired; it is tried again',
+  'a firing that waits was not started; it is tried again',
   'a delivery could not be read',
   'consumer threw; its message stays unacked',
 ])

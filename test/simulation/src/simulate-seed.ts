@@ -1,9 +1,11 @@
 import { isFinalRunState } from '@celeriac/core'
 import { Faults } from './faults.ts'
+import { withFlows } from './flows/draw-flows.ts'
+import { EventStarts } from './flows/event-starts.ts'
 import type { Violation } from './invariants/violation.ts'
 import { withReuse } from './reuse.ts'
 import { intoPools } from './pools.ts'
-import { Users } from './users.ts'
+import { dagNameOf, runIdOf, Users } from './users.ts'
 import { drawWorkload } from './workload.ts'
 import { World } from './world.ts'
 
@@ -34,8 +36,9 @@ export async function simulateSeed(seed: number, { story }: SeedOptions = {}): P
   const { loop, watch, weather, database, executions } = world
   const users = new Users(
     world,
-    world.sites.withDemands(intoPools(withReuse(drawWorkload(seed), seed), seed)),
+    world.sites.withDemands(intoPools(withReuse(withFlows(drawWorkload(seed), seed), seed), seed)),
   )
+  const events = new EventStarts(world, dagNameOf(runIdOf(seed, 0)))
   const faults = new Faults(world)
   world.tell(() => `weather ${JSON.stringify({ ...weather, faults: [...weather.faults] })}`)
   for (const pool of world.pools.values()) world.tell(() => `pool ${JSON.stringify(pool)}`)
@@ -46,7 +49,7 @@ export async function simulateSeed(seed: number, { story }: SeedOptions = {}): P
   const isOver = (): boolean => {
     if (!users.isDone || world.isFaulty) return false
     for (const { head } of database.runs.values()) if (!isFinalRunState(head.state)) return false
-    return database.runs.size > 0
+    return database.runs.size > 0 && events.isDone
   }
   let overAt: number | null = null
   await loop.run(weather.faultyMs + patienceMs, () => {
@@ -58,7 +61,8 @@ export async function simulateSeed(seed: number, { story }: SeedOptions = {}): P
     // drain while its worker is dead. Deaths without an end use up the patience, and their message is a leftover then.
     return world.machines.every(({ endedAt }) => loop.now - endedAt > aftermathMs)
   })
-  if (watch.violation === null) judgeEnd(world, users, overAt !== null)
+  judgeEnd(world, users, overAt !== null)
+  events.judge(true)
   for (const line of world.standings()) world.tell(() => line)
   const { steps, digest, now } = loop
   const { violation } = watch
@@ -79,7 +83,7 @@ function judgeEnd(world: World, users: Users, isOver: boolean): void {
   if (!isOver) {
     const open = [...database.runs.values()].filter(({ head }) => !isFinalRunState(head.state))
     const states = open.map(
-      ({ head, tasks }) => `${head.id} ${head.state}: ${tasks.map(({ state }) => state).join()}`,
+      ({ head, name, tasks }) => `${name} ${head.state}: ${tasks.map(({ state }) => state).join()}`,
     )
     return watch.fail(
       'terminates',
@@ -94,8 +98,10 @@ function judgeEnd(world: World, users: Users, isOver: boolean): void {
     )
   const leftovers = watch.leftovers()
   if (leftovers.length > 0) watch.fail('nothing_left', `the broker still holds ${leftovers.join()}`)
-  for (const [runId] of users.rerunOf)
-    if ((watch.restarts.get(runId) ?? 0) === 0) watch.fail('rerun_is_heard', `${runId} was not run again`)
+  // A skip that arrives first starts the run again too, and the rerun is stale then.
+  for (const [runId, version] of users.rerunOf)
+    if (database.findRunHead(runId)?.version === version)
+      watch.fail('rerun_is_heard', `${runId} was not run again`)
   if (weather.faultyMs > 0) return
   const seen = new Set<string>()
   for (const { attempt } of executions.all) {

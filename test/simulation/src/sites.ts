@@ -49,7 +49,9 @@ export class Sites {
     if (this.#byMachine.size === 0) return workload
     const runs = workload.runs.map((run) => {
       const operators = run.plan.operators.map((operator) =>
-        this.#random.chance(0.4) ? { ...operator, resources: this.#random.pick(demands) } : operator,
+        this.#random.chance(0.4) && operator.executor !== 'engine'
+          ? { ...operator, resources: this.#random.pick(demands) }
+          : operator,
       )
       return { ...run, plan: { ...run.plan, operators } }
     })

@@ -5,6 +5,8 @@ import { Random } from './random.ts'
 /** What a seed has the platform do: DAGs to run, and what users then ask for. */
 export interface Workload {
   readonly runs: readonly PlannedRun[]
+  /** The DAGs that others call, by name. */
+  readonly dags?: ReadonlyMap<string, DagPlan>
 }
 
 export interface PlannedRun {
@@ -14,6 +16,10 @@ export interface PlannedRun {
   /** False: whoever submitted it died before it told the engine. */
   readonly isAnnounced: boolean
   readonly cancelAtMs: number | null
+  /** A second, forced cancel follows after this time. */
+  readonly forceAfterMs?: number
+  /** Failed operators are skipped this long after somebody has seen them. */
+  readonly skipAfterMs?: number
   /** A partial run that is submitted this long after it, and takes its outputs. */
   readonly sequel?: { readonly afterMs: number; readonly selection: RunSelection }
   /** Asked for once the run is final. */
@@ -67,6 +73,10 @@ export function drawWorkload(seed: number): Workload {
   if (workload === undefined) throw new Error('fast-check drew nothing')
   return withRareCases(workload, seed)
 }
+
+/** Draws small DAGs, for others to call. */
+export const drawPlans = (seed: number, count: number): DagPlan[] =>
+  fc.sample(fc.array(anOperator, { minLength: 1, maxLength: 3 }).map(planOf), { seed, numRuns: count })
 
 /** In every eleventh seed some operators have the rules `one_failed` and `always`, and requests for reruns come twice. */
 function withRareCases(workload: Workload, seed: number): Workload {

@@ -1,9 +1,10 @@
 /** All that one seed is made of: servers, machines, the network between them, and the watch over it. */
 import { buildTopology, createMemoryServer, type Topology } from '@celeriac/broker'
-import type { Pool, Store } from '@celeriac/core'
+import { AppError, type Pool, type Store } from '@celeriac/core'
 import type { EngineMetrics } from '@celeriac/engine'
 import { EventLoop } from './event-loop.ts'
 import { Executions } from './executions.ts'
+import { hasEventStarts, hasLittleMemory } from './flows/draw-flows.ts'
 import { Watch } from './invariants/watch.ts'
 import { frameLatency, Machine } from './machine.ts'
 import { drawPools, watchPoolLimits } from './pools.ts'
@@ -45,6 +46,8 @@ export class World {
   /** Whether there is bad weather now. */
   isFaulty = true
   readonly #network: Network
+  /** The files that schedulers have written to the artifact store. */
+  readonly #artifacts = new Map<string, string>()
   #ids = 0
 
   constructor(seed: number, story: (at: number, what: string) => void, isTold: boolean) {
@@ -70,8 +73,11 @@ export class World {
       topology,
       database: this.database,
       executions: this.executions,
+      artifacts: this.#artifacts,
       wasInTrouble: (worker) => this.#wasInTrouble(worker),
       isCalm: !this.isFaulty,
+      faultyMs: this.weather.faultyMs,
+      hasTrueClocks: !this.weather.faults.has('clock_jump'),
       tell: this.tell,
     })
     this.messageLoss = new MessageLoss(this.#network, topology, this.watch)
@@ -165,8 +171,25 @@ export class World {
       pools: this.pools,
       metrics: this.#metrics(process),
       random: () => this.random.next(),
+      hasBeat: hasEventStarts(this.seed),
+      engine: {
+        putArtifact: (uri, content) => this.#putArtifact(process, uri, content),
+        ...(hasLittleMemory(this.seed) && { maxLoadedTasks: 3 }),
+      },
     })
     return { broker, program }
+  }
+
+  #putArtifact(process: SimProcess, uri: string, content: string): Promise<void> {
+    const { random, weather } = this
+    return new Promise((resolve, reject) => {
+      process.after(latency(random, weather.storeMs, weather.storeSlowness), 'artifact', () => {
+        if (this.isFaulty && random.chance(0.2))
+          return reject(new AppError('STORE_UNAVAILABLE', 'the artifact store cannot be reached'))
+        this.#artifacts.set(uri, content)
+        resolve()
+      })
+    })
   }
 
   #worker(
@@ -186,6 +209,7 @@ export class World {
         process,
         executions: this.executions,
         seed: this.seed,
+        runName: (runId) => this.database.runs.get(runId)?.name ?? runId,
         now: () => this.loop.now,
         held: () => this.sites.heldBy(machine.name, nodeName),
         poisonChance: this.weather.poisonChance,

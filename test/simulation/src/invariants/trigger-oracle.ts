@@ -1,4 +1,48 @@
-import type { OperatorTaskState, TriggerRule } from '@celeriac/core'
+import type { OperatorTask, OperatorTaskState, PlanOperator, TriggerRule } from '@celeriac/core'
+import type { StoredRun } from '../store/memory-database.ts'
+import { isOver as isFinal, operatorOf, type Change, type Move } from './change.ts'
+
+/** Says how a stored task breaks its trigger rule, or returns null. */
+export function triggerFault({ run, hasSkip }: Change, { before, task }: Move): string | null {
+  const what = triggeredAs(task)
+  if (what === null || task.item !== undefined) return null
+  // A skip resets operators upstream of those that were decided earlier, even within the same commit.
+  const isDecidedNow = isFinal(before) || (before.state === 'pending' && !hasSkip)
+  if (!isDecidedNow) return null
+  const operator = operatorOf(run, task)
+  const upstream = run.tasks
+    .filter(({ ordinal }) => operator.upstream.includes(ordinal))
+    .map((source) => seenAs(run, source, operator))
+  if (allowedByTrigger(operator.triggerRule, upstream, what)) return null
+  return `(${operator.triggerRule}) is ${task.state} after [${upstream.join()}]`
+}
+
+/** Null: the trigger rule has nothing to say about the state. */
+function triggeredAs({
+  state,
+  result,
+  attempt,
+}: OperatorTask): 'dispatched' | 'skipped' | 'upstream_failed' | null {
+  if (state === 'upstream_failed') return 'upstream_failed'
+  if (state === 'skipped' && result === null) return 'skipped'
+  if (state === 'pending' || state === 'cancelled' || attempt === 0 || result?.skippedBy !== undefined)
+    return null
+  return 'dispatched'
+}
+
+/** A failure that is allowed or was skipped lets operators run that only follow it. Nothing runs without its approval. */
+function seenAs(run: StoredRun, source: OperatorTask, target: PlanOperator): OperatorTaskState {
+  const { allowFailure, wait } = operatorOf(run, source)
+  const isExcused = source.result?.skippedBy !== undefined || (source.state === 'failed' && allowFailure)
+  if (isExcused !== true || target.triggerRule === 'one_failed') return source.state
+  const references = [...(target.templates ?? []), ...(target.forEach?.templates ?? [])].flatMap(
+    ({ parts }) => parts,
+  )
+  const reads = [...target.inputs, ...references].some(
+    (part) => typeof part === 'object' && part.from === source.ordinal,
+  )
+  return reads || wait?.kind === 'approval' ? 'skipped' : 'succeeded'
+}
 
 /**
  * What the documentation says about trigger rules, written down apart from core: whether an operator may be in a state,
@@ -21,13 +65,13 @@ export function allowedByTrigger(
       if (total === 0 || rule === 'always') return true
       if (rule === 'one_failed') return failed > 0
       if (rule === 'all_success') return succeeded === total
-      if (rule === 'all_done') return isOver
+      if (rule === 'all_done' || rule === 'finally') return isOver
       if (rule === 'one_success') return succeeded > 0
       return isOver && failed === 0 && succeeded > 0
     case 'skipped':
       // A verdict falls as early as it is certain: what fails later does not change it.
       if (rule === 'all_success') return skipped > 0
-      if (rule === 'all_done' || rule === 'always') return false
+      if (rule === 'all_done' || rule === 'finally' || rule === 'always') return false
       if (rule === 'one_failed') return total > 0 && isOver && failed === 0
       return total > 0 && skipped === total
     case 'upstream_failed':

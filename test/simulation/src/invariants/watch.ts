@@ -7,34 +7,44 @@ import {
   canTaskMove,
   isFinalRunState,
   isFinalTaskState,
+  isInFlightTaskState,
+  newOperatorTask,
   operatorTaskStates,
   runStates,
   type Delivery,
   type EngineBatch,
   type OperatorTask,
   type OutgoingMessage,
-  type RunHead,
 } from '@celeriac/core'
 import type { Topology } from '@celeriac/broker'
-import type { EventLoop } from '../event-loop.ts'
-import type { Execution, Executions } from '../executions.ts'
+import type { Execution } from '../executions.ts'
 import type { BrokerWatch } from '../sim-publisher.ts'
 import type { SimProcess } from '../sim-process.ts'
-import type { MemoryDatabase, StoredRun } from '../store/memory-database.ts'
+import type { StoredRun } from '../store/memory-database.ts'
 import type { StoreWatch } from '../store/sim-store.ts'
+import {
+  attemptName,
+  isSkipByUser,
+  kindOf,
+  operatorIdOf,
+  operatorOf,
+  Requests,
+  taskName,
+  type Change,
+  type Move,
+} from './change.ts'
+import { ChildOracle } from './child-oracle.ts'
+import { EndingOracle } from './ending-oracle.ts'
+import { ItemOracle } from './item-oracle.ts'
 import { reuseFault } from './reuse-oracle.ts'
-import { allowedByTrigger } from './trigger-oracle.ts'
-import type { Invariant, Violation } from './violation.ts'
+import { triggerFault } from './trigger-oracle.ts'
+import type { Invariant, OracleDeps, Violation } from './violation.ts'
+import { WaitOracle } from './wait-oracle.ts'
 
-export interface WatchDeps {
-  readonly loop: EventLoop
-  readonly database: MemoryDatabase
-  readonly executions: Executions
+export interface WatchDeps extends Omit<OracleDeps, 'requests' | 'messagesOf' | 'fail'> {
   readonly topology: Topology
   /** Whether anything can have gone wrong with this worker lately. */
   readonly wasInTrouble: (worker: string) => boolean
-  /** There are no faults. */
-  readonly isCalm: boolean
   readonly tell: (what: () => string) => void
 }
 
@@ -44,14 +54,16 @@ const stopWithinMs = 4_500
 interface KnownAttempt {
   readonly run: StoredRun
   readonly ordinal: number
-  readonly attempt: number
+  readonly name: string
 }
 
 export class Watch implements BrokerWatch, StoreWatch {
   violation: Violation | null = null
-  /** Reruns that were asked for, and those that happened, by run. */
-  readonly rerunsAsked = new Map<string, number>()
-  readonly restarts = new Map<string, number>()
+  readonly requests = new Requests()
+  /** Is told of each commit once it has been checked. */
+  onChange: (change: Change) => void = () => {}
+  /** The reruns that happened, by run. */
+  readonly #restarts = new Map<string, number>()
   readonly #deps: WatchDeps
   readonly #attempts = new Map<string, KnownAttempt>()
   /** Messages about the attempt that the broker holds, handed out or not. */
@@ -59,10 +71,28 @@ export class Watch implements BrokerWatch, StoreWatch {
   /** The broker has lost a message about these attempts. All others must do without the engine's repair. */
   readonly #robbed = new Set<string>()
   readonly #taskQueue: string
+  readonly #waits: WaitOracle
+  readonly #items: ItemOracle
+  readonly #children: ChildOracle
+  readonly #endings: EndingOracle
 
   constructor(deps: WatchDeps) {
     this.#deps = deps
     this.#taskQueue = deps.topology.executorQueue('local')
+    const shared: OracleDeps = {
+      ...deps,
+      requests: this.requests,
+      messagesOf: (attemptId) => this.#guards.get(attemptId) ?? 0,
+      fail: (invariant, what) => this.fail(invariant, what),
+    }
+    this.#waits = new WaitOracle(shared)
+    this.#items = new ItemOracle(shared)
+    this.#children = new ChildOracle(shared)
+    this.#endings = new EndingOracle(shared)
+    deps.database.onRunCreated = (run) => {
+      deps.tell(() => `the database creates ${run.name} of ${run.dag.name}, id ${run.head.id}`)
+      this.#children.onCreated(run)
+    }
   }
 
   fail(invariant: Invariant, what: string): void {
@@ -71,10 +101,7 @@ export class Watch implements BrokerWatch, StoreWatch {
 
   /** How a story names an attempt. */
   nameOf(attemptId: string): string {
-    const known = this.#attempts.get(attemptId)
-    return known === undefined
-      ? 'an unknown attempt'
-      : `${known.run.head.id}/op-${known.ordinal}#${known.attempt}`
+    return this.#attempts.get(attemptId)?.name ?? 'an unknown attempt'
   }
 
   /** Attempts of which the broker still holds something. */
@@ -84,31 +111,41 @@ export class Watch implements BrokerWatch, StoreWatch {
 
   onCommit({ fences, heads, tasks }: EngineBatch, process: SimProcess): () => void {
     const { database, tell } = this.#deps
-    const before = tasks.map(({ runId, task }) => database.runs.get(runId)?.tasks[task.ordinal])
-    const headsBefore = new Map(heads.map(({ head }) => [head.id, database.runs.get(head.id)?.head]))
+    const runIds = new Set([...heads.map(({ head }) => head.id), ...tasks.map(({ runId }) => runId)])
+    const changes = [...runIds].flatMap((id): Change[] => {
+      const run = database.runs.get(id)
+      if (run === undefined) return []
+      const moves = tasks
+        .filter(({ runId }) => runId === id)
+        .map(({ task }) => ({ task, before: run.tasks[task.ordinal] ?? newOperatorTask(task.ordinal) }))
+      return [{ run, headBefore: run.head, moves, hasSkip: moves.some(isSkipByUser) }]
+    })
     return () => {
-      for (const runId of new Set([
-        ...heads.map(({ head }) => head.id),
-        ...tasks.map((write) => write.runId),
-      ]))
-        this.#checkWriter(runId, process)
-      for (const { head } of heads) this.#checkHead(headsBefore.get(head.id), head)
-      tasks.forEach(({ runId, task }, index) => {
-        const run = database.runs.get(runId)
-        const old = before[index]
-        if (run === undefined || old === undefined) return
-        if (task.attemptId !== null)
-          this.#attempts.set(task.attemptId, { run, ordinal: task.ordinal, attempt: task.attempt })
-        const isRestarted = isFinalRunState(headsBefore.get(runId)?.state ?? 'queued')
-        this.#checkTask(run, old, task, isRestarted)
-        tell(() => `${process.name} stores ${moveOf(run, old, task)}`)
-      })
-      for (const { runId, task } of tasks) this.#checkTrigger(runId, task)
-      for (const { head } of heads)
-        tell(() => `${process.name} stores ${head.id} ${head.state} v${head.version}`)
+      for (const change of changes) this.#checkChange(change, process)
       if (heads.length + tasks.length === 0)
         tell(() => `${process.name} vouches for ${fences.length} partitions`)
     }
+  }
+
+  #checkChange(change: Change, process: SimProcess): void {
+    const { run, headBefore, moves } = change
+    this.#checkWriter(run.head.id, process)
+    if (run.head !== headBefore) this.#checkHead(change)
+    for (const move of moves) {
+      const { task } = move
+      if (task.attemptId !== null)
+        this.#attempts.set(task.attemptId, { run, ordinal: task.ordinal, name: attemptName(run, task) })
+      this.#checkTask(change, move)
+      this.#deps.tell(() => `${process.name} stores ${moveOf(run, move)}`)
+    }
+    if (run.head !== headBefore)
+      this.#deps.tell(() => `${process.name} stores ${run.name} ${run.head.state} v${run.head.version}`)
+    for (const move of moves) {
+      const fault = triggerFault(change, move)
+      if (fault !== null) this.fail('trigger_rules', `${taskName(run, move.task)} ${fault}`)
+    }
+    for (const oracle of [this.#waits, this.#items, this.#children, this.#endings, this])
+      oracle.onChange(change)
   }
 
   onPublished(message: OutgoingMessage, process: SimProcess): void {
@@ -154,11 +191,14 @@ export class Watch implements BrokerWatch, StoreWatch {
     this.fail('no_defects', `a handler of ${process.name} threw ${String(error)}`)
   }
 
-  onExecution({ attempt, process, number }: Execution): void {
+  onExecution(execution: Execution): void {
+    const { attempt, process, number } = execution
     const { attemptId, inputs } = attempt
     this.#deps.tell(() => `${process} executes ${this.nameOf(attemptId)}, execution ${number}`)
     if (!this.#attempts.has(attemptId))
       this.fail('stored_before_sent', `${process} runs an attempt that is not in the database`)
+    if (attempt.algoName === '') this.fail('waiting_is_free', `${process} runs ${this.nameOf(attemptId)}`)
+    this.#items.onExecution(execution)
     for (const { uri } of Object.values(inputs).flat()) {
       const source = this.#executionOf(Number(JSON.stringify(uri).match(/(\d+)"$/)?.[1]))
       if (source === undefined || (source.end !== 'succeeded' && source.end !== 'skipped'))
@@ -184,19 +224,19 @@ export class Watch implements BrokerWatch, StoreWatch {
       )
   }
 
-  #checkHead(before: RunHead | undefined, head: RunHead): void {
-    if (before === undefined) return
-    const isRestart = isFinalRunState(before.state) && head.version > before.version
+  #checkHead({ run: { head, tasks }, headBefore: before, hasSkip }: Change): void {
+    const isRestart = isFinalRunState(before.state) && head.version > before.version && !hasSkip
     if (isRestart) {
-      const restarts = (this.restarts.get(head.id) ?? 0) + 1
-      this.restarts.set(head.id, restarts)
-      if (restarts > (this.rerunsAsked.get(head.id) ?? 0))
+      const restarts = (this.#restarts.get(head.id) ?? 0) + 1
+      this.#restarts.set(head.id, restarts)
+      if (restarts > Number(this.requests.reruns.has(head.id)))
         this.fail('final_is_final', `${head.id} starts again, and nobody asked for it`)
     }
     if (!runPaths[before.state].has(head.state))
       this.fail('legal_moves', `${head.id} goes from ${before.state} to ${head.state}`)
-    const tasks = this.#deps.database.runs.get(head.id)?.tasks ?? []
     if (head.state === 'cancelling' && before.state !== 'cancelling') this.#expectStop(head.id)
+    // A skip may leave nothing to do, and the run is queued all the same.
+    if (hasSkip && head.state === 'queued') return
     if (isFinalRunState(head.state) !== tasks.every(({ state }) => isFinalTaskState(state)))
       this.fail(
         'heads_follow_tasks',
@@ -209,25 +249,34 @@ export class Watch implements BrokerWatch, StoreWatch {
     const { loop, executions, isCalm } = this.#deps
     if (!isCalm) return
     loop.after(stopWithinMs, null, 'must have stopped', () => {
-      for (const { attempt } of executions.running())
-        if (attempt.runId === runId && this.#deps.database.runs.get(runId)?.head.state === 'cancelling')
+      const run = this.#deps.database.runs.get(runId)
+      if (run?.head.state !== 'cancelling') return
+      for (const { attempt } of executions.running()) {
+        const task = run.tasks[this.#attempts.get(attempt.attemptId)?.ordinal ?? -1]
+        if (attempt.runId === runId && task && operatorOf(run, task).triggerRule !== 'finally')
           this.fail('cancel_is_heard', `${this.nameOf(attempt.attemptId)} still runs`)
+      }
     })
   }
 
-  #checkTask(run: StoredRun, before: OperatorTask, task: OperatorTask, isRestarted: boolean): void {
-    const name = `${run.head.id}/op-${task.ordinal}`
+  #checkTask({ run, headBefore, hasSkip }: Change, move: Move): void {
+    const { before, task } = move
+    const name = taskName(run, task)
+    if (isSkipByUser(move) && !this.requests.skips.delete(attemptName(run, task)))
+      this.fail('final_is_final', `${name} is skipped, and nobody asked for it`)
     const fault = reuseFault(run, before, task)
     if (fault !== null) this.fail('reuse_as_asked', `${name} ${fault}`)
     if (task.attempt < before.attempt)
       this.fail('attempts_grow', `${name} goes from attempt ${before.attempt} to ${task.attempt}`)
     if (isFinalTaskState(before.state)) {
-      if (!isRestarted) this.fail('final_is_final', `${name} was ${before.state} and becomes ${task.state}`)
-    } else if (!taskPaths[before.state].has(task.state) && before.state !== task.state)
+      if (!isFinalRunState(headBefore.state) && !hasSkip && !isRenewedItem(run, move))
+        this.fail('final_is_final', `${name} was ${before.state} and becomes ${task.state}`)
+    } else if (!hasSkip && !taskPaths[before.state].has(task.state) && before.state !== task.state)
       this.fail('legal_moves', `${name} goes from ${before.state} to ${task.state}`)
     if (task.attemptId !== before.attemptId && task.attempt === before.attempt)
       this.fail('attempts_grow', `${name} has another attempt under the number ${task.attempt}`)
-    if (before.state === 'running' && before.isLeased && !task.isLeased && task.attempt === before.attempt)
+    const goesOn = task.attempt === before.attempt && isInFlightTaskState(task.state)
+    if (before.state === 'running' && before.isLeased && !task.isLeased && goesOn)
       this.fail('guarded', `${name}#${task.attempt} loses its lease and goes on`)
     if (task.state === 'succeeded' || (task.state === 'skipped' && task.result !== null))
       this.#checkEffects(name, run, task)
@@ -235,12 +284,18 @@ export class Watch implements BrokerWatch, StoreWatch {
     this.#checkLoss(name, before, task)
   }
 
-  #checkEffects(name: string, run: StoredRun, { attempt, result }: OperatorTask): void {
-    const execution = this.#executionOf(result?.metrics['execution'] ?? -1)
-    const operatorId = name.slice(name.lastIndexOf('/') + 1)
+  #checkEffects(name: string, run: StoredRun, task: OperatorTask): void {
+    const { attempt, result } = task
+    const kind = kindOf(run, task)
+    const isCollected = operatorOf(run, task).forEach?.tablePorts.length !== 0
+    // The other oracles check what the engine decides by itself.
+    if (kind === 'for_each' ? !isCollected : kind !== 'work' && kind !== 'poll') return
+    if (task.wait !== undefined && task.state === 'skipped' && result?.outputs['0'] === undefined) return
+    if (result?.skippedBy !== undefined) return
+    const execution = this.#executionOf(Number(result?.outputs['0']?.uri.split('/').at(-1)))
     const isSource =
       execution?.attempt.runId === run.head.id &&
-      execution.attempt.operatorId === operatorId &&
+      execution.attempt.operatorId === operatorIdOf(run, task) &&
       execution.attempt.attempt === attempt
     if (!isSource || (execution.end !== 'succeeded' && execution.end !== 'skipped'))
       this.fail('effects_of_one_attempt', `${name}#${attempt} has the result of another execution`)
@@ -270,33 +325,14 @@ export class Watch implements BrokerWatch, StoreWatch {
     if ((this.#guards.get(attemptId) ?? 0) <= 0 && !this.#robbed.has(attemptId))
       this.fail('guarded', `${this.nameOf(attemptId)} is ${task.state}, and nothing holds it`)
   }
-
-  #checkTrigger(runId: string, task: OperatorTask): void {
-    const run = this.#deps.database.runs.get(runId)
-    const operator = run?.dag.plan.operators[task.ordinal]
-    if (run === undefined || operator === undefined) return
-    const what = triggeredAs(task)
-    if (what === null) return
-    const upstream = operator.upstream.flatMap((ordinal) => run.tasks[ordinal]?.state ?? [])
-    if (!allowedByTrigger(operator.triggerRule, upstream, what))
-      this.fail(
-        'trigger_rules',
-        `${runId}/op-${task.ordinal} (${operator.triggerRule}) is ${task.state} after [${upstream.join()}]`,
-      )
-  }
 }
 
-/** Null: the trigger rule has nothing to say about the state. */
-function triggeredAs({
-  state,
-  result,
-  attempt,
-}: OperatorTask): 'dispatched' | 'skipped' | 'upstream_failed' | null {
-  if (state === 'upstream_failed') return 'upstream_failed'
-  if (state === 'skipped' && result === null) return 'skipped'
-  if (state === 'pending' || state === 'cancelled' || attempt === 0) return null
-  return 'dispatched'
-}
+/** An item that a rerun has kept is reset later, if its operator then reads another list. */
+const isRenewedItem = (run: StoredRun, { before, task }: Move): boolean =>
+  task.item !== undefined &&
+  run.tasks[task.item.of]?.wait?.items !== undefined &&
+  (JSON.stringify(before.item) !== JSON.stringify(task.item) ||
+    (before.state === 'skipped' && !before.result))
 
 /** What can follow what within one batch, which may hold several changes of a task. */
 function pathsOf<S extends string>(
@@ -320,13 +356,10 @@ function pathsOf<S extends string>(
 const taskPaths = pathsOf(operatorTaskStates, (from, to) => !isFinalTaskState(from) && canTaskMove(from, to))
 const runPaths = pathsOf(runStates, canRunMove)
 
-const moveOf = (
-  { head }: StoredRun,
-  before: OperatorTask,
-  { state, attempt, isLeased, worker, ordinal }: OperatorTask,
-) =>
-  `${head.id}/op-${ordinal}: ${before.state}#${before.attempt} → ${state}#${attempt}` +
-  `${isLeased ? ', leased' : ''}${worker === null ? '' : ` by ${worker}`}`
+const moveOf = (run: StoredRun, { before, task }: Move): string =>
+  `${taskName(run, task)}: ${before.state}#${before.attempt} → ${task.state}#${task.attempt}` +
+  `${task.isLeased ? ', leased' : ''}${task.worker === null ? '' : ` by ${task.worker}`}` +
+  (task.error === null ? '' : `, ${task.error.code}`)
 
 function statusOf({ body }: OutgoingMessage): string {
   const { status } = JSON.parse(new TextDecoder().decode(body)) as { status?: unknown }

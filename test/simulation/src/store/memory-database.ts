@@ -11,13 +11,16 @@ import {
   operatorTaskStates,
   initialLayout,
   runHash,
+  withItems,
   type PartitionLayout,
   type AttemptRecord,
   type CommitOutcome,
+  type CreatedChildRun,
   type DagVersionRecord,
   type EngineBatch,
   type Instant,
   type ModelVersionRecord,
+  type NewChildRun,
   type NewDag,
   type NewRun,
   type OpenWork,
@@ -28,11 +31,16 @@ import {
   type RunHead,
   type RunRecord,
 } from '@celeriac/core'
+import { runTimes } from '@celeriac/dag'
+import { registerModelVersion } from './memory-models.ts'
+import { MemorySchedules } from './memory-schedules.ts'
 import { refusedRun, refusedTask } from './row-checks.ts'
 import { storable } from './storable.ts'
 
 export interface StoredRun {
   head: RunHead
+  /** Stands for the id, which for a child is random and so must not decide anything in a seed. */
+  readonly name: string
   readonly dag: DagVersionRecord
   readonly tasks: OperatorTask[]
   readonly attempts: Map<string, AttemptRecord>
@@ -57,10 +65,13 @@ export class MemoryDatabase {
   readonly runs = new Map<string, StoredRun>()
   readonly partitions = new Map<number, Partition>()
   readonly models = new Map<string, ModelVersionRecord[]>()
+  readonly schedules: MemorySchedules
+  onRunCreated: (run: StoredRun) => void = () => {}
 
   constructor({ now, newId }: { readonly now: () => Instant; readonly newId: () => string }) {
     this.#now = now
     this.#newId = newId
+    this.schedules = new MemorySchedules(this, now)
   }
 
   registerDag(dag: NewDag): { readonly version: DagVersionRecord; readonly isNew: boolean } {
@@ -83,7 +94,34 @@ export class MemoryDatabase {
     return { version, isNew: true }
   }
 
-  createRun(run: NewRun): { readonly head: RunHead; readonly isNew: boolean; readonly isAdmitted: boolean } {
+  findDagVersion({ idOrName, version }: { idOrName: string; version?: number }): DagVersionRecord | null {
+    const versions = [...this.#dags.values()]
+      .flat()
+      .filter(({ dagId, name }) => idOrName === dagId || idOrName === name)
+    return (version === undefined ? versions.at(-1) : versions[version - 1]) ?? null
+  }
+
+  findDatasets(): never[] {
+    return []
+  }
+
+  createChildRuns(children: readonly NewChildRun[]): CreatedChildRun[] {
+    return children.flatMap((child) => {
+      const partition = this.findRunHead(child.parent.runId)?.partition
+      if (partition === undefined) return []
+      this.createRun({ ...child, idempotencyKey: null }, { parent: child.parent, partition })
+      return { id: child.id, isAdmitted: true }
+    })
+  }
+
+  listChildRuns(parentId: string): RunHead[] {
+    return [...this.runs.values()].map(({ head }) => head).filter(({ parent }) => parent?.runId === parentId)
+  }
+
+  createRun(
+    run: NewRun,
+    asChild?: Pick<RunHead, 'parent' | 'partition'>,
+  ): { readonly head: RunHead; readonly isNew: boolean; readonly isAdmitted: boolean } {
     if ((run.idempotencyKey?.length ?? 0) > idempotencyKeyLimit)
       throw new AppError('VALIDATION_BODY_INVALID', 'a value is too long for an index')
     const dag = [...this.#dags.values()]
@@ -110,13 +148,21 @@ export class MemoryDatabase {
       finishedAt: null,
       cancelDeadlineAt: null,
       datasets: run.datasets,
+      ...(run.context && { context: run.context }),
+      ...asChild,
     }
     const tasks = dag.plan.operators.map(({ ordinal }) => newOperatorTask(ordinal))
     for (const task of run.settled ?? [])
       tasks[task.ordinal] = { ...newOperatorTask(task.ordinal), ...task, finishedAt: head.createdAt }
     const { idempotencyKey } = run
     const { submittedBy } = storable({ submittedBy: run.submittedBy ?? null })
-    this.runs.set(run.id, { head, dag, tasks, attempts: new Map(), idempotencyKey, submittedBy })
+    const { parent } = head
+    const name = parent
+      ? `${this.runs.get(parent.runId)?.name}/${parent.operatorId}#${parent.attempt}`
+      : run.id
+    const stored: StoredRun = { head, name, dag, tasks, attempts: new Map(), idempotencyKey, submittedBy }
+    this.runs.set(run.id, stored)
+    this.onRunCreated(stored)
     return { head, isNew: true, isAdmitted: true }
   }
 
@@ -138,7 +184,7 @@ export class MemoryDatabase {
       isAdmitted: true,
       submittedBy: run.submittedBy,
       head,
-      plan: dag.plan,
+      plan: withItems(dag.plan, tasks),
       tasks: [...tasks],
     }
   }
@@ -148,8 +194,8 @@ export class MemoryDatabase {
   }
 
   findOperatorTask(query: { runId: string; operatorId: string }): OperatorTaskRecord | null {
-    const run = this.runs.get(query.runId)
-    const operator = run?.dag.plan.operators.find(({ id }) => id === query.operatorId)
+    const run = this.findRun(query.runId)
+    const operator = run?.plan.operators.find(({ id }) => id === query.operatorId)
     const task = operator === undefined ? undefined : run?.tasks[operator.ordinal]
     return operator === undefined || task === undefined ? null : { operator, task }
   }
@@ -193,12 +239,21 @@ export class MemoryDatabase {
       .map(({ head }) => head.id)
   }
 
-  listQueuedRuns({ partitions, limit }: { partitions: readonly number[]; limit: number }): readonly {
+  listQueuedRuns({
+    partitions,
+    limit,
+    depth,
+  }: {
+    partitions: readonly number[]
+    limit: number
+    depth?: number
+  }): readonly {
     readonly id: string
     readonly partition: number
   }[] {
     return [...this.runs.values()]
       .filter(({ head }) => head.state === 'queued' && partitions.includes(head.partition))
+      .filter(({ head }) => depth === undefined || head.parent?.depth === depth)
       .map(({ head: { id, partition } }) => ({ id, partition }))
       .slice(0, limit)
   }
@@ -233,8 +288,9 @@ export class MemoryDatabase {
       .map(({ head }) => head.id)
     if (staleHeads.length > 0) return { kind: 'conflict', runIds: [...new Set(staleHeads)] }
     const staleTasks = batch.tasks
-      .filter(({ runId, fromState, fromAttempt, task }) => {
-        const stored = this.runs.get(runId)?.tasks[task.ordinal]
+      .filter(({ runId, fromState, fromAttempt, isNew, task }) => {
+        const rows = this.runs.get(runId)?.tasks
+        const stored = rows?.[task.ordinal] ?? (rows && isNew ? newOperatorTask(task.ordinal) : undefined)
         return stored?.state !== fromState || stored.attempt !== fromAttempt
       })
       .map(({ runId }) => runId)
@@ -252,7 +308,9 @@ export class MemoryDatabase {
   #write({ heads, tasks, attempts, deployments }: EngineBatch): void {
     for (const { head } of heads) {
       const run = this.runs.get(head.id)
-      if (run !== undefined) run.head = head
+      if (run === undefined) continue
+      run.head = head
+      if (head.state === 'succeeded') this.#raiseSuccess(run)
     }
     for (const { runId, task } of tasks) {
       const run = this.runs.get(runId)
@@ -263,52 +321,16 @@ export class MemoryDatabase {
       const key = `${ordinal}/${attempt.attempt}`
       if (history?.has(key) === false) history.set(key, { ordinal, ...storable(attempt) })
     }
-    for (const { runId, ordinal, attempt, deployment } of deployments)
-      this.#deploy(runId, ordinal, attempt, deployment)
+    for (const write of deployments) {
+      const operatorId = this.findRun(write.runId)?.plan.operators[write.ordinal]?.id ?? ''
+      registerModelVersion(this.models, write, operatorId, this.#now())
+    }
   }
 
-  #deploy(
-    runId: string,
-    ordinal: number,
-    attempt: number,
-    deployment: ModelVersionRecord['deployment'],
-  ): void {
-    const operatorId = this.runs.get(runId)?.dag.plan.operators[ordinal]?.id ?? ''
-    const text = (key: string): string | null => {
-      const value = deployment[key]
-      return typeof value === 'string' && value !== '' ? value : null
-    }
-    const name = text('name') ?? operatorId
-    const versions = this.models.get(name) ?? []
-    this.models.set(name, versions)
-    if (
-      versions.some(
-        (each) => each.operatorId === operatorId && each.runId === runId && each.attempt === attempt,
-      )
-    )
-      return
-    const alias = text('alias')
-    versions.forEach((each, index) => {
-      if (alias !== null && each.aliases.includes(alias)) versions[index] = { ...each, aliases: [] }
-    })
-    const uri = text('model_uri') ?? ''
-    const version = versions.length + 1
-    const createdAt = this.#now()
-    const aliases = alias === null ? [] : [alias]
-    const [archivedAt, createdBy] = [null, null]
-    versions.push({
-      name,
-      version,
-      aliases,
-      runId,
-      operatorId,
-      attempt,
-      uri,
-      deployment,
-      createdAt,
-      archivedAt,
-      createdBy,
-    })
+  #raiseSuccess({ head, dag }: StoredRun): void {
+    if (this.schedules.all.size === 0 || head.parent !== undefined) return
+    const { parameters: _given, ...times } = head.context ?? { ...runTimes(head.createdAt), parameters: {} }
+    this.schedules.raise({ source: `dag:${dag.name}`, runId: head.id, times })
   }
 }
 

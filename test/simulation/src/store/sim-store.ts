@@ -24,7 +24,11 @@ export interface SimStoreDeps {
 /** The operations of the Store port that the engine and the API use. */
 const operations = [
   'registerDag',
+  'findDagVersion',
+  'findDatasets',
   'createRun',
+  'createChildRuns',
+  'listChildRuns',
   'findRun',
   'findRunHead',
   'findOperatorTask',
@@ -37,6 +41,12 @@ const operations = [
   'listQueuedRuns',
   'countOpenWork',
 ] as const satisfies readonly (keyof Store & keyof MemoryDatabase)[]
+const beatOperations = [
+  'listScheduleNews',
+  'fireSchedule',
+  'listWaitingFirings',
+  'startWaitingFiring',
+] as const
 
 /**
  * The Store port of one process, over a network: a query takes time to get there, and its answer to come back. Where the
@@ -57,6 +67,8 @@ export function createSimStore(deps: SimStoreDeps): Store {
   for (const name of operations)
     own[name] = (argument: never) =>
       call(deps, name, () => (database[name] as (argument: never) => unknown).call(database, argument))
+  for (const name of beatOperations)
+    own[name] = (argument: never) => call(deps, name, () => database.schedules[name](argument))
   return new Proxy(own, {
     get: (_, name) => {
       const operation = own[String(name)]

@@ -1,0 +1,92 @@
+import { isDeepStrictEqual } from 'node:util'
+import type { OperatorTask } from '@celeriac/core'
+import type { StoredRun } from '../store/memory-database.ts'
+import { attemptName, isOver, kindOf, operatorIdOf, operatorOf, type Change } from './change.ts'
+import type { OracleDeps } from './violation.ts'
+
+/** How soon a child that nothing waits for is stopped: without faults, and after the last fault. */
+const promptMs = 3_000
+const recoveryMs = 40_000
+
+/** Checks child runs against the attempts that asked for them. */
+export class ChildOracle {
+  readonly #deps: OracleDeps
+  /** The name of each stored attempt of a `run` operator, by its id. */
+  readonly #attempts = new Map<string, string>()
+
+  constructor(deps: OracleDeps) {
+    this.#deps = deps
+  }
+
+  onCreated(child: StoredRun): void {
+    const { id, parent, partition } = child.head
+    if (parent === undefined) return
+    const run = this.#deps.database.runs.get(parent.runId)
+    const task = run?.tasks[parent.ordinal]
+    const { name } = child
+    const isAskedFor =
+      run !== undefined &&
+      task !== undefined &&
+      this.#attempts.get(id) === name &&
+      parent.operatorId === operatorIdOf(run, task) &&
+      parent.depth === (run.head.parent?.depth ?? 0) + 1 &&
+      partition === run.head.partition &&
+      child.dag.name === callOf(run, task)?.dag
+    if (!isAskedFor) this.#deps.fail('one_child_each', `no stored attempt asks for the child of ${name}`)
+    else if (!this.#isAwaited(child)) this.#expectStop(id)
+  }
+
+  onChange({ run, headBefore, moves }: Change): void {
+    for (const { before, task } of moves) {
+      if (kindOf(run, task) !== 'run') continue
+      if (task.attemptId !== null) this.#attempts.set(task.attemptId, attemptName(run, task))
+      const isSameWait = task.state === 'waiting' && task.attempt === before.attempt
+      if (before.state === 'waiting' && !isSameWait) this.#expectStop(before.attemptId ?? '')
+      const fault = this.#outcomeFault(run, task)
+      if (fault !== null) this.#deps.fail('one_child_each', `${attemptName(run, task)} ${fault}`)
+    }
+    const { id, state, stop } = run.head
+    const isCancelled = state !== headBefore.state && (state === 'cancelling' || state === 'cancelled')
+    if (isCancelled && !stop?.isTimeout && !this.#deps.requests.cancels.has(id) && this.#isAwaited(run))
+      this.#deps.fail('children_follow_parents', `the child of ${run.name} is cancelled unasked`)
+  }
+
+  #outcomeFault(run: StoredRun, { attemptId, state, result, error, ordinal }: OperatorTask): string | null {
+    const child = this.#deps.database.runs.get(attemptId ?? '')
+    const outputId = callOf(run, run.tasks[ordinal])?.output
+    const output = child?.tasks[child.dag.plan.operators.findIndex(({ id }) => id === outputId)]
+    const found = `is ${state}, and its child is ${child?.head.state ?? 'missing'}`
+    if (error?.code === 'TASK_CHILD_FAILED') {
+      const hasOutput = output === undefined || output.state === 'succeeded'
+      return child === undefined || !isOver(child.head) || (child.head.state === 'succeeded' && hasOutput)
+        ? found
+        : null
+    }
+    if (error !== null && error.code !== 'TASK_TIMED_OUT') return `fails with ${error.message}`
+    if (state !== 'succeeded') return null
+    if (child?.head.state !== 'succeeded') return found
+    const expected = { ...output?.result?.metrics, ...output?.result?.values, run_id: attemptId }
+    const values = { ...result?.metrics, ...result?.values }
+    return isDeepStrictEqual(values, expected) ? null : `has ${JSON.stringify(values)} from another run`
+  }
+
+  #isAwaited({ head: { id, parent } }: StoredRun): boolean {
+    const task = this.#deps.database.runs.get(parent?.runId ?? '')?.tasks[parent?.ordinal ?? -1]
+    return task?.state === 'waiting' && task.attemptId === id
+  }
+
+  #expectStop(childId: string): void {
+    const { loop, database, isCalm, faultyMs, fail } = this.#deps
+    const afterMs = isCalm ? promptMs : Math.max(0, faultyMs - loop.now) + recoveryMs
+    loop.after(afterMs, null, 'child must have stopped', () => {
+      const state = database.findRunHead(childId)?.state
+      if (state === 'queued' || state === 'running')
+        fail('children_follow_parents', `the child of ${this.#attempts.get(childId)} is still ${state}`)
+    })
+  }
+}
+
+function callOf(run: StoredRun, task: OperatorTask | undefined) {
+  const wait = task && operatorOf(run, task).wait
+  return wait?.kind === 'run' ? wait : undefined
+}
