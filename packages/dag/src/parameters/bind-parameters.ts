@@ -172,6 +172,11 @@ export function checkFilledParams(operator: PlanOperator, algorithms: AlgorithmC
   const late = operator.templates?.filter(isLateTemplate) ?? []
   const found = late.length === 0 ? [] : violationsOf(operator, algorithms)
   if (found.length === 0) return
-  const faults = found.slice(0, 5).map((violation) => `${blame(violation, late)}, ${violation.message}`)
+  const faults = found
+    .slice(0, 5)
+    .map(
+      (violation) =>
+        `${blame(violation, late)}, ${formatPath(['params', ...violation.path])} does not fit: ${violation.message}`,
+    )
   throw new AppError('TASK_INVALID_PARAMS', faults.join('; '))
 }

@@ -59,6 +59,12 @@ const coveredElsewhere: readonly ProblemCode[] = [
   'unknown_pool',
   'unknown_connection',
   'failing_schedule',
+  // These need the other DAGs and schedules of the server.
+  'event_cycle',
+  'dag_cycle',
+  'nesting_too_deep',
+  'unknown_dag',
+  'unknown_source',
   // See apps/scheduler/test/runs/python-steps.itest.ts.
   'unknown_bundle',
   // See apps/cli/test/step-files.test.ts.

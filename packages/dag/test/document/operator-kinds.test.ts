@@ -125,6 +125,10 @@ describe('a wait', () => {
   })
 })
 
+it('a run may name the pool of its children', () => {
+  expect(compile({ a: { run: 'other', pool: 'gpu' } })['a']?.pool).toBe('gpu')
+})
+
 describe('for_each', () => {
   it('has no limit, and appends only tables that are read', () => {
     expect(compile({ a: { ...read, for_each: [1, 2] } })['a']?.forEach).toEqual({
@@ -202,7 +206,7 @@ describe('a misuse', () => {
     [{ wait: { until: '06:00' } }, 'a.wait.until: until must be a date and time'],
     [{ wait: { until: '${{ run.due_at }} 06:00' } }, 'a.wait.until: until must be a date and time'],
     [{ wait: { until: '2026-01-31', timezone: 'Mars' } }, 'a.wait.timezone: timezone: not a time zone'],
-    [{ wait: { approval: { role: 'boss' } } }, 'role must be one of viewer, editor, admin'],
+    [{ wait: { approval: { role: 'viewer' } } }, 'role must be one of editor, admin'],
     [{ wait: { approval: { roles: 'admin' } } }, 'did you mean role?'],
     [{ wait: { approval: {}, role: 'admin' } }, 'a.wait.role: '],
     [{ wait: 'approval', for_each: [1] }, 'an approval takes no for_each'],

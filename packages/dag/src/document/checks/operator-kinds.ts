@@ -41,14 +41,17 @@ function idleSettings(kind: OperatorKind, wait: PlanWait | null): Reasons {
   if (wait === null) return shared
   if (wait.kind === 'poll') return onWorker
   const noWorker = wait.kind === 'run' ? 'set it in the DAG that is run' : 'it needs no worker'
-  const inEngine = { ...shared, executor: noWorker, platform: noWorker, resources: noWorker, pool: noWorker }
+  const inEngine = { ...shared, executor: noWorker, platform: noWorker, resources: noWorker }
   if (wait.kind === 'run') return inEngine
-  const once = 'it is never retried'
-  if (wait.kind === 'time') return { ...inEngine, retries: once, retry_delay: once }
-  return {
+  const idle = {
     ...inEngine,
-    retries: once,
-    retry_delay: once,
+    pool: noWorker,
+    retries: 'it is never retried',
+    retry_delay: 'it is never retried',
+  }
+  if (wait.kind === 'time') return idle
+  return {
+    ...idle,
     for_each: 'ask once for the whole list, or put the approval into a DAG that run repeats',
     allow_failure:
       'what follows would run after a rejection; to go on without an answer, write on_timeout: skip',

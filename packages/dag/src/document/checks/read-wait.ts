@@ -1,4 +1,4 @@
-import { defaultPollMs, fillTemplates, parseInstant, placeholdersOf, roles } from '@celeriac/core'
+import { defaultPollMs, fillTemplates, parseInstant, placeholdersOf } from '@celeriac/core'
 import type { JsonValue, Template } from '@celeriac/core'
 import { z } from 'zod'
 import { timeZoneProblem } from '../../schedule/time-zone-name.ts'
@@ -18,6 +18,9 @@ const dayMs = 86_400_000
 const delay = duration({ minMs: 0, maxMs: 365 * dayMs, text: 'must be at most 365 days' })
 const interval = duration({ minMs: 1_000, maxMs: 7 * dayMs, text: 'must be from 1s to 7 days' })
 const question = z.string().refine((text) => text.length <= 2_000, 'must have at most 2000 characters')
+
+/** A decision changes a run, which a viewer may not do. */
+const decidingRole = z.enum(['editor', 'admin'])
 
 const polls = {
   file: { algoName: 'algo_local_wait_file', param: 'path' },
@@ -149,7 +152,7 @@ function readApproval(wait: YamlMapping | null, site: OperatorSite): OperatorWor
   const terms = node === undefined || node.value === true ? null : asMapping(node, path, 'approval', problems)
   if (terms !== null) refuseUnknownKeys(terms, path, ['role', 'notify', 'message'], problems)
   const { role: named = null, notify: targets = null, message: text = null } = terms?.value ?? {}
-  const role = checkSchema(z.enum(roles), named ?? 'editor', [...path, 'role'], problems) ?? 'editor'
+  const role = checkSchema(decidingRole, named ?? 'editor', [...path, 'role'], problems) ?? 'editor'
   const notify = readTargets(targets ?? [], [...path, 'notify'], context.notifyTargets, problems)
   const message = text === null ? null : checkSchema(question, text, [...path, 'message'], problems)
   const params = message === null ? {} : { message }

@@ -2,6 +2,7 @@
 import type { JsonObject } from '@celeriac/core'
 import type { AlgorithmManifest } from '../../manifest/manifest.ts'
 import { canonicalParams } from '../../manifest/param-names.ts'
+import { lateBraces } from '../context/references.ts'
 import { columnRuleOf, keepColumns, type PortColumn, type PortColumns } from './column-rules.ts'
 
 export interface PortOf {
@@ -54,12 +55,15 @@ export function trailTo(graph: ColumnGraph, output: PortOf | undefined): Trail |
   return null
 }
 
-/** What has become of the columns of the trail's data set at its end. */
+/** What has become of the columns of the trail's data set at its end. Items and values from upstream may change that. */
 export const columnsAfter = ({ steps, hasTransform }: Trail, columns: readonly PortColumn[]): PortColumns =>
   steps.reduce<PortColumns>(
     (before, { algoName, params }) => {
       const after = columnRuleOf(algoName)(before.columns, params)
-      return { columns: after.columns, isExact: before.isExact && after.isExact }
+      return {
+        columns: after.columns,
+        isExact: before.isExact && after.isExact && !lateBraces.test(JSON.stringify(params)),
+      }
     },
     { columns, isExact: !hasTransform },
   )

@@ -1,5 +1,5 @@
 /** Finds references that are spelled as in Airflow, Argo, Tekton or GitHub Actions. Such text would silently be data. */
-import type { TemplateSite } from './read-template.ts'
+import type { TemplateSite } from './parameter-scope.ts'
 
 /** Airflow's template variables, and the closest value of a run. */
 const airflowNames = new Map([

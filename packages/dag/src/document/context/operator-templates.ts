@@ -6,7 +6,8 @@ import { aliasesOf, canonicalParamName, nestedAlgorithm } from '../../manifest/p
 import { pythonStepAlgorithm } from '../../steps/python-step.ts'
 import type { DocumentPath } from '../problems/document-path.ts'
 import { mayHoldReference, warnOfNearMisses } from './near-misses.ts'
-import { type Language, languageOf, leftAsWritten, readTemplate, type TemplateSite } from './read-template.ts'
+import type { TemplateSite } from './parameter-scope.ts'
+import { type Language, languageOf, leftAsWritten, readTemplate } from './read-template.ts'
 import { earlyBraces, lateBraces } from './references.ts'
 
 const isObject = (value: JsonValue | undefined): value is JsonObject =>

@@ -24,7 +24,7 @@ import {
   readDeclaration,
   type ValueTerms,
 } from './declared-parameters.ts'
-import { LateScope } from './late-scope.ts'
+import { LateScope, type Reader } from './late-scope.ts'
 import { earlyBraces, holdsReference, lateBraces } from './references.ts'
 
 type KnownValue = Declaration & Pick<ValueTerms, 'isDigits'>
@@ -192,4 +192,12 @@ export class ParameterScope {
     })
     return Object.fromEntries(values)
   }
+}
+
+/** The place of a text that may hold references. */
+export interface TemplateSite {
+  readonly path: DocumentPath
+  readonly scope: ParameterScope
+  readonly problems: ProblemList
+  readonly reader: Reader
 }

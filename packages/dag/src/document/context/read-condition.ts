@@ -5,7 +5,8 @@ import type { CheckedOperator } from '../checks/operator.ts'
 import { conditionTokens, operatorNamedBy, piecesOf, withoutOperatorsScope } from './condition-names.ts'
 import { findSyntaxError } from './condition-syntax.ts'
 import { warnOfNearMisses } from './near-misses.ts'
-import { readTemplate, type TemplateSite } from './read-template.ts'
+import type { TemplateSite } from './parameter-scope.ts'
+import { readTemplate } from './read-template.ts'
 import { referenceTo } from './references.ts'
 
 export interface Condition extends Omit<PlanCondition, 'sources'> {

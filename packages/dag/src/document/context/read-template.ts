@@ -8,12 +8,9 @@ import {
   type Template,
 } from '@celeriac/core'
 import { show } from '../../values/show-value.ts'
-import type { DocumentPath } from '../problems/document-path.ts'
-import type { ProblemList } from '../problems/problem-list.ts'
 import type { ValueTerms } from './declared-parameters.ts'
-import type { Reader } from './late-scope.ts'
 import { intendedReference } from './near-misses.ts'
-import type { ParameterScope } from './parameter-scope.ts'
+import type { TemplateSite } from './parameter-scope.ts'
 import { braces, lateBraces, parseReference } from './references.ts'
 import { type SqlToken, sqlTokens } from './sql-tokens.ts'
 import { placesInText } from './text-places.ts'
@@ -27,13 +24,6 @@ export function languageOf(schemas: readonly JsonObject[]): Language {
   if (marked['contentMediaType'] !== 'application/sql') return 'code'
   const dialect = marked['x-dialect']
   return dialect === 'duckdb' || dialect === 'bound' ? dialect : 'sql'
-}
-
-export interface TemplateSite {
-  readonly path: DocumentPath
-  readonly scope: ParameterScope
-  readonly problems: ProblemList
-  readonly reader: Reader
 }
 
 type Placement = Omit<Placeholder, keyof Reference> | { readonly fault: string }

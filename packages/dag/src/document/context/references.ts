@@ -21,13 +21,16 @@ export function referenceTo(scope: Reference['scope'], name: string): Reference 
 }
 
 /** Whether any text within the value holds such a reference. */
-export function holdsReference(value: JsonValue, isWanted: (reference: Reference) => boolean): boolean {
+export function holdsReference(
+  value: JsonValue,
+  isWanted: (reference: Reference, isEscaped: boolean) => boolean,
+): boolean {
   if (typeof value === 'object' && value !== null)
     return Object.values(value).some((item) => holdsReference(item, isWanted))
   if (typeof value !== 'string' || !value.includes('${{')) return false
   return value.split(braces).some((piece) => {
-    const reference = parseReference(piece)
-    return reference !== null && isWanted(reference)
+    const reference = parseReference(piece.replace('$$', '$'))
+    return reference !== null && isWanted(reference, piece.startsWith('$$'))
   })
 }
 

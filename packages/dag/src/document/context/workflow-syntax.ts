@@ -1,10 +1,10 @@
-import type { JsonValue, Reference } from '@celeriac/core'
+import { partsOfType, type JsonValue, type Reference } from '@celeriac/core'
 import { isMapping } from '../../manifest/param-names.ts'
 import { isPythonStep } from '../../steps/python-step.ts'
 import { parseTimeoutMs } from '../checks/operator-settings.ts'
 import type { DagShape } from '../read-shape.ts'
 import { yaml11Value } from '../../values/yaml11-values.ts'
-import { isRunTime } from './declared-parameters.ts'
+import { isRunTime, readDeclaration } from './declared-parameters.ts'
 import { holdsReference, leadingId } from './references.ts'
 
 const workflowKeys = ['wait', 'run', 'command', 'http', 'for_each']
@@ -16,11 +16,14 @@ const workflowKeys = ['wait', 'run', 'command', 'http', 'for_each']
 export function usesWorkflowSyntax({ details, timeouts, parameters }: DagShape, text: string): boolean {
   if (timeouts.some(({ node }) => parseTimeoutMs(node.value) !== null)) return true
   const declared = parameters?.node.kind === 'mapping' ? parameters.node.entries : null
-  const isNew = ({ scope, name }: Reference): boolean => {
+  const isNew = ({ scope, name, part }: Reference, isEscaped: boolean): boolean => {
+    if (isEscaped) return false
     if (scope === 'operators') return leadingId(name, details) !== null
-    const [whole = '', part] = name.split('.')
-    if (scope === 'item' || part === undefined) return false
-    return scope === 'run' ? isRunTime(whole) : declared?.has(whole) === true
+    if (part === undefined) return false
+    const [whole = ''] = name.split('.')
+    if (scope === 'run') return isRunTime(whole)
+    const declaration = readDeclaration(whole, declared?.get(whole)?.node.value ?? null)
+    return 'type' in declaration && partsOfType(declaration.type).length > 0
   }
   const hasBraces = text.includes('${{')
   for (const { node } of details.values()) {
