@@ -1,5 +1,9 @@
 import {
+  dagPinKey,
   filledOperator,
+  isLateReference,
+  isLateTemplate,
+  placeholdersOf,
   referenceName,
   referredValue,
   type DagPlan,
@@ -25,6 +29,7 @@ const longestValue = 60
 let builtinFiles: ReadonlySet<string> | undefined
 const isOwnAlgorithm = ({ task, algoName }: PlanOperator): boolean =>
   task === undefined &&
+  algoName !== '' &&
   !(builtinFiles ??= new Set(readdirSync(builtinAlgorithmsDir()))).has(`${algoName}.json`)
 
 /** What the scheduler knows of all that decides an operator's outcome in a run, by the names that users see. */
@@ -37,6 +42,8 @@ export function definitionOf(
   const idOf = (ordinal: number): string => plan.operators[ordinal]?.id ?? ''
   const fields = new Map<string, unknown>([
     ['task', operator.task],
+    ['wait', operator.wait],
+    ['for_each', operator.forEach?.list],
     ['trigger_rule', operator.triggerRule],
     ['upstream', operator.upstream.map(idOf).toSorted()],
     ['inputs', operator.inputs.map(({ port, from, fromPort }) => `${idOf(from)}.${fromPort}>${port}`)],
@@ -45,13 +52,27 @@ export function definitionOf(
   for (const { datasetId } of datasetUsesOf({ operators: [operator] }, algorithms))
     fields.set(`dataset.${datasetId}`, head.datasets[datasetId])
   for (const key of listModelPinKeys({ operators: [operator] })) fields.set(key, head.datasets[key])
-  for (const reference of operator.condition?.references ?? [])
-    fields.set(referenceName(reference), referredValue(reference, head))
-  // The user's code may read any value from `ctx.parameters`, which the document does not show.
-  if (isOwnAlgorithm(operator))
+  const { wait, forEach, templates = [], condition } = operator
+  if (wait?.kind === 'run') fields.set(dagPinKey(wait.dag), head.datasets[dagPinKey(wait.dag)])
+  // These texts are still as written, so the values of the run that they refer to are compared by themselves.
+  const unfilled = [...templates.filter(isLateTemplate), ...(forEach?.templates ?? [])].flatMap(
+    placeholdersOf,
+  )
+  for (const reference of [...(condition?.references ?? []), ...unfilled])
+    if (!isLateReference(reference)) fields.set(referenceName(reference), referredValue(reference, head))
+  // The user's code may read any value from `ctx.parameters`, which the document does not show. An approval was
+  // given for all the values of its run.
+  if (isOwnAlgorithm(operator) || wait?.kind === 'approval')
     for (const [name, value] of Object.entries(head.context?.parameters ?? {}))
       fields.set(referenceName({ scope: 'parameters', name }), value)
   return fields
+}
+
+/** Whether the outcome of `earlier` has the ports and the form of values that `present` would have. */
+export function isSameShape(earlier: PlanOperator, present: PlanOperator): boolean {
+  if (earlier.algoName !== present.algoName || earlier.wait?.kind !== present.wait?.kind) return false
+  const [had, needs] = [earlier.forEach?.tablePorts, present.forEach?.tablePorts]
+  return had === undefined || needs === undefined ? had === needs : needs.every((port) => had.includes(port))
 }
 
 export const changesBetween = (earlier: Definition, present: Definition): FieldChange[] =>

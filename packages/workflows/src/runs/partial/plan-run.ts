@@ -7,7 +7,10 @@ import {
   settleTasks,
   takenTask,
   type Choice,
+  withoutItems,
   type DagPlan,
+  type OperatorTask,
+  type PlanOperator,
   type RunRecord,
   type RunSelection,
   type SettledTask,
@@ -15,7 +18,7 @@ import {
 } from '@celeriac/core'
 import type { AlgorithmCatalog } from '@celeriac/dag'
 import { runNotFound } from '../change-run.ts'
-import { changesBetween, definitionOf, type RunSetting } from './operator-changes.ts'
+import { changesBetween, definitionOf, isSameShape, type RunSetting } from './operator-changes.ts'
 import { hasFiles } from './take-outputs.ts'
 
 export interface PlanRequest {
@@ -54,7 +57,8 @@ export async function planRun(request: PlanRequest, deps: PlanDeps): Promise<Run
   let firstObstacle: string | undefined
   for await (const source of sourcesOf(request, deps)) {
     const planned = await planAfter(source, choice, request, deps)
-    const obstacle = await obstacleOf(planned, choice, request, deps)
+    const obstacle =
+      approvalObstacle(planned, choice, plan) ?? (await obstacleOf(planned, choice, request, deps))
     if (obstacle === null) return planned
     firstObstacle ??= obstacle
   }
@@ -87,26 +91,57 @@ async function* sourcesOf(
 async function planAfter(
   source: RunRecord,
   choice: Choice,
-  { plan, givenAfter }: PlanRequest,
+  { dagId, plan, isDraft, givenAfter }: PlanRequest,
   { algorithms }: PlanDeps,
 ): Promise<RunPlan> {
   const given = await givenAfter(source)
   // With the id of the source, an operator that refers to the id of its run does not count as changed.
   const present = { plan, head: { id: source.id, ...given } }
-  const byId = new Map(source.plan.operators.map((operator) => [operator.id, operator]))
+  const mayTakeApprovals = source.head.dagId === dagId && (isDraft || source.head.isDraft !== true)
+  const byId = new Map(withoutItems(source.plan).operators.map((operator) => [operator.id, operator]))
   const settled = settleTasks(plan, choice, (operator) => {
     const earlier = byId.get(operator.id)
     const task = earlier && source.tasks[earlier.ordinal]
-    // The ports of another algorithm mean other things.
-    if (task === undefined || earlier?.algoName !== operator.algoName) return null
+    if (task === undefined || earlier === undefined || !isSameShape(earlier, operator)) return null
+    if (isApproval(operator) && !mayTakeApprovals) return null
     const changes = changesBetween(
       definitionOf(earlier, source, algorithms),
       definitionOf(operator, present, algorithms),
     )
-    return takenTask(operator.ordinal, task, source.id, changes)
+    return takenTask(operator.ordinal, withExcusedFailure(operator, task), source.id, changes)
   })
   const { movesAliases = source.head.trigger !== 'backfill' } = source.head
   return { sourceId: source.id, isSourceHeld: !movesAliases, given, settled }
+}
+
+const isApproval = (operator: PlanOperator | undefined): boolean => operator?.wait?.kind === 'approval'
+
+/** A partial run cannot begin with a failed task, and one that was skipped after its failure has the same effect. */
+function withExcusedFailure({ allowFailure }: PlanOperator, task: OperatorTask): OperatorTask {
+  if (task.state !== 'failed' || allowFailure !== true) return task
+  const skip = { skipped: 'it failed, which is allowed', skippedBy: 'allow_failure' }
+  return { ...task, state: 'skipped', result: { outputs: {}, metrics: {}, compat: [], ...skip } }
+}
+
+/**
+ * An approval upstream holds for this run only if all that led to it and all that followed it is as it was, whichever
+ * run is named. Otherwise a selection could step over an approval that was never given, or was given for something else.
+ */
+function approvalObstacle({ sourceId, settled }: RunPlan, { before }: Choice, plan: DagPlan): string | null {
+  const upstream = settled.filter(({ ordinal }) => before.has(ordinal))
+  const approvals = upstream.filter(({ ordinal }) => isApproval(plan.operators[ordinal]))
+  const idOf = ({ ordinal }: SettledTask): string | undefined => plan.operators[ordinal]?.id
+  const open = approvals.find(({ result }) => result.reuse?.kind === 'left_out')
+  if (open !== undefined)
+    return `run ${sourceId} has no approval ${idOf(open)} that holds for this run; run from ${idOf(open)} to ask for it`
+  const [first] = approvals
+  const differing = upstream.find(
+    ({ result }) => result.reuse?.kind === 'left_out' || result.reuse?.changes?.length,
+  )
+  if (first === undefined || differing === undefined) return null
+  const difference = changesInWords(differing.result.reuse?.changes ?? [])
+  const how = difference === '' ? 'has no outcome there' : `differs in ${difference}`
+  return `the approval ${idOf(first)} of run ${sourceId} does not hold for this run, because ${idOf(differing)} ${how}; run from ${[...new Set([differing, first].map(idOf))].join(' and ')}`
 }
 
 /** Outputs that may be out of date are taken only from a run that the user has named. */

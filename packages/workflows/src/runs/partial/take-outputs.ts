@@ -40,6 +40,10 @@ export async function takeOutputs(
   artifacts: ArtifactLayout,
 ): Promise<SettledTask[]> {
   const copy = new LinkedCopy(artifacts, sourceId)
+  // The table of a `run` operator is stored with its child run, which retention deletes like any other.
+  for (const { ordinal, result } of settled)
+    if (plan.operators[ordinal]?.wait?.kind === 'run')
+      for (const { uri } of Object.values(result.outputs)) copy.addOwnerOf(uri)
   const attemptOf = (run: string, ordinal: number): string =>
     artifacts.attemptPrefix({ runId: run, operatorId: plan.operators[ordinal]?.id ?? '', attempt: 1 })
   for (const { ordinal, result } of settled) {
@@ -67,7 +71,7 @@ export async function takeOutputs(
 }
 
 class LinkedCopy {
-  readonly #sourceId: string
+  readonly #sourceIds: string[]
   readonly #runs: ArtifactStore
   readonly #runsRoot: { readonly root: string }
   readonly #resolver: ReferenceResolver
@@ -77,10 +81,16 @@ class LinkedCopy {
   readonly #waiting: { readonly from: string; readonly to: string }[] = []
 
   constructor(artifacts: ArtifactLayout, sourceId: string) {
-    this.#sourceId = sourceId
+    this.#sourceIds = [sourceId]
     this.#runs = openFolder(artifacts, 'runs')
     this.#runsRoot = { root: parentOf(artifacts.runPrefix(sourceId)) }
     this.#resolver = new ReferenceResolver(artifacts)
+  }
+
+  /** Takes files from the run that stores this artifact, too. */
+  addOwnerOf(uri: string): void {
+    const [id] = keyOf(uri, this.#runsRoot)?.split('/') ?? []
+    if (id !== undefined && !this.#sourceIds.includes(id)) this.#sourceIds.push(id)
   }
 
   place(from: string, to: string): void {
@@ -93,10 +103,11 @@ class LinkedCopy {
    */
   rewrite(json: string, home: string): Promise<string> {
     return mapReferences(json, async (text) => {
-      if (!text.includes(`runs/${this.#sourceId}/`)) return text
+      const sourceId = this.#sourceIds.find((id) => text.includes(`runs/${id}/`))
+      if (sourceId === undefined) return text
       const uri = await this.#resolver.resolve(text)
       const [from, attempt] = [keyOf(uri, this.#runsRoot), parentOf(uri)]
-      if (from === null || !parentOf(from).startsWith(`${this.#sourceId}/`)) return text
+      if (from === null || !parentOf(from).startsWith(`${sourceId}/`)) return text
       const place = this.#places.get(attempt) ?? `${home}/lineage-${this.#places.size}`
       const moved = place + uri.slice(attempt.length)
       const to = keyOf(moved, this.#runsRoot)
