@@ -1,6 +1,6 @@
 /** The two requests that take operators out of a final state: rerun and skip. */
 import type { EngineEvent, SkipEvent } from './engine-event.ts'
-import type { OperatorTask } from './run.ts'
+import type { OperatorTask, Run } from './run.ts'
 import type { RunDraft } from './run-draft.ts'
 import { decideTask } from './settle.ts'
 import type { IgnoredWhy } from './staleness.ts'
@@ -52,18 +52,35 @@ export function onRerunRequested(
   return null
 }
 
+type RunSoFar = Pick<Run, 'head' | 'plan'> & { readonly tasks: readonly OperatorTask[] }
+
 /** Says why nobody may skip the operator, or returns null. */
-export function skipFault(
-  run: Pick<RunDraft, 'head' | 'plan'>,
-  { ordinal, state }: OperatorTask,
-): string | null {
-  const operator = run.plan.operators[ordinal]
-  if (state !== 'failed') return `only a failed operator can be skipped, and its state is ${state}`
-  if (operator?.wait?.kind === 'approval') return 'an approval cannot be skipped; rerun it to ask again'
-  if (run.head.state === 'queued') return 'the run is queued; wait until it has started'
-  if (run.head.state === 'cancelling' || run.head.state === 'cancelled' || run.head.stop !== undefined)
+export function skipFault(run: RunSoFar, task: OperatorTask): string | null {
+  const { head, plan, tasks } = run
+  if (task.state !== 'failed') return `only a failed operator can be skipped, and its state is ${task.state}`
+  if (plan.operators[task.ordinal]?.wait?.kind === 'approval')
+    return 'an approval cannot be skipped; rerun it to ask again'
+  if (head.state === 'queued') return 'the run is queued; wait until it has started'
+  if (head.state === 'cancelling' || head.state === 'cancelled' || head.stop !== undefined)
     return 'the run was cancelled or timed out; rerun it instead'
-  return null
+  const busy = listReleased(run, task).find(
+    (ordinal) => !isFinalTaskState(tasks[ordinal]?.state ?? 'pending'),
+  )
+  return busy === undefined ? null : `${plan.operators[busy]?.id} is cleaning up; wait until it has ended`
+}
+
+/** The operators that the failure has held back, and the `finally` operators that have to run again after them. */
+function listReleased({ plan, tasks }: RunSoFar, { ordinal: failed, item }: OperatorTask): number[] {
+  const reached = new Set(
+    item !== undefined && tasks[item.of]?.state === 'failed' ? [failed, item.of] : [failed],
+  )
+  for (const source of reached)
+    for (const ordinal of plan.operators[source]?.downstream ?? []) {
+      const [operator, state] = [plan.operators[ordinal], tasks[ordinal]?.state]
+      const hasCleanedUp = source !== failed && state !== 'pending' && operator && isFinally(operator, plan)
+      if (state === 'upstream_failed' || hasCleanedUp) reached.add(ordinal)
+    }
+  return [...reached].slice(1)
 }
 
 /** Marks a failed operator as skipped, and lets run what its failure has held back. */
@@ -73,22 +90,12 @@ export function onSkipRequested(
   { attempt, by, isQueued = false }: SkipEvent,
 ): IgnoredWhy | null {
   if (task.attempt !== attempt) return 'stale_attempt'
-  if (skipFault(draft, task) !== null) return 'nothing_to_do'
-  const whole = task.item === undefined ? undefined : draft.task(task.item.of)
-  const released = new Set(whole?.state === 'failed' ? [whole.ordinal] : [])
-  const heldBy = new Set([task.ordinal, ...released])
-  for (const source of heldBy)
-    for (const ordinal of draft.operator(source).downstream) {
-      const { state } = draft.task(ordinal)
-      // A cleanup that has run must run again after the operators that are released now.
-      const cleansUp = source !== task.ordinal && isFinally(draft.operator(ordinal), draft.plan)
-      if (state !== 'upstream_failed' && !(cleansUp && isFinalTaskState(state))) continue
-      heldBy.add(ordinal)
-      released.add(ordinal)
-      chooseItems(draft, ordinal, released)
-    }
+  if (skipFault(draft.run, task) !== null) return 'nothing_to_do'
+  const released = listReleased(draft.run, task)
+  const chosen = new Set([task.ordinal, ...released])
+  for (const ordinal of released) if (ordinal !== task.item?.of) chooseItems(draft, ordinal, chosen)
   if (isFinalRunState(draft.head.state)) draft.restartRun(isQueued)
-  for (const ordinal of [task.ordinal, ...released]) draft.reset(ordinal)
+  for (const ordinal of chosen) draft.reset(ordinal)
   const result = { outputs: {}, metrics: {}, compat: [], skipped: `skipped by ${by}`, skippedBy: by }
   draft.finish({ ...draft.task(task.ordinal), ...(task.wait && { wait: task.wait }) }, 'skipped', { result })
   for (const ordinal of released) draft.undecided.push(ordinal)

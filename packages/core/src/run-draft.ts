@@ -39,14 +39,15 @@ export class RunDraft {
   unfinished: number
   changedFanOuts: Map<number, FanOut> | undefined
   illegal: { from: string; to: string } | null = null
-  readonly #run: Run
+  /** The run as it was before the event. */
+  readonly run: Run
   readonly #changed = new Map<number, OperatorTask>()
   readonly #upstreamCounts = new Map<number, UpstreamCounts>()
 
   constructor(run: Run, ctx: AdvanceContext) {
     this.head = run.head
     this.plan = run.plan
-    this.#run = run
+    this.run = run
     this.ctx = ctx
     this.unfinished = run.unfinished
   }
@@ -58,7 +59,7 @@ export class RunDraft {
   }
 
   task(ordinal: number): OperatorTask {
-    const task = this.#changed.get(ordinal) ?? this.#run.tasks[ordinal]
+    const task = this.#changed.get(ordinal) ?? this.run.tasks[ordinal]
     if (task === undefined) throw new RangeError(`no operator task ${ordinal} in the run`)
     return task
   }
@@ -68,7 +69,7 @@ export class RunDraft {
   }
 
   fanOut(ordinal: number): FanOut {
-    return this.changedFanOuts?.get(ordinal) ?? this.#run.fanOuts.get(ordinal) ?? noItems
+    return this.changedFanOuts?.get(ordinal) ?? this.run.fanOuts.get(ordinal) ?? noItems
   }
 
   putFanOut(ordinal: number, fanOut: FanOut): void {
@@ -112,7 +113,7 @@ export class RunDraft {
   }
 
   countsOf(ordinal: number): Readonly<UpstreamCounts> {
-    const counts = this.#upstreamCounts.get(ordinal) ?? this.#run.upstreamCounts[ordinal]
+    const counts = this.#upstreamCounts.get(ordinal) ?? this.run.upstreamCounts[ordinal]
     if (counts === undefined) throw new RangeError(`no operator task ${ordinal} in the run`)
     return counts
   }

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { skipFault } from '../src/index.ts'
 import { RunHarness, aPlan, type OperatorSpec } from './builders.ts'
 
 const ordered = { inputs: [] }
@@ -78,6 +79,10 @@ test('an allowed failure releases what follows, skips what reads, alerts, and le
 test('a skip restarts a failed run, keeps the failure in the history, and cleans up again', () => {
   const harness = new RunHarness(withCleanup).start()
   harness.fail('train')
+  expect(skipFault(harness.run, harness.task('train'))).toBe(
+    'release is cleaning up; wait until it has ended',
+  )
+  expect(harness.tell('train', skip).kind).toBe('ignored')
   harness.succeed('release')
   const result = harness.tell('train', skip)
   expect(result.kind === 'applied' && result.facts[0]).toMatchObject({
