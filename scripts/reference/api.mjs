@@ -24,6 +24,7 @@ const exampleValues = {
 }
 const exampleQueries = {
   'POST /api/v1/datasets': '?id=7&name=tumours',
+  'GET /api/v1/runs/{id}/operators/{operator}/items': '?state=failed',
   'POST /invocations': '?model=breast-cancer',
   'GET /api/train': `?train_task_id=${exampleValues.id.runs}`,
 }

@@ -228,6 +228,31 @@ test('the commands of notifications print what the reference says', async () => 
   await run('notifications resend', items[0].id)
 })
 
+test('the commands of approvals, items and skips print what the reference says', async () => {
+  const approval = { wait: { approval: { role: 'admin' } } }
+  const operators = {
+    yes: approval,
+    no: approval,
+    each: { wait: '1s', for_each: [1, 2] },
+    broken: { algo_name: 'algo_local_test_fail', retries: 0 },
+  }
+  const { id } = await platform.api.submit(
+    JSON.stringify({ name: 'gates', dag: { operator_details: operators } }),
+  )
+  const run = async (name: Name, ...args: string[]) => {
+    const result = await inProcessCli(platform, name, ...args, '--json')
+    expect(result).toMatchObject({ code: 0, stderr: '' })
+    holds(name, result.stdout)
+    return JSON.parse(result.stdout)
+  }
+  await expect.poll(async () => (await run('approvals')).items, { timeout: 60_000 }).toHaveLength(2)
+  await run('approve', id, 'yes', '--comment', 'fine')
+  await run('reject', id)
+  await platform.api.waitFor(id, finalStates)
+  expect((await run('items', id, 'each')).items).toHaveLength(2)
+  await run('skip', id, 'broken')
+})
+
 test('the commands of contexts print what the reference says', async () => {
   // A context in use counts for every command of this user: not for those of other tests.
   const env = { XDG_CONFIG_HOME: join(platform.dataDir, 'of-bob') }

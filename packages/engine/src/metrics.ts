@@ -273,7 +273,7 @@ export function createEngineMetrics(
       if (!isFinalTaskState(after.state) || isFinalTaskState(before.state)) return
       tasks.add('finished', after.state)
       if (after.item !== undefined) tasks.add('items', after.state)
-      const isApproval = operator.wait?.kind === 'approval' && operator.forEach === undefined
+      const isApproval = operator.wait?.kind === 'approval'
       if (!isApproval || before.state !== 'waiting' || after.state === 'cancelled') return
       const refusal = after.error?.code === 'TASK_REJECTED' ? 'rejected' : 'timed_out'
       metrics.approvals.inc({ decision: after.state === 'succeeded' ? 'approved' : refusal })

@@ -73,22 +73,21 @@ BEGIN
 	INSERT INTO notifications (id, run_id, event, target, run, state, attempts, created_at, next_attempt_at)
 	SELECT md5(concat_ws('/', r.id, NEW.ordinal, NEW.attempt, t.name))::uuid, r.id, 'approval', t.name,
 		notified_run(r) || jsonb_build_object('approval', jsonb_build_object(
-			'operatorId', s.operator_id || coalesce('.' || (NEW.item ->> 'index'), ''), 'attempt', NEW.attempt,
+			'operatorId', s.operator_id, 'attempt', NEW.attempt,
 			'question', NEW.wait ->> 'note', 'role', s.role, 'deadlineAt', (NEW.wait ->> 'since')::float8 + s.timeout_ms
 		)),
 		'pending', 0, v_now, v_now
 	FROM runs r
-	JOIN approval_steps s ON s.dag_id = r.dag_id AND s.dag_version = r.dag_version
-		AND s.ordinal = coalesce((NEW.item ->> 'of')::int, NEW.ordinal)
+	JOIN approval_steps s ON s.dag_id = r.dag_id AND s.dag_version = r.dag_version AND s.ordinal = NEW.ordinal
 	CROSS JOIN LATERAL jsonb_array_elements_text(s.targets) AS t(name)
 	WHERE r.id = NEW.run_id AND NOT r.is_draft
 	ON CONFLICT (id) DO NOTHING;
 	RETURN NULL;
 END
 $$;
--- Of all waits, only an approval and a child run have neither a time nor items.
+-- Of all waits, only an approval and a child run have neither a time nor items. An approval is never an item.
 CREATE TRIGGER wait_begun AFTER UPDATE ON "operator_tasks" FOR EACH ROW
-	WHEN (NEW.state = 'waiting' AND NEW.attempt <> OLD.attempt AND NOT NEW.wait ?| ARRAY['until', 'items'])
+	WHEN (NEW.state = 'waiting' AND NEW.attempt <> OLD.attempt AND NEW.item IS NULL AND NOT NEW.wait ?| ARRAY['until', 'items'])
 	EXECUTE FUNCTION ask_for_approval();
 
 -- As in 0020, with items, allowed failures, timeouts and child runs.

@@ -36,7 +36,7 @@ export const approvalCommands: AddCommands = (program, { io }) => {
     withServer(program.command(verb))
       .description(description)
       .argument(...runArgument)
-      .argument('[operator]', 'id of the operator or item (default: the only one that waits)')
+      .argument('[operator]', 'id of the operator (default: the only one that waits)')
       .option('-m, --comment <text>', 'kept with the decision and in the audit log')
       .option('--attempt <number>', 'decide only if the operator is still at this attempt', wholeNumber)
       .action(async (given: string, operatorId: string | undefined, flags: DecisionFlags) => {

@@ -27,16 +27,12 @@ function itemProgress({ total, counts }: ItemCountsView): string {
 }
 
 /** Quotes a word of a command that the reader is meant to paste. */
-export const shellWord = (word: string): string =>
+const shellWord = (word: string): string =>
   /^[\w.-]+$/.test(word) ? word : `'${oneLine(word).replaceAll("'", String.raw`'\''`)}'`
 
 /** The command that moves a waiting approval on, or null. */
-export function decisionHint(runId: string, { id, state, kind, items }: OperatorTaskView): string | null {
-  if (state !== 'waiting' || kind !== 'approval') return null
-  return items === undefined
-    ? `celeriac approve ${runId} ${shellWord(id)}`
-    : `celeriac approvals --run ${runId}`
-}
+export const decisionHint = (runId: string, { id, state, kind }: OperatorTaskView): string | null =>
+  state === 'waiting' && kind === 'approval' ? `celeriac approve ${runId} ${shellWord(id)}` : null
 
 export const decisionLines = (run: RunView): string[] =>
   run.operators.flatMap((operator) => {

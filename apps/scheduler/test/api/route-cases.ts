@@ -7,6 +7,7 @@ import { inferenceRouteCases } from './inference-route-cases.ts'
 import { irisRouteCases } from './iris-route-cases.ts'
 import { finishNotifiedRun, notificationRouteCases } from './notification-route-cases.ts'
 import { consoleRouteCases } from './console-route-cases.ts'
+import { operatorRouteCases, startGatedRun } from './operator-route-cases.ts'
 import { poolRouteCases } from './pool-route-cases.ts'
 import { taskRouteCases } from './task-route-cases.ts'
 import { scheduleRouteCases } from './schedule-route-cases.ts'
@@ -18,6 +19,8 @@ export interface World {
   /** A finished run that may be run again. */
   readonly otherRunId: string
   readonly notificationId: string
+  /** An open run with a failed operator and two approvals. */
+  readonly gatedRunId: string
   /** An API token of nobody. */
   readonly tokenId: string
   /** The token of a login. */
@@ -53,7 +56,8 @@ export async function makeWorld(api: Harness): Promise<World> {
   }
   const logins = { session: await loginOf('ann'), changer: await loginOf('changer') }
   const training = await api.call('POST', '/api/train', json('{"cluster_number":3}'))
-  const ids = { tokenId, ...logins, trainingId: training.body.train_task_id }
+  const gatedRunId = await startGatedRun(api)
+  const ids = { tokenId, gatedRunId, ...logins, trainingId: training.body.train_task_id }
   return { api, ...ids, runId: await finishRun(api), ...(await finishNotifiedRun(api)) }
 }
 
@@ -369,6 +373,7 @@ export const routeCases: Readonly<Record<string, RouteCase>> = {
   ...inferenceRouteCases,
   ...irisRouteCases,
   ...notificationRouteCases,
+  ...operatorRouteCases,
   ...taskRouteCases,
   ...consoleRouteCases,
   health: { good: () => ({ path: '/healthz', status: 200 }) },

@@ -54,6 +54,10 @@ export class TinyEngine {
   async #onMessage(message: EngineMessage): Promise<void> {
     if (message.event === 'run.created') await this.apply(message.run_id, { type: 'run_created' })
     if (message.event === 'run.cancel') await this.apply(message.run_id, { type: 'cancel_requested' })
+    if (message.event === 'operator.decide')
+      await this.apply(message.run_id, { ...message, type: 'decided', isApproved: message.approved })
+    if (message.event === 'operator.skip')
+      await this.apply(message.run_id, { ...message, type: 'skip_requested' })
     if (message.event !== 'run.rerun') return
     const run = await this.#load(message.run_id)
     const operator = run.plan.operators.find(({ id }) => id === message.from)

@@ -12,6 +12,7 @@ import {
 import { createPgliteStore } from '@celeriac/store'
 import { createTaskWorker } from '@celeriac/tasks'
 import { copyEmbeddedDatabase, ScriptedExecutor, succeeded, type Script } from '@celeriac/testkit'
+import type { RunLimits } from '@celeriac/workflows'
 import { cp, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -37,11 +38,16 @@ export class Installation {
   readonly server = createMemoryServer({ topology, clock: systemClock })
   readonly #executors: ScriptedExecutor[] = []
   readonly #workers = new Set<() => Promise<void>>()
+  readonly #limits: RunLimits
   store!: Store
   #directory = ''
   #dataDir = ''
   #scheduler!: RunningScheduler
   #stopScheduler = async (): Promise<void> => {}
+
+  constructor(limits: Partial<RunLimits> = {}) {
+    this.#limits = { maxOpenRuns: null, maxOpenRunsPerDag: null, maxActiveRuns: null, ...limits }
+  }
 
   async start(): Promise<void> {
     this.#directory = await mkdtemp(join(tmpdir(), 'celeriac-starts-'))
@@ -57,6 +63,11 @@ export class Installation {
     await this.#stopScheduler()
     await this.store.stop()
     await rm(this.#directory, { recursive: true, force: true })
+  }
+
+  /** What a client needs to reach the scheduler as its admin. */
+  get access() {
+    return { server: this.#scheduler.url, token }
   }
 
   async restart(): Promise<void> {
@@ -136,6 +147,15 @@ export class Installation {
     return this.call('GET', `runs/${runId}`)
   }
 
+  /** Waits until the run has started this many children, and returns their ids, oldest first. */
+  async childrenOf(parentId: string, count = 1): Promise<string[]> {
+    return vi.waitFor(async () => {
+      const { items } = await this.call('GET', `runs?parent=${parentId}`)
+      expect(items).toHaveLength(count)
+      return items.map(({ id }: { id: string }) => id).toReversed()
+    }, patience)
+  }
+
   /** Waits until the scheduler explains the run, or one of its operators, with this reason. */
   async waitForReason(runId: string, code: string): Promise<void> {
     await vi.waitFor(
@@ -164,7 +184,7 @@ export class Installation {
       notifications: { notifyTargets: { 'on-call': { kind: 'task', task: 'page', on: [] } } },
       metrics: createMetrics({ processMetrics: false }),
       http: { host: '127.0.0.1', port: 0 },
-      limits: { maxOpenRuns: null, maxOpenRunsPerDag: null, maxActiveRuns: null },
+      limits: this.#limits,
       minFreeBytes: 0,
       token,
       isRegistrationOpen: false,
@@ -197,3 +217,7 @@ export const documentOf = (name: string, top: object = {}, operator: object = {}
       },
     },
   })
+
+/** A scheduled DAG whose only operator, `call`, has these details. */
+export const callerOf = (name: string, call: object, top: object = {}): string =>
+  JSON.stringify({ name, schedule: '0 2 1 1 *', ...top, dag: { operator_details: { call } } })

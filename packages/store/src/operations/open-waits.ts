@@ -4,22 +4,20 @@ import type { Operation, Statement } from '../database.ts'
 import { readPageRequest } from '../page.ts'
 import { isUuid } from '../uuid.ts'
 
-// `offset 0` keeps the planner from joining by a scan. A `for_each` waits for its items, which are the approvals.
+// `offset 0` keeps the planner from joining by a scan.
 const approvals: Statement = {
   name: 'list_open_approvals',
   text: `
     select r.id as "runId", (select name from dags where id = r.dag_id) as "dagName", t.ordinal, t.attempt,
-      s.operator_id || coalesce('.' || (t.item ->> 'index'), '') as "operatorId",
+      s.operator_id as "operatorId",
       t.wait ->> 'note' as question, s.role, t.since, t.since + s.timeout_ms as "deadlineAt"
     from runs r
     cross join lateral (
       select * from approval_steps where dag_id = r.dag_id and dag_version = r.dag_version offset 0
     ) s
     cross join lateral (
-      select ordinal, attempt, wait, item, round((wait ->> 'since')::float8) as since from operator_tasks
-      where run_id = r.id and state = 'waiting' and coalesce((item ->> 'of')::int, ordinal) = s.ordinal
-        and not wait ? 'items'
-      offset 0
+      select ordinal, attempt, wait, round((wait ->> 'since')::float8) as since from operator_tasks
+      where run_id = r.id and ordinal = s.ordinal and state = 'waiting' offset 0
     ) t
     where r.state in ('running', 'cancelling') and ($1::uuid is null or r.id = $1)
       and ($2::float8 is null or (t.since, r.id, t.ordinal) > ($2, $3::uuid, $4::int))
@@ -46,7 +44,7 @@ const waits: Statement = {
         when o.wait ? 'until' then 'time'
         when (
           select true from approval_steps s where s.dag_id = r.dag_id and s.dag_version = r.dag_version
-            and s.ordinal = coalesce((o.item ->> 'of')::int, o.ordinal)
+            and s.ordinal = o.ordinal
         ) then 'approval'
         else 'run' end as kind
       from operator_tasks o where o.run_id = r.id and o.state = 'waiting' group by 2

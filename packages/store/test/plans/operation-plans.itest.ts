@@ -24,6 +24,7 @@ import { irisCases } from './iris-plan-cases.ts'
 import { partitionCases } from './partition-plan-cases.ts'
 import { fillRetention, retentionCases } from './retention-plan-cases.ts'
 import { runHistoryCases } from './run-history-plan-cases.ts'
+import { runViewCases } from './run-view-plan-cases.ts'
 import { fillSchedules, scheduleCases } from './schedule-plan-cases.ts'
 import { commitSomething } from './commit-something.ts'
 
@@ -286,6 +287,7 @@ const operations: Record<keyof Store, string | readonly Case[]> = {
   ...retentionCases,
   ...unusedCases,
   ...notificationCases,
+  ...runViewCases(runningRun),
   ...accountCases,
   ...irisCases,
   ...poolCases,

@@ -34,8 +34,6 @@ export async function requestDecision(
   const { runId, operator, task, decision, by, comment, grant } = request
   const { ordinal, attempt } = task
   if (operator.wait?.kind !== 'approval') throw conflict(request, task, 'is not an approval')
-  if (operator.forEach !== undefined)
-    throw conflict(request, task, `has an approval for each item; name one, such as ${operator.id}.0`)
   const { role } = operator.wait
   if (!mayUse(grant, role))
     throw new AppError(

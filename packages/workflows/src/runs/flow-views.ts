@@ -65,7 +65,7 @@ function waitView(operator: PlanOperator, { state }: OperatorTask, wait: TaskWai
     polls: wait.polls ?? 0,
     note: wait.note ?? null,
     deadline_at: deadlineAt === Infinity ? null : isoOf(deadlineAt),
-    role: kind === 'approval' && operator.wait?.kind === 'approval' ? operator.wait.role : null,
+    role: operator.wait?.kind === 'approval' ? operator.wait.role : null,
   }
 }
 
