@@ -16,6 +16,7 @@ import { columnsAfter, type OperatorTrails, type AlgorithmCatalog } from '@celer
 import {
   checkBundles,
   checkConnectionUses,
+  checkDagCalls,
   checkPools,
   type ConnectionDeps,
   findDag,
@@ -102,9 +103,13 @@ export const dagRoutes: readonly Route<DagDeps>[] = [
         poolUses = [],
         connectionUses = [],
         bundleUses = [],
+        caller,
         ...verdict
       } = await deps.documents.do('validate', body)
-      const missing = await checkBundles(bundleUses, deps.artifacts)
+      const missing = [
+        ...(await checkBundles(bundleUses, deps.artifacts)),
+        ...(caller === undefined ? [] : await checkDagCalls(caller, deps.store)),
+      ]
       const problems = [
         ...missing,
         ...verdict.problems,

@@ -14,6 +14,7 @@ import {
 } from '@celeriac/dag'
 import { fieldProblem } from '@celeriac/runtime/http'
 import { createHash } from 'node:crypto'
+import type { CallingDocument } from '../children/check-calls.ts'
 import { poolUsesOf, type PoolUse } from '../pools/unknown-pools.ts'
 import { problemView, readSentDocument, type SentDocument } from './sent-document.ts'
 import { connectionUsesOf, type ConnectionUse } from './unknown-connections.ts'
@@ -72,7 +73,7 @@ export function checkDocument(
   }
 }
 
-/** The verdict, and the pools, connections and bundles that the caller still has to look up. Throws VALIDATION_BODY_INVALID. */
+/** The verdict, and the pools, connections, bundles and DAGs that the caller still has to look up. Throws VALIDATION_BODY_INVALID. */
 export function validateDocument(
   sent: SentDocument,
   givenName: string | undefined,
@@ -81,17 +82,22 @@ export function validateDocument(
   readonly poolUses?: readonly PoolUse[]
   readonly connectionUses?: readonly ConnectionUse[]
   readonly bundleUses?: readonly BundleUse[]
+  /** Its plan has only the operators that run other DAGs. */
+  readonly caller?: CallingDocument
 } {
   try {
     const { source, name, parsed } = parse(sent, givenName, rules)
     const poolUses = poolUsesOf(parsed.plan)
     const connectionUses = connectionUsesOf(parsed.plan)
+    const dagName = name ?? nameByHash(contentHashOf(source, parsed.plan))
+    const calls = parsed.plan.operators.filter(({ wait }) => wait?.kind === 'run')
     return {
+      ...(calls.length > 0 && { caller: { name: dagName, plan: { operators: calls }, source } }),
       ...(poolUses.length > 0 && { poolUses }),
       ...(connectionUses.length > 0 && { connectionUses }),
       ...(parsed.bundleUses && { bundleUses: parsed.bundleUses }),
       valid: true,
-      name: name ?? nameByHash(contentHashOf(source, parsed.plan)),
+      name: dagName,
       operator_count: parsed.plan.operators.length,
       problems: parsed.warnings.map(problemView),
     }
