@@ -6,6 +6,7 @@ import { healthRow } from './health-row.ts'
 import { overviewRow } from './overview-row.ts'
 import { dependenciesRow, engineRow, httpRow } from './service-rows.ts'
 import { predictWorkersRow, requestsRow, servingOverviewRow, trafficRow } from './serving-rows.ts'
+import { waitsRow } from './waits-row.ts'
 import { operatorsRow, queuesRow, retentionRow, runsRow, tasksRow } from './work-rows.ts'
 
 const installation: Variable = {
@@ -36,6 +37,7 @@ export const dashboards: readonly DashboardSpec[] = [
       overviewRow,
       runsRow,
       operatorsRow,
+      waitsRow,
       queuesRow,
       tasksRow,
       fleetRow,

@@ -96,7 +96,7 @@ export async function requestSkip(
   const { runId, task, by } = request
   const { ordinal, attempt } = task
   const [run, limits] = await Promise.all([
-    deps.store.findRun(runId),
+    deps.store.findRunOutline(runId),
     deps.store.findAdmission({ runId, maxActiveRuns: null }),
   ])
   if (run === null || limits === null) throw runNotFound(runId)
