@@ -17,8 +17,8 @@ export function compilePlan(
   for (const [ordinal, ordinals] of upstream.entries()) {
     for (const source of ordinals) downstream[source]?.push(ordinal)
   }
-  // Only tables that an operator reads are appended, so a `for_each` at the end of a DAG needs no worker to collect it.
-  const readPorts = checked.map((): number[] => [])
+  // Only tables that an operator reads, or that a `run` names as its output, are appended.
+  const readPorts = checked.map(({ wait }) => (wait?.kind === 'run' && wait.output !== undefined ? [0] : []))
   for (const { from, fromPort, isOrder } of edges)
     if (!isOrder && from.forEach !== null) readPorts[from.ordinal]?.push(fromPort)
   return {

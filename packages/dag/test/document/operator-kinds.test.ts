@@ -188,9 +188,19 @@ describe('finally', () => {
   })
 })
 
+it('ignores a key such as command beside an algorithm, in a document that release 0.2 accepts', () => {
+  const { plan, warnings } = parsed(`
+dag:
+  operator_details:
+    a: { algo_name: read_file, params: { path: '/data/\${{ item }}.csv' }, command: python read.py }
+`)
+  expect(warnings.find(({ code }) => code === 'ignored_key')?.message).toContain('command is ignored')
+  expect([planFormatOf(plan), plan.operators[0]?.templates]).toEqual([1, undefined])
+})
+
 describe('a misuse', () => {
   it.each<[object, string]>([
-    [{ ...read, wait: '1m' }, 'a.wait: an operator has algo_name or wait, not both'],
+    [{ ...read, wait: '1m', allow_failure: true }, 'a.wait: an operator has algo_name or wait, not both'],
     [{ wait: '1m', run: 'x' }, 'a.run: an operator has wait or run, not both'],
     [{ wait: 'soon' }, 'a.wait: wait must be a duration'],
     [{ wait: '${{ run.id }}' }, 'a.wait: wait must be a fixed duration'],

@@ -7,12 +7,14 @@ import { type CheckedOperator, type OperatorKind, operatorKinds } from './operat
 import type { OperatorSite } from './operator-site.ts'
 
 /** An operator without a kind counts as an algorithm whose name is missing. */
-export function readKind({ details, path, problems }: OperatorSite): OperatorKind {
+export function readKind({ details, path, problems, context }: OperatorSite): OperatorKind {
   const [kind = 'algo_name', ...others] = operatorKinds.filter((key) => present(details, key) !== undefined)
   // The reader of tasks reports an `algo_name` beside `task`.
   for (const other of others.filter((key) => key !== 'algo_name')) {
     const message = `an operator has ${kind} or ${other}, not both; make the ${other} an operator of its own, and order the two with depends_on`
-    problems.add({ code: 'invalid_value', message, path: [...path, other], atKey: true })
+    const at = { path: [...path, other], atKey: true }
+    if (isStrict(context)) problems.add({ code: 'invalid_value', message, ...at })
+    else problems.add({ code: 'ignored_key', message: `${other} is ignored: ${message}`, ...at })
   }
   return kind
 }
@@ -77,8 +79,10 @@ const isOffValue = (key: string, value: JsonValue | undefined): boolean =>
     : value === undefined || value === 0 || yaml11Value(value, ['boolean']) === false
 
 /** A fault of a setting is only a warning unless the document `usesWorkflowSyntax`: it may be registered already. */
+const isStrict = ({ scope }: OperatorSite['context']): boolean => (scope?.late ?? null) !== null
+
 export function reportSetting(key: string, fault: string, { path, context, problems }: OperatorSite): void {
-  const isError = (context.scope?.late ?? null) !== null
+  const isError = isStrict(context)
   const message = isError ? `${key} ${fault}` : `${key} is ignored: it ${fault}`
   problems.add({ code: isError ? 'invalid_value' : 'ignored_key', message, path: [...path, key] })
 }

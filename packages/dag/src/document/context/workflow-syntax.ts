@@ -7,7 +7,7 @@ import { yaml11Value } from '../../values/yaml11-values.ts'
 import { isRunTime, readDeclaration } from './declared-parameters.ts'
 import { holdsReference, leadingId } from './references.ts'
 
-const workflowKeys = ['wait', 'run', 'command', 'http', 'for_each']
+const workflowKinds = ['wait', 'run', 'command', 'http']
 
 /**
  * Whether the document waits, fans out, passes values or says how it ends. Such a document has all references on, and
@@ -36,7 +36,9 @@ export function usesWorkflowSyntax({ details, timeouts, parameters }: DagShape, 
       when = null,
       ...rest
     } = node.value
-    if (workflowKeys.some((key) => (rest[key] ?? null) !== null)) return true
+    const has = (key: string): boolean => (node.value[key] ?? null) !== null
+    // Beside an algorithm or a task, these keys may be notes of the author's.
+    if (has('for_each') || (workflowKinds.some(has) && !has('algo_name') && !has('task'))) return true
     if (rest['trigger_rule'] === 'finally' || rest['on_timeout'] === 'skip') return true
     if (yaml11Value(rest['allow_failure'] ?? null, ['boolean']) === true) return true
     if (!hasBraces) continue
