@@ -81,6 +81,7 @@ def test_manifests_are_printed_as_one_json_list(capsys: pytest.CaptureFixture) -
     assert main(["manifests", "--all"]) == 0
     hidden = [manifest for manifest in json.loads(capsys.readouterr().out) if manifest not in shown]
     assert [manifest["algo_name"].rpartition("_")[2] for manifest in hidden] == [
+        "collect",
         "condition",
         "import",
         "crash",

@@ -19,6 +19,7 @@ from celeriac.errors import (
     InputFileMissing,
     InvalidInput,
     InvalidParams,
+    NotYet,
     OperatorError,
     StoreRefused,
     StoreUnavailable,
@@ -255,3 +256,21 @@ def test_an_object_of_many_parts_is_written_whole_and_read_in_ranges(place, prox
     place.write("large.csv", table)
     assert sum("partNumber" in path for _, path in proxy.requests) > 1
     assert place.read("large.csv") == table.to_pydict()
+
+
+def test_a_wait_polls_for_objects_and_fails_on_wrong_credentials(place, monkeypatch):
+    def look(**params):
+        return place.workspace.run("algo_local_wait_file", {"path": f"{place.uri}/in/*.csv", **params}).raw["values"]
+
+    with pytest.raises(NotYet, match="does not exist"):
+        look()
+    place.put("in/März 1.csv", b"n\n1\n")
+    with pytest.raises(NotYet, match="stable_for is 3600 s"):
+        look(stable_for="1h")
+    assert look()["paths"] == [f"{place.uri}/in/März 1.csv"]
+    place.put("in/_celeriac_writing", b"")
+    with pytest.raises(NotYet, match="write_file is replacing"):
+        look()
+    monkeypatch.setenv("AWS_SECRET_ACCESS_KEY", "wrong")
+    with pytest.raises(StoreRefused):
+        look()

@@ -11,6 +11,7 @@ import shlex
 import signal
 import sys
 import tempfile
+from typing import Any
 
 from ..artifacts import storage
 from ..commands import build_environment, find_program, run_program
@@ -53,7 +54,7 @@ def run(ctx: Context) -> None:
         failure = OperatorError(f'the command of connection "{connection.name}" {end}; {lines}', exit_code=code)
         failure.user_traceback = "\n".join(output.tail)
         raise failure
-    fields = {}
+    fields: dict[str, Any] = {}
     with contextlib.suppress(ValueError):
         fields = parse_json(output.last_stdout) if output.last_stdout.lstrip().startswith("{") else {}
     # The keys come before the line itself, which doubles them and may not fit any more.
