@@ -11,7 +11,7 @@ const usage = `npm run simulate -- [options]
   --keep-going     do not end at the first violation
   --seed N         one seed alone; with --trace its whole story
   --mutations      plant bugs in the sources, one at a time, and count the seeds until each is found
-  --only NAME      that mutation alone; with --seed and --trace the story of how it is found
+  --only NAME,…    those mutations alone; with --seed and --trace the story of how one is found
   --help`
 
 function refuse(problem) {
@@ -41,9 +41,12 @@ for (const name of ['seeds', 'from', 'jobs', 'seed'])
   if (values[name] !== undefined && !/^[1-9]\d{0,8}$/.test(values[name])) {
     refuse(`--${name} takes a whole number from 1 on\n\n${usage}`)
   }
-const chosen = mutations.filter(({ name }) => values.only === undefined || values.only === name)
-if (chosen.length === 0) {
-  refuse(`there is no mutation ${values.only}; there are ${mutations.map(({ name }) => name).join(', ')}`)
+const chosen = mutations.filter(
+  ({ name }) => values.only === undefined || values.only.split(',').includes(name),
+)
+const unknown = values.only?.split(',').find((name) => !chosen.some((mutation) => mutation.name === name))
+if (unknown !== undefined) {
+  refuse(`there is no mutation ${unknown}; there are ${mutations.map(({ name }) => name).join(', ')}`)
 }
 
 // The bundler is imported late, so that `--help` works before anything is installed.

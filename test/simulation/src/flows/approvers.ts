@@ -1,6 +1,6 @@
 import type { OperatorTask } from '@celeriac/core'
 import type { RunEvent } from '@celeriac/engine'
-import { operatorOf, type Decision } from '../invariants/change.ts'
+import { isOver, operatorOf, type Change, type Decision } from '../invariants/change.ts'
 import { Random } from '../random.ts'
 import type { StoredRun } from '../store/memory-database.ts'
 import type { World } from '../world.ts'
@@ -8,7 +8,7 @@ import type { World } from '../world.ts'
 /** Sends a request after a delay, and again until the broker has it. */
 type Send = (afterMs: number, request: RunEvent) => void
 
-/** People who answer approvals: twice, against each other, too late, for the wrong attempt, or never. They also cancel child runs. */
+/** People who answer approvals: twice, against each other, too late, for the wrong attempt, or never. They also cancel and rerun child runs. */
 export class Approvers {
   readonly #world: World
   readonly #random: Random
@@ -21,8 +21,17 @@ export class Approvers {
     this.#send = send
   }
 
-  /** Is called for each task that is stored as `waiting`. */
-  onWaiting(run: StoredRun, task: OperatorTask): void {
+  onChange({ run, moves }: Change): void {
+    for (const { task } of moves) if (task.state === 'waiting') this.#onWaiting(run, task)
+    const { id, parent, version } = run.head
+    const { reruns } = this.#world.watch.requests
+    if (parent === undefined || !isOver(run.head) || reruns.has(id) || !this.#random.chance(0.05)) return
+    // The rerun may reach the child before its parent has heard of its end.
+    reruns.set(id, { from: 'op-0', only: false })
+    this.#send(0, { event: 'run.rerun', run_id: id, from: 'op-0', only: false, version })
+  }
+
+  #onWaiting(run: StoredRun, task: OperatorTask): void {
     if (this.#asked.has(task.attemptId)) return
     this.#asked.add(task.attemptId)
     const random = this.#random

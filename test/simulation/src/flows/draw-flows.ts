@@ -115,7 +115,7 @@ function withKind(
       if (childDag === undefined) break
       return {
         ...inEngine({ kind: 'run', dag: childDag, ...(random.chance(0.6) && { output: 'op-0' }) }),
-        timeoutMs: random.pick([null, null, 3_000, 12_000]),
+        timeoutMs: random.pick([null, null, 1_000, 3_000, 12_000]),
       }
   }
   const work = { ...operator, params: { flow: true } }

@@ -7,12 +7,16 @@ import type { OracleDeps } from './violation.ts'
 /** How soon a child that nothing waits for is stopped: without faults, and after the last fault. */
 const promptMs = 3_000
 const recoveryMs = 40_000
+/** A cancel comes through the inbox, so it may miss the batch that is being made, and one that is made after a reload. */
+const commitsBeforeCancel = 2
 
 /** Checks child runs against the attempts that asked for them. */
 export class ChildOracle {
   readonly #deps: OracleDeps
   /** The name of each stored attempt of a `run` operator, by its id. */
   readonly #attempts = new Map<string, string>()
+  /** How often each owner of a partition has moved a child on that nothing waits for. */
+  readonly #strayCommits = new Map<string, number>()
 
   constructor(deps: OracleDeps) {
     this.#deps = deps
@@ -46,12 +50,24 @@ export class ChildOracle {
       if (fault !== null) this.#deps.fail('one_child_each', `${attemptName(run, task)} ${fault}`)
     }
     const { id, state, stop } = run.head
+    if (run.head.parent !== undefined && state === 'running' && !this.#isAwaited(run)) this.#countStray(run)
     const isCancelled = state !== headBefore.state && (state === 'cancelling' || state === 'cancelled')
     if (isCancelled && !stop?.isTimeout && !this.#deps.requests.cancels.has(id) && this.#isAwaited(run))
       this.#deps.fail('children_follow_parents', `the child of ${run.name} is cancelled unasked`)
   }
 
+  #countStray({ head, name }: StoredRun): void {
+    const { database, requests, fail } = this.#deps
+    const key = `${head.id} ${database.partitions.get(head.partition)?.epoch}`
+    const commits = (this.#strayCommits.get(key) ?? 0) + 1
+    this.#strayCommits.set(key, commits)
+    if (commits > commitsBeforeCancel && !requests.reruns.has(head.id))
+      fail('children_follow_parents', `the child of ${name} goes on, and nothing waits for it`)
+  }
+
   #outcomeFault(run: StoredRun, { attemptId, state, result, error, ordinal }: OperatorTask): string | null {
+    // The parent may have taken the outcome of either execution.
+    if (this.#deps.requests.reruns.has(attemptId ?? '')) return null
     const child = this.#deps.database.runs.get(attemptId ?? '')
     const outputId = callOf(run, run.tasks[ordinal])?.output
     const output = child?.tasks[child.dag.plan.operators.findIndex(({ id }) => id === outputId)]
@@ -76,11 +92,11 @@ export class ChildOracle {
   }
 
   #expectStop(childId: string): void {
-    const { loop, database, isCalm, faultyMs, fail } = this.#deps
+    const { loop, database, requests, isCalm, faultyMs, fail } = this.#deps
     const afterMs = isCalm ? promptMs : Math.max(0, faultyMs - loop.now) + recoveryMs
     loop.after(afterMs, null, 'child must have stopped', () => {
       const state = database.findRunHead(childId)?.state
-      if (state === 'queued' || state === 'running')
+      if ((state === 'queued' || state === 'running') && !requests.reruns.has(childId))
         fail('children_follow_parents', `the child of ${this.#attempts.get(childId)} is still ${state}`)
     })
   }

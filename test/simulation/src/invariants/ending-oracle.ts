@@ -24,7 +24,7 @@ export class EndingOracle {
     this.#commits++
     for (const move of moves) {
       const { before, task } = move
-      const name = `${run.head.id}/${operatorOf(run, task).id}`
+      const name = `${run.name}/${operatorOf(run, task).id}`
       if (hasBegun(move) && task.item === undefined) this.#begunIn.set(name, this.#commits)
       // After a skip, a `for_each` may count its items again without running anything.
       const isAtWork =
@@ -50,14 +50,14 @@ export class EndingOracle {
   }
 
   #checkCleanups(run: StoredRun): void {
-    const { head, tasks, dag } = run
+    const { name, tasks, dag } = run
     for (const { id, ordinal, triggerRule, upstream } of dag.plan.operators) {
       if (triggerRule !== 'finally' || tasks[ordinal]?.state === 'cancelled') continue
-      const begunIn = this.#begunIn.get(`${head.id}/${id}`) ?? 0
-      if (begunIn === 0) this.#deps.fail('finally_runs_once', `${head.id}/${id} never began`)
-      for (const source of upstream.map((each) => `${head.id}/${dag.plan.operators[each]?.id}`))
+      const begunIn = this.#begunIn.get(`${name}/${id}`) ?? 0
+      if (begunIn === 0) this.#deps.fail('finally_runs_once', `${name}/${id} never began`)
+      for (const source of upstream.map((each) => `${name}/${dag.plan.operators[each]?.id}`))
         if ((this.#activeIn.get(source) ?? 0) > begunIn)
-          this.#deps.fail('finally_runs_once', `${head.id}/${id} did not run after ${source}`)
+          this.#deps.fail('finally_runs_once', `${name}/${id} did not run after ${source}`)
     }
   }
 
@@ -67,11 +67,11 @@ export class EndingOracle {
     const dueAt = (head.startedAt ?? Infinity) + (run.dag.plan.timeoutMs ?? Infinity)
     const leftMs = dueAt - epochMs - loop.now
     if (head.stop?.isTimeout === true && leftMs > 1 && (hasTrueClocks || dueAt === Infinity))
-      fail('waits_in_full', `${head.id} times out ${leftMs} ms early`)
+      fail('waits_in_full', `${run.name} times out ${leftMs} ms early`)
     if (!isCalm || dueAt === Infinity || head.startedAt === headBefore.startedAt) return
     loop.after(leftMs + promptMs, null, 'must have timed out', () => {
       if (run.head.state === 'running' && run.head.startedAt === head.startedAt)
-        fail('ends_as_documented', `${head.id} goes on after its timeout`)
+        fail('ends_as_documented', `${run.name} goes on after its timeout`)
     })
   }
 
@@ -86,7 +86,7 @@ export class EndingOracle {
     if (head.state !== (hasFailed || isTimeout ? 'failed' : 'succeeded'))
       this.#deps.fail(
         'ends_as_documented',
-        `${head.id} is ${head.state}${isTimeout ? ' after its timeout' : ''}, its tasks ${tasks.map(({ state }) => state).join()}`,
+        `${run.name} is ${head.state}${isTimeout ? ' after its timeout' : ''}, its tasks ${tasks.map(({ state }) => state).join()}`,
       )
   }
 }
