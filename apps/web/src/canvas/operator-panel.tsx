@@ -105,17 +105,17 @@ export function OperatorPanel({
       </header>
       <FaultLines faults={others} />
 
-      <ReferenceChoicesContext value={choices}>
-        <Tabs
-          label={t('panel.parts')}
-          value={tab}
-          onChange={setTab}
-          tabs={[
-            {
-              id: 'params',
-              title: t('panel.params'),
-              content: () =>
-                manifest !== undefined && isPythonStep(algoName) ? (
+      <Tabs
+        label={t('panel.parts')}
+        value={tab}
+        onChange={setTab}
+        tabs={[
+          {
+            id: 'params',
+            title: t('panel.params'),
+            content: () => (
+              <ReferenceChoicesContext value={choices}>
+                {manifest !== undefined && isPythonStep(algoName) ? (
                   <StepForm
                     {...{ dag, operator, manifest, columns, datasets, faults }}
                     onChange={changeParam}
@@ -146,35 +146,37 @@ export function OperatorPanel({
                       />
                     )}
                   </fieldset>
-                ),
-            },
-            {
-              id: 'settings',
-              title: t('panel.settings'),
-              content: () => (
-                <fieldset disabled={isOff} className={styles['fields']}>
-                  <Names operator={operator} onChange={change} />
-                  <SettingsForm
-                    usualExecutor={manifest?.executor}
-                    operator={operator}
-                    faults={faults}
-                    onChange={change}
-                  />
-                </fieldset>
-              ),
-            },
-            {
-              id: 'data',
-              title: t('panel.data'),
-              content: () => (
-                <div className={styles['fields']}>
-                  <LastOutputs dag={dag} operator={operator} />
-                </div>
-              ),
-            },
-          ]}
-        />
-      </ReferenceChoicesContext>
+                )}
+              </ReferenceChoicesContext>
+            ),
+          },
+          {
+            id: 'settings',
+            title: t('panel.settings'),
+            content: () => (
+              <fieldset disabled={isOff} className={styles['fields']}>
+                <Names operator={operator} onChange={change} />
+                <SettingsForm
+                  usualExecutor={manifest?.executor}
+                  references={choices}
+                  operator={operator}
+                  faults={faults}
+                  onChange={change}
+                />
+              </fieldset>
+            ),
+          },
+          {
+            id: 'data',
+            title: t('panel.data'),
+            content: () => (
+              <div className={styles['fields']}>
+                <LastOutputs dag={dag} operator={operator} />
+              </div>
+            ),
+          },
+        ]}
+      />
     </section>
   )
 }

@@ -1,5 +1,5 @@
 /** Describes `wait`, `run`, `command` and `http` as algorithms, so that the palette, ports and forms treat them alike. */
-import { type JsonObject, roles } from '@celeriac/core'
+import type { JsonObject } from '@celeriac/core'
 import type { AlgorithmManifest, ParamSpec } from '@celeriac/dag'
 import type { FlowKind } from './flow-operators.ts'
 
@@ -67,7 +67,7 @@ const engineManifests: Partial<Readonly<Record<FlowKind, AlgorithmManifest>>> = 
     {
       message: field(['Question', '问题'], 'Shown to the people who decide.'),
       role: field(['Lowest role', '最低角色'], 'The lowest role that may decide.', {
-        enum: roles,
+        enum: ['editor', 'admin'],
         default: 'editor',
       }),
       notify: field(['Notify', '通知'], 'The notification targets that receive the question.', {

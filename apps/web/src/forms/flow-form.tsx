@@ -1,4 +1,5 @@
 import type { JsonValue } from '@celeriac/core'
+import { useContext } from 'react'
 import { useTranslation } from 'react-i18next'
 import { requests } from '../api/client.ts'
 import { useRead } from '../api/queries.ts'
@@ -11,6 +12,7 @@ import { ListInput, MappingInput } from './list-input.tsx'
 import { ParamField } from './param-field.tsx'
 import type { ParamFormProps } from './param-form.tsx'
 import { isReference, showValue } from './param-kind.ts'
+import { ReferenceChoicesContext } from './reference-choices.ts'
 import { TypedInput } from './typed-input.tsx'
 
 export interface FlowFormProps extends Pick<ParamFormProps, 'manifest' | 'params' | 'faults' | 'onChange'> {
@@ -24,9 +26,13 @@ const connectionKinds: Partial<Readonly<Record<FlowKind, readonly string[]>>> = 
   http: ['http'],
 }
 
+/** These must be known when the document is registered, so they take no references. */
+const fixedFields = new Set(['for', 'every', 'timezone', 'role', 'notify', 'dag', 'output'])
+
 /** The form of a wait, a child run, a command or an HTTP call. Any name can be typed, since it may be set up later. */
 export function FlowForm({ flow, manifest, params, faults, onChange }: FlowFormProps) {
   const { t, i18n } = useTranslation('editor')
+  const references = useContext(ReferenceChoicesContext)
   const targets = useRead(requests.listNotificationTargets(), { isOff: flow !== 'approval' }).data?.items
   const dags = useRead(requests.listDags({ limit: 200 }), { isOff: flow !== 'run' }).data?.items
   const child = useChildDag(flow === 'run' ? textIn(params['dag']) : null)
@@ -71,16 +77,17 @@ export function FlowForm({ flow, manifest, params, faults, onChange }: FlowFormP
   return (
     <div className={styles['form']}>
       {Object.entries(manifest.params.properties).map(([name, spec]) => (
-        <ParamField
-          key={name}
-          {...{ manifest, name, spec }}
-          value={params[name]}
-          columns={null}
-          datasets={[]}
-          faults={faults.get(name)}
-          control={controlOf(name, i18n.language === 'zh' ? showValue(spec['x-cn-title']) : spec.title)}
-          onChange={(value) => onChange(name, value)}
-        />
+        <ReferenceChoicesContext key={name} value={fixedFields.has(name) ? null : references}>
+          <ParamField
+            {...{ manifest, name, spec }}
+            value={params[name]}
+            columns={null}
+            datasets={[]}
+            faults={faults.get(name)}
+            control={controlOf(name, i18n.language === 'zh' ? showValue(spec['x-cn-title']) : spec.title)}
+            onChange={(value) => onChange(name, value)}
+          />
+        </ReferenceChoicesContext>
       ))}
     </div>
   )

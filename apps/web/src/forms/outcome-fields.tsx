@@ -9,12 +9,15 @@ import { isList } from '../document/json.ts'
 import { FieldFrame, type FieldFault } from './field-frame.tsx'
 import styles from './forms.module.css'
 import { isReference, showValue } from './param-kind.ts'
+import { ReferenceChoicesContext } from './reference-choices.ts'
 import { TypedInput } from './typed-input.tsx'
 
 export interface SettingsFormProps {
   readonly operator: Operator
   /** That of its algorithm. */
   readonly usualExecutor?: string | undefined
+  /** Lists the references that `for_each` can hold. */
+  readonly references?: () => readonly string[]
   readonly faults: ReadonlyMap<string, readonly FieldFault[]>
   /** Undefined takes it out of the document. */
   readonly onChange: (setting: OperatorSetting, value: JsonValue | undefined) => void
@@ -32,7 +35,12 @@ function readList(text: string): JsonValue | undefined {
   }
 }
 
-export function ForEachFields({ operator: { details, flow }, faults, onChange }: SettingsFormProps) {
+export function ForEachFields({
+  operator: { details, flow },
+  references,
+  faults,
+  onChange,
+}: SettingsFormProps) {
   const { t } = useTranslation('editor')
   if (flow === 'approval' && !('for_each' in details)) return null
   const frame = (key: 'for_each' | 'max_active') => ({
@@ -42,19 +50,21 @@ export function ForEachFields({ operator: { details, flow }, faults, onChange }:
   })
   return (
     <>
-      <FieldFrame {...frame('for_each')}>
-        {(names) => (
-          <TypedInput<JsonValue>
-            {...names}
-            placeholder={t('settings.once')}
-            value={details['for_each']}
-            show={showValue}
-            fault={t('form.notAList')}
-            read={readList}
-            onChange={(value) => onChange('for_each', value)}
-          />
-        )}
-      </FieldFrame>
+      <ReferenceChoicesContext value={references ?? null}>
+        <FieldFrame {...frame('for_each')}>
+          {(names) => (
+            <TypedInput<JsonValue>
+              {...names}
+              placeholder={t('settings.once')}
+              value={details['for_each']}
+              show={showValue}
+              fault={t('form.notAList')}
+              read={readList}
+              onChange={(value) => onChange('for_each', value)}
+            />
+          )}
+        </FieldFrame>
+      </ReferenceChoicesContext>
       {('for_each' in details || 'max_active' in details) && (
         <FieldFrame {...frame('max_active')}>
           {(names) => (

@@ -18,7 +18,8 @@ const flowValues: Readonly<Record<FlowKind, readonly string[]>> = {
 }
 
 /** An empty name stands for values that are known only once the operator has run. */
-function valueNames({ flow, taskName, algoName }: Operator): readonly string[] {
+function valueNames({ flow, taskName, algoName, params }: Operator): readonly string[] {
+  if (flow === 'run' && params['output'] === undefined) return ['run_id']
   if (flow !== null) return flowValues[flow]
   if (taskName !== null) return ['result', '']
   return algoName === 'values' || algoName === 'algo_local_values' ? ['items', 'count'] : ['']

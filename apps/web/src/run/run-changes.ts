@@ -1,4 +1,5 @@
 import type { OperatorTaskView, RunEventView } from '@celeriac/contracts/http'
+import { engineExecutor } from '@celeriac/core'
 
 export type OperatorState = OperatorTaskView['state']
 
@@ -27,6 +28,10 @@ export const saysMoreNow = (events: readonly RunEventView[]): boolean =>
   )
 
 export type StateCounts = Partial<Readonly<Record<OperatorState, number>>>
+
+/** A `for_each` itself needs a worker only if it collects tables, which shows once it has one. */
+export const needsWorker = ({ executor, items, worker }: OperatorTaskView): boolean =>
+  items === undefined ? executor !== engineExecutor : worker !== null
 
 /** How many of these operators, or items, have ended. */
 export const countFinal = (counts: StateCounts): number =>

@@ -54,7 +54,7 @@ export function OperatorItems({ run, operatorId, items, page, onPage, choose }: 
   return (
     <div className={styles['section']}>
       <label>
-        {t('items.progress', { done: number(done), total: number(total) })}
+        {t('items.progress', { done, total })}
         {maxActive !== null && ` · ${t('items.maxActive', { most: number(maxActive) })}`}
         <progress value={done} max={Math.max(1, total)} style={{ width: '100%' }} />
       </label>

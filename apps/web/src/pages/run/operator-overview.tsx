@@ -8,7 +8,7 @@ import { useSearchState } from '../../app/search.ts'
 import { ActButton } from '../../learn/act-button.tsx'
 import { Failure } from '../../run/failure.tsx'
 import { Measures } from '../../report/measure-list.tsx'
-import { endOf, isFinalOperator } from '../../run/run-changes.ts'
+import { endOf, isFinalOperator, needsWorker } from '../../run/run-changes.ts'
 import { Warnings } from '../../run/warnings.tsx'
 import { WhyOperator } from '../../run/why.tsx'
 import { Took, useFormats, When } from '../../ui/format.tsx'
@@ -33,6 +33,7 @@ export function OperatorOverview({ run, operator, showLog, children }: OperatorO
   const { t } = useTranslation(['runs', 'common'])
   const { number } = useFormats()
   const { state, error, progress, metrics, returned, skipped } = operator
+  const hasWorker = needsWorker(operator)
   const isStuck = state === 'upstream_failed' || state === 'cancelled' || state === 'skipped'
   return (
     <div className={styles['section']}>
@@ -71,10 +72,12 @@ export function OperatorOverview({ run, operator, showLog, children }: OperatorO
       <Facts
         facts={[
           [t('common:column.attempt'), operator.attempt === 0 ? '–' : operator.attempt],
-          [t('overview.waited'), <Waited key="waited" operator={operator} />],
+          ...(hasWorker
+            ? [[t('overview.waited'), <Waited key="waited" operator={operator} />] as const]
+            : []),
           [t('common:column.took'), <Took key="took" from={operator.started_at} to={endOf(operator)} />],
           [t('common:column.started'), <When key="started" at={operator.started_at} />],
-          [t('overview.worker'), operator.worker ?? '–'],
+          ...(hasWorker ? [[t('overview.worker'), operator.worker ?? '–'] as const] : []),
           [t('overview.after'), operator.upstream.length === 0 ? '–' : operator.upstream.join(', ')],
         ]}
       />

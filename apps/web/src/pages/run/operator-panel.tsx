@@ -1,5 +1,4 @@
 import type { OperatorTaskView, RunView } from '@celeriac/contracts/http'
-import { engineExecutor } from '@celeriac/core'
 import { isPythonStep } from '@celeriac/dag'
 import { ArrowLeft, Maximize2, Minimize2, RotateCw, X } from 'lucide-react'
 import { useState } from 'react'
@@ -7,7 +6,7 @@ import { useTranslation } from 'react-i18next'
 import { useMay } from '../../api/session.ts'
 import { useSearchState } from '../../app/search.ts'
 import { LogView } from '../../run/log/log-view.tsx'
-import { isFinalRun } from '../../run/run-changes.ts'
+import { isFinalRun, needsWorker } from '../../run/run-changes.ts'
 import { useRerun } from '../../run/run-commands.ts'
 import type { RunGraph } from '../../run/run-graph.ts'
 import { findFailedLine } from '../../steps/step-files.ts'
@@ -35,7 +34,6 @@ type View = 'items' | 'overview' | 'log' | 'outputs' | 'parameters' | 'code'
 export function OperatorPanel({ run, operator, graph, choose, ...paging }: OperatorPanelProps) {
   const { t } = useTranslation(['runs', 'common'])
   const { id, item, items } = operator
-  // A `for_each` opens at its items unless it has something else to say.
   const first = items?.total != null && items.total > 0 ? 'items' : 'overview'
   const [view, setView] = useSearchState<View>('view', first)
   const [isWide, setWide] = useState(false)
@@ -65,7 +63,7 @@ export function OperatorPanel({ run, operator, graph, choose, ...paging }: Opera
     title: t('panel.log'),
     content: () => <LogView run={run.id} operator={operator} />,
   }
-  const hasLog = operator.executor !== engineExecutor
+  const hasLog = needsWorker(operator)
   const isMissing =
     (view === 'code' && !isStep) || (view === 'items' && !itemsTab) || (view === 'log' && !hasLog)
   return (
@@ -77,7 +75,14 @@ export function OperatorPanel({ run, operator, graph, choose, ...paging }: Opera
     >
       <header className={styles['panelHeader']}>
         {item !== undefined && (
-          <IconButton icon={ArrowLeft} label={t('items.back')} onPress={() => choose(item.of)} />
+          <IconButton
+            icon={ArrowLeft}
+            label={t('items.back')}
+            onPress={() => {
+              setView('items')
+              choose(item.of)
+            }}
+          />
         )}
         <div>
           <h2>{title}</h2>

@@ -1,4 +1,4 @@
-import type { OperatorTaskView, OperatorWaitView } from '@celeriac/contracts/http'
+import type { OperatorTaskView } from '@celeriac/contracts/http'
 import { Link } from '@tanstack/react-router'
 import type { ReactNode } from 'react'
 import { useTranslation } from 'react-i18next'
@@ -60,12 +60,7 @@ export const RunLink = ({ run }: { readonly run: string }) => (
 /** One line for a table: why it failed, what it waits for, or how far it is. */
 export function StatusLine({ operator }: { readonly operator: OperatorTaskView }) {
   const { t } = useTranslation('runs')
-  const { number, short } = useFormats()
   const { error, progress, skipped, state, wait, items } = operator
-  const waitText = ({ kind, until, note }: OperatorWaitView): string =>
-    until !== null
-      ? `${t('wait.until')} ${short(until)}`
-      : [t(`wait.kinds.${kind}`), note?.slice(0, 160)].filter(Boolean).join(': ')
   if (error !== null)
     return (
       <span className={styles['badText']}>
@@ -74,10 +69,20 @@ export function StatusLine({ operator }: { readonly operator: OperatorTaskView }
       </span>
     )
   if (skipped !== null) return skipped
-  if (items?.total != null)
-    return t('items.progress', { done: number(countFinal(items.counts)), total: number(items.total) })
-  if (state === 'waiting' && wait !== undefined) return waitText(wait)
-  return progress !== null && progress.total > 0 && state !== 'succeeded'
-    ? `${number(progress.current)} / ${number(progress.total)} ${progress.message}`
-    : (progress?.message ?? '')
+  if (items?.total != null) return t('items.progress', { done: countFinal(items.counts), total: items.total })
+  if (state === 'waiting' && wait !== undefined)
+    return wait.until === null ? (
+      [t(`wait.kinds.${wait.kind}`), wait.note?.slice(0, 160)].filter(Boolean).join(': ')
+    ) : (
+      <>
+        {t('wait.until')} <When at={wait.until} />
+      </>
+    )
+  return state === 'succeeded' || progress === null ? '' : <Progress {...progress} />
+}
+
+/** A component of its own, so that only the rows that show numbers pay for making their formats. */
+function Progress({ current, total, message }: NonNullable<OperatorTaskView['progress']>) {
+  const { number } = useFormats()
+  return total > 0 ? `${number(current)} / ${number(total)} ${message}` : message
 }

@@ -17,6 +17,7 @@ export function OperatorOutputs({ run, operator, ports }: OperatorOutputsProps) 
   const [port, setPort] = useSearchState<string>('port', '0')
   const written = Object.entries(operator.outputs)
   const chosen = port in operator.outputs ? port : written[0]?.[0]
+  if (chosen === undefined && operator.items !== undefined) return <Note>{t('output.ofItems')}</Note>
   if (chosen === undefined)
     return <Note>{t(operator.state === 'succeeded' ? 'output.none' : 'output.notYet')}</Note>
   return (
