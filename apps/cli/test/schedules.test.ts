@@ -1,5 +1,6 @@
 import type { FiringView, ScheduleView } from '@celeriac/contracts'
 import { afterEach, expect, test } from 'vitest'
+import { scheduleBody } from '../src/commands/schedule-body.ts'
 import { aRun, problem, runCli, stubServer, type Respond, type StubServer } from './cli-harness.ts'
 
 let server: StubServer | null = null
@@ -239,4 +240,68 @@ test('whoever submits a document reads what it did to the schedule', async () =>
   const line = 'schedule nightly changed: cron 0 2 * * *, next due 2026-11-22 02:00:00 Europe/Berlin'
   for (const command of [['run'], ['dags', 'register']])
     expect(await stub.run(...command, file)).toMatchObject({ code: 0, err: line })
+})
+
+test('show says which sources have news, and which due time holds a schedule', async () => {
+  const [ingest, export_] = [{ dag: 'ingest' }, { dag: 'export' }]
+  const news = {
+    source: ingest,
+    at: '2026-10-24T00:00:00.000Z',
+    run_id: aFiring().id,
+    due_date: '2026-10-24',
+  }
+  const sources = [
+    { source: ingest, news },
+    { source: export_, news: null },
+  ]
+  const follower = aSchedule({
+    when: { after: [ingest, export_] },
+    next_due_at: null,
+    waits_for: { sources, due_date: '2026-10-24' },
+  })
+  const previous = { due_at: news.at, run_id: 'r1', state: 'failed', held: 2 } as const
+  const held = aSchedule({ when: { every: '1h', after: 'previous' }, waits_for: { previous } })
+  const stub = await serve(({ url }) => ({ body: url.includes('held') ? held : follower }))
+  const shown =
+    (await stub.run('schedules', 'show', 'follower')).out + (await stub.run('schedules', 'show', 'held')).out
+  for (const line of [
+    'when      after dag ingest and dag export',
+    'next due  on events',
+    'has news  dag ingest at 2026-10-24 00:00:00 UTC, for 2026-10-24, run 01a1fbea',
+    'waits for dag export for 2026-10-24',
+    'when      every 1h after previous',
+    'waits for 2026-10-24 00:00:00 UTC: run r1 failed; firings held: 2',
+    'to go on  celeriac rerun r1, or celeriac schedules release nightly',
+  ])
+    expect(shown).toContain(`${line}\n`)
+})
+
+test('the firings that events caused name them', async () => {
+  const causes = [{ source: { drift: 'churn' }, at: aFiring().due_at, model_version: 2, psi: 0.6071 }]
+  const stub = await serve(({ url }) => ({
+    body: url.includes('firings')
+      ? { items: [aFiring({ cause: 'event', causes })], next_cursor: null }
+      : aSchedule(),
+  }))
+  expect((await stub.run('schedules', 'firings', 'nightly')).out).toContain('drift churn')
+})
+
+test.each([
+  [
+    ['dag:a:b', 'dataset:7', 'drift:m'],
+    { afterBackfills: true },
+    { after: [{ dag: 'a:b', backfills: true }, { dataset: 7, backfills: true }, { drift: 'm' }] },
+  ],
+  [['previous'], { every: '1h' }, { every: '1h', after: 'previous' }],
+])('--after %s becomes part of when', (after, flags, when) => {
+  expect(scheduleBody({ dag: 'x', after, ...flags }).when).toEqual(when)
+})
+
+test.each([
+  [{ after: ['ingest'] }, 'takes dag:NAME'],
+  [{ after: ['previous'] }, 'set the timing'],
+  [{ after: ['dag:a'], every: '1h' }, 'on events or at due times'],
+  [{ after: ['drift:m'], afterBackfills: true }, '--after-backfills only applies'],
+])('%j is a usage fault', (flags, message) => {
+  expect(() => scheduleBody({ dag: 'x', ...flags })).toThrow(message)
 })

@@ -88,7 +88,7 @@ BEGIN
 END
 $$;
 
--- Drafts, partial runs and child runs cause nothing.
+-- The success of a draft, a partial run or a child run causes nothing.
 CREATE FUNCTION is_whole_run(p_run runs) RETURNS boolean
 LANGUAGE plpgsql IMMUTABLE
 AS $$
@@ -195,10 +195,14 @@ DECLARE
 	v_listeners uuid[];
 BEGIN
 	SELECT * INTO v_run FROM runs r WHERE r.id = NEW.run_id;
+	-- What a child run writes counts as written by the run that it descends from.
+	WHILE v_run.parent_id IS NOT NULL LOOP
+		SELECT * INTO v_run FROM runs r WHERE r.id = v_run.parent_id;
+	END LOOP;
 	v_listeners := find_listeners('dataset', to_jsonb(v_id), run_event_facts(v_run) ? 'isBackfill');
 	IF cardinality(v_listeners) > 0 AND is_whole_run(v_run) THEN
 		PERFORM write_events(v_listeners, 'dataset:' || v_id, run_event_facts(v_run) || jsonb_build_object(
-			'datasets', to_jsonb(ARRAY(SELECT dataset_snapshot(d) FROM datasets d WHERE d.id = v_id))
+			'runId', NEW.run_id, 'datasets', to_jsonb(ARRAY(SELECT dataset_snapshot(d) FROM datasets d WHERE d.id = v_id))
 		));
 	END IF;
 	RETURN NULL;

@@ -17,6 +17,7 @@ import {
   checkBundles,
   checkConnectionUses,
   checkDagCalls,
+  checkDocumentSources,
   checkPools,
   type ConnectionDeps,
   findDag,
@@ -104,11 +105,13 @@ export const dagRoutes: readonly Route<DagDeps>[] = [
         connectionUses = [],
         bundleUses = [],
         caller,
+        follower,
         ...verdict
       } = await deps.documents.do('validate', body)
       const missing = [
         ...(await checkBundles(bundleUses, deps.artifacts)),
         ...(caller === undefined ? [] : await checkDagCalls(caller, deps.store)),
+        ...(follower === undefined ? [] : await checkDocumentSources(follower, deps)),
       ]
       const problems = [
         ...missing,

@@ -10,7 +10,7 @@ import { consoleRouteCases } from './console-route-cases.ts'
 import { operatorRouteCases, startGatedRun } from './operator-route-cases.ts'
 import { poolRouteCases } from './pool-route-cases.ts'
 import { taskRouteCases } from './task-route-cases.ts'
-import { scheduleRouteCases } from './schedule-route-cases.ts'
+import { holdSchedule, scheduleRouteCases } from './schedule-route-cases.ts'
 
 /** An API with one of everything: finished runs with an output, their DAG, a data set, a model. */
 export interface World {
@@ -38,6 +38,7 @@ export async function makeWorld(api: Harness): Promise<World> {
     type: 'application/yaml',
     body: `schedule: '0 2 * * *'\n${chainDocument(['a'], 'scheduled')}`,
   })
+  await holdSchedule(api)
   for (const name of ['put', 'removed'])
     await api.call('PUT', `/api/v1/schedules/${name}`, {
       type: 'application/json',

@@ -1,8 +1,23 @@
 import { newId } from '@celeriac/runtime'
-import { type CallOptions } from './api-harness.ts'
+import { type CallOptions, type Harness } from './api-harness.ts'
 import type { RouteCase } from './route-cases.ts'
 
 const json = (body: string): CallOptions => ({ type: 'application/json', body })
+
+/** Makes the schedule `held`, which waits for a due time whose run could not start. */
+export async function holdSchedule(api: Harness): Promise<void> {
+  const body = '{"when":{"every":"1h","after":"previous"},"target":{"dag":"nowhere"}}'
+  await api.call('PUT', '/api/v1/schedules/held', json(body))
+  const schedule = (await api.store.findSchedule('held'))!
+  await api.store.fireSchedule({
+    schedule,
+    cause: 'due',
+    due: [{ id: newId(), dueAt: schedule.createdAt }],
+    missed: null,
+    nextDueAt: schedule.nextDueAt,
+    start: { kind: 'refused', code: 'NOT_FOUND_DAG', message: 'there is no DAG nowhere' },
+  })
+}
 
 export const scheduleRouteCases = (notJson: NonNullable<RouteCase['bad']>): Record<string, RouteCase> => ({
   listSchedules: { good: () => ({ path: '/api/v1/schedules?limit=1', status: 200 }) },
@@ -52,5 +67,6 @@ export const scheduleRouteCases = (notJson: NonNullable<RouteCase['bad']>): Reco
   },
   deleteSchedule: { good: () => ({ path: '/api/v1/schedules/removed', status: 200 }) },
   triggerSchedule: { good: () => ({ path: '/api/v1/schedules/scheduled/trigger', status: 202 }) },
+  releaseSchedule: { good: () => ({ path: '/api/v1/schedules/held/release', status: 200 }) },
   listFirings: { good: () => ({ path: '/api/v1/schedules/scheduled/firings', status: 200 }) },
 })

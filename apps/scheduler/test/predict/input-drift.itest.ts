@@ -108,6 +108,7 @@ test('scores and inputs add up over schedulers, survive their stop and are never
   let isDown = true
   const first = await startScheduler({
     listDriftCounts: (query) => registry.store.listDriftCounts(query),
+    recordDrift: (look) => registry.store.recordDrift(look),
     saveDriftCounts: (entry) =>
       isDown ? Promise.reject(new Error('down')) : registry.store.saveDriftCounts(entry),
   })

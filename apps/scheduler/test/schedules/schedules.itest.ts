@@ -266,3 +266,44 @@ test('a document does not take the name of a schedule that is not its own', asyn
   expect([status, body.code]).toEqual([409, 'CONFLICT_SCHEDULE_EXISTS'])
   expect((await api.call('GET', `/api/v1/dags/${name}`)).status).toBe(404)
 })
+
+test.each([
+  [{ when: { every: '1h', after: 'previous' } }, 422, 'needs a DAG as its target'],
+  [{ when: { after: [{ dag: 'nobody' }] } }, 422, 'when.after[0]: there is no DAG nobody'],
+  [{ when: { after: [{ dag: 'nobody' }] }, catch_up: 'all' }, 422, 'events are never missed'],
+  [{ when: { after: [{ dag: 'nobody' }] }, end_at: '2020-01-01T00:00:00Z' }, 422, 'never comes due'],
+  [{ when: { every: '1h', after: [{ dag: 'nobody' }] } }, 400, 'stands in place of them'],
+])('%j is refused', async (fields, status, advice) => {
+  const answer = await send('PUT', `/${aName()}`, { target: task, ...fields })
+  expect([answer.status, JSON.stringify(answer.body)]).toEqual([status, expect.stringContaining(advice)])
+})
+
+test('adding after: previous keeps the due time that is waited for', async () => {
+  const name = aName()
+  const { body: before } = await send('PUT', `/${name}`, { ...hourly, target: { dag: 'later' } })
+  const { body } = await send('PATCH', `/${name}`, { when: { every: '1h', after: 'previous' } })
+  expect(body).toMatchObject({ when: { after: 'previous' }, enabled: true, next_due_at: before.next_due_at })
+})
+
+test('a released client, which knows two causes, sees a firing on events as due', async () => {
+  const name = aName()
+  await send('PUT', `/${name}`, hourly)
+  const schedule = (await api.store.findSchedule(name))!
+  await api.store.fireSchedule({
+    schedule,
+    cause: 'event',
+    due: [{ id: newId(), dueAt: 1_000, causes: [{ id: newId(), source: 'dataset:7', at: 1_000 }] }],
+    missed: null,
+    nextDueAt: null,
+    start: { kind: 'refused', code: 'NOT_FOUND_DAG', message: 'gone' },
+  })
+  for (const [revision, cause] of [
+    ['1', 'due'],
+    ['2', 'event'],
+  ] as const) {
+    const { body } = await api.call('GET', `/api/v1/schedules/${name}/firings`, {
+      headers: { 'x-celeriac-api': revision },
+    })
+    expect(body.items).toMatchObject([{ cause, causes: [{ source: { dataset: 7 } }] }])
+  }
+})

@@ -217,7 +217,9 @@ export const firingSchema = named(
   z.object({
     id: z.string(),
     due_at: instantSchema,
-    cause: z.enum(firingCauses),
+    cause: z
+      .enum(firingCauses)
+      .describe('`event` is reported as `due` unless the request has the header `x-celeriac-api: 2`.'),
     causes: z
       .array(scheduleEventSchema)
       .optional()

@@ -12,7 +12,7 @@ export interface DocumentSchedule {
   readonly spec: ScheduleWhen
   readonly settings: ScheduleSettingsInput
   /** Where the list of sources stands in the document, for problems that only the database can show. */
-  readonly afterPath?: string
+  readonly afterPath?: readonly (string | number)[]
 }
 
 const settingNames: ReadonlySet<string> = new Set(Object.keys(documentFields))

@@ -57,10 +57,10 @@ export const scheduleSpecSchema = z.union([cronSpec, intervalSpec, solarSpec], {
 })
 export type ScheduleSpec = z.output<typeof scheduleSpecSchema>
 
+const notBoth =
+  'beside cron, every or solar it can only be `previous`; a list of sources stands in place of them'
 const previous = z
-  .literal('previous', {
-    error: 'beside cron, every or solar it can only be `previous`; a list of sources stands in place of them',
-  })
+  .literal('previous', { error: notBoth })
   .optional()
   .describe('Holds each run until the run of the due time before it has succeeded.')
 const cronWhen = cronSpec.extend({ after: previous })
@@ -89,24 +89,32 @@ const sourceSchema = z.union([sourceSchemas.dag, sourceSchemas.dataset, sourceSc
     meantProblem(sourceSchemas, input) ?? 'expected { dag: NAME }, { dataset: ID } or { drift: MODEL }',
 })
 
-export const eventWhenSchema = z.strictObject({
-  after: z
-    .array(sourceSchema, {
-      error: ({ input }) =>
-        input === 'previous'
-          ? '`previous` needs due times; add cron, every or solar'
-          : 'expected a list of sources, such as [{ dag: ingest }]',
-    })
-    .min(1, 'list at least one source')
-    .max(maxSources, `a schedule can have at most ${maxSources} sources`)
-    .superRefine((sources, context) => {
-      const keys = sources.map(sourceKey)
-      const index = keys.findIndex((key, at) => keys.indexOf(key) < at)
-      if (index >= 0)
-        context.addIssue({ code: 'custom', message: 'this source is listed twice', path: [index] })
-    })
-    .describe('The schedule fires when each of these has news.'),
-})
+export const eventWhenSchema = z.strictObject(
+  {
+    after: z
+      .array(sourceSchema, {
+        error: ({ input }) =>
+          input === 'previous'
+            ? '`previous` needs due times; add cron, every or solar'
+            : 'expected a list of sources, such as [{ dag: ingest }]',
+      })
+      .min(1, 'list at least one source')
+      .max(maxSources, `a schedule can have at most ${maxSources} sources`)
+      .superRefine((sources, context) => {
+        const keys = sources.map(sourceKey)
+        const index = keys.findIndex((key, at) => keys.indexOf(key) < at)
+        if (index >= 0)
+          context.addIssue({ code: 'custom', message: 'this source is listed twice', path: [index] })
+      })
+      .describe('The schedule fires when each of these has news.'),
+  },
+  {
+    error: (issue) =>
+      issue.code === 'unrecognized_keys' && issue.keys.some((key) => ['cron', 'every', 'solar'].includes(key))
+        ? `after: ${notBoth}`
+        : undefined,
+  },
+)
 
 /** When a schedule fires: at due times, perhaps only after the one before has succeeded, or on events. */
 export const scheduleWhenSchema = z.union([cronWhen, intervalWhen, solarWhen, eventWhenSchema], {

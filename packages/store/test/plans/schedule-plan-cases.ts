@@ -38,6 +38,20 @@ export async function fillSchedules(sql: RunSql): Promise<void> {
   await sql(`
     insert into task_results (task_id, status, meta, change, stored_at)
     select md5('result' || n)::uuid::text, 'SUCCESS', '{}', n, now() from generate_series(1, 50000) n`)
+  // A thousand entries follow two data sets each, and have seen news of the first. Five have new events.
+  await sql(`
+    update schedules set spec = jsonb_build_object('after', jsonb_build_array(
+      jsonb_build_object('dataset', substr(name, 10)::int), jsonb_build_object('dataset', 1)
+    )), is_enabled = false, after_enabled = true, next_due_at = null
+    where name like 'schedule-3___'`)
+  await sql(`
+    insert into schedule_events (id, schedule_id, source, facts, is_seen, created_at)
+    select gen_random_uuid(), md5('schedule' || n)::uuid, 'dataset:' || n, '{}', n > 3004, now()
+    from generate_series(3000, 3999) n`)
+  await sql(`
+    insert into schedule_blockers (schedule_id, due_at, dag_id, parameters)
+    select md5('schedule' || n)::uuid, now(), md5('dag' || n)::uuid, '{}' from generate_series(1000, 2999) n`)
+  await sql('analyze schedule_events, schedule_blockers')
   await sql('analyze schedules, schedule_firings, scheduled_tasks, task_results')
 }
 
@@ -119,7 +133,7 @@ export const scheduleCases: Record<keyof ScheduleStore, string | readonly Case[]
   ],
   deleteSchedule: [{ what: 'one with firings', run: (store) => store.deleteSchedule('schedule-4999') }],
   listDueSchedules: [
-    { what: 'twenty', run: (store) => store.listDueSchedules({ limit }), index: 'schedules_due' },
+    { what: 'twenty', run: (store) => store.listDueSchedules({ limit }), index: 'schedules_next_due' },
   ],
   fireSchedule: [
     { what: 'of an entry that is fired at once', run: (store) => fire(store, 'schedule-4999') },
@@ -212,6 +226,33 @@ export const scheduleCases: Record<keyof ScheduleStore, string | readonly Case[]
       index: 'schedule_firings_created',
     },
   ],
+  listScheduleNews: [
+    {
+      what: 'of five entries among a thousand',
+      run: (store) => store.listScheduleNews({ limit, unseenLimit: limit }),
+      index: 'schedule_events_unseen',
+      sorts: 'the entries with news, and the events of each',
+    },
+  ],
+  findScheduleWaits: [
+    {
+      what: 'of two entries',
+      run: (store) => store.findScheduleWaits([md5Uuid('schedule3001'), md5Uuid('schedule1000')]),
+      index: 'schedule_events_of_schedule',
+      sorts: 'the events of one entry',
+    },
+  ],
+  releaseSchedule: [
+    {
+      what: 'one',
+      run: (store) => store.releaseSchedule({ scheduleId: md5Uuid('schedule1000'), dueAt: 0 }),
+      index: 'schedule_blockers_pkey',
+    },
+  ],
+  recordDrift: 'one row by its key, and the look-up of listeners that the success of a run makes too',
+  deleteOldEvents: 'reads the events that wait, once an hour',
+  listEventSchedules: 'reads all that it gives, when a document with sources or writes is registered',
+  isDatasetWritten: 'reads the newest plans, only for a source that does not exist',
   claimScheduledTasks: [
     {
       what: 'with a backlog',

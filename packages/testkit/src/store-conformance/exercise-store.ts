@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { exerciseAccounts } from './accounts.ts'
 import { exerciseAdmission } from './admission.ts'
+import { exerciseChildRetention } from './child-retention.ts'
 import { exerciseChildAdmission, exerciseChildRuns } from './child-runs.ts'
 import { exerciseCommitBatch } from './commit-batch.ts'
 import { exerciseCommitBatchModel } from './commit-batch-model.ts'
@@ -20,6 +21,8 @@ import { exercisePools } from './pools.ts'
 import { exerciseRetention } from './retention.ts'
 import { exerciseRuns } from './runs.ts'
 import { exerciseFirings } from './schedule-firings.ts'
+import { exerciseScheduleEvents } from './schedule-events.ts'
+import { exercisePrevious } from './schedule-previous.ts'
 import { exerciseOverlap } from './schedule-overlap.ts'
 import { exerciseSchedules } from './schedules.ts'
 import type { MakeStore, StoreUnderTest } from './store-fixture.ts'
@@ -61,8 +64,11 @@ export function exerciseStore(name: string, makeStore: MakeStore): void {
       exerciseSchedules(use)
       exerciseFirings(use)
       exerciseOverlap(use)
+      exerciseScheduleEvents(use)
+      exercisePrevious(use)
     })
     describe('retention', () => exerciseRetention(use))
+    describe('retention of child runs', () => exerciseChildRetention(use))
     describe('notifications', () => exerciseNotifications(use))
     describe('accounts', () => exerciseAccounts(use))
     describe('the iris table', () => exerciseIris(use))

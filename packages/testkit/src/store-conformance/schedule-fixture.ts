@@ -65,3 +65,7 @@ export const firingsOf = async (store: Store, { id }: ScheduleRecord) =>
 
 export const endRun = (sql: StoreUnderTest['sql'], id: string): Promise<unknown> =>
   sql(`update runs set state = 'cancelled', finished_at = now() where id = '${id}'`)
+
+/** Ends a run in SQL, as any release's engine does. */
+export const succeedRun = (sql: StoreUnderTest['sql'], id: string): Promise<unknown> =>
+  sql(`update runs set state = 'succeeded', started_at = now(), finished_at = now() where id = '${id}'`)

@@ -16,6 +16,8 @@ import { fieldProblem } from '@celeriac/runtime/http'
 import { createHash } from 'node:crypto'
 import type { CallingDocument } from '../children/check-calls.ts'
 import { poolUsesOf, type PoolUse } from '../pools/unknown-pools.ts'
+import type { FollowingDocument } from '../schedules/check-sources.ts'
+import { effectsOf } from '../schedules/event-graph.ts'
 import { problemView, readSentDocument, type SentDocument } from './sent-document.ts'
 import { connectionUsesOf, type ConnectionUse } from './unknown-connections.ts'
 
@@ -84,6 +86,7 @@ export function validateDocument(
   readonly bundleUses?: readonly BundleUse[]
   /** Its plan has only the operators that run other DAGs. */
   readonly caller?: CallingDocument
+  readonly follower?: FollowingDocument
 } {
   try {
     const { source, name, parsed } = parse(sent, givenName, rules)
@@ -91,8 +94,11 @@ export function validateDocument(
     const connectionUses = connectionUsesOf(parsed.plan)
     const dagName = name ?? nameByHash(contentHashOf(source, parsed.plan))
     const calls = parsed.plan.operators.filter(({ wait }) => wait?.kind === 'run')
+    const effects = effectsOf(dagName, parsed.plan, rules.algorithms)
+    const mayCycle = parsed.schedule?.afterPath !== undefined || effects.writes.length + calls.length > 0
     return {
       ...(calls.length > 0 && { caller: { name: dagName, plan: { operators: calls }, source } }),
+      ...(mayCycle && { follower: { ...effects, source, schedule: parsed.schedule } }),
       ...(poolUses.length > 0 && { poolUses }),
       ...(connectionUses.length > 0 && { connectionUses }),
       ...(parsed.bundleUses && { bundleUses: parsed.bundleUses }),

@@ -10,7 +10,8 @@ import {
 import type { DatasetUse, AlgorithmCatalog } from '@celeriac/dag'
 import { checkDagCalls } from '../children/check-calls.ts'
 import { checkPools, poolUsesOf } from '../pools/unknown-pools.ts'
-import { checkDocumentSources, effectsOf } from '../schedules/check-sources.ts'
+import { checkDocumentSources } from '../schedules/check-sources.ts'
+import { effectsOf } from '../schedules/event-graph.ts'
 import { checkNextFirings, followsNewest } from '../schedules/dag-schedules.ts'
 import { settingsAt } from '../schedules/schedule-times.ts'
 import { invalidDag } from './check-document.ts'
@@ -65,8 +66,8 @@ export async function registerDocument(
   const problems = await checkDagCalls({ name: dag.name, plan, source: dag.source }, store)
   if (problems.length > 0) throw invalidDag(problems)
   await admitSteps({ name: dag.name, contentHash: dag.contentHash, plan, bundleUses }, codeGate, store)
-  const effects = { name: dag.name, ...effectsOf(plan, deps.algorithms) }
-  const sourceProblems = isDraft ? [] : await checkDocumentSources(effects, schedule, deps)
+  const follower = { source: dag.source, schedule, ...effectsOf(dag.name, plan, deps.algorithms) }
+  const sourceProblems = isDraft ? [] : await checkDocumentSources(follower, deps)
   if (sourceProblems.length > 0) throw invalidDag(sourceProblems)
   const settings =
     schedule === null

@@ -1,104 +1,97 @@
 /** What only the database can show about `after`: sources that do not exist, and DAGs that would start each other for ever. */
 import type { ProblemView } from '@celeriac/contracts'
+import { sourceKey, sourcesOf, type EventSource, type ScheduleRecord, type Store } from '@celeriac/core'
 import {
-  sourceKey,
-  sourcesOf,
-  type DagPlan,
-  type DagTarget,
-  type EventSource,
-  type ScheduleRecord,
-  type Store,
-} from '@celeriac/core'
-import type { AlgorithmCatalog, DocumentSchedule } from '@celeriac/dag'
+  defaultDagLimits,
+  ProblemList,
+  readYaml,
+  type DocumentSchedule,
+  type ProblemCode,
+} from '@celeriac/dag'
 import { fieldProblem } from '@celeriac/runtime/http'
+import { findTarget, traceEvents, type DagEffects, type GraphDeps, type Trail } from './event-graph.ts'
 
-interface Deps {
-  readonly store: Store
-  readonly algorithms: AlgorithmCatalog
+export interface FollowingDocument extends DagEffects {
+  readonly source: string
+  readonly schedule: DocumentSchedule | null
 }
 
-/** What the check needs of a plan. It is small enough to leave the thread that reads a large document. */
-export interface DagEffects {
-  readonly writes: readonly { readonly dataset: number; readonly operatorId: string }[]
-  readonly models: readonly string[]
+/** A problem with the entry of `after` at this index. */
+interface Fault {
+  readonly code: ProblemCode
+  readonly message: string
+  readonly index: number
 }
-
-interface Dag extends DagEffects {
-  readonly name: string
-}
-
-/** An id that comes from a parameter is not known yet. `maxEventDepth` stops a cycle through it. */
-export const effectsOf = ({ operators }: DagPlan, algorithms: AlgorithmCatalog): DagEffects => ({
-  writes: operators.flatMap(({ id, algoName, params: { id: dataset } }) =>
-    algoName === 'algo_local_write_dataset' && typeof dataset === 'number'
-      ? [{ dataset, operatorId: id }]
-      : [],
-  ),
-  models: operators.flatMap(({ id, algoName, params: { name } }) =>
-    algorithms.get(algoName)?.outputs.some(({ type }) => type === 'Deployment')
-      ? [typeof name === 'string' && name !== '' ? name : id]
-      : [],
-  ),
-})
 
 /** Checks a document that is about to become the newest version of its DAG. */
-export async function checkDocumentSources(
-  dag: Dag,
-  schedule: DocumentSchedule | null,
-  deps: Deps,
-): Promise<ProblemView[]> {
-  const { after } = schedule?.spec ?? {}
-  const sources = Array.isArray(after) ? after : []
-  if (sources.length === 0 && dag.writes.length === 0) return []
+export async function checkDocumentSources(dag: FollowingDocument, deps: GraphDeps): Promise<ProblemView[]> {
+  const { spec, afterPath = [] } = dag.schedule ?? {}
+  const sources = Array.isArray(spec?.after) ? spec.after : []
+  if (sources.length === 0 && dag.writes.length + dag.calls.length === 0) return []
   // The document's own schedule is about to be replaced.
   const others = (await deps.store.listEventSchedules()).filter(
     ({ name, ownerDagId }) => ownerDagId === null || name !== dag.name,
   )
-  const { reached, returning } = await trace(dag, others, deps)
-  const problems = await checkSources(sources, dag, reached, schedule?.afterPath ?? 'schedule.after', deps)
-  // A schedule that was made by hand may lead back to this DAG through a data set that it writes from now on.
-  const write = dag.writes.find(({ dataset }) => returning?.[1] === label({ dataset }))
-  if (returning === null || write === undefined) return problems
-  const place = `dag.operator_details.${write.operatorId}.params.id`
-  return [...problems, { ...cycleProblem(place, returning), operator_id: write.operatorId, parameter: 'id' }]
+  const { reached, returning } = await traceEvents(dag, others, deps)
+  const faults = await checkSources(sources, dag, reached, deps)
+  const found = faults.map(({ index, ...fault }) => ({ ...fault, path: [...afterPath, index] }))
+  // Other schedules may lead back to this DAG through a data set that it writes from now on.
+  if (returning?.operatorId !== undefined)
+    found.push({ ...cycleFault(returning), path: ['dag', 'operator_details', returning.operatorId] })
+  if (found.length === 0) return []
+  // The text is read again only for a document that is refused.
+  const places = new ProblemList(dag.source, found.length)
+  const root = readYaml(dag.source, defaultDagLimits, places)
+  if (root !== null) places.locateIn(root)
+  return found.map(({ code, message, path }) => ({
+    ...fieldProblem('', message),
+    code,
+    ...places.locate(path),
+  }))
 }
 
 /** Checks a schedule that is about to be made or changed through the API. A task target cannot be part of a cycle. */
 export async function checkScheduleSources(
   schedule: Pick<ScheduleRecord, 'name' | 'spec' | 'target'>,
-  deps: Deps,
+  deps: GraphDeps,
 ): Promise<ProblemView[]> {
   const sources = sourcesOf(schedule)
   if (sources.length === 0) return []
   const dag = schedule.target.kind === 'dag' ? await findTarget(schedule.target, deps) : null
   const others = (await deps.store.listEventSchedules()).filter(({ name }) => name !== schedule.name)
-  const reached = dag === null ? new Map<string, Trail>() : (await trace(dag, others, deps)).reached
-  return checkSources(sources, dag, reached, 'when.after', deps)
+  const reached = dag === null ? new Map<string, Trail>() : (await traceEvents(dag, others, deps)).reached
+  const faults = await checkSources(sources, dag, reached, deps)
+  return faults.map(({ code, message, index }) => ({
+    ...fieldProblem(`when.after[${index}]`, message),
+    code,
+  }))
 }
 
 async function checkSources(
   sources: readonly EventSource[],
-  dag: Dag | null,
+  dag: DagEffects | null,
   reached: ReadonlyMap<string, Trail>,
-  afterPath: string,
-  { store }: Deps,
-): Promise<ProblemView[]> {
-  const problems: ProblemView[] = []
+  { store }: GraphDeps,
+): Promise<Fault[]> {
+  const faults: Fault[] = []
   for (const [index, source] of sources.entries()) {
-    const place = `${afterPath}[${index}]`
     const trail = reached.get(sourceKey(source))
     if (trail !== undefined) {
-      problems.push(cycleProblem(place, [...trail, ...trail.slice(0, 1)]))
+      faults.push({ ...cycleFault(trail), index })
       continue
     }
     const message = await describeUnknown(source, dag, store)
-    if (message !== null) problems.push({ ...fieldProblem(place, message), code: 'unknown_source' })
+    if (message !== null) faults.push({ code: 'unknown_source', message, index })
   }
-  return problems
+  return faults
 }
 
 /** Null if the source exists, or a known DAG is going to make it. */
-async function describeUnknown(source: EventSource, dag: Dag | null, store: Store): Promise<string | null> {
+async function describeUnknown(
+  source: EventSource,
+  dag: DagEffects | null,
+  store: Store,
+): Promise<string | null> {
   if ('dag' in source) {
     const found = await store.findDagVersion({ idOrName: source.dag })
     if (found === null) return `there is no DAG ${source.dag}; register it first`
@@ -114,57 +107,7 @@ async function describeUnknown(source: EventSource, dag: Dag | null, store: Stor
     : `there is no data set ${id}, and no DAG writes it; upload it with celeriac datasets add FILE --id ${id}`
 }
 
-/** The DAGs and data sets on the way from the DAG that is checked, in the words of a message. */
-type Trail = readonly string[]
-
-const label = (source: { readonly dag: string } | { readonly dataset: number }): string =>
-  'dag' in source ? source.dag : `data set ${source.dataset}`
-
-const cycleProblem = (place: string, trail: Trail): ProblemView => ({
-  ...fieldProblem(
-    place,
-    `runs would start each other for ever: ${trail.join(' → ')}; remove one of these links`,
-  ),
+const cycleFault = ({ steps }: Trail): Omit<Fault, 'index'> => ({
   code: 'event_cycle',
+  message: `runs would start each other for ever: ${[...steps, steps[0]].join(' → ')}; remove one of these links`,
 })
-
-/**
- * Follows the events that a run of `start` causes through `schedules`. Gives the way to each source that is reached, by its
- * key, and a way back to `start` if there is one. Disabled schedules count, because enabling one checks nothing.
- */
-async function trace(
-  start: Dag,
-  schedules: readonly ScheduleRecord[],
-  deps: Deps,
-): Promise<{ reached: ReadonlyMap<string, Trail>; returning: Trail | null }> {
-  const reached = new Map<string, Trail>()
-  const followed = new Set<string>()
-  let returning: Trail | null = null
-  const reach = ({ name, writes }: Dag, before: Trail): void => {
-    const trail = [...before, name]
-    if (!reached.has(sourceKey({ dag: name }))) reached.set(sourceKey({ dag: name }), trail)
-    for (const { dataset } of writes)
-      if (!reached.has(sourceKey({ dataset })))
-        reached.set(sourceKey({ dataset }), [...trail, label({ dataset })])
-  }
-  reach(start, [])
-  // A map's iterator also visits the entries that are added meanwhile.
-  for (const [key, trail] of reached)
-    for (const schedule of schedules) {
-      const { id, target } = schedule
-      if (target.kind !== 'dag' || followed.has(id)) continue
-      if (!sourcesOf(schedule).some((source) => sourceKey(source) === key)) continue
-      followed.add(id)
-      const dag = await findTarget(target, deps)
-      if (dag.name !== start.name || target.version !== null) reach(dag, trail)
-      else returning ??= [...trail, start.name]
-    }
-  return { reached, returning }
-}
-
-/** A target may name a DAG that is registered later. */
-async function findTarget({ dag: idOrName, version }: DagTarget, { store, algorithms }: Deps): Promise<Dag> {
-  const found = await store.findDagVersion({ idOrName, ...(version !== null && { version }) })
-  if (found === null) return { name: idOrName, writes: [], models: [] }
-  return { name: found.name, ...effectsOf(found.plan, algorithms) }
-}

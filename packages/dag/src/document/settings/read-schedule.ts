@@ -2,7 +2,7 @@ import { readDocumentSchedule, type DocumentSchedule } from '../../schedule/docu
 import { isEventWhen } from '../../schedule/schedule-spec.ts'
 import { timeZoneWarning } from '../../schedule/time-zone-name.ts'
 import type { DagSetting } from './dag-setting.ts'
-import { formatPath, type DocumentPath } from '../problems/document-path.ts'
+import type { DocumentPath } from '../problems/document-path.ts'
 import type { ProblemList } from '../problems/problem-list.ts'
 import { usualSchedule, zoneKeys } from './usual-schedule.ts'
 import type { YamlMapping } from '../yaml/yaml-tree.ts'
@@ -34,7 +34,7 @@ export function readSchedule(
       problems.add({ code: 'invalid_value', message: `schedule: ${message}`, path: locate(path) })
     return null
   }
-  if (isEventWhen(read.spec)) return { ...read, afterPath: formatPath(locate(['after'])) }
+  if (isEventWhen(read.spec)) return { ...read, afterPath: locate(['after']) }
   const warning = 'timezone' in read.spec ? timeZoneWarning(read.spec.timezone) : null
   if (warning !== null)
     problems.add({ code: 'fixed_time_zone', message: `schedule: ${warning}`, path: locate(['timezone']) })

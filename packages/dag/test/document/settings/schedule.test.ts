@@ -76,3 +76,31 @@ test.each([
     { code: 'fixed_time_zone', path, message: expect.stringContaining(suggested) },
   ])
 })
+
+test.each([
+  [
+    '{after: [{dag: ingest, backfills: true}, {dataset: 7}, {drift: churn}]}',
+    { after: [{ dag: 'ingest', backfills: true }, { dataset: 7 }, { drift: 'churn' }] },
+  ],
+  ['{cron: "@daily", after: previous}', { cron: '@daily', timezone: 'UTC', after: 'previous' }],
+])('%s is kept in the spec, where an older scheduler refuses it', (text, spec) => {
+  expect(parsed(`schedule: ${text}\n${dag}`).schedule?.spec).toEqual(spec)
+})
+
+test.each([
+  ['{after: previous}', 'schedule.after', 'needs due times'],
+  ['{after: ingest}', 'schedule.after', 'expected a list of sources'],
+  ['{after: []}', 'schedule.after', 'at least one source'],
+  ['{after: [{dag: a}, b]}', 'schedule.after[1]', 'expected { dag: NAME }'],
+  ['{after: [{dataset: orders}]}', 'schedule.after[0]', 'dataset: '],
+  ['{after: [{drift: m, backfills: true}]}', 'schedule.after[0]', 'backfills'],
+  ['{after: [{dag: a}, {dag: a, backfills: true}]}', 'schedule.after[1]', 'listed twice'],
+  ['{after: [{dag: a}], catch_up: none}', 'schedule.catch_up', 'events are never missed'],
+  ['{every: 1h, after: [{dag: a}]}', 'schedule', 'stands in place of them'],
+  ['{every: 1h, after: previous, overlap: cancel_previous}', 'schedule.overlap', 'use queue or skip'],
+])('%s is refused at %s', (text, path, advice) => {
+  expect(parse(`schedule: ${text}\n${dag}`)).toMatchObject({
+    ok: false,
+    problems: [{ path: expect.stringContaining(path), message: expect.stringContaining(advice) }],
+  })
+})
