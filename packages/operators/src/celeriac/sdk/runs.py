@@ -171,6 +171,11 @@ class Run(Displayed):
         """An output of an operator. Ports are numbered from 0, so the test rows of `split` are port 1."""
         found = self._find(operator)
         if str(port) not in found["outputs"]:
+            if "items" in found and found["state"] == "succeeded":
+                raise CeleriacError(
+                    f"{operator} has no output {port}: a for_each appends only the tables that another step reads; "
+                    f"read those of its items, as in output({operator + '.0'!r})"
+                )
             ports = ", ".join(f"{index} ({output['type']})" for index, output in found["outputs"].items())
             reason = f"it has {ports}" if ports else f"its state is {found['state']}"
             advice = "" if self._view["state"] in FINAL_STATES else "; call wait() first"
@@ -207,7 +212,7 @@ class Run(Displayed):
         return self
 
     def skip(self, operator: str) -> Self:
-        """Skips a failed operator, so that the steps that only follow it run. Steps that read from it are skipped."""
+        """Skips a failed operator, so that later steps run. Raises ApiError if one reads its outputs or values."""
         self._view = self._transport.send("POST", route("runs", self.id, "operators", operator, "skip"), {})
         return self
 
