@@ -37,7 +37,9 @@ test('the code of the guide works as written', async () => {
   const page = await readFile(join(root, 'docs', 'guide', 'python.md'), 'utf8')
   const code = [...page.matchAll(/^```python\n([^]*?)^```$/gm)].map(([, block]) => block).join('\n')
   const { stdout, stderr } = await runPython(await writeScript('guide.py', code))
-  expect(stdout).toMatch(/^0\.9\d+\n\d+\nbroken Traceback[^]*guide\.py", line \d+, in broken/)
+  expect(stdout).toMatch(
+    /^0\.9\d+\n\d+\n\{'depths': \[2, 3\]\} 2\nbroken Traceback[^]*guide\.py", line \d+, in broken/,
+  )
   expect(stderr).toContain('diagnosis succeeded')
 })
 
