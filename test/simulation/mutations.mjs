@@ -197,13 +197,13 @@ export const mutations = [
   {
     name: 'wait-event-of-any-attempt',
     what: 'a decision for an earlier attempt ends the current wait',
-    seed: 2,
+    seed: 32,
     points: { 'wait-event-of-any-attempt': skip },
   },
   {
     name: 'poll-without-pause',
     what: 'an operator that answers "not yet" is polled again at once',
-    seed: 2,
+    seed: 12,
     points: { 'poll-without-pause': { before: (afterMs) => `${afterMs} = 0` } },
   },
   {
@@ -219,7 +219,7 @@ export const mutations = [
   {
     name: 'max-active-ignored',
     what: 'all items of a for_each begin at once',
-    seed: 2,
+    seed: 12,
     points: {
       'max-active-ignored': { before: (forEach) => `${forEach} = { ...${forEach}, maxActive: null }` },
     },
@@ -227,13 +227,13 @@ export const mutations = [
   {
     name: 'fan-out-ends-early',
     what: 'a for_each ends while its last item is open',
-    seed: 2,
+    seed: 12,
     points: { 'fan-out-ends-early': { instead: (fanOut) => `if (${fanOut}.open > 1) return` } },
   },
   {
     name: 'rerun-keeps-outdated-items',
     what: 'items keep their results although what they read was run again',
-    seed: 2,
+    seed: 24,
     points: { 'rerun-keeps-outdated-items': skip },
   },
   {
@@ -245,7 +245,7 @@ export const mutations = [
   {
     name: 'cancel-spares-children',
     what: 'a child run goes on after its parent has stopped waiting',
-    seed: 2,
+    seed: 12,
     points: { 'cancel-spares-children': skip },
   },
   {
@@ -257,31 +257,31 @@ export const mutations = [
   {
     name: 'no-recount-of-children',
     what: 'a parent that is loaded misses the children that ended meanwhile',
-    seed: 2,
+    seed: 288,
     points: { 'no-recount-of-children': skip },
   },
   {
     name: 'orphan-keeps-running',
     what: 'a child whose cancel was lost in a crash goes on',
-    seed: 2,
+    seed: 74,
     points: { 'orphan-keeps-running': skip },
   },
   {
     name: 'children-wait-for-memory',
     what: 'children wait for the memory that their parents hold',
-    seed: 2,
+    seed: 110,
     points: { 'children-wait-for-memory': { before: () => 'return true' } },
   },
   {
     name: 'news-used-twice',
     what: 'an event that has caused a firing counts for the next one too',
-    seed: 2,
+    seed: 96,
     points: { 'news-used-twice': skip },
   },
   {
     name: 'waiting-news-dropped',
     what: 'an event that has to wait for another source is deleted',
-    seed: 2,
+    seed: 8,
     points: { 'waiting-news-dropped': { before: (firings) => `return { firings: ${firings}, kept: [] }` } },
   },
 ]

@@ -1,9 +1,21 @@
+import { isOver, kindOf, type Change } from './invariants/change.ts'
 import type { Machine } from './machine.ts'
 import type { FaultKind } from './weather.ts'
 import type { World } from './world.ts'
 
 /** How long a worker may be thought lost after its trouble is over: a lease's time, and what is on its way. */
 const aftermathMs = 12_000
+/** The moment between the commits of a parent and its child is so short that faults at random times seldom hit it. */
+const familyStrikeChance = 0.3
+
+/** Whether the commit leaves something to do for the run's parent or for one of its children. */
+const concernsFamily = ({ run, moves }: Change): boolean =>
+  (run.head.parent !== undefined && isOver(run.head)) ||
+  moves.some(
+    ({ before, task }) =>
+      kindOf(run, task) === 'run' &&
+      (task.state === 'waiting' || (before.state === 'waiting' && task.state !== 'succeeded')),
+  )
 
 /** Brings the faults of the weather about: at random moments, and right after steps of the processes they hit. */
 export class Faults {
@@ -26,6 +38,13 @@ export class Faults {
       if (owner === null || !this.#world.isFaulty || !random.chance(weather.strikeChance)) return
       const machine = this.#world.machines.find(({ life }) => life?.process === owner)
       if (machine !== undefined) this.#strike(machine)
+    })
+    this.#world.watch.listeners.push((change, process) => {
+      if (!concernsFamily(change) || !random.chance(familyStrikeChance)) return
+      loop.after(random.exponential(weather.storeMs), null, 'fault', () => {
+        const machine = this.#world.schedulers.find(({ life }) => life?.process === process)
+        if (machine !== undefined && this.#world.isFaulty) this.#strike(machine)
+      })
     })
   }
 

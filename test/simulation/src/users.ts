@@ -36,7 +36,7 @@ export class Users {
       world.tell(() => `users register ${name}: ${describe(plan)}`)
     }
     const approvers = new Approvers(world, (afterMs, request) => void this.#send(afterMs, request))
-    world.watch.onChange = (change) => approvers.onChange(change)
+    world.watch.listeners.push((change) => approvers.onChange(change))
   }
 
   /** Everything that was to be asked for has been. */

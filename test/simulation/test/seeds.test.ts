@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect, test } from 'vitest'
+import { hasFlows } from '../src/flows/draw-flows.ts'
 import { simulateSeed } from '../src/simulate-seed.ts'
 
 const run = promisify(execFile)
@@ -10,6 +11,17 @@ const root = join(import.meta.dirname, '..', '..', '..')
 /** The command that people use. Its exit code is that of the program. */
 const simulate = (...args: string[]): Promise<{ readonly stdout: string }> =>
   run(process.execPath, [join(root, 'scripts', 'simulate.mjs'), ...args], { cwd: root, maxBuffer: 2 ** 26 })
+
+const workflowSteps = [
+  ...['wait_due', 'not_yet', 'decided', 'child_ended', 'skip_requested', 'run_timed_out'].map(
+    (event) => new RegExp(`applied ${event}`),
+  ),
+  /ignored decided/,
+  /run\.force_cancel/,
+  /creates .*op-\d\.\d#\d of child/,
+  /creates .* of grandchild/,
+  /creates .* of follower-2/,
+]
 
 // mutations.slow.ts has thousands of seeds, and every planted bug.
 test('a few dozen seeds violate nothing', async () => {
@@ -22,6 +34,21 @@ test('a planted bug makes a seed fail, and its story ends with the violation and
   const story = await simulate('--mutations', '--only', 'publish-before-commit', '--seed', '4', '--trace')
   expect(story.stdout).toContain('seed 4: stored_before_sent violated')
   expect(story.stdout).toContain('weather')
+})
+
+test('the seeds with workflows reach every kind of wait, request and start', async () => {
+  const told: string[] = []
+  const missing = (): RegExp[] => workflowSteps.filter((step) => !told.some((line) => step.test(line)))
+  for (let seed = 1; seed < 400 && missing().length > 0; seed++)
+    if (hasFlows(seed)) await simulateSeed(seed, { story: (_, what) => told.push(what) })
+  expect(missing()).toEqual([])
+})
+
+test('the random ids of child runs do not change the steps of a seed', async () => {
+  const told: string[] = []
+  const first = await simulateSeed(12, { story: (_, what) => told.push(what) })
+  expect(told).toContainEqual(expect.stringMatching(/executes run-12-\d\/op-[\d.]+#\d+\/op-/))
+  expect(await simulateSeed(12)).toEqual(first)
 })
 
 test('copies of a message that kills its worker are gone in the end, though they outlive their run', async () => {

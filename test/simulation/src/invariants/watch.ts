@@ -60,8 +60,8 @@ interface KnownAttempt {
 export class Watch implements BrokerWatch, StoreWatch {
   violation: Violation | null = null
   readonly requests = new Requests()
-  /** Is told of each commit once it has been checked. */
-  onChange: (change: Change) => void = () => {}
+  /** Are told of each commit once it has been checked. */
+  readonly listeners: ((change: Change, process: SimProcess) => void)[] = []
   /** The reruns that happened, by run. */
   readonly #restarts = new Map<string, number>()
   readonly #deps: WatchDeps
@@ -144,8 +144,8 @@ export class Watch implements BrokerWatch, StoreWatch {
       const fault = triggerFault(change, move)
       if (fault !== null) this.fail('trigger_rules', `${taskName(run, move.task)} ${fault}`)
     }
-    for (const oracle of [this.#waits, this.#items, this.#children, this.#endings, this])
-      oracle.onChange(change)
+    for (const oracle of [this.#waits, this.#items, this.#children, this.#endings]) oracle.onChange(change)
+    for (const listener of this.listeners) listener(change, process)
   }
 
   onPublished(message: OutgoingMessage, process: SimProcess): void {
