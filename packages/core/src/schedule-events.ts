@@ -3,10 +3,9 @@
  * listens, and the transaction that fires deletes the events that it used. No reader keeps a position in a log, so the order
  * in which transactions commit does not matter.
  */
-import type { Instant } from './json.ts'
-import type { DatasetRecord } from './ports/store.ts'
+import type { Instant, JsonObject } from './json.ts'
+import type { DatasetRecord } from './ports/dataset-record.ts'
 import type { RunTimes } from './run-context.ts'
-import type { ScheduleSettings } from './schedule.ts'
 
 /** An entry of `after`, as users write it. */
 export type EventSource =
@@ -63,7 +62,7 @@ export function parseSourceKey(key: string): EventSource {
 }
 
 /** Empty for a schedule that has due times. */
-export const sourcesOf = ({ spec: { after } }: Pick<ScheduleSettings, 'spec'>): readonly EventSource[] =>
+export const sourcesOf = ({ spec: { after } }: { readonly spec: JsonObject }): readonly EventSource[] =>
   Array.isArray(after) ? (after as readonly EventSource[]) : []
 
 export interface EventFiring {

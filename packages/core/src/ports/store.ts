@@ -1,5 +1,5 @@
 import type { TraceContext } from '../trace-context.ts'
-import type { DatasetReading } from './dataset-reading.ts'
+import type { DatasetRecord } from './dataset-record.ts'
 import type { EndedAttempt } from '../engine-event.ts'
 import type { Instant, JsonObject, JsonValue } from '../json.ts'
 import type { DagPlan, PlanOperator, PoolChoice } from '../plan.ts'
@@ -202,28 +202,6 @@ export type CommitOutcome =
   | { readonly kind: 'fenced'; readonly partitions: readonly number[] }
   /** Nothing was written: rows of these runs are not as the writer believed. Reload them. */
   | { readonly kind: 'conflict'; readonly runIds: readonly string[] }
-
-export interface DatasetColumn {
-  readonly name: string
-  readonly type: 'integer' | 'number' | 'boolean' | 'date' | 'datetime' | 'string'
-  /** Missing cells; null where the file does not say (Parquet without statistics). */
-  readonly nulls: number | null
-}
-
-export interface DatasetRecord {
-  readonly id: number
-  readonly name: string
-  readonly format: 'csv' | 'parquet'
-  readonly uri: string
-  readonly bytes: number
-  readonly rows: number | null
-  readonly sha256: string
-  readonly rename: Readonly<Record<string, string>>
-  readonly columns: readonly DatasetColumn[]
-  /** Parquet files describe themselves and have none. For a CSV file without it, operators infer the types. */
-  readonly reading?: DatasetReading | null
-  readonly createdAt: Instant
-}
 
 /** Numbers of unfinished runs, and of their operator tasks, finished ones included. */
 export interface OpenWork {

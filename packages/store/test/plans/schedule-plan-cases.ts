@@ -151,6 +151,8 @@ export const scheduleCases: Record<keyof ScheduleStore, string | readonly Case[]
       run: (store) => store.listWaitingFirings({ limit }),
       index: 'schedule_firings_waiting',
       sorts: 'what waits: 100 of an entry at most',
+      // Four look-ups by key for each entry.
+      pages: 600,
     },
   ],
   startWaitingFiring: [

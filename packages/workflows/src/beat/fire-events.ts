@@ -50,7 +50,10 @@ async function requestOf(
   read: readonly PendingEvent[],
   deps: BeatDeps,
 ): Promise<FireRequest> {
-  const events = read.map(({ isSeen: _, ...event }) => event)
+  const events = read.map((pending) => {
+    const { isSeen: _, ...event } = pending
+    return event
+  })
   const { firings, kept } = planEventFirings(sourcesOf(schedule), events, schedule.lastDueAt)
   const due: FireRequest['due'][number][] = []
   if (firings.length > 0) {

@@ -1,0 +1,24 @@
+import type { Instant } from '../json.ts'
+import type { DatasetReading } from './dataset-reading.ts'
+
+export interface DatasetColumn {
+  readonly name: string
+  readonly type: 'integer' | 'number' | 'boolean' | 'date' | 'datetime' | 'string'
+  /** Missing cells; null where the file does not say (Parquet without statistics). */
+  readonly nulls: number | null
+}
+
+export interface DatasetRecord {
+  readonly id: number
+  readonly name: string
+  readonly format: 'csv' | 'parquet'
+  readonly uri: string
+  readonly bytes: number
+  readonly rows: number | null
+  readonly sha256: string
+  readonly rename: Readonly<Record<string, string>>
+  readonly columns: readonly DatasetColumn[]
+  /** Parquet files describe themselves and have none. For a CSV file without it, operators infer the types. */
+  readonly reading?: DatasetReading | null
+  readonly createdAt: Instant
+}
