@@ -77,13 +77,16 @@ BEGIN
 		RETURN v_count;
 	END IF;
 	FOR v_group IN
-		SELECT g.dag_id, g.dag_version, g.runs, v.plan_format, sum(g.runs) OVER () AS total FROM (
-			SELECT dag_id, dag_version, count(*) AS runs FROM runs
-			WHERE parent_id IS NULL AND (state IN ('running', 'cancelling') OR (state = 'queued' AND admitted_at IS NOT NULL))
-			GROUP BY dag_id, dag_version
-		) g JOIN dag_versions v ON v.dag_id = g.dag_id AND v.version = g.dag_version
+		SELECT dag_id, dag_version, count(*) AS runs, sum(count(*)) OVER () AS total FROM runs
+		WHERE parent_id IS NULL AND (state IN ('running', 'cancelling') OR (state = 'queued' AND admitted_at IS NOT NULL))
+		GROUP BY dag_id, dag_version
 	LOOP
-		IF v_group.total >= p_limit AND v_group.plan_format > 1 THEN
+		IF v_group.total < p_limit THEN
+			RETURN v_group.total;
+		END IF;
+		IF EXISTS (
+			SELECT 1 FROM dag_versions v WHERE v.dag_id = v_group.dag_id AND v.version = v_group.dag_version AND v.plan_format > 1
+		) THEN
 			SELECT array_agg(o::int) INTO v_calls
 			FROM dag_versions v, jsonb_path_query(v.plan, '$.operators[*] ? (@.wait.kind == "run").ordinal') o
 			WHERE v.dag_id = v_group.dag_id AND v.version = v_group.dag_version;

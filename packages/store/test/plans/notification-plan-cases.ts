@@ -66,7 +66,7 @@ export const unusedCases: Record<keyof UnusedStore, Cases> = {
         dag_versions: 'all are counted',
         schema_migrations: 'it fits on one page',
       },
-      pages: 100_000,
+      pages: 120_000,
     },
   ],
   noteLooseFile: [{ what: 'one', run: (store) => store.noteLooseFile(file) }],

@@ -26,7 +26,10 @@ export async function fillRetention(sql: RunSql): Promise<void> {
   await sql(`
     insert into retention_marks (kind, finished_at, run_id)
     select 'logs', finished_at, id from runs where finished_at is not null order by finished_at offset 50000 limit 1`)
-  await sql('analyze file_removals, retention_marks')
+  await sql(`
+    insert into pinned_dag_versions (run_id, dag_id, version)
+    select id, dag_id, dag_version from runs order by id limit 10000`)
+  await sql('analyze file_removals, retention_marks, pinned_dag_versions')
 }
 
 const all = Date.UTC(2021, 0, 1)

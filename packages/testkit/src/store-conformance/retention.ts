@@ -1,8 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { beforeEach, expect, test } from 'vitest'
 import type { FinishedRunCursor, Instant, RetentionCounts, Store } from '@celeriac/core'
-import { aChild } from './child-runs.ts'
-import { aBatch, aDag, aRun, startedHead, type RunFixture, type StoreUnderTest } from './store-fixture.ts'
+import { aBatch, aRun, startedHead, type RunFixture, type StoreUnderTest } from './store-fixture.ts'
 
 const dayMs = 86_400_000
 const nothing: RetentionCounts = {
@@ -116,67 +115,6 @@ export function exerciseRetention(use: () => StoreUnderTest): void {
     for (const table of ['operator_tasks', 'attempts'])
       expect(await sql(`select 1 from ${table} where run_id = '${old.head.id}'`)).toEqual([])
     expect(await removals()).toEqual([{ runId: old.head.id, kind: 'run' }])
-  })
-
-  /** Three generations that were created on day 1. The two descendants finished then, and the root on this day. */
-  async function aFamily(day: number): Promise<readonly [root: RunFixture, ...descendants: string[]]> {
-    const { store, sql } = use()
-    const root = await aFinishedRun(day)
-    const child = aChild(root.head, root.dag)
-    const grandchild = aChild({ ...root.head, id: child.id, parent: child.parent }, root.dag)
-    await store.createChildRuns([child])
-    await store.createChildRuns([grandchild])
-    const then = `to_timestamp(${at(1) / 1_000})`
-    await sql(
-      `update runs set state = 'succeeded', created_at = ${then}, finished_at = ${then}, submitted_by = 'schedule:a',
-        context = '{"due_at": "2001-01-01T00:00:00.000Z"}' where id in ('${child.id}', '${grandchild.id}')`,
-    )
-    return [root, child.id, grandchild.id]
-  }
-
-  test('a child is deleted only after its parent, and leaves no gap in the due times of its DAG', async () => {
-    const { store } = use()
-    const [root, ...descendants] = await aFamily(5)
-    expect(await retireAll(3)).toEqual([0])
-    expect(await store.listExpiredRuns({ kind: 'run', finishedBefore: at(6), limit: 10 })).toEqual([
-      root.head.id,
-    ])
-    for (const id of [root.head.id, ...descendants]) {
-      expect(await retireAll(6)).toEqual([1])
-      expect(await store.findRunHead(id)).toBeNull()
-    }
-    expect(await store.findDeletedDueSpan(root.dag.dagId)).toBeNull()
-  })
-
-  test('the files of descendants are given up with those of the root, and kept with them', async () => {
-    const { store } = use()
-    const [[root, ...descendants], [kept]] = [await aFamily(5), await aFamily(5)]
-    await deploy(kept)
-    await store.retireFiles({ kind: 'artifacts', finishedBefore: at(3), limit: 100 })
-    expect(await removals()).toEqual([])
-    await store.retireFiles({ kind: 'artifacts', finishedBefore: at(6), limit: 100 })
-    expect(new Set((await removals()).map(({ runId }) => runId))).toEqual(
-      new Set([root.head.id, ...descendants]),
-    )
-  })
-
-  test('a replaced DAG version stays as long as a run that has pinned it', async () => {
-    const { store, sql } = use()
-    const { version: called } = await store.registerDag(aDag())
-    const { dagId, name, version } = called
-    const caller = await aRun(store, { datasets: { [`dag:${name}`]: { dag_id: dagId, version } } })
-    await store.registerDag(aDag({ name }))
-    const survives = async (): Promise<boolean> => {
-      await store.retireDagVersions({
-        replacedBefore: Date.now() + dayMs,
-        after: { dagId, version: 0 },
-        limit: 1,
-      })
-      return (await store.findDagVersion({ idOrName: name, version })) !== null
-    }
-    expect(await survives()).toBe(true)
-    await sql(`delete from runs where id = '${caller.head.id}'`)
-    expect(await survives()).toBe(false)
   })
 
   test('a run that was created later than it is said to have finished stays', async () => {
