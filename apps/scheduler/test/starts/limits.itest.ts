@@ -4,7 +4,7 @@
  */
 import { failed, succeeded } from '@celeriac/testkit'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
-import { deploys, documentOf, Installation, patience } from './installation.ts'
+import { callerOf, deploys, documentOf, Installation, patience } from './installation.ts'
 
 const site = new Installation()
 beforeAll(() => site.start())
@@ -14,6 +14,8 @@ afterAll(() => site.stop())
 interface Cell {
   readonly name: string
   readonly document: string
+  /** The operator task that the constraint applies to. */
+  readonly operatorId: string
   readonly earlierRun: string
   /** What the request asks for, where this way of starting has such options. */
   readonly options: object
@@ -31,19 +33,41 @@ interface Start {
   /** Why its models are held back, if they are. */
   readonly hold?: string
   readonly notifies?: false
+  /** The operator is repeated for a list of one item. */
+  readonly isItem?: true
 }
 
 const runDag = async (name: string, body: object = {}): Promise<string> =>
   (await site.call('POST', `dags/${name}/runs`, body)).id
 const byHand = ({ name, options }: Cell) => runDag(name, options)
 
-const starts: readonly Start[] = [
+const ownStarts: readonly Start[] = [
   { way: 'hand', start: byHand },
   {
     way: 'schedule',
     trigger: 'schedule',
     hasOptions: false,
     start: async ({ name }) => (await site.call('POST', `schedules/${name}/trigger`)).run_id,
+  },
+  {
+    way: 'event',
+    trigger: 'event',
+    hasOptions: false,
+    async start({ name }) {
+      const source = `before-${name}`
+      await site.call('POST', 'dags', documentOf(source))
+      await site.call('POST', 'schedules', {
+        name: `after-${name}`,
+        when: { after: [{ dag: source }] },
+        target: { dag: name },
+      })
+      await runDag(source)
+      return vi.waitFor(async () => {
+        const [fired] = (await site.store.listRuns({ submittedBy: `schedule:after-${name}`, limit: 1 })).items
+        if (fired === undefined) throw new Error('the schedule has not fired')
+        return fired.id
+      }, patience)
+    },
   },
   {
     way: 'backfill',
@@ -85,6 +109,26 @@ const starts: readonly Start[] = [
   { way: 'restore', start: byHand, beforeStart: () => site.restore() },
 ]
 
+/** The cell's DAG is called by another one, which is started in this way. */
+const childOf = (parent: Start): Start => ({
+  ...parent,
+  way: `child-of-${parent.way}`,
+  async start(cell) {
+    const name = `calls-${cell.name}`
+    const document = callerOf(name, { run: cell.name })
+    await site.call('POST', 'dags', document)
+    return (await site.childrenOf(await parent.start({ ...cell, name, document })))[0]!
+  },
+})
+
+const starts: readonly Start[] = [
+  ...ownStarts,
+  ...ownStarts
+    .filter(({ way }) => ['hand', 'schedule', 'event', 'backfill', 'draft'].includes(way))
+    .map(childOf),
+  { way: 'item', start: byHand, isItem: true },
+]
+
 interface Constraint {
   readonly limit: string
   readonly top?: (name: string) => object
@@ -103,16 +147,17 @@ const lastAttempt = async (runId: string, name: string) => {
   return site.attempts(runId, name).at(-1)
 }
 const served = async (name: string) => (await site.store.findModelRoute(name))?.primary.version
-const expectNotSent = async (runId: string, name: string) => {
-  const { operators } = await site.call('GET', `runs/${runId}`)
-  expect(operators).toContainEqual(
-    expect.objectContaining({ id: name, state: expect.stringMatching(/pending|ready/) }),
-  )
+const taskOf = async (runId: string, operatorId: string) =>
+  (await site.store.findOperatorTask({ runId, operatorId }))?.task
+/** An item does not exist until its operator has begun. */
+const expectNotSent = async (runId: string, { name, operatorId }: Cell) => {
+  const task = (await taskOf(runId, operatorId)) ?? (await taskOf(runId, name))
+  expect(task?.state).toMatch(/pending|ready/)
 }
 
 /** Registers version 1 under the alias, so that there is something in production to change. */
-async function deployOnce({ name }: Cell, alias: string): Promise<void> {
-  site.scripts.set(name, deploys(name, alias))
+async function deployOnce({ name, operatorId }: Cell, alias: string): Promise<void> {
+  site.scripts.set(operatorId, deploys(name, alias))
   await site.waitFor(await runDag(name), 'succeeded')
 }
 
@@ -121,25 +166,25 @@ const constraints: readonly Constraint[] = [
     limit: 'pool',
     top: (name) => ({ pool: name }),
     constrain: ({ name }) => site.call('PATCH', `pools/${name}`, { max_running: 0 }),
-    async check(runId, { name }) {
+    async check(runId, cell) {
       await site.waitForReason(runId, 'pool_limit')
-      await expectNotSent(runId, name)
-      await site.call('PATCH', `pools/${name}`, { max_running: 1 })
+      await expectNotSent(runId, cell)
+      await site.call('PATCH', `pools/${cell.name}`, { max_running: 1 })
       await site.waitFor(runId, 'succeeded')
     },
   },
   {
     limit: 'max_active_runs',
     top: () => ({ max_active_runs: 1 }),
-    async constrain({ name }) {
+    async constrain({ name, operatorId }) {
       const released = new Promise<void>((resolve) => releases.set(name, resolve))
-      site.scripts.set(name, () => released.then(succeeded))
+      site.scripts.set(operatorId, () => released.then(succeeded))
       await site.waitFor(await runDag(name), 'running')
     },
-    async check(runId, { name }) {
+    async check(runId, cell) {
       await site.waitForReason(runId, 'run_waits_for_dag_limit')
-      await expectNotSent(runId, name)
-      releases.get(name)?.()
+      await expectNotSent(runId, cell)
+      releases.get(cell.name)?.()
       await site.waitFor(runId, 'succeeded')
     },
   },
@@ -156,34 +201,35 @@ const constraints: readonly Constraint[] = [
       await stop()
       return runId
     },
-    async check(runId, { name }) {
-      await site.waitForReason(runId, 'fits_nowhere')
-      await expectNotSent(runId, name)
+    async check(runId, cell) {
+      await site.waitForReason(`${runId}/operators/${cell.operatorId}`, 'fits_nowhere')
+      await expectNotSent(runId, cell)
       const stop = await site.startWorker('gpu', ['0'])
-      expect((await site.waitFor(runId, 'succeeded')).operators[1].worker).toBe('gpu')
+      await site.waitFor(runId, 'succeeded')
+      expect((await taskOf(runId, cell.operatorId))?.worker).toBe('gpu')
       await stop()
     },
   },
   {
     limit: 'cache',
     operator: cached,
-    async check(runId, { name }, { recomputes = false }) {
-      expect((await lastAttempt(runId, name))?.cache?.refresh).toBe(recomputes)
+    async check(runId, { operatorId }, { recomputes = false }) {
+      expect((await lastAttempt(runId, operatorId))?.cache?.refresh).toBe(recomputes)
     },
   },
   {
     limit: 'no-cache',
     operator: cached,
     options: { cache: false },
-    async check(runId, { name }, { recomputes = false, hasOptions = true }) {
-      expect((await lastAttempt(runId, name))?.cache?.refresh).toBe(recomputes || hasOptions)
+    async check(runId, { operatorId }, { recomputes = false, hasOptions = true }) {
+      expect((await lastAttempt(runId, operatorId))?.cache?.refresh).toBe(recomputes || hasOptions)
     },
   },
   // Without a champion the newest version serves, so a new candidate changes production too.
   ...['champion', 'candidate'].map((alias): Constraint => ({
     limit: alias,
     constrain: (cell) => deployOnce(cell, alias),
-    async check(runId, { name }, { hold }) {
+    async check(runId, { name, operatorId }, { hold }) {
       const run = await site.waitFor(runId, 'succeeded')
       const expected = hold === undefined ? 2 : 1
       expect([await served(name), (await site.store.findModel(name))?.aliases]).toEqual([
@@ -191,7 +237,7 @@ const constraints: readonly Constraint[] = [
         { [alias]: expected },
       ])
       expect(run.held_versions).toEqual(
-        hold && [{ operator_id: name, model: name, version: 2, alias, reason: hold }],
+        hold && [{ operator_id: operatorId, model: name, version: 2, alias, reason: hold }],
       )
     },
   })),
@@ -207,12 +253,12 @@ const constraints: readonly Constraint[] = [
   {
     limit: 'notifications',
     top: () => ({ notify: { on_failure: 'on-call' } }),
-    constrain: ({ name }) => site.scripts.set(name, () => failed(false)),
-    async check(runId, _cell, { notifies = true, trigger }) {
+    constrain: ({ operatorId }) => site.scripts.set(operatorId, () => failed(false)),
+    async check(runId, _cell, { notifies = true, way }) {
       await site.waitFor(runId, 'failed')
       const { items } = await site.store.listNotifications({ runId, limit: 10 })
       expect(items.map(({ event, run }) => [event, run.isBackfill === true])).toEqual(
-        notifies ? [['failure', trigger === 'backfill']] : [],
+        notifies ? [['failure', way === 'backfill']] : [],
       )
     },
   },
@@ -222,23 +268,23 @@ const constraints: readonly Constraint[] = [
       when: 'run.is_backfill OR NOT run.is_draft',
       params: { query: "SELECT '${{ run.trigger }}'" },
     },
-    async check(runId, { name }, { way, trigger = 'hand' }) {
-      expect((await lastAttempt(runId, name))?.params['query']).toBe(`SELECT '${trigger}'`)
+    async check(runId, { name, operatorId }, { hold, trigger = 'hand' }) {
+      expect((await lastAttempt(runId, operatorId))?.params['query']).toBe(`SELECT '${trigger}'`)
       expect(site.attempts(runId, `${name}.when`).at(-1)?.params['values']).toEqual({
         'run.is_backfill': { type: 'boolean', value: trigger === 'backfill' },
-        'run.is_draft': { type: 'boolean', value: way === 'draft' },
+        'run.is_draft': { type: 'boolean', value: hold === 'draft' },
       })
     },
   },
 ]
 
-async function prepare({ way }: Start, constraint: Constraint): Promise<Cell> {
+async function prepare({ way, isItem }: Start, constraint: Constraint): Promise<Cell> {
   const { limit, top, operator, options = {}, around = (runOnce) => runOnce() } = constraint
   const name = `${way}-${limit}`
-  const document = documentOf(name, top?.(name), operator)
+  const document = documentOf(name, top?.(name), { ...operator, ...(isItem && { for_each: [1] }) })
   await site.call('POST', 'dags', document)
   const earlierRun = await around(async () => (await site.waitFor(await runDag(name), 'succeeded')).id)
-  const cell = { name, document, earlierRun, options }
+  const cell = { name, operatorId: isItem ? `${name}.0` : name, document, earlierRun, options }
   await constraint.constrain?.(cell)
   return cell
 }
