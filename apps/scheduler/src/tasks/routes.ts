@@ -106,12 +106,12 @@ export const taskRoutes: readonly Route<TaskDeps>[] = [
       const lastEventId = parseEventId(headers['last-event-id']?.toString())
       // Before the run is read, so that no change falls between.
       const inbox = live.watch(id, signal)
-      const record = await store.findRun(id)
+      const record = await store.findRunOutline(id)
       if (record === null) return refusePlain(id, deps)
       if (hasSeenEnd(record, lastEventId)) return { status: 204 }
       const events = runEvents(
         { inbox, record, view: runView(record, []), lastEventId },
-        { findRun: (runId) => store.findRun(runId), clock, logger },
+        { findRun: (runId) => store.findRunOutline(runId), clock, logger },
       )
       const told = taskEvents(record, await runTaskView(record, deps), events, {
         readTask: () => readTask(id, deps),
@@ -163,7 +163,7 @@ export const taskRoutes: readonly Route<TaskDeps>[] = [
 
 /** Throws NOT_FOUND_TASK. */
 export async function readTask(id: string, deps: TaskDeps): Promise<TaskView> {
-  const run = isRunId(id) ? await deps.store.findRun(id) : null
+  const run = isRunId(id) ? await deps.store.findRunOutline(id) : null
   if (run !== null) return runTaskView(run, deps)
   const [plain] = await deps.store.findTaskResults([id])
   if (plain !== undefined) return plainTaskView(plain)
@@ -175,7 +175,7 @@ const taskNotFound = (id: string): AppError =>
 
 /** The run behind a task. Throws NOT_FOUND_TASK, CONFLICT_TASK_PLAIN. */
 async function findTaskRun(id: string, deps: TaskDeps): Promise<RunRecord> {
-  const run = isRunId(id) ? await deps.store.findRun(id) : null
+  const run = isRunId(id) ? await deps.store.findRunOutline(id) : null
   return run ?? refusePlain(id, deps)
 }
 

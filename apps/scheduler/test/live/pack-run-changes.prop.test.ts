@@ -4,10 +4,10 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { operatorChangeOf, runChangeOf } from '../../src/live/changes.ts'
 import { packRunChanges } from '../../src/live/pack-run-changes.ts'
-import { headOf, taskOf } from './run-fixture.ts'
+import { headOf, planOf, taskOf } from './run-fixture.ts'
 
 const changeOf = (id: string, metrics: Record<string, number>): OperatorChangeView => ({
-  ...operatorChangeOf(id, taskOf(0)),
+  ...operatorChangeOf(planOf([id]).operators[0]!, taskOf(0)),
   metrics,
 })
 const metricsOf = (count: number): Record<string, number> =>

@@ -9,10 +9,9 @@ import { operatorChangeOf, runChangeOf } from '../../src/live/changes.ts'
 import { LiveFeed } from '../../src/live/live-feed.ts'
 import { packRunChanges } from '../../src/live/pack-run-changes.ts'
 import { hasSeenEnd, parseEventId, runEvents } from '../../src/live/run-events.ts'
-import { headOf, recordOf, runId, taskOf } from './run-fixture.ts'
+import { headOf, planOf, recordOf, runId, taskOf } from './run-fixture.ts'
 
 const topology = buildTopology()
-const ids = ['a', 'b', 'c']
 const pending = [taskOf(0), taskOf(1)]
 const runningA = [taskOf(0, { state: 'running', attempt: 1, worker: 'w', startedAt: 1 }), taskOf(1)]
 const done = [0, 1].map((ordinal) => taskOf(ordinal, { state: 'succeeded', attempt: 1, finishedAt: 2 }))
@@ -61,7 +60,9 @@ async function watch(first: RunRecord, { lastEventId = null as string | null, mo
     }
   })()
   const broadcast = async (record: RunRecord, ordinals: readonly number[]): Promise<void> => {
-    const operators = ordinals.map((ordinal) => operatorChangeOf(ids[ordinal]!, record.tasks[ordinal]!))
+    const operators = ordinals.map((ordinal) =>
+      operatorChangeOf(record.plan.operators[ordinal]!, record.tasks[ordinal]!),
+    )
     const bodies = packRunChanges([{ run: runChangeOf(record.head), operators }])
     await broker.publish(bodies.map((body) => encodeRunChanges(topology.liveExchange, body)))
   }
@@ -194,7 +195,7 @@ test('a slow reader is told the latest state of each operator, once', async () =
   const slow = feed.watch(runId, ended.signal)
   for (let step = 0; step < 10_000; step++) {
     const progress = { current: step, total: 10_000, message: '' }
-    const change = operatorChangeOf('a', { ...runningA[0]!, progress })
+    const change = operatorChangeOf(planOf(['a']).operators[0]!, { ...runningA[0]!, progress })
     slow.put({ run: runChangeOf(headOf('running', 2)), operators: [change] })
   }
   const { operators } = slow.take()

@@ -140,7 +140,9 @@ test('whatever broadcasts are lost, late or twice: a client never goes back, and
           const fate = fates[index] ?? 'told'
           const changes = {
             run: runChangeOf(record.head),
-            operators: changed.map((ordinal) => operatorChangeOf(ids[ordinal]!, record.tasks[ordinal]!)),
+            operators: changed.map((ordinal) =>
+              operatorChangeOf(record.plan.operators[ordinal]!, record.tasks[ordinal]!),
+            ),
           }
           if (fate !== 'lost') inbox.put(changes)
           if (fate === 'twice') inbox.put(changes)
@@ -168,7 +170,7 @@ test('without losses no comparison is needed', () => {
           run: runChangeOf(record.head),
           operators: changed.map((ordinal) => ({
             version: record.version,
-            change: operatorChangeOf(ids[ordinal]!, record.tasks[ordinal]!),
+            change: operatorChangeOf(record.plan.operators[ordinal]!, record.tasks[ordinal]!),
           })),
         })
       const differences = told
