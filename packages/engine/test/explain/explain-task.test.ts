@@ -6,6 +6,7 @@ import type { Facts } from '../../src/explain/facts.ts'
 import { admissionFacts, recordOf, underWay } from './explain-fixture.ts'
 import { reuseCases } from './reuse-cases.ts'
 import { chain, codes, explain, one, told } from './told-reasons.ts'
+import { flowCases } from './flow-cases.ts'
 import { heldBackCases } from './held-back-cases.ts'
 
 const publish = (harness: RunHarness, id: string): void => {
@@ -18,6 +19,7 @@ const lease = (harness: RunHarness, id: string, isLeased: boolean): void => {
 }
 
 describe('what holds an operator back', heldBackCases)
+describe('waits, items and ends', flowCases)
 
 describe('a run that is queued', () => {
   const queued = new RunHarness(chain)
