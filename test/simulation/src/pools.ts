@@ -41,12 +41,14 @@ export function intoPools(workload: Workload, seed: number): Workload {
 export function watchPoolLimits({ pools, weather, database, executions, loop, watch }: World): void {
   if (weather.faultyMs > 0) return
   const runOf = ({ attempt }: Execution) => database.runs.get(attempt.runId)
+  // A child run takes the pool of the operator that started it.
+  const poolOf = (execution: Execution) => runOf(execution)?.head.pool ?? runOf(execution)?.dag.plan.pool
   const isWanted = (execution: Execution): boolean =>
     runOf(execution)?.tasks.some(
       ({ attemptId, state }) => attemptId === execution.attempt.attemptId && isInFlightTaskState(state),
     ) === true
   for (const { name, maxRunning } of pools.values()) {
-    const together = executions.running().filter((execution) => runOf(execution)?.dag.plan.pool === name)
+    const together = executions.running().filter((execution) => poolOf(execution) === name)
     if (maxRunning === null || together.length <= maxRunning) continue
     loop.after(commitMs, null, 'limit of a pool', () => {
       const { length } = together.filter(isWanted)

@@ -107,9 +107,13 @@ export class MemoryDatabase {
 
   createChildRuns(children: readonly NewChildRun[]): CreatedChildRun[] {
     return children.flatMap((child) => {
-      const partition = this.findRunHead(child.parent.runId)?.partition
-      if (partition === undefined) return []
-      this.createRun({ ...child, idempotencyKey: null }, { parent: child.parent, partition })
+      const { head, submittedBy = null } = this.runs.get(child.parent.runId) ?? {}
+      const dag = this.findDagVersion({ idOrName: child.dagId, version: child.dagVersion })
+      if (head === undefined || dag === null) return []
+      this.createRun(
+        { ...child, submittedBy, idempotencyKey: null },
+        { parent: child.parent, partition: head.partition },
+      )
       return { id: child.id, isAdmitted: true }
     })
   }
@@ -149,6 +153,8 @@ export class MemoryDatabase {
       cancelDeadlineAt: null,
       datasets: run.datasets,
       ...(run.context && { context: run.context }),
+      ...(run.pool !== undefined && { pool: run.pool }),
+      ...(run.priority !== undefined && { priority: run.priority }),
       ...asChild,
     }
     const tasks = dag.plan.operators.map(({ ordinal }) => newOperatorTask(ordinal))
