@@ -3,16 +3,9 @@ import type { Instant } from '../json.ts'
 import type { OperatorTask } from '../run.ts'
 import type { OperatorTaskState } from '../states.ts'
 import type { Page } from './page.ts'
-import type { AttemptRecord, RunRecord } from './store.ts'
 
 /** States that no item is in are left out. */
 export type ItemCounts = Partial<Record<OperatorTaskState, number>>
-
-/** A run whose `plan` and `tasks` hold no items. */
-export interface RunOutline extends RunRecord {
-  /** The items of the current list, by the ordinal of their `for_each` operator. */
-  readonly itemCounts: ReadonlyMap<number, ItemCounts>
-}
 
 export interface ItemQuery {
   readonly runId: string
@@ -39,16 +32,10 @@ export interface OpenApproval {
 export const waitKinds = ['time', 'poll', 'approval', 'run', 'items'] as const
 export type WaitKind = (typeof waitKinds)[number]
 
-/** Reads what people look at, without loading the items of a run. */
+/** Reads what people look at, without loading whole runs. */
 export interface RunViewStore {
-  findRunOutline(id: string): Promise<RunOutline | null>
   /** Lists the items of the operator's current list, in its order. */
   listItemTasks(query: ItemQuery): Promise<Page<OperatorTask>>
-  /** As `listAttempts`, for these operator tasks, or else for all that are not items. */
-  listTaskAttempts(query: {
-    readonly runId: string
-    readonly ordinals?: readonly number[]
-  }): Promise<readonly AttemptRecord[]>
   /** Lists the oldest first. */
   listOpenApprovals(query: {
     readonly runId?: string

@@ -21,7 +21,7 @@ import type { ScheduleStore } from './schedule-store.ts'
 import type { RunOrigin } from '../run-origin.ts'
 import type { PlacementStore } from './placement-store.ts'
 import type { RunHistoryStore } from './run-history-store.ts'
-import type { RunViewStore } from './run-view-store.ts'
+import type { ItemCounts, RunViewStore } from './run-view-store.ts'
 import type { TaskResultStore } from './task-result-store.ts'
 import type { UnusedStore } from './unused-store.ts'
 
@@ -151,6 +151,12 @@ export interface RunRecord extends RunSummary {
   /** It includes the items that the run has so far. */
   readonly plan: DagPlan
   readonly tasks: readonly OperatorTask[]
+}
+
+/** A run whose `plan` and `tasks` hold no items. */
+export interface RunOutline extends RunRecord {
+  /** The items of the current list, by the ordinal of their `for_each` operator. */
+  readonly itemCounts: ReadonlyMap<number, ItemCounts>
 }
 
 /** One operator of a run's plan, and what became of it. */
@@ -286,6 +292,13 @@ export interface Store
   ): Promise<ReadonlyMap<string, Readonly<Partial<Record<OperatorTaskState, number>>>>>
   /** Earlier attempts of a run's operator tasks, oldest first. */
   listAttempts(runId: string): Promise<readonly AttemptRecord[]>
+  /** As `listAttempts`, for these operator tasks, or else for all that are not items. */
+  listTaskAttempts(query: {
+    readonly runId: string
+    readonly ordinals?: readonly number[]
+  }): Promise<readonly AttemptRecord[]>
+  /** As `findRun`, but counts the items instead of reading them. */
+  findRunOutline(id: string): Promise<RunOutline | null>
 
   /** Makes `owner` the writer of the partition: raises its epoch, so that every earlier owner is fenced off. */
   claimPartition(claim: {

@@ -2,7 +2,7 @@ import type { Store } from '@celeriac/core'
 
 const steps = { approval_steps: 'it is empty here, and has a primary key' }
 
-/** Every operation of `RunViewStore`. */
+/** The operations behind the views of runs, items and approvals. */
 export const runViewCases = (runId: string) => ({
   findRunOutline: [
     { what: 'one', run: (store: Store) => store.findRunOutline(runId), sorts: 'tasks of one run' },
