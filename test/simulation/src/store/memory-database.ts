@@ -118,8 +118,10 @@ export class MemoryDatabase {
     })
   }
 
-  listChildRuns(parentId: string): RunHead[] {
-    return [...this.runs.values()].map(({ head }) => head).filter(({ parent }) => parent?.runId === parentId)
+  listChildRuns(parentId: string): Pick<RunHead, 'id' | 'state' | 'version'>[] {
+    return [...this.runs.values()]
+      .filter(({ head }) => head.parent?.runId === parentId)
+      .map(({ head: { id, state, version } }) => ({ id, state, version }))
   }
 
   createRun(
