@@ -257,7 +257,7 @@ export const mutations = [
   {
     name: 'no-recount-of-children',
     what: 'a parent that is loaded misses the children that ended meanwhile',
-    seed: 288,
+    seed: 854,
     points: { 'no-recount-of-children': skip },
   },
   {
