@@ -7,6 +7,8 @@ import type { EngineDeps } from '../engine-deps.ts'
 
 /** A task is asked to end at its soft limit, and its process is killed this much later. */
 const hardLimitGraceS = 5
+/** They use the work key to tell a redelivery from a retry or a rerun. */
+const deduplicatingAlgorithms: ReadonlySet<string> = new Set(['algo_local_write_sql', 'algo_local_http'])
 
 /** Where a collecting attempt finds its items. The scheduler must leave the folder of the outputs to the worker. */
 export const itemListUri = (artifacts: ArtifactLayout, key: AttemptKey): string =>
@@ -76,7 +78,7 @@ function encodeAttempt(run: Run, ordinal: number, deps: EngineDeps): OutgoingMes
       ...(operator.platform === undefined ? {} : { platform: operator.platform }),
       // The version of the head stays the same from the start of a run, or of a rerun, until it is cancelled or ends.
       // The creation time tells the run from one with the same id that a restore forgot. Each poll is new work.
-      ...(operator.executor === 'dc' || operator.algoName === 'algo_local_write_sql'
+      ...(operator.executor === 'dc' || deduplicatingAlgorithms.has(operator.algoName)
         ? { workKey: `${run.head.version}.${state.retries}.${run.head.createdAt}${poll}` }
         : {}),
     },

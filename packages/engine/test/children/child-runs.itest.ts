@@ -160,14 +160,14 @@ test('the collector is sent only once its list is stored, and other runs go on m
   expect(received).toEqual([['algo_local_collect', {}, { ports: [0], items }]])
 })
 
-test('each poll is new work for a compute platform', async () => {
+test('each poll has a work key of its own', async () => {
   const keys: unknown[] = []
   scripts.set('poll', ({ workKey }) =>
     keys.push(workKey) > 2
       ? succeeded()
       : { status: 'failed', failure: { code: 'TASK_NOT_YET', message: 'later' }, retryable: false },
   )
-  const poll = { algoName: 'algo_local_write_sql', wait: { kind: 'poll', everyMs: 1 } } as const
+  const poll = { algoName: 'algo_local_http', wait: { kind: 'poll', everyMs: 1 } } as const
   await harness.waitFor(await harness.submit(planOf({ poll: [] }, () => poll)), 'succeeded')
   expect(new Set(keys).size).toBe(3)
 })
