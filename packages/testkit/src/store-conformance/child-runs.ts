@@ -106,7 +106,7 @@ export function exerciseChildAdmission(use: () => StoreUnderTest): void {
     const { store } = use()
     const dag = await register(store)
     const origin = { isDraft: true, movesAliases: true, requestId: 'request' } as const
-    const selection = { cache: false, from: ['op-1'] }
+    const selection = { cache: false, from: ['op-1'] } as const
     const { head } = await store.createRun({
       ...newRun(await register(store)),
       ...origin,
