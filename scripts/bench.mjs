@@ -20,6 +20,7 @@ const programs = [
   'console',
   'training',
   'steps',
+  'workflows',
   'sql',
   'storage',
 ]
@@ -39,7 +40,9 @@ const isEmbedded = ['console', 'training', 'steps'].includes(name)
 const services = isEmbedded ? {} : await ensureServices()
 // Celery leaves exchanges and queues behind under names of its own: they go with the virtual host.
 const vhost =
-  name === 'engine' || name === 'sql' || isEmbedded ? null : openVhost(services.TEST_AMQP_URL, 'bench')
+  ['engine', 'sql', 'workflows'].includes(name) || isEmbedded
+    ? null
+    : openVhost(services.TEST_AMQP_URL, 'bench')
 const otherVhost = name === 'compare' ? openVhost(services.TEST_AMQP_URL, 'bench-other') : null
 if (['predict', 'overload', 'compare'].includes(name)) prepareLoad()
 const peers = name === 'predict' ? preparePeers() : {}

@@ -5,9 +5,17 @@ import { buildTopology, createAmqpBroker, type Topology } from '@celeriac/broker
 import { encodeEngineMessage } from '@celeriac/contracts'
 import { defaultRetryPolicy, partitionOf, type Broker, type DagPlan, type Store } from '@celeriac/core'
 import { artifactLayout } from '@celeriac/artifacts'
-import { createMetrics, newId, silentLogger, systemClock } from '@celeriac/runtime'
+import {
+  builtinAlgorithmsDir,
+  createMetrics,
+  loadAlgorithms,
+  newId,
+  silentLogger,
+  systemClock,
+} from '@celeriac/runtime'
 import { createEngineMetrics, Engine, type EngineDeps } from '@celeriac/engine'
 import { createPgStore, migrate } from '@celeriac/store'
+import { childCreator } from '@celeriac/workflows'
 
 /** An engine on RabbitMQ and a database of its own, made for one measurement. */
 export interface EngineUnderTest {
@@ -82,11 +90,16 @@ export async function startEngineUnderTest(options: {
       runFinished: (head, acceptedAt) => {
         metrics.runFinished(head, acceptedAt)
         finished.set(head.id, head.state)
-        for (const waiter of waiters) waiter()
+        if (head.parent === undefined) for (const waiter of waiters) waiter()
       },
     },
     name,
     random: Math.random,
+    createChildren: childCreator({
+      store,
+      algorithms: await loadAlgorithms([builtinAlgorithmsDir()]),
+      admission: { kick: () => {} },
+    }),
     ...(options.poolSources && { poolSources: options.poolSources }),
   }
   const engine = new Engine(deps)
