@@ -18,6 +18,7 @@ import { endSchedules, makeSchedules, resubmitDocuments, runDraft } from './sche
 import { runWithScheduling } from './scheduling.ts'
 import { command, oldVersion, Service, thisVersion, type Version } from './version.ts'
 import { takeOverWaitingTask } from './waiting-task.ts'
+import { checkFanOut, refuseNewDocuments, registerFanOut, submitFanOut } from './workflows.ts'
 
 const { values } = parseArgs({
   options: { from: { type: 'string' }, runs: { type: 'string', default: '12' } },
@@ -124,11 +125,16 @@ async function work(old: Version, env: Readonly<Record<string, string>>): Promis
   await resubmitDocuments(apiOf(oldScheduler), apiOf(newScheduler))
   submitted.push(await runDraft(apiOf(oldScheduler), apiOf(newScheduler)))
   log('documents resubmitted to both, and a draft run')
+  await refuseNewDocuments(apiOf(oldScheduler))
+  await registerFanOut(apiOf(newScheduler))
 
   log('the new scheduler is killed: its partitions go back to the old one')
   await newScheduler.stop('SIGKILL')
   await untilOwned(oldScheduler, (owned) => owned === 8)
   await submit(oldScheduler, 1)
+  const fanOut = await submitFanOut(apiOf(oldScheduler), () => oldScheduler.output)
+  submitted.push(fanOut)
+  log('the old scheduler refuses documents and runs that wait, fan out or pass values')
   const secondScheduler = await start(thisVersion, ['scheduler'])
   await untilOwned(secondScheduler, (owned) => owned === 4)
 
@@ -136,6 +142,7 @@ async function work(old: Version, env: Readonly<Record<string, string>>): Promis
   await oldScheduler.stop('SIGKILL')
   await untilOwned(secondScheduler, (owned) => owned === 8)
   await submit(secondScheduler, 1)
+  await checkFanOut(apiOf(secondScheduler), fanOut)
   await newWorker.stop()
   submitted.push(await runWithScheduling(apiOf(secondScheduler)))
   log('the old worker alone has run a document with a pool, a parameter and the cache')
