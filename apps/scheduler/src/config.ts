@@ -52,7 +52,7 @@ export const schedulerConfigSchema = {
     env: 'CELERIAC_MAX_ACTIVE_RUNS',
     default: 10_000,
     description:
-      "Maximum number of active runs. Further runs wait in the database as `queued` and start oldest first; 0 = no limit. A document's `max_active_runs` limits one DAG. Use the same value for all schedulers.",
+      "Maximum number of active runs. Further runs wait in the database as `queued` and start oldest first; 0 = no limit. Child runs and runs that only wait do not count. A document's `max_active_runs` limits one DAG. Use the same value for all schedulers.",
   }),
   workerGroups: workerGroupsSetting,
   registration: setting({
