@@ -1,5 +1,5 @@
 import { defaultPollMs, fillTemplates, parseInstant, placeholdersOf } from '@celeriac/core'
-import type { JsonValue, Template } from '@celeriac/core'
+import type { JsonObject, JsonValue, Template } from '@celeriac/core'
 import { z } from 'zod'
 import { timeZoneProblem } from '../../schedule/time-zone-name.ts'
 import { show } from '../../values/show-value.ts'
@@ -155,7 +155,7 @@ function readApproval(wait: YamlMapping | null, site: OperatorSite): OperatorWor
   const role = checkSchema(decidingRole, named ?? 'editor', [...path, 'role'], problems) ?? 'editor'
   const notify = readTargets(targets ?? [], [...path, 'notify'], context.notifyTargets, problems)
   const message = text === null ? null : checkSchema(question, text, [...path, 'message'], problems)
-  const params = message === null ? {} : { message }
+  const params: JsonObject = message === null ? {} : { message }
   const templates = templatesIn(
     { values: { params }, isProse: true, locate: () => [...path, 'message'] },
     site,
