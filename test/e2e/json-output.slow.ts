@@ -253,6 +253,25 @@ test('the commands of approvals, items and skips print what the reference says',
   await run('skip', id, 'broken')
 })
 
+test('schedules release --json prints the schedule', async () => {
+  const document = JSON.stringify({
+    name: 'held',
+    schedule: { every: '1s', after: 'previous' },
+    dag: { operator_details: { only: { algo_name: 'algo_local_test_fail', retries: 0 } } },
+  })
+  await platform.api.submit(document)
+  onTestFinished(async () => void (await inProcessCli(platform, 'schedules', 'disable', 'held')))
+  const released = await vi.waitFor(
+    async () => {
+      const result = await inProcessCli(platform, 'schedules', 'release', 'held', '--json')
+      expect(result).toMatchObject({ code: 0, stderr: '' })
+      return result
+    },
+    { timeout: 60_000, interval: 250 },
+  )
+  holds('schedules release', released.stdout)
+})
+
 test('the commands of contexts print what the reference says', async () => {
   // A context in use counts for every command of this user: not for those of other tests.
   const env = { XDG_CONFIG_HOME: join(platform.dataDir, 'of-bob') }
