@@ -15,16 +15,17 @@ import type { AdvanceContext } from './advance-context.ts'
 import type { Instant } from './json.ts'
 import type { EngineEvent, Effect, Fact, FailedEvent, StartedEvent, SucceededEvent } from './engine-event.ts'
 import { collectItems } from './fan-out.ts'
-import type { FanOut } from './items.ts'
+import { countItems, withItems } from './items.ts'
 import type { DagPlan } from './plan.ts'
 import { onRerunRequested, onSkipRequested } from './rerun.ts'
-import type { OperatorTask, Run, RunHead } from './run.ts'
+import type { FanOut, OperatorTask, Run, RunHead } from './run.ts'
 import { RunDraft } from './run-draft.ts'
 import { decideTask, settle } from './settle.ts'
 import { isFinalTaskState } from './states.ts'
 import { staleness, type IgnoredWhy } from './staleness.ts'
 import { onCancelDeadline, onCancelRequested, onFinallyDeadline, onRunTimedOut } from './stop-run.ts'
-import { countedFor, countStates } from './trigger-rules.ts'
+import { countStates } from './trigger-rules.ts'
+import { countedFor, countUpstream } from './upstream.ts'
 import { beginAttempt, onNotYet, onWaitEvent } from './waiting.ts'
 import { wakeOfTask } from './wake.ts'
 import { onLeaseExpired, onReturned } from './worker-loss.ts'
@@ -66,6 +67,19 @@ export function advance(run: Run, event: EngineEvent, ctx: AdvanceContext): Adva
     effects: draft.effects,
     ...(draft.plan !== run.plan && { plan: draft.plan }),
     ...(draft.changedFanOuts !== undefined && { fanOuts: draft.changedFanOuts }),
+  }
+}
+
+/** A run in memory, from its stored parts. */
+export function assembleRun(head: RunHead, written: DagPlan, tasks: readonly OperatorTask[]): Run {
+  const plan = withItems(written, tasks)
+  return {
+    head,
+    plan,
+    tasks: [...tasks],
+    unfinished: tasks.filter((task) => !isFinalTaskState(task.state)).length,
+    upstreamCounts: plan.operators.map((operator) => countUpstream(operator, { plan, tasks })),
+    fanOuts: countItems(tasks),
   }
 }
 

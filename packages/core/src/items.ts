@@ -3,26 +3,14 @@
  * placement, leases, logs and reruns treat an item like any other operator.
  */
 import type { DagPlan, PlanOperator } from './plan.ts'
-import type { OperatorTask } from './run.ts'
+import type { FanOut, OperatorTask } from './run.ts'
 import { isFinalTaskState } from './states.ts'
-import { isFinally } from './trigger-rules.ts'
+import { isFinally } from './upstream.ts'
 
 export const maxItems = 20_000
 /** A scheduler holds a whole run in memory. */
 export const maxItemsPerRun = 100_000
 export const collectAlgorithm = 'algo_local_collect'
-
-/** The items of one `for_each` operator, counted so that the end of an item costs the same however many there are. */
-export interface FanOut {
-  /** The ordinal of each item, in the order of the list. */
-  readonly ordinals: readonly number[]
-  /** Items that are not final. */
-  readonly open: number
-  /** Open items that have begun. */
-  readonly active: number
-  /** No item before this index is pending. */
-  readonly next: number
-}
 
 export const noItems: FanOut = { ordinals: [], open: 0, active: 0, next: 0 }
 

@@ -5,7 +5,7 @@ import type { RunDraft } from './run-draft.ts'
 import { decideTask } from './settle.ts'
 import type { IgnoredWhy } from './staleness.ts'
 import { isFinalRunState, isFinalTaskState } from './states.ts'
-import { isFinally } from './trigger-rules.ts'
+import { isFinally } from './upstream.ts'
 
 /**
  * Resets operators to `pending` and starts the run again. 'failed' takes every operator that did not succeed (and

@@ -1,11 +1,12 @@
 import type { AdvanceContext } from './advance-context.ts'
 import type { Effect, EndedAttempt, Fact } from './engine-event.ts'
-import { noItems, recountItem, withItems, type FanOut } from './items.ts'
+import { noItems, recountItem, withItems } from './items.ts'
 import type { Instant } from './json.ts'
 import type { DagPlan, PlanOperator } from './plan.ts'
 import { retryDelayMs } from './retry-policy.ts'
 import {
   newOperatorTask,
+  type FanOut,
   type OperatorTask,
   type Run,
   type RunHead,
@@ -21,7 +22,8 @@ import {
   type OperatorTaskState,
   type RunState,
 } from './states.ts'
-import { countedFor, isFinally, type UpstreamCounts } from './trigger-rules.ts'
+import type { UpstreamCounts } from './trigger-rules.ts'
+import { countedFor, isFinally } from './upstream.ts'
 
 /**
  * The working copy of one `advance`: changed tasks overlay the run, which itself stays untouched. Every change of

@@ -1,13 +1,12 @@
 import type { ErrorCode } from './error-codes.ts'
-import { countItems, withItems, type FanOut } from './items.ts'
 import type { Instant, JsonObject, JsonValue } from './json.ts'
 import type { DagPlan, PoolChoice } from './plan.ts'
 import type { RunContext } from './run-context.ts'
 import type { RunOrigin } from './run-origin.ts'
 import type { Reuse, RunSelection } from './reuse.ts'
-import { isFinalTaskState, type OperatorTaskState, type RunState } from './states.ts'
+import type { OperatorTaskState, RunState } from './states.ts'
 import type { TraceContext } from './trace-context.ts'
-import { countUpstream, type UpstreamCounts } from './trigger-rules.ts'
+import type { UpstreamCounts } from './trigger-rules.ts'
 
 /** Why an attempt ended badly, as users see it. */
 export interface TaskFailure {
@@ -183,6 +182,18 @@ export interface RunHead extends PoolChoice, RunOrigin {
   readonly datasets: Readonly<Record<string, JsonValue>>
 }
 
+/** The items of one `for_each` operator, counted so that the end of an item costs the same however many there are. */
+export interface FanOut {
+  /** The ordinal of each item, in the order of the list. */
+  readonly ordinals: readonly number[]
+  /** Items that are not final. */
+  readonly open: number
+  /** Open items that have begun. */
+  readonly active: number
+  /** No item before this index is pending. */
+  readonly next: number
+}
+
 /** A run in the engine's memory. `tasks[i].ordinal === i`. Owned by one partition owner; see `applyAdvance`. */
 export interface Run {
   head: RunHead
@@ -195,19 +206,6 @@ export interface Run {
   readonly upstreamCounts: UpstreamCounts[]
   /** The items of each `for_each` operator that has any; derived, kept by `applyAdvance`. */
   readonly fanOuts: Map<number, FanOut>
-}
-
-/** A run in memory, from its stored parts. */
-export function assembleRun(head: RunHead, written: DagPlan, tasks: readonly OperatorTask[]): Run {
-  const plan = withItems(written, tasks)
-  return {
-    head,
-    plan,
-    tasks: [...tasks],
-    unfinished: tasks.filter((task) => !isFinalTaskState(task.state)).length,
-    upstreamCounts: plan.operators.map((operator) => countUpstream(operator, { plan, tasks })),
-    fanOuts: countItems(tasks),
-  }
 }
 
 /** An operator task before anything happened to it. */

@@ -8,7 +8,7 @@ import type { RunStop } from './run.ts'
 import type { RunDraft } from './run-draft.ts'
 import type { IgnoredWhy } from './staleness.ts'
 import { isFinalRunState, isFinalTaskState, isInFlightTaskState } from './states.ts'
-import { isFinally } from './trigger-rules.ts'
+import { isFinally } from './upstream.ts'
 import { cancelChild } from './waiting.ts'
 import { deadlineGraceMs, wakeOfRun } from './wake.ts'
 

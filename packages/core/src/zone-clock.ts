@@ -62,9 +62,11 @@ const dayMs = 86_400_000
 export function parseInstant(text: string, timeZone = 'UTC'): Instant | null {
   const [, date, time = '00:00', seconds = '', offset] = isoTime.exec(text.trim()) ?? []
   if (date === undefined) return null
+  /* oxlint-disable no-restricted-globals -- These only parse, and read no clock. */
   const shown = Date.parse(`${date}T${time}${seconds}${offset ?? 'Z'}`)
   // Date.parse turns 30 February into a day of March.
   if (Number.isNaN(shown) || !new Date(date).toISOString().startsWith(date)) return null
+  /* oxlint-enable no-restricted-globals */
   if (offset !== undefined || timeZone === 'UTC') return shown
   const clock = zoneClock(timeZone)
   const [before, after] = [clock(shown - dayMs).offsetMs, clock(shown + dayMs).offsetMs]
