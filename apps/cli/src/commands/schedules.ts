@@ -98,7 +98,7 @@ function addCommand(command: Command, cli: Cli): void {
     .option(
       '--after <source>',
       'start on events: dag:NAME, dataset:ID or drift:MODEL; repeat it to wait for all. With due times, previous holds each run until the one before has succeeded',
-      (source: string, earlier: readonly string[] = []) => [...earlier, source],
+      (source: string, earlier: readonly string[] | undefined) => [...(earlier ?? []), source],
     )
     .option('--after-backfills', 'let runs of backfills count as events too')
     .option('--dag <dag>', 'run this DAG, by id or name')

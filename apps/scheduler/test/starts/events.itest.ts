@@ -39,7 +39,7 @@ describe.each([
   {
     way: 'drift',
     source: { drift: 'served' },
-    async make() {
+    make: async () => {
       await register('served')
       site.scripts.set('served', deploys('served', 'champion'))
       await run('served')

@@ -18,7 +18,7 @@ function setup() {
       [...saved].flatMap(([writer, entry]) => (writer === exceptWriter ? [] : [entry])),
     recordDrift: async ({ isDrifting }) => void recorded.push(isDrifting),
   }
-  const clock = { now: () => 1_764_000_000_000, after: systemClock.after }
+  const clock = { ...systemClock, now: () => 1_764_000_000_000 }
   const scheduler = () => {
     const watch = new ScoreWatch(clock)
     const saver = new DriftSaver({ watch, store, clock, logger: { debug: () => undefined } })

@@ -64,7 +64,7 @@ test('two beats fire each due date once while the runs of two sources end in any
     ending.isDone = true
   }
   await Promise.all(passes)
-  expect((await causesOf(single)).flat().toSorted()).toEqual(firsts.toSorted())
+  expect((await causesOf(single)).flat().map(String).toSorted()).toEqual(firsts.toSorted())
   const heads = await Promise.all(
     (await harness.firings(both)).map(({ id }) => harness.store.findRunHead(id)),
   )
