@@ -15,4 +15,4 @@ const needsFormat2 = (operator: PlanOperator): boolean =>
   placeholdersIn(operator).some(isUnknownToFormat1)
 
 const isUnknownToFormat1 = (placeholder: Placeholder): boolean =>
-  isLateReference(placeholder) || 'part' in placeholder
+  isLateReference(placeholder) || placeholder.place === 'url_segment' || 'part' in placeholder

@@ -4,7 +4,16 @@ import { isLateReference, type Reference } from './run-context.ts'
 /** A reference within a text, with the kind of place that it stands in. The place decides how a value is written. */
 export interface Placeholder extends Reference {
   /** `complement` is like `whole`, but stands for 1 minus the value. */
-  readonly place: 'whole' | 'complement' | 'text' | 'path' | 'host' | 'url_query' | 'sql_value' | 'sql_string'
+  readonly place:
+    | 'whole'
+    | 'complement'
+    | 'text'
+    | 'path'
+    | 'host'
+    | 'url_segment'
+    | 'url_query'
+    | 'sql_value'
+    | 'sql_string'
   /** The SQL is of a dialect whose escapes are not known, so a text that would need one cannot be written. */
   readonly isForeign?: boolean
   /** The value begins an argument of a program, where a leading hyphen would make it an option. */
@@ -51,6 +60,8 @@ export function placementFault(placeholder: Placeholder, value: JsonValue): stri
   // Two colons chain URLs in fsspec, and Spark expands patterns in paths.
   if (place === 'path' && has(/(^|\/)\.\.?(\/|$)|::|[%?#*[{\\\p{Cc}]/u))
     return 'is part of a path, so it cannot contain "." or ".." as a segment, a control character, or any of % ? # * [ { \\ ::'
+  if (place === 'url_segment' && has(/^\.{0,2}$/))
+    return `is part of a URL's path, so it cannot be empty, "." or ".."`
   if (place === 'host' && has(/[^\w.:-]|::/))
     return "is part of a URL's host, so it can contain only letters, digits, dots, hyphens, underscores and a port"
   if (place === 'sql_value' && items.length === 0) return 'cannot be empty, because SQL has no empty list'
@@ -66,6 +77,7 @@ export function placementFault(placeholder: Placeholder, value: JsonValue): stri
 const placeNames = {
   path: 'a path',
   host: "a URL's host",
+  url_segment: "a URL's path",
   url_query: "a URL's query",
   sql_string: 'a quoted SQL text',
 }
@@ -94,7 +106,7 @@ function sqlValue(value: JsonValue): string {
 
 function written({ place }: Placeholder, value: JsonValue): string {
   if (place === 'sql_value') return ` ${itemsOf(value).map(sqlValue).join(', ')} `
-  if (place === 'url_query') return encodeURIComponent(asText(value))
+  if (place === 'url_query' || place === 'url_segment') return encodeURIComponent(asText(value))
   return place === 'sql_string' ? sqlString(value) : asText(value)
 }
 

@@ -1,4 +1,4 @@
-import { planFormatOf } from '@celeriac/core'
+import { fillTemplates, planFormatOf } from '@celeriac/core'
 import { describe, expect, it } from 'vitest'
 import { documentWith, findings, parse, parsed } from './documents.ts'
 import { compile, faults } from './workflow-documents.ts'
@@ -196,6 +196,28 @@ dag:
 `)
   expect(warnings.find(({ code }) => code === 'ignored_key')?.message).toContain('command is ignored')
   expect([planFormatOf(plan), plan.operators[0]?.templates]).toEqual([1, undefined])
+})
+
+it.each([task, { command: { connection: 'tool' } }, { http: { connection: 'crm' } }, { run: 'other' }])(
+  'gives a for_each on %j a table of its items',
+  (kind) => {
+    const each = { ...kind, for_each: [1, 2] }
+    const details = { each, sum: { algo_name: 'describe' }, next: task }
+    const { plan } = parsed(
+      JSON.stringify({ dag: { operator_details: details, operator_rels: { each: ['sum', 'next'] } } }),
+    )
+    expect(plan.operators[0]?.forEach?.tablePorts).toEqual([0])
+    expect(plan.operators.map(({ inputs }) => inputs)).toEqual([[], [{ port: 0, from: 0, fromPort: 0 }], []])
+  },
+)
+
+it('keeps an item within its segment of an HTTP path', () => {
+  const http = { connection: 'crm', path: 'shops/${{ item }}?name=${{ item }}' }
+  const { params, templates } = compile({ a: { http, for_each: ['a/b 5%'] } })['a']!
+  expect(fillTemplates({ params }, templates!, () => 'a/b 5%').params['path']).toBe(
+    'shops/a%2Fb%205%25?name=a%2Fb%205%25',
+  )
+  expect(faults({ a: { http, for_each: [''] } })).toContain("is part of a URL's path, so it cannot be empty")
 })
 
 describe('a misuse', () => {

@@ -40,9 +40,10 @@ export function countDemand(state: Pick<EngineState, 'cache' | 'dispatcher' | 'p
   for (const { run } of state.cache.all())
     for (const { ordinal, state: taskState } of run.tasks) {
       const written = run.plan.operators[ordinal]
-      // Plain tasks take no operator slot.
-      if (!isInFlightTaskState(taskState) || written === undefined || written.task !== undefined) continue
+      if (!isInFlightTaskState(taskState) || written === undefined) continue
       const operator = executedOperator(written)
+      // Plain tasks take no operator slot.
+      if (operator.task !== undefined) continue
       const { executor, resources } = operator
       const { id, partition } = run.head
       const connections = connectionsOf(operator, run.head)

@@ -64,7 +64,7 @@ export class SentAttempts {
         const sent = known.get(attemptId) ?? {
           attemptId,
           queue: around.queueOf(executedOperator(operator)),
-          plainName: operator.task?.name ?? null,
+          plainName: executedOperator(operator).task?.name ?? null,
           run,
           task,
           since: now,

@@ -1,5 +1,6 @@
 import {
   assembleRun,
+  executedOperator,
   isFinalTaskState,
   isInFlightTaskState,
   withoutItems,
@@ -122,7 +123,8 @@ export class RunCache {
     if (isOver && before?.attemptId != null) this.#attempts.delete(before.attemptId)
     if (task.attemptId === null || !isInFlightTaskState(task.state)) return
     const { ordinal, attempt } = task
-    const isPlainTask = this.#runs.get(runId)?.run.plan.operators[ordinal]?.task !== undefined
+    const operator = this.#runs.get(runId)?.run.plan.operators[ordinal]
+    const isPlainTask = operator !== undefined && executedOperator(operator).task !== undefined
     this.#attempts.set(task.attemptId, { runId, ordinal, attempt, isPlainTask })
   }
 

@@ -10,7 +10,13 @@ import { present, type YamlMapping, type YamlNode } from '../yaml/yaml-tree.ts'
 import type { CheckedOperator, OperatorKind } from './operator.ts'
 import { readKind, readOutcomeSettings, refuseIdleSettings } from './operator-kinds.ts'
 import { readOperatorSettings } from './operator-settings.ts'
-import { type OperatorContext, type OperatorSite, type OperatorWork, templatesIn } from './operator-site.ts'
+import {
+  type OperatorContext,
+  type OperatorSite,
+  type OperatorWork,
+  templatesIn,
+  withItemTable,
+} from './operator-site.ts'
 import { readAlgorithm, readCall } from './read-algorithm.ts'
 import { readChildRun } from './read-child-run.ts'
 import { readForEach } from './read-for-each.ts'
@@ -97,6 +103,7 @@ function checkOperator(
     // An object that begins with a spread and then gains keys is slow to make and to read (ADR 0017).
     ...unreadOperator,
     ...work,
+    ...(kind !== 'algo_name' && itemFault === null && { manifest: withItemTable(work.manifest ?? null) }),
     ...settings,
     ...readOutcomeSettings(site),
     kind,

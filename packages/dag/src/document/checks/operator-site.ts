@@ -64,6 +64,12 @@ const portless: AlgorithmManifest = {
 }
 const withTable: AlgorithmManifest = { ...portless, outputs: [{ index: 0, name: 'table', type: 'Table' }] }
 
+/** With `for_each`, work that has no outputs gets one: a table with a row of values for each item. */
+export const withItemTable = (manifest: AlgorithmManifest | null): AlgorithmManifest => ({
+  ...(manifest ?? portless),
+  outputs: withTable.outputs,
+})
+
 /** An operator that needs no worker. */
 export const engineWork = (
   wait: PlanWait,

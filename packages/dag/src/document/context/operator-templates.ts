@@ -103,8 +103,23 @@ function readText(
   const fault = late === undefined || language !== 'text' ? null : lateFault(schemas, isLoaded)
   if (late !== undefined && fault !== null)
     problems.add({ code: 'invalid_value', message: `${referenceName(late)} ${fault}`, path: site.path })
+  if (manifest?.algo_name === 'algo_local_http' && steps[0] === 'path')
+    return { language, parts: placeInUrlPath(parts, site) }
   const isArgument = manifest?.params.properties[String(steps[0])]?.['x-arguments'] === true
   return { language, parts: isArgument ? markArgumentStart(parts, site) : parts }
+}
+
+/** A value within a request's path must not lead to another resource, unless the author has listed it in an enum. */
+function placeInUrlPath(parts: Template['parts'], { scope }: TemplateSite): Template['parts'] {
+  let isQuery = false
+  return parts.map((part): Template['parts'][number] => {
+    if (typeof part === 'string') isQuery ||= part.includes('?')
+    if (typeof part === 'string' || part.place === 'whole') return part
+    if (isQuery) return { ...part, place: 'url_query' }
+    return isLateReference(part) || scope.find(part)?.enum === undefined
+      ? { ...part, place: 'url_segment' }
+      : part
+  })
 }
 
 /** A value must not turn an argument into an option, unless the author has listed it in an enum. */
