@@ -102,7 +102,10 @@ export async function requestRerun(
 
 function requireSomethingToRerun(run: RunRecord, from: string): void {
   if (from !== 'failed') {
-    if (run.plan.operators.some((operator) => operator.id === from)) return
+    const ordinal = run.plan.operators.findIndex(({ id }) => id === from)
+    const item = run.tasks[ordinal]?.item
+    // An item past the end of the list is left from an earlier, longer one.
+    if (ordinal >= 0 && (item === undefined || item.index < (run.tasks[item.of]?.wait?.items ?? 0))) return
     throw new AppError('NOT_FOUND_OPERATOR', 'the run has no such operator', {
       details: { run_id: run.id, operator_id: from },
     })
