@@ -78,6 +78,20 @@ const report = {
 }
 const read = (name: string) => deliveryOf(golden('scheduling')[name]!)
 
+test('a forced cancel, a decision and a skip are written and read as in the golden messages', () => {
+  const about = { run_id: 'r1', ordinal: 2, attempt: 1, by: 'risk' }
+  const events = [
+    { event: 'run.force_cancel', run_id: 'r1' },
+    { event: 'operator.decide', ...about, approved: true, comment: 'fine' },
+    { event: 'operator.skip', ...about, queued: true },
+  ] as const
+  const messages = Object.fromEntries(events.map((each) => [each.event, encodeEngineMessage(each, 'q')]))
+  expect(asGolden(messages)).toEqual(golden('decisions'))
+  expect(Object.values(golden('decisions')).map((each) => decodeEngineMessage(deliveryOf(each)))).toEqual(
+    events,
+  )
+})
+
 test('what pools, placement, run context and cache add is written as in the golden messages', () => {
   const task = encodeTaskMessage(
     operatorTaskMessage(attempt, { replyTo: 'q', origin: 's' }),

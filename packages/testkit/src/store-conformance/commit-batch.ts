@@ -41,6 +41,25 @@ export function exerciseCommitBatch(use: () => StoreUnderTest): void {
     expect((await store.findRun(b.head.id))?.tasks[0]).toEqual(ready)
   })
 
+  test('a batch adds the items of a for_each once, and the plan of the run gains them', async () => {
+    const { store } = use()
+    const { head, fence } = await aRun(store, { length: 2 })
+    const whole = { ...readyTask(0), state: 'waiting', wait: { since: 5, items: 2 } } as const
+    const items = [
+      { ...readyTask(2), item: { of: 0, index: 0, value: { shop: 'a' } } },
+      { ...pendingTask(3), item: { of: 0, index: 1, value: null } },
+    ]
+    const added = items.map((item) =>
+      Object.assign(aWrite(head.id, pendingTask(0), item), { isNew: true as const }),
+    )
+    const batch = aBatch({ fences: [fence], tasks: [aWrite(head.id, pendingTask(0), whole), ...added] })
+    expect(await store.commitBatch(batch)).toEqual({ kind: 'committed' })
+    expect(await store.commitBatch(batch)).toEqual({ kind: 'conflict', runIds: [head.id] })
+    const found = await store.findRun(head.id)
+    expect(found?.tasks).toEqual([whole, pendingTask(1), ...items])
+    expect(found?.plan.operators.map(({ id }) => id)).toEqual(['op-0', 'op-1', 'op-0.0', 'op-0.1'])
+  })
+
   test('every field of a finished and of a waiting task is kept', async () => {
     const { store } = use()
     const run = await aRun(store)
