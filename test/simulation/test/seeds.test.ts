@@ -51,6 +51,10 @@ test('the random ids of child runs do not change the steps of a seed', async () 
   expect(await simulateSeed(12)).toEqual(first)
 })
 
+test('a child that ends in a commit whose answer is lost leaves room for the next child', async () => {
+  expect((await simulateSeed(290)).violation).toBeNull()
+})
+
 test('copies of a message that kills its worker are gone in the end, though they outlive their run', async () => {
   expect((await simulateSeed(580)).violation).toBeNull()
 })

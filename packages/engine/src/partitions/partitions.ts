@@ -1,4 +1,4 @@
-import { messageOf } from '@celeriac/core'
+import { isFinalRunState, messageOf } from '@celeriac/core'
 import type { EngineState } from '../engine-state.ts'
 import type { Runs } from '../runs/runs.ts'
 import { EventConsumers } from './event-consumers.ts'
@@ -113,7 +113,9 @@ export class Partitions {
       if (partition === undefined) continue
       this.#runs.forget(runId)
       try {
-        if (ownership.owns(partition)) await this.#runs.load(runId, partition)
+        const loaded = ownership.owns(partition) ? await this.#runs.load(runId, partition) : null
+        // A commit whose answer was lost may have ended the run, and no later event would free its memory.
+        if (loaded !== null && isFinalRunState(loaded.run.head.state)) this.#runs.forget(runId)
       } catch (error) {
         logger.warn({ err: messageOf(error), run_id: runId }, 'run not loaded again')
         this.giveUp(partition)
