@@ -1,6 +1,8 @@
 import { beginFanOut, continueFanOut, dropItems } from './fan-out.ts'
 import type { RunDraft } from './run-draft.ts'
+import { placeholdersIn } from './template.ts'
 import { countedAs, decideByCounts } from './trigger-rules.ts'
+import { isFinally } from './upstream.ts'
 import { beginAttempt } from './waiting.ts'
 
 /** Applies the trigger rule of a pending task, or moves a `for_each` on. Items are begun by their operator alone. */
@@ -9,13 +11,27 @@ export function decideTask(draft: RunDraft, ordinal: number): void {
   const { forEach, triggerRule } = draft.operator(ordinal)
   if (forEach !== undefined && task.state === 'waiting') return continueFanOut(draft, task, forEach)
   if (task.state !== 'pending' || task.item !== undefined) return
-  const verdict = decideByCounts(triggerRule, draft.countsOf(ordinal))
+  const ruled = decideByCounts(triggerRule, draft.countsOf(ordinal))
+  const verdict = ruled === 'run' && lacksExcusedValue(draft, ordinal) ? 'skip' : ruled
   if (verdict === 'wait') return
   if (verdict === 'run')
     return forEach === undefined ? beginAttempt(draft, task) : beginFanOut(draft, task, forEach)
   const state = verdict === 'skip' ? 'skipped' : verdict
   draft.finish(task, state, {})
   if (forEach !== undefined) dropItems(draft, ordinal, state)
+}
+
+/** Whether the operator needs a value of an allowed failure or, as a cleanup, of an operator that had nothing to do. */
+function lacksExcusedValue(draft: RunDraft, ordinal: number): boolean {
+  const operator = draft.operator(ordinal)
+  if ((operator.templates ?? operator.forEach) === undefined || operator.condition !== undefined) return false
+  return placeholdersIn(operator).some(({ from }) => {
+    if (from === undefined) return false
+    const { state } = draft.task(from)
+    return state === 'failed'
+      ? draft.operator(from).allowFailure
+      : state === 'skipped' && isFinally(operator, draft.plan)
+  })
 }
 
 /** Decides all that hangs on finished tasks, transitively, and finishes the run when nothing is left. */

@@ -44,7 +44,10 @@ function itemValue(placeholder: Placeholder, item: TaskItem | undefined): JsonVa
 
 function upstreamValue(placeholder: Placeholder, task: OperatorTask | undefined): JsonValue {
   if (task?.state !== 'succeeded' || task.result === null)
-    throw unfit(placeholder, `is missing, because that operator's state is ${task?.state ?? 'unknown'}`)
+    throw unfit(
+      placeholder,
+      `is missing, because that operator's state is ${task?.state ?? 'unknown'}; run this one only after it has succeeded`,
+    )
   const values = valuesOf(task.result)
   const value = ownValue(values, placeholder.key ?? '')
   if (value !== undefined) return value
@@ -55,8 +58,13 @@ function upstreamValue(placeholder: Placeholder, task: OperatorTask | undefined)
   throw unfit(placeholder, `is missing; that operator has ${names || 'no values'}${hint}`)
 }
 
-const ownValue = (values: JsonObject, name: string): JsonValue | undefined =>
-  Object.hasOwn(values, name) ? values[name] : undefined
+/** A name with dots leads into mappings, unless a value has that very name. */
+function ownValue(values: JsonObject, name: string): JsonValue | undefined {
+  if (Object.hasOwn(values, name)) return values[name]
+  const dot = name.indexOf('.')
+  const inner = dot < 0 ? undefined : ownValue(values, name.slice(0, dot))
+  return isMapping(inner) ? ownValue(inner, name.slice(dot + 1)) : undefined
+}
 
 const unfit = (placeholder: Placeholder, fault: string): AppError =>
   new AppError('TASK_INVALID_PARAMS', `${referenceName(placeholder)} ${fault}`)

@@ -7,7 +7,7 @@ import { withRunValues } from './resolved-operator.ts'
 import type { OperatorTask, TaskFailure, TaskWait } from './run.ts'
 import type { RunDraft } from './run-draft.ts'
 import type { IgnoredWhy } from './staleness.ts'
-import { isFinalTaskState } from './states.ts'
+import { isFinalTaskState, isInFlightTaskState } from './states.ts'
 import { showJson } from './values.ts'
 import { waitDeadlineOf, wakeOfTask } from './wake.ts'
 import { parseInstant } from './zone-clock.ts'
@@ -93,6 +93,8 @@ type WaitEvent = Extract<EngineEvent, { type: 'wait_due' | 'decided' | 'child_en
 export function onWaitEvent(draft: RunDraft, task: OperatorTask, event: WaitEvent): IgnoredWhy | null {
   // mutation point: wait-event-of-any-attempt
   if (task.attempt !== event.attempt) return 'stale_attempt'
+  if (event.type === 'wait_due' && isInFlightTaskState(task.state))
+    return onPollOverdue(draft, task, event.at)
   if (task.state !== 'waiting') return isFinalTaskState(task.state) ? 'already_final' : 'duplicate'
   const { wait, forEach } = draft.operator(task.ordinal)
   if (forEach !== undefined) return 'nothing_to_do'
@@ -121,9 +123,17 @@ function onWaitDue(draft: RunDraft, task: OperatorTask, at: Instant): IgnoredWhy
   return null
 }
 
+function onPollOverdue(draft: RunDraft, task: OperatorTask, at: Instant): IgnoredWhy | null {
+  const wake = wakeOfTask(draft, task)
+  if (task.wait === undefined || wake?.event.type !== 'wait_due' || wake.at !== at) return 'duplicate'
+  if (task.attemptId !== null) draft.effects.push({ type: 'revoke', attemptIds: [task.attemptId] })
+  timeOut(draft, { ...task, wait: { ...task.wait, note: 'no worker took its poll' } })
+  return null
+}
+
 function timeOut(draft: RunDraft, task: OperatorTask): void {
   const { wait, onTimeout } = draft.operator(task.ordinal)
-  const lastAnswer = task.wait?.polls !== undefined && task.wait.note ? `: ${task.wait.note}` : ''
+  const lastAnswer = wait?.kind !== 'approval' && task.wait?.note ? `: ${task.wait.note}` : ''
   const failure: TaskFailure = {
     code: 'TASK_TIMED_OUT',
     message: `still waiting at its timeout${lastAnswer}`,

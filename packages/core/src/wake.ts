@@ -30,6 +30,15 @@ export function wakeOfTask(run: Pick<Run, 'plan'>, task: OperatorTask): Wake | n
     const at = Math.min(task.wait.until ?? Infinity, waitDeadlineOf(operator, task.wait))
     return at === Infinity ? null : { at, event: { type: 'wait_due', ordinal, attempt, at } }
   }
+  if (
+    (task.state === 'ready' || task.state === 'queued') &&
+    task.wait !== undefined &&
+    operator !== undefined
+  ) {
+    // No worker may ever take the poll. The last one still gets its chance.
+    const at = Math.max(waitDeadlineOf(operator, task.wait), task.readyAt ?? 0) + deadlineGraceMs
+    return at === Infinity ? null : { at, event: { type: 'wait_due', ordinal, attempt, at } }
+  }
   const isPlainTask = operator?.task !== undefined
   const timeoutMs = operator?.timeoutMs ?? (isPlainTask ? defaultPlainTaskTimeoutMs : null)
   const since = timedSince(task, isPlainTask)

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { skipFault } from '../src/index.ts'
-import { RunHarness, aPlan, type OperatorSpec } from './builders.ts'
+import { RunHarness, aPlan, aResult, aValueOf, type OperatorSpec } from './builders.ts'
 
 const ordered = { inputs: [] }
 const withCleanup: OperatorSpec[] = [
@@ -75,6 +75,20 @@ test('an allowed failure releases what follows, skips what reads, alerts, and le
   harness.succeed('alert')
   expect(harness.run.head.state).toBe('succeeded')
 })
+
+test.each(['is skipped', 'may fail'])(
+  'a cleanup that needs the value of an operator that %s is skipped',
+  (way) => {
+    const templates = [{ path: ['params', 'cluster'], parts: [aValueOf(0, 'id')] }]
+    const harness = new RunHarness([
+      { id: 'start', with: { allowFailure: true } },
+      { id: 'stop', after: ['start'], rule: 'finally', with: { ...ordered, templates } },
+    ]).start()
+    if (way === 'may fail') harness.fail('start')
+    else harness.succeed('start', aResult({ skipped: 'not needed' }))
+    expect([harness.task('stop').state, harness.run.head.state]).toEqual(['skipped', 'succeeded'])
+  },
+)
 
 test('a skip restarts a failed run, keeps the failure in the history, and cleans up again', () => {
   const harness = new RunHarness(withCleanup).start()

@@ -1,5 +1,11 @@
 import { expect, test } from 'vitest'
-import { parseInstant, wakeOfTask, type PlanOperator } from '../src/index.ts'
+import {
+  deadlineGraceMs,
+  parseInstant,
+  resolvedOperator,
+  wakeOfTask,
+  type PlanOperator,
+} from '../src/index.ts'
 import { aResult, aValueOf, RunHarness } from './builders.ts'
 
 const aWait = (change: Partial<PlanOperator>): RunHarness =>
@@ -69,6 +75,20 @@ test('the timeout covers all polls, and the last poll is made at the deadline', 
     state: 'failed',
     error: { code: 'TASK_TIMED_OUT', message: 'still waiting at its timeout: no file' },
   })
+})
+
+test('a poll that no worker takes is given up soon after the timeout', () => {
+  const harness = aWait({ wait: { kind: 'poll', everyMs: 100 }, timeoutMs: 150, retry: oneRetry })
+  expect(harness.wake('wait')).toMatchObject({ effects: [{ type: 'revoke' }], head: { state: 'failed' } })
+  expect(harness.now).toBe(1_150 + deadlineGraceMs)
+  expect(harness.task('wait').error?.message).toBe('still waiting at its timeout: no worker took its poll')
+})
+
+test('a dotted name leads into a mapping', () => {
+  const templates = [{ path: ['params', 'id'], parts: [aValueOf(0, 'data.job.id')] }]
+  const harness = new RunHarness([{ id: 'up' }, { id: 'use', after: ['up'], with: { templates } }]).start()
+  harness.succeed('up', aResult({ values: { data: { job: { id: 7 } } } }))
+  expect(resolvedOperator(harness.run, 1).params).toEqual({ id: 7 })
 })
 
 test('any algorithm may answer "not yet", and say when to look again', () => {
