@@ -59,7 +59,13 @@ export const runChangeRoutes: readonly Route<RunChangeDeps>[] = [
     headers: revisionHeader,
     body: jsonBody(rerunBodySchema, { optional: true }),
     answers: { 202: accepted },
-    errors: ['NOT_FOUND_RUN', 'NOT_FOUND_OPERATOR', 'CONFLICT_RUN_ACTIVE', 'CONFLICT_RUN_FINISHED'],
+    errors: [
+      'NOT_FOUND_RUN',
+      'NOT_FOUND_OPERATOR',
+      'CONFLICT_RUN_ACTIVE',
+      'CONFLICT_RUN_FINISHED',
+      'CONFLICT_OPERATOR_STATE',
+    ],
     takesWork: true,
     async handle({ params, body, headers, caller }, deps) {
       requireRunId(params.id)

@@ -86,6 +86,7 @@ export async function requestRerun(
       details: { run_id: runId, state: run.state },
     })
   requireSomethingToRerun(run, from)
+  if (only && from !== 'failed') refuseStaleApproval(run, from)
   const isTakenUp = isHead(runId, (now) => now.version !== run.version, deps)
   const { version } = run.head
   const limits = await deps.store.findAdmission({ runId, maxActiveRuns: null })
@@ -114,6 +115,24 @@ function requireSomethingToRerun(run: RunRecord, from: string): void {
   throw new AppError('CONFLICT_RUN_FINISHED', 'nothing in the run failed; name an operator to rerun from', {
     details: { run_id: run.id, state: run.state },
   })
+}
+
+/** An approval would go on standing for results that nobody has seen. */
+function refuseStaleApproval({ id, plan, tasks }: RunRecord, from: string): void {
+  const reached = new Set(
+    plan.operators.filter((each) => each.id === from).map(({ ordinal, itemOf }) => itemOf ?? ordinal),
+  )
+  for (const source of reached)
+    for (const ordinal of plan.operators[source]?.downstream ?? []) {
+      reached.add(ordinal)
+      const operator = plan.operators[ordinal]
+      if (operator?.wait?.kind !== 'approval' || tasks[ordinal]?.state !== 'succeeded') continue
+      throw new AppError(
+        'CONFLICT_OPERATOR_STATE',
+        `${operator.id} has approved the results of ${from}; rerun without only, so that it asks again`,
+        { details: { run_id: id, operator_id: operator.id } },
+      )
+    }
 }
 
 export const runNotFound = (runId: string): AppError =>
