@@ -103,9 +103,9 @@ function* listRoutes(document) {
       }
       for (const [type, { schema }] of Object.entries(requestBody?.content ?? {})) {
         yield `accepts ${route} ${type}`
-        for (const { field, isRequired } of listFields(document, schema, type)) {
+        for (const { field, isRequired, isChoice } of listFields(document, schema, type)) {
           yield `accepts ${route} ${field}`
-          if (isRequired) yield `requires ${route} ${field}`
+          if (isRequired && !isChoice) yield `requires ${route} ${field}`
         }
       }
       for (const [status, { content = {} }] of Object.entries(responses).filter(([code]) => code < '400'))
@@ -115,19 +115,22 @@ function* listRoutes(document) {
     }
 }
 
-function* listFields(document, schema, path, references = []) {
+function* listFields(document, schema, path, references = [], isOneOfMany = false) {
   if (typeof schema !== 'object' || schema === null || references.includes(schema.$ref)) return
   if (schema.$ref !== undefined) {
     const steps = schema.$ref.split('/').slice(1)
     const target = steps.reduce((node, step) => node?.[step], document)
     yield* listFields(document, target, path, [...references, schema.$ref])
   }
+  const hasChoices = (schema.anyOf ?? schema.oneOf ?? []).filter(({ required }) => required).length > 1
   for (const form of [schema.anyOf, schema.oneOf, schema.allOf].flatMap((forms) => forms ?? []))
-    yield* listFields(document, form, path, references)
+    yield* listFields(document, form, path, references, hasChoices)
   yield* listFields(document, schema.items, `${path}[]`, references)
   yield* listFields(document, schema.additionalProperties, `${path}.*`, references)
   for (const [name, property] of Object.entries(schema.properties ?? {})) {
-    yield { field: `${path}.${name}`, isRequired: schema.required?.includes(name) === true }
+    // The only required field of an alternative chooses it, so a new one demands nothing of existing requests.
+    const isChoice = isOneOfMany && schema.required?.length === 1
+    yield { field: `${path}.${name}`, isRequired: schema.required?.includes(name) === true, isChoice }
     yield* listFields(document, property, `${path}.${name}`, references)
   }
 }
