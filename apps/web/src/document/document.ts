@@ -9,7 +9,7 @@ import {
   manifestForOperator,
   shortEdgePorts,
 } from '@celeriac/dag'
-import { flowManifest } from './flow-manifests.ts'
+import { flowManifest, repeatedTaskManifest, withItemTable } from './flow-manifests.ts'
 import { flowFieldsOf, type FlowKind, flowKindOf } from './flow-operators.ts'
 import { isEqual, listIn, numberIn, objectIn, textIn } from './json.ts'
 import { listReferences } from './references.ts'
@@ -76,12 +76,24 @@ export interface DagDocument {
   readonly manifests: Manifests
 }
 
-/** The manifest as it applies to this operator: a Python step declares its own ports. */
+const isRepeated = (operator: Operator | undefined): boolean => operator?.details['for_each'] != null
+
+/** A plain task has no inputs, and an output only with `for_each`. Without both ports, an edge only sets the order. */
+export function lacksTaskPort({ operators }: EdgeContext, source: string, target: string): boolean {
+  const from = operators.get(source)
+  return (from?.taskName != null && !isRepeated(from)) || operators.get(target)?.taskName != null
+}
+
+/** The manifest as it applies to this operator: a Python step declares its own ports, and `for_each` may add one. */
 export function manifestOf(
   manifests: Manifests,
   operator: Operator | undefined,
 ): AlgorithmManifest | undefined {
-  if (operator?.flow != null) return flowManifest(manifests, operator.flow)
+  if (operator?.flow != null) {
+    const once = flowManifest(manifests, operator.flow)
+    return once && isRepeated(operator) ? withItemTable(once) : once
+  }
+  if (operator?.taskName != null && isRepeated(operator)) return repeatedTaskManifest(operator.taskName)
   const manifest = manifests.get(operator?.algoName ?? '')
   return operator && manifest && manifestForOperator(manifest, operator.params)
 }
@@ -123,6 +135,7 @@ const areWiredAlike = (a: Operator, b: Operator): boolean =>
   (a.algoName === b.algoName &&
     a.taskName === b.taskName &&
     a.flow === b.flow &&
+    isRepeated(a) === isRepeated(b) &&
     isEqual(a.references, b.references) &&
     dependencyKeys.every((key) => a.details[key] === b.details[key]) &&
     (!isPythonStep(a.algoName) || ['inputs', 'outputs'].every((side) => a.params[side] === b.params[side])))
@@ -206,17 +219,19 @@ function shortEdge(source: string, target: string, { operators, manifests }: Edg
   return { source, sourcePort: pair.output.index, target, targetPort: pair.input.index }
 }
 
-/** One item of `operator_rels`. What leads from or to a plain task carries nothing, whatever ports it names. */
+/** One item of `operator_rels`. If an end cannot have a port, the edge carries nothing, whatever ports it names. */
 export function readEdge(source: string, item: JsonValue, context: EdgeContext): Edge | null {
-  const isTask = (id: string): boolean => context.operators.get(id)?.taskName != null
   const edge = objectIn(item)
   const target = targetOf(item)
   if (target === null) return null
-  if (edge['order'] === true || isTask(source) || isTask(target)) return orderEdge(source, target)
+  if (edge['order'] === true || lacksTaskPort(context, source, target)) return orderEdge(source, target)
   if (typeof item === 'string') return shortEdge(source, target, context)
-  const [from, to] = [source, target].map((id) => context.operators.get(id)?.flow ?? null)
-  // Of the flow operators only `run` has a port.
-  if (to !== null || (from !== null && from !== 'run')) return orderEdge(source, target)
+  const [from, to] = [source, target].map((id) => context.operators.get(id))
+  // No flow operator has an input, and without `for_each` only `run` has an output.
+  const lacksOutput = from?.flow != null && from.flow !== 'run' && !isRepeated(from)
+  if (to?.flow != null || lacksOutput) return orderEdge(source, target)
+  const isBare = edge['source_index'] == null && edge['target_index'] == null
+  if (isBare && manifestOf(context.manifests, to)?.inputs.length === 0) return orderEdge(source, target)
   return {
     source,
     sourcePort: numberIn(edge['source_index']) ?? 0,

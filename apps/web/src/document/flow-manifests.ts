@@ -41,6 +41,10 @@ function engineManifest(
   }
 }
 
+const tableOutputs: AlgorithmManifest['outputs'] = [
+  { index: 0, name: 'table', cn_name: '输出表', type: 'Table' },
+]
+
 const engineManifests: Partial<Readonly<Record<FlowKind, AlgorithmManifest>>> = {
   duration: engineManifest(
     'wait',
@@ -93,7 +97,7 @@ const engineManifests: Partial<Readonly<Record<FlowKind, AlgorithmManifest>>> = 
       },
       ['dag'],
     ),
-    outputs: [{ index: 0, name: 'table', cn_name: '输出表', type: 'Table' }],
+    outputs: tableOutputs,
   },
 }
 
@@ -124,3 +128,13 @@ export function flowManifest(
   if (manifest === undefined || (kind !== 'file' && kind !== 'sql')) return manifest
   return asPoll(manifest, kind, kind === 'file' ? 'path' : 'query')
 }
+
+/** With `for_each`, the server gives these kinds and plain tasks one output: a row of values for each item. */
+export const withItemTable = (manifest: AlgorithmManifest): AlgorithmManifest => ({
+  ...manifest,
+  outputs: tableOutputs,
+})
+
+/** A plain task has a manifest only for the port that `for_each` gives it. */
+export const repeatedTaskManifest = (name: string): AlgorithmManifest =>
+  withItemTable(engineManifest('task', [name, name], ['', ''], {}, []))

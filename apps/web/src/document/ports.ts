@@ -1,5 +1,5 @@
 import { portFit } from '@celeriac/dag'
-import { manifestOf, type DagDocument, type Edge, type Manifests } from './document.ts'
+import { lacksTaskPort, manifestOf, type DagDocument, type Edge, type Manifests } from './document.ts'
 
 /** An end of an edge. `port` null: the edge is to say only what comes first. */
 export interface PortEnd {
@@ -35,7 +35,6 @@ const no = (misfit: Misfit): Fit => ({ fits: false, misfit })
  */
 export function fitsWith(document: DagDocument, manifests: Manifests, from: PortEnd): (to: PortEnd) => Fit {
   const before = reachedFrom(document, from.id, from.side === 'output' ? 'upstream' : 'downstream')
-  const isTask = (id: string): boolean => document.operators.get(id)?.taskName != null
   const wired = new Map<string, Edge>()
   for (const edge of document.edges)
     if (edge.targetPort !== null) wired.set(JSON.stringify([edge.target, edge.targetPort]), edge)
@@ -46,7 +45,7 @@ export function fitsWith(document: DagDocument, manifests: Manifests, from: Port
     const [output, input] = from.side === 'output' ? [from, to] : [to, from]
     const order = { source: output.id, sourcePort: null, target: input.id, targetPort: null }
     const fine = { fits: true, isFittedTable: false, isMultiple: false, replaces: null } as const
-    if (output.port === null || input.port === null || isTask(output.id) || isTask(input.id))
+    if (output.port === null || input.port === null || lacksTaskPort(document, output.id, input.id))
       return { ...fine, edge: order }
     const edge: Edge = { ...order, sourcePort: output.port, targetPort: input.port }
     const [source, target] = [output, input].map(({ id }) =>

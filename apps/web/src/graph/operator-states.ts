@@ -3,7 +3,15 @@ import { createContext, useContext, useSyncExternalStore } from 'react'
 
 export type OperatorProgress = Pick<
   OperatorTaskView,
-  'state' | 'attempt' | 'progress' | 'started_at' | 'finished_at' | 'wait' | 'items'
+  | 'state'
+  | 'attempt'
+  | 'progress'
+  | 'started_at'
+  | 'finished_at'
+  | 'wait'
+  | 'items'
+  | 'attempts'
+  | 'skipped_by'
 >
 
 /**

@@ -1,5 +1,5 @@
 import { useTranslation } from 'react-i18next'
-import { countFinal } from '../run/run-changes.ts'
+import { countFinal, endOf } from '../run/run-changes.ts'
 import { Took } from '../ui/format.tsx'
 import { stateLook } from '../ui/state.tsx'
 import type { OperatorProgress } from './operator-states.ts'
@@ -8,7 +8,8 @@ import styles from './operator-status.module.css'
 /** How an operator of a run stands, in words: state, how far, how long, which attempt. */
 export function OperatorStatus({ progress: operator }: { readonly progress: OperatorProgress }) {
   const { t } = useTranslation()
-  const { state, attempt, progress, wait, items, started_at: from, finished_at: to } = operator
+  const { state, attempt, progress, wait, items, started_at: from } = operator
+  const to = operator.finished_at === null ? null : endOf(operator)
   const total = items?.total ?? 0
   const done = countFinal(items?.counts ?? {})
   const { polls = 0 } = wait ?? {}

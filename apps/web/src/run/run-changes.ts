@@ -15,9 +15,14 @@ const openStates: readonly OperatorState[] = [
 ]
 export const isFinalOperator = (state: OperatorState): boolean => !openStates.includes(state)
 
-/** When its last attempt ended: before a retry only the list of attempts knows. */
-export const endOf = ({ attempt, attempts, finished_at: end }: OperatorTaskView): string | null =>
-  end ?? attempts.find((each) => each.attempt === attempt)?.finished_at ?? null
+/** When its last attempt ended. Before a retry, and after a failed operator was skipped, only the list of attempts knows. */
+export function endOf(
+  operator: Pick<OperatorTaskView, 'attempt' | 'attempts' | 'finished_at' | 'skipped_by'>,
+): string | null {
+  const { attempt, attempts, finished_at: end, skipped_by: skippedBy } = operator
+  const recorded = attempts.find((each) => each.attempt === attempt)?.finished_at ?? null
+  return skippedBy === undefined ? (end ?? recorded) : (recorded ?? end)
+}
 
 /** Whether the run itself holds more by now than was told: outputs, tracebacks and attempts are only there. */
 export const saysMoreNow = (events: readonly RunEventView[]): boolean =>

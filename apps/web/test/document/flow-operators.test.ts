@@ -1,3 +1,4 @@
+import type { JsonObject } from '@celeriac/core'
 import { expect, test } from 'vitest'
 import { catalog, findings, parsed } from '../../../../packages/dag/test/document/documents.ts'
 import { findEntries } from '../../src/canvas/palette-entries.ts'
@@ -7,10 +8,12 @@ import {
   emptyDocumentWith,
   ManifestIndex,
   manifestOf,
+  orderEdge,
   readDocument,
 } from '../../src/document/document.ts'
 import { flowKinds } from '../../src/document/flow-operators.ts'
 import { copyFragment } from '../../src/document/fragment.ts'
+import { firstFit } from '../../src/document/ports.ts'
 import { changeText } from '../../src/document/text-document.ts'
 import { completeReference, referenceChoices } from '../../src/forms/reference-choices.ts'
 import { documentOf, opened } from './documents.ts'
@@ -155,4 +158,38 @@ test('a field is offered the item, parameters and the values of operators that d
     'a/${{ operators.list.',
   ])
   expect(completeReference('${{ item }}', () => choices)).toBeNull()
+})
+
+test.each([
+  'task: shops.count',
+  'command: { connection: dbt }',
+  'http: { connection: crm }',
+  'wait: 10m',
+  'wait: { file: /inbox/a.csv }',
+])('with for_each, %s has a table that edges carry, as on the server', (work) => {
+  const written = (edges: string) => `dag:
+  operator_rels: { each: [${edges}] }
+  operator_details:
+    each: { ${work}, for_each: [a] }
+    sum: { algo_name: describe }
+    read: { algo_name: read_file, params: { dataset: 1 } }
+`
+  const read = (edges: string) => readDocument(opened(written(edges)).data, empty)
+  for (const edge of ['sum', '{ target: sum }', '{ target: sum, source_index: 0 }']) {
+    expect(edgesOf(read(edge))).toEqual(['each sum 0'])
+    expect(parsed(written(edge)).plan.operators[0]!.forEach!.tablePorts).toEqual([0])
+  }
+  expect(edgesOf(read('{ target: read }'))).toEqual(['each read null'])
+
+  const { edge } = firstFit(read(''), manifests, { source: 'each', target: 'sum' })!
+  expect(edgesOf(commands.connect(read(''), { edge }))).toEqual(['each sum 0'])
+  expect(edgesOf(commands.connect(read(''), { edge: orderEdge('each', 'sum') }))).toEqual(['each sum null'])
+
+  const repeated = read('sum')
+  const dag = repeated.data['dag'] as JsonObject
+  const { for_each: _list, ...once } = repeated.operators.get('each')!.details
+  const details = { ...(dag['operator_details'] as JsonObject), each: once }
+  expect(edgesOf(readDocument({ dag: { ...dag, operator_details: details } }, repeated))).toEqual([
+    'each sum null',
+  ])
 })

@@ -56,3 +56,17 @@ describe('a run that is told of changes', () => {
     expect(endOf(anOperator({ id: 'a', state: 'retry_wait', attempts }))).toBe(at(2))
   })
 })
+
+it('ends an operator that was skipped after a failure when it failed', () => {
+  const failure = {
+    attempt: 1,
+    outcome: 'failed',
+    worker: null,
+    error: null,
+    started_at: at(0),
+    finished_at: at(5),
+  } as const
+  const skipped = anOperator({ id: 'a', state: 'skipped', started_at: at(0), finished_at: at(900) })
+  expect(endOf({ ...skipped, skipped_by: 'ada', attempts: [failure] })).toBe(at(5))
+  expect(endOf(skipped)).toBe(at(900))
+})

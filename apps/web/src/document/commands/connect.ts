@@ -1,6 +1,6 @@
 import type { JsonObject, JsonValue } from '@celeriac/core'
 import { dependencyKeys } from '@celeriac/dag'
-import { type DagDocument, type Edge, isSameEdge, readEdge } from '../document.ts'
+import { type DagDocument, type Edge, isSameEdge, lacksTaskPort, readEdge } from '../document.ts'
 import { isList, listIn, withKey } from '../json.ts'
 import { changeDag } from './change-dag.ts'
 
@@ -14,9 +14,8 @@ export interface Connection {
 /** Draws an edge. One that ends at the same input port gives way, unless the port takes several. */
 export function connect(document: DagDocument, { edge: drawn, isMultiple = false }: Connection): DagDocument {
   const { source, target } = drawn
-  const isTask = isTaskIn(document)
-  const edge =
-    isTask(source) || isTask(target) ? { source, target, sourcePort: null, targetPort: null } : drawn
+  const isOrderOnly = lacksTaskPort(document, source, target)
+  const edge = isOrderOnly ? { source, target, sourcePort: null, targetPort: null } : drawn
   const isKnown = document.operators.has(source) && document.operators.has(target)
   const isWritten = document.edges.some((other) => other.isImplied !== true && isSameEdge(other, edge))
   if (!isKnown || source === target || isWritten) return document
@@ -27,7 +26,7 @@ export function connect(document: DagDocument, { edge: drawn, isMultiple = false
   const freed = removeEdges(document, (other) => other !== inPlace && givesWay(other))
   return changeDag(freed, ({ relations }) => {
     const items = listIn(relations[source])
-    const written = writtenEdge(edge, isTask)
+    const written = writtenEdge(edge, isOrderOnly)
     const isReplaced = (item: JsonValue): boolean => {
       const other = readEdge(source, item, document)
       if (other === null) return false
@@ -44,18 +43,10 @@ export function connect(document: DagDocument, { edge: drawn, isMultiple = false
 export const disconnect = (document: DagDocument, edges: readonly Edge[]): DagDocument =>
   removeEdges(document, (edge) => edges.some((other) => isSameEdge(edge, other)))
 
-const isTaskIn =
-  (document: DagDocument) =>
-  (id: string): boolean =>
-    document.operators.get(id)?.taskName != null
-
-function writtenEdge(
-  { source, sourcePort, target, targetPort }: Edge,
-  isTask: (id: string) => boolean,
-): JsonObject {
+function writtenEdge({ sourcePort, target, targetPort }: Edge, isOrderOnly: boolean): JsonObject {
   if (sourcePort !== null && targetPort !== null)
     return { target, source_index: sourcePort, target_index: targetPort }
-  return isTask(source) || isTask(target) ? { target } : { target, order: true }
+  return isOrderOnly ? { target } : { target, order: true }
 }
 
 /** Takes out all edges that the test names. */
