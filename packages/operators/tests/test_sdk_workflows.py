@@ -78,6 +78,22 @@ def test_a_run_is_repeated_for_a_value_and_passes_its_table_on():
     assert graph["operator_rels"]["train_shop"] == ["describe"]
 
 
+@pytest.mark.parametrize(
+    ("key", "add"),
+    [
+        ("task", lambda: send_task("shops.count", [item], id="each")),
+        ("wait", lambda: wait.file(item, id="each")),
+        ("command", lambda: ops.command(connection="tool", args=[item], id="each")),
+        ("http", lambda: ops.http(connection="crm", path=f"/{item}", id="each")),
+    ],
+)
+def test_a_repeated_step_without_outputs_passes_on_a_table(key, add):
+    graph = document_of(lambda: ops.describe(add().for_each(["a"]).table), name="rows")["dag"]
+    assert graph["operator_rels"] == {"each": ["describe"]}
+    assert key in graph["operator_details"]["each"]
+    assert not graph["operator_details"]["each"].keys() & {"algo_name", "params"}
+
+
 def test_values_and_items_fit_into_strings_and_the_arguments_of_operators():
     def passing():
         first = count(DATA, shop=f"shop {item}", id="my-count").for_each(name for name in "ab")

@@ -85,7 +85,10 @@ class Step:
         return self
 
     def for_each(self, items: Iterable[object] | Expression, *, max_active: int | None = None) -> Self:
-        """Repeats the operator for each `item` of a list. Its tables are appended, and its values become lists."""
+        """Repeats the operator for each `item` of a list. Its tables are appended, and its values become lists.
+
+        A task, wait, command or HTTP call gets the output `table`, with a row of values for each item.
+        """
         if "for_each" in self._node.details:
             raise DagError(f"{self._node.id} has a for_each already; to nest lists, repeat a run_dag(…)")
         if isinstance(items, Step):
@@ -97,6 +100,13 @@ class Step:
         if not isinstance(items, Expression) and not isinstance(listed, list):
             raise DagError(f"for_each takes a list, a parameter or a value of a step, not a {type(items).__name__}")
         self._node.details |= omit_none({"for_each": listed, "max_active": to_json(max_active, "max_active")})
+        details = self._node.details
+        # The server gives the table to `command:` and `http:`, but not to the algorithms that they stand for.
+        if (kind := details.get("algo_name", "").removeprefix("algo_local_")) in ("command", "http"):
+            del details["algo_name"]
+            details[kind] = details.pop("params", {})
+        if "algo_name" not in details:
+            self._node.outputs = [Port("table", ("Table",))]
         return self
 
     def __getitem__(self, key: int | str) -> Any:
