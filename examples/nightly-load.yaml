@@ -15,7 +15,7 @@ dag:
       timeout: 6h
     read:
       algo_name: read_file
-      params: { path: '${{ operators.arrived.path }}', types: { day: string } }
+      params: { path: '${{ operators.arrived.path }}' }
     load:
       algo_name: write_sql
       # Replacing the day's rows makes a rerun safe.

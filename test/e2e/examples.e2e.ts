@@ -61,7 +61,7 @@ test('the nightly load waits for the file of its day, then loads it', async () =
   const query =
     'import sqlite3; print(sqlite3.connect("warehouse.db").execute("SELECT * FROM orders").fetchall())'
   const { stdout } = await promisify(execFile)(python, ['-c', query], { cwd: platform.scratchDir })
-  expect(stdout.trim()).toBe("[('2026-01-31', 12), ('2026-01-31', 30)]")
+  expect(stdout.trim()).toBe("[('2026-01-31 00:00:00', 12), ('2026-01-31 00:00:00', 30)]")
 })
 
 test('each shop gets its own model, and the summary has one row per shop in order', async () => {

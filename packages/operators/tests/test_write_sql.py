@@ -84,6 +84,36 @@ def test_replace_deletes_all_rows_or_those_of_where(db, t):
     assert t() == []
 
 
+def test_a_date_selects_the_rows_of_a_csv_date_column(db):
+    """CSV dates are read as times at midnight."""
+    for day, n in ((30, 1), (31, 2), (31, 3)):
+        rows = {"day": [datetime.fromisoformat(f"2026-01-{day}")], "n": [n]}
+        where = {"where": "day = ${{ parameters.day }}", "parameters": {"parameters.day": f"2026-01-{day}"}}
+        db.write(rows, mode="replace", **where)
+    assert db.sql("SELECT n FROM t ORDER BY n") == [(1,), (3,)]
+
+
+def test_a_bound_date_compares_as_its_midnight(db):
+    db.sql(f"CREATE TABLE t (n int, at {'timestamp' if db.kind == 'postgresql' else 'datetime'})")
+    times = ("2026-01-30 23:00:00", "2026-01-31", "2026-01-31 00:00:00", "2026-01-31 06:00:00")
+    db.sql(*(f"INSERT INTO t VALUES ({n}, '{at}')" for n, at in enumerate(times)))
+    for condition, expected in {
+        "at = :d": [1, 2],
+        "at <> :d": [0, 3],
+        "at != /* not */ :d AND n > 0": [3],
+        "at < :d": [0],
+        "at <= :d": [0, 1, 2],
+        "at > :d": [3],
+        "(at >= :d)": [1, 2, 3],
+        "at IN ('2020-01-01', :d)": [1, 2],
+        "at BETWEEN :d AND :d": [1, 2],
+        "date(at) = :d": [1, 2, 3],
+        "n IN (SELECT 0 WHERE length(coalesce(NULL, :d)) = 10)" if db.kind != "mysql" else "n = 0 AND :d > ''": [0],
+    }.items():
+        found = db.read(f"SELECT n FROM t WHERE {condition} ORDER BY n", {"d": "2026-01-31"})
+        assert found.table(0)["n"].to_pylist() == expected, condition
+
+
 def test_upsert_changes_only_the_given_columns(db, t):
     db.write({"id": [2, 3], "name": ["B", "c"]}, mode="upsert", keys=["id"])
     db.write({"id": [1], "n": [7]}, mode="upsert", keys=["id"])

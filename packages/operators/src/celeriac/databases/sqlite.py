@@ -13,6 +13,7 @@ import pyarrow as pa
 from ..errors import InvalidParams
 from . import sqlite_types as types
 from .database import Database, Fault, Result, split_into_parts
+from .sqlite_dates import match_midnight
 from .statement import Statement, Syntax, Token, without_zone
 from .target import TableName, Target, TargetColumn, group_keys
 
@@ -83,7 +84,10 @@ class Sqlite(Database):
         return self._session.execute(sql, values).fetchall()
 
     def execute_where(self, start: str, condition: Statement) -> list[tuple[Any, ...]]:
-        return self.execute(f"{start} WHERE ({self._render(condition, '?')}\n)", *map(without_zone, condition.values))
+        return self.execute(f"{start} WHERE ({self._render(condition, '?')}\n)", *self._bind(condition))
+
+    def _bind(self, statement: Statement) -> list[Any]:
+        return [without_zone(token.value) for token in match_midnight(statement.tokens) if token.kind == "value"]
 
     def _render(self, statement: Statement, placeholder: str) -> str:
         """SQLite takes a misspelt name in double quotes for a text. In backticks, it is an error."""
@@ -93,7 +97,7 @@ class Sqlite(Database):
                 return self.quote(token.text[1:-1].replace('""', '"'))
             return f" {placeholder} " if token.kind == "value" else token.text
 
-        return "".join(map(render, statement.tokens))
+        return "".join(map(render, match_midnight(statement.tokens)))
 
     @contextmanager
     def select(self, query: Statement) -> Iterator[Result]:
@@ -102,7 +106,7 @@ class Sqlite(Database):
         with suppress(sqlite3.OperationalError):
             self.execute(f"CREATE TEMPORARY VIEW celeriac_described AS {self._render(query, 'NULL')}")
             declared = [kind for (kind,) in self.execute("SELECT type FROM pragma_table_info('celeriac_described')")]
-        cursor = self._session.execute(self._render(query, "?"), [*map(without_zone, query.values)])
+        cursor = self._session.execute(self._render(query, "?"), self._bind(query))
         if cursor.description is None:
             raise query.invalid("selects no columns")
         names = [description[0] for description in cursor.description]
