@@ -68,6 +68,11 @@ def test_items_without_tables_give_a_row_each(collect):
     assert collect({"item": "a"}).columns() == {"item": ["a"]}
 
 
+def test_a_long_integer_makes_its_column_text(collect):
+    result = collect({"item": 7, "values": {"n": 1}}, {"item": "9007199254740993", "values": {"n": 2}})
+    assert result.columns() == {"item": ["7", "9007199254740993"], "n": [1, 2]}
+
+
 def test_nothing_to_append_gives_an_empty_table(collect, item):
     assert collect().columns() == {"item": []}
     assert collect(*[item({"x": pa.array([], pa.int8())})] * 2).columns() == {"x": []}

@@ -107,6 +107,12 @@ def test_a_table_becomes_a_list_also_on_a_cache_hit(workspace):
         workspace.run("algo_local_values", {"column": "shpo"}, table)
 
 
+def test_long_integers_of_a_table_become_exact_text(workspace):
+    table = workspace.table({"id": [2**53, -(2**53) - 1], "sum": [[Decimal(10**20)], [Decimal(1)]]})
+    rows = workspace.run("algo_local_values", {}, table).raw["values"]["items"]
+    assert rows == [{"id": 2**53, "sum": [str(10**20)]}, {"id": "-9007199254740993", "sum": [1]}]
+
+
 def test_not_yet_passes_a_broad_except_and_leaves_nothing(workspace):
     with pytest.raises(NotYet) as raised:
         workspace.run(STEP, {"code": WAITS}, cache={"dag": "d", "refresh": False})

@@ -88,6 +88,10 @@ def test_the_first_row_becomes_the_values_and_references_are_bound(db, ask):
     assert "only a SELECT" in refusal(ask, "DELETE FROM t")
 
 
+def test_a_long_integer_becomes_exact_text(ask):
+    assert ask("SELECT 1 AS ok, 9007199254740993 AS id") == {"ok": 1, "id": "9007199254740993"}
+
+
 @only("postgresql")
 def test_a_large_result_is_not_read_to_its_end(ask):
     assert ask("SELECT generate_series(1, 1000000000) AS n, repeat('x', 1000) AS t")["n"] == 1

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import decimal
 import json
 import math
 from collections.abc import Iterable
@@ -28,9 +29,21 @@ def offer_values(ctx: Context, values: Iterable[tuple[str, Any]], connection: Co
             ((name, value),) = hidden.items()
             ctx.warn("value_masked", f'the value "{name}" held a secret or a NUL character, which was replaced')
         try:
-            ctx.value(name, value)
+            ctx.value(name, spell_long_integers(value))
         except InvalidValue as problem:
             ctx.warn("value_left_out", f"other operators cannot read a value: {problem.message}")
+
+
+def spell_long_integers(value: Any, level: int = 0) -> Any:
+    """Replaces integers and decimals past 2^53 with their exact text, because the scheduler would round them."""
+    if level > MOST_LEVELS:  # `ctx.value` refuses it.
+        return value
+    if isinstance(value, dict):
+        return {key: spell_long_integers(item, level + 1) for key, item in value.items()}
+    if isinstance(value, list | tuple):
+        return [spell_long_integers(item, level + 1) for item in value]
+    is_exact = isinstance(value, int) or (isinstance(value, decimal.Decimal) and value.is_finite())
+    return f"{decimal.Decimal(value):f}" if is_exact and abs(int(value)) > LARGEST_INTEGER else value
 
 
 def parse_json(text: str) -> Any:

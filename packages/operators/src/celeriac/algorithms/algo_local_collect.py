@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Iterator
 from typing import Any
 from urllib.parse import unquote
@@ -15,6 +16,7 @@ from ..context import Context
 from ..errors import ArtifactNotFound, InvalidInput
 from ..preparation import find_common_type
 from ..table_parts import store_parts
+from ..values import LARGEST_INTEGER
 
 PART_BYTES = 16 << 20
 PART_BATCHES = 1_000
@@ -158,12 +160,21 @@ def tabulate(items: list[Item]) -> pa.Table:
                 name += "_value"
             if not isinstance(value, list | dict):
                 row[name] = value
+    # Integers past 2^53 arrive as text, so the smaller ones in their column become text too.
+    spelled = {name for row in rows for name, value in row.items() if is_long_integer(value)}
+    for row, item in zip(rows, items, strict=True):
         for name, value in row.items():
-            if isinstance(value, list | dict):
+            if isinstance(value, list | dict) or (name in spelled and type(value) is int):
                 row[name] = json.dumps(value, ensure_ascii=False)
-            elif type(value) is int and abs(value) > 2**53:  # The scheduler writes a large double without a point.
+            elif type(value) is int and abs(value) > LARGEST_INTEGER:
+                # The scheduler writes a large double without a point.
                 row[name] = float(value)
             if value is not None:
                 columns.add(item["index"], name, kinds[type(row[name])])
     names = dict.fromkeys(name for row in rows for name in row) or ["item"]
     return pa.table({n: pa.array([row.get(n) for row in rows], columns.find_type(n, pa.string())) for n in names})
+
+
+def is_long_integer(value: object) -> bool:
+    digits = re.fullmatch(r"-?([0-9]{16,})", value) if isinstance(value, str) else None
+    return digits is not None and float(digits[1]) >= LARGEST_INTEGER

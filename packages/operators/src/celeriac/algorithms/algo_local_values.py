@@ -8,6 +8,7 @@ import pyarrow.compute as pc
 
 from ..context import Context
 from ..errors import InvalidInput
+from ..foreign_values import spell_long_integers
 from ..preparation import decoded
 from ..values import MOST_BYTES
 
@@ -23,7 +24,7 @@ def run(ctx: Context) -> None:
             "filter or group the table first, or set distinct"
         )
     ctx.value("count", table.num_rows)
-    ctx.value("items", table if column is None else table.column(0))
+    ctx.value("items", spell_long_integers((table if column is None else table.column(0)).to_pylist()))
 
 
 def find_first_rows(table: pa.Table) -> pa.Array:
