@@ -2,11 +2,12 @@
 import { createClient, type Client } from '@celeriac/client'
 import { runSchema } from '@celeriac/contracts'
 import { failed, succeeded } from '@celeriac/testkit'
-import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { noticeOf } from '../../apps/scheduler/src/notifications/notice.ts'
 import { tokenOf } from '../../apps/scheduler/test/api/a-token.ts'
 import { Installation, patience } from '../../apps/scheduler/test/starts/installation.ts'
 import { inProcessCommand } from '../support/in-process-cli.ts'
+import { Platform } from '../support/platform.ts'
 
 const platform = new Installation()
 let api: Client
@@ -65,10 +66,14 @@ test('an approval is listed, notified, explained, decided once and audited', asy
     code: 0,
     stdout: `approved ok of run ${id}\n`,
   })
-  expect(await cli('reject', id, 'ok')).toMatchObject({
-    code: 5,
-    stderr: expect.stringContaining('ok was already approved by admin token'),
-  })
+  for (const args of [
+    ['reject', id, 'ok'],
+    ['approve', id],
+  ])
+    expect(await cli(...args)).toMatchObject({
+      code: 5,
+      stderr: expect.stringContaining('ok was already approved by admin token'),
+    })
   expect((await api.waitForRun(id)).operators[1].values).toEqual({ by: 'admin token', comment: 'fine' })
   expect(
     (await api.listAudit()).items.filter(({ target, action }) => target === id && action !== 'run.submit'),
@@ -85,13 +90,15 @@ test('an approval is listed, notified, explained, decided once and audited', asy
 test('a decision needs the role and its scope, and never reaches a rerun', async () => {
   const id = await submit({ ok: gate({ notify: 'on-call' }) })
   await reach(id, 'ok', { state: 'waiting' })
-  for (const [user, scopes] of [
-    ['editor', ['read', 'run', 'admin']],
-    ['admin', ['read', 'run']],
+  for (const [role, scopes, missing] of [
+    ['viewer', ['read'], 'needs the role editor, but yours is viewer'],
+    ['editor', ['read', 'run', 'admin'], 'needs the role admin, but yours is editor'],
+    ['admin', ['read', 'run'], 'needs the token scope admin, which your token lacks'],
+    ['admin', ['read', 'admin'], 'needs the token scope run, which your token lacks'],
   ] as const) {
-    const token = await tokenOf(platform.store, user, { kind: 'api', role: user, scopes })
+    const token = await tokenOf(platform.store, role, { kind: 'api', role, scopes })
     const refused = createClient({ ...platform.access, token }).approveOperator(id, 'ok')
-    await expect(refused).rejects.toMatchObject({ status: 403 })
+    await expect(refused).rejects.toMatchObject({ status: 403, message: expect.stringContaining(missing) })
   }
   await api.rejectOperator(id, 'ok', { comment: 'no' })
   expect(await reasons(id, 'ok')).toEqual(['rejected'])
@@ -240,6 +247,22 @@ test('a skip releases what follows, and is refused where values are read', async
   )
 })
 
+test('what was approved cannot be rerun behind the approval', async () => {
+  const id = await submit({
+    count: step,
+    ok: { ...gate(), depends_on: ['count'] },
+    pub: { ...step, depends_on: ['ok'] },
+  })
+  await reach(id, 'ok', { state: 'waiting' })
+  await api.approveOperator(id, 'ok')
+  await api.waitForRun(id)
+  await expect(api.rerunRun(id, { from: 'count', only: true })).rejects.toThrow(
+    'ok has approved the results of count',
+  )
+  await api.rerunRun(id, { from: 'pub', only: true })
+  await reach(id, 'pub', { state: 'succeeded', attempt: 2 })
+})
+
 test('a skip waits for the limit of active runs, like a rerun', async () => {
   platform.scripts.set('flaky', () => failed(false))
   const operators = { flaky: step, ok: { ...gate(), depends_on: ['flaky'] } }
@@ -312,4 +335,34 @@ test('child runs name their parent, and share one notification per target', asyn
   await api.rerunRun(id)
   await api.waitForRun(id)
   expect(await ofChildren()).toEqual(['on-call', 'on-call'])
+})
+
+test('the items of a command become rows for SQL, through a real worker', async () => {
+  const real = await Platform.create('embedded')
+  onTestFinished(() => real.destroy())
+  real.env['CELERIAC_CONNECTION_ECHO'] = JSON.stringify({ command: ['/bin/echo'] })
+  await real.start()
+  const client = createClient({ server: real.api.url, token: real.api.token })
+  const dag = {
+    operator_rels: { each: [{ target: 'sum', target_index: 0 }] },
+    operator_details: {
+      each: {
+        command: {
+          connection: 'echo',
+          args: ['{"sold": ${{ item.n }}, "id": 900719925474099${{ item.n }}}'],
+        },
+        for_each: [
+          { shop: 'oslo', n: 3 },
+          { shop: 'bergen', n: 1 },
+        ],
+      },
+      sum: { algo_name: 'sql', params: { query: 'SELECT shop, sold * 2 AS twice, id, exit_code FROM t1' } },
+    },
+  }
+  const { id } = await client.submitRun(JSON.stringify({ dag }))
+  expect((await client.waitForRun(id)).operators.flatMap(({ error }) => error ?? [])).toEqual([])
+  expect((await client.getOutputRows(id, 'sum', 0)).rows).toEqual([
+    ['oslo', 6, '9007199254740993', 0],
+    ['bergen', 2, '9007199254740991', 0],
+  ])
 })

@@ -52,7 +52,10 @@ export const approvalCommands: AddCommands = (program, { io }) => {
       })
 }
 
-async function findOnlyApproval(client: Client, runId: string): Promise<ApprovalView> {
+async function findOnlyApproval(
+  client: Client,
+  runId: string,
+): Promise<Pick<ApprovalView, 'operator_id' | 'attempt'>> {
   const { items } = await client.listApprovals({ run_id: runId, limit: 10 })
   const [only, other] = items
   if (only !== undefined && other === undefined) return only
@@ -61,7 +64,15 @@ async function findOnlyApproval(client: Client, runId: string): Promise<Approval
       hint: oneLine(items.map(({ operator_id: id }) => id).join(', ')),
     })
   // Reports a run that does not exist as such.
-  const { state } = await client.getRun(runId)
+  const { state, operators } = await client.getRun(runId)
+  const [ended, another] = operators.filter(({ kind }) => kind === 'approval')
+  // The server refuses a second decision, and names who made the first. The attempt keeps the request from reaching a rerun.
+  if (
+    another === undefined &&
+    (ended?.state === 'succeeded' || ended?.state === 'failed') &&
+    ended.items === undefined
+  )
+    return { operator_id: ended.id, attempt: ended.attempt }
   throw new CliFault('conflict', `no operator of the run waits for a decision; the run is ${state}`, {
     code: 'CONFLICT_OPERATOR_STATE',
     hint: 'celeriac approvals lists those of all runs, including child runs',

@@ -1,4 +1,4 @@
-import { AppError, isRole, mayUse } from '@celeriac/core'
+import { AppError, isAtLeast, isRole, mayUse, scopeFor } from '@celeriac/core'
 import type { IncomingMessage } from 'node:http'
 import type { Authenticator } from './authenticator.ts'
 import type { Caller } from '../http/caller.ts'
@@ -18,10 +18,14 @@ export const createGate =
     if (access === 'public' || (access === 'loopback' && !isBehindProxy && isLoopback(request))) return null
     const caller = await authenticator.callerOf(authorizationOf(request, basePath))
     const least = isRole(access) ? access : 'viewer'
-    if (access !== 'anyone' && !mayUse(caller, least))
-      throw new AppError('AUTH_FORBIDDEN', 'your role, or the scopes of your token, do not allow this', {
+    if (access !== 'anyone' && !mayUse(caller, least)) {
+      const missing = isAtLeast(caller.role, least)
+        ? `the token scope ${scopeFor(least)}, which your token lacks; use a token that has it`
+        : `the role ${least}, but yours is ${caller.role}`
+      throw new AppError('AUTH_FORBIDDEN', `this needs ${missing}`, {
         details: { needs: least, role: caller.role, scopes: [...caller.scopes] },
       })
+    }
     return caller
   }
 

@@ -160,10 +160,11 @@ function missingParam(path: ParamViolation['path'], name: string, schema: JsonOb
 function wrongType(path: ParamViolation['path'], error: ErrorObject): ParamViolation {
   const wanted = [error.schema as string | readonly string[]].flat()
   const suggestion = converted(error.data as JsonValue, wanted)
+  const given = error.data === null ? 'null' : `${typeNameOf(error.data)} ${show(error.data)}`
   return {
     kind: 'type',
     path,
-    message: `must be ${wanted.join(' or ')}, got ${typeNameOf(error.data)} ${show(error.data)}`,
+    message: `must be ${wanted.join(' or ')}, got ${given}`,
     ...(suggestion === undefined ? {} : { suggestion }),
   }
 }

@@ -77,6 +77,11 @@ test('a default that does not fit its own parameter is a fault', () => {
   ])
 })
 
+test('a null of the wrong type is named once', () => {
+  const params = { ...manifest.params, properties: { rows: { ...param, default: null } } }
+  expect(problemsOf({ ...manifest, params })).toMatchObject([{ message: 'must be integer, got null' }])
+})
+
 test('a schema that cannot be compiled is a fault', () => {
   const params = { ...manifest.params, properties: { rows: { ...param, type: 'whole number' } } }
   expect(problemsOf({ ...manifest, params })).toMatchObject([{ path: 'params' }])

@@ -5,9 +5,11 @@
 import type { DecisionView } from '@celeriac/contracts'
 import {
   AppError,
+  isAtLeast,
   mayUse,
   mustWaitForAdmission,
   readsFrom,
+  scopeFor,
   skipFault,
   type Grant,
   type OperatorTask,
@@ -35,14 +37,14 @@ export async function requestDecision(
   const { ordinal, attempt } = task
   if (operator.wait?.kind !== 'approval') throw conflict(request, task, 'is not an approval')
   const { role } = operator.wait
-  if (!mayUse(grant, role))
-    throw new AppError(
-      'AUTH_FORBIDDEN',
-      `deciding ${operator.id} needs the role ${role} and its token scope`,
-      {
-        details: { needs: role, role: grant.role, scopes: [...grant.scopes] },
-      },
-    )
+  if (!mayUse(grant, role)) {
+    const missing = isAtLeast(grant.role, role)
+      ? `the token scope ${scopeFor(role)}, which your token lacks; use a token that has it`
+      : `the role ${role}, but yours is ${grant.role}`
+    throw new AppError('AUTH_FORBIDDEN', `deciding ${operator.id} needs ${missing}`, {
+      details: { needs: role, role: grant.role, scopes: [...grant.scopes] },
+    })
+  }
   requireSeenAttempt(request)
   if (task.state !== 'waiting') throw notWaiting(request, task)
   const head = await deps.store.findRunHead(runId)
