@@ -28,7 +28,7 @@ export interface ScheduleEvent {
   readonly runId?: string
   /** Present for a DAG source. */
   readonly times?: RunTimes
-  /** The data set that was replaced, or those that the run wrote. */
+  /** The data set that was replaced, or those that the run and its descendants wrote. */
   readonly datasets?: readonly DatasetSnapshot[]
   /** The run belongs to a backfill, or follows one. */
   readonly isBackfill?: true
@@ -68,7 +68,7 @@ export const sourcesOf = ({ spec: { after } }: { readonly spec: JsonObject }): r
 export interface EventFiring {
   /** When the last source had news. Each firing of a schedule has a later one, which keeps waiting firings in order. */
   readonly dueAt: Instant
-  /** One event of each source, in the order of the sources. */
+  /** One event of each source, in the order of the sources. See `findWrite` for a data set that a DAG source wrote. */
   readonly causes: readonly ScheduleEvent[]
 }
 
@@ -90,7 +90,8 @@ export function planEventFirings(
   const news = new News(sources)
   const firings: EventFiring[] = []
   for (const event of events) {
-    const causes = news.add(event)
+    news.add(event)
+    const causes = news.takeCauses(event)
     if (causes === null) continue
     const after = firings.at(-1)?.dueAt ?? lastDueAt ?? Number.NEGATIVE_INFINITY
     firings.push({ dueAt: Math.max(event.at, after + 1), causes })
@@ -99,51 +100,81 @@ export function planEventFirings(
   return { firings, kept: news.all() }
 }
 
-/** What each source has to offer. DAG sources are reported for one due date: the latest of those with the most news. */
+/** What each source has to offer, for one due date: the latest of those with the most news. */
 export function describeNews(
   sources: readonly EventSource[],
   events: readonly ScheduleEvent[],
 ): { readonly dueDate: string | null; readonly events: readonly (ScheduleEvent | null)[] } {
-  const byDate = new Map<string, Set<string>>()
-  for (const { source, times } of events)
-    if (times !== undefined) byDate.set(times.due_date, (byDate.get(times.due_date) ?? new Set()).add(source))
-  const [best] = [...byDate].toSorted(([a, one], [b, other]) => other.size - one.size || b.localeCompare(a))
-  const dueDate = best?.[0] ?? null
-  const current = events.filter(({ times }) => times === undefined || times.due_date === dueDate)
-  return {
-    dueDate,
-    events: sources.map((each) => current.findLast(({ source }) => source === sourceKey(each)) ?? null),
-  }
+  const news = new News(sources)
+  for (const event of events) news.add(event)
+  const countMissing = (date: string): number => news.forDate(date).filter((event) => event === null).length
+  const [dueDate = null] = news.listDates().toSorted((a, b) => countMissing(a) - countMissing(b))
+  return { dueDate, events: news.forDate(dueDate) }
+}
+
+/**
+ * The news that a run's success holds for a data set source. The store writes no event of its own for a write by a DAG that
+ * the schedule also follows, because that event could pair with the success of another run.
+ */
+function findWrite(source: EventSource, success: ScheduleEvent): ScheduleEvent | null {
+  if (!('dataset' in source) || (success.isBackfill === true && source.backfills !== true)) return null
+  const written = success.datasets?.findLast(({ id }) => id === source.dataset)
+  if (written === undefined) return null
+  const { times: _times, ...facts } = success
+  return { ...facts, id: `${success.id}/${written.id}`, source: sourceKey(source), datasets: [written] }
 }
 
 /** The latest event of each source. DAG sources have one for each due date. */
 class News {
-  readonly #keys: readonly string[]
-  readonly #dagCount: number
+  readonly #sources: readonly EventSource[]
   readonly #undated = new Map<string, ScheduleEvent>()
   readonly #byDate = new Map<string, Map<string, ScheduleEvent>>()
-  /** The dates for which every DAG source has news. */
-  #agreed: string[] = []
 
   constructor(sources: readonly EventSource[]) {
-    this.#keys = sources.map(sourceKey)
-    this.#dagCount = sources.filter((source) => 'dag' in source).length
+    this.#sources = sources
   }
 
-  /** Returns the causes of a firing if every source has news now, and forgets that news. */
-  add(event: ScheduleEvent): readonly ScheduleEvent[] | null {
-    if (!this.#keys.includes(event.source)) return null
+  add(event: ScheduleEvent): void {
+    if (!this.#sources.some((source) => sourceKey(source) === event.source)) return
     if (event.times === undefined) this.#undated.set(event.source, event)
     else this.#addDated(event, event.times)
-    if (this.#undated.size + (this.#agreed.length > 0 ? this.#dagCount : 0) < this.#keys.length) return null
+  }
+
+  /** Returns the causes of a firing if this event, just added, completes the news of every source. Forgets that news. */
+  takeCauses({ times }: ScheduleEvent): readonly ScheduleEvent[] | null {
     // Several dates may have waited for a data set or a model. Taking the oldest would lag further behind each time.
-    const dated = this.#byDate.get(this.#agreed.toSorted().at(-1) ?? '')
-    const causes = this.#keys.flatMap((key) => dated?.get(key) ?? this.#undated.get(key) ?? [])
-    for (const date of this.#agreed) this.#byDate.delete(date)
-    this.#agreed = []
+    const candidates = times === undefined ? [...this.listDates(), null] : [times.due_date]
+    const date = candidates.find((each) => !this.forDate(each).includes(null))
+    if (date === undefined) return null
+    const causes = this.forDate(date).filter((event) => event !== null)
+    const dagCount = this.#sources.filter((source) => 'dag' in source).length
+    // Later dates go on waiting, or a backfill would discard the news of today.
+    for (const [each, events] of this.#byDate)
+      if (date !== null && each <= date && events.size === dagCount) this.#byDate.delete(each)
     // mutation point: news-used-twice
     this.#undated.clear()
     return causes
+  }
+
+  /** Latest first. */
+  listDates(): readonly string[] {
+    return [...this.#byDate.keys()].toSorted().toReversed()
+  }
+
+  /** The news of each source. A write by a run of this date takes precedence over one by somebody else. */
+  forDate(date: string | null): readonly (ScheduleEvent | null)[] {
+    const dated = date === null ? undefined : this.#byDate.get(date)
+    // The order of the sources breaks ties, since it is the same at every look.
+    const successes = this.#sources
+      .flatMap((source) => dated?.get(sourceKey(source)) ?? [])
+      .toSorted((a, b) => a.at - b.at)
+    return this.#sources.map(
+      (source) =>
+        dated?.get(sourceKey(source)) ??
+        successes.flatMap((success) => findWrite(source, success) ?? []).at(-1) ??
+        this.#undated.get(sourceKey(source)) ??
+        null,
+    )
   }
 
   all(): readonly ScheduleEvent[] {
@@ -154,8 +185,13 @@ class News {
     const ofDate = this.#byDate.get(date) ?? new Map<string, ScheduleEvent>()
     this.#byDate.set(date, ofDate)
     const known = ofDate.get(event.source)
-    if (dueAt >= (known?.times?.due_at ?? '')) ofDate.set(event.source, event)
-    if (known === undefined && ofDate.size === this.#dagCount) this.#agreed.push(date)
+    // A run that wrote nothing must not displace the write of an earlier run.
+    const gain = known === undefined ? 1 : this.#countWrites(event) - this.#countWrites(known)
+    if (gain > 0 || (gain === 0 && dueAt >= (known?.times?.due_at ?? ''))) ofDate.set(event.source, event)
+  }
+
+  #countWrites(success: ScheduleEvent): number {
+    return this.#sources.filter((source) => findWrite(source, success) !== null).length
   }
 }
 

@@ -4,18 +4,21 @@ import {
   describeNews,
   inheritFromCauses,
   planEventFirings,
+  type DatasetSnapshot,
   type EventFiring,
   type EventSource,
   type ScheduleEvent,
 } from '../src/schedule-events.ts'
 
-/** `a1` is a run of the DAG a for January 1, and `7` a replacement of that data set. */
+/** `a1` is a run of the DAG a for January 1, `a1w` one that wrote data set 7, and `7` a write by somebody else. */
 const eventsOf = (names: readonly string[]): ScheduleEvent[] =>
   names.map((name, index) => {
     const [at, date] = [`2026-01-0${name[1]}T02:00:00.000Z`, `2026-01-0${name[1]}`]
     const times = { due_at: at, due_date: date, interval_start: at, interval_end: at, interval_date: date }
     const id = `${name}#${index}`
-    return name === '7' ? { id, at: 5, source: 'dataset:7' } : { id, at: 5, source: `dag:${name[0]}`, times }
+    if (name === '7') return { id, at: 5, source: 'dataset:7' }
+    const datasets = name.endsWith('w') ? [{ id: 7, uri: id } as DatasetSnapshot] : []
+    return { id, at: 5, source: `dag:${name[0]}`, times, datasets }
   })
 const [a, b, seven] = [{ dag: 'a' }, { dag: 'b' }, { dataset: 7 }]
 
@@ -30,6 +33,23 @@ test.each<[string, EventSource[], string, string[], string[]]>([
     ['a2#0 7#2'],
     ['7#3'],
   ],
+  [
+    'a run that wrote the data set fires with its own write, in any order of dates',
+    [a, seven],
+    'a2w a1w',
+    ['a2w#0 a2w#0/7', 'a1w#1 a1w#1/7'],
+    [],
+  ],
+  ['a run that wrote nothing shifts no later pair', [a, seven], 'a1 a2w 7', ['a2w#1 a2w#1/7'], ['7#2']],
+  ['a write of the run replaces one of somebody else', [a, seven], '7 a1w a2', ['a1w#1 a1w#1/7'], ['a2#2']],
+  ['an older date leaves a later one waiting', [a, seven], 'a2 a1w 7', ['a1w#1 a1w#1/7', 'a2#0 7#2'], []],
+  [
+    'a write waits with its date, and outlasts a run that wrote nothing',
+    [a, b, seven],
+    'a1w a2w a1 b1 b2',
+    ['a1w#0 b1#3 a1w#0/7', 'a2w#1 b2#4 a2w#1/7'],
+    [],
+  ],
   ['an event of another source is dropped', [a], 'b1', [], []],
 ])('%s', (_, sources, names, fired, kept) => {
   const plan = planEventFirings(sources, eventsOf(names.split(' ')), null)
@@ -38,7 +58,7 @@ test.each<[string, EventSource[], string, string[], string[]]>([
 })
 
 test('the firings are the same however often a scheduler looks, are in order, and use no event twice', () => {
-  const names = fc.array(fc.constantFrom('a1', 'a2', 'b1', 'b2', '7'), { maxLength: 30 })
+  const names = fc.array(fc.constantFrom('a1', 'a2', 'a1w', 'a2w', 'b1', 'b2', 'b2w', '7'), { maxLength: 30 })
   const lists = fc.shuffledSubarray<EventSource>([a, b, seven], { minLength: 1 })
   fc.assert(
     fc.property(lists, names, fc.integer({ min: 1, max: 5 }), (sources, given, step) => {
@@ -54,7 +74,7 @@ test('the firings are the same however often a scheduler looks, are in order, an
       expect(firings).toEqual(planEventFirings(sources, events, null).firings)
       expect(firings.map(({ dueAt }) => dueAt)).toEqual(firings.map((_, index) => 5 + index))
       const used = [...firings.flatMap(({ causes }) => causes), ...kept]
-      expect(new Set(used).size).toBe(firings.length * sources.length + kept.length)
+      expect(new Set(used.map(({ id }) => id)).size).toBe(firings.length * sources.length + kept.length)
       expect(describeNews(sources, kept).events).toContain(null)
     }),
   )
@@ -68,4 +88,26 @@ test('the news is described for the latest due date that is nearest to firing', 
 test('a run takes the times of its first DAG source, wherever a data set stands in the list', () => {
   const causes = eventsOf(['7', 'b2', 'a2'])
   expect(inheritFromCauses(causes).times).toBe(causes[1]?.times)
+})
+
+test('the write of a run is described as news for its date only', () => {
+  const describe = (...names: string[]) =>
+    describeNews([a, b, seven], eventsOf(names)).events.map((event) => event?.id)
+  expect(describe('7', 'a1w')).toEqual(['a1w#1', undefined, 'a1w#1/7'])
+  expect(describe('a1w', 'a2')).toEqual(['a1w#0', undefined, 'a1w#0/7'])
+  expect(describe('a1w', 'a2', 'b2')).toEqual(['a2#1', 'b2#2', undefined])
+})
+
+test('the write of a backfill counts only if the data set source takes backfills', () => {
+  const events = eventsOf(['a1w']).map((event) => ({ ...event, isBackfill: true as const }))
+  const count = (backfills: boolean) =>
+    planEventFirings(
+      [
+        { ...a, backfills: true },
+        { ...seven, backfills },
+      ],
+      events,
+      null,
+    ).firings.length
+  expect([count(false), count(true)]).toEqual([0, 1])
 })

@@ -146,17 +146,24 @@ BEGIN
 			'due_at', v_at, 'due_date', left(v_at, 10), 'interval_start', v_at, 'interval_end', v_at,
 			'interval_date', left(v_at, 10)
 		)),
-		-- What this run wrote, although another may have replaced it since.
+		-- The last version that this run or a descendant wrote, although another run may have replaced it since.
 		'datasets', to_jsonb(ARRAY(
-			SELECT dataset_snapshot(d) || jsonb_build_object(
+			WITH RECURSIVE family AS (
+				SELECT NEW.id AS id
+				UNION ALL
+				SELECT c.id FROM family f CROSS JOIN LATERAL (SELECT r.id FROM runs r WHERE r.parent_id = f.id OFFSET 0) c
+			)
+			SELECT DISTINCT ON (d.id) dataset_snapshot(d) || jsonb_build_object(
 				'format', 'parquet', 'uri', w.facts -> 'uri', 'sha256', w.facts -> 'sha256', 'rename', '{}'::jsonb,
 				'columns', w.facts -> 'columns', 'reading', NULL
 			)
-			FROM operator_tasks t
-			CROSS JOIN LATERAL (SELECT t.result -> 'written_dataset' AS facts) w
+			FROM family f
+			CROSS JOIN LATERAL (
+				SELECT t.result -> 'written_dataset' AS facts, t.finished_at, t.ordinal FROM operator_tasks t
+				WHERE t.run_id = f.id AND t.state = 'succeeded' AND t.result ? 'written_dataset' OFFSET 0
+			) w
 			JOIN datasets d ON d.id = (w.facts ->> 'id')::bigint
-			WHERE t.run_id = NEW.id AND t.state = 'succeeded'
-			ORDER BY t.finished_at, t.ordinal
+			ORDER BY d.id, w.finished_at DESC, w.ordinal DESC
 		))
 	));
 	RETURN NULL;
@@ -199,8 +206,21 @@ BEGIN
 	WHILE v_run.parent_id IS NOT NULL LOOP
 		SELECT * INTO v_run FROM runs r WHERE r.id = v_run.parent_id;
 	END LOOP;
+	-- Later children read this version (see inherited-pins.ts in packages/workflows). The pin also keeps its file.
+	IF v_run.id <> NEW.run_id OR v_run.datasets::text LIKE '%"dag:%' THEN
+		UPDATE runs r SET datasets = r.datasets || jsonb_build_object('written:' || v_id, jsonb_build_object(
+			'uri', d.uri, 'format', d.format, 'name', d.name, 'rename', d.rename
+		))
+		FROM datasets d WHERE r.id = v_run.id AND d.id = v_id;
+	END IF;
 	v_listeners := find_listeners('dataset', to_jsonb(v_id), run_event_facts(v_run) ? 'isBackfill');
 	IF cardinality(v_listeners) > 0 AND is_whole_run(v_run) THEN
+		-- A schedule that also follows the run's DAG learns of the write from the event of the run's success.
+		v_listeners := ARRAY(
+			SELECT unnest(v_listeners)
+			EXCEPT
+			SELECT unnest(find_listeners('dag', to_jsonb(d.name), false)) FROM dags d WHERE d.id = v_run.dag_id
+		);
 		PERFORM write_events(v_listeners, 'dataset:' || v_id, run_event_facts(v_run) || jsonb_build_object(
 			'runId', NEW.run_id, 'datasets', to_jsonb(ARRAY(SELECT dataset_snapshot(d) FROM datasets d WHERE d.id = v_id))
 		));

@@ -13,6 +13,7 @@ import { runTimes, type AlgorithmCatalog } from '@celeriac/dag'
 import type { ChildCreation, ChildRequest, CreateChildren } from '@celeriac/engine'
 import { isOutage } from '@celeriac/runtime'
 import { findPinnedDag } from '../inputs/dag-pins.ts'
+import { createPinInheritance } from '../inputs/inherited-pins.ts'
 import { inputsOfPlan, type InputsOf } from '../inputs/run-inputs.ts'
 
 export interface ChildCreatorDeps {
@@ -40,11 +41,13 @@ export const childCreator =
       called.set(name, dag && { dag, inputsOf: inputsOfPlan(dag.plan, deps) })
     }
     const times = timesOf(parent)
+    const inheritPins = createPinInheritance(parent.id, store)
     const children: NewChildRun[] = []
     const refusals = new Map<string, TaskFailure>()
     for (const request of requests) {
       try {
-        children.push(await planChild(request, called.get(request.dag) ?? null, times))
+        const child = await planChild(request, called.get(request.dag) ?? null, times)
+        children.push({ ...child, datasets: await inheritPins(child.datasets) })
       } catch (error) {
         if (!isAppError(error) || isOutage(error as unknown)) throw error
         refusals.set(request.id, refusalOf(request, error))

@@ -2,6 +2,7 @@ import { operatorTaskName } from '@celeriac/contracts'
 import {
   inheritFromCauses,
   isAppError,
+  listCalledDags,
   maxEventDepth,
   type AppError,
   type DagPlan,
@@ -68,7 +69,7 @@ export async function findStarter(target: ScheduleTarget, deps: StartDeps): Prom
           inherited?.times ?? timetable?.timesAt(dueAt) ?? runTimes(dueAt),
         )
         const start = { kind: 'run', dagId: dag.dagId, dagVersion: dag.version, ...inputs } as const
-        return inherited === null ? start : startedByEvents(start, inherited)
+        return inherited === null ? start : startedByEvents(start, inherited, dag.plan)
       } catch (error) {
         if (!isAppError(error) || error.retryable) throw error
         return { kind: 'refused', code: error.code, message: refusalOf(error) }
@@ -87,14 +88,20 @@ const chainTooLong: FiringStart = {
 function startedByEvents(
   start: Extract<FiringStart, { kind: 'run' }>,
   { datasets, depth, isBackfill }: ReturnType<typeof inheritFromCauses>,
+  plan: DagPlan,
 ): FiringStart {
   const pins = Object.entries(start.datasets).map(([key, pin]) => {
     const snapshot = datasets.get(idOf(key) ?? -1)
     return [key, snapshot === undefined ? pin : pinOf(snapshot)] as const
   })
+  // A child may read a data set that the run itself does not.
+  const forChildren = listCalledDags(plan).length > 0 ? [...datasets.values()] : []
   return {
     ...start,
-    datasets: Object.fromEntries(pins),
+    datasets: Object.fromEntries([
+      ...forChildren.map((each) => [String(each.id), pinOf(each)] as const),
+      ...pins,
+    ]),
     eventDepth: depth,
     ...(isBackfill && { movesAliases: false }),
   }
