@@ -52,7 +52,9 @@ export class EndingOracle {
   #checkCleanups(run: StoredRun): void {
     const { name, tasks, dag } = run
     for (const { id, ordinal, triggerRule, upstream } of dag.plan.operators) {
-      if (triggerRule !== 'finally' || tasks[ordinal]?.state === 'cancelled') continue
+      const { state, result } = tasks[ordinal] ?? {}
+      // The trigger oracle checks that a cleanup which never began had nothing to clean up.
+      if (triggerRule !== 'finally' || state === 'cancelled' || (state === 'skipped' && !result)) continue
       const begunIn = this.#begunIn.get(`${name}/${id}`) ?? 0
       if (begunIn === 0) this.#deps.fail('finally_runs_once', `${name}/${id} never began`)
       for (const source of upstream.map((each) => `${name}/${dag.plan.operators[each]?.id}`))

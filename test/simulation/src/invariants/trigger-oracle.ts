@@ -14,6 +14,8 @@ export function triggerFault({ run, hasSkip }: Change, { before, task }: Move): 
     .filter(({ ordinal }) => operator.upstream.includes(ordinal))
     .map((source) => seenAs(run, source, operator))
   if (allowedByTrigger(operator.triggerRule, upstream, what)) return null
+  const isSpared = what === 'skipped' && lacksValueForGoodReason(run, operator)
+  if (isSpared && allowedByTrigger(operator.triggerRule, upstream, 'dispatched')) return null
   return `(${operator.triggerRule}) is ${task.state} after [${upstream.join()}]`
 }
 
@@ -30,17 +32,26 @@ function triggeredAs({
   return 'dispatched'
 }
 
+const referredBy = ({ templates = [], forEach }: PlanOperator): number[] =>
+  [...templates, ...(forEach?.templates ?? [])]
+    .flatMap(({ parts }) => parts)
+    .flatMap((part) => (typeof part === 'object' ? (part.from ?? []) : []))
+
+/** An operator is skipped if it needs a value of an allowed failure, and a cleanup if it needs one of a skipped operator. */
+const lacksValueForGoodReason = ({ tasks, dag }: StoredRun, operator: PlanOperator): boolean =>
+  referredBy(operator).some((from) =>
+    tasks[from]?.state === 'failed'
+      ? dag.plan.operators[from]?.allowFailure === true
+      : tasks[from]?.state === 'skipped' && operator.triggerRule === 'finally',
+  )
+
 /** A failure that is allowed or was skipped lets operators run that only follow it. Nothing runs without its approval. */
 function seenAs(run: StoredRun, source: OperatorTask, target: PlanOperator): OperatorTaskState {
   const { allowFailure, wait } = operatorOf(run, source)
   const isExcused = source.result?.skippedBy !== undefined || (source.state === 'failed' && allowFailure)
   if (isExcused !== true || target.triggerRule === 'one_failed') return source.state
-  const references = [...(target.templates ?? []), ...(target.forEach?.templates ?? [])].flatMap(
-    ({ parts }) => parts,
-  )
-  const reads = [...target.inputs, ...references].some(
-    (part) => typeof part === 'object' && part.from === source.ordinal,
-  )
+  const reads =
+    target.inputs.some(({ from }) => from === source.ordinal) || referredBy(target).includes(source.ordinal)
   return reads || wait?.kind === 'approval' ? 'skipped' : 'succeeded'
 }
 
