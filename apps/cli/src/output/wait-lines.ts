@@ -17,10 +17,10 @@ export function waitNote({ state, wait, items, child_run_id: child }: OperatorTa
 
 function itemProgress({ total, counts }: ItemCountsView): string {
   const done = operatorTaskStates.reduce(
-    (sum, state) => sum + (isFinalTaskState(state) ? (counts[state] ?? 0) : 0),
+    (sum, state) => sum + (isFinalTaskState(state) && state !== 'cancelled' ? (counts[state] ?? 0) : 0),
     0,
   )
-  const notable = (['running', 'waiting', 'retry_wait', 'failed', 'skipped'] as const)
+  const notable = (['running', 'waiting', 'retry_wait', 'failed', 'skipped', 'cancelled'] as const)
     .filter((state) => counts[state] !== undefined)
     .map((state) => `${counts[state]} ${state}`)
   return [`${done}/${total ?? 0} items`, ...notable].join(', ')
