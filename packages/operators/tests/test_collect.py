@@ -1,6 +1,7 @@
 """algo_local_collect, on lists as the scheduler writes them."""
 
 import json
+from decimal import Decimal
 
 import pyarrow as pa
 import pytest
@@ -48,6 +49,20 @@ def test_tables_are_appended_in_order_with_their_types_promoted(collect, item):
 def test_a_mismatch_names_the_item_and_the_column(collect, item, columns, message):
     with pytest.raises(InvalidInput, match=message):
         collect(item({"x": [0.5]}), item(columns))
+
+
+@pytest.mark.parametrize(
+    "cells",
+    [
+        [pa.array([1], pa.int32()), [Decimal("2.5")], [Decimal("100000.125")]],
+        [pa.array([2**64 - 1], pa.uint64()), [Decimal("0.5")], pa.array([-128], pa.int8())],
+        [[1], [Decimal("1e-30")], pa.array([Decimal(5)], pa.decimal128(38, 0))],
+        [[1], [Decimal("1.1")], pa.array([0.5], pa.float32())],
+    ],
+)
+def test_numbers_of_any_width_are_appended(collect, item, cells):
+    found = collect(*(item({"x": each}) for each in cells)).columns()["x"]
+    assert [Decimal(str(each)) for each in found] == [pa.array(each)[0].as_py() for each in cells]
 
 
 def test_each_listed_port_is_written_in_parts(collect, workspace, monkeypatch):

@@ -54,6 +54,10 @@ def test_arguments_arrive_unchanged_and_the_environment_holds_no_secret_of_the_w
     assert not {"AWS_SECRET_ACCESS_KEY", "CELERIAC_CONNECTION_SHOP"} & set(values["env"])
 
 
+def test_a_json_array_becomes_items(task):
+    assert execute(task("print(json.dumps(['a', 2**53 + 1]))"))["values"]["items"] == ["a", "9007199254740993"]
+
+
 def test_secrets_reach_neither_log_nor_values_nor_store(task, capsys, tmp_path):
     result = execute(task("print('token', os.environ['TOOL_TOKEN'], end='')"))
     assert (result["values"]["stdout"], result["warnings"][0]["code"]) == ("token ***", "value_masked")

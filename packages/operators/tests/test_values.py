@@ -54,6 +54,7 @@ def test_a_value_becomes_plain_json(given, expected):
         (Decimal("Infinity"), "is infinite"),
         (np.int64(2**53 + 1), "past 2^53"),
         (Decimal("1e20"), "past 2^53"),
+        (Decimal("12345678901234567.89"), "is a number past 2^53"),
         (np.timedelta64(1, "ns"), "type timedelta64"),
         ({1}, "use sorted"),
         ({1: 1, "1": 2}, "two keys"),

@@ -53,6 +53,18 @@ def test_a_pattern_waits_until_all_its_files_are_large_and_old_enough(look, tmp_
     assert look("*.csv", stable_for="1h", min_bytes=2)["paths"] == [str(tmp_path / f"{n}.csv") for n in "ab"]
 
 
+def test_a_pattern_sees_marker_files(look, tmp_path):
+    for name in ("part/_SUCCESS", "part/a.done", "part/.b.done", "part/c.tmp", "part/_temporary/x"):
+        (tmp_path / name).parent.mkdir(exist_ok=True)
+        (tmp_path / name).touch()
+    expected = {"*/_SUCCESS": ["_SUCCESS"], "part/*": ["_SUCCESS", "a.done"], "part/.*": [".b.done"]}
+    for pattern, names in expected.items():
+        assert look(pattern)["paths"] == [str(tmp_path / "part" / name) for name in names]
+    assert "no data files" in look("part")
+    (tmp_path / "part/rows.csv").write_text("x")
+    assert look("part/*", min_bytes=1)["count"] == 1
+
+
 def test_a_wait_is_confined_as_a_read_is(workspace, look):
     (workspace.root / "link").symlink_to(workspace.root.parent)
     for path in ("../other.csv", "link/other.csv"):

@@ -80,9 +80,28 @@ def key_column(table: pa.Table, name: str) -> pa.ChunkedArray:
 
 def find_common_type(kinds: Sequence[pa.DataType]) -> pa.DataType:
     """The type to which all of these distinct types widen. Raises ArrowInvalid or ArrowTypeError if there is none."""
+    if len(kinds) > 1 and any(map(pa.types.is_decimal, kinds)):
+        if all(pa.types.is_decimal(kind) or pa.types.is_integer(kind) for kind in kinds):
+            return _find_common_decimal(kinds)
+        kinds = [pa.float64() if pa.types.is_decimal(kind) else kind for kind in kinds]
     # Arrow does not widen a date to a time by itself.
     widened = [pa.timestamp("s") if pa.types.is_date(kind) and len(kinds) > 1 else kind for kind in kinds]
     return pa.unify_schemas([pa.schema({"": each}) for each in widened], promote_options="permissive").types[0]
+
+
+def _find_common_decimal(kinds: Sequence[pa.DataType]) -> pa.DataType:
+    """Arrow's own rule leaves an integer one digit too few. Past the widest type, the cast checks each value."""
+    decimals = [integer_as_decimal(kind) if pa.types.is_integer(kind) else kind for kind in kinds]
+    scale = max(kind.scale for kind in decimals)
+    precision = scale + max(kind.precision - kind.scale for kind in decimals)
+    if precision > 38 or any(map(pa.types.is_decimal256, kinds)):
+        return pa.decimal256(min(precision, 76), scale)
+    return pa.decimal128(precision, scale)
+
+
+def integer_as_decimal(kind: pa.DataType) -> pa.DataType:
+    """The narrowest decimal type that holds every value of an integer type."""
+    return pa.decimal128(len(str(2 ** (kind.bit_width - pa.types.is_signed_integer(kind)))), 0)
 
 
 def in_one_type(name: str, columns: Sequence[pa.ChunkedArray]) -> list[pa.ChunkedArray]:

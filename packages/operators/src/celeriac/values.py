@@ -119,7 +119,7 @@ def _to_number(value: float | decimal.Decimal, place: str) -> float:
     is_decimal = isinstance(value, decimal.Decimal) and value.is_finite()
     if isinstance(value, int) or (is_decimal and (value == int(value) or abs(int(value)) > LARGEST_INTEGER)):
         if abs(int(value)) > LARGEST_INTEGER:
-            raise InvalidValue(f"{place} is an integer past 2^53, which would be rounded; pass it as text")
+            raise InvalidValue(f"{place} is a number past 2^53, which would be rounded; pass it as text")
         return int(value)
     if not math.isfinite(number := float(value)):
         shown = "NaN" if math.isnan(number) else "infinite"

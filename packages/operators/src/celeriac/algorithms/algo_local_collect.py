@@ -14,7 +14,7 @@ from ..artifacts import inventory, lineage, references, storage
 from ..artifacts.tables import COLUMN_FACTS, TableArtifact
 from ..context import Context
 from ..errors import ArtifactNotFound, InvalidInput
-from ..preparation import find_common_type
+from ..preparation import find_common_type, integer_as_decimal
 from ..table_parts import store_parts
 from ..values import LARGEST_INTEGER
 
@@ -138,7 +138,14 @@ def convert(cells: pa.Array, field: pa.Field, index: int) -> pa.Array:
     if cells.type == field.type:
         return cells
     try:
-        return pa.nulls(len(cells), field.type) if cells.null_count == len(cells) else cells.cast(field.type)
+        if cells.null_count == len(cells):
+            return pa.nulls(len(cells), field.type)
+        if pa.types.is_integer(cells.type) and pa.types.is_decimal(field.type):
+            # From an integer, Arrow would judge by the type alone. From a decimal, it checks the values.
+            return cells.cast(integer_as_decimal(cells.type)).cast(field.type)
+        if pa.types.is_decimal(cells.type) and pa.types.is_floating(field.type):
+            return cells.cast(pa.string()).cast(field.type)  # The direct cast can miss the nearest double.
+        return cells.cast(field.type)
     except (pa.ArrowInvalid, pa.ArrowNotImplementedError) as problem:
         raise InvalidInput(
             f'column "{field.name}" is {cells.type} in item {index}, and does not fit into the {field.type} of other '

@@ -56,7 +56,9 @@ def run(ctx: Context) -> None:
         raise failure
     fields: dict[str, Any] = {}
     with contextlib.suppress(ValueError):
-        fields = parse_json(output.last_stdout) if output.last_stdout.lstrip().startswith("{") else {}
+        if output.last_stdout.lstrip().startswith(("{", "[")):
+            parsed = parse_json(output.last_stdout)
+            fields = {"items": parsed} if isinstance(parsed, list) else parsed
     # The keys come before the line itself, which doubles them and may not fit any more.
     keys = [(name, value) for name, value in fields.items() if name != "stdout"]
     offer_values(ctx, [("exit_code", code), *keys, ("stdout", output.last_stdout)], connection)

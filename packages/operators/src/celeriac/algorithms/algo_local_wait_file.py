@@ -34,7 +34,8 @@ def run(ctx: Context) -> None:
 
 def look_at_files(ctx: Context) -> list[str]:
     try:
-        _, files = find_files(ctx, readable(ctx, ctx.params["path"]))
+        # An empty marker beside the data would never reach min_bytes.
+        _, files = find_files(ctx, readable(ctx, ctx.params["path"]), with_markers=not ctx.params["min_bytes"])
         paths = []
         for uri, size in ((file.entry.uri, file.entry.size) for file in files):
             path = str(uris.to_path(uri)) if uris.is_local(uri) else file_system.display(uri)

@@ -28,8 +28,11 @@ class DataFile(NamedTuple):
     entry: Entry
 
 
-def find_files(ctx: Context, uri: str) -> tuple[str | None, list[DataFile]]:
-    """The folder in which the search starts, or None for a single file, and the files in the order of their paths."""
+def find_files(ctx: Context, uri: str, *, with_markers: bool = False) -> tuple[str | None, list[DataFile]]:
+    """The folder in which the search starts, or None for a single file, and the files in the order of their paths.
+
+    `with_markers` lets a glob match empty files and names such as _SUCCESS. A folder still stands for its data files.
+    """
     entry = file_system.describe(uri)
     if entry is not None and entry.kind == "file":
         return None, [DataFile(entry.name, entry)]
@@ -47,13 +50,15 @@ def find_files(ctx: Context, uri: str) -> tuple[str | None, list[DataFile]]:
         missing = f"the folder {display(base)}" if pattern else f"the file {display(uri)}"
         raise InputFileMissing(f"{missing} does not exist", uri=uri)
     # A link such as `latest` must not double the rows of its target. The name without a link is kept.
-    matches = sorted(_walk(ctx, base, pattern or ["*"], (), {base}))
+    with_markers = with_markers and bool(pattern)
+    matches = sorted(_walk(ctx, base, pattern or ["*"], (), {base}, with_markers))
     files = {match.entry.uri: match for match in matches}
     files |= {match.entry.uri: match for match in matches if match.entry.uri == uris.join(base, *match.names)}
     if not files:
         place = display(base)
         problem = f"no data file in {place} matches {'/'.join(pattern)}" if pattern else f"{place} has no data files"
-        raise EmptyInputFolder(f"{problem}; hidden, temporary and empty files do not count", uri=uri)
+        ignored = "hidden and temporary" if with_markers else "hidden, temporary and empty"
+        raise EmptyInputFolder(f"{problem}; {ignored} files do not count", uri=uri)
     return base, [DataFile("/".join(names), found) for names, found in sorted(files.values())]
 
 
@@ -62,11 +67,13 @@ class _Match(NamedTuple):
     entry: Entry
 
 
-def _walk(ctx: Context, folder: str, pattern: list[str], above: tuple[str, ...], open_: set[str]) -> Iterator[_Match]:
+def _walk(
+    ctx: Context, folder: str, pattern: list[str], above: tuple[str, ...], open_: set[str], with_markers: bool
+) -> Iterator[_Match]:
     """A folder that matches the last part of the pattern is read whole. `open_` stops links that form a loop."""
     wanted, rest = pattern[0], pattern[1:]
     if wanted == "**" and rest:
-        yield from _walk(ctx, folder, rest, above, open_)
+        yield from _walk(ctx, folder, rest, above, open_, with_markers)
     entries = file_system.list_folder(folder)
     for entry in entries:
         if entry.name in TABLE_LOGS:
@@ -75,7 +82,8 @@ def _walk(ctx: Context, folder: str, pattern: list[str], above: tuple[str, ...],
                 f"{display(folder)} is a {kind} table, whose files hold deleted rows too; export it first"
             )
         is_match = entry.name == wanted or fnmatchcase(entry.name, wanted)
-        if not is_match or (_is_skipped(entry.name, entry.kind) and not _is_skipped(wanted, entry.kind)):
+        name = entry.name.lstrip("_") if with_markers and entry.kind == "file" else entry.name
+        if not is_match or (_is_skipped(name, entry.kind) and not _is_skipped(wanted, entry.kind)):
             continue
         if (rest and entry.kind != "folder") or is_in_store(ctx, entry.uri):
             continue
@@ -83,9 +91,10 @@ def _walk(ctx: Context, folder: str, pattern: list[str], above: tuple[str, ...],
         if entry.is_link:
             entry = _follow_link(ctx, entry)
         if entry.kind == "folder" and entry.uri not in open_:
+            is_globbed = wanted == "**" or bool(rest)
             below = pattern if wanted == "**" else rest or ["*"]
-            yield from _walk(ctx, entry.uri, below, names, open_ | {entry.uri})
-        elif entry.kind == "file" and entry.size:
+            yield from _walk(ctx, entry.uri, below, names, open_ | {entry.uri}, with_markers and is_globbed)
+        elif entry.kind == "file" and (entry.size or with_markers):
             yield _Match(names, entry)
         elif entry.kind == "file":
             ctx.warn("empty_file", f"{'/'.join(names)} is empty and was skipped.")
