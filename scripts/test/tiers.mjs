@@ -50,8 +50,10 @@ export const tiers = {
     'articles.itest.ts',
     'backup/verify.itest.ts',
     'beat.itest.ts',
+    'beat/events.itest.ts',
     'behind.itest.ts',
     'celery-differential.itest.ts',
+    'child-recovery.itest.ts',
     'credit-deployments.itest.ts',
     'dispatch/placement.itest.ts',
     'distributed-worker.itest.ts',
@@ -83,6 +85,8 @@ export const tiers = {
     'silent-database.itest.ts',
     'slow-bodies.itest.ts',
     'start-worker.itest.ts',
+    'starts/dataset-versions.itest.ts',
+    'starts/events.itest.ts',
     'step-down.itest.ts',
     'supervision.itest.ts',
     'takeover.itest.ts',
@@ -103,6 +107,7 @@ export const tiers = {
     'python-sdk.e2e.ts',
     'revoked-lists.interop.ts',
     'task-faults.e2e.ts',
+    'waits-and-ends.e2e.ts',
 
     // Python tests that fit many models or start many processes.
     'test_batch_predict.py',

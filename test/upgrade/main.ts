@@ -143,6 +143,8 @@ async function work(old: Version, env: Readonly<Record<string, string>>): Promis
   await untilOwned(secondScheduler, (owned) => owned === 8)
   await submit(secondScheduler, 1)
   await checkFanOut(apiOf(secondScheduler), fanOut)
+  // The old scheduler may have parked the announcement of the run that it refused.
+  await command(thisVersion, ['parked', 'replay', '--all', '--reason', 'INTERNAL_ERROR'], env)
   await newWorker.stop()
   submitted.push(await runWithScheduling(apiOf(secondScheduler)))
   log('the old worker alone has run a document with a pool, a parameter and the cache')
