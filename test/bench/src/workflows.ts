@@ -98,8 +98,8 @@ async function measureWaiting(subject: EngineUnderTest): Promise<void> {
   for (let index = 0; index < size; index++)
     await store.createRun({ id: newId(), dagId, dagVersion, datasets: {}, idempotencyKey: null })
   while ((await store.countOpenWork()).operatorTasks.waiting < size) await sleep(500)
-  // The garbage of starting them is not what waiting costs.
-  await sleep(Number(values.seconds) * 500)
+  // V8 compacts its heap once the process has gone quiet, which is not what waiting costs.
+  await sleep(Number(values.seconds) * 2_000)
   print('waiting', {
     operators: size,
     cpu_percent: await measureCpuPercent(),
