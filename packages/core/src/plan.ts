@@ -45,7 +45,7 @@ export interface PlanCondition {
 /** The executor of operators that the engine handles itself. No queue has this name. */
 export const engineExecutor = 'engine'
 
-/** What an operator waits for. Values that may hold references are in its `params`, so that templates reach them. */
+/** The kind of an operator's wait. Values that may hold references are in its `params`, so that templates reach them. */
 export type PlanWait =
   /** `delayMs` after `params.until`, or after it began to wait. A time without an offset is read in `timeZone`. */
   | { readonly kind: 'time'; readonly delayMs: number; readonly timeZone?: string }

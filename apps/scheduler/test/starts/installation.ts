@@ -65,7 +65,7 @@ export class Installation {
     await rm(this.#directory, { recursive: true, force: true })
   }
 
-  /** What a client needs to reach the scheduler as its admin. */
+  /** The server and the admin token for a client. */
   get access() {
     return { server: this.#scheduler.url, token }
   }

@@ -4,7 +4,7 @@ import type { Algorithms } from '../api/algorithms.ts'
 import { flowAlgorithms, flowManifest } from '../document/flow-manifests.ts'
 import { flowKinds, type FlowKind } from '../document/flow-operators.ts'
 
-/** What can be put on the canvas: an algorithm, a flow operator, or a Celery task whose name is typed. */
+/** A node for the canvas: an algorithm, a flow operator, or a Celery task whose name is typed. */
 export type PaletteEntry =
   | { readonly kind: 'algorithm'; readonly manifest: AlgorithmManifest }
   | { readonly kind: 'flow'; readonly manifest: AlgorithmManifest; readonly flow: FlowKind }

@@ -106,7 +106,7 @@ export interface Blocker {
   readonly held: number
 }
 
-/** What a schedule with `after` waits for. */
+/** The news and blockers of a schedule with `after`. */
 export interface ScheduleWait {
   readonly events: readonly PendingEvent[]
   readonly blocker: Blocker | null
@@ -161,7 +161,7 @@ export interface ScheduleStore {
    * asked for throws LIMIT_OPEN_RUNS.
    */
   fireSchedule(request: FireRequest): Promise<FireOutcome>
-  /** Of each enabled entry that has no blocker, the firing that has waited longest. */
+  /** Lists the oldest waiting firing of each enabled entry that has no blocker. */
   listWaitingFirings(query: { readonly limit: number }): Promise<readonly WaitingFiring[]>
   /** Starts a firing that waits, unless something of its entry is active or too many runs are open. */
   startWaitingFiring(request: {

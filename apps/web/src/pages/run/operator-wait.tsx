@@ -13,7 +13,7 @@ interface OperatorWaitProps {
   readonly operator: OperatorTaskView
 }
 
-/** What an operator waits or waited for. An open approval can be decided here. */
+/** Shows an operator's wait. An open approval can be decided here. */
 export function OperatorWait({ run, operator }: OperatorWaitProps) {
   const { t } = useTranslation('runs')
   const { id, state, attempt, wait, child_run_id: child } = operator
