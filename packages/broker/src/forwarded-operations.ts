@@ -1,6 +1,6 @@
 import type { Broker } from '@celeriac/core'
 
-type Operations = Omit<Broker, 'state' | 'isDurable' | 'start' | 'stop' | 'onState'>
+type Operations = Omit<Broker, 'state' | 'isDurable' | 'canDelay' | 'start' | 'stop' | 'onState'>
 
 /** Passes each operation on to the broker that `target` gives at that moment. Wrappers replace those that they change. */
 export const forwardedOperations = (target: () => Broker): Operations => ({

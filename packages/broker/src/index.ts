@@ -1,5 +1,6 @@
 export { createAmqpBroker, type AmqpBrokerOptions, type RabbitBroker } from './amqp/amqp-broker.ts'
 export type { ReplicatedQueue } from './amqp/replicate-queue.ts'
+export { createRedisBroker, type RedisBrokerOptions } from './redis/redis-broker.ts'
 export { createMemoryBroker, type MemoryBrokerOptions } from './memory/memory-broker.ts'
 export { createMemoryServer, type MemoryServer } from './memory/memory-server.ts'
 export { brokerMetricTable, measureBroker } from './metrics.ts'

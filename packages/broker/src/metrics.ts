@@ -36,6 +36,7 @@ export function measureBroker(broker: Broker, registry: MetricsRegistry): Broker
       return broker.state
     },
     isDurable: broker.isDurable,
+    canDelay: broker.canDelay === true,
     start: () => broker.start(),
     stop: () => broker.stop(),
     publish: async (messages) => {

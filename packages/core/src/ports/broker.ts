@@ -28,6 +28,11 @@ export interface OutgoingMessage extends MessageProperties {
   readonly mandatory?: boolean
   /** Most bytes of the body; does not travel. Default {@link maxMessageBytes}; plain tasks may weigh more. */
   readonly maxBytes?: number
+  /**
+   * The message waits in the broker for this many milliseconds before it enters its queues. Its time to live starts then.
+   * Set it only for a broker with `canDelay`: others ignore it.
+   */
+  readonly delayMs?: number
 }
 
 /**
@@ -162,6 +167,8 @@ export interface Broker {
   readonly state: BrokerState
   /** True when queues and their messages outlive this process. */
   readonly isDurable: boolean
+  /** True when `publish` honours `delayMs`. Other brokers delay through Celery's delay exchanges. Known before `start`. */
+  readonly canDelay?: boolean
   /** Connects. Rejects with BROKER_UNAVAILABLE when the first connection fails for longer than the connect timeout. */
   start(): Promise<void>
   /** Flushes acks, closes. Idempotent; legal before `start`. */
