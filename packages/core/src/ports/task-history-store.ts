@@ -1,0 +1,196 @@
+import type { Instant } from '../json.ts'
+import type { Page } from './page.ts'
+
+/**
+ * `waiting`: sent, or held by a worker. `retrying`: the attempt failed and another one follows. `rejected`: a worker refused
+ * the message, for example because it does not know the task.
+ */
+export const callStates = [
+  'waiting',
+  'running',
+  'retrying',
+  'succeeded',
+  'failed',
+  'rejected',
+  'revoked',
+] as const
+export type CallState = (typeof callStates)[number]
+
+/** `record`: an exact record. `event`: one of Celery's events, whose arguments and result are Python reprs. */
+export type CallSource = 'record' | 'event'
+
+export interface CallError {
+  /** The class of the exception. */
+  readonly type: string
+  readonly message: string
+  readonly traceback: string | null
+}
+
+/** One observation of a call. Absent fields are unknown. */
+export interface CallReport {
+  readonly taskId: string
+  readonly source: CallSource
+  /** The number of retries before this attempt. Most of Celery's events lack it. */
+  readonly attempt?: number | undefined
+  readonly state: CallState
+  /** When it was observed, by the sender's clock. */
+  readonly at: Instant
+  readonly name?: string | undefined
+  readonly queue?: string | undefined
+  readonly worker?: string | undefined
+  readonly sentAt?: Instant | undefined
+  readonly startedAt?: Instant | undefined
+  readonly runtimeMs?: number | undefined
+  readonly eta?: Instant | undefined
+  readonly rootId?: string | undefined
+  readonly parentId?: string | undefined
+  readonly groupId?: string | undefined
+  /** Display text. */
+  readonly args?: string | undefined
+  readonly kwargs?: string | undefined
+  readonly result?: string | undefined
+  readonly error?: CallError | undefined
+  /** The original message as JSON text, or why it is not kept. The store does not read it. */
+  readonly message?: string | undefined
+  /** How many calls this one stands for when successes are sampled. */
+  readonly weight?: number | undefined
+  /** The call that an operator retried with this one. */
+  readonly retryOf?: string | undefined
+}
+
+export interface CallAttempt {
+  readonly attempt: number
+  readonly state: CallState
+  readonly worker: string | null
+  readonly sentAt: Instant | null
+  readonly eta: Instant | null
+  readonly startedAt: Instant | null
+  readonly finishedAt: Instant | null
+  readonly runtimeMs: number | null
+  readonly error: CallError | null
+}
+
+/** A call with the state, worker and times of its latest attempt. `sentAt` is that of the first. */
+export interface RecordedCall extends Omit<CallAttempt, 'error'> {
+  readonly taskId: string
+  /** Null if no report named the task. */
+  readonly name: string | null
+  readonly queue: string | null
+  /** The source of `args` and `kwargs`. */
+  readonly source: CallSource
+  /** The time of the latest report, never later than its arrival. Lists, statistics and retention use it. */
+  readonly changedAt: Instant
+  readonly rootId: string | null
+  readonly parentId: string | null
+  readonly groupId: string | null
+  readonly args: string | null
+  readonly kwargs: string | null
+  readonly result: string | null
+  /** The latest error, unless the call succeeded afterwards. */
+  readonly error: Omit<CallError, 'traceback'> | null
+  readonly retryOf: string | null
+  /** The call that was sent to retry this one. */
+  readonly retriedAs: string | null
+  /** When an operator revoked it. A worker may have run it all the same; `state` shows that. */
+  readonly revokedAt: Instant | null
+}
+
+export interface RecordedCallDetails extends RecordedCall {
+  /** Oldest first. Of very many attempts, only the first and the latest are kept. */
+  readonly attempts: readonly CallAttempt[]
+  readonly message: string | null
+}
+
+/** A call must match every given field. */
+export interface CallFilter {
+  readonly name?: string | undefined
+  readonly states?: readonly CallState[] | undefined
+  readonly queue?: string | undefined
+  readonly worker?: string | undefined
+  /** `since <= changedAt < until`. */
+  readonly since?: Instant | undefined
+  readonly until?: Instant | undefined
+  /** Matches the root itself too. */
+  readonly rootId?: string | undefined
+  readonly parentId?: string | undefined
+  readonly errorType?: string | undefined
+  /** A part of `type: message`, in any case. The first 300 bytes are searched. */
+  readonly errorText?: string | undefined
+  /** False: only calls that no operator has retried. */
+  readonly isRetried?: boolean | undefined
+}
+
+/** The calls of one task whose `changedAt` is in one interval. */
+export interface CallStatistics {
+  readonly name: string | null
+  readonly from: Instant
+  /** Includes the calls that sampled successes stand for. */
+  readonly counts: Readonly<Partial<Record<CallState, number>>>
+  /** Percentiles are within 5 %. Null if no call has a measurement. */
+  readonly runtimeMs: { readonly p50: number; readonly p95: number; readonly max: number } | null
+  /** The mean time from sending, or from the ETA, to the start. */
+  readonly meanWaitMs: number | null
+}
+
+export interface CallRetry {
+  readonly taskId: string
+  readonly retryId: string
+}
+
+/**
+ * `claimed`: publish the call under `retryId`, which is that of an earlier claim if its lease ran out. `taken`: the retry
+ * was sent, or is being sent.
+ */
+export interface CallRetryClaim extends CallRetry {
+  readonly outcome: 'claimed' | 'taken'
+}
+
+/** Calls that changed before these times have expired; null: no limit. */
+export interface CallExpiry {
+  readonly succeededBefore: Instant | null
+  readonly othersBefore: Instant | null
+}
+
+/** The history of plain tasks. All methods throw AppError: STORE_UNAVAILABLE when the database is unreachable. */
+export interface TaskHistoryStore {
+  /** Merges reports into their calls. Reports may repeat and arrive in any order, from several schedulers at once. */
+  recordCalls(reports: readonly CallReport[]): Promise<void>
+  /** Latest `changedAt` first. A call that changes while you page moves before the pages already read. */
+  listCalls(
+    query: CallFilter & { readonly limit: number; readonly cursor?: string },
+  ): Promise<Page<RecordedCall>>
+  countCalls(filter: CallFilter): Promise<number>
+  /** Returns those that exist, in any order. */
+  findCalls(taskIds: readonly string[]): Promise<readonly RecordedCallDetails[]>
+  /** Intervals start at `since`. Ordered by name and time; empty intervals are left out. */
+  measureCalls(
+    query: CallFilter & { readonly since: Instant; readonly intervalMs: number },
+  ): Promise<readonly CallStatistics[]>
+
+  /** Claims the one retry that each call may have. Unknown calls are left out. The caller checks their states. */
+  claimCallRetries(batch: {
+    readonly retries: readonly CallRetry[]
+    readonly leaseMs: number
+  }): Promise<readonly CallRetryClaim[]>
+  /** Ends claims. A released call can be claimed again at once, and keeps its `retryId`. */
+  settleCallRetries(taskIds: {
+    readonly sent: readonly string[]
+    readonly released: readonly string[]
+  }): Promise<void>
+  /**
+   * Marks unfinished calls as revoked and returns their ids. Those that wait become `revoked` at once, and running ones when
+   * their worker reports it.
+   */
+  revokeCalls(taskIds: readonly string[]): Promise<readonly string[]>
+
+  /**
+   * Returns the expiry that also leaves at most `maxCalls` calls (null: any number). The oldest successes expire first, and
+   * other calls only when no success is left.
+   */
+  findCallExpiry(limits: CallExpiry & { readonly maxCalls: number | null }): Promise<CallExpiry>
+  countExpiredCalls(expiry: CallExpiry): Promise<number>
+  /** Deletes one batch, oldest first. Pass `next` as `from` until it is null. */
+  deleteExpiredCalls(
+    batch: CallExpiry & { readonly from: Instant; readonly limit: number },
+  ): Promise<{ readonly deleted: number; readonly next: Instant | null }>
+}
