@@ -177,7 +177,7 @@ export const withoutCeleryQueue = (topology: Topology): Topology => ({
 
 /** Refuses names that no queue can have, that are built in, or whose queue or exchange is something else already. */
 function refuseUnusableNames(ownExecutors: readonly string[], { prefix, queues, exchanges }: Topology): void {
-  const taken = [...queues, ...exchanges].map(({ name }) => name)
+  const taken = [...queues, historyQueue({ prefix }), ...exchanges].map(({ name }) => name)
   const problems = ownExecutors.flatMap((executor) => {
     if (!ownExecutorPattern.test(executor))
       return [`${executor} is not a valid executor name: use up to 32 of a-z, 0-9, _ and -`]
@@ -202,6 +202,18 @@ export const anyWorkerQueue = ({ prefix }: Pick<Topology, 'prefix'>): QueueSpec 
   isAutoDelete: true,
   isReplaceable: true,
   expiresMs: 10_000,
+})
+
+/**
+ * Workers and callers publish task history to this queue. Only the recorder declares it, so senders can tell whether there
+ * is one. A full queue refuses further batches, which makes the senders pause. It is deleted after a week without a recorder.
+ */
+export const historyQueue = ({ prefix }: Pick<Topology, 'prefix'>): QueueSpec => ({
+  name: `${prefix}celeriac.history`,
+  type: 'quorum',
+  maxLength: 50_000,
+  expiresMs: 7 * 86_400_000,
+  arguments: { 'x-max-length-bytes': 268_435_456 },
 })
 
 /** Names the private queue through which a worker is assigned operators. */

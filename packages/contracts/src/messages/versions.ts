@@ -14,10 +14,11 @@ import { AppError, isAppError, type JsonValue, type MessageProperties } from '@c
  */
 export const versionHeader = 'celeriac_version'
 
-export type VersionedMessage = 'event' | 'operatorTask' | 'result' | 'workerEvent'
+export type VersionedMessage = 'event' | 'history' | 'operatorTask' | 'result' | 'workerEvent'
 /** What this code writes, and the newest that it reads. */
 export const messageVersions: Readonly<Record<VersionedMessage, number>> = {
   event: 1,
+  history: 1,
   operatorTask: 1,
   result: 1,
   workerEvent: 1,
