@@ -1,3 +1,4 @@
+import { isRedisUrl, parseRedisUrl } from '@celeriac/broker'
 import { AppError, type Broker, type Clock, type TaskResultStore } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
 import { parsePostgresUrl } from '@celeriac/runtime/config'
@@ -5,7 +6,6 @@ import { createDisabledBackend } from './disabled-backend.ts'
 import { MemoryBackend } from './memory/memory-backend.ts'
 import { PostgresBackend } from './postgres/postgres-backend.ts'
 import { RedisBackend } from './redis/redis-backend.ts'
-import { parseRedisUrl } from './redis/redis-url.ts'
 import type { ResultBackend } from './result-backend.ts'
 import type { ResultRetention } from './retention.ts'
 import { RpcBackend } from './rpc/rpc-backend.ts'
@@ -29,7 +29,7 @@ export type OpenResultStore = (options: ResultStoreOptions) => TaskResultStore |
 export interface BackendContext extends ResultRetention {
   /** For `rpc://`: the broker of the app, started and stopped by its owner. */
   readonly broker?: Broker
-  /** For `redis://`: Celery's `global_keyprefix`. @default none */
+  /** For `redis://`: Celery's `global_keyprefix`. @default the parameter of that name in the URL */
   readonly keyPrefix?: string
   /** For `postgres://`: makes the store; `createPgTaskResultStore` of `@celeriac/store` is one. */
   readonly openResultStore?: OpenResultStore
@@ -45,25 +45,21 @@ const otherSchemes: Readonly<Record<string, string>> = {
     "Celery pickles its results there, which only Python reads; use postgres:// for Celeriac's own tables",
   'amqp:': 'use rpc://',
   'amqps:': 'use rpc://',
-  'sentinel:': 'redis with sentinels is not supported; name the primary in redis://',
   'cache+memory:': 'use memory://',
 }
 
 /**
- * The result backend that a URL names: `redis://`, `rediss://`, `redis+socket://`, `rpc://`, `postgres://`, `memory://` or
- * `disabled://`. Connects to nothing before `start`.
+ * The result backend that a URL names: `redis://`, `rediss://`, `redis+socket://`, `sentinel://`, `rpc://`, `postgres://`,
+ * `memory://` or `disabled://`. Connects to nothing before `start`.
  * @throws AppError CONFIG_INVALID; its details list every problem
  */
 export function backendFromUrl(text: string, context: BackendContext = {}): ResultBackend {
+  if (isRedisUrl(text)) {
+    const { server, transport } = parseRedisUrl(text, 'the URL of the result backend')
+    return new RedisBackend({ ...context, keyPrefix: context.keyPrefix ?? transport.keyPrefix, server })
+  }
   const url = parseUrl(text)
   switch (url.protocol) {
-    case 'redis:':
-    case 'rediss:':
-    case 'redis+socket:': {
-      const parsed = parseRedisUrl(url)
-      if (parsed.kind === 'problems') throw invalid(url, parsed.problems)
-      return new RedisBackend({ ...context, server: parsed.server })
-    }
     case 'postgres:':
     case 'postgresql:':
       return new PostgresBackend({ ...context, openStore: storeOpener(text, url, context) })

@@ -3,7 +3,6 @@ import { isAppError } from '@celeriac/core'
 import { AppError, type Broker } from '@celeriac/core'
 import { backendFromUrl, type ResultStoreOptions } from '@celeriac/tasks'
 import { expect, test } from 'vitest'
-import { parseRedisUrl } from '../../src/result/redis/redis-url.ts'
 
 const broker = {} as Broker
 const context = {
@@ -18,6 +17,7 @@ test.each([
   ['redis://localhost', 'redis', true],
   ['rediss://user:secret@host:6380/3?ssl_cert_reqs=CERT_NONE', 'redis', true],
   ['redis+socket:///run/redis.sock?virtual_host=2', 'redis', true],
+  ['sentinel://a:26379;sentinel://b:26379/1?master_name=main', 'redis', true],
   ['postgres://user:secret@host/celeriac', 'postgres', true],
   ['postgresql://host/celeriac?sslmode=require', 'postgres', true],
   ['postgres://user:secret@a:5432,b:5433/celeriac', 'postgres', true],
@@ -33,7 +33,7 @@ test.each([
 test.each([
   ['db+postgresql://user:secret@host/db', 'use postgres://'],
   ['amqp://guest:secret@host', 'use rpc://'],
-  ['sentinel://host:26379/0', 'sentinels'],
+  ['sentinel://host:26379/0', 'master_name is missing'],
   ['mongodb://host/db', 'use redis://, rpc://, postgres://, memory:// or disabled://'],
   ['redis://host/zero', '"zero" is not the number of a redis database'],
   ['redis://host/-1', '"-1" is not the number'],
@@ -94,20 +94,4 @@ test('rpc:// needs a broker, and a text that is no URL is not repeated', () => {
   expect(() => backendFromUrl('://hunter2')).toThrow(
     expect.toSatisfy((error) => isAppError(error) && !inspect(error, { depth: null }).includes('hunter2')),
   )
-})
-
-test.each([
-  ['redis://', { host: 'localhost', port: 6_379, db: 0 }],
-  ['redis://:p%40ss@[::1]:7000/5', { host: '::1', port: 7_000, db: 5, password: 'p@ss' }],
-  [
-    'rediss://me@host',
-    { host: 'host', port: 6_379, db: 0, username: 'me', tls: { rejectUnauthorized: true } },
-  ],
-  [
-    'rediss://host?ssl_cert_reqs=none',
-    { host: 'host', port: 6_379, db: 0, tls: { rejectUnauthorized: false } },
-  ],
-  ['redis+socket:///run/my%20redis.sock?virtual_host=2', { path: '/run/my redis.sock', db: 2 }],
-])('%s says where redis is', (url, server) => {
-  expect(parseRedisUrl(new URL(url))).toEqual({ kind: 'server', server })
 })

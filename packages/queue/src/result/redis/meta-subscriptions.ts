@@ -1,6 +1,5 @@
+import { connectRedis, toRedisError, type RedisClient } from '@celeriac/broker'
 import type { Clock } from '@celeriac/core'
-import { connectRedis, toRedisError } from './redis-connection.ts'
-import type { RedisClient } from './redis-client.ts'
 
 /**
  * One connection for all watches. A channel is subscribed to while its key is wanted.
@@ -12,7 +11,7 @@ import type { RedisClient } from './redis-client.ts'
 export interface MetaSubscriptionsOptions {
   readonly clock: Clock
   /** Makes a connection for subscriptions. */
-  readonly connect: () => RedisClient
+  readonly connect: () => Promise<RedisClient>
   readonly onMessage: (stored: Buffer) => void
   /** Looks all of these keys up and tells what is there. Rejects when redis cannot be reached. */
   readonly lookUp: (keys: readonly string[]) => Promise<void>
@@ -58,9 +57,10 @@ export class MetaSubscriptions {
   }
 
   async #open(): Promise<RedisClient> {
-    const client = this.#options.connect()
-    client.on('messageBuffer', (_channel: Buffer, stored: Buffer) => this.#options.onMessage(stored))
+    let client: RedisClient
     try {
+      client = await this.#options.connect()
+      client.on('messageBuffer', (_channel: Buffer, stored: Buffer) => this.#options.onMessage(stored))
       await connectRedis(client)
     } catch (error) {
       this.#client = null

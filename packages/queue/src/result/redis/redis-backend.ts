@@ -1,4 +1,11 @@
 import {
+  connectRedis,
+  createRedisClient,
+  toRedisError,
+  type RedisClient,
+  type RedisServer,
+} from '@celeriac/broker'
+import {
   chordPartPrefixes,
   decodeChordPart,
   decodeGroup,
@@ -18,9 +25,8 @@ import { newId, systemClock, type Logger } from '@celeriac/runtime'
 import type { ChordPart, ChordProgress, ResultBackend, StoredResult } from '../result-backend.ts'
 import { chordLeaseMs, resultExpiresMs, type ResultRetention } from '../retention.ts'
 import { Watchers, type OnMeta } from '../watchers.ts'
-import { connectRedis, toRedisError } from './redis-connection.ts'
 import { MetaSubscriptions } from './meta-subscriptions.ts'
-import type { RedisClient, RedisServer } from './redis-client.ts'
+import { resultScripts, type ResultCommands } from './redis-scripts.ts'
 
 export interface RedisBackendOptions extends ResultRetention {
   readonly server: RedisServer
@@ -31,6 +37,8 @@ export interface RedisBackendOptions extends ResultRetention {
   readonly clock?: Clock
   readonly logger?: Logger
 }
+
+type ResultClient = RedisClient<ResultCommands>
 
 const keysPerCommand = 500
 /** Where results are kept for ever, that a chord is over is known for a week: longer than messages are repeated. */
@@ -50,7 +58,7 @@ export class RedisBackend implements ResultBackend {
   readonly #leaseMs: number
   readonly #holder = newId()
   readonly #watchers: Watchers
-  #client: RedisClient | null = null
+  #client: ResultClient | null = null
   #subscriptions: MetaSubscriptions | null = null
 
   constructor(options: RedisBackendOptions) {
@@ -63,12 +71,11 @@ export class RedisBackend implements ResultBackend {
 
   async start(): Promise<void> {
     if (this.#client !== null) return
-    // Loaded on demand: a program with another backend needs no redis driver.
-    const { createRedisClient } = await import('./redis-client.ts')
     await prepareCompression()
-    const connect = (): RedisClient =>
-      createRedisClient(this.#options.server, this.#options.replyTimeoutMs ?? 10_000)
-    const client = connect()
+    const { server, replyTimeoutMs = 10_000 } = this.#options
+    const connect = (): Promise<ResultClient> =>
+      createRedisClient<ResultCommands>(server, { replyTimeoutMs, scripts: resultScripts })
+    const client = await connect()
     await connectRedis(client)
     this.#client = client
     this.#subscriptions = new MetaSubscriptions({
@@ -224,7 +231,7 @@ export class RedisBackend implements ResultBackend {
     }
   }
 
-  async #call<T>(work: (client: RedisClient) => Promise<T>): Promise<T> {
+  async #call<T>(work: (client: ResultClient) => Promise<T>): Promise<T> {
     if (this.#client === null) throw notStarted()
     try {
       return await work(this.#client)

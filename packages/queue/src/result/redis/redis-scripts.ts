@@ -35,7 +35,7 @@
  * KEYS: task. ARGV: meta, seconds to live (0: for ever), 1 if it is an end. Stores and publishes by the rule of
  * `replacesState`: 1, else 0.
  */
-export const storeMetaScript = `
+const storeMetaScript = `
 local stored = redis.call('GET', KEYS[1])
 if stored then
   local isJson, meta = pcall(cjson.decode, stored)
@@ -53,7 +53,7 @@ return 1
 `
 
 /** KEYS: as `RedisKeys.chord`. ARGV: size, seconds to live (0: for ever). Once there is a claim nothing is changed. */
-export const setChordSizeScript = `
+const setChordSizeScript = `
 if redis.call('EXISTS', KEYS[5]) == 1 then return 0 end
 if tonumber(ARGV[2]) > 0 then
   redis.call('SETEX', KEYS[2], ARGV[2], ARGV[1])
@@ -64,7 +64,7 @@ return 1
 `
 
 /** KEYS: as `RedisKeys.chord`. ARGV: members, seconds to live (0: for ever). Once there is a claim nothing is changed. */
-export const growChordScript = `
+const growChordScript = `
 if redis.call('EXISTS', KEYS[5]) == 1 then return 0 end
 redis.call('INCRBY', KEYS[3], ARGV[1])
 if tonumber(ARGV[2]) > 0 then redis.call('EXPIRE', KEYS[3], ARGV[2]) end
@@ -76,7 +76,7 @@ return 1
  * live (0: for ever), task id.
  * Gives {'waiting', counted, total or -1}, {'complete', parts with scores}, {'claimed', ms} or {'ended'}.
  */
-export const addChordPartScript = `
+const addChordPartScript = `
 local parts, sizeKey, extraKey, countedKey, claimKey, group = unpack(KEYS)
 local part, score, spaced, compact, holder = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5]
 local lease, ttl, member = tonumber(ARGV[6]), tonumber(ARGV[7]), ARGV[8] .. ':' .. ARGV[2]
@@ -138,9 +138,27 @@ return {'complete', redis.call('ZRANGE', parts, 0, -1, 'WITHSCORES')}
 `
 
 /** KEYS: as `RedisKeys.chord`. ARGV: seconds for which `.c` is kept, 1 to keep the parts. */
-export const endChordScript = `
+const endChordScript = `
 redis.call('SETEX', KEYS[5], ARGV[1], 'done')
 redis.call('DEL', KEYS[2], KEYS[3], KEYS[4])
 if ARGV[2] ~= '1' then redis.call('DEL', KEYS[1]) end
 return 1
 `
+
+/** The scripts under the names of their commands. */
+export const resultScripts = {
+  celeriacStoreMeta: { lua: storeMetaScript, numberOfKeys: 1 },
+  celeriacSetChordSize: { lua: setChordSizeScript, numberOfKeys: 6 },
+  celeriacGrowChord: { lua: growChordScript, numberOfKeys: 6 },
+  celeriacAddChordPart: { lua: addChordPartScript, numberOfKeys: 6 },
+  celeriacEndChord: { lua: endChordScript, numberOfKeys: 6 },
+}
+
+export interface ResultCommands {
+  celeriacStoreMeta(task: string, meta: string, ttlS: number, isEnd: 0 | 1): Promise<number>
+  celeriacSetChordSize(...keysThenArgs: readonly (string | number)[]): Promise<number>
+  celeriacGrowChord(...keysThenArgs: readonly (string | number)[]): Promise<number>
+  /** Texts of the reply as bytes. */
+  celeriacAddChordPartBuffer(...keysThenArgs: readonly (string | number)[]): Promise<readonly unknown[]>
+  celeriacEndChord(...keysThenArgs: readonly (string | number)[]): Promise<number>
+}

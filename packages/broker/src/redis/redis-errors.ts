@@ -1,0 +1,67 @@
+import { AppError } from '@celeriac/core'
+
+/** The error code for a server that is unreachable, which depends on its role. */
+export type RedisUnavailableCode = 'STORE_UNAVAILABLE' | 'BROKER_UNAVAILABLE'
+
+/** Refusals that pass, or that an administrator can fix: the call may succeed later. */
+const transient =
+  /^(?:BUSY|CLUSTERDOWN|LOADING|MASTERDOWN|MISCONF|NOAUTH|NOPERM|NOREPLICAS|OOM|READONLY|TRYAGAIN|UNBLOCKED|WRONGPASS|ERR max number of clients|ERR Client sent AUTH|ERR invalid password|ERR AUTH)/
+
+/** Next steps for faults of the setup, by the driver's error code and message. */
+const advice: readonly (readonly [RegExp, string])[] = [
+  [
+    /sentinels are unreachable.*(NOAUTH|WRONGPASS)/,
+    'the sentinels refuse the login; check sentinel_password in the URL',
+  ],
+  [/sentinels are unreachable.*No such master/, 'the sentinels do not know master_name in the URL'],
+  [/NOAUTH|WRONGPASS|ERR invalid password/, 'check the user and password in the URL'],
+  [
+    /ALTNAME_INVALID|does not match certificate/,
+    'its certificate is for another name; use that name as the host, or set ssl_check_hostname=false',
+  ],
+  [
+    /alert (.*certificate|unknown ca|handshake failure)/,
+    'it refused the TLS handshake; set ssl_certfile and ssl_keyfile in the URL to a client certificate that it trusts',
+  ],
+  [
+    /certificate has expired|certificate is not yet valid/,
+    "its certificate is not valid at this time; renew it, or correct this machine's clock",
+  ],
+  [
+    /self.signed certificate|unable to (get|verify).* certificate/,
+    'its certificate is not trusted; set ssl_ca_certs in the URL to the authority that signed it',
+  ],
+  [
+    /sentinels are unreachable/,
+    'no sentinel named a primary; check their addresses and master_name in the URL',
+  ],
+  [/DB index is out of range/, 'the database in the URL does not exist'],
+  [
+    / (MOVED|CROSSSLOT) |not allowed in cluster mode/,
+    'Redis Cluster is not supported; use a single primary or Sentinel',
+  ],
+]
+
+/** True if the server answered with an error. After any other error, the command may or may not have run. */
+export const isReplyError = (thrown: unknown): thrown is Error =>
+  thrown instanceof Error && thrown.name === 'ReplyError'
+
+/** Converts an error of the client. The result never holds a command's arguments, which may be a password. */
+export function toRedisError(
+  thrown: unknown,
+  unavailable: RedisUnavailableCode = 'STORE_UNAVAILABLE',
+): AppError {
+  if (thrown instanceof AppError) return thrown
+  const text =
+    thrown instanceof Error ? `${'code' in thrown ? String(thrown.code) : ''} ${thrown.message}` : ''
+  const next = advice.find(([pattern]) => pattern.test(text))?.[1]
+  const explain = (message: string): string => (next === undefined ? message : `${message}: ${next}`)
+  if (thrown instanceof Error) Reflect.deleteProperty(thrown, 'command')
+  // The client's own errors are all about the connection: closed, timed out, not writable.
+  if (!isReplyError(thrown))
+    return new AppError(unavailable, explain('redis cannot be reached'), { cause: thrown })
+  const context = { details: { refusal: thrown.message.split(' ', 1)[0] ?? '' }, cause: thrown }
+  return transient.test(thrown.message)
+    ? new AppError(unavailable, explain('redis refuses commands'), context)
+    : new AppError('INTERNAL_ERROR', explain('redis refused a command'), context)
+}
