@@ -42,6 +42,8 @@ import {
   StoreProbe,
   reportPools,
   PoolCatalog,
+  LiveFeed,
+  LivePublisher,
 } from '@celeriac/workflows'
 import { hostname } from 'node:os'
 import { Accounts } from './accounts/accounts.ts'
@@ -61,8 +63,6 @@ import { Notifier } from './notifications/notifier.ts'
 import type { NotificationSettings } from './notifications/settings.ts'
 import { createApi } from './api/api.ts'
 import { httpMeter } from './http/metrics.ts'
-import { LiveFeed } from './live/live-feed.ts'
-import { LivePublisher } from './live/live-publisher.ts'
 import { reportPlatform } from './platform-metrics.ts'
 import { readinessOf, type Readiness } from './api/health-routes.ts'
 import { parseModelSetting } from './predict/model-setting.ts'

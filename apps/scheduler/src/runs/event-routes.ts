@@ -1,15 +1,13 @@
 import { runEventData } from '@celeriac/contracts'
 import type { Store, Clock } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
-import { runNotFound, runView } from '@celeriac/workflows'
+import { runNotFound, runView, hasSeenEnd, parseEventId, runEvents, type LiveFeed } from '@celeriac/workflows'
 import { z } from 'zod'
-import { hasSeenEnd, parseEventId, runEvents } from '../live/run-events.ts'
 import { eventStreamAnswer } from '../http/event-stream.ts'
 import { defineRoute, type Route } from '../http/route.ts'
 import { eventsFor, revisionHeader } from '../http/api-revision.ts'
 import { requireRunId } from './operator-task.ts'
 import { runParams } from '../http/path-params.ts'
-import type { LiveFeed } from '../live/live-feed.ts'
 
 export interface RunEventDeps {
   readonly store: Store

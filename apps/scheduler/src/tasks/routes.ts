@@ -17,15 +17,17 @@ import {
   runTaskView,
   runView,
   type ChangeRunDeps,
+  hasSeenEnd,
+  parseEventId,
+  runEvents,
+  type LiveFeed,
 } from '@celeriac/workflows'
 import { z } from 'zod'
-import { hasSeenEnd, parseEventId, runEvents } from '../live/run-events.ts'
 import { eventStreamAnswer } from '../http/event-stream.ts'
 import { defineRoute, type Route } from '../http/route.ts'
 import { readLogs } from '../runs/log-routes.ts'
 import { isRunId } from '../runs/operator-task.ts'
 import { taskParams } from '../http/path-params.ts'
-import type { LiveFeed } from '../live/live-feed.ts'
 
 export interface TaskDeps extends ChangeRunDeps {
   readonly algorithms: AlgorithmCatalog

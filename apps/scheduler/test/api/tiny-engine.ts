@@ -14,7 +14,7 @@ import {
   type TaskResult,
 } from '@celeriac/core'
 import { newId } from '@celeriac/runtime'
-import type { LivePublisher } from '../../src/live/live-publisher.ts'
+import type { LivePublisher } from '@celeriac/workflows'
 
 /**
  * Just enough of an engine to move runs: it owns all partitions, applies what the API says on the event queues, and

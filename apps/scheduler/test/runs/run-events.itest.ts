@@ -3,7 +3,7 @@ import { systemClock } from '@celeriac/runtime'
 import { eventsUntil, receivedEvents, type ReceivedEvent } from '@celeriac/testkit'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { recheckMs } from '../../src/http/guarded-stream.ts'
-import { LiveFeed } from '../../src/live/live-feed.ts'
+import { LiveFeed } from '@celeriac/workflows'
 import { tokenOf } from '../api/a-token.ts'
 import { chainDocument, startApi, token, type Harness } from '../api/api-harness.ts'
 

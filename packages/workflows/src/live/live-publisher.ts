@@ -22,7 +22,7 @@ import {
 } from '@celeriac/core'
 import type { CommittedRun } from '@celeriac/engine'
 import type { Logger } from '@celeriac/runtime'
-import { countItemStates } from '@celeriac/workflows'
+import { countItemStates } from '../runs/flow-views.ts'
 import { operatorChangeOf, runChangeOf } from './changes.ts'
 import { packRunChanges } from './pack-run-changes.ts'
 

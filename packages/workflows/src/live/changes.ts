@@ -2,7 +2,7 @@
 import type { OperatorChangeView, RunChangeView } from '@celeriac/contracts'
 import type { ItemCounts, OperatorTask, PlanOperator, RunHead } from '@celeriac/core'
 import { isoOrNull } from '@celeriac/runtime'
-import { taskStateView } from '@celeriac/workflows'
+import { taskStateView } from '../runs/flow-views.ts'
 
 /** Longer texts are cut: the whole is in the run itself. */
 const longestText = 2_000

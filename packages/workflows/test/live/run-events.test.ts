@@ -3,7 +3,7 @@ import { encodeRunChanges, runEventSchema, type RunEventView } from '@celeriac/c
 import { AppError, type RunRecord } from '@celeriac/core'
 import { silentLogger } from '@celeriac/runtime'
 import { FakeClock } from '@celeriac/testkit'
-import { runView } from '@celeriac/workflows'
+import { runView } from '../../src/runs/views.ts'
 import { expect, test } from 'vitest'
 import { operatorChangeOf, runChangeOf } from '../../src/live/changes.ts'
 import { LiveFeed } from '../../src/live/live-feed.ts'

@@ -1,5 +1,5 @@
 import { isFinalRunState, operatorTaskStates, withoutItems, type RunRecord } from '@celeriac/core'
-import { itemCountsOf } from '@celeriac/workflows'
+import { itemCountsOf } from '../runs/flow-views.ts'
 import type { OperatorChangeView, RunChangeView, RunEventView } from '@celeriac/contracts'
 import type { InboxContent } from './change-inbox.ts'
 import { operatorChangeOf, runChangeOf } from './changes.ts'
