@@ -7,6 +7,10 @@ export class OnFirstUse<Value> {
     this.#make = make
   }
 
+  get isUsed(): boolean {
+    return this.#value !== null
+  }
+
   get(): Promise<Value> {
     const value: Promise<Value> = (this.#value ??= this.#make().catch((error: unknown) => {
       if (this.#value === value) this.#value = null

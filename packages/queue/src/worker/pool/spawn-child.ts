@@ -1,4 +1,5 @@
 import { fork } from 'node:child_process'
+import { existsSync } from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Worker } from 'node:worker_threads'
@@ -23,6 +24,9 @@ export type SpawnChild = (listener: ChildListener) => Child
 /** Beside this file, compiled or not. It is looked up on demand, because a bundled caller has no `import.meta.url`. */
 const entry = (): URL =>
   new URL(`./child-main${path.extname(fileURLToPath(import.meta.url))}`, import.meta.url)
+
+/** False in a bundle, which does not contain the children's entry file. */
+export const canSpawnChildren = (): boolean => URL.canParse(import.meta.url) && existsSync(entry())
 
 /** @internal */
 export interface SpawnOptions {
