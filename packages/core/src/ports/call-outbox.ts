@@ -1,0 +1,26 @@
+/** A message that waits for its transaction to commit, and then for its delay to pass. */
+export interface OutboxEntry {
+  readonly message: string
+  readonly delayMs: number
+}
+
+/**
+ * A table in the application's own database that holds calls until they are published. All methods throw AppError:
+ * STORE_UNAVAILABLE when the database cannot be reached.
+ */
+export interface CallOutbox {
+  /** Opens connections, and creates the table if it is missing. */
+  start(): Promise<void>
+  stop(): Promise<void>
+  /**
+   * Inserts all entries or none through the caller's transaction. Throws CONFIG_INVALID if `transaction` is none, or
+   * belongs to another database. An error of the caller's driver is passed on as it is.
+   */
+  add(transaction: object, entries: readonly OutboxEntry[]): Promise<void>
+  /**
+   * Locks a batch of due messages, oldest first, and passes it to `publish`, which answers with null for each message that
+   * the broker has, and with a reason otherwise. The former are deleted and the latter postponed. If the process dies
+   * first, the batch is due again at once. Resolves with the size of the batch.
+   */
+  relay(publish: (messages: readonly string[]) => Promise<readonly (string | null)[]>): Promise<number>
+}

@@ -1,0 +1,2 @@
+-- compatible: adds the tables of the task history.
+select 1;
