@@ -1,5 +1,5 @@
 import type { PgDatabase, PgQueryResultHKT } from 'drizzle-orm/pg-core'
-import type { Store, TaskResultStore } from '@celeriac/core'
+import type { Store, TaskHistoryStore, TaskResultStore } from '@celeriac/core'
 
 /** The drizzle query builder, without what differs between drivers. */
 export type Queryable = PgDatabase<PgQueryResultHKT>
@@ -33,7 +33,7 @@ export interface Database {
   script<T>(work: (run: RunScript) => Promise<T>): Promise<T>
 }
 
-type Methods = Store & TaskResultStore
+type Methods = Store & TaskHistoryStore & TaskResultStore
 
 /** A method of the ports as a function that takes the database first. Its arguments and result are the port's. */
 export type Operation<Name extends keyof Methods> = (
