@@ -23,7 +23,7 @@ const folderOrders = {
   scheduler: [
     ['http'],
     ['accounts'],
-    ['dags', 'datasets', 'fleet', 'live', 'notifications', 'predict', 'schedules'],
+    ['dags', 'datasets', 'fleet', 'notifications', 'predict', 'schedules'],
     ['housekeeping', 'runs'],
     ['iris', 'tasks'],
     ['models'],
@@ -31,10 +31,10 @@ const folderOrders = {
   ],
   workflows: [
     ['inputs', 'pools', 'tasks'],
-    ['children', 'schedules'],
+    ['children', 'history', 'schedules'],
     ['dags'],
     ['runs'],
-    ['beat', 'training'],
+    ['beat', 'live', 'training'],
     ['backfill', 'models'],
   ],
 }

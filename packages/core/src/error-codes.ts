@@ -122,6 +122,13 @@ export const errorCodes = {
     'Schedulers of an older release are running; upgrade or stop them first.',
   ),
   CONFLICT_TASK_ACTIVE: code(409, true, 'The task has not finished yet; try again later.'),
+  CONFLICT_TASK_FINISHED: code(409, false, 'The task has already finished.'),
+  CONFLICT_TASK_RETRY: code(
+    409,
+    false,
+    'The call cannot be retried as requested; `details.reason` says why.',
+  ),
+  CONFLICT_HISTORY_OFF: code(409, false, 'This scheduler keeps no task history (`CELERIAC_TASK_HISTORY`).'),
   CONFLICT_TASK_PLAIN: code(
     409,
     false,
