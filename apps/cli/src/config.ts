@@ -47,11 +47,19 @@ export const taskClientConfigSchema = {
 export const callConfigSchema = {
   ...taskClientConfigSchema,
   resultBackend: optionalSetting({
-    type: urlSetting(['rpc', 'redis', 'rediss', 'postgres', 'postgresql']),
+    type: urlSetting([
+      'rpc',
+      'redis',
+      'rediss',
+      'postgres',
+      'postgresql',
+      'django+postgres',
+      'django+postgresql',
+    ]),
     env: 'CELERIAC_RESULT_BACKEND',
     secret: true,
     description:
-      'Result backend of the worker: rpc://, redis:// or postgres://; default: rpc:// with --wait, otherwise none.',
+      'Result backend of the worker: rpc://, redis://, postgres:// or django+postgres://; default: rpc:// with --wait, otherwise none.',
   }),
 } as const
 

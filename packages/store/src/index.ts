@@ -1,3 +1,4 @@
+export { createPgCallOutbox } from './call-outbox.ts'
 export {
   createPgliteStore,
   createPgliteStores,
@@ -9,6 +10,7 @@ export {
 export { resolveDirectUrl } from './connection/direct-url.ts'
 export { lockDataDir } from './data-dir-lock.ts'
 export type { StoreLogger } from './database.ts'
+export { createDjangoResultStore } from './django/django-result-store.ts'
 export { storeMeter, storeMetricTable } from './metrics.ts'
 export { migrate, migrationStatus, type MigrationTarget } from './migration/migrate-target.ts'
 export type { MigrationStatus } from './migration/migrate.ts'

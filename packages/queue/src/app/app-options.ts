@@ -107,6 +107,8 @@ const urlOf = (schemes: readonly string[]) =>
 const backendSchemes = [
   'postgres',
   'postgresql',
+  'django+postgres',
+  'django+postgresql',
   'redis',
   'rediss',
   'redis+socket',

@@ -59,7 +59,7 @@ export class CallPublisher {
       throw new AppError('CONFIG_RESULT_BACKEND', 'this result backend has no chords', {
         details: { backend: backend.name, use: 'redis:// or postgres://' },
       })
-    await backend.setChordSize(step.groupId, step.size)
+    await backend.setChordSize(step.groupId, step.size, step.members)
   }
 
   async #publish(steps: readonly PublishStep[]): Promise<void> {

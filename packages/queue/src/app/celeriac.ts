@@ -283,7 +283,8 @@ export class Celeriac {
   }
 
   #plan(call: Callable, options: SignatureOptions): CanvasPlan {
-    const context = { newId, replyTo: this.#backend.replyTo, current: null }
+    const { replyTo, needsChordMembers } = this.#backend
+    const context = { newId, replyTo, needsChordMembers, current: null }
     if (call instanceof Signature) return planNode(checkedNode(call.node), { options }, context)
     return planApply(dictOf(call), { options }, context)
   }

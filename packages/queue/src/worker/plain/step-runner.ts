@@ -69,7 +69,8 @@ export class StepRunner {
     const { id, rootId, parentId } = call
     const priority = deps.app.inheritPriority === true && !isBuiltIn ? call.priority : null
     const newId = derivedIds(isBuiltIn ? `${keyOf(call)}/built-in` : keyOf(call))
-    this.context = { newId, replyTo: deps.app.backend.replyTo, current: { id, rootId, parentId, priority } }
+    const { replyTo, needsChordMembers } = deps.app.backend
+    this.context = { newId, replyTo, needsChordMembers, current: { id, rootId, parentId, priority } }
   }
 
   /** What a handler calls gets random ids, because another run of it may call something else. */
@@ -149,7 +150,7 @@ export class StepRunner {
       case 'save_group':
         return patience.call(() => app.backend.saveGroup(step.groupId, step.result))
       case 'set_chord_size':
-        return patience.call(() => app.backend.setChordSize(step.groupId, step.size))
+        return patience.call(() => app.backend.setChordSize(step.groupId, step.size, step.members))
       case 'grow_chord':
         return patience.call(() => app.backend.growChord(step.groupId, step.members))
       case 'end_chord':
@@ -189,6 +190,7 @@ export class StepRunner {
     const isExtended = app.resultExtended === true && step.taskId === this.#call.id
     return {
       replyTo: step.replyTo,
+      request: isExtended ? { call: this.#call, worker } : undefined,
       meta: {
         task_id: step.taskId,
         status: step.state,
@@ -219,7 +221,7 @@ export class StepRunner {
           await patience.pause(progress.retryAfterMs)
           continue
         }
-        const header = await patience.call(() => app.backend.findGroup(groupId))
+        const header = progress.header ?? (await patience.call(() => app.backend.findGroup(groupId)))
         return await this.completeChord({ groupId, parts: progress.parts, body, header })
       }
     } catch (error) {

@@ -163,8 +163,10 @@ export class TaskRun implements JobHost {
 
   updateState(status: string, result: TaskValue): Promise<void> {
     const { call, children } = this.#received
-    return this.#deps.writer.store({
+    const { app, worker, writer } = this.#deps
+    return writer.store({
       replyTo: call.replyTo,
+      request: app.resultExtended === true ? { call, worker } : undefined,
       meta: {
         task_id: call.id,
         status,
