@@ -231,7 +231,7 @@ export function checkTaskOptions(task: string, options: TaskDeclarationOptions):
   check(taskDefaults, options, `the options of the task ${task} are invalid`)
 }
 
-function check(schema: z.ZodType, value: unknown, message: string): void {
+export function check(schema: z.ZodType, value: unknown, message: string): void {
   const parsed = schema.safeParse(value)
   if (parsed.success) return
   const problems = parsed.error.issues.map((issue) => ({

@@ -36,10 +36,12 @@ import { backendOf } from './app-backend.ts'
 import { signatureOptionsOf, type ApplyOptions, type CallOptions } from './call-options.ts'
 import { CallPublisher } from './call-publisher.ts'
 import { DeclaredTasks } from './declared-tasks.ts'
+import { EmbeddedWorkers, type EmbeddedWorker, type EmbeddedWorkerOptions } from './embedded-workers.ts'
 import { GroupResult, resultOfTuple } from './group-result.ts'
 import { outgoingMessages } from './outgoing-messages.ts'
 import type { TaskSchema } from './parameters.ts'
 import { Task } from './task.ts'
+import { testSeam, type Substitutes, type TestSeam } from './test-seam.ts'
 import { TaskDeclaration, type TaskDeclarationOptions, type TaskHandler } from './task-declaration.ts'
 
 type Callable = Signature<never, unknown> | SignatureLike
@@ -50,31 +52,24 @@ type Callable = Signature<never, unknown> | SignatureLike
  */
 export class Celeriac {
   readonly control: ControlClient
-  readonly #options: CeleriacOptions
+  #options!: CeleriacOptions
+  #substitutes: Substitutes | null = null
+  readonly #workers = new EmbeddedWorkers()
   readonly #tasks = new DeclaredTasks()
-  readonly #broker: Broker
-  readonly #backend: ResultBackend
+  #broker!: Broker
+  #backend!: ResultBackend
   readonly #access: ResultAccess
-  readonly #clock: Clock
   readonly #publisher = new OnFirstUse(() => this.#startPublisher())
   readonly #startedBackend = new OnFirstUse(() => this.#startBackend())
+  #clock!: Clock
   #hasConnected = false
   #isServed = false
 
   /** Connects to nothing. @throws AppError CONFIG_INVALID; its details list every problem */
   constructor(options: CeleriacOptions) {
     checkOptions(options)
-    const {
-      broker,
-      name = 'celeriac-app',
-      prefix = '',
-      logger = silentLogger(),
-      clock = systemClock,
-    } = options
-    this.#options = options
-    this.#clock = clock
-    this.#broker = typeof broker === 'string' ? ownConnection(broker, name, logger) : broker
-    this.#backend = backendOf(options, this.#broker, logger)
+    const { prefix = '', logger = silentLogger(), clock = systemClock } = options
+    this.#configure(options)
     this.control = new ControlClient({
       broker: () => this.#connected(),
       prefix,
@@ -202,8 +197,17 @@ export class Celeriac {
     await this.#publisher.get()
   }
 
-  /** Disconnects; whatever waits for results ends without one. Idempotent; a later call connects again. */
+  /**
+   * Starts a worker in this process, and resolves when it consumes its queues.
+   * @throws AppError CONFIG_INVALID, BROKER_UNAVAILABLE, STORE_UNAVAILABLE, EXECUTOR_UNAVAILABLE
+   */
+  worker(options: EmbeddedWorkerOptions = {}): Promise<EmbeddedWorker> {
+    return this.#substitutes?.startWorker() ?? this.#workers.start(this, this.#options, options)
+  }
+
+  /** Stops its workers and disconnects; whatever waits for results ends without one. Idempotent; a later call connects again. */
   async stop(): Promise<void> {
+    if (this.#workers.isUsed) await this.#workers.stop()
     const [backend, hasConnected] = [this.#startedBackend.take(), this.#hasConnected]
     void this.#publisher.take()
     this.#hasConnected = false
@@ -241,6 +245,28 @@ export class Celeriac {
         task_inherit_parent_priority: inheritPriority,
       },
     }
+  }
+
+  /** @internal */
+  [testSeam](): TestSeam {
+    return {
+      options: this.#options,
+      isInUse:
+        this.#hasConnected || this.#publisher.isUsed || this.#startedBackend.isUsed || this.#workers.isUsed,
+      reconfigure: (options, substitutes) => {
+        this.#configure(options)
+        this.#substitutes = substitutes
+      },
+    }
+  }
+
+  /** Builds everything that reaches a server, so that a test can replace all of it. Connects to nothing. */
+  #configure(options: CeleriacOptions): void {
+    const { broker, name = 'celeriac-app', logger = silentLogger(), clock = systemClock } = options
+    this.#options = options
+    this.#clock = clock
+    this.#broker = typeof broker === 'string' ? ownConnection(broker, name, logger) : broker
+    this.#backend = backendOf(options, this.#broker, logger)
   }
 
   get #defaultQueue(): string {

@@ -8,6 +8,8 @@ import type { TaskApp } from './task-app.ts'
 export interface PlainTasksOptions {
   readonly app: TaskApp
   readonly queues: readonly string[]
+  /** The application has started its backend and goes on using it, so the worker neither starts nor stops it. @default false */
+  readonly borrowsServices?: boolean
   /** Where tasks run that do not say. @default inline */
   readonly isolation?: Isolation
   /** Those that tasks may run in; started and stopped by the worker. @default inline alone */

@@ -98,7 +98,7 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
   }
 
   async start(): Promise<void> {
-    await this.options.app.backend.start()
+    if (this.options.borrowsServices !== true) await this.options.app.backend.start()
     await this.resize(this.concurrency)
     await this.#deps.delays.declare(this.#deps.destinations)
     for (const queue of this.options.queues) await this.addQueue(queue)
@@ -115,7 +115,7 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
   async close(): Promise<void> {
     await Promise.all([...this.#pools.values()].map((pool) => pool.stop()))
     await this.#quarantine?.stop()
-    await this.options.app.backend.stop()
+    if (this.options.borrowsServices !== true) await this.options.app.backend.stop()
   }
 
   /** Runs more or fewer tasks at a time. Those that run are not touched. */
