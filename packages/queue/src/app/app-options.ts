@@ -11,6 +11,7 @@ import {
 } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
 import { z } from 'zod'
+import { outboxSchema, type OutboxOptions } from '../outbox/outbox.ts'
 import type { OpenResultStore } from '../result/backend-from-url.ts'
 import type { ResultBackend } from '../result/result-backend.ts'
 import { tasksPerSecond } from '../worker/plain/rate-limit.ts'
@@ -85,6 +86,8 @@ export interface CeleriacOptions extends Pick<
   readonly resultExtended?: boolean
   /** What follows a task inherits its priority. @default false */
   readonly inheritPriority?: boolean
+  /** This is the URL of the application's own PostgreSQL database. Calls with `tx` wait there until they are sent. */
+  readonly outbox?: string | OutboxOptions
   readonly controlCommands?: Readonly<Record<string, UserControlCommand>>
   /** @default no logs */
   readonly logger?: Logger
@@ -208,6 +211,7 @@ const optionsSchema = z.strictObject({
   trackPending: z.boolean().optional(),
   resultExtended: z.boolean().optional(),
   inheritPriority: z.boolean().optional(),
+  outbox: outboxSchema.optional(),
   controlCommands: z.record(z.string().min(1), z.custom(isFunction)).optional(),
   signingKeys: z
     .array(z.object({ id: z.string(), secret: z.string() }))

@@ -1,5 +1,6 @@
 import { hasNone, type SignatureOptions, type TaskObject, type TaskValue } from '@celeriac/celery'
 import { callSettings } from '../canvas/call-settings.ts'
+import type { Transaction } from '../outbox/outbox.ts'
 import type { SignatureLike } from '../worker/plain/task-context.ts'
 
 /** How one call is made. Times are seconds. What is left out is as the task, its route or the application say. */
@@ -41,6 +42,11 @@ export interface CallOptions {
 export interface ApplyOptions extends CallOptions {
   readonly args?: readonly TaskValue[]
   readonly kwargs?: TaskObject
+}
+
+export interface InTransaction {
+  /** The call is sent if and only if this transaction commits. The application needs the option `outbox`. */
+  readonly tx?: Transaction
 }
 
 /** The options under Celery's names. @throws AppError CONFIG_INVALID for what is no option, or no value for it */

@@ -43,23 +43,9 @@ export class CallPublisher {
     const batch: PublishStep[] = []
     for (const [index, step] of steps.entries()) {
       if (step.kind === 'publish') batch.push(step)
-      else await this.#prepareChord(step)
+      else await prepareChord(this.#options.backend, step)
       if (batch.length > 0 && steps[index + 1]?.kind !== 'publish') await this.#publish(batch.splice(0))
     }
-  }
-
-  async #prepareChord(step: CanvasStep): Promise<void> {
-    const { backend } = this.#options
-    if (step.kind === 'save_group') return backend.saveGroup(step.groupId, step.result)
-    if (step.kind !== 'set_chord_size')
-      throw new AppError('INTERNAL_ERROR', 'a client cannot carry out this step', {
-        details: { step: step.kind },
-      })
-    if (!backend.hasChords)
-      throw new AppError('CONFIG_RESULT_BACKEND', 'this result backend has no chords', {
-        details: { backend: backend.name, use: 'redis:// or postgres://' },
-      })
-    await backend.setChordSize(step.groupId, step.size, step.members)
   }
 
   async #publish(steps: readonly PublishStep[]): Promise<void> {
@@ -150,6 +136,20 @@ export class CallPublisher {
       })),
     )
   }
+}
+
+/** Carries out a step of a client's plan that is not a publication. @throws AppError CONFIG_RESULT_BACKEND */
+export async function prepareChord(backend: ResultBackend, step: CanvasStep): Promise<void> {
+  if (step.kind === 'save_group') return backend.saveGroup(step.groupId, step.result)
+  if (step.kind !== 'set_chord_size')
+    throw new AppError('INTERNAL_ERROR', 'a client cannot carry out this step', {
+      details: { step: step.kind },
+    })
+  if (!backend.hasChords)
+    throw new AppError('CONFIG_RESULT_BACKEND', 'this result backend has no chords', {
+      details: { backend: backend.name, use: 'redis:// or postgres://' },
+    })
+  await backend.setChordSize(step.groupId, step.size, step.members)
 }
 
 const faults = {

@@ -2,6 +2,7 @@ import type { z } from 'zod'
 import { decodeJson, encodeJson, TaskError, type TaskObject, type TaskValue } from '@celeriac/celery'
 import type { RegisteredTask, TaskOptions } from '../worker/plain/registered-task.ts'
 import type { TaskContext } from '../worker/plain/task-context.ts'
+import type { MiddlewareStack } from './middleware.ts'
 import {
   bindArguments,
   checkedSchema,
@@ -61,6 +62,7 @@ export class TaskDeclaration<
   readonly takesFailure: boolean
   readonly #schema: Schema
   readonly #parameters: Parameters
+  readonly #middleware: MiddlewareStack | null
   readonly #handler: TaskHandler<Schema, Result>
 
   constructor(
@@ -68,6 +70,7 @@ export class TaskDeclaration<
     schema: Schema,
     handler: TaskHandler<Schema, Result>,
     declared: TaskDeclarationOptions,
+    middleware: MiddlewareStack | null = null,
   ) {
     const { retryFor, ...options } = declared
     this.name = name
@@ -77,6 +80,7 @@ export class TaskDeclaration<
     this.#schema = schema
     this.#parameters = parametersOf(checkedSchema(name, schema))
     this.#handler = handler
+    this.#middleware = middleware
   }
 
   /** Whether the schema is a tuple. */
@@ -121,7 +125,10 @@ export class TaskDeclaration<
   }
 
   run(args: readonly TaskValue[], kwargs: TaskObject, context: TaskContext): Result | Promise<Result> {
-    return this.#handler(this.read(args, kwargs), context)
+    if (this.#middleware?.wrapsRuns !== true) return this.#handler(this.read(args, kwargs), context)
+    // The arguments are read inside, so that middleware also sees their errors.
+    const run = (wrapped: TaskContext): unknown => this.#handler(this.read(args, kwargs), wrapped)
+    return this.#middleware.run({ task: this.name, args, kwargs, context }, run) as Promise<Result>
   }
 }
 

@@ -2,7 +2,7 @@ import type { z } from 'zod'
 import { taskNode, type SignatureOptions, type TaskObject, type TaskValue } from '@celeriac/celery'
 import { Signature } from '../canvas/signature.ts'
 import type { AsyncResult } from './async-result.ts'
-import { signatureOptionsOf, type ApplyOptions } from './call-options.ts'
+import { signatureOptionsOf, type ApplyOptions, type InTransaction } from './call-options.ts'
 import type { TaskSchema } from './parameters.ts'
 import type { TaskDeclaration } from './task-declaration.ts'
 
@@ -49,7 +49,11 @@ type WithoutLast<
 
 /** How a task reaches its application. */
 export interface TaskCaller {
-  call(node: Signature<never, unknown>, options: SignatureOptions): Promise<AsyncResult>
+  call(
+    node: Signature<never, unknown>,
+    options: SignatureOptions,
+    tx: InTransaction['tx'],
+  ): Promise<AsyncResult>
 }
 
 /** A task that this program declares: call it, or compose it. */
@@ -73,11 +77,11 @@ export class Task<Schema extends TaskSchema = TaskSchema, Result = unknown> {
   }
 
   /** @throws TypeError, ArgumentsError; AppError BROKER_UNROUTABLE, BROKER_REJECTED, BROKER_UNAVAILABLE, BROKER_MESSAGE_TOO_LARGE, CONFIG_INVALID */
-  async applyAsync(call: ApplyOptions = {}): Promise<AsyncResult<Result>> {
-    const { args = [], kwargs = {}, ...options } = call
+  async applyAsync(call: ApplyOptions & InTransaction = {}): Promise<AsyncResult<Result>> {
+    const { args = [], kwargs = {}, tx, ...options } = call
     if (this.declaration.declared.typing !== false) this.declaration.checkCall(args, kwargs)
     const signature = Signature.ofNode<never, Result>(taskNode(this.name, { args, kwargs }))
-    return (await this.#caller.call(signature, signatureOptionsOf(options))) as AsyncResult<Result>
+    return (await this.#caller.call(signature, signatureOptionsOf(options), tx)) as AsyncResult<Result>
   }
 
   /** A call that is not made yet. What is given here follows what the caller gives: `add.s(4)` in a chain adds 4. */

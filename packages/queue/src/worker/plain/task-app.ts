@@ -1,10 +1,23 @@
 import type { MessageCodec, PublishStep, TaskObject } from '@celeriac/celery'
 import type { Declaration, Instant, JsonValue, OutgoingMessage, QueueSpec } from '@celeriac/core'
+import type { Logger } from '@celeriac/runtime'
 import type { ResultBackend } from '../../result/result-backend.ts'
 import type { TaskRegistry } from './registered-task.ts'
 
 /** A remote control command of the user's own; its answer is sent as it is. */
 export type UserControlCommand = (given: TaskObject) => JsonValue | Promise<JsonValue>
+
+/** The process that a hook runs in. */
+export interface WorkerInfo {
+  /** The node name. It is null in a child process or thread of the worker's pool. */
+  readonly name: string | null
+}
+
+export interface WorkerHooks {
+  start(worker: WorkerInfo): Promise<void>
+  /** Idempotent. Never rejects. */
+  stop(worker: WorkerInfo, logger: Logger): Promise<void>
+}
 
 /** What a worker needs of an application: its tasks, and how it sends and stores. @internal */
 export interface TaskApp {
@@ -13,6 +26,9 @@ export interface TaskApp {
   readonly broker?: { readonly url: string; readonly prefix: string }
   /** Started and stopped by the worker. */
   readonly backend: ResultBackend
+  /** Its relay is started and stopped by the worker. */
+  readonly outbox?: { start(): void; stop(): Promise<void> }
+  readonly hooks?: WorkerHooks
   readonly codec: MessageCodec
   /** Where and how a call goes: routes, serializer, delays. */
   readonly messageOf: (step: PublishStep, now: Instant) => OutgoingMessage

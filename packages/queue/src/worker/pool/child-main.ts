@@ -57,6 +57,7 @@ async function load({ modules, relaysSpans }: Extract<ToChild, { kind: 'load' }>
   try {
     if (relaysSpans) await startChildTracing((span) => send({ kind: 'span', span: JSON.stringify(span) }))
     app = await loadTaskApp(modules)
+    await app.hooks?.start({ name: null })
     send({ kind: 'ready' })
   } catch (error) {
     send({ kind: 'broken', message: wordsOf(error) })

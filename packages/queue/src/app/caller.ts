@@ -1,0 +1,190 @@
+import {
+  checkedNode,
+  innerNodes,
+  nodeFromDict,
+  planApply,
+  planNode,
+  type CanvasPlan,
+  type CanvasStep,
+  type CurrentTask,
+  type Node,
+  type ResultTuple,
+  type SignatureOptions,
+  type TaskNode,
+} from '@celeriac/celery'
+import { AppError } from '@celeriac/core'
+import { activeTracer, newId, tracePublishing } from '@celeriac/runtime'
+import { Signature } from '../canvas/signature.ts'
+import type { Transaction } from '../outbox/outbox.ts'
+import { currentHandler } from '../worker/plain/current-task.ts'
+import { dictOf, type SignatureLike, type TaskContext } from '../worker/plain/task-context.ts'
+import type { AnyResult, ResultAccess } from './any-result.ts'
+import { prepareChord } from './call-publisher.ts'
+import type { Connections } from './connections.ts'
+import type { DeclaredTasks } from './declared-tasks.ts'
+import { resultOfTuple } from './group-result.ts'
+import type { MiddlewareStack } from './middleware.ts'
+
+export type Callable = Signature<never, unknown> | SignatureLike
+
+export interface CallerDeps {
+  readonly connections: Connections
+  readonly tasks: DeclaredTasks
+  readonly middleware: MiddlewareStack
+  readonly access: ResultAccess
+}
+
+/** Takes a call through the middleware, and then into a transaction, to the running handler's worker, or to the broker. */
+export class Caller {
+  /** A worker runs this application's handlers in this process. */
+  isServed = false
+  readonly #deps: CallerDeps
+
+  constructor(deps: CallerDeps) {
+    this.#deps = deps
+  }
+
+  apply(call: Callable, options: SignatureOptions, tx?: Transaction): Promise<AnyResult> {
+    const { middleware } = this.#deps
+    if (!middleware.wrapsCalls) return this.#send(call, options, tx)
+    const parent = this.#ownContext()?.request ?? null
+    return middleware.call(dictOf(call), options, parent, (...wrapped) => this.#send(...wrapped, tx))
+  }
+
+  async applyMany(calls: readonly Callable[], tx?: Transaction): Promise<readonly AnyResult[]> {
+    const { middleware, connections } = this.#deps
+    if (tx !== undefined && middleware.wrapsCalls) {
+      // A transaction runs one statement at a time.
+      const results: AnyResult[] = []
+      for (const call of calls) results.push(await this.apply(call, {}, tx))
+      return results
+    }
+    if (tx !== undefined) return this.#sendOnCommit(calls, {}, tx)
+    if (middleware.wrapsCalls || this.#ownContext() !== null)
+      return Promise.all(calls.map((call) => this.apply(call, {})))
+    const publisher = await connections.publisher.get()
+    const plans = calls.map((call) => this.#plan(call, {}))
+    await publisher.run(plans.flatMap(({ steps }) => steps))
+    return plans.map((plan) => this.#resultOfPlan(plan))
+  }
+
+  async #send(call: Callable, options: SignatureOptions, tx: Transaction | undefined): Promise<AnyResult> {
+    if (tx !== undefined) return (await this.#sendOnCommit([call], options, tx))[0] as AnyResult
+    const context = this.#ownContext()
+    // The worker knows the ids that follow from the task, and remembers its children.
+    if (context !== null) {
+      const dict = dictOf(call)
+      const result = await context.apply(dict, options)
+      const said = options.ignore_result ?? dict.options.ignore_result
+      const isOne = result !== null && dict.subtask_type === null && this.#isIgnored(dict.task, said)
+      return this.#resultOf(result, isOne ? new Set([result[0][0]]) : undefined)
+    }
+    const publisher = await this.#deps.connections.publisher.get()
+    const plan = this.#plan(call, options)
+    await publisher.run(plan.steps)
+    return this.#resultOfPlan(plan)
+  }
+
+  /** A chord's counter is written at once. After a rollback it merely expires. */
+  async #sendOnCommit(
+    calls: readonly Callable[],
+    options: SignatureOptions,
+    tx: Transaction,
+  ): Promise<readonly AnyResult[]> {
+    const {
+      options: app,
+      outbox,
+      substitutes,
+      backend,
+      startedBackend,
+      encoding,
+      clock,
+    } = this.#deps.connections
+    if (app.outbox === undefined)
+      throw new AppError(
+        'CONFIG_INVALID',
+        'a call with tx needs the option `outbox`: the URL of its database',
+      )
+    const request = this.#ownContext()?.request
+    const current = request && {
+      ...request,
+      priority: app.inheritPriority === true ? request.priority : null,
+    }
+    // The reply queue must exist before the task can answer.
+    if (backend.name === 'rpc') await startedBackend.get()
+    const plans = calls.map((call) => this.#plan(call, options, current))
+    const results = plans.map((plan) => this.#resultOfPlan(plan))
+    const steps = plans.flatMap((plan) => plan.steps)
+    const { messageOf } = await encoding.get()
+    const messages = steps
+      .filter((step) => step.kind === 'publish')
+      .map((step) => messageOf(step, clock.now()))
+    for (const step of steps)
+      if (step.kind !== 'publish') await prepareChord(await startedBackend.get(), step)
+    const write = async (): Promise<void> =>
+      substitutes?.writeOutbox(tx, messages) ?? outbox?.add(tx, messages)
+    const tracer = activeTracer()
+    await (tracer === null ? write() : tracePublishing(tracer, messages, write))
+    return results
+  }
+
+  /** The context of the running handler if it belongs to this application. Any other application uses its own broker. */
+  #ownContext(): TaskContext | null {
+    const handler = currentHandler()
+    if (handler === undefined || handler.isDetached === true || !this.isServed) return null
+    const { task, context } = handler
+    // Built-in tasks such as `celery.map` run this application's handlers.
+    return this.#deps.tasks.find(task.name) === task || task.name.startsWith('celery.') ? context : null
+  }
+
+  #plan(call: Callable, options: SignatureOptions, current: CurrentTask | null = null): CanvasPlan {
+    const { replyTo, needsChordMembers } = this.#deps.connections.backend
+    const context = { newId, replyTo, needsChordMembers, current }
+    if (call instanceof Signature) return planNode(checkedNode(call.node), { options }, context)
+    return planApply(dictOf(call), { options }, context)
+  }
+
+  /** A call cannot undo what its task is declared with: the worker stores nothing then. */
+  readonly #isIgnored: IsIgnored = (task, said) => {
+    const { tasks, connections } = this.#deps
+    const { ignoreResult } = tasks.find(task)?.declared ?? connections.options.taskDefaults ?? {}
+    return said === true || ignoreResult === true
+  }
+
+  #resultOfPlan({ result, steps }: CanvasPlan): AnyResult {
+    return this.#resultOf(result, ignoredResults(steps, this.#isIgnored))
+  }
+
+  #resultOf(tuple: ResultTuple | null, ignored?: ReadonlySet<string>): AnyResult {
+    if (tuple !== null) return resultOfTuple(tuple, this.#deps.access, ignored)
+    throw new AppError('TASK_CANVAS_INVALID', 'an empty chain has no result')
+  }
+}
+
+/** Tells whether a result goes unstored. `said` is the choice of the call, or null when it leaves that to the task. */
+type IsIgnored = (task: string, said: boolean | null | undefined) => boolean
+
+const none: ReadonlySet<string> = new Set()
+
+/**
+ * Finds the tasks of a plan whose results nobody will store, because waiting for them would never end. That is known when
+ * the call says so, or when this program declares the task.
+ */
+function ignoredResults(steps: readonly CanvasStep[], isIgnored: IsIgnored): ReadonlySet<string> {
+  let ignored: Set<string> | null = null
+  const add = (id: string | null | undefined): void => {
+    if (id) (ignored ??= new Set()).add(id)
+  }
+  for (const step of steps) {
+    if (step.kind !== 'publish') continue
+    const { id, task, ignoreResult, chain, chord } = step.call
+    if (isIgnored(task, ignoreResult)) add(id)
+    for (const dict of [...(chain ?? []), ...(chord === null ? [] : [chord])])
+      for (const { options, task: name } of tasksOf(nodeFromDict(dict)))
+        if (isIgnored(name, options.ignore_result)) add(options.task_id)
+  }
+  return ignored ?? none
+}
+
+const tasksOf = (node: Node): readonly TaskNode[] =>
+  node.kind === 'task' ? [node] : innerNodes(node).flatMap(tasksOf)

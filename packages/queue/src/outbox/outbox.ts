@@ -1,0 +1,209 @@
+/**
+ * Calls that are sent if and only if a database transaction commits.
+ *
+ *   caller's transaction: insert ─▶ commit        relay: lock ─▶ publish ─▶ confirm ─▶ delete ─▶ commit
+ *
+ * The relay cannot see a row before its transaction commits, and deletes it only after the broker's confirm. A crash in
+ * between publishes the call again under the same id. Every process of the application relays, and locks keep them apart.
+ * The relay polls, because LISTEN does not pass through a pooler and NOTIFY serializes the application's commits.
+ */
+import { refusalOf } from '@celeriac/broker'
+import {
+  AppError,
+  messageOf,
+  type Broker,
+  type CallOutbox,
+  type OutgoingMessage,
+  type PublishOutcome,
+} from '@celeriac/core'
+import type { Logger } from '@celeriac/runtime'
+import { parsePostgresUrl } from '@celeriac/runtime/config'
+import { z } from 'zod'
+import { OnFirstUse } from '../app/on-first-use.ts'
+import { ownConnection } from '../app/own-connection.ts'
+import { Destinations, type CallMessage, type DestinationsOptions } from '../destinations.ts'
+import { readStoredCall, toOutboxEntry } from './stored-call.ts'
+
+/** A `pg` client on which a transaction has begun, or the transaction that drizzle passes to its callback. */
+export type Transaction =
+  { query(text: string, values: string[]): Promise<unknown> } | { execute: unknown; rollback(): never }
+
+export interface OutboxOptions {
+  /** The application's own database. */
+  readonly url: string
+  /** Applications on different brokers need different tables. @default `celeriac_outbox` */
+  readonly table?: string
+}
+
+const url = z.string().refine((text) => parsePostgresUrl(text) !== null, 'a postgres:// URL is expected')
+const table = z
+  .string()
+  .regex(/^(\w{1,63}\.)?\w{1,63}$/, 'a table name is expected, with or without a schema')
+
+export const outboxSchema = z.union([url, z.strictObject({ url, table: table.optional() })])
+
+export interface OutboxDeps extends Omit<DestinationsOptions, 'broker'> {
+  /** With a URL the relay has its own connection, which it opens when there is something to send. */
+  readonly broker: string | Broker
+  readonly name: string
+  readonly logger: Logger
+}
+
+/** The pause doubles while the outbox is empty. It starts again from the shortest after a write or a batch. */
+const pauseMs = { shortest: 5, longest: 500, afterFault: 2_000 }
+
+export class Outbox {
+  readonly #deps: OutboxDeps
+  readonly #table: OnFirstUse<CallOutbox>
+  readonly #broker: Broker
+  readonly #destinations: Destinations
+  #relaying: Promise<void> | null = null
+  #isStopping = false
+  #hasAdded = false
+  #pauseMs = pauseMs.shortest
+  #wake = (): void => {}
+
+  constructor(options: string | OutboxOptions, deps: OutboxDeps) {
+    const { url, table = 'celeriac_outbox' } = typeof options === 'string' ? { url: options } : options
+    const { broker, name, logger } = deps
+    this.#deps = deps
+    this.#broker = typeof broker === 'string' ? ownConnection(broker, name, logger) : broker
+    this.#destinations = new Destinations({ ...deps, broker: this.#broker })
+    this.#table = new OnFirstUse(async () => {
+      const { createPgCallOutbox } = await import('@celeriac/store')
+      const opened = createPgCallOutbox({
+        url,
+        table,
+        logger,
+        poolSize: 2,
+        applicationName: 'celeriac-outbox',
+      })
+      await opened.start()
+      return opened
+    })
+  }
+
+  get isUsed(): boolean {
+    return this.#relaying !== null || this.#table.isUsed
+  }
+
+  /** Needs no broker. @throws AppError STORE_UNAVAILABLE, CONFIG_INVALID; whatever the transaction throws */
+  async add(transaction: Transaction, messages: readonly CallMessage[]): Promise<void> {
+    const { clock, prefix } = this.#deps
+    const table = await this.#table.get()
+    const now = clock.now()
+    await table.add(
+      transaction,
+      messages.map((message) => toOutboxEntry(message, now, prefix)),
+    )
+    this.#hasAdded = true
+    this.start()
+    if (this.#pauseMs < pauseMs.afterFault) this.#hurry()
+  }
+
+  /** Starts the relay, which outlives any outage. Idempotent. */
+  start(): void {
+    this.#relaying ??= this.#relayUntilStopped()
+  }
+
+  /** A short program commits and stops at once, so its calls get a last pass. What remains waits for the next relay. */
+  async stop(): Promise<void> {
+    this.#isStopping = true
+    this.#wake()
+    await this.#relaying
+    try {
+      while (this.#hasAdded && (await this.#relay()) > 0);
+    } catch (error) {
+      this.#deps.logger.warn({ reason: messageOf(error) }, 'calls remain in the outbox for the next relay')
+    }
+    const table = await this.#table.take()?.catch(() => null)
+    await table?.stop()
+    if (typeof this.#deps.broker === 'string') await this.#broker.stop()
+    this.#relaying = null
+    this.#isStopping = this.#hasAdded = false
+  }
+
+  #hurry(): void {
+    const isResting = this.#pauseMs > pauseMs.shortest * 4
+    this.#pauseMs = pauseMs.shortest
+    if (isResting) this.#wake()
+  }
+
+  async #relayUntilStopped(): Promise<void> {
+    const { logger } = this.#deps
+    let isFailing = false
+    while (!this.#isStopping) {
+      try {
+        const relayed = await this.#relay()
+        if (isFailing) logger.info('the outbox is relayed again')
+        isFailing = false
+        this.#pauseMs = relayed > 0 ? pauseMs.shortest : Math.min(pauseMs.longest, this.#pauseMs * 2)
+        if (relayed > 0) continue
+      } catch (error) {
+        if (!isFailing)
+          logger.warn({ reason: messageOf(error) }, 'the outbox cannot be relayed; its calls wait')
+        isFailing = true
+        this.#pauseMs = pauseMs.afterFault
+      }
+      await this.#pause()
+    }
+  }
+
+  #pause(): Promise<void> {
+    return new Promise((resolve) => {
+      if (this.#isStopping) return resolve()
+      const cancel = this.#deps.clock.after(this.#pauseMs, resolve)
+      this.#wake = () => {
+        cancel()
+        resolve()
+      }
+    })
+  }
+
+  async #relay(): Promise<number> {
+    const table = await this.#table.get()
+    return table.relay(async (texts) => {
+      const messages = texts.map(readStoredCall)
+      const readable = messages.filter((message) => message !== null)
+      const outcomes = await this.#publish(readable)
+      // An outage is no fault of these calls, so they keep their place.
+      if (
+        this.#broker.state !== 'open' &&
+        outcomes.length > 0 &&
+        outcomes.every((outcome) => outcome === 'unknown')
+      )
+        throw new AppError('BROKER_UNAVAILABLE', 'the broker did not confirm the calls')
+      const outcomeOf = new Map(readable.map((message, index) => [message, outcomes[index]]))
+      return messages.map((message) => this.#explain(message, message && outcomeOf.get(message)))
+    })
+  }
+
+  /** A queue that does not exist yet is created, as for any other call. */
+  async #publish(messages: readonly OutgoingMessage[]): Promise<readonly (PublishOutcome | undefined)[]> {
+    if (typeof this.#deps.broker === 'string') await this.#broker.start()
+    const outcomes = await this.#broker.publish(messages)
+    const unroutable = messages.filter((_, index) => outcomes[index] === 'unroutable')
+    if (unroutable.length === 0) return outcomes
+    // A queue that cannot be created must not hold up the calls for other queues.
+    await Promise.allSettled(unroutable.map((message) => this.#destinations.createQueuesFor(message)))
+    const again = (await this.#broker.publish(unroutable)).toReversed()
+    return outcomes.map((outcome) => (outcome === 'unroutable' ? again.pop() : outcome))
+  }
+
+  #explain(message: OutgoingMessage | null, outcome: PublishOutcome | null | undefined): string | null {
+    if (outcome === 'confirmed') return null
+    const reason =
+      message === null ? 'the row is not a call' : (refusalOf(message) ?? reasons[outcome ?? 'unknown'])
+    this.#deps.logger.error(
+      { task_id: message?.correlationId, exchange: message?.exchange, queue: message?.routingKey, reason },
+      'a call in the outbox was not published; it is tried again later',
+    )
+    return reason
+  }
+}
+
+const reasons = {
+  unroutable: 'no queue takes the call',
+  rejected: 'the broker refused the call',
+  unknown: 'the broker did not confirm the call',
+} as const
