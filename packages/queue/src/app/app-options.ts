@@ -1,3 +1,4 @@
+import { checkRedisQueues, isRedisUrl, redisSchemes } from '@celeriac/broker'
 import { serializerNames, type MessageCodecOptions } from '@celeriac/celery'
 import {
   AppError,
@@ -46,11 +47,15 @@ export interface CeleriacOptions extends Pick<
   MessageCodecOptions,
   'signingKeys' | 'signing' | 'limits' | 'nonFinite'
 > {
-  /** An `amqp://…` URL, or several separated by semicolons, is connected to on first use. A broker is started and stopped by its owner. */
+  /**
+   * An `amqp://…` or `redis://…` URL is connected to on first use. Semicolons separate failover URLs, or `sentinel://…`
+   * URLs. A broker is started and stopped by its owner.
+   */
   readonly broker: string | Broker
   /**
    * This is a backend or its URL: `postgres://…`, `redis://…`, `rpc://`, `memory://` or `disabled://`. It is started on
-   * first use and stopped with the application. @default the database of `CELERIAC_DATABASE_URL`; `rpc://` where that is not set
+   * first use and stopped with the application. @default the broker if it is Redis; else the database of
+   * `CELERIAC_DATABASE_URL`; else `rpc://`
    */
   readonly backend?: string | ResultBackend
   /** Makes the store of a `postgres://` backend. @default `createPgTaskResultStore` of `@celeriac/store` */
@@ -112,9 +117,7 @@ const backendSchemes = [
   'postgresql',
   'django+postgres',
   'django+postgresql',
-  'redis',
-  'rediss',
-  'redis+socket',
+  ...redisSchemes,
   'rpc',
   'memory',
   'disabled',
@@ -185,7 +188,7 @@ const queue = z.strictObject({
 
 const optionsSchema = z.strictObject({
   broker: z.union([
-    urlOf(['amqp', 'amqps']),
+    urlOf(['amqp', 'amqps', ...redisSchemes]),
     z.custom<Broker>(holds(['publish', 'consume']), 'a broker is expected'),
   ]),
   backend: z
@@ -227,6 +230,8 @@ const optionsSchema = z.strictObject({
 /** @throws AppError CONFIG_INVALID; its details list every problem, and no value: one may be a secret */
 export function checkOptions(options: CeleriacOptions): void {
   check(optionsSchema, options, 'the application options are invalid')
+  if (typeof options.broker === 'string' && isRedisUrl(options.broker))
+    checkRedisQueues((options.queues ?? []).map(queueDeclaration))
   if (options.routes !== undefined) compileRoutes(options.routes)
 }
 

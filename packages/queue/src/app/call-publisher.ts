@@ -1,4 +1,4 @@
-import { isDelayLevel, refusalOf } from '@celeriac/broker'
+import { refusalOf } from '@celeriac/broker'
 import type { CanvasStep, PublishStep } from '@celeriac/celery'
 import { AppError, type Broker, type Clock, type OutgoingMessage, type QueueSpec } from '@celeriac/core'
 import { activeTracer, tracePublishing } from '@celeriac/runtime'
@@ -93,7 +93,7 @@ export class CallPublisher {
     const { broker, clock, publishTimeoutMs } = this.#options
     const giveUpAt = clock.now() + publishTimeoutMs
     let waiting = messages
-    if (waiting.some(({ exchange }) => isDelayLevel(exchange, this.#options.prefix)))
+    if (waiting.some((message) => this.#destinations.isDelayed(message)))
       waiting = await Promise.all(waiting.map((message) => this.#destinations.prepareMessage(message)))
     if (this.#options.tracksPending)
       await this.#storePending(
