@@ -10,6 +10,7 @@ import {
   secretVariables,
   serviceSettings,
   setting,
+  taskBrokerUrlSetting,
   textSetting,
   type ConfigOf,
 } from '@celeriac/runtime'
@@ -26,6 +27,12 @@ const brokerTimeoutS = 1_800
 /** Settings of the worker; `docs/reference/configuration.md` lists them (test-synced). */
 export const workerConfigSchema = {
   ...serviceSettings,
+  brokerUrl: optionalSetting({
+    type: taskBrokerUrlSetting(),
+    env: 'CELERIAC_TASK_BROKER_URL',
+    description:
+      "Broker of plain tasks, Redis or RabbitMQ; default: the application's Redis, then --amqp-url, then the application's RabbitMQ.",
+  }),
   httpPort: httpPortSetting(8781),
   queues: optionalSetting({
     type: listSetting(),

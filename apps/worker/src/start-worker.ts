@@ -1,5 +1,5 @@
 import { artifactRootUrl } from '@celeriac/artifacts'
-import { createAmqpBroker, buildTopology, measureBroker, type Topology } from '@celeriac/broker'
+import { createBroker, buildTopology, measureBroker, type Topology } from '@celeriac/broker'
 import type { Broker } from '@celeriac/core'
 import type { LocalExecutor } from '@celeriac/executors'
 import {
@@ -24,7 +24,6 @@ import { containHandlerErrors, createTaskWorker, loadTaskApp } from '@celeriac/t
 import { hostname } from 'node:os'
 import { createArtifactLogs } from './artifact-logs.ts'
 import type { WorkerConfig } from './config.ts'
-import { configFault } from './config-fault.ts'
 import { watchDisk, type DiskSettings } from './disk.ts'
 import { createHealthApp } from './http-server.ts'
 import { reportMemory } from './memory-metrics.ts'
@@ -33,6 +32,7 @@ import type { PlacementSettings } from './placement-settings.ts'
 import { hasInlineTasks, noPlainTasks, plainTasksOf, type PlainTaskSettings } from './plain-tasks.ts'
 import { sharePause } from './shared-pause.ts'
 import { StoreGuard } from './store-guard.ts'
+import { chooseBroker, type ConfigWithOptionalBroker } from './worker-broker.ts'
 import { ownExecutorsOf } from './worker-executors.ts'
 import { placementOf } from './worker-placement.ts'
 import { queuesToServe, workerTopology } from './worker-queues.ts'
@@ -198,37 +198,21 @@ function hasProcess(executor: LocalExecutor): boolean {
   return idle + busy > 0
 }
 
-type ConfigWithOptionalBroker = Omit<WorkerConfig, 'amqpUrl'> & { readonly amqpUrl: string | null }
-
-/** A worker without a broker takes the application's, and its prefix unless the worker has one. */
-async function resolveBroker(config: ConfigWithOptionalBroker): Promise<WorkerConfig> {
-  if (config.amqpUrl !== null) return { ...config, amqpUrl: config.amqpUrl }
-  const { broker } = await loadTaskApp(config.import)
-  if (broker !== undefined)
-    return { ...config, amqpUrl: broker.url, queuePrefix: config.queuePrefix || broker.prefix }
-  throw configFault([
-    {
-      setting: 'amqpUrl',
-      source: 'CELERIAC_AMQP_URL',
-      message: 'is required, because the application names no broker URL',
-    },
-  ])
-}
-
-/** Opens a connection to RabbitMQ and starts a worker on it; both end together. */
+/** Opens a connection to the broker and starts a worker on it; both end together. */
 export async function startDistributedWorker(
   given: ConfigWithOptionalBroker,
   options: Pick<WorkerParts, 'logger' | 'version' | 'onShutdown'>,
 ): Promise<RunningWorker> {
-  const config = await resolveBroker(given)
+  const { url, queuePrefix } = await chooseBroker(given, options.logger)
+  const config = { ...given, queuePrefix }
   const topology = buildTopology({ prefix: config.queuePrefix, executors: ownExecutorsOf(config) })
   const name = config.name ?? newNodeName()
   const served = queuesToServe(config, topology)
   // Loading comes before connecting, because a large module can keep the event loop busy for seconds.
   const app = served.plain.length === 0 ? null : await loadTaskApp(config.import)
   const { celeryQueue } = topology
-  const broker = createAmqpBroker({
-    url: config.amqpUrl,
+  const broker = createBroker({
+    url,
     heartbeatS: config.amqpHeartbeatS,
     mayBlockEventLoop: app !== null && hasInlineTasks(app, config),
     topology: workerTopology(topology, {

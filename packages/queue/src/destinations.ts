@@ -72,8 +72,9 @@ export class Destinations {
     this.#options = options
   }
 
-  /** Declares the delay queues once. Resolves with false if the broker refuses them. */
+  /** Declares the delay queues once. Resolves with false if the broker refuses them, or delays messages without them. */
   declareDelayQueues(): Promise<boolean> {
+    if (this.#options.broker.canDelay === true) return Promise.resolve(false)
     return (this.#delayQueues ??= this.#declareDelayQueues())
   }
 
@@ -100,15 +101,28 @@ export class Destinations {
     return queues.length > 0
   }
 
+  /** Tells whether the message must pass `prepareMessage`. */
+  isDelayed({ exchange, headers }: CallMessage): boolean {
+    const { broker, prefix } = this.#options
+    return broker.canDelay === true ? typeof headers?.['eta'] === 'string' : isDelayLevel(exchange, prefix)
+  }
+
   /**
    * Prepares the route of a delayed message and returns the message to publish. If the broker refuses that route, the
    * message goes straight to its target, and the worker waits for its eta. Rejects with BROKER_UNAVAILABLE.
    */
   async prepareMessage(message: CallMessage): Promise<OutgoingMessage> {
-    if (!isDelayLevel(message.exchange, this.#options.prefix)) return message
+    if (!this.isDelayed(message)) return message
+    const { broker, clock, prefix } = this.#options
     const { relay } = message
     const queue = undelayedRoutingKey(message.routingKey)
     const target = { exchange: relay?.exchange ?? '', routingKey: relay?.routingKey ?? queue }
+    if (broker.canDelay === true) {
+      // Messages are routed for the delay queues, because a worker may use another broker than its application.
+      const direct = isDelayLevel(message.exchange, prefix) ? { ...message, ...target } : message
+      const delayMs = Math.ceil(Date.parse(message.headers?.['eta'] as string) - clock.now())
+      return delayMs > 0 ? { ...direct, delayMs } : direct
+    }
     if (!(await this.declareDelayQueues())) return { ...message, ...target }
     try {
       if (relay === undefined) await once(this.#prepared, queue, () => this.prepareQueue(queue))

@@ -1,9 +1,10 @@
+import { createBroker, isRedisUrl } from '@celeriac/broker'
 import { sleep, systemClock } from '@celeriac/runtime'
 import { TaskError, TaskRevokedError, type AsyncResult, type OpenResultStore } from '@celeriac/tasks'
 import { InvalidArgumentError } from 'commander'
 import { printJson, printResult, withJson, type AddCommands, type Cli } from '../cli.ts'
 import { CliFault } from '../cli-fault.ts'
-import { callConfigSchema, readSettings } from '../config.ts'
+import { callConfigSchema, readSettings, requireBrokerUrl } from '../config.ts'
 import { withSettings } from '../setting-options.ts'
 import { argsOf, callOptionsOf, type CallFlags } from '../tasks/call-arguments.ts'
 import { plainJson } from '../tasks/plain-json.ts'
@@ -42,7 +43,7 @@ export const callCommand: AddCommands = (program, cli) => {
     .option('-Q, --queue <queue>', 'queue to send to (default: celery, with the prefix)')
     .option('--exchange <exchange>', 'exchange to publish to, with --routing-key, instead of a queue')
     .option('--routing-key <key>', 'with --exchange')
-    .option('--priority <number>', '0 to 255, higher first', priorityOption)
+    .option('--priority <number>', '0 to 255, higher first; on Redis 0 to 9, lower first', priorityOption)
     .option('--countdown <seconds>', 'run the task after this delay', secondsOption)
     .option('--eta <moment>', 'run the task at this time, such as 2026-11-21T08:00:00Z')
     .option('--expires <seconds or moment>', 'discard the task if it has not started by then')
@@ -52,12 +53,14 @@ export const callCommand: AddCommands = (program, cli) => {
     .action(async (task: string, listed: string | undefined, flags: Flags) => {
       const { args, kwargs } = argsOf(flags, listed)
       const options = callOptionsOf(flags)
-      const { config } = await readSettings(callConfigSchema, { ...flags })
-      const { amqpUrl, queuePrefix, resultBackend } = config
-      const backend = resultBackend ?? (flags.wait === undefined ? 'disabled://' : 'rpc://')
+      const loaded = await readSettings(callConfigSchema, { ...flags })
+      const { queuePrefix, resultBackend } = loaded.config
+      const url = requireBrokerUrl(loaded)
+      const usualBackend = isRedisUrl(url) ? url : 'rpc://'
+      const backend = resultBackend ?? (flags.wait === undefined ? 'disabled://' : usualBackend)
       const settings = { prefix: queuePrefix, backend, openResultStore }
       if (flags.wait !== undefined)
-        return withBroker(config, async (broker) => {
+        return withBroker(createBroker, url, queuePrefix, async (broker) => {
           // Without the right to listen, the result backend is the only way.
           const listener = await listenForEnd(broker, queuePrefix).catch(() => null)
           try {
@@ -71,7 +74,7 @@ export const callCommand: AddCommands = (program, cli) => {
             await listener?.stop()
           }
         })
-      await withApp({ broker: amqpUrl, ...settings }, async (app) => {
+      await withApp({ broker: url, ...settings }, async (app) => {
         const result = await app.sendTask(task, args, kwargs, options)
         printResult(cli.io, flags, { task_id: result.id }, () => result.id)
       })

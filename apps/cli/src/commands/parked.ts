@@ -1,6 +1,6 @@
 import {
   buildTopology,
-  createAmqpBroker,
+  createBroker,
   withoutCeleryQueue,
   withParked,
   type HeldMessage,
@@ -11,7 +11,7 @@ import { silentLogger } from '@celeriac/runtime'
 import type { Command } from 'commander'
 import { printJson, printResult, withJson, type AddCommands, type Cli } from '../cli.ts'
 import { usageFault } from '../cli-fault.ts'
-import { readSettings, taskClientConfigSchema } from '../config.ts'
+import { readSettings, requireBrokerUrl, taskClientConfigSchema } from '../config.ts'
 import { durationText } from '../output/duration.ts'
 import { renderTable } from '../output/table.ts'
 import { withSettings } from '../setting-options.ts'
@@ -100,10 +100,10 @@ const outcomeTexts: Readonly<Record<ReplayOutcome | 'not_found', string>> = {
 async function withHeld<T>(flags: ListFlags, work: (held: readonly HeldMessage[]) => Promise<T>): Promise<T> {
   const { reason, limit } = flags
   if (limit > mostHeld) throw usageFault(`--limit must be at most ${mostHeld}`)
-  const { config } = await readSettings(taskClientConfigSchema, { ...flags })
-  const topology = buildTopology({ prefix: config.queuePrefix })
-  const broker = createAmqpBroker({
-    url: config.amqpUrl,
+  const loaded = await readSettings(taskClientConfigSchema, { ...flags })
+  const topology = buildTopology({ prefix: loaded.config.queuePrefix })
+  const broker = createBroker({
+    url: requireBrokerUrl(loaded),
     topology: withoutCeleryQueue(topology),
     name: 'celeriac parked',
     logger: silentLogger(),

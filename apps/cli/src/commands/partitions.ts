@@ -5,7 +5,7 @@ import { schedulerConfigSchema } from '@celeriac/scheduler/config'
 import type { z } from 'zod'
 import { usageFault } from '../cli-fault.ts'
 import { printResult, withJson, type AddCommands } from '../cli.ts'
-import { readSettings, taskClientConfigSchema } from '../config.ts'
+import { amqpClientConfigSchema, readSettings } from '../config.ts'
 import type { Io } from '../io.ts'
 import type { partitionsSchema } from '../json-schemas.ts'
 import { renderTable } from '../output/table.ts'
@@ -15,7 +15,7 @@ type Flags = Readonly<Record<string, unknown>> & { readonly set?: string; readon
 type Report = z.output<typeof partitionsSchema>
 
 const settings = {
-  ...taskClientConfigSchema,
+  ...amqpClientConfigSchema,
   databaseUrl: { ...schedulerConfigSchema.databaseUrl, description: 'PostgreSQL that the schedulers use.' },
 } as const
 

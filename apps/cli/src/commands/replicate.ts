@@ -1,19 +1,20 @@
+import { createAmqpBroker } from '@celeriac/broker'
 import type { ReplicatedQueue } from '@celeriac/broker'
 import { withJson, type AddCommands, printResult } from '../cli.ts'
-import { readSettings, taskClientConfigSchema } from '../config.ts'
+import { amqpClientConfigSchema, readSettings } from '../config.ts'
 import { withSettings } from '../setting-options.ts'
 import { withBroker } from '../tasks/task-end.ts'
 
 export const replicateCommand: AddCommands = (program, { io }) => {
-  withSettings(withJson(program.command('replicate')), taskClientConfigSchema)
+  withSettings(withJson(program.command('replicate')), amqpClientConfigSchema)
     .description(
       'convert classic queues of plain tasks into quorum queues and keep their messages; stop their workers and callers first',
     )
     .argument('<queues...>', 'queue names, including the prefix')
     .action(async (names: readonly string[], flags: { readonly json?: boolean }) => {
-      const { config } = await readSettings(taskClientConfigSchema, { ...flags })
+      const { config } = await readSettings(amqpClientConfigSchema, { ...flags })
       const results: ReplicatedQueue[] = []
-      await withBroker(config, async (broker) => {
+      await withBroker(createAmqpBroker, config.amqpUrl, config.queuePrefix, async (broker) => {
         for (const name of new Set(names)) results.push(await broker.replicateQueue(name))
       })
       const queues = results.map(({ queue, isConverted, messages }) => ({

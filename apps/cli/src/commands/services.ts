@@ -17,7 +17,7 @@ import { join } from 'node:path'
 import { brokerUrlSetting, optionalSetting } from '@celeriac/runtime/config'
 import { printJson, printJsonLine, printResult, withJson, type AddCommands, type Cli } from '../cli.ts'
 import { createCheckedClient } from '../client/api-client.ts'
-import { processEnv, readSettings } from '../config.ts'
+import { chosenBrokerUrl, processEnv, readSettings } from '../config.ts'
 import { installedAlgorithms } from '../installed-algorithms.ts'
 import type { Io } from '../io.ts'
 import { backupCommands } from './backup.ts'
@@ -113,7 +113,7 @@ export const serviceCommands: AddCommands = (program, cli) => {
 
   withSettings(withJson(program.command('worker')), workerConfigSchema)
     .description(
-      'run a worker for operators and plain tasks on RabbitMQ; you can run several, on any machine',
+      'run a worker for operators on RabbitMQ, or plain tasks on RabbitMQ or Redis; you can run several, on any machine',
     )
     .action(async (flags: Flags) => {
       const { config, warnings, printable } = await readWorkerSettings(flags)
@@ -250,8 +250,10 @@ const withOptionalBroker = {
   amqpUrl: optionalSetting({ type: brokerUrlSetting(), env: 'CELERIAC_AMQP_URL', description: 'RabbitMQ.' }),
 }
 
-/** Reads a worker's settings. With `--import` the broker may be missing, because the application can name it. */
+/** Reads a worker's settings. RabbitMQ may be missing if there is a task broker, or an application that can name one. */
 async function readWorkerSettings(flags: Readonly<Record<string, unknown>>) {
   const loaded = await readSettings(withOptionalBroker, flags).catch(() => null)
-  return loaded !== null && loaded.config.import.length > 0 ? loaded : readSettings(workerConfigSchema, flags)
+  if (loaded === null || (loaded.config.import.length === 0 && loaded.config.brokerUrl === null))
+    return readSettings(workerConfigSchema, flags)
+  return { ...loaded, config: { ...loaded.config, brokerUrl: chosenBrokerUrl(loaded) } }
 }

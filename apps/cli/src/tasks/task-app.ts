@@ -1,14 +1,16 @@
 import { Celeriac, type CeleriacOptions } from '@celeriac/tasks'
-import { readSettings, taskClientConfigSchema } from '../config.ts'
+import { readSettings, requireBrokerUrl, taskClientConfigSchema } from '../config.ts'
 
 /** Lets `work` talk to the workers that flags, environment or file name, and disconnects. */
 export async function withTaskApp<Result>(
   flags: Readonly<Record<string, unknown>>,
   work: (app: Celeriac) => Promise<Result>,
 ): Promise<Result> {
-  const { config } = await readSettings(taskClientConfigSchema, flags)
-  const { amqpUrl, queuePrefix } = config
-  return withApp({ broker: amqpUrl, prefix: queuePrefix, backend: 'disabled://' }, work)
+  const loaded = await readSettings(taskClientConfigSchema, flags)
+  return withApp(
+    { broker: requireBrokerUrl(loaded), prefix: loaded.config.queuePrefix, backend: 'disabled://' },
+    work,
+  )
 }
 
 export async function withApp<Result>(

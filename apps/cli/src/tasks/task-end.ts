@@ -1,4 +1,4 @@
-import { buildTopology, createAmqpBroker, type RabbitBroker } from '@celeriac/broker'
+import { buildTopology, type BrokerOptions } from '@celeriac/broker'
 import { taskFailedName, taskSucceededName } from '@celeriac/contracts'
 import type { Broker, Delivery } from '@celeriac/core'
 import { newId, silentLogger } from '@celeriac/runtime'
@@ -21,12 +21,14 @@ export interface TaskEnd {
 }
 
 /** A connection that declares nothing but what it is asked for. */
-export async function withBroker<Result>(
-  { amqpUrl, queuePrefix: prefix }: { readonly amqpUrl: string; readonly queuePrefix: string },
-  work: (broker: RabbitBroker) => Promise<Result>,
+export async function withBroker<Adapter extends Broker, Result>(
+  create: (options: BrokerOptions) => Adapter,
+  url: string,
+  prefix: string,
+  work: (broker: Adapter) => Promise<Result>,
 ): Promise<Result> {
   const topology = { ...buildTopology({ prefix }), exchanges: [], queues: [], bindings: [] }
-  const broker = createAmqpBroker({ url: amqpUrl, topology, name: 'celeriac-cli', logger: silentLogger() })
+  const broker = create({ url, topology, name: 'celeriac-cli', logger: silentLogger() })
   await broker.start()
   try {
     return await work(broker)

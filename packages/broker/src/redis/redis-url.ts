@@ -1,6 +1,6 @@
 import { unescape } from 'node:querystring'
 import { AppError } from '@celeriac/core'
-import { splitBrokerUrls } from '@celeriac/runtime/config'
+import { redisSchemes, splitBrokerUrls } from '@celeriac/runtime/config'
 import type { RedisServer } from './redis-client.ts'
 import { loadRedisTls } from './redis-tls.ts'
 
@@ -28,7 +28,8 @@ export interface RedisUrl {
   readonly transport: RedisTransportOptions
 }
 
-export const redisSchemes = ['redis', 'rediss', 'redis+socket', 'sentinel'] as const
+export { redisSchemes }
+
 const queueOrders = ['round_robin', 'priority', 'sorted'] as const
 
 const schemeOf = (text: string): string => /^\s*([a-z+]+):\/\//i.exec(text)?.[1]?.toLowerCase() ?? ''

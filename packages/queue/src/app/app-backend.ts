@@ -1,8 +1,9 @@
+import { isRedisUrl } from '@celeriac/broker'
 import { defined } from '@celeriac/celery'
 import type { Broker } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
 import { readVariable } from '@celeriac/runtime/config'
-import { type OpenResultStore, backendFromUrl } from '../result/backend-from-url.ts'
+import { type BackendContext, type OpenResultStore, backendFromUrl } from '../result/backend-from-url.ts'
 import type { ResultBackend } from '../result/result-backend.ts'
 import { RpcBackend, type RpcBackendOptions } from '../result/rpc/rpc-backend.ts'
 import type { CeleriacOptions } from './app-options.ts'
@@ -10,7 +11,7 @@ import type { CeleriacOptions } from './app-options.ts'
 /** The result backend that the options of an application name. */
 export function backendOf(options: CeleriacOptions, broker: Broker, logger: Logger): ResultBackend {
   const { openResultStore = openPgResultStore, resultExpires, keyPrefix, clock } = options
-  const { backend = defaultBackendUrl() } = options
+  const { backend = defaultBackendUrl(options) } = options
   if (typeof backend !== 'string') return backend
   const retention =
     resultExpires === undefined
@@ -18,15 +19,23 @@ export function backendOf(options: CeleriacOptions, broker: Broker, logger: Logg
       : { resultExpiresMs: resultExpires === null ? null : resultExpires * 1_000 }
   if (backend === 'rpc://' && typeof options.broker === 'string')
     return new OwnRpcBackend({ ...retention, broker, logger })
-  const context = { ...retention, ...defined({ keyPrefix, clock }), broker, logger, openResultStore }
+  const context = {
+    ...retention,
+    ...defined({ keyPrefix, clock }),
+    broker,
+    logger,
+    openResultStore,
+    openDjangoStore,
+  }
   return backendFromUrl(backend, context)
 }
 
 /**
- * Where results live when the application does not say: in the database of the platform, where there is one; else they
- * come back to the caller.
+ * A Redis broker keeps the results too, so callers and workers agree whatever their environment. With another broker,
+ * results go to the platform's database if there is one, and back to the caller otherwise.
  */
-const defaultBackendUrl = (): string => {
+const defaultBackendUrl = ({ broker }: CeleriacOptions): string => {
+  if (typeof broker === 'string' && isRedisUrl(broker)) return broker
   const url = readVariable(process.env, 'CELERIAC_DATABASE_URL')
   return url === undefined || url === '' ? 'rpc://' : url
 }
@@ -35,6 +44,11 @@ const defaultBackendUrl = (): string => {
 const openPgResultStore: OpenResultStore = async (options) => {
   const { createPgTaskResultStore } = await import('@celeriac/store')
   return createPgTaskResultStore(options)
+}
+
+const openDjangoStore: NonNullable<BackendContext['openDjangoStore']> = async (options) => {
+  const { createDjangoResultStore } = await import('@celeriac/store')
+  return createDjangoResultStore(options)
 }
 
 /** An `rpc://` backend that connects its application: a worker that starts it has a way to answer. */

@@ -1,19 +1,19 @@
-import { buildTopology, createAmqpBroker, forwardedOperations } from '@celeriac/broker'
+import { buildTopology, createBroker, forwardedOperations } from '@celeriac/broker'
 import { AppError, type Broker, type BrokerState } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
 import { OnFirstUse } from './on-first-use.ts'
 
 /**
  * Makes the broker of an application that was given a URL. An adapter ends for good when its first connection fails or it
- * is stopped. This broker begins anew with the next `start`, so a program that was there before RabbitMQ, or that stops for
+ * is stopped. This broker begins anew with the next `start`, so a program that was there before its broker, or that stops for
  * a while, needs no new application. What was declared and consumed before belongs to the connection that ended.
  */
 export function ownConnection(url: string, name: string, logger: Logger): Broker {
   // An application declares what it uses when it uses it, and leaves the queues of the platform alone.
   const topology = { ...buildTopology(), exchanges: [], queues: [], bindings: [] }
-  const adapter = (): Broker => createAmqpBroker({ url, topology, name, logger })
+  const adapter = (): Broker => createBroker({ url, topology, name, logger })
   // Making an adapter checks the URL, so that a wrong one is refused here and not by the first call.
-  adapter()
+  const { canDelay = false } = adapter()
   const listeners = new Set<(state: BrokerState) => void>()
   let current: Broker | null = null
   const started = new OnFirstUse(async () => {
@@ -30,6 +30,7 @@ export function ownConnection(url: string, name: string, logger: Logger): Broker
       return current
     }),
     isDurable: true,
+    canDelay,
     get state() {
       return current?.state ?? 'closed'
     },

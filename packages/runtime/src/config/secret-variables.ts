@@ -14,6 +14,7 @@ export const secretVariables: readonly string[] = [
   'CELERIAC_PLATFORMS',
   'CELERIAC_REDIS_URL',
   'CELERIAC_RESULT_BACKEND',
+  'CELERIAC_TASK_BROKER_URL',
 ]
 
 export const secretFileVariables: readonly string[] = secretVariables.map((name) => `${name}_FILE`)

@@ -14,15 +14,31 @@ import {
 /** Splits Celery's failover list, `amqp://a;amqp://b`. A semicolon inside a password or virtual host stays. */
 export const splitBrokerUrls = (text: string): string[] => text.split(/;\s*(?=[a-z][a-z0-9+]*:\/\/)/i)
 
+export const redisSchemes = ['redis', 'rediss', 'redis+socket', 'sentinel'] as const
+
 /** One AMQP URL, or a failover list of them. */
-export function brokerUrlSetting(): z.ZodType<string> {
-  const url = urlSetting(['amqp', 'amqps'])
+export const brokerUrlSetting = (): z.ZodType<string> =>
+  urlListSetting(['amqp', 'amqps'], ({ input }) =>
+    urlListSetting(redisSchemes).safeParse(input).success
+      ? 'must be a RabbitMQ URL, because Redis carries only plain tasks: set CELERIAC_TASK_BROKER_URL for those'
+      : 'must be a URL that starts with amqp:// or amqps://',
+  )
+
+/** The broker of plain tasks, which may also be Redis. */
+export const taskBrokerUrlSetting = (): z.ZodType<string> =>
+  urlListSetting(['amqp', 'amqps', ...redisSchemes])
+
+/** One URL, or several separated by semicolons. */
+export function urlListSetting(
+  schemes: readonly string[],
+  error: (issue: { readonly input: unknown }) => string = () =>
+    `must be a URL that starts with ${schemes.map((scheme) => `${scheme}://`).join(' or ')}`,
+): z.ZodType<string> {
+  const url = urlSetting(schemes)
   return z
     .string()
     .trim()
-    .refine((text) => splitBrokerUrls(text).every((each) => url.safeParse(each).success), {
-      error: 'must be a URL that starts with amqp:// or amqps://',
-    })
+    .refine((text) => splitBrokerUrls(text).every((each) => url.safeParse(each).success), { error })
 }
 
 /** Settings that schedulers and workers share: what must agree between the services of one installation. */

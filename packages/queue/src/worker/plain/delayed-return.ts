@@ -8,6 +8,9 @@ import type { DeliveryReport } from '../delivery/result-publisher.ts'
 import type { WorkerNode } from '../node/worker-node.ts'
 import type { PlainTask } from './plain-task.ts'
 
+/** Shorter waits usually come from clock skew, and are not worth a trip through the broker. */
+const shortestDelayMs = 100
+
 /**
  * Native delayed delivery as a worker uses it. Tasks that are not due are sent back to the broker, to wait there: they take
  * neither memory nor a prefetch slot of this worker. Where the delay queues cannot be declared (Celery declared them with
@@ -27,7 +30,11 @@ export class DelayedReturn {
 
   /** Publishes a copy with the `noted` headers that arrives after the delay. It is `unroutable` where it cannot wait. */
   async send(delivery: Delivery, delayMs: number, noted = {}): Promise<DeliveryReport> {
-    const { publisher, topology } = this.#node
+    const { broker, publisher, topology } = this.#node
+    if (broker.canDelay === true)
+      return delayMs < shortestDelayMs
+        ? 'unroutable'
+        : publisher.deliver({ ...copyOf(delivery, noted), delayMs: Math.ceil(delayMs) })
     const route = this.#isAvailable ? delayedRoute(delayMs, delivery.queue, topology.prefix) : null
     return route === null ? 'unroutable' : publisher.deliver({ ...copyOf(delivery, noted), ...route })
   }
