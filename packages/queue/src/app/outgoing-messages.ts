@@ -7,6 +7,7 @@ import {
   type SignatureOptions,
 } from '@celeriac/celery'
 import type { Instant, OutgoingMessage } from '@celeriac/core'
+import { createSentStamper } from '../limits/call-note.ts'
 import { outgoingCall, type UnsaidOfCall } from '../worker/plain/outgoing-call.ts'
 import type { CeleriacOptions, TaskQueue } from './app-options.ts'
 import type { DeclaredTasks } from './declared-tasks.ts'
@@ -42,6 +43,7 @@ export function outgoingMessages(
     if (known === undefined) settled.set(task, (known = settle(step)))
     return known
   }
+  const stampSent = createSentStamper()
   const isSettled = app.routes === undefined
   const settle = ({ call, delivery }: PublishStep): Settled => {
     const declared = { ...app.taskDefaults, ...tasks.find(call.task)?.declared }
@@ -56,12 +58,13 @@ export function outgoingMessages(
     }
     const placed = throughExchange(isPlaced(merged) ? merged : { ...merged, queue: defaultQueue }, queues)
     const unsaid = { ...defined({ ignoreResult }), ...(sensitive === true ? hiddenArguments : {}) }
-    return { delivery: placed, unsaid }
+    return { delivery: placed, unsaid, isDebounced: Boolean(declared.debounce) }
   }
   return (step, now) => {
     const task = isSettled && hasNone(step.delivery) ? tasks.find(step.call.task) : null
-    const { delivery, unsaid } = task === null ? settle(step) : settledOf(task, step)
-    return outgoingCall({ kind: 'publish', call: step.call, delivery }, settings, now, unsaid)
+    const { delivery, unsaid, isDebounced } = task === null ? settle(step) : settledOf(task, step)
+    const call = isDebounced ? stampSent(step.call, now) : step.call
+    return outgoingCall({ kind: 'publish', call, delivery }, settings, now, unsaid)
   }
 }
 
@@ -69,6 +72,7 @@ export function outgoingMessages(
 interface Settled {
   readonly delivery: SignatureOptions
   readonly unsaid: UnsaidOfCall
+  readonly isDebounced: boolean
 }
 
 const isPlaced = ({ queue, exchange, routing_key: routingKey }: SignatureOptions): boolean =>

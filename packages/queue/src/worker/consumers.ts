@@ -1,4 +1,5 @@
 import { createMetrics } from '@celeriac/runtime'
+import { taskLimitMetricTable } from '../limits/metrics.ts'
 import type { ReceivedTask } from './delivery/received-task.ts'
 import { SlotConsumer } from './delivery/slot-consumer.ts'
 import { TaskEvents } from './node/task-events.ts'
@@ -22,8 +23,9 @@ export class Consumers {
   constructor(node: WorkerNode, options: WorkerOptions, extensions: readonly WorkerExtension[]) {
     const { plain, concurrency } = options
     const registry = options.metrics ?? createMetrics({ processMetrics: false })
-    // The table is always registered, so that every worker exposes the same series.
+    // The tables are always registered, so that every worker exposes the same series.
     const metrics = registry.register(plainTaskMetricTable)
+    const limitMetrics = registry.register(taskLimitMetricTable)
     this.events = new TaskEvents(node, plain?.sendsEvents ?? false)
     if (plain !== undefined)
       this.plain = new PlainWorker({
@@ -32,6 +34,7 @@ export class Consumers {
         concurrency: plain.autoscale?.min ?? plain.concurrency ?? concurrency,
         events: this.events,
         metrics,
+        limitMetrics,
       })
     const added = extensions.flatMap(({ consumers }) => consumers)
     this.withSlots = [...added, this.plain].filter((each) => each instanceof SlotConsumer)

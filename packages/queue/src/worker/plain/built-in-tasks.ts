@@ -25,8 +25,8 @@ export function withBuiltIns(tasks: TaskRegistry, deps: () => StepDeps): TaskReg
     'celery.ping': () => 'pong',
     'celery.accumulate': (args, kwargs) => accumulate(args, kwargs),
     'celery.backend_cleanup': async () => void (await deps().app.backend.removeExpired()),
-    'celery.map': sequence('celery.map', tasks),
-    'celery.starmap': sequence('celery.starmap', tasks),
+    'celery.map': sequence('celery.map', tasks, deps),
+    'celery.starmap': sequence('celery.starmap', tasks, deps),
     'celery.chunks': planned('celery.chunks', deps),
     'celery.group': planned('celery.group', deps),
     'celery.chord': planned('celery.chord', deps),
@@ -45,11 +45,13 @@ const stepsOf = ({ request }: TaskContext, deps: StepDeps): StepRunner =>
   new StepRunner(deps, request, request.deliveryInfo.queue, true)
 
 const sequence =
-  (name: 'celery.map' | 'celery.starmap', tasks: TaskRegistry): Run =>
+  (name: 'celery.map' | 'celery.starmap', tasks: TaskRegistry, deps: () => StepDeps): Run =>
   async (_args, kwargs, context) => {
     const { task: taskName, calls } = sequenceCalls(name, kwargs)
     const task = tasks.find(taskName)
     if (task === null) throw new NotRegistered([taskName])
+    if (deps().app.limits?.has(taskName) === true)
+      throw new TypeError(`${name} would run ${taskName} without its limits; use a group instead`)
     const results: TaskValue[] = []
     for (const args of calls) results.push(((await task.run(args, {}, context)) ?? null) as TaskValue)
     return results

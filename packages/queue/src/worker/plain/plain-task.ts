@@ -1,5 +1,6 @@
 import { pythonRepr, returnsHeader, type ResultTuple, type TaskCall } from '@celeriac/celery'
 import type { Delivery, JsonObject, JsonValue } from '@celeriac/core'
+import type { LimitedCall } from '../../limits/limited-call.ts'
 import { ReceivedTask } from '../delivery/received-task.ts'
 import { notedReturns, returnsOf } from '../delivery/redelivery.ts'
 import type { RunningJob } from '../pool/task-pool.ts'
@@ -16,6 +17,8 @@ export class PlainTask extends ReceivedTask {
   running: RunningJob | null = null
   /** It runs in a child process because it may have killed a worker. */
   isQuarantined = false
+  /** Null for a task without limits across the fleet. */
+  limited: LimitedCall | null = null
 
   constructor(call: TaskCall, task: RegisteredTask, delivery: Delivery, worker: string, key: string) {
     super(key, delivery, worker)

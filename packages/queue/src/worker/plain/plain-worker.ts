@@ -1,7 +1,8 @@
 import { decodeTaskCall, pythonRepr, type TaskCall } from '@celeriac/celery'
-import type { Delivery, JsonObject, Instant } from '@celeriac/core'
-import { RecentMap } from '@celeriac/runtime'
+import type { Delivery, JsonObject } from '@celeriac/core'
 import { Destinations } from '../../destinations.ts'
+import { Limiter } from '../../limits/limiter.ts'
+import type { TaskLimitMetrics } from '../../limits/metrics.ts'
 import { hasRevocationRecord, isSharedBackend } from '../../result/revocation-records.ts'
 import type { Room } from '../delivery/paced-consumer.ts'
 import { isExpired } from '../delivery/received-task.ts'
@@ -18,23 +19,26 @@ import { HeldTasks } from './held-tasks.ts'
 import { createTaskMeters, type PlainTaskMetrics } from './metrics.ts'
 import { attemptOf, type PlainTask } from './plain-task.ts'
 import type { PlainTasksOptions } from './plain-tasks-options.ts'
+import { PostponedTasks } from './postponed-tasks.ts'
 import { Quarantine } from './quarantine.ts'
 import { RateLimits } from './rate-limit.ts'
 import type { TaskRegistry } from './registered-task.ts'
 import { ResultWriter } from './result-writer.ts'
-import type { RefusalReason } from './settlement.ts'
+import type { RefusalReason, TaskEnd } from './settlement.ts'
 import { TaskRun, type TaskRunDeps, type TimeLimits } from './task-run.ts'
 
 export interface PlainWorkerOptions extends WorkerNode, PlainTasksOptions {
   readonly concurrency: number
   readonly events: TaskEvents
   readonly metrics: PlainTaskMetrics
+  readonly limitMetrics: TaskLimitMetrics
 }
 
 /**
  * Runs the plain tasks of one node, from any number of queues.
  * - A task that is expired, revoked or unknown is refused.
  * - A task that is not due, or beyond its rate limit, goes back to the broker. For less than a second it is scheduled here.
+ * - A task with limits across the fleet waits for them in the `Limiter`, before and after it gets its slot.
  * - A task is known by its id and its number of retries, and runs once at a time. A repeated delivery is attached to it,
  *   or answered when the task has ended here or the result backend knows its end.
  */
@@ -77,6 +81,21 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
       if (outcome !== 'returned' && outcome !== 'rejected') this.held.remember(received)
     },
   }
+  readonly #limiter: Limiter | undefined =
+    this.options.app.limits &&
+    new Limiter(this.options.app.limits, {
+      ...this.options,
+      held: this.held,
+      delays: this.#deps.delays,
+      metrics: this.options.limitMetrics,
+      prefetch: () => this.prefetch,
+      isStopping: () => this.isStopping,
+      reserve: (received) => this.reserve(received),
+      free: (received) => this.free(received),
+      answer: (received, outcome) => this.#endUnrun(received, outcome),
+      adjustPrefetch: () => void this.adjusted(),
+      track: (work) => this.track(work),
+    })
 
   get queues(): readonly string[] {
     return this.isStopping ? [] : [...this.subscriptions.keys()]
@@ -99,6 +118,8 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
 
   async start(): Promise<void> {
     if (this.options.borrowsServices !== true) await this.options.app.backend.start()
+    this.options.app.outbox?.start()
+    await this.options.app.hooks?.start({ name: this.options.worker })
     await this.resize(this.concurrency)
     await this.#deps.delays.declare(this.#deps.destinations)
     for (const queue of this.options.queues) await this.addQueue(queue)
@@ -115,7 +136,12 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
   async close(): Promise<void> {
     await Promise.all([...this.#pools.values()].map((pool) => pool.stop()))
     await this.#quarantine?.stop()
-    if (this.options.borrowsServices !== true) await this.options.app.backend.stop()
+    await this.#limiter?.close()
+    const { app, worker, logger, borrowsServices } = this.options
+    await app.hooks?.stop({ name: worker }, logger)
+    if (borrowsServices === true) return
+    await app.outbox?.stop()
+    await app.backend.stop()
   }
 
   /** Runs more or fewer tasks at a time. Those that run are not touched. */
@@ -127,7 +153,7 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
   }
 
   protected room(): Room {
-    return { kind: 'steady', prefetch: this.prefetch }
+    return { kind: 'steady', prefetch: this.prefetch + (this.#limiter?.extraPrefetch ?? 0) }
   }
 
   protected read(delivery: Delivery): TaskCall {
@@ -177,13 +203,19 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
       this.free(received)
       return this.refuse(received, 'expired')
     }
+    if (received.limited !== null)
+      return this.#limiter?.start(received.limited, () => this.#startUnlessRevoked(received))
     const isDelayed = received.call.eta !== null && isSharedBackend(this.options.app.backend)
     return isDelayed ? this.#startUnlessRevoked(received) : this.#start(received)
   }
 
+  /** A task that has waited at the broker may have outwaited every worker that heard of its revocation. */
   async #startUnlessRevoked(received: PlainTask): Promise<void> {
     const { app, revoked } = this.options
-    const isRevoked = (await hasRevocationRecord(app.backend, received.id)) || revoked.has(received.id)
+    const { id, call, limited } = received
+    const hasWaited = (call.eta !== null || (limited?.waits ?? 0) > 0) && isSharedBackend(app.backend)
+    const isRevoked =
+      (hasWaited && (await hasRevocationRecord(app.backend, id))) || revoked.has(id) || this.stamps.has(call)
     if (!isRevoked) return this.#start(received)
     this.free(received)
     this.refuse(received, 'revoked')
@@ -197,8 +229,13 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
   }
 
   protected refuse(received: PlainTask, reason: RefusalReason): void {
+    this.#limiter?.forget(received.call)
+    this.#endUnrun(received, { kind: 'refused', reason })
+  }
+
+  #endUnrun(received: PlainTask, end: TaskEnd): void {
     this.held.withdraw(received)
-    this.track(new TaskRun(received, this.#deps).settle({ kind: 'refused', reason }))
+    this.track(new TaskRun(received, this.#deps).settle(end))
   }
 
   protected giveBack(delivery: Delivery): void {
@@ -226,10 +263,14 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
         parent_id: call.parentId,
       })
     const turn = this.rates.take(task, clock.now())
-    if (turn.kind === 'now') return this.reserve(received)
-    if (turn.kind === 'hold') return this.#schedule(received, turn.waitMs, () => this.reserve(received))
+    if (turn.kind === 'now') return this.#enqueue(received)
+    if (turn.kind === 'hold') return this.#schedule(received, turn.waitMs, () => this.#enqueue(received))
     // The wait is rounded up, because a task that comes back early would lose its place.
     this.track(this.#postpone(received, Math.ceil(turn.waitMs / 1_000) * 1_000, 'rate_limit'))
+  }
+
+  #enqueue(received: PlainTask): void {
+    if (this.#limiter?.tryAdmit(received) !== true) this.reserve(received)
   }
 
   async #postpone(received: PlainTask, waitMs: number, reason: 'eta' | 'rate_limit'): Promise<void> {
@@ -285,32 +326,10 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
     const { call, task } = received
     const { timeLimit = null, softTimeLimit = null } = this.options
     const set = this.timeLimits.get(task.name)
-    return new TaskRun(received, this.#deps).run(pool, {
-      hard: call.timelimit[0] ?? set?.hard ?? task.options.timeLimit ?? timeLimit,
+    const hard = call.timelimit[0] ?? set?.hard ?? task.options.timeLimit ?? timeLimit
+    return new TaskRun(received, this.#deps).run(received.limited?.run?.guard(pool, hard) ?? pool, {
+      hard,
       soft: call.timelimit[1] ?? set?.soft ?? task.options.softTimeLimit ?? softTimeLimit,
     })
-  }
-}
-
-/** Older ones can be forgotten, because the tasks themselves are at the broker. */
-const remembered = 1_000
-
-/** Tasks that this node has sent back to the broker until they are due, as `inspect scheduled` shows them. */
-export class PostponedTasks {
-  readonly #byId = new RecentMap<string, { readonly dueAt: Instant; readonly shown: JsonObject }>(remembered)
-
-  add(id: string, dueAt: Instant, shown: JsonObject): void {
-    this.#byId.set(id, { dueAt, shown })
-  }
-
-  /** The task does not wait at the broker after all. */
-  delete(id: string): void {
-    this.#byId.delete(id)
-  }
-
-  /** Lists those that are not due yet. */
-  list(now: Instant): readonly JsonObject[] {
-    for (const [id, { dueAt }] of this.#byId) if (dueAt <= now) this.#byId.delete(id)
-    return [...this.#byId.values()].map(({ shown }) => shown)
   }
 }

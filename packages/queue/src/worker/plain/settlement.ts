@@ -59,18 +59,15 @@ export function settle(end: TaskEnd, task: PlainTask, planner: Planner, limitS: 
     case 'ignored':
       return { outcome: 'ignored', steps: [] }
     case 'rejected':
-      if (end.requeue && task.returns < mostRejections) return { ...returned, outcome: 'rejected' }
+      if (returnsWhenRejected(end, task)) return { ...returned, outcome: 'rejected' }
       if (end.requeue) return failed(end.failure, task, planner)
       return { ...failed(end.failure, task, planner), outcome: 'rejected', acknowledgement: 'reject' }
-    case 'lost': {
-      if (task.isWorkerStopping && !task.isAcknowledged) return returned
-      const error = new WorkerLostError([`Worker exited prematurely: ${end.detail}`])
-      return mayReturn(task) ? returned : failed(failureOf(error), task, planner)
-    }
+    case 'lost':
+      return returnsWhenLost(task) ? returned : failed(lostFailure(end.detail), task, planner)
     case 'killed':
       if (end.reason === 'handed_back') return returned
       if (end.reason === 'terminated') return revoked(end.reason, ended)
-      return failed(failureOf(new TimeLimitExceeded([limitS])), task, planner)
+      return failed(timeLimitFailure(limitS), task, planner)
     case 'refused':
       if (end.reason !== 'unknown') return revoked(end.reason, ended)
       return { ...failed(untraced(new NotRegistered([task.name])), task, planner), acknowledgement: 'reject' }
@@ -105,8 +102,31 @@ export function endedTask({ call, children, storesResult }: PlainTask, { context
   return { call, children, storesResult, priority: context.current.priority }
 }
 
-const mayReturn = ({ task, isAcknowledged, returns, deliveries }: PlainTask): boolean =>
-  task.options.rejectOnWorkerLost === true && !isAcknowledged && returns < mostLostProcesses(deliveries)
+/** The failure that {@link settle} reports for this end, or null if the task has not failed. */
+export function finalFailure(end: JobEnd, task: PlainTask, limitS: number | null): TaskFailure | null {
+  if (end.kind === 'failed') return end.failure
+  if (end.kind === 'rejected') return returnsWhenRejected(end, task) ? null : end.failure
+  if (end.kind === 'lost') return returnsWhenLost(task) ? null : lostFailure(end.detail)
+  return end.kind === 'killed' && end.reason === 'time_limit' ? timeLimitFailure(limitS) : null
+}
+
+const returnsWhenRejected = ({ requeue }: { readonly requeue: boolean }, { returns }: PlainTask): boolean =>
+  requeue && returns < mostRejections
+
+const returnsWhenLost = ({
+  task,
+  isAcknowledged,
+  isWorkerStopping,
+  returns,
+  deliveries,
+}: PlainTask): boolean =>
+  !isAcknowledged &&
+  (isWorkerStopping || (task.options.rejectOnWorkerLost === true && returns < mostLostProcesses(deliveries)))
+
+const lostFailure = (detail: string): TaskFailure =>
+  failureOf(new WorkerLostError([`Worker exited prematurely: ${detail}`]))
+
+const timeLimitFailure = (limitS: number | null): TaskFailure => failureOf(new TimeLimitExceeded([limitS]))
 
 const untraced = (error: Error): TaskFailure => ({ ...failureOf(error), traceback: null })
 

@@ -42,6 +42,6 @@ export class InlinePool implements TaskPool {
         resolve(ended)
       })
     })
-    return { pid: process.pid, end, abort, kill }
+    return { pid: process.pid, end, returned: outcome, abort, kill }
   }
 }

@@ -1,0 +1,60 @@
+import type { TaskCall } from '@celeriac/celery'
+import type { Instant } from '@celeriac/core'
+import { z } from 'zod'
+
+/** A caller that knows a task to be debounced writes the time of each call here, because calls can arrive out of order. */
+export const sentHeader = 'celeriac_debounce_sent'
+
+/** Holds a {@link CallNote} as JSON. */
+export const noteHeader = 'celeriac_limits'
+
+const noteSchema = z.object({
+  /** A copy of the message under another id, such as a retry from the history, is a new call and ignores the note. */
+  id: z.string(),
+  /** How often it has waited at the broker. */
+  waits: z.int().nonnegative(),
+  /** When a worker first saw it, by the store's clock. Only unique and debounced calls have a position. */
+  position: z.object({ arrivedAt: z.number(), order: z.number(), isUnordered: z.boolean() }).nullable(),
+  /** When a worker first saw it, by that worker's clock. It is set only if the store was unreachable then. */
+  seenAt: z.number().optional(),
+  /** The deadline that the key's owner had missed when this call last looked. */
+  missed: z.number().nullable(),
+})
+
+/** What workers remember about a limited call. It travels with the message while the call waits or is retried. */
+export type CallNote = z.output<typeof noteSchema>
+
+/** A task that replaces another has its id, but is a new call. */
+const identify = ({ id, replacedTaskNesting }: TaskCall): string => `${id}/${replacedTaskNesting}`
+
+export function readNote(call: TaskCall): CallNote {
+  const id = identify(call)
+  const text = call.headers[noteHeader]
+  try {
+    const note = typeof text === 'string' ? noteSchema.parse(JSON.parse(text)) : null
+    if (note?.id === id) return note
+  } catch {
+    // Without its note the call is treated as new, which can repeat work but loses none.
+  }
+  return { id, waits: 0, position: null, missed: null }
+}
+
+/** When the call was made or became due, by its caller's clock; null if the caller did not say. */
+export function readSentTime({ headers, eta }: TaskCall): number | null {
+  const text = headers[sentHeader]
+  const sentAt = typeof text === 'string' ? Number.parseFloat(text) : Number.NaN
+  if (!Number.isFinite(sentAt)) return null
+  return eta === null ? sentAt : Math.max(sentAt, Date.parse(eta))
+}
+
+/** Makes a function that adds the sent header. Calls of the same millisecond get increasing times. */
+export function createSentStamper(): <Call extends Pick<TaskCall, 'headers'>>(
+  call: Call,
+  now: Instant,
+) => Call {
+  let last = 0
+  return (call, now) => {
+    last = Math.max(now, last + 0.001)
+    return { ...call, headers: { ...call.headers, [sentHeader]: last.toFixed(4) } }
+  }
+}

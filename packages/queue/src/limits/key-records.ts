@@ -1,0 +1,66 @@
+import { decodeJson, encodeJson, type TaskFailure, type TaskValue } from '@celeriac/celery'
+import type { HandlerOutcome } from '../worker/plain/handler-outcome.ts'
+import { emptyState, keepMsOf, type KeyState, type Outcome } from './key-state.ts'
+import type { StoreLink } from './store-link.ts'
+import type { MergeLimit } from './task-limits.ts'
+
+/** Reads and changes the records of unique and debounced keys. */
+export class KeyRecords {
+  readonly #link: StoreLink
+  /** Changes of one key follow one another, so that a burst does not compete with itself and keeps its order. */
+  readonly #lastChanges = new Map<string, Promise<unknown>>()
+
+  constructor(link: StoreLink) {
+    this.#link = link
+  }
+
+  /** Applies `change` atomically. It is called again if another worker wrote first. */
+  update<Result extends { readonly state: KeyState }>(
+    limit: MergeLimit,
+    change: (state: KeyState, now: number) => Result,
+  ): Promise<Result> {
+    const { key } = limit
+    // A failure is passed down the line: each change would otherwise wait for a timeout of its own.
+    const result = (this.#lastChanges.get(key) ?? Promise.resolve()).then(() => this.#swap(limit, change))
+    this.#lastChanges.set(key, result)
+    const forget = (): void => {
+      if (this.#lastChanges.get(key) === result) this.#lastChanges.delete(key)
+    }
+    result.then(forget, forget)
+    return result
+  }
+
+  async #swap<Result extends { readonly state: KeyState }>(
+    limit: MergeLimit,
+    change: (state: KeyState, now: number) => Result,
+  ): Promise<Result> {
+    const { key } = limit
+    for (;;) {
+      const { value, version, now } = await this.#link.call((store) => store.readRecord(key))
+      const before = value === null ? emptyState : (JSON.parse(value) as KeyState)
+      const result = change(before, now)
+      const { state } = result
+      if (state === before) return result
+      const swap = {
+        key,
+        expected: version,
+        value: JSON.stringify(state),
+        keepMs: keepMsOf(limit, state, now),
+      }
+      if (await this.#link.call((store) => store.swapRecord(swap))) return result
+    }
+  }
+}
+
+/** @throws AppError BROKER_MESSAGE_UNENCODABLE */
+export const encodeOutcome = (isSuccess: boolean, value: TaskValue | TaskFailure): Outcome => ({
+  isSuccess,
+  text: encodeJson(value, { nonFinite: 'write' }),
+})
+
+export function decodeOutcome({ isSuccess, text }: Outcome): HandlerOutcome {
+  const value = decodeJson(text)
+  return isSuccess
+    ? { kind: 'returned', value }
+    : { kind: 'failed', failure: value as unknown as TaskFailure }
+}

@@ -1,0 +1,99 @@
+import { randomUUID } from 'node:crypto'
+import type { Clock, Instant, LeaseAnswer, LeaseRequest } from '@celeriac/core'
+import type { StoreLink } from './store-link.ts'
+import type { LeaseLimit } from './task-limits.ts'
+
+export interface LeaseDeps {
+  readonly link: StoreLink
+  readonly clock: Clock
+  readonly leaseMs: number
+}
+
+export interface LeaseListener {
+  /** The lease will run out soon, or already has: the handler must be ended. */
+  onLost(): void
+  /** The lease has run out while it was in use, so another task may have started. */
+  onExpired(): void
+}
+
+/**
+ * Fractions of the lease. A failing renewal gives up at the latest after `giveUp + retry + timeout`, which leaves the
+ * handler a sixth of the lease to end.
+ */
+const timing = { renew: 1 / 4, retry: 1 / 12, timeout: 1 / 6, giveUp: 7 / 12 }
+
+/** One place under a limit, renewed from `acquire` until `release`. Times count from the request, so they err early. */
+export class Lease {
+  readonly limit: LeaseLimit
+  readonly #request: LeaseRequest
+  readonly #deps: LeaseDeps
+  readonly #listener: LeaseListener
+  #confirmedAt: Instant | null = null
+  #renewal: Promise<void> | null = null
+  #cancelTimer?: () => void
+  #isEnded = false
+
+  constructor(limit: LeaseLimit, deps: LeaseDeps, listener: LeaseListener) {
+    this.limit = limit
+    this.#request = { key: limit.key, max: limit.max, holder: randomUUID(), leaseMs: deps.leaseMs }
+    this.#deps = deps
+    this.#listener = listener
+  }
+
+  async acquire(): Promise<LeaseAnswer> {
+    const { link, clock, leaseMs } = this.#deps
+    const askedAt = clock.now()
+    const answer = await link.call((store) => store.acquireLease(this.#request))
+    if (!answer.isGranted) return answer
+    this.#confirmedAt = askedAt
+    this.#renewAfter(askedAt + leaseMs * timing.renew - clock.now())
+    return answer
+  }
+
+  /** Whether enough of the lease is left to start a handler. */
+  get isFresh(): boolean {
+    return this.#ageMs < this.#deps.leaseMs * timing.giveUp
+  }
+
+  /** Never rejects: a lease that cannot be released runs out. */
+  async release(): Promise<void> {
+    if (this.#isEnded) return
+    this.stopRenewing()
+    if (this.#ageMs >= this.#deps.leaseMs) this.#listener.onExpired()
+    // A renewal that overtook the release would take the lease again.
+    await this.#renewal
+    await this.#deps.link.call((store) => store.releaseLease(this.#request)).catch(() => undefined)
+  }
+
+  stopRenewing(): void {
+    this.#isEnded = true
+    this.#cancelTimer?.()
+  }
+
+  get #ageMs(): number {
+    return this.#confirmedAt === null ? 0 : this.#deps.clock.now() - this.#confirmedAt
+  }
+
+  #renewAfter(delayMs: number): void {
+    if (this.#isEnded) return
+    this.#cancelTimer = this.#deps.clock.after(Math.max(0, delayMs), () => (this.#renewal = this.#renew()))
+  }
+
+  /** Goes on after a loss, so that a handler that ignores its signal counts against the limit again as soon as it can. */
+  async #renew(): Promise<void> {
+    const { link, clock, leaseMs } = this.#deps
+    const askedAt = clock.now()
+    if (this.#ageMs >= leaseMs) this.#listener.onExpired()
+    const answer = await link
+      .call((store) => store.acquireLease(this.#request), leaseMs * timing.timeout)
+      .catch(() => null)
+    if (this.#isEnded) return
+    if (answer?.isGranted === true) {
+      this.#confirmedAt = askedAt
+      return this.#renewAfter(leaseMs * timing.renew)
+    }
+    if (answer !== null) this.#listener.onExpired()
+    if (answer !== null || !this.isFresh) this.#listener.onLost()
+    this.#renewAfter(leaseMs * timing.retry)
+  }
+}

@@ -1,0 +1,33 @@
+import type { MetricsOf } from '@celeriac/runtime'
+
+const waitReasons = ['unique', 'debounce', 'concurrency', 'rate', 'store_unreachable'] as const
+export type WaitReason = (typeof waitReasons)[number]
+
+/** Metrics of task limits; the reference page lists the same (test-synced). @internal */
+export const taskLimitMetricTable = {
+  waits: {
+    type: 'counter',
+    name: 'task_limit_waits_total',
+    help: 'Times that a limited task began to wait, in the worker or at the broker.',
+    labels: { task: 'open', reason: waitReasons, place: ['worker', 'broker'] },
+  },
+  waiting: {
+    type: 'gauge',
+    name: 'task_limit_waiting',
+    help: 'Limited tasks that currently wait in this worker.',
+  },
+  duplicates: {
+    type: 'counter',
+    name: 'task_limit_duplicates_total',
+    help: 'Duplicate or superseded calls that got the result of another call.',
+    labels: { task: 'open', limit: ['unique', 'debounce'] },
+  },
+  lostLeases: {
+    type: 'counter',
+    name: 'task_limit_lost_leases_total',
+    help: 'Leases that were not renewed in time. After `expired`, the limit may have been exceeded; after `given_up`, the task was ended first.',
+    labels: { task: 'open', outcome: ['expired', 'given_up'] },
+  },
+} as const
+
+export type TaskLimitMetrics = MetricsOf<typeof taskLimitMetricTable>

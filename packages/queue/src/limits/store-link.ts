@@ -1,0 +1,109 @@
+import { AppError, type Clock, type Instant, type TaskLimitStore } from '@celeriac/core'
+import { within, type Logger } from '@celeriac/runtime'
+import { OnFirstUse } from '../app/on-first-use.ts'
+import type { OpenedLimitStore } from './app-limits.ts'
+
+/** A task holds its slot while it asks the store, so a silent store must be noticed soon. */
+const replyTimeoutMs = 3_000
+const probeIntervalMs = 1_000
+/** A store that answers reads and refuses writes would otherwise be reported with every probe. */
+const warningIntervalMs = 60_000
+const cleanUp = { intervalMs: 60_000, batch: 1_000 }
+
+/** A worker's connection to the limit store. It connects on first use, and tracks whether the store is reachable. */
+export class StoreLink {
+  readonly #clock: Clock
+  readonly #logger: Logger
+  readonly #opened: OnFirstUse<OpenedLimitStore>
+  #state: 'new' | 'up' | 'down' | 'closed' = 'new'
+  #probe: Promise<boolean> | null = null
+  #failedAt: Instant = 0
+  #warnedAt = Number.NEGATIVE_INFINITY
+  #isReported = false
+  #cleanedAt = Number.NEGATIVE_INFINITY
+
+  constructor(open: () => Promise<OpenedLimitStore>, clock: Clock, logger: Logger) {
+    this.#clock = clock
+    this.#logger = logger
+    this.#opened = new OnFirstUse(async () => {
+      const opened = await open()
+      await opened.store.start()
+      return opened
+    })
+  }
+
+  get isUp(): boolean {
+    return this.#state === 'up'
+  }
+
+  /** Tells whether the store is reachable. During an outage, one caller a second tries it, and the others do not wait. */
+  async check(): Promise<boolean> {
+    if (this.#state === 'up') return true
+    const isTooSoon = this.#probe !== null || this.#clock.now() - this.#failedAt < probeIntervalMs
+    if (this.#state === 'closed' || (this.#state === 'down' && isTooSoon)) return false
+    return (this.#probe ??= this.#tryStore())
+  }
+
+  /** @throws whatever the store throws; AppError STORE_UNAVAILABLE if it does not answer in time */
+  async call<Result>(
+    work: (store: TaskLimitStore) => Promise<Result>,
+    timeoutMs = replyTimeoutMs,
+  ): Promise<Result> {
+    try {
+      const { store } = await this.#open()
+      const boxed = work(store).then((result) => ({ result }))
+      const answer = await within(timeoutMs, boxed, this.#clock)
+      if (answer === undefined)
+        throw new AppError('STORE_UNAVAILABLE', 'the limit store did not answer in time')
+      this.#onAnswer(store)
+      return answer.result
+    } catch (err) {
+      this.#onFailure(err)
+      throw err
+    }
+  }
+
+  async close(): Promise<void> {
+    this.#state = 'closed'
+    const opened = await this.#opened.take()?.catch(() => null)
+    if (opened?.isOwned === true) await opened.store.stop()
+  }
+
+  #open(): Promise<OpenedLimitStore> {
+    if (this.#state === 'closed') throw new AppError('STORE_UNAVAILABLE', 'the worker has stopped')
+    return this.#opened.get()
+  }
+
+  async #tryStore(): Promise<boolean> {
+    await this.call((store) => store.readRecord('probe')).catch(() => undefined)
+    this.#probe = null
+    return this.isUp
+  }
+
+  #onAnswer(store: TaskLimitStore): void {
+    if (this.#state === 'closed') return
+    this.#state = 'up'
+    if (this.#isReported) this.#logger.info('the limit store is reachable again')
+    this.#isReported = false
+    if (this.#clock.now() - this.#cleanedAt >= cleanUp.intervalMs) void this.#removeExpired(store)
+  }
+
+  #onFailure(err: unknown): void {
+    if (this.#state === 'closed') return
+    this.#state = 'down'
+    this.#failedAt = this.#clock.now()
+    if (this.#isReported || this.#failedAt - this.#warnedAt < warningIntervalMs) return
+    this.#isReported = true
+    this.#warnedAt = this.#failedAt
+    this.#logger.warn({ err }, 'the limit store is unreachable; limited tasks wait, and other tasks go on')
+  }
+
+  async #removeExpired(store: TaskLimitStore): Promise<void> {
+    this.#cleanedAt = this.#clock.now()
+    try {
+      while (this.isUp && (await store.removeExpired(cleanUp.batch)) >= cleanUp.batch);
+    } catch (err) {
+      this.#logger.debug({ err }, 'expired task limits were not deleted')
+    }
+  }
+}

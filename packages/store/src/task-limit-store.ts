@@ -1,0 +1,84 @@
+import type { LeaseAnswer, LimitRecord, TaskLimitStore } from '@celeriac/core'
+import { bindOperations } from './bind-operations.ts'
+import type { Statement } from './database.ts'
+import { PgDatabase, type PgDatabaseOptions } from './pg-database.ts'
+import { openUsable } from './store.ts'
+
+// The two functions are in migrations/0032_task_limits.sql.
+const acquireLease: Statement = {
+  name: 'acquire_task_lease',
+  text: `
+    select is_granted as "isGranted", grant_count as grants
+    from acquire_task_lease($1::text, $2::text, $3::int, $4::float8)`,
+}
+
+const takeTurn: Statement = {
+  name: 'take_task_turn',
+  text: `select take_task_turn($1::text, $2::float8, $3::float8) as "waitMs"`,
+}
+
+const releaseLease: Statement = {
+  name: 'release_task_lease',
+  text: `update task_limits set leases = leases - $2::text where key = $1`,
+}
+
+const readRecord: Statement = {
+  name: 'read_task_limit_record',
+  text: `
+    select t.value, t.version, date_part('epoch', clock_timestamp()) * 1000 as now
+    from (select 1) one left join task_limits t on t.key = $1 and t.expires_at > now()`,
+}
+
+const createRecord: Statement = {
+  name: 'create_task_limit_record',
+  text: `
+    insert into task_limits as t (key, value, version, expires_at)
+    values ($1, $2, gen_random_uuid()::text, now() + $3::float8 * interval '1 millisecond')
+    on conflict (key) do update set value = excluded.value, version = excluded.version, expires_at = excluded.expires_at
+    where t.expires_at <= now()
+    returning 1`,
+}
+
+const replaceRecord: Statement = {
+  name: 'replace_task_limit_record',
+  text: `
+    update task_limits
+    set value = $2, version = gen_random_uuid()::text, expires_at = now() + $3::float8 * interval '1 millisecond'
+    where key = $1 and version = $4 and expires_at > now()
+    returning 1`,
+}
+
+// `skip locked`: a row that is being written gets a new expiry, and two workers do not wait for each other.
+const removeExpired: Statement = {
+  name: 'remove_expired_task_limits',
+  text: `
+    delete from task_limits where key = any(array(
+      select key from task_limits where expires_at < now() order by expires_at limit $1 for update skip locked
+    )) returning 1`,
+}
+
+/** Task limits on PostgreSQL, over connections of their own. `start` needs a migrated database. */
+export const createPgTaskLimitStore = (options: PgDatabaseOptions): TaskLimitStore =>
+  bindOperations<TaskLimitStore>(new PgDatabase(options), {
+    start: (database) => openUsable(database),
+    stop: (database) => database.close(),
+    acquireLease: async (database, { key, holder, max, leaseMs }) =>
+      onlyRow(await database.call<LeaseAnswer>(acquireLease, [key, holder, max, leaseMs])),
+    releaseLease: async (database, { key, holder }) =>
+      void (await database.call(releaseLease, [key, holder])),
+    takeTurn: async (database, { key, intervalMs, withinMs }) =>
+      onlyRow(await database.call<{ readonly waitMs: number }>(takeTurn, [key, intervalMs, withinMs])).waitMs,
+    readRecord: async (database, key) => onlyRow(await database.call<LimitRecord>(readRecord, [key])),
+    swapRecord: async (database, { key, expected, value, keepMs }) => {
+      const written = await (expected === null
+        ? database.call(createRecord, [key, value, keepMs])
+        : database.call(replaceRecord, [key, value, keepMs, expected]))
+      return written.length > 0
+    },
+    removeExpired: async (database, limit) => (await database.call(removeExpired, [limit])).length,
+  })
+
+function onlyRow<Row>([row]: readonly Row[]): Row {
+  if (row === undefined) throw new TypeError('the statement returned no row')
+  return row
+}
