@@ -148,7 +148,8 @@ const rowsIn = (answer: Answer): readonly unknown[] => ('rows' in answer ? answe
 
 /** Recognizes clients by their shape, because the application has its own copies of pg and drizzle. */
 function statementRunner(transaction: object): RunStatement {
-  const given = transaction as {
+  // A program without types may pass null.
+  const given = Object(transaction) as {
     query?: unknown
     execute?: (query: ReturnType<typeof sql>) => Promise<Answer>
     rollback?: unknown

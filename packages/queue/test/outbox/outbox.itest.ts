@@ -1,0 +1,211 @@
+import { Celeriac, chord, MemoryBackend, MemoryResults, type CeleriacOptions } from '@celeriac/tasks'
+import {
+  createTestDatabase,
+  TcpProxy,
+  testAmqpUrl,
+  testRedisUrl,
+  useTestRabbit,
+  useTestRedis,
+} from '@celeriac/testkit'
+import { drizzle } from 'drizzle-orm/node-postgres'
+import pg from 'pg'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { z } from 'zod'
+
+let rabbit, database, pool: pg.Pool
+beforeAll(async () => {
+  ;[rabbit, database] = await Promise.all([useTestRabbit(), createTestDatabase()])
+  pool = new pg.Pool({ connectionString: database.url })
+})
+afterAll(async () => {
+  await pool.end()
+  await Promise.all([rabbit.close(), database.drop()])
+})
+
+const long = { timeout: 20_000 }
+let tables = 0
+
+/** Applications that share an outbox table and their results. */
+function setup(shared: Partial<CeleriacOptions> = {}) {
+  const table = `outbox_${++tables}`
+  const results = new MemoryResults()
+  const ran = []
+  const createApp = (options: Partial<CeleriacOptions> = {}) => {
+    const app = new Celeriac({
+      broker: rabbit.url,
+      prefix: rabbit.topology.prefix,
+      backend: new MemoryBackend({ results }),
+      outbox: { url: database.url, table },
+      ...shared,
+      ...options,
+    })
+    onTestFinished(() => app.stop())
+    const echo = app.task('echo', z.tuple([z.unknown()]), ([value]) => (ran.push(value), value))
+    return { app, echo }
+  }
+  const rows = async () => (await pool.query(`select * from ${table} order by id`)).rows
+  return { ...createApp(), createApp, ran, rows, table }
+}
+
+async function begin(on = pool) {
+  const client = await on.connect()
+  onTestFinished(() => client.release(true))
+  await client.query('begin')
+  return client
+}
+
+test('a call is sent when its transaction commits, and never after a rollback', async () => {
+  const { app, echo, ran, rows } = setup()
+  await app.worker()
+  const [slow, failed, quick] = [await begin(), await begin(), await begin()]
+  const late = await echo.applyAsync({ args: ['slow'], tx: slow })
+  await echo.applyAsync({ args: ['failed'], tx: failed })
+  await failed.query('rollback')
+  await quick.query('savepoint undone')
+  await app.sendTask('echo', ['undone'], {}, { tx: quick })
+  await quick.query('rollback to undone')
+  const early = await echo.applyAsync({ args: ['quick \0 \ud800 \'"\\'], tx: quick })
+  await quick.query('commit')
+  await early.get()
+  expect(ran).toEqual(['quick \0 \ud800 \'"\\'])
+  // Its row is older than the one that was just relayed.
+  await slow.query('commit')
+  expect(await late.get()).toBe('slow')
+  await expect.poll(rows).toEqual([])
+  expect(ran).toHaveLength(2)
+})
+
+test('a drizzle transaction carries a chord and a batch', async () => {
+  const { app, echo, ran } = setup()
+  await app.worker()
+  const db = drizzle(pool)
+  const rolledBack = db.transaction(async (tx) => {
+    await echo.applyAsync({ args: ['never'], tx })
+    tx.rollback()
+  })
+  await expect(rolledBack).rejects.toThrow('Rollback')
+  const [all, many] = await db.transaction(async (tx) => [
+    await app.apply(chord([echo.s(1), echo.s(2)], echo.s()), { tx }),
+    await app.applyMany(
+      Array.from({ length: 1_200 }, (_, index) => echo.s(index)),
+      { tx },
+    ),
+  ])
+  expect(await all.get()).toEqual([1, 2])
+  expect(await many.at(-1).get()).toBe(1_199)
+  await expect.poll(() => ran.length).toBe(1_203)
+  expect(ran).not.toContain('never')
+})
+
+test('a call is made while the broker is unreachable, and another process sends it', async () => {
+  const { app, createApp, rows } = setup()
+  const { proxy, url } = await TcpProxy.before(testAmqpUrl())
+  await proxy.close()
+  const cutOff = createApp({ broker: url })
+  const tx = await begin()
+  const { id } = await cutOff.echo.applyAsync({ args: ['kept'], tx })
+  await tx.query('commit')
+  expect(await rows()).toHaveLength(1)
+  await app.worker()
+  expect(await app.result(id).get()).toBe('kept')
+})
+
+test('a program that stops right after its commit sends the call first', async () => {
+  const { app, echo, rows, createApp } = setup()
+  const tx = await begin()
+  const { id } = await echo.applyAsync({ args: ['last'], tx })
+  await tx.query('commit')
+  await app.stop()
+  expect(await rows()).toEqual([])
+  const other = createApp().app
+  await other.worker()
+  expect(await other.result(id).get()).toBe('last')
+})
+
+test.each(['RabbitMQ', 'Redis'])(
+  'a delayed call waits in the table until it is due, on %s',
+  async (broker) => {
+    const redis = await useTestRedis()
+    onTestFinished(() => redis.close())
+    const { app, echo, rows, table, ran } = setup(
+      broker === 'Redis' ? { broker: `${testRedisUrl()}?global_keyprefix=${redis.keyPrefix}` } : {},
+    )
+    await app.worker()
+    const tx = await begin()
+    await echo.applyAsync({ args: ['tomorrow'], countdown: 86_400, tx })
+    const soon = await echo.applyAsync({ args: ['soon'], countdown: 1.2, tx })
+    await tx.query('commit')
+    expect(await soon.get()).toBe('soon')
+    await expect.poll(rows).toHaveLength(1)
+    const { rows: due } = await pool.query(
+      `select round(extract(epoch from due_at - now()) / 3600) as hours from ${table}`,
+    )
+    expect(due).toEqual([{ hours: '24' }])
+    expect(ran).toEqual(['soon'])
+  },
+)
+
+test('a row that cannot be published stays, with its reason, and holds up no other', async () => {
+  const { app, echo, rows, table } = setup()
+  await app.worker()
+  const tx = await begin()
+  await echo.applyAsync({ args: [1], exchange: 'amq.direct', routingKey: 'nobody', tx })
+  await tx.query(`insert into ${table} (due_at, message) values (now(), 'null')`)
+  const good = await echo.applyAsync({ args: [2], tx })
+  await tx.query('commit')
+  expect(await good.get()).toBe(2)
+  await expect
+    .poll(async () => (await rows()).map((row) => row.last_error), long)
+    .toEqual(['no queue takes the call', 'the row is not a call'])
+})
+
+test('a call of a handler is the child of its task', async () => {
+  const { app } = setup()
+  const whose = app.task('whose', z.tuple([]), (_, { request }) => request.parentId)
+  const parent = app.task('parent', z.tuple([]), () =>
+    drizzle(pool).transaction(async (tx) => (await whose.applyAsync({ tx })).id),
+  )
+  await app.worker()
+  const result = await parent.delay()
+  expect(await app.result(await result.get()).get()).toBe(result.id)
+})
+
+test('the table is found whatever the search path of the transaction, also after it was restored', async () => {
+  const { app, echo, table } = setup()
+  await app.worker()
+  await expect
+    .poll(async () => (await pool.query('select to_regclass($1)', [table])).rows[0].to_regclass)
+    .toBe(table)
+  await pool.query(
+    `create table copy (like ${table} including all); drop table ${table}; alter table copy rename to ${table}`,
+  )
+  const tx = await begin()
+  await tx.query('set local search_path = pg_temp')
+  const result = await echo.applyAsync({ args: [1], tx })
+  await tx.query('commit')
+  expect(await result.get()).toBe(1)
+})
+
+test('a transaction on another database is refused, and can go on', async () => {
+  const { echo } = setup()
+  const other = await createTestDatabase()
+  const otherPool = new pg.Pool({ connectionString: other.url })
+  onTestFinished(() => otherPool.end().then(() => other.drop()))
+  const tx = await begin(otherPool)
+  await expect(echo.applyAsync({ args: [1], tx })).rejects.toThrow('not on the database that `outbox` names')
+  expect((await tx.query('commit')).command).toBe('COMMIT')
+})
+
+test('what is no transaction is refused, and so is a transaction without an outbox', async () => {
+  const { echo, createApp, rows } = setup()
+  for (const tx of [pool, drizzle(pool), {}, null])
+    await expect(echo.applyAsync({ args: [1], tx })).rejects.toThrow(
+      'tx must be a pg client or a drizzle transaction',
+    )
+  expect(await rows()).toEqual([])
+  const without = createApp({ outbox: undefined })
+  await expect(without.echo.applyAsync({ args: [1], tx: await begin() })).rejects.toThrow(
+    'needs the option `outbox`',
+  )
+  expect(() => createApp({ outbox: 'mysql://db/shop' })).toThrow('options are invalid')
+})
