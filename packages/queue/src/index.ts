@@ -56,6 +56,8 @@ export {
 export type { ScaleRange } from './worker/plain/autoscaler.ts'
 export { containHandlerErrors } from './worker/plain/current-task.ts'
 export { loadTaskApp, type HasTaskApp } from './worker/plain/load-task-app.ts'
+export type { LimitKey, TaskLimitOptions } from './limits/limit-options.ts'
+export { taskLimitMetricTable } from './limits/metrics.ts'
 export { plainTaskMetricTable } from './worker/plain/metrics.ts'
 export type { PlainTasksOptions } from './worker/plain/plain-tasks-options.ts'
 export type { Isolation, RegisteredTask, TaskOptions, TaskRegistry } from './worker/plain/registered-task.ts'

@@ -16,3 +16,4 @@ export { migrate, migrationStatus, type MigrationTarget } from './migration/migr
 export type { MigrationStatus } from './migration/migrate.ts'
 export { readDatabaseContents, withScratchDatabase, type DatabaseContents } from './restore-check.ts'
 export type { StoreOperation, StoreOperationReport } from './store.ts'
+export { createPgTaskLimitStore } from './task-limit-store.ts'

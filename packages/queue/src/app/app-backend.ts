@@ -34,7 +34,7 @@ export function backendOf(options: CeleriacOptions, broker: Broker, logger: Logg
  * A Redis broker keeps the results too, so callers and workers agree whatever their environment. With another broker,
  * results go to the platform's database if there is one, and back to the caller otherwise.
  */
-const defaultBackendUrl = ({ broker }: CeleriacOptions): string => {
+export const defaultBackendUrl = ({ broker }: CeleriacOptions): string => {
   if (typeof broker === 'string' && isRedisUrl(broker)) return broker
   const url = readVariable(process.env, 'CELERIAC_DATABASE_URL')
   return url === undefined || url === '' ? 'rpc://' : url

@@ -14,6 +14,7 @@ import type { Logger } from '@celeriac/runtime'
 import { z } from 'zod'
 import { outboxSchema, type OutboxOptions } from '../outbox/outbox.ts'
 import type { OpenResultStore } from '../result/backend-from-url.ts'
+import { limitStoreSchemas, taskLimitSchemas, type LimitStoreOptions } from '../limits/limit-options.ts'
 import type { ResultBackend } from '../result/result-backend.ts'
 import { tasksPerSecond } from '../worker/plain/rate-limit.ts'
 import type { UserControlCommand } from '../worker/plain/task-app.ts'
@@ -43,10 +44,8 @@ export function queueDeclaration({ exchange, routingKey, ...queue }: TaskQueue):
   }
 }
 
-export interface CeleriacOptions extends Pick<
-  MessageCodecOptions,
-  'signingKeys' | 'signing' | 'limits' | 'nonFinite'
-> {
+export interface CeleriacOptions
+  extends LimitStoreOptions, Pick<MessageCodecOptions, 'signingKeys' | 'signing' | 'limits' | 'nonFinite'> {
   /**
    * An `amqp://…` or `redis://…` URL is connected to on first use. Semicolons separate failover URLs, or `sentinel://…`
    * URLs. A broker is started and stopped by its owner.
@@ -163,6 +162,7 @@ const taskDefaults = z.strictObject({
   typing: flag,
   sensitive: flag,
   takesFailure: flag,
+  ...taskLimitSchemas,
 })
 
 const positive = z.int().positive()
@@ -225,6 +225,7 @@ const optionsSchema = z.strictObject({
   nonFinite: z.enum(['refuse', 'write']).optional(),
   logger: z.unknown().optional(),
   clock: z.unknown().optional(),
+  ...limitStoreSchemas,
 })
 
 /** @throws AppError CONFIG_INVALID; its details list every problem, and no value: one may be a secret */

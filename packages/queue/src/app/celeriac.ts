@@ -1,12 +1,15 @@
 import { hasNone, type ResultTuple, type TaskObject, type TaskValue } from '@celeriac/celery'
+import type { z } from 'zod'
 import { signature, Signature, signatureFromDict } from '../canvas/signature.ts'
 import { ControlClient } from '../control/control-client.ts'
 import { receiveEvents, type EventReceiver, type EventReceiverOptions } from '../events/event-receiver.ts'
+import { AppLimits } from '../limits/app-limits.ts'
 import { isSharedBackend, recordRevocations } from '../result/revocation-records.ts'
 import { dictOf, type SignatureLike } from '../worker/plain/task-context.ts'
 import type { TaskApp } from '../worker/plain/task-app.ts'
 import { checkOptions, checkTaskOptions, type CeleriacOptions } from './app-options.ts'
 import type { AnyResult, ResultAccess, RevokeOptions } from './any-result.ts'
+import { defaultBackendUrl } from './app-backend.ts'
 import { AsyncResult } from './async-result.ts'
 import {
   signatureOptionsOf,
@@ -34,6 +37,10 @@ export class Celeriac {
   readonly #tasks = new DeclaredTasks()
   readonly #middleware = new MiddlewareStack()
   readonly #workers = new EmbeddedWorkers()
+  readonly #limits = new AppLimits(() => ({
+    ...this.#options,
+    backend: this.#options.backend ?? defaultBackendUrl(this.#options),
+  }))
   readonly #access: ResultAccess = {
     backend: () => this.#connections.startedBackend.get(),
     revoke: (taskIds, revoke) => this.#revoke(taskIds, revoke),
@@ -65,7 +72,7 @@ export class Celeriac {
     name: string,
     schema: Schema,
     handler: TaskHandler<Schema, Result>,
-    options: TaskDeclarationOptions = {},
+    options: TaskDeclarationOptions<z.output<Schema>> = {},
   ): Task<Schema, Awaited<Result>> {
     checkTaskOptions(name, options)
     const declared = { ...this.#options.taskDefaults, ...options }
@@ -76,7 +83,9 @@ export class Celeriac {
       declared,
       this.#middleware,
     )
+    this.#limits.check(declaration)
     this.#tasks.add(declaration as unknown as TaskDeclaration)
+    this.#limits.add(declaration)
     return new Task(declaration, {
       call: (each, call, tx) => this.#caller.apply(each, call, tx) as Promise<AsyncResult>,
     })
@@ -195,7 +204,7 @@ export class Celeriac {
   async forWorker(): Promise<TaskApp> {
     const described = await this.#connections.describeForWorker()
     this.#caller.isServed = true
-    return { ...described, tasks: this.#tasks, hooks: this.#middleware.createHooks() }
+    return { ...described, tasks: this.#tasks, limits: this.#limits, hooks: this.#middleware.createHooks() }
   }
 
   /** @internal */

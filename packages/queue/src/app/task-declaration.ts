@@ -1,5 +1,6 @@
 import type { z } from 'zod'
 import { decodeJson, encodeJson, TaskError, type TaskObject, type TaskValue } from '@celeriac/celery'
+import type { TaskLimitOptions } from '../limits/limit-options.ts'
 import type { RegisteredTask, TaskOptions } from '../worker/plain/registered-task.ts'
 import type { TaskContext } from '../worker/plain/task-context.ts'
 import type { MiddlewareStack } from './middleware.ts'
@@ -16,7 +17,8 @@ import { parseWireValues } from './wire-values.ts'
 type ErrorClass = abstract new (...args: never[]) => Error
 
 /** How a task is run, and how it is called unless the call says otherwise. Times are seconds. */
-export interface TaskDeclarationOptions extends Omit<TaskOptions, 'retryFor'> {
+export interface TaskDeclarationOptions<Args = never>
+  extends Omit<TaskOptions, 'retryFor'>, TaskLimitOptions<Args> {
   /** Errors that are retried without being asked to: their classes, or a test. @default none */
   readonly retryFor?: readonly ErrorClass[] | ((error: unknown) => boolean)
   readonly queue?: string

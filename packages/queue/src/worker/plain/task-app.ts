@@ -1,6 +1,7 @@
 import type { MessageCodec, PublishStep, TaskObject } from '@celeriac/celery'
 import type { Declaration, Instant, JsonValue, OutgoingMessage, QueueSpec } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
+import type { AppLimits } from '../../limits/app-limits.ts'
 import type { ResultBackend } from '../../result/result-backend.ts'
 import type { TaskRegistry } from './registered-task.ts'
 
@@ -29,6 +30,7 @@ export interface TaskApp {
   /** Its relay is started and stopped by the worker. */
   readonly outbox?: { start(): void; stop(): Promise<void> }
   readonly hooks?: WorkerHooks
+  readonly limits?: AppLimits
   readonly codec: MessageCodec
   /** Where and how a call goes: routes, serializer, delays. */
   readonly messageOf: (step: PublishStep, now: Instant) => OutgoingMessage
