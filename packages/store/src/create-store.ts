@@ -1,14 +1,24 @@
-import type { Store, TaskResultStore } from '@celeriac/core'
+import type { Store, TaskHistoryStore, TaskResultStore } from '@celeriac/core'
 import { PgDatabase, type PgDatabaseOptions } from './pg-database.ts'
 import { PgliteDatabase } from './pglite-database.ts'
 import { bindStore, type BindStoreOptions } from './store.ts'
+import { bindTaskHistoryStore } from './task-history-store.ts'
 import { bindTaskResultStore } from './task-result-store.ts'
 
 export type PgStoreOptions = PgDatabaseOptions & Pick<BindStoreOptions, 'onOperation'>
 
 /** A store on PostgreSQL. `start` wants a migrated database: see `migrate`. */
-export const createPgStore = (options: PgStoreOptions): Store =>
-  bindStore(new PgDatabase(options), { ...options, isMigratedOnStart: false })
+export const createPgStore = (options: PgStoreOptions): Store => createPgStores(options).store
+
+/** The store and the task history on one pool of connections, which `store` opens and closes. */
+export function createPgStores(options: PgStoreOptions): {
+  readonly store: Store
+  readonly history: TaskHistoryStore
+} {
+  const database = new PgDatabase(options)
+  const store = bindStore(database, { ...options, isMigratedOnStart: false })
+  return { store, history: bindTaskHistoryStore(database) }
+}
 
 export interface PgliteStoreOptions extends Pick<BindStoreOptions, 'onOperation'> {
   /** A folder for this process alone, made when it does not exist; `memory://` keeps all in memory. */
@@ -22,12 +32,17 @@ export const createPgliteStore = (options: PgliteStoreOptions): Store => createP
 export const createPgTaskResultStore = (options: PgDatabaseOptions): TaskResultStore =>
   bindTaskResultStore(new PgDatabase(options), { isShared: false })
 
-/** Both stores on one PGlite database, which only one connection can have open. `store` is started first, stopped last. */
+/** The stores on one PGlite database, which only one connection can have open. `store` is started first, stopped last. */
 export function createPgliteStores(options: PgliteStoreOptions): {
   readonly store: Store
+  readonly history: TaskHistoryStore
   readonly taskResults: TaskResultStore
 } {
   const database = new PgliteDatabase(options.dataDir)
   const store = bindStore(database, { ...options, isMigratedOnStart: true })
-  return { store, taskResults: bindTaskResultStore(database, { isShared: true }) }
+  return {
+    store,
+    history: bindTaskHistoryStore(database),
+    taskResults: bindTaskResultStore(database, { isShared: true }),
+  }
 }

@@ -3,6 +3,7 @@ export {
   createPgliteStore,
   createPgliteStores,
   createPgStore,
+  createPgStores,
   createPgTaskResultStore,
   type PgliteStoreOptions,
   type PgStoreOptions,

@@ -15,6 +15,7 @@ export { pinnedDagVersions, runs } from './runs.ts'
 export { driftEpisodes, scheduleBlockers, scheduleEvents } from './schedule-events.ts'
 export { scheduledTasks, scheduleFirings, schedules } from './schedules.ts'
 export { schemaMigrations } from './schema-migrations.ts'
+export { taskCalls, unrecordedTaskCalls } from './task-calls.ts'
 export { taskLimits } from './task-limits.ts'
 export {
   taskChordParts,
