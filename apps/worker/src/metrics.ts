@@ -7,13 +7,14 @@ import {
   serviceMetricTable,
   type MetricDefinition,
 } from '@celeriac/runtime'
-import { plainTaskMetricTable, taskWorkerMetricTable } from '@celeriac/tasks'
+import { plainTaskMetricTable, taskLimitMetricTable, taskWorkerMetricTable } from '@celeriac/tasks'
 import { memoryMetricTable } from './memory-metrics.ts'
 
 /** All that a worker reports, beside Node's process metrics. */
 export const workerMetrics: readonly MetricDefinition[] = [
   taskWorkerMetricTable,
   plainTaskMetricTable,
+  taskLimitMetricTable,
   executorMetricTable,
   dcMetricTable,
   servingMetricTable,
