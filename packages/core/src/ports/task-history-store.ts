@@ -3,12 +3,15 @@ import type { Page } from './page.ts'
 
 /**
  * `waiting`: sent, or held by a worker. `retrying`: the attempt failed and another one follows. `rejected`: a worker refused
- * the message, for example because it does not know the task.
+ * the message, for example because it does not know the task. `replaced`: a canvas took over the call's id, and has
+ * not reported yet.
  */
 export const callStates = [
   'waiting',
   'running',
   'retrying',
+  'replaced',
+  'ignored',
   'succeeded',
   'failed',
   'rejected',
@@ -32,6 +35,8 @@ export interface CallReport {
   readonly source: CallSource
   /** The number of retries before this attempt. Most of Celery's events lack it. */
   readonly attempt?: number | undefined
+  /** How often the task was replaced before this attempt. A replacement keeps the id, and counts its retries from 0. */
+  readonly nesting?: number | undefined
   readonly state: CallState
   /** When it was observed, by the sender's clock. */
   readonly at: Instant
@@ -42,6 +47,7 @@ export interface CallReport {
   readonly startedAt?: Instant | undefined
   readonly runtimeMs?: number | undefined
   readonly eta?: Instant | undefined
+  readonly expiresAt?: Instant | undefined
   readonly rootId?: string | undefined
   readonly parentId?: string | undefined
   readonly groupId?: string | undefined
@@ -50,10 +56,9 @@ export interface CallReport {
   readonly kwargs?: string | undefined
   readonly result?: string | undefined
   readonly error?: CallError | undefined
+  readonly reason?: string | undefined
   /** The original message as JSON text, or why it is not kept. The store does not read it. */
   readonly message?: string | undefined
-  /** How many calls this one stands for when successes are sampled. */
-  readonly weight?: number | undefined
   /** The call that an operator retried with this one. */
   readonly retryOf?: string | undefined
 }
@@ -68,6 +73,8 @@ export interface CallAttempt {
   readonly finishedAt: Instant | null
   readonly runtimeMs: number | null
   readonly error: CallError | null
+  /** Why the attempt ended so, such as `unknown_task`, `poison`, `time_limit` or `expired`. */
+  readonly reason: string | null
 }
 
 /** A call with the state, worker and times of its latest attempt. `sentAt` is that of the first. */
@@ -124,12 +131,22 @@ export interface CallFilter {
 export interface CallStatistics {
   readonly name: string | null
   readonly from: Instant
-  /** Includes the calls that sampled successes stand for. */
+  /** Includes unrecorded successes, to the minute, unless the filter needs more than their name, queue and worker. */
   readonly counts: Readonly<Partial<Record<CallState, number>>>
   /** Percentiles are within 5 %. Null if no call has a measurement. */
   readonly runtimeMs: { readonly p50: number; readonly p95: number; readonly max: number } | null
   /** The mean time from sending, or from the ETA, to the start. */
   readonly meanWaitMs: number | null
+}
+
+/** Successes that one worker left out of one batch because of sampling. */
+export interface UnrecordedCalls {
+  readonly batchId: string
+  readonly at: Instant
+  readonly name: string
+  readonly queue: string
+  readonly worker: string
+  readonly count: number
 }
 
 export interface CallRetry {
@@ -153,8 +170,20 @@ export interface CallExpiry {
 
 /** The history of plain tasks. All methods throw AppError: STORE_UNAVAILABLE when the database is unreachable. */
 export interface TaskHistoryStore {
-  /** Merges reports into their calls. Reports may repeat and arrive in any order, from several schedulers at once. */
-  recordCalls(reports: readonly CallReport[]): Promise<void>
+  /**
+   * Merges reports into their calls. Reports may repeat and arrive in any order, from several schedulers at once.
+   * Returns those that were new, each with the name of its task.
+   */
+  recordCalls(
+    reports: readonly CallReport[],
+  ): Promise<readonly { readonly report: CallReport; readonly name: string | null }[]>
+  /** Adds each batch's counts once, however often they are given. */
+  addUnrecordedCalls(counts: readonly UnrecordedCalls[]): Promise<void>
+  /**
+   * Resolves calls that may never be reported again, and returns how many. A call is deleted if its task had unrecorded
+   * successes after it was due. Otherwise it is `revoked` once it has expired. A later report takes precedence over both.
+   */
+  resolveWaitingCalls(batch: { readonly quietMs: number; readonly limit: number }): Promise<number>
   /** Latest `changedAt` first. A call that changes while you page moves before the pages already read. */
   listCalls(
     query: CallFilter & { readonly limit: number; readonly cursor?: string },
@@ -189,6 +218,8 @@ export interface TaskHistoryStore {
    */
   findCallExpiry(limits: CallExpiry & { readonly maxCalls: number | null }): Promise<CallExpiry>
   countExpiredCalls(expiry: CallExpiry): Promise<number>
+  /** Deletes one batch of counts of unrecorded successes, and returns how many. */
+  deleteUnrecordedCalls(batch: { readonly before: Instant; readonly limit: number }): Promise<number>
   /** Deletes one batch, oldest first. Pass `next` as `from` until it is null. */
   deleteExpiredCalls(
     batch: CallExpiry & { readonly from: Instant; readonly limit: number },

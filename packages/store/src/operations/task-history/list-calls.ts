@@ -1,0 +1,62 @@
+import type { CallAttempt, RecordedCall } from '@celeriac/core'
+import { sql } from 'drizzle-orm'
+import type { Operation } from '../../database.ts'
+import { readPageRequest } from '../../page.ts'
+import { epochMsText } from '../../schema/columns.ts'
+import { rowsOf } from '../../sql-rows.ts'
+import { hasId, matchesFilter, searchCalls, toTimestamp } from './call-conditions.ts'
+import type { StoredReport } from './merge-reports.ts'
+import { summarizeCall } from './summarize-call.ts'
+
+type CallRow = Pick<RecordedCall, 'taskId' | 'state' | 'changedAt' | 'revokedAt' | 'retriedAs'> & {
+  readonly reports: string
+}
+
+const callColumns = sql.raw(`
+  task_id as "taskId", ${epochMsText('changed_at')} as "changedAt", ${epochMsText('revoked_at')} as "revokedAt",
+  case when is_retried then retry_id end as "retriedAs", state, reports`)
+
+function readCall({ reports, ...row }: CallRow): [RecordedCall, readonly CallAttempt[]] {
+  const { call, attempts } = summarizeCall(JSON.parse(reports) as StoredReport[], false)
+  const hasExpired = row.state !== call.state && row.revokedAt === null
+  return [{ ...call, ...row, reason: hasExpired ? 'expired' : call.reason }, attempts]
+}
+
+export const listCalls: Operation<'listCalls'> = async (database, query) => {
+  const { after, rowLimit, toPage } = readPageRequest('calls', ['instant', 'text'], query)
+  const isOnPage =
+    after === null ? sql`true` : sql`(changed_at, task_id) < (${toTimestamp(after[0])}, ${after[1]})`
+  // The inner query names only indexed columns, so the table is read for the rows of the page alone.
+  const rows = await searchCalls<CallRow>(
+    database,
+    query,
+    sql`select ${callColumns} from task_calls where task_id = any(array(
+        select task_id from task_calls where ${matchesFilter(query)} and ${isOnPage}
+        order by changed_at desc, task_id desc limit ${rowLimit}
+      )) order by "changedAt" desc, task_id desc`,
+  )
+  const { items, cursor } = toPage(rows, ({ changedAt, taskId }) => [changedAt, taskId])
+  return { items: items.map((row) => readCall(row)[0]), cursor }
+}
+
+export const countCalls: Operation<'countCalls'> = async (database, filter) => {
+  const [row] = await searchCalls<{ readonly calls: number }>(
+    database,
+    filter,
+    sql`select count(*)::float8 as calls from task_calls where ${matchesFilter(filter)}`,
+  )
+  return row?.calls ?? 0
+}
+
+export const findCalls: Operation<'findCalls'> = async (database, taskIds) => {
+  const rows = await database.query((db) =>
+    rowsOf<CallRow & { readonly message: string | null }>(
+      db,
+      sql`select ${callColumns}, message from task_calls where ${hasId(taskIds)}`,
+    ),
+  )
+  return rows.map(({ message, ...row }) => {
+    const [call, attempts] = readCall(row)
+    return { ...call, attempts, message }
+  })
+}

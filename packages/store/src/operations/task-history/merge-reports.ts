@@ -1,0 +1,66 @@
+/**
+ * A call's row keeps the set of its reports, and everything else is derived from that set. Adding to a set is idempotent
+ * and commutative, so reports may repeat and arrive in any order.
+ */
+import { callStates, type CallReport } from '@celeriac/core'
+
+export type StoredReport = { -readonly [Key in Exclude<keyof CallReport, 'taskId'>]: CallReport[Key] }
+
+/** These describe the call, not an attempt. Only the report with the highest precedence keeps each of them. */
+const callFields = [
+  'name',
+  'queue',
+  'rootId',
+  'parentId',
+  'groupId',
+  'args',
+  'kwargs',
+  'message',
+  'retryOf',
+] as const
+
+/** A task that retries for ever must not grow its row for ever. */
+const keptFirst = 4
+const keptLast = 96
+const keptTracebacks = 10
+
+export const keyOfReport = ({ source, nesting = 0, attempt, state, at, worker }: StoredReport): string =>
+  `${source} ${nesting} ${attempt} ${state} ${at} ${worker}`
+
+export const compareByTime = (a: StoredReport, b: StoredReport): number =>
+  a.at - b.at ||
+  callStates.indexOf(a.state) - callStates.indexOf(b.state) ||
+  (keyOfReport(a) < keyOfReport(b) ? -1 : 1)
+
+export const compareBySource = (a: StoredReport, b: StoredReport): number =>
+  Number(a.source === 'record') - Number(b.source === 'record')
+
+const compareByPrecedence = (a: StoredReport, b: StoredReport): number =>
+  compareBySource(a, b) ||
+  (a.nesting ?? 0) - (b.nesting ?? 0) ||
+  (a.attempt ?? -1) - (b.attempt ?? -1) ||
+  compareByTime(a, b)
+
+/** Returns copies of distinct reports, oldest first, without what is redundant or beyond the bounds. */
+export function mergeReports(given: readonly StoredReport[]): StoredReport[] {
+  const reports = given.map((report) => ({ ...report })).sort(compareByTime)
+  if (reports.length === 1) return reports
+  const hasRecord = reports.some(({ source }) => source === 'record')
+  const seen = new Set<string>()
+  for (const report of reports.toSorted(compareByPrecedence).reverse()) {
+    // An event must not reveal the arguments that a record hides.
+    if (hasRecord && report.source === 'event') report.args = report.kwargs = undefined
+    for (const field of callFields) {
+      if (seen.has(field)) report[field] = undefined
+      else if (report[field] !== undefined) seen.add(field)
+    }
+  }
+  for (const report of reports.filter(({ error }) => error !== undefined).slice(0, -keptTracebacks))
+    report.error &&= { ...report.error, traceback: null }
+  return reports.filter(
+    (report, index) =>
+      index < keptFirst ||
+      index >= reports.length - keptLast ||
+      callFields.some((field) => report[field] !== undefined),
+  )
+}

@@ -1,0 +1,122 @@
+import type { CallAttempt, CallState, Instant, RecordedCall } from '@celeriac/core'
+import { compareBySource, compareByTime, type StoredReport } from './merge-reports.ts'
+
+export interface CallSummary {
+  readonly call: Omit<RecordedCall, 'taskId' | 'changedAt' | 'retriedAs' | 'revokedAt'>
+  readonly attempts: readonly CallAttempt[]
+  /** Null unless the call waits for a first attempt, whose success may go unrecorded. */
+  readonly dueAt: Instant | null
+  /** Null unless the call waits at the broker. */
+  readonly expiresAt: Instant | null
+  readonly waitMs: number | null
+}
+
+/** Attempts are ordered by nesting, then by retries. One number holds both. */
+const perNesting = 2 ** 31
+
+const endsAttempt = ({ state }: Pick<StoredReport, 'state'>): boolean =>
+  state !== 'waiting' && state !== 'running'
+
+/** Derives a call from its reports, which are ordered by time. There must be at least one. */
+export function summarizeCall(reports: readonly StoredReport[], isRevoked: boolean): CallSummary {
+  const groups = groupByAttempt(reports)
+  const attempts = groups.map(([place, group]) => summarizeAttempt(place % perNesting, group))
+  const latest = attempts.at(-1) as CallAttempt
+  const [latestPlace, latestReports] = groups.at(-1) as [number, StoredReport[]]
+  const decisive = latestReports.at(-1) as StoredReport
+  const state = stateOfCall(latest, isRevoked)
+  const retryOf = pick(reports, 'retryOf')
+  const error = state === 'succeeded' ? null : pick(attempts, 'error')
+  const dueAt = latest.sentAt === null ? latest.eta : Math.max(latest.sentAt, latest.eta ?? 0)
+  const isAtBroker = latest.state === 'waiting' && latest.worker === null && !isRevoked
+  return {
+    call: {
+      ...latest,
+      state,
+      worker: pick(attempts, 'worker'),
+      sentAt: attempts[0]?.sentAt ?? null,
+      name: pick(reports, 'name'),
+      queue: pick(reports, 'queue'),
+      source: reports.some(({ source }) => source === 'record') ? 'record' : 'event',
+      rootId: pick(reports, 'rootId'),
+      parentId: pick(reports, 'parentId'),
+      groupId: pick(reports, 'groupId'),
+      args: pick(reports, 'args'),
+      kwargs: pick(reports, 'kwargs'),
+      result: decisive.result ?? null,
+      error: error && { type: error.type, message: error.message },
+      retryOf,
+    },
+    attempts,
+    dueAt:
+      state === 'waiting' && latestPlace === 0 && retryOf === null ? Math.max(dueAt ?? 0, decisive.at) : null,
+    expiresAt: isAtBroker ? pick(latestReports, 'expiresAt') : null,
+    waitMs: dueAt === null || latest.startedAt === null ? null : Math.max(0, latest.startedAt - dueAt),
+  }
+}
+
+function stateOfCall({ state, attempt }: CallAttempt, isRevoked: boolean): CallState {
+  if (state !== 'waiting' && state !== 'retrying') return state
+  if (isRevoked) return 'revoked'
+  return attempt > 0 ? 'retrying' : state
+}
+
+/** Returns the field of the last item that has it. */
+const pick = <Item, Key extends keyof Item>(
+  items: readonly Item[],
+  key: Key,
+): NonNullable<Item[Key]> | null =>
+  items.findLast((item) => item[key] !== undefined && item[key] !== null)?.[key] ?? null
+
+/** The last report decides the state. An end beats all else, and a worker beats a caller, whatever their clocks say. */
+const compareWithinAttempt = (a: StoredReport, b: StoredReport): number =>
+  Number(endsAttempt(a)) - Number(endsAttempt(b)) ||
+  (endsAttempt(a)
+    ? compareBySource(a, b)
+    : Number(a.worker !== undefined) - Number(b.worker !== undefined)) ||
+  compareByTime(a, b)
+
+function summarizeAttempt(attempt: number, reports: readonly StoredReport[]): CallAttempt {
+  const last = reports.at(-1) as StoredReport
+  const startedAt = last.state === 'waiting' ? null : pick(reports, 'startedAt')
+  const finishedAt = endsAttempt(last) ? last.at : null
+  const elapsedMs = startedAt === null || finishedAt === null ? null : Math.max(0, finishedAt - startedAt)
+  return {
+    attempt,
+    state: last.state,
+    worker: pick(reports, 'worker'),
+    sentAt: pick(reports, 'sentAt'),
+    eta: pick(reports, 'eta'),
+    startedAt,
+    finishedAt,
+    runtimeMs: last.runtimeMs ?? elapsedMs,
+    error: last.state === 'succeeded' ? null : pick(reports, 'error'),
+    reason: last.reason ?? null,
+  }
+}
+
+function groupByAttempt(reports: readonly StoredReport[]): [number, StoredReport[]][] {
+  const groups = new Map<number, StoredReport[]>()
+  for (const report of reports) {
+    const { attempt, nesting = 0 } = report
+    const place = attempt === undefined ? inferAttempt(report, groups) : nesting * perNesting + attempt
+    groups.set(place, [...(groups.get(place) ?? []), report])
+  }
+  for (const group of groups.values()) group.sort(compareWithinAttempt)
+  return [...groups].sort(([a], [b]) => a - b)
+}
+
+/** An event without a number belongs to the attempt that its worker received last. Only that worker's clock is compared. */
+function inferAttempt(event: StoredReport, earlier: ReadonlyMap<number, readonly StoredReport[]>): number {
+  const isOnWorker = (attempt: number): boolean =>
+    earlier.get(attempt)?.some(({ worker }) => worker === event.worker) === true
+  const received = [...earlier.keys()].filter(isOnWorker)
+  if (received.length === 0) return Math.max(0, ...earlier.keys())
+  const attempt = Math.max(...received)
+  // Celery publishes the next attempt before it reports the retry, so a worker often receives it first.
+  const isAboutPrevious =
+    event.state === 'retrying' &&
+    isOnWorker(attempt - 1) &&
+    !earlier.get(attempt - 1)?.some(({ source, state }) => source === 'event' && state === 'retrying')
+  return isAboutPrevious ? attempt - 1 : attempt
+}
