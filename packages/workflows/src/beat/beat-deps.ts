@@ -8,6 +8,8 @@ import type { BeatMetrics } from './metrics.ts'
 export interface BeatDeps {
   readonly store: Store
   readonly broker: Broker
+  /** Scheduled plain tasks go here. @default `broker` */
+  readonly taskBroker?: Broker
   readonly topology: Topology
   readonly algorithms: AlgorithmCatalog
   readonly clock: Clock

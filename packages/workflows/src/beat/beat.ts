@@ -85,7 +85,8 @@ export class Beat implements Service {
     }
     const waiting = await this.#waiting.startOnce(signal)
     this.#codec ??= await createMessageCodec()
-    const published = await publishTasks(this.#codec, this.#deps)
+    const { broker, taskBroker = broker } = this.#deps
+    const published = await publishTasks(this.#codec, { ...this.#deps, broker: taskBroker })
     await this.#cleanUp()
     const { started } = waiting
     const isMore = look.fired > 0 || started > 0 || published === publishBatch

@@ -18,6 +18,7 @@ import { invalidDag } from './check-document.ts'
 import type { DocumentChecks } from './document-work.ts'
 import { sentText, type SentDocument } from './sent-document.ts'
 import { admitSteps, type CodeGate } from './step-code.ts'
+import { checkTaskOperators, type TaskOperatorDeps } from './task-operators.ts'
 import { checkConnectionUses, connectionUsesOf, type ConnectionDeps } from './unknown-connections.ts'
 
 export interface RegisteredDocument extends RegisteredDag {
@@ -44,11 +45,12 @@ type RegisterOptions = Pick<NewDag, 'isMade' | 'formerContentHash' | 'isDraft' |
 export async function registerDocument(
   document: SentDocument | string,
   name: string | undefined,
-  deps: ConnectionDeps & {
-    readonly store: Store
-    readonly algorithms: AlgorithmCatalog
-    readonly documents: DocumentChecks
-  },
+  deps: ConnectionDeps &
+    TaskOperatorDeps & {
+      readonly store: Store
+      readonly algorithms: AlgorithmCatalog
+      readonly documents: DocumentChecks
+    },
   {
     isMade = false,
     formerContentHash,
@@ -95,6 +97,7 @@ export async function registerDocument(
       ...warnings,
       ...(await checkPools(poolUsesOf(version.plan), store)),
       ...checkConnectionUses(connectionUsesOf(version.plan), deps),
+      ...checkTaskOperators(version.plan, deps),
       ...(await checkNextFirings(following, deps)),
     ],
     changedSchedules: replacedVersion === undefined ? [] : following.map((each) => each.name),
