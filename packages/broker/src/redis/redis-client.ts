@@ -1,5 +1,5 @@
 import type { Redis, RedisOptions } from 'ioredis'
-import { isReplyError, toRedisError, type RedisUnavailableCode } from './redis-errors.ts'
+import { isReplyError, toConnectError, type RedisUnavailableCode } from './redis-errors.ts'
 import { loadRedisTls, type RedisCertificates } from './redis-tls.ts'
 
 /** A connection, with its scripts as further `Commands`. */
@@ -76,6 +76,8 @@ export async function createRedisClient<Commands = unknown>(
       // Leave a demoted primary at once: it accepts writes for a while, and they are lost.
       failoverDetector: true,
       sentinelReconnectStrategy: backoff,
+      // The driver waits this long for a goodbye, even from a frozen primary or a closed socket.
+      disconnectTimeout: 100,
     }),
     // Redis refuses names with spaces.
     connectionName: (options.name ?? 'celeriac').replace(/[^!-~]+/g, '-'),
@@ -127,7 +129,7 @@ export async function connectRedis(
     if (isReplyError(fault)) throw fault
   } catch (error) {
     client.disconnect()
-    throw toRedisError(fault ?? error, unavailable)
+    throw toConnectError(fault ?? error, client.options.tls !== undefined, unavailable)
   } finally {
     client.off('error', remember)
   }

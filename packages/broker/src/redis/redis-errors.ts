@@ -1,4 +1,4 @@
-import { AppError } from '@celeriac/core'
+import { AppError, messageOf } from '@celeriac/core'
 
 /** The error code for a server that is unreachable, which depends on its role. */
 export type RedisUnavailableCode = 'STORE_UNAVAILABLE' | 'BROKER_UNAVAILABLE'
@@ -64,4 +64,20 @@ export function toRedisError(
   return transient.test(thrown.message)
     ? new AppError(unavailable, explain('redis refuses commands'), context)
     : new AppError('INTERNAL_ERROR', explain('redis refused a command'), context)
+}
+
+/** A server that dislikes the TLS settings may hang up before the client has read the reason. */
+export function toConnectError(
+  thrown: unknown,
+  isSecure: boolean,
+  unavailable: RedisUnavailableCode,
+): AppError {
+  if (!/ECONNRESET|EPIPE|Connection is closed|socket disconnected/.test(messageOf(thrown)))
+    return toRedisError(thrown, unavailable)
+  const next = isSecure
+    ? 'if it demands a client certificate, set ssl_certfile and ssl_keyfile in the URL'
+    : 'if it expects TLS, use rediss://'
+  return new AppError(unavailable, `redis cannot be reached: it closed the connection; ${next}`, {
+    cause: thrown,
+  })
 }

@@ -49,7 +49,7 @@ export function parseRedisUrl(text: string, subject = 'the Redis URL'): RedisUrl
     new AppError('CONFIG_INVALID', `${subject} is not valid`, { details: { scheme, problems } })
   const texts = splitBrokerUrls(text.trim())
   if (!isRedisUrl(text)) problems.push(`use ${redisSchemes.map((each) => `${each}://`).join(', ')}`)
-  else if (!texts.every((each) => URL.canParse(each)))
+  else if (!texts.every(isReadable))
     problems.push('it cannot be parsed; percent-encode special characters in the password')
   else if (texts.length > 1 && texts.some((each) => schemeOf(each) !== 'sentinel'))
     problems.push('only sentinel:// URLs can be listed; use Sentinel for failover')
@@ -63,6 +63,13 @@ export function parseRedisUrl(text: string, subject = 'the Redis URL'): RedisUrl
   // Report an unusable certificate file now, and not at the first connection.
   loadRedisTls(parsed.server)
   return parsed
+}
+
+/** An `@` in a parameter's name or in the fragment ends a password that has an unencoded `?` or `#`. */
+function isReadable(text: string): boolean {
+  if (!URL.canParse(text)) return false
+  const { searchParams, hash } = new URL(text)
+  return ![hash, ...searchParams.keys()].some((part) => part.includes('@'))
 }
 
 /** The query parameters of all URLs of a list. Each can be taken once; the rest are unknown. */
