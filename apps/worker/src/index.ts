@@ -11,3 +11,4 @@ export {
   type WorkerParts,
   type WorkerSettings,
 } from './start-worker.ts'
+export { usesTaskBroker } from './worker-broker.ts'

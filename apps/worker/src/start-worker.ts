@@ -198,10 +198,13 @@ function hasProcess(executor: LocalExecutor): boolean {
   return idle + busy > 0
 }
 
-/** Opens a connection to the broker and starts a worker on it; both end together. */
+/**
+ * Opens a connection to the broker and starts a worker on it; both end together. A worker that is given `metrics` is
+ * part of another service, and serves no HTTP.
+ */
 export async function startDistributedWorker(
   given: ConfigWithOptionalBroker,
-  options: Pick<WorkerParts, 'logger' | 'version' | 'onShutdown'>,
+  options: Pick<WorkerParts, 'logger' | 'version' | 'onShutdown' | 'metrics' | 'clock'>,
 ): Promise<RunningWorker> {
   const { url, queuePrefix } = await chooseBroker(given, options.logger)
   const config = { ...given, queuePrefix }
@@ -224,7 +227,10 @@ export async function startDistributedWorker(
     logger: options.logger,
   })
   const address = { host: config.httpHost, port: config.httpPort }
-  const early = await startEarlyServer({ ...address, ...httpLimits }, options.version)
+  const early =
+    options.metrics === undefined
+      ? await startEarlyServer({ ...address, ...httpLimits }, options.version)
+      : null
   try {
     await broker.start()
     const worker = await startWorker({
@@ -232,7 +238,7 @@ export async function startDistributedWorker(
       topology,
       ...options,
       settings: { ...config, name },
-      http: { ...address, early },
+      http: early === null ? null : { ...address, early },
     })
     const withBroker = async (ended: Promise<void>): Promise<void> => {
       await ended
@@ -246,7 +252,7 @@ export async function startDistributedWorker(
     }
   } catch (error) {
     await broker.stop()
-    await early.stop()
+    await early?.stop()
     throw error
   }
 }

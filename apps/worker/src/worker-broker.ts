@@ -56,3 +56,14 @@ export async function chooseBroker(config: ConfigWithOptionalBroker, logger: Log
     )
   return chosen
 }
+
+/** Tells whether the imported tasks use another broker than the engine. */
+export async function usesTaskBroker({
+  import: modules,
+  amqpUrl,
+  brokerUrl = null,
+}: Pick<ConfigWithOptionalBroker, 'import' | 'amqpUrl' | 'brokerUrl'>): Promise<boolean> {
+  if (modules.length === 0) return false
+  if (brokerUrl !== null) return brokerUrl !== amqpUrl
+  return isRedisUrl((await loadTaskApp(modules)).broker?.url ?? '')
+}
