@@ -12,6 +12,7 @@ import {
 } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
 import { z } from 'zod'
+import { historyOptionsSchema, type HistoryOptions } from '../history/history-options.ts'
 import { outboxSchema, type OutboxOptions } from '../outbox/outbox.ts'
 import type { OpenResultStore } from '../result/backend-from-url.ts'
 import { limitStoreSchemas, taskLimitSchemas, type LimitStoreOptions } from '../limits/limit-options.ts'
@@ -90,6 +91,8 @@ export interface CeleriacOptions
   readonly resultExtended?: boolean
   /** What follows a task inherits its priority. @default false */
   readonly inheritPriority?: boolean
+  /** How calls are recorded in the task history, or false for not at all. @default recorded, with sampled successes */
+  readonly history?: HistoryOptions | false
   /** This is the URL of the application's own PostgreSQL database. Calls with `tx` wait there until they are sent. */
   readonly outbox?: string | OutboxOptions
   readonly controlCommands?: Readonly<Record<string, UserControlCommand>>
@@ -161,6 +164,7 @@ const taskDefaults = z.strictObject({
   deduplicate: flag,
   typing: flag,
   sensitive: flag,
+  history: historyOptionsSchema.optional(),
   takesFailure: flag,
   ...taskLimitSchemas,
 })
@@ -214,6 +218,7 @@ const optionsSchema = z.strictObject({
   trackPending: z.boolean().optional(),
   resultExtended: z.boolean().optional(),
   inheritPriority: z.boolean().optional(),
+  history: historyOptionsSchema.optional(),
   outbox: outboxSchema.optional(),
   controlCommands: z.record(z.string().min(1), z.custom(isFunction)).optional(),
   signingKeys: z

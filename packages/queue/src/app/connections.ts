@@ -88,6 +88,7 @@ export class Connections {
       ...(this.outbox === null ? {} : { outbox: this.outbox }),
       ...(await this.encoding.get()),
       backend: this.backend,
+      historySettings: { history: this.options.history, taskDefaults: this.options.taskDefaults },
       queueDeclarations: declarations,
       delayQueueType,
       controlCommands: new Map(Object.entries(controlCommands)),

@@ -30,8 +30,6 @@ export interface TaskDeclarationOptions<Args = never>
   readonly expires?: number
   /** Calls of this program are checked against the schema before they are sent. @default true */
   readonly typing?: boolean
-  /** Monitors and logs do not see the arguments. @default false */
-  readonly sensitive?: boolean
   /** An errback that is called with `(request, exception, traceback)` where the task failed. @default false */
   readonly takesFailure?: boolean
 }
@@ -83,6 +81,11 @@ export class TaskDeclaration<
     this.#parameters = parametersOf(checkedSchema(name, schema))
     this.#handler = handler
     this.#middleware = middleware
+  }
+
+  /** @internal */
+  get parameterNames(): readonly string[] {
+    return this.#parameters.named.map(({ name }) => name)
   }
 
   /** Whether the schema is a tuple. */

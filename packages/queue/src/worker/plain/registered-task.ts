@@ -1,4 +1,5 @@
 import type { TaskObject, TaskValue } from '@celeriac/celery'
+import type { HistoryOptions } from '../../history/history-options.ts'
 import type { TaskContext } from './task-context.ts'
 
 /** Where handlers run. `inline`: in the worker's own event loop; the others can be killed. */
@@ -35,6 +36,10 @@ export interface TaskOptions {
   readonly isolation?: Isolation
   /** Answer a redelivered task whose result is stored without running it. @default true */
   readonly deduplicate?: boolean
+  /** Monitors and logs do not see the arguments. The history omits the result and error messages too. @default false */
+  readonly sensitive?: boolean
+  /** How its calls are recorded in the task history, or false for not at all. @default the application's */
+  readonly history?: HistoryOptions | false
 }
 
 /** @internal */
@@ -43,6 +48,8 @@ export interface RegisteredTask {
   readonly options: TaskOptions
   /** As an errback: called with `(request, exception, traceback)` where the task failed, not published. */
   readonly takesFailure?: boolean
+  /** Names the positional arguments, so that the history can redact them. */
+  readonly parameterNames?: readonly string[]
   /**
    * Fits the arguments to the parameters and runs the handler. What does not fit throws a TypeError with Python's text.
    */

@@ -1,6 +1,7 @@
 import type { MessageCodec, PublishStep, TaskObject } from '@celeriac/celery'
 import type { Declaration, Instant, JsonValue, OutgoingMessage, QueueSpec } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
+import type { HistorySettings } from '../../history/history-options.ts'
 import type { AppLimits } from '../../limits/app-limits.ts'
 import type { ResultBackend } from '../../result/result-backend.ts'
 import type { TaskRegistry } from './registered-task.ts'
@@ -31,6 +32,7 @@ export interface TaskApp {
   readonly outbox?: { start(): void; stop(): Promise<void> }
   readonly hooks?: WorkerHooks
   readonly limits?: AppLimits
+  readonly historySettings?: HistorySettings
   readonly codec: MessageCodec
   /** Where and how a call goes: routes, serializer, delays. */
   readonly messageOf: (step: PublishStep, now: Instant) => OutgoingMessage
