@@ -33,6 +33,8 @@ export interface CanvasContext {
   readonly newId: () => string
   /** Whoever waits for results consumes this queue. It is null when nobody does. */
   readonly replyTo: string | null
+  /** The result backend must know the members of a chord before the first of them is published. */
+  readonly needsChordMembers?: boolean | undefined
 }
 
 /** A node takes these ids from its surroundings when it is frozen. */

@@ -8,8 +8,16 @@ export type CanvasStep =
   | PublishStep
   /** The header of a chord is saved when it has groups among its results. */
   | { readonly kind: 'save_group'; readonly groupId: string; readonly result: ResultTuple }
-  /** The last header task is published after this step, so that the size is known when it ends. */
-  | { readonly kind: 'set_chord_size'; readonly groupId: string; readonly size: number }
+  /**
+   * The last header task is published after this step, so that the size is known when it ends. With
+   * `needsChordMembers`, the step lists the members and precedes them all.
+   */
+  | {
+      readonly kind: 'set_chord_size'
+      readonly groupId: string
+      readonly size: number
+      readonly members?: readonly ResultTuple[]
+    }
   /** A running member adds further members to its chord. */
   | { readonly kind: 'grow_chord'; readonly groupId: string; readonly members: number }
   | StoreStep

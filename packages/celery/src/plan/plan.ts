@@ -129,11 +129,15 @@ function applyGroup(node: GroupNode, call: Call, draft: PlanDraft, isChild: bool
   const shared = { ...without(options, 'task_id', 'chord', 'group_index'), group_id: groupId }
   // A group that ends a member of a header, or is the body of a chord there, reports to a chord of another id.
   const isHeader = options.group_id === groupId
+  const sizeIndex = context.needsChordMembers === true ? 0 : members.length - 1
   for (const [index, { node: member }] of members.entries()) {
     const chord = options.chord ?? member.options.chord ?? null
-    if (chord !== null && isHeader && index === members.length - 1) {
+    if (chord !== null && isHeader && index === sizeIndex) {
       const size = members.reduce((sum, each) => sum + chordSize(each.node), 0)
-      draft.steps.push({ kind: 'set_chord_size', groupId, size })
+      const listed = context.needsChordMembers === true && {
+        members: members.map((each) => each.result.toTuple()),
+      }
+      draft.steps.push({ kind: 'set_chord_size', groupId, size, ...listed })
     }
     const { args, kwargs } = call
     applyNode(member, { args, kwargs, options: { ...shared, chord } }, draft, false)

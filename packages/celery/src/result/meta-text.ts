@@ -90,6 +90,12 @@ export const encodeGroup = (result: ResultTuple): string => encodeJson({ result 
 export const decodeGroup = (text: string): ResultTuple =>
   parseStored(groupSchema, text, 'a group result').result
 
+const tupleList = z.array(tuple)
+
+/** Validates a decoded list of results. @throws AppError BROKER_MESSAGE_MALFORMED */
+export const parseResultTuples = (value: unknown): readonly ResultTuple[] =>
+  validate(tupleList, value, 'a list of results')
+
 /** Reads the error in the result of a failed, retried or revoked task, whatever a worker wrote there. @internal */
 export function exceptionOf(meta: Pick<TaskMeta, 'status' | 'result'>): ExceptionInfo {
   const parsed = exceptionSchema.safeParse(meta.result)
@@ -110,7 +116,11 @@ const textOrNull = (value: unknown): string | null =>
 
 /** @throws AppError BROKER_MESSAGE_MALFORMED */
 export function parseStored<T>(schema: z.ZodType<T>, text: string, what: string): T {
-  const parsed = schema.safeParse(decodeJson(text))
+  return validate(schema, decodeJson(text), what)
+}
+
+function validate<T>(schema: z.ZodType<T>, value: unknown, what: string): T {
+  const parsed = schema.safeParse(value)
   if (parsed.success) return parsed.data
   throw new AppError('BROKER_MESSAGE_MALFORMED', `${what} does not match its schema`, {
     details: { problems: parsed.error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`) },

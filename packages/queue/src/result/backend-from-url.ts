@@ -1,8 +1,15 @@
 import { isRedisUrl, parseRedisUrl } from '@celeriac/broker'
-import { AppError, type Broker, type Clock, type TaskResultStore } from '@celeriac/core'
+import {
+  AppError,
+  type Broker,
+  type Clock,
+  type DjangoResultStore,
+  type TaskResultStore,
+} from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
 import { parsePostgresUrl } from '@celeriac/runtime/config'
 import { createDisabledBackend } from './disabled-backend.ts'
+import { DjangoBackend } from './django/django-backend.ts'
 import { MemoryBackend } from './memory/memory-backend.ts'
 import { PostgresBackend } from './postgres/postgres-backend.ts'
 import { RedisBackend } from './redis/redis-backend.ts'
@@ -33,7 +40,9 @@ export interface BackendContext extends ResultRetention {
   readonly keyPrefix?: string
   /** For `postgres://`: makes the store; `createPgTaskResultStore` of `@celeriac/store` is one. */
   readonly openResultStore?: OpenResultStore
-  /** For `postgres://`: connections at most. @default 4 */
+  /** For `django+postgres://`: makes the store; `createDjangoResultStore` of `@celeriac/store` is one. */
+  readonly openDjangoStore?: (options: ResultStoreOptions) => DjangoResultStore | Promise<DjangoResultStore>
+  /** For a database: connections at most. @default 4 */
   readonly poolSize?: number
   readonly clock?: Clock
   readonly logger?: Logger
@@ -50,7 +59,7 @@ const otherSchemes: Readonly<Record<string, string>> = {
 
 /**
  * The result backend that a URL names: `redis://`, `rediss://`, `redis+socket://`, `sentinel://`, `rpc://`, `postgres://`,
- * `memory://` or `disabled://`. Connects to nothing before `start`.
+ * `django+postgres://`, `memory://` or `disabled://`. Connects to nothing before `start`.
  * @throws AppError CONFIG_INVALID; its details list every problem
  */
 export function backendFromUrl(text: string, context: BackendContext = {}): ResultBackend {
@@ -62,7 +71,16 @@ export function backendFromUrl(text: string, context: BackendContext = {}): Resu
   switch (url.protocol) {
     case 'postgres:':
     case 'postgresql:':
-      return new PostgresBackend({ ...context, openStore: storeOpener(text, url, context) })
+      return new PostgresBackend({
+        ...context,
+        openStore: storeOpener(text, url, context.openResultStore, context),
+      })
+    case 'django+postgres:':
+    case 'django+postgresql:':
+      return new DjangoBackend({
+        ...context,
+        openStore: storeOpener(text, url, context.openDjangoStore, context),
+      })
     case 'rpc:': {
       const { broker } = context
       if (broker === undefined) throw invalid(url, ['rpc:// needs a broker'])
@@ -77,23 +95,32 @@ export function backendFromUrl(text: string, context: BackendContext = {}): Resu
       return createDisabledBackend()
     default: {
       const instead = Object.hasOwn(otherSchemes, url.protocol) ? otherSchemes[url.protocol] : undefined
-      throw invalid(url, [instead ?? 'use redis://, rpc://, postgres://, memory:// or disabled://'])
+      throw invalid(url, [
+        instead ?? 'use redis://, rpc://, postgres://, django+postgres://, memory:// or disabled://',
+      ])
     }
   }
 }
 
-function storeOpener(text: string, url: URL, context: BackendContext): () => ReturnType<OpenResultStore> {
-  const { openResultStore, logger, poolSize = 4 } = context
+const djangoPrefix = /^django\+/i
+
+function storeOpener<Store>(
+  text: string,
+  url: URL,
+  open: ((options: ResultStoreOptions) => Store) | undefined,
+  { logger, poolSize = 4 }: BackendContext,
+): () => Store {
+  const missing = djangoPrefix.test(url.protocol)
+    ? 'openDjangoStore is missing; createDjangoResultStore of @celeriac/store is one'
+    : 'openResultStore is missing; createPgTaskResultStore of @celeriac/store is one'
   const problems = [
     ...(url.pathname.length < 2 ? ['the name of the database is missing'] : []),
-    ...(openResultStore === undefined
-      ? ['openResultStore is missing; createPgTaskResultStore of @celeriac/store is one']
-      : []),
+    ...(open === undefined ? [missing] : []),
   ]
-  if (openResultStore === undefined || problems.length > 0) throw invalid(url, problems)
+  if (open === undefined || problems.length > 0) throw invalid(url, problems)
   return () =>
-    openResultStore({
-      url: text.trim(),
+    open({
+      url: text.trim().replace(djangoPrefix, ''),
       poolSize,
       applicationName: 'celeriac-results',
       ...(logger !== undefined && { logger }),
@@ -102,9 +129,10 @@ function storeOpener(text: string, url: URL, context: BackendContext): () => Ret
 
 function parseUrl(text: string): URL {
   // URL cannot parse a list of hosts. The store reads them from the text.
-  const postgres = parsePostgresUrl(text)
+  const [django = ''] = djangoPrefix.exec(text.trim()) ?? []
+  const postgres = parsePostgresUrl(text.trim().slice(django.length))
   try {
-    return new URL(postgres === null ? text : `${postgres.prefix}hosts/${postgres.database}`)
+    return new URL(postgres === null ? text : `${django}${postgres.prefix}hosts/${postgres.database}`)
   } catch {
     // The text may hold a password, and so may the error of URL. Neither is repeated.
     throw new AppError('CONFIG_INVALID', 'the URL of the result backend is not a URL')

@@ -10,7 +10,7 @@ export interface WaitOptions {
   readonly signal?: AbortSignal
 }
 
-/** The final states of these tasks, in the order in which they become known. @throws ResultTimeoutError, the signal's reason */
+/** The final states of these tasks, in the order in which they become known. @throws ResultTimeoutError, the signal's reason, AppError for an unreadable result */
 export async function* completions(
   backend: ResultBackend,
   taskIds: readonly string[],
@@ -35,15 +35,22 @@ export async function* completions(
   const stopTimer = timeout === undefined ? (): void => undefined : systemClock.after(timeout * 1_000, onLate)
   const onAbort = (): void => wake()
   signal?.addEventListener('abort', onAbort)
-  const unwatch = await backend.watch([...waiting], (meta) => {
+  const unreadable: unknown[] = []
+  const onUnreadable = (error: unknown): void => {
+    unreadable.push(error)
+    wake()
+  }
+  const onMeta = (meta: TaskMeta): void => {
     if (!readyStates.has(meta.status) || !waiting.delete(meta.task_id)) return
     arrived.push(meta)
     wake()
-  })
+  }
+  const unwatch = await backend.watch([...waiting], onMeta, onUnreadable)
   try {
     for (;;) {
       for (let meta = arrived.shift(); meta !== undefined; meta = arrived.shift()) yield meta
       if (waiting.size === 0) return
+      if (unreadable.length > 0) throw unreadable[0]
       signal?.throwIfAborted()
       if (isLate)
         throw new ResultTimeoutError(

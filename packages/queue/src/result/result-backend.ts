@@ -1,4 +1,4 @@
-import type { ChordPart, ResultTuple, TaskMeta } from '@celeriac/celery'
+import type { ChordPart, ResultTuple, TaskCall, TaskMeta } from '@celeriac/celery'
 import { AppError } from '@celeriac/core'
 
 export type { ChordPart }
@@ -8,6 +8,8 @@ export interface StoredResult {
   readonly meta: TaskMeta
   /** Of the call; used by `rpc`, where null means that nobody waits. */
   readonly replyTo: string | null
+  /** With `resultExtended`: the call that this state belongs to, and the worker that runs it. */
+  readonly request?: { readonly call: TaskCall; readonly worker: string } | undefined
 }
 
 /** What became of a chord when a part was counted. */
@@ -16,15 +18,15 @@ export type ChordProgress =
   /**
    * The header is complete and the caller has the claim: it publishes the body (or fails it), calls `endChord`, and only
    * then acknowledges its task. Until then nobody else gets the claim, for the length of the lease; after it the next
-   * part that is counted again does.
+   * part that is counted again does. `header` takes precedence over a saved group.
    */
-  | { readonly kind: 'complete'; readonly parts: readonly ChordPart[] }
+  | { readonly kind: 'complete'; readonly parts: readonly ChordPart[]; readonly header?: ResultTuple }
   /** The header is complete and another worker has the claim: keep the delivery and count the part again after this time. */
   | { readonly kind: 'claimed'; readonly retryAfterMs: number }
   /** The body was published or failed: nothing is left to do. */
   | { readonly kind: 'ended' }
 
-export type ResultBackendName = 'rpc' | 'redis' | 'postgres' | 'memory' | 'disabled'
+export type ResultBackendName = 'rpc' | 'redis' | 'postgres' | 'django' | 'memory' | 'disabled'
 
 /**
  * Where results live. All methods throw AppError STORE_UNAVAILABLE (BROKER_UNAVAILABLE for `rpc`) when the service
@@ -35,6 +37,8 @@ export interface ResultBackend {
   readonly name: ResultBackendName
   /** Whether chords and saved groups are possible. */
   readonly hasChords: boolean
+  /** If true, `setChordSize` gets the results of the header, and is called before the first member is published. */
+  readonly needsChordMembers?: boolean
   /** What `reply_to` of calls must be; null where it does not matter. */
   readonly replyTo: string | null
   start(): Promise<void>
@@ -48,14 +52,19 @@ export interface ResultBackend {
    * Calls `onMeta` with the states of these tasks as they become known, one that is stored already first. A state between
    * two others may be skipped, and one may be told twice; a final state (see `readyStates`) is told once and ends the watch
    * of its task. The watch outlives lost connections. Resolves when nothing can be missed any more, to its removal.
+   * A backend may call `onUnreadable` in place of a final state that it cannot decode.
    */
-  watch(taskIds: readonly string[], onMeta: (meta: TaskMeta) => void): Promise<() => void>
+  watch(
+    taskIds: readonly string[],
+    onMeta: (meta: TaskMeta) => void,
+    onUnreadable?: (error: unknown) => void,
+  ): Promise<() => void>
   forget(taskIds: readonly string[]): Promise<void>
   saveGroup(groupId: string, result: ResultTuple): Promise<void>
   findGroup(groupId: string): Promise<ResultTuple | null>
   forgetGroup(groupId: string): Promise<void>
   /** Members that the header has; set before the last of them is published. */
-  setChordSize(groupId: string, size: number): Promise<void>
+  setChordSize(groupId: string, size: number, members?: readonly ResultTuple[]): Promise<void>
   /** `add_to_chord`: so many members more. */
   growChord(groupId: string, members: number): Promise<void>
   /** Counts a part, once per task id however often it is told; see {@link ChordProgress} for what the caller does then. */

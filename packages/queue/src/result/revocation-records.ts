@@ -6,7 +6,7 @@ import { encodeException, TaskRevokedError } from '@celeriac/celery'
 import type { Instant } from '@celeriac/core'
 import type { ResultBackend } from './result-backend.ts'
 
-const sharedBackends: ReadonlySet<string> = new Set(['redis', 'postgres', 'memory'])
+const sharedBackends: ReadonlySet<string> = new Set(['redis', 'postgres', 'django', 'memory'])
 
 /** Tells whether every process can read what another has stored. */
 export const isSharedBackend = ({ name }: ResultBackend): boolean => sharedBackends.has(name)

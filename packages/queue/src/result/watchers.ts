@@ -1,13 +1,19 @@
 import { readyStates, type TaskMeta } from '@celeriac/celery'
 
 export type OnMeta = (meta: TaskMeta) => void
+export type OnUnreadable = (error: unknown) => void
+
+interface Watch {
+  readonly onMeta: OnMeta
+  readonly onUnreadable: OnUnreadable | undefined
+}
 
 /**
  * Who waits for which task, for backends to tell. A final state is told once to each watch and ends it: tasks are told
  * more than once by design (a message and the look-up after it, a repeated delivery), and in no fixed order.
  */
 export class Watchers {
-  readonly #byTask = new Map<string, Set<OnMeta>>()
+  readonly #byTask = new Map<string, Set<Watch>>()
   readonly #onUnwatched: (taskId: string) => void
 
   /** @param onUnwatched called when the last watch of a task has ended */
@@ -16,18 +22,17 @@ export class Watchers {
   }
 
   /** Gives the removal of all the watches that it adds; those that have ended stay ended. */
-  add(taskIds: readonly string[], listener: OnMeta): () => void {
-    // A function of its own, so that the same listener can be added twice.
-    const onMeta: OnMeta = (meta) => listener(meta)
+  add(taskIds: readonly string[], onMeta: OnMeta, onUnreadable?: OnUnreadable): () => void {
+    const watch: Watch = { onMeta, onUnreadable }
     for (const taskId of taskIds) {
       const watches = this.#byTask.get(taskId)
-      if (watches === undefined) this.#byTask.set(taskId, new Set([onMeta]))
-      else watches.add(onMeta)
+      if (watches === undefined) this.#byTask.set(taskId, new Set([watch]))
+      else watches.add(watch)
     }
     return () => {
       for (const taskId of taskIds) {
         const watches = this.#byTask.get(taskId)
-        if (watches?.delete(onMeta) === true && watches.size === 0) this.#end(taskId)
+        if (watches?.delete(watch) === true && watches.size === 0) this.#end(taskId)
       }
     }
   }
@@ -36,7 +41,15 @@ export class Watchers {
     const watches = this.#byTask.get(meta.task_id)
     if (watches === undefined) return
     if (readyStates.has(meta.status)) this.#end(meta.task_id)
-    for (const onMeta of watches) onMeta(meta)
+    for (const { onMeta } of watches) onMeta(meta)
+  }
+
+  /** Ends the watches of a task whose final state cannot be read. */
+  fail(taskId: string, error: unknown): void {
+    const watches = this.#byTask.get(taskId)
+    if (watches === undefined) return
+    this.#end(taskId)
+    for (const { onUnreadable } of watches) onUnreadable?.(error)
   }
 
   isWatched(taskId: string): boolean {

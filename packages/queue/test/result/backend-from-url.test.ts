@@ -34,7 +34,7 @@ test.each([
   ['db+postgresql://user:secret@host/db', 'use postgres://'],
   ['amqp://guest:secret@host', 'use rpc://'],
   ['sentinel://host:26379/0', 'master_name is missing'],
-  ['mongodb://host/db', 'use redis://, rpc://, postgres://, memory:// or disabled://'],
+  ['mongodb://host/db', 'use redis://, rpc://, postgres://, django+postgres://, memory:// or disabled://'],
   ['redis://host/zero', '"zero" is not the number of a redis database'],
   ['redis://host/-1', '"-1" is not the number'],
   ['redis://host/0?ssl_cert_reqs=none&db=1', 'the parameter "ssl_cert_reqs" is not known'],

@@ -5,25 +5,24 @@ import {
   encodeChordPart,
   encodeGroup,
   encodeMeta,
-  replacesState,
   type ResultTuple,
   type TaskMeta,
 } from '@celeriac/celery'
 import {
   AppError,
-  messageOf,
   type Clock,
   type TaskChordCount,
   type TaskChordPart,
   type TaskResultRow,
   type TaskResultStore,
+  type TaskResultVersion,
 } from '@celeriac/core'
-import { newId, systemClock, type Logger } from '@celeriac/runtime'
+import { newId, type Logger } from '@celeriac/runtime'
 import type { ChordPart, ChordProgress, ResultBackend, StoredResult } from '../result-backend.ts'
 import { chordLeaseMs, resultExpiresMs, type ResultRetention } from '../retention.ts'
-import { Watchers, type OnMeta } from '../watchers.ts'
+import type { OnMeta, OnUnreadable } from '../watchers.ts'
 import { CallBatcher } from './call-batcher.ts'
-import { ResultPoller } from './result-poller.ts'
+import { batchSize, deleteInBatches, PolledResults } from './polled-results.ts'
 
 export interface PostgresBackendOptions extends ResultRetention {
   /** Makes the store; `start` calls it, so that programs without PostgreSQL never load its driver. */
@@ -32,15 +31,9 @@ export interface PostgresBackendOptions extends ResultRetention {
   readonly logger?: Logger
 }
 
-/** One statement writes at most this many rows. */
-const batchSize = 500
-/** A clean-up statement deletes this many rows of each table, which keeps locks short and transactions small. */
-const expiredPerStatement = 1_000
-
 /**
- * The default backend keeps results durably in Celeriac's own tables. Concurrent calls share statements and commits.
- * Chords are counted under the lock of their row (see add-task-chord-parts.ts of the store); watches ask for rows
- * (result-poller.ts), at once for those that this process has stored itself.
+ * The default backend keeps results durably in Celeriac's own tables. Chords are counted under the lock of their row (see
+ * add-task-chord-parts.ts of the store).
  */
 export class PostgresBackend implements ResultBackend {
   readonly name = 'postgres'
@@ -50,16 +43,23 @@ export class PostgresBackend implements ResultBackend {
   readonly #expiresMs: number | null
   readonly #leaseMs: number
   readonly #holder = newId()
-  readonly #watchers = new Watchers((taskId) => this.#poller?.remove(taskId))
-  readonly #results = new CallBatcher((rows: readonly TaskResultRow[]) => this.#storeRows(rows), batchSize)
+  readonly #results: PolledResults<TaskResultRow, TaskResultVersion>
   readonly #parts = new CallBatcher((parts: readonly TaskChordPart[]) => this.#addParts(parts), batchSize)
   #store: TaskResultStore | null = null
-  #poller: ResultPoller | null = null
 
   constructor(options: PostgresBackendOptions) {
     this.#options = options
     this.#expiresMs = resultExpiresMs(options)
     this.#leaseMs = chordLeaseMs(options)
+    this.#results = new PolledResults(
+      {
+        write: (results) => this.#started().storeTaskResults({ results, expiresMs: this.#expiresMs }),
+        find: (taskIds) => this.#started().findTaskResults(taskIds),
+        findChanged: (seen) => this.#started().findChangedTaskResults(seen),
+        decode: ({ meta }) => decodeMeta(meta),
+      },
+      options,
+    )
   }
 
   async start(): Promise<void> {
@@ -67,43 +67,30 @@ export class PostgresBackend implements ResultBackend {
     const store = await this.#options.openStore()
     await store.start()
     this.#store = store
-    this.#poller = new ResultPoller({
-      clock: this.#options.clock ?? systemClock,
-      find: (seen) => store.findChangedTaskResults(seen),
-      onResult: ({ meta }) => this.#tell(meta),
-    })
+    this.#results.start()
   }
 
   async stop(): Promise<void> {
     const store = this.#store
     this.#store = null
-    this.#watchers.clear()
-    this.#poller?.stop()
-    this.#poller = null
+    this.#results.stop()
     await store?.stop()
   }
 
   async store(results: readonly StoredResult[]): Promise<void> {
     await Promise.all(
       results.map(({ meta }) =>
-        this.#results.add({ taskId: meta.task_id, status: meta.status, meta: encodeMeta(meta) }),
+        this.#results.store({ taskId: meta.task_id, status: meta.status, meta: encodeMeta(meta) }),
       ),
     )
   }
 
-  async find(taskIds: readonly string[]): Promise<ReadonlyMap<string, TaskMeta>> {
-    const rows = await this.#started().findTaskResults(taskIds)
-    return new Map(rows.map(({ taskId, meta }) => [taskId, decodeMeta(meta)]))
+  find(taskIds: readonly string[]): Promise<ReadonlyMap<string, TaskMeta>> {
+    return this.#results.find(taskIds)
   }
 
-  async watch(taskIds: readonly string[], onMeta: OnMeta): Promise<() => void> {
-    const rows = await this.#started().findTaskResults(taskIds)
-    const remove = this.#watchers.add(taskIds, onMeta)
-    const changes = new Map(rows.map(({ taskId, change }) => [taskId, change]))
-    for (const { meta } of rows) this.#tell(meta)
-    for (const taskId of taskIds)
-      if (this.#watchers.isWatched(taskId)) this.#poller?.add(taskId, changes.get(taskId) ?? 0)
-    return remove
+  watch(taskIds: readonly string[], onMeta: OnMeta, onUnreadable?: OnUnreadable): Promise<() => void> {
+    return this.#results.watch(taskIds, onMeta, onUnreadable)
   }
 
   forget(taskIds: readonly string[]): Promise<void> {
@@ -148,36 +135,12 @@ export class PostgresBackend implements ResultBackend {
     return this.#started().endTaskChord(groupId)
   }
 
-  async removeExpired(): Promise<number> {
-    let removed = 0
-    for (;;) {
-      const batch = await this.#started().deleteExpiredTaskResults({ limit: expiredPerStatement })
-      removed += batch
-      if (batch < expiredPerStatement) return removed
-    }
-  }
-
-  /** A statement cannot write a row twice: of several states of a task the last one counts, but an end stays. */
-  async #storeRows(rows: readonly TaskResultRow[]): Promise<readonly void[]> {
-    const last = new Map<string, TaskResultRow>()
-    for (const row of rows)
-      if (replacesState(last.get(row.taskId)?.status, row.status)) last.set(row.taskId, row)
-    await this.#started().storeTaskResults({ results: [...last.values()], expiresMs: this.#expiresMs })
-    // Watchers hear of it through the poller, because a stored end may have kept the new state out.
-    for (const taskId of last.keys()) if (this.#watchers.isWatched(taskId)) this.#poller?.add(taskId, 0)
-    return rows.map(() => undefined)
+  removeExpired(): Promise<number> {
+    return deleteInBatches((limit) => this.#started().deleteExpiredTaskResults({ limit }))
   }
 
   #addParts(parts: readonly TaskChordPart[]): Promise<readonly TaskChordCount[]> {
     return this.#started().addTaskChordParts({ parts, leaseMs: this.#leaseMs, expiresMs: this.#expiresMs })
-  }
-
-  #tell(text: string): void {
-    try {
-      this.#watchers.tell(decodeMeta(text))
-    } catch (error) {
-      this.#options.logger?.warn({ err: messageOf(error) }, 'a stored result cannot be read')
-    }
   }
 
   #started(): TaskResultStore {

@@ -1,4 +1,10 @@
-import type { Clock, TaskResultVersion } from '@celeriac/core'
+import type { Clock } from '@celeriac/core'
+
+/** A task, and the number of a write to its row. */
+export interface SeenResult {
+  readonly taskId: string
+  readonly change: number
+}
 
 /**
  * Watches rows by looking at them. Chosen over LISTEN/NOTIFY: it works through poolers that give a session out for one
@@ -10,12 +16,10 @@ import type { Clock, TaskResultVersion } from '@celeriac/core'
  * rests for `restFactor` times as long as the query took. So whatever the number of watches and however slow the
  * database, one poller keeps at most a fifth of one connection busy; beyond that, states are told later.
  */
-export interface ResultPollerOptions {
+export interface ResultPollerOptions<Row> {
   readonly clock: Clock
-  readonly find: (
-    seen: readonly { readonly taskId: string; readonly change: number }[],
-  ) => Promise<readonly TaskResultVersion[]>
-  readonly onResult: (result: TaskResultVersion) => void
+  readonly find: (seen: readonly SeenResult[]) => Promise<readonly Row[]>
+  readonly onResult: (result: Row) => void
 }
 
 interface Watched {
@@ -30,15 +34,15 @@ const longestPauseMs = 500
 const tasksPerQuery = 1_000
 const restFactor = 4
 
-export class ResultPoller {
-  readonly #options: ResultPollerOptions
+export class ResultPoller<Row extends SeenResult> {
+  readonly #options: ResultPollerOptions<Row>
   readonly #watched = new Map<string, Watched>()
   #timer: { readonly at: number; readonly cancel: () => void } | null = null
   #isAsking = false
   #restsUntil = 0
   #isStopped = false
 
-  constructor(options: ResultPollerOptions) {
+  constructor(options: ResultPollerOptions<Row>) {
     this.#options = options
   }
 
@@ -101,8 +105,8 @@ export class ResultPoller {
   }
 
   /** The tasks that have waited longest come first; each gets its next turn at once, so that none is asked for twice. */
-  #takeDue(now: number): readonly { readonly taskId: string; readonly change: number }[] {
-    const due: { taskId: string; change: number }[] = []
+  #takeDue(now: number): readonly SeenResult[] {
+    const due: SeenResult[] = []
     for (const [taskId, watched] of this.#watched) {
       if (watched.dueAt > now) continue
       due.push({ taskId, change: watched.change })

@@ -1,0 +1,112 @@
+import { readyStates, replacesState, type TaskMeta } from '@celeriac/celery'
+import { messageOf, type Clock } from '@celeriac/core'
+import { systemClock, type Logger } from '@celeriac/runtime'
+import { Watchers, type OnMeta, type OnUnreadable } from '../watchers.ts'
+import { CallBatcher } from './call-batcher.ts'
+import { ResultPoller, type SeenResult } from './result-poller.ts'
+
+/** One statement writes at most this many rows. */
+export const batchSize = 500
+/** A clean-up statement deletes this many rows of each table, which keeps locks short and transactions small. */
+const expiredPerStatement = 1_000
+
+interface StateRow {
+  readonly taskId: string
+  readonly status: string
+}
+
+/** A table with one row per task. `Row` is written, and `Version` is read. */
+export interface ResultTable<Row, Version> {
+  readonly write: (rows: readonly Row[]) => Promise<void>
+  readonly find: (taskIds: readonly string[]) => Promise<readonly Version[]>
+  readonly findChanged: (seen: readonly SeenResult[]) => Promise<readonly Version[]>
+  readonly decode: (row: Version) => TaskMeta
+}
+
+/**
+ * Task states in a database table. Concurrent writes share statements and commits. Watches poll for rows
+ * (result-poller.ts), at once for those that this process has stored itself.
+ */
+export class PolledResults<Row extends StateRow, Version extends StateRow & SeenResult> {
+  readonly #table: ResultTable<Row, Version>
+  readonly #options: { readonly clock?: Clock; readonly logger?: Logger }
+  readonly #watchers = new Watchers((taskId) => this.#poller?.remove(taskId))
+  readonly #writes = new CallBatcher((rows: readonly Row[]) => this.#write(rows), batchSize)
+  #poller: ResultPoller<Version> | null = null
+
+  constructor(
+    table: ResultTable<Row, Version>,
+    options: { readonly clock?: Clock; readonly logger?: Logger },
+  ) {
+    this.#table = table
+    this.#options = options
+  }
+
+  start(): void {
+    this.#poller = new ResultPoller({
+      clock: this.#options.clock ?? systemClock,
+      find: this.#table.findChanged,
+      onResult: (row) => this.#report(row),
+    })
+  }
+
+  stop(): void {
+    this.#watchers.clear()
+    this.#poller?.stop()
+    this.#poller = null
+  }
+
+  store(row: Row): Promise<void> {
+    return this.#writes.add(row)
+  }
+
+  async find(taskIds: readonly string[]): Promise<ReadonlyMap<string, TaskMeta>> {
+    const rows = await this.#table.find(taskIds)
+    return new Map(rows.map((row) => [row.taskId, this.#table.decode(row)]))
+  }
+
+  async watch(taskIds: readonly string[], onMeta: OnMeta, onUnreadable?: OnUnreadable): Promise<() => void> {
+    const rows = await this.#table.find(taskIds)
+    const remove = this.#watchers.add(taskIds, onMeta, onUnreadable)
+    const changes = new Map(rows.map(({ taskId, change }) => [taskId, change]))
+    for (const row of rows) this.#report(row)
+    for (const taskId of taskIds)
+      if (this.#watchers.isWatched(taskId)) this.#poller?.add(taskId, changes.get(taskId) ?? 0)
+    return remove
+  }
+
+  async #write(rows: readonly Row[]): Promise<readonly void[]> {
+    const latest = latestPerTask(rows)
+    await this.#table.write(latest)
+    // Watchers hear of it through the poller, because a stored end may have kept the new state out.
+    for (const { taskId } of latest) if (this.#watchers.isWatched(taskId)) this.#poller?.add(taskId, 0)
+    return rows.map(() => undefined)
+  }
+
+  #report(row: Version): void {
+    try {
+      this.#watchers.tell(this.#table.decode(row))
+    } catch (error) {
+      this.#options.logger?.warn({ err: messageOf(error) }, 'a stored result cannot be read')
+      if (readyStates.has(row.status)) this.#watchers.fail(row.taskId, error)
+    }
+  }
+}
+
+/** A statement cannot write a row twice. Of several states of a task the last one is kept, but a final state stays. */
+export function latestPerTask<Row extends StateRow>(rows: readonly Row[]): readonly Row[] {
+  const latest = new Map<string, Row>()
+  for (const row of rows)
+    if (replacesState(latest.get(row.taskId)?.status, row.status)) latest.set(row.taskId, row)
+  return [...latest.values()]
+}
+
+/** Repeats a limited delete until nothing is left. Returns the number of rows. */
+export async function deleteInBatches(deleteBatch: (limit: number) => Promise<number>): Promise<number> {
+  let removed = 0
+  for (;;) {
+    const batch = await deleteBatch(expiredPerStatement)
+    removed += batch
+    if (batch < expiredPerStatement) return removed
+  }
+}
