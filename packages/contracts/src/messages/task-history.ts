@@ -10,6 +10,8 @@ import { requireKnownVersion, versionHeaders } from './versions.ts'
 export const historyMessageType = 'celeriac.task-history'
 /** Header of Celery event messages from a worker that sends exact records. The recorder ignores those events. */
 export const sendsHistoryHeader = 'celeriac_history'
+/** Header of a call that a user has retried, with the old call's id. Its success is never sampled out. */
+export const retryOfHeader = 'celeriac_retry_of'
 
 /** The states that end an attempt. After `retried` and `replaced`, the call goes on under the same id. */
 export const historyOutcomes = [

@@ -1,4 +1,5 @@
 import type { MetricsOf } from '@celeriac/runtime'
+import type { PlainTask } from './plain-task.ts'
 
 const outcomes = [
   'succeeded',
@@ -11,6 +12,9 @@ const outcomes = [
   'returned',
 ] as const
 export type TaskOutcome = (typeof outcomes)[number]
+
+/** Stands for every name that the worker does not know, so that callers cannot add series. */
+export const unknownTaskLabel = '(unknown)'
 
 /** Metrics of plain tasks; the reference page lists the same (test-synced). @internal */
 export const plainTaskMetricTable = {
@@ -25,6 +29,24 @@ export const plainTaskMetricTable = {
     name: 'plain_task_run_duration_seconds',
     help: 'Run time of plain task handlers, by queue.',
     labels: { queue: 'open' },
+  },
+  outcomes: {
+    type: 'counter',
+    name: 'plain_task_outcomes_total',
+    help: 'Plain tasks that ended, by task name and outcome. Names that the worker does not know are `(unknown)`.',
+    labels: { task: 'open', outcome: outcomes },
+  },
+  handlerDuration: {
+    type: 'histogram',
+    name: 'plain_task_handler_duration_seconds',
+    help: 'Run time of plain task handlers, by task name.',
+    labels: { task: 'open' },
+  },
+  etaLateness: {
+    type: 'histogram',
+    name: 'plain_task_eta_lateness_seconds',
+    help: 'Time from the ETA of a delayed or retried task to its start, by task name. Other messages carry no time.',
+    labels: { task: 'open' },
   },
   active: {
     type: 'gauge',
@@ -51,16 +73,70 @@ export const plainTaskMetricTable = {
 
 export type PlainTaskMetrics = MetricsOf<typeof plainTaskMetricTable>
 
-/** The metrics of the tasks of one queue. */
-export interface TaskMeters {
-  executed(durationMs: number): void
-  finished(outcome: TaskOutcome): void
+/** The series of one task name on one queue. */
+interface Series {
+  readonly task: string
+  readonly queue: string
+  readonly byQueue: { observe(seconds: number): void }
+  readonly byTask: { observe(seconds: number): void }
+  /** Ended since the last scrape. */
+  readonly ended: Record<TaskOutcome, number>
 }
 
+/** Measures tasks. prom-client hashes the labels on every update, so counts are kept here until they are scraped. */
+export class TaskMeters {
+  readonly #metrics: PlainTaskMetrics
+  readonly #isKnown: (name: string) => boolean
+  readonly #byTask = new Map<string, Series[]>()
+
+  constructor(metrics: PlainTaskMetrics, isKnown: (name: string) => boolean) {
+    this.#metrics = metrics
+    this.#isKnown = isKnown
+  }
+
+  executed({ name, queue, call, startedAt }: PlainTask, durationMs: number): void {
+    const { task, byQueue, byTask } = this.#seriesOf(name, queue)
+    byQueue.observe(durationMs / 1_000)
+    byTask.observe(durationMs / 1_000)
+    if (call.eta === null || startedAt === null) return
+    const lateMs = startedAt - Date.parse(call.eta)
+    this.#metrics.etaLateness.observe({ task }, lateMs > 0 ? lateMs / 1_000 : 0)
+  }
+
+  finished({ name, queue }: PlainTask, outcome: TaskOutcome): void {
+    this.#seriesOf(name, queue).ended[outcome] += 1
+  }
+
+  /** Moves the counts into the registry. Call it before each scrape. */
+  collect(): void {
+    for (const { task, queue, ended } of [...this.#byTask.values()].flat())
+      for (const outcome of outcomes) {
+        if (ended[outcome] === 0) continue
+        this.#metrics.finished.inc({ queue, outcome }, ended[outcome])
+        this.#metrics.outcomes.inc({ task, outcome }, ended[outcome])
+        ended[outcome] = 0
+      }
+  }
+
+  #seriesOf(name: string, queue: string): Series {
+    const known = this.#byTask.get(name)
+    if (known !== undefined) for (const series of known) if (series.queue === queue) return series
+    if (name !== unknownTaskLabel && !this.#isKnown(name)) return this.#seriesOf(unknownTaskLabel, queue)
+    const series = {
+      task: name,
+      queue,
+      byQueue: this.#metrics.runDuration.labels({ queue }),
+      byTask: this.#metrics.handlerDuration.labels({ task: name }),
+      ended: Object.fromEntries(outcomes.map((outcome) => [outcome, 0])) as Series['ended'],
+    }
+    this.#byTask.set(name, [...(known ?? []), series])
+    return series
+  }
+}
 /** Gives the meters of a queue. Their labels are looked up once, so that no task pays for it. */
-export function createTaskMeters({ finished, runDuration }: PlainTaskMetrics): (queue: string) => TaskMeters {
-  const byQueue = new Map<string, TaskMeters>()
-  const metersOf = (queue: string): TaskMeters => {
+export function createTaskMeters({ finished, runDuration }: PlainTaskMetrics): (queue: string) => OldMeters {
+  const byQueue = new Map<string, OldMeters>()
+  const metersOf = (queue: string): OldMeters => {
     const duration = runDuration.labels({ queue })
     const byOutcome = new Map<string, ReturnType<typeof finished.labels>>()
     return {
@@ -77,4 +153,8 @@ export function createTaskMeters({ finished, runDuration }: PlainTaskMetrics): (
     if (meters === undefined) byQueue.set(queue, (meters = metersOf(queue)))
     return meters
   }
+}
+interface OldMeters {
+  executed(durationMs: number): void
+  finished(outcome: TaskOutcome): void
 }

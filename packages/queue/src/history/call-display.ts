@@ -1,0 +1,135 @@
+import { pythonRepr, type TaskFailure, type TaskValue } from '@celeriac/celery'
+import { historyLimits, maskedValue, toStorableText, type HistoryRecord } from '@celeriac/contracts/messages'
+import { findSecrets, isContainer, isMaskedKey, type SearchedCall, type Secrets } from './find-secrets.ts'
+import type { HistoryPolicies, HistoryPolicy } from './history-options.ts'
+
+const reprOptions = { maxLength: 1_024, maxDepth: 6 }
+/** Each value takes a few characters, so the text is cut before it gets to more. */
+const mostShownValues = 600
+/** This many values are searched for secrets. A message that is small enough to be stored has fewer than the second number. */
+const searchBudgets = { display: 10_000, message: historyLimits.messageBody }
+
+const urlPassword = /(:\/\/[^\s/:@]*:)[^\s/@]+@/g
+const stackFrame = /^ +at .*:\d+:\d+\)?$/
+
+type FailureFields = Pick<HistoryRecord, 'exception_type' | 'exception_message' | 'traceback'>
+
+/** Turns the values of one call into bounded display text that holds none of its secrets. */
+export class CallDisplay {
+  readonly secrets: Secrets
+  readonly #call: SearchedCall
+  readonly #policy: HistoryPolicy
+  #room = 0
+
+  constructor(
+    call: SearchedCall,
+    policies: HistoryPolicies,
+    purpose: keyof typeof searchBudgets = 'display',
+  ) {
+    this.#call = call
+    this.#policy = policies.of(call.task)
+    this.secrets = findSecrets(call, policies, searchBudgets[purpose])
+  }
+
+  args(): string {
+    if (this.secrets.hidesAll) return '(...)'
+    const args = this.#call.args.slice(0, mostShownValues).map((value, index) => {
+      const name = this.#policy.parameterNames[index]
+      return name !== undefined && isMaskedKey(name, this.#policy) ? maskedValue : value
+    })
+    return this.#repr(args, true)
+  }
+
+  kwargs(): string {
+    return this.secrets.hidesAll ? '{...}' : this.#repr(this.#call.kwargs)
+  }
+
+  result(value: unknown): string {
+    if (this.secrets.hidesOutput) return maskedValue
+    try {
+      return this.#repr(value)
+    } catch {
+      return '<unreadable>'
+    }
+  }
+
+  /** With `isOwn`, the worker made the error, so it cannot repeat an argument. */
+  failure({ exception, traceback }: TaskFailure, isOwn: boolean): FailureFields {
+    const type = toStorableText(exception.exc_type, historyLimits.name)
+    if (this.secrets.hidesOutput && !isOwn) {
+      const lines = traceback === null ? [] : cutMiddle(traceback).split('\n')
+      const frames = lines.filter((line) => stackFrame.test(line)).join('\n')
+      return { exception_type: type, exception_message: maskedValue, traceback: frames || null }
+    }
+    const parts = typeof exception.exc_message === 'string' ? [exception.exc_message] : exception.exc_message
+    const message = parts
+      .slice(0, 10)
+      .map((part) =>
+        typeof part === 'string' ? this.#maskText(part, historyLimits.value) : this.#repr(part),
+      )
+      .join(', ')
+    return {
+      exception_type: type,
+      exception_message: toStorableText(message, historyLimits.value),
+      traceback: traceback === null ? null : cutMiddle(this.#maskText(traceback, Infinity)),
+    }
+  }
+
+  #repr(value: unknown, isTuple = false): string {
+    this.#room = mostShownValues
+    const text = pythonRepr(this.#mask(value, 0), { ...reprOptions, isTuple })
+    return toStorableText(text, historyLimits.value)
+  }
+
+  /** Copies as much of a value as can be shown. A result that is not stored may be any object, even a cyclic one. */
+  #mask(given: unknown, depth: number): TaskValue {
+    this.#room -= 1
+    const value = hasToJson(given) ? given.toJSON() : given
+    if (typeof value === 'string') return this.#maskText(value, reprOptions.maxLength)
+    if (!isContainer(value)) {
+      const isSecret = this.secrets.values.length > 0 && this.secrets.values.includes(textOfScalar(value))
+      return isSecret ? maskedValue : ArrayBuffer.isView(value) ? bytesOf(value) : (value as TaskValue)
+    }
+    const hasRoom = (): boolean => this.#room > 0 && depth < reprOptions.maxDepth
+    if (Array.isArray(value)) {
+      const items: TaskValue[] = []
+      while (items.length < value.length && hasRoom()) items.push(this.#mask(value[items.length], depth + 1))
+      return items
+    }
+    const entries: [string, TaskValue][] = []
+    for (const key of Object.keys(value)) {
+      if (!hasRoom()) break
+      const shown = this.#mask(isMaskedKey(key, this.#policy) ? maskedValue : value[key], depth + 1)
+      entries.push([this.#maskText(key, reprOptions.maxLength), shown])
+    }
+    return Object.fromEntries(entries)
+  }
+
+  /** Masks before it cuts, or the start of a secret could be left. The result may be twice as long as what is shown. */
+  #maskText(given: string, shownLength: number): string {
+    let text = given
+    for (const secret of this.secrets.values) {
+      text = text.replaceAll(secret, maskedValue)
+      const escaped = secret.length < text.length ? JSON.stringify(secret).slice(1, -1) : secret
+      if (escaped !== secret) text = text.replaceAll(escaped, maskedValue)
+    }
+    text = text.slice(0, 2 * shownLength)
+    return text.includes('://') ? text.replace(urlPassword, `$1${maskedValue}@`) : text
+  }
+}
+
+const hasToJson = (value: unknown): value is { toJSON(): unknown } =>
+  isContainer(value) && typeof value['toJSON'] === 'function'
+
+const textOfScalar = (value: unknown): string => (ArrayBuffer.isView(value) ? '' : String(value))
+
+const bytesOf = ({ buffer, byteOffset, byteLength }: ArrayBufferView): Uint8Array =>
+  new Uint8Array(buffer, byteOffset, byteLength)
+
+/** Keeps both ends of a traceback: a long message comes before the frames, and Python names the error last. */
+function cutMiddle(text: string): string {
+  const half = historyLimits.traceback / 2 - 8
+  const kept =
+    text.length > historyLimits.traceback ? `${text.slice(0, half)}\n...\n${text.slice(-half)}` : text
+  return toStorableText(kept, historyLimits.traceback)
+}

@@ -1,0 +1,150 @@
+import { exceptionOf, type MessageCodec, type TaskMeta } from '@celeriac/celery'
+import { retryOfHeader, type HistoryState } from '@celeriac/contracts/messages'
+import type { AppError, Clock, Delivery } from '@celeriac/core'
+import { unknownTaskLabel } from '../worker/plain/metrics.ts'
+import type { PlainTask } from '../worker/plain/plain-task.ts'
+import type { Settlement, TaskEnd } from '../worker/plain/settlement.ts'
+import { toInstant } from './attempt-record.ts'
+import { HistoryPolicies, type HistorySettings, type KnownTasks } from './history-options.ts'
+import { afterUnref, HistorySender, type HistorySenderOptions } from './history-sender.ts'
+import { Sampler } from './sampler.ts'
+import { malformedRecord, nextAttemptRecord, taskRecord, type Ending } from './worker-records.ts'
+
+export interface WorkerHistoryOptions extends HistorySenderOptions {
+  readonly worker: string
+  readonly settings: HistorySettings
+  readonly tasks: KnownTasks
+  readonly codec: MessageCodec
+  /** Lists the tasks that have a slot. */
+  readonly active: () => readonly PlainTask[]
+}
+
+/** A task that runs for this long is recorded as running. */
+const longTaskMs = 1_000
+
+/**
+ * Decides what a worker records. Every attempt is counted. First-try successes, starts and waits are sampled, and everything
+ * else is recorded. No method throws.
+ */
+export class WorkerHistory {
+  readonly policies: HistoryPolicies
+  readonly codec: MessageCodec
+  readonly #options: WorkerHistoryOptions
+  readonly #clock: Clock
+  readonly #sender: HistorySender
+  readonly #samplers = { succeeded: new Sampler(), running: new Sampler(), waiting: new Sampler() }
+  /** Their start is recorded, so their end must be. */
+  readonly #running = new WeakSet<PlainTask>()
+  #cancelWatch: (() => void) | null = null
+
+  constructor(options: WorkerHistoryOptions) {
+    this.policies = new HistoryPolicies(options.settings, options.tasks)
+    this.codec = options.codec
+    this.#options = options
+    this.#clock = options.clock
+    this.#sender = new HistorySender(options)
+  }
+
+  /** The task goes back to the broker until its ETA. */
+  recordWaiting(task: PlainTask): void {
+    if (this.#isSampled(task, 'waiting', this.#clock.now())) this.#add(task, 'waiting')
+  }
+
+  /** A handler has not ended at once. One timer watches all tasks, and only while some run. */
+  watchRunning(): void {
+    this.#cancelWatch ??= (this.#options.after ?? afterUnref)(longTaskMs, this.#recordLongTasks)
+  }
+
+  /** If it returns a promise, the task must be acknowledged after that. The record of a failure then survives a crash. */
+  recordEnd(
+    task: PlainTask,
+    settlement: Settlement,
+    end: TaskEnd,
+    runtimeMs: number,
+  ): Promise<void> | undefined {
+    const { outcome, failure } = settlement
+    const { isRecorded, isDeclared } = this.policies.of(task.name)
+    if (!isRecorded && !this.policies.undeclared.isRecorded) return undefined
+    const isWanted = isRecorded && this.#sender.takesRecords
+    if (settlement.acknowledgement === 'requeue' || outcome === 'returned') {
+      if (isWanted) this.#add(task, 'waiting')
+      return undefined
+    }
+    const isAdded =
+      isWanted &&
+      (outcome !== 'succeeded' || this.#keepsSuccess(task, runtimeMs)) &&
+      this.#add(task, outcome, { end, failure, runtimeMs })
+    this.#sender.count(isDeclared ? task.name : unknownTaskLabel, task.queue, outcome, runtimeMs, isAdded)
+    if (!isAdded) return undefined
+    if (outcome === 'retried' && end.kind === 'retry') this.#addNextAttempt(task, end)
+    return outcome === 'failed' || outcome === 'rejected' || outcome === 'revoked'
+      ? this.#sender.flush()
+      : undefined
+  }
+
+  /** The worker that stored this end may have died before it recorded it. That worker's record takes precedence. */
+  recordStoredEnd(task: PlainTask, meta: TaskMeta): Promise<void> | undefined {
+    if (!this.#sender.takesRecords || !this.policies.of(task.name).isRecorded) return undefined
+    const state = meta.status === 'SUCCESS' ? 'succeeded' : meta.status === 'REVOKED' ? 'revoked' : 'failed'
+    this.#sender.add(() => {
+      const failure =
+        state === 'succeeded' ? null : { exception: exceptionOf(meta), traceback: meta.traceback }
+      const end: TaskEnd = failure ? { kind: 'failed', failure } : { kind: 'returned', value: meta.result }
+      const at = toInstant(meta.date_done) ?? this.#clock.now()
+      return { ...taskRecord(task, state, at, this, { end, failure, runtimeMs: 0 }), worker: meta.worker }
+    })
+    return state === 'succeeded' ? undefined : this.#sender.flush()
+  }
+
+  /** A message without an id cannot be recorded. It is only parked. */
+  recordMalformed(delivery: Delivery, error: AppError): Promise<void> | undefined {
+    const { id = delivery.correlationId, task } = delivery.headers ?? {}
+    const name = typeof task === 'string' ? task : ''
+    const { isRecorded, isDeclared } = this.policies.of(name)
+    if (typeof id !== 'string' || id === '' || !isRecorded) return undefined
+    const identity = { id, name, worker: this.#options.worker }
+    const isAdded =
+      this.#sender.takesRecords &&
+      this.#sender.add(() => malformedRecord(delivery, identity, error, this.#clock.now()))
+    this.#sender.count(isDeclared ? name : unknownTaskLabel, delivery.queue, 'failed', 0, isAdded)
+    return isAdded ? this.#sender.flush() : undefined
+  }
+
+  stop(): Promise<void> {
+    this.#cancelWatch?.()
+    return this.#sender.stop()
+  }
+
+  /** A success that may follow an earlier record of its call is never sampled out. */
+  #keepsSuccess(task: PlainTask, runtimeMs: number): boolean {
+    const { call, startedAt } = task
+    if (call.retries > 0 || call.replacedTaskNesting > 0 || task.returns > 0) return true
+    if (call.headers[retryOfHeader] !== undefined || this.#running.has(task)) return true
+    return this.#isSampled(task, 'succeeded', startedAt === null ? this.#clock.now() : startedAt + runtimeMs)
+  }
+
+  #isSampled({ name }: PlainTask, state: 'succeeded' | 'running' | 'waiting', at: number): boolean {
+    const { isRecorded, perSecond } = this.policies.of(name)
+    return isRecorded && this.#sender.takesRecords && this.#samplers[state].admit(name, perSecond, at)
+  }
+
+  #add(task: PlainTask, state: HistoryState, ending?: Ending): boolean {
+    return this.#sender.add(() => taskRecord(task, state, this.#clock.now(), this, ending))
+  }
+
+  #addNextAttempt(task: PlainTask, end: Extract<TaskEnd, { kind: 'retry' }>): void {
+    this.#sender.add(() => nextAttemptRecord(task, end, this.#clock.now()))
+  }
+
+  readonly #recordLongTasks = (): void => {
+    this.#cancelWatch = null
+    const now = this.#clock.now()
+    for (const task of this.#options.active()) {
+      if (task.running === null || this.#running.has(task)) continue
+      const isLong = task.startedAt !== null && now - task.startedAt >= longTaskMs
+      if (isLong && this.#isSampled(task, 'running', now) && this.#add(task, 'running'))
+        this.#running.add(task)
+      else this.watchRunning()
+    }
+  }
+}

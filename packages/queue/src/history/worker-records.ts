@@ -1,0 +1,132 @@
+/** Builds the records of the tasks that a worker holds. */
+import { headersSentAgain } from '@celeriac/broker'
+import {
+  decodeTaskCall,
+  type MessageCodec,
+  type Mutable,
+  type TaskCall,
+  type TaskFailure,
+} from '@celeriac/celery'
+import {
+  historyLimits,
+  toStorableText,
+  type HistoryMessage,
+  type HistoryRecord,
+  type HistoryState,
+} from '@celeriac/contracts/messages'
+import type { AppError, Delivery, Instant } from '@celeriac/core'
+import type { PlainTask } from '../worker/plain/plain-task.ts'
+import type { TaskEnd } from '../worker/plain/settlement.ts'
+import { attemptRecord, toInstant, toName } from './attempt-record.ts'
+import { CallDisplay } from './call-display.ts'
+import type { HistoryPolicies } from './history-options.ts'
+
+export interface RecordContext {
+  readonly policies: HistoryPolicies
+  readonly codec: MessageCodec
+}
+
+export interface Ending {
+  readonly end: TaskEnd
+  readonly failure?: TaskFailure | null | undefined
+  readonly runtimeMs: number
+}
+
+/** Users retry the calls in these states, so their records carry the message. */
+const retryableStates: ReadonlySet<HistoryState> = new Set(['failed', 'revoked', 'rejected'])
+const mostHeaderCharacters = 65_536
+
+export function taskRecord(
+  task: PlainTask,
+  state: HistoryState,
+  at: Instant,
+  { policies, codec }: RecordContext,
+  ending?: Ending,
+): Mutable<HistoryRecord> {
+  const [delivery] = task.deliveries
+  const isSmall = delivery.body.byteLength <= historyLimits.messageBody
+  const keepsMessage = retryableStates.has(state)
+  // A handler may have changed its arguments, for example by deleting a secret that the message still holds.
+  const call = isSmall && task.startedAt !== null ? decodeTaskCall(delivery, codec) : task.call
+  const display = new CallDisplay(call, policies, keepsMessage ? 'message' : 'display')
+  const record = attemptRecord(call, state, at)
+  record.queue = toName(task.queue)
+  record.worker = toName(task.worker)
+  record.eta = toInstant(call.eta)
+  record.expires = toInstant(call.expires)
+  record.args = display.args()
+  record.kwargs = display.kwargs()
+  if (task.startedAt !== null && state !== 'waiting') record.started_at = task.startedAt
+  if (ending === undefined) return record
+  const { end, failure, runtimeMs } = ending
+  if (task.startedAt !== null) record.runtime_ms = runtimeMs
+  if (end.kind === 'returned' && state === 'succeeded') record.result = display.result(end.value)
+  if (failure)
+    Object.assign(record, display.failure(failure, end.kind === 'refused' || end.kind === 'killed'))
+  record.reason = reasonOf(end, task)
+  if (!keepsMessage) return record
+  const { withheld } = display.secrets
+  record.message = withheld === null && isSmall ? storedMessage(delivery) : undefined
+  if (record.message === undefined) record.message_omitted = withheld ?? 'too_large'
+  return record
+}
+
+/** The attempt that a retry has published. The recorder has its arguments from the attempt before. */
+export function nextAttemptRecord(
+  { call, queue }: { readonly call: TaskCall; readonly queue: string },
+  { options }: Extract<TaskEnd, { kind: 'retry' }>,
+  at: Instant,
+): HistoryRecord {
+  const record = attemptRecord({ ...call, retries: call.retries + 1 }, 'waiting', at)
+  record.queue = toName(options.queue ?? queue)
+  record.sent_at = at
+  record.eta = toInstant(options.eta ?? new Date(at + (options.countdown ?? 0) * 1_000))
+  return record
+}
+
+/** Only the headers of a malformed message can be read. Its body is not recorded, because nothing can redact it. */
+export function malformedRecord(
+  { queue, headers = {} }: Delivery,
+  identity: { readonly id: string; readonly name: string; readonly worker: string },
+  error: AppError,
+  at: Instant,
+): HistoryRecord {
+  const countOf = (value: unknown): number =>
+    typeof value === 'number' && value === (value & 0xffff) ? value : 0
+  return {
+    id: toName(identity.id),
+    retries: countOf(headers['retries']),
+    nesting: countOf(headers['replaced_task_nesting']),
+    name: toName(identity.name),
+    state: 'failed',
+    at,
+    queue: toName(queue),
+    worker: toName(identity.worker),
+    exception_type: error.code,
+    exception_message: toStorableText(error.message, historyLimits.value),
+    reason: 'malformed',
+    message_omitted: 'malformed',
+  }
+}
+
+function reasonOf(end: TaskEnd, { isQuarantined }: PlainTask): string | undefined {
+  if (end.kind === 'lost') return isQuarantined ? 'poison' : 'worker_lost'
+  if (end.kind === 'killed') return end.reason
+  if (end.kind !== 'refused' || end.reason === 'revoked') return undefined
+  return end.reason === 'unknown' ? 'unknown_task' : end.reason
+}
+
+function storedMessage(delivery: Delivery): HistoryMessage | undefined {
+  const { buffer, byteOffset, byteLength } = delivery.body
+  const headers = headersSentAgain(delivery.headers)
+  if (JSON.stringify(headers).length > mostHeaderCharacters) return undefined
+  return {
+    body: Buffer.from(buffer, byteOffset, byteLength).toString('base64'),
+    content_type: delivery.contentType,
+    content_encoding: delivery.contentEncoding,
+    headers,
+    correlation_id: delivery.correlationId,
+    reply_to: delivery.replyTo,
+    priority: delivery.priority,
+  }
+}
