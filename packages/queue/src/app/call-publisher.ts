@@ -3,6 +3,7 @@ import type { CanvasStep, PublishStep } from '@celeriac/celery'
 import { AppError, type Broker, type Clock, type OutgoingMessage, type QueueSpec } from '@celeriac/core'
 import { activeTracer, tracePublishing } from '@celeriac/runtime'
 import { Destinations } from '../destinations.ts'
+import type { CallerHistory } from '../history/caller-history.ts'
 import type { ResultBackend } from '../result/result-backend.ts'
 import { type TaskQueue, queueDeclaration } from './app-options.ts'
 
@@ -16,6 +17,7 @@ export interface CallPublisherOptions {
   readonly prefix: string
   readonly delayQueueType: QueueSpec['type']
   readonly tracksPending: boolean
+  readonly history?: CallerHistory
 }
 
 const backoffMs = { first: 50, max: 1_000 }
@@ -91,7 +93,8 @@ export class CallPublisher {
     isProven: () => boolean,
   ): Promise<void> {
     const { broker, clock, publishTimeoutMs } = this.#options
-    const giveUpAt = clock.now() + publishTimeoutMs
+    const sentAt = clock.now()
+    const giveUpAt = sentAt + publishTimeoutMs
     let waiting = messages
     if (waiting.some((message) => this.#destinations.isDelayed(message)))
       waiting = await Promise.all(waiting.map((message) => this.#destinations.prepareMessage(message)))
@@ -101,12 +104,12 @@ export class CallPublisher {
       )
     for (let tries = 0; ; tries++) {
       const outcomes = await broker.publish(waiting)
-      if (isProven()) return
+      if (isProven()) return this.#options.history?.recordSent(steps, messages, sentAt)
       const unroutable = waiting.filter((_, index) => outcomes[index] === 'unroutable')
       await Promise.all(unroutable.map((message) => this.#destinations.createQueuesFor(message)))
       const fault = outcomes.find((outcome) => outcome !== 'confirmed' && outcome !== 'unroutable')
       waiting = waiting.filter((_, index) => outcomes[index] !== 'confirmed')
-      if (waiting.length === 0) return
+      if (waiting.length === 0) return this.#options.history?.recordSent(steps, messages, sentAt)
       // The broker will never take any of these, so another try is pointless.
       if (waiting.every((message) => refusalOf(message) !== null)) throw notPublished('rejected', waiting)
       if (fault === undefined && tries === 0) continue

@@ -3,6 +3,7 @@ import type { Broker, Clock } from '@celeriac/core'
 import { silentLogger, systemClock, type Logger } from '@celeriac/runtime'
 import { hostname } from 'node:os'
 import type { DestinationsOptions } from '../destinations.ts'
+import { CallerHistory } from '../history/caller-history.ts'
 import { Outbox } from '../outbox/outbox.ts'
 import type { ResultBackend } from '../result/result-backend.ts'
 import type { TaskApp } from '../worker/plain/task-app.ts'
@@ -31,6 +32,7 @@ export class Connections {
   readonly #tasks: DeclaredTasks
   readonly #broker: Broker
   #hasConnected = false
+  #history: CallerHistory | null = null
 
   constructor(options: CeleriacOptions, tasks: DeclaredTasks, substitutes: Substitutes | null = null) {
     const { broker, name = 'celeriac-app', logger = silentLogger(), clock = systemClock } = options
@@ -70,7 +72,7 @@ export class Connections {
     const [backend, hasConnected] = [this.startedBackend.take(), this.#hasConnected]
     void this.publisher.take()
     this.#hasConnected = false
-    await this.outbox?.stop()
+    await Promise.all([this.#history?.stop(), this.outbox?.stop()])
     await backend?.then(
       (started) => started.stop(),
       () => undefined,
@@ -132,8 +134,11 @@ export class Connections {
     // The relay also picks up what an earlier process has left.
     this.outbox?.start()
     const backend = await this.startedBackend.get()
+    const broker = await this.connectBroker()
+    const sender = { broker, prefix, clock: this.clock, logger: this.logger }
     return new CallPublisher({
-      broker: await this.connectBroker(),
+      broker,
+      history: (this.#history = new CallerHistory(sender, this.options, this.#tasks)),
       backend,
       messageOf,
       queues,

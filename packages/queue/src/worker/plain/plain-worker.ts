@@ -1,6 +1,7 @@
 import { decodeTaskCall, pythonRepr, type TaskCall } from '@celeriac/celery'
-import type { Delivery, JsonObject } from '@celeriac/core'
+import type { AppError, Delivery, JsonObject } from '@celeriac/core'
 import { Destinations } from '../../destinations.ts'
+import type { WorkerHistory } from '../../history/worker-history.ts'
 import { Limiter } from '../../limits/limiter.ts'
 import type { TaskLimitMetrics } from '../../limits/metrics.ts'
 import { hasRevocationRecord, isSharedBackend } from '../../result/revocation-records.ts'
@@ -16,7 +17,7 @@ import { Autoscaler } from './autoscaler.ts'
 import { withBuiltIns } from './built-in-tasks.ts'
 import { DelayedReturn } from './delayed-return.ts'
 import { HeldTasks } from './held-tasks.ts'
-import { createTaskMeters, type PlainTaskMetrics } from './metrics.ts'
+import type { PlainTaskMetrics, TaskMeters } from './metrics.ts'
 import { attemptOf, type PlainTask } from './plain-task.ts'
 import type { PlainTasksOptions } from './plain-tasks-options.ts'
 import { PostponedTasks } from './postponed-tasks.ts'
@@ -31,6 +32,8 @@ export interface PlainWorkerOptions extends WorkerNode, PlainTasksOptions {
   readonly concurrency: number
   readonly events: TaskEvents
   readonly metrics: PlainTaskMetrics
+  readonly meters: TaskMeters
+  readonly history: WorkerHistory
   readonly limitMetrics: TaskLimitMetrics
 }
 
@@ -55,7 +58,6 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
     [new InlinePool(), ...(this.options.pools ?? [])].map((pool) => [pool.isolation, pool]),
   )
   readonly #postponed = new PostponedTasks()
-  readonly #metersOf = createTaskMeters(this.options.metrics)
   readonly #quarantine =
     this.options.quarantine && new Quarantine(this.options.quarantine, this.options, this.options.app)
   readonly #deps: TaskRunDeps = {
@@ -72,12 +74,12 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
     park: async (received) => this.#quarantine?.park(received),
     writer: new ResultWriter(this.options.app.backend, this.options.patience),
     onExecuted: (received, durationMs) => {
-      this.#metersOf(received.queue).executed(durationMs)
+      this.options.meters.executed(received, durationMs)
       this.free(received)
     },
     onEnded: (received, outcome) => {
       this.ended(received)
-      this.#metersOf(received.queue).finished(outcome)
+      this.options.meters.finished(received, outcome)
       if (outcome !== 'returned' && outcome !== 'rejected') this.held.remember(received)
     },
   }
@@ -160,8 +162,9 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
     return decodeTaskCall(delivery, this.options.app.codec)
   }
 
-  protected onMalformed(): void {
+  protected onMalformed(delivery: Delivery, error: AppError): Promise<void> | undefined {
     this.options.metrics.malformed.inc()
+    return this.options.history.recordMalformed(delivery, error)
   }
 
   protected take(delivery: Delivery, call: TaskCall): void {
@@ -277,7 +280,10 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
     const { clock, metrics } = this.options
     this.held.withdraw(received)
     // It is noted before it is sent, so that it is shown while the broker takes its time.
-    if (reason === 'eta') this.#postponed.add(received.id, clock.now() + waitMs, received.scheduledInfo())
+    if (reason === 'eta') {
+      this.#postponed.add(received.id, clock.now() + waitMs, received.scheduledInfo())
+      this.options.history.recordWaiting(received)
+    }
     const report = await this.#deps.delays.send(received.deliveries[0], waitMs)
     if (report === 'confirmed') metrics.delayed.inc({ reason })
     else this.#postponed.delete(received.id)
