@@ -27,6 +27,8 @@ export function CodeEditor({ path, text: given, onChange, failed, undoable }: Co
     onChange?.(given.includes('\r\n') ? typed.replaceAll('\n', '\r\n') : typed),
   )
   const latestText = useEffectEvent(() => text)
+  const isReadOnly = onChange === undefined
+  const isReadOnlyNow = useEffectEvent(() => isReadOnly)
   const label = path === inlineName ? t('step.code') : path
 
   useEffect(() => {
@@ -36,7 +38,7 @@ export function CodeEditor({ path, text: given, onChange, failed, undoable }: Co
     let isOver = false
     import('./python-editor.ts').then(({ openFileEditor }) => {
       if (isOver) return
-      const options = { parent, label, text: latestText(), onType, undoable }
+      const options = { parent, label, text: latestText(), isReadOnly: isReadOnlyNow(), onType, undoable }
       made = openFileEditor(options, path === inlineName || path.endsWith('.py'))
       setOpened(made)
     }, setError)
@@ -47,7 +49,6 @@ export function CodeEditor({ path, text: given, onChange, failed, undoable }: Co
     }
   }, [path, label, undoable])
 
-  const isReadOnly = onChange === undefined
   const { line, message } = failed?.path === path ? failed : {}
   useEffect(() => opened?.setText(text), [opened, text])
   useEffect(() => opened?.setReadOnly(isReadOnly), [opened, isReadOnly])

@@ -35,6 +35,7 @@ export interface TextEditorOptions {
   readonly parent: HTMLElement
   readonly label: string
   readonly text: string
+  readonly isReadOnly?: boolean
   readonly onType: (text: string) => void
   /** The cursor was moved by the person who types. */
   readonly onPlace?: (offset: number) => void
@@ -126,7 +127,7 @@ export function openTextEditor(options: TextEditorOptions, language: Extension):
         syntaxHighlighting(colours),
         look,
         EditorView.contentAttributes.of({ 'aria-label': label, tabindex: '0' }),
-        writing.of(writable(false)),
+        writing.of(writable(options.isReadOnly ?? false)),
         undoable === undefined
           ? [history(), keymap.of(historyKeymap)]
           : keymap.of([
