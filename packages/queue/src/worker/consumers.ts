@@ -1,10 +1,12 @@
 import { createMetrics } from '@celeriac/runtime'
+import { WorkerHistory } from '../history/worker-history.ts'
 import { taskLimitMetricTable } from '../limits/metrics.ts'
 import type { ReceivedTask } from './delivery/received-task.ts'
 import { SlotConsumer } from './delivery/slot-consumer.ts'
 import { TaskEvents } from './node/task-events.ts'
 import type { WorkerNode } from './node/worker-node.ts'
-import { plainTaskMetricTable } from './plain/metrics.ts'
+import { plainTaskMetricTable, TaskMeters } from './plain/metrics.ts'
+import type { TaskApp } from './plain/task-app.ts'
 import { PlainWorker } from './plain/plain-worker.ts'
 import type { ExtensionConsumer, WorkerExtension, WorkerOptions } from './worker-options.ts'
 
@@ -19,6 +21,7 @@ export class Consumers {
   readonly withSlots: readonly AnySlotConsumer[]
   readonly #all: readonly Omit<ExtensionConsumer, 'queue'>[]
   readonly #concurrency: number
+  readonly #history: WorkerHistory | undefined
 
   constructor(node: WorkerNode, options: WorkerOptions, extensions: readonly WorkerExtension[]) {
     const { plain, concurrency } = options
@@ -27,7 +30,9 @@ export class Consumers {
     const metrics = registry.register(plainTaskMetricTable)
     const limitMetrics = registry.register(taskLimitMetricTable)
     this.events = new TaskEvents(node, plain?.sendsEvents ?? false)
-    if (plain !== undefined)
+    const meters = new TaskMeters(metrics, (name) => Boolean(this.plain?.tasks.find(name)))
+    if (plain !== undefined) {
+      this.#history = this.#createHistory(node, plain.app)
       this.plain = new PlainWorker({
         ...plain,
         ...node,
@@ -35,7 +40,10 @@ export class Consumers {
         events: this.events,
         metrics,
         limitMetrics,
+        meters,
+        history: this.#history,
       })
+    }
     const added = extensions.flatMap(({ consumers }) => consumers)
     this.withSlots = [...added, this.plain].filter((each) => each instanceof SlotConsumer)
     // Consumers with slots start last, so that their tasks do not run without heartbeats while another start waits.
@@ -44,6 +52,7 @@ export class Consumers {
     this.extensionQueues = added.map(({ queue }) => queue)
     this.#concurrency = concurrency
     registry.onExpose(() => {
+      meters.collect()
       if (this.plain) metrics.active.set(this.plain.slots.active)
     })
   }
@@ -91,9 +100,24 @@ export class Consumers {
     await Promise.all(this.#all.map((consumer) => consumer.stopTaking()))
   }
 
-  /** Stops taking, and waits for the tasks that have started. */
+  /** Stops taking, waits for the tasks that have started, and sends the rest of their history. */
   async drain(): Promise<void> {
     await this.stopTaking()
     await Promise.all(this.#all.map((consumer) => consumer.drained()))
+    await this.#history?.stop()
+  }
+
+  #createHistory({ broker, topology, clock, logger, worker }: WorkerNode, app: TaskApp): WorkerHistory {
+    return new WorkerHistory({
+      broker,
+      prefix: topology.prefix,
+      clock,
+      logger,
+      worker,
+      settings: app.historySettings ?? {},
+      codec: app.codec,
+      tasks: { find: (name) => this.plain?.tasks.find(name) ?? null },
+      active: () => this.plain?.held.all('active') ?? [],
+    })
   }
 }

@@ -1,3 +1,4 @@
+import { sendsHistoryHeader } from '@celeriac/contracts/messages'
 import type { JsonObject } from '@celeriac/core'
 import type { TaskEvent as CeleryTaskEvent } from '../../events/celery-event.ts'
 import type { WorkerNode } from './worker-node.ts'
@@ -60,7 +61,7 @@ export class TaskEvents {
       persistent: false,
       contentType: 'application/json',
       contentEncoding: 'utf-8',
-      headers: { hostname: worker },
+      headers: { hostname: worker, [sendsHistoryHeader]: true },
       body: Buffer.from(JSON.stringify(isOne ? only : events)),
     })
   }

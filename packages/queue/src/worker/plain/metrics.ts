@@ -133,28 +133,3 @@ export class TaskMeters {
     return series
   }
 }
-/** Gives the meters of a queue. Their labels are looked up once, so that no task pays for it. */
-export function createTaskMeters({ finished, runDuration }: PlainTaskMetrics): (queue: string) => OldMeters {
-  const byQueue = new Map<string, OldMeters>()
-  const metersOf = (queue: string): OldMeters => {
-    const duration = runDuration.labels({ queue })
-    const byOutcome = new Map<string, ReturnType<typeof finished.labels>>()
-    return {
-      executed: (durationMs) => duration.observe(durationMs / 1_000),
-      finished: (outcome) => {
-        let counter = byOutcome.get(outcome)
-        if (counter === undefined) byOutcome.set(outcome, (counter = finished.labels({ queue, outcome })))
-        counter.inc()
-      },
-    }
-  }
-  return (queue) => {
-    let meters = byQueue.get(queue)
-    if (meters === undefined) byQueue.set(queue, (meters = metersOf(queue)))
-    return meters
-  }
-}
-interface OldMeters {
-  executed(durationMs: number): void
-  finished(outcome: TaskOutcome): void
-}

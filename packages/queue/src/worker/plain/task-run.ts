@@ -12,6 +12,7 @@ import {
 } from '@celeriac/celery'
 import { messageOf, traceFields } from '@celeriac/core'
 import { activeTracer, errorTypeOf, startRunSpan, type Logger, type Span } from '@celeriac/runtime'
+import type { WorkerHistory } from '../../history/worker-history.ts'
 import { isSharedBackend } from '../../result/revocation-records.ts'
 import { Abandoned } from '../delivery/patience.ts'
 import type { TaskEvents } from '../node/task-events.ts'
@@ -24,6 +25,7 @@ import { StepRunner, type StepDeps } from './step-runner.ts'
 
 export interface TaskRunDeps extends StepDeps {
   readonly events: TaskEvents
+  readonly history: WorkerHistory
   /** The handler has ended, so its slot is free. */
   readonly onExecuted: (received: PlainTask, durationMs: number) => void
   /** Moves the message of a task that has killed its quarantine process to a dead-letter queue. */
@@ -60,6 +62,7 @@ const silentSuccess: Settlement = { outcome: 'succeeded', steps: [] }
 /**
  * A plain task from its start to the acknowledgement. It is also the host that its handler talks to.
  *   started ─▶ handler in a pool, within its limits ─▶ what follows is published ─▶ result stored ─▶ chord told ─▶ ack
+ * - The history has the record of a failure before the ack.
  * - The ack is last, unless the task asks for an early one.
  * - When what follows or the result cannot be written, the task has failed, and that is told instead as far as it can be.
  * - A task without limits costs no timer, and one that ends at once and has nothing to tell costs no promise.
@@ -71,6 +74,7 @@ export class TaskRun implements JobHost {
   #span?: Span
   #logger?: Logger
   #durationMs = 0
+  #isRecorded = false
   #cancelSoftLimit?: () => void
   #cancelHardLimit?: () => void
 
@@ -101,6 +105,7 @@ export class TaskRun implements JobHost {
         : this.#traced((span) => pool.run({ ...job, trace: span?.context }))
     if (!(running.end instanceof Promise)) return this.#onExecuted(running.end, limits)
     received.running = running
+    this.#deps.history.watchRunning()
     return running.end.then((end) => this.#onExecuted(end, limits))
   }
 
@@ -123,6 +128,8 @@ export class TaskRun implements JobHost {
         settlement = failed(failureOf(err), received, steps)
         await steps.tell(settlement.steps)
       }
+      const recording = this.#record(settlement, end)
+      if (recording !== undefined) await recording
       if (end.kind === 'rejected' && settlement.acknowledgement === 'requeue')
         await this.#deps.delays.returnRejected(received)
       if (end.kind === 'lost' && received.isQuarantined && settlement.outcome === 'failed')
@@ -132,23 +139,30 @@ export class TaskRun implements JobHost {
       // When the worker ends, the next one gets the task. Another run would only repeat a fault that nobody has foreseen.
       const isReturned = err instanceof Abandoned
       if (!isReturned) this.logger.error({ err }, 'the end of a task was not told; it is rejected')
+      const last: Settlement = {
+        outcome: isReturned ? 'returned' : 'failed',
+        steps: [],
+        failure: failureOf(err),
+      }
+      if (!this.#isRecorded) await this.#record(last, end)
       received.acknowledge(isReturned ? 'requeue' : 'reject')
       this.#span?.end({ error: isReturned ? undefined : errorTypeOf(err) })
-      this.#deps.onEnded(received, isReturned ? 'returned' : 'failed')
+      this.#deps.onEnded(received, last.outcome)
     }
   }
 
   /** Does what is left to do when the end of the task is stored already. Resolves with null when the task has to run. */
   async repeatStoredEnd(): Promise<'ack' | 'requeue' | null> {
-    const { app, writer } = this.#deps
+    const { app, writer, history } = this.#deps
     if (!isSharedBackend(app.backend)) return null
     const { id } = this.#received
     const steps = this.#steps()
     try {
       const meta = (await writer.find([id])).get(id)
       const left = meta === undefined ? null : stepsLeft(meta, this.#received, steps)
-      if (left === null) return null
+      if (meta === undefined || left === null) return null
       await (this.#tracer?.resume(this.#received.call.headers, () => steps.tell(left)) ?? steps.tell(left))
+      await history.recordStoredEnd(this.#received, meta)
       return 'ack'
     } catch (error) {
       if (error instanceof Abandoned) return 'requeue'
@@ -228,8 +242,14 @@ export class TaskRun implements JobHost {
     received.running = null
     if (received.startedAt !== null) this.#durationMs = this.#deps.clock.now() - received.startedAt
     this.#deps.onExecuted(received, this.#durationMs)
-    if (end.kind === 'returned' && received.succeedsSilently) return this.#finish(silentSuccess, end)
-    return this.settle(end, limits.hard)
+    if (end.kind !== 'returned' || !received.succeedsSilently) return this.settle(end, limits.hard)
+    void this.#record(silentSuccess, end)
+    this.#finish(silentSuccess, end)
+  }
+
+  #record(settlement: Settlement, end: TaskEnd): Promise<void> | undefined {
+    this.#isRecorded = true
+    return this.#deps.history.recordEnd(this.#received, settlement, end, this.#durationMs)
   }
 
   #finish(settlement: Settlement, end: TaskEnd): void {
