@@ -216,6 +216,21 @@ export const historyQueue = ({ prefix }: Pick<Topology, 'prefix'>): QueueSpec =>
   arguments: { 'x-max-length-bytes': 268_435_456 },
 })
 
+/**
+ * The recorders share this queue of Celery's task events. A full queue drops its oldest events, so workers never notice it.
+ * It has one active consumer, because only the first event of an attempt names the task.
+ */
+export const historyEventQueue = ({ prefix }: Pick<Topology, 'prefix'>): QueueSpec => ({
+  name: `${prefix}celeriac.history.events`,
+  type: 'classic',
+  maxLength: 200_000,
+  overflow: 'drop-head',
+  isSingleActiveConsumer: true,
+  isReplaceable: true,
+  expiresMs: 86_400_000,
+  arguments: { 'x-max-length-bytes': 134_217_728 },
+})
+
 /** Names the private queue through which a worker is assigned operators. */
 export const workerQueue = ({ prefix }: Topology, worker: string): string =>
   `${prefix}celeriac.worker.${worker}`
