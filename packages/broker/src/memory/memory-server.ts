@@ -115,6 +115,11 @@ export class MemoryServer {
     return isTaken ? 'confirmed' : 'rejected'
   }
 
+  /** Names the queues that the message would enter. */
+  findQueues(message: OutgoingMessage): string[] {
+    return (this.#route(message) ?? []).map(({ options }) => options.name)
+  }
+
   depths(names: readonly string[]): QueueDepth[] {
     return names.flatMap((name) => {
       const queue = this.#queues.get(name)

@@ -1,7 +1,6 @@
 import { hostname } from 'node:os'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { isMainThread } from 'node:worker_threads'
 import { buildTopology, createBroker, measureBroker, type Topology } from '@celeriac/broker'
 import { defined } from '@celeriac/celery'
 import { AppError, type Broker } from '@celeriac/core'
@@ -11,11 +10,11 @@ import { declareMissing } from '../declare-missing.ts'
 import type { PlainTasksOptions } from '../worker/plain/plain-tasks-options.ts'
 import type { TaskApp } from '../worker/plain/task-app.ts'
 import { ChildPool } from '../worker/pool/child-pool.ts'
-import { canSpawnChildren, spawnProcess, spawnThread } from '../worker/pool/spawn-child.ts'
+import { canSpawnChildren, isPoolChild, spawnProcess, spawnThread } from '../worker/pool/spawn-child.ts'
 import { createWorkerNode, Worker } from '../worker/worker.ts'
 import type { WorkerOptions } from '../worker/worker-options.ts'
 import { check, type CeleriacOptions } from './app-options.ts'
-import type { EmbeddedWorker, EmbeddedWorkerOptions, WorkerHost } from './embedded-workers.ts'
+import type { EmbeddedWorker, EmbeddedWorkerOptions, WorkerHost } from './embedded-worker-options.ts'
 
 const optionsSchema = z.strictObject({
   queues: z.array(z.string().min(1).max(255)).nonempty().optional(),
@@ -31,9 +30,6 @@ const optionsSchema = z.strictObject({
   logger: z.unknown().optional(),
 })
 
-/** Marks the children of an embedded worker, which load the user's module again. */
-const childVariable = 'CELERIAC_TASK_CHILD'
-
 /**
  * Starts a worker that borrows the application's result backend. With a broker URL it opens its own connection, so that
  * its prefetched tasks return to the queue when it stops, while the application's calls go on.
@@ -45,7 +41,7 @@ export async function startEmbeddedWorker(
   options: EmbeddedWorkerOptions,
 ): Promise<EmbeddedWorker> {
   check(optionsSchema, options, 'the worker options are invalid')
-  if (process.env[childVariable] === String(parentId()))
+  if (isPoolChild())
     throw invalid('the task module calls app.worker() when it is loaded; start the worker in another module')
   const { broker: given, prefix = '', defaultQueue = `${prefix}celery`, clock } = appOptions
   const { name = `worker-${newId().slice(-8)}@${hostname()}`, concurrency = 10, drainTimeout = 30 } = options
@@ -135,9 +131,8 @@ function chooseChildPools(
     throw invalid(`tasks need a child process or thread (${isolated.join(', ')}); ${remedy}`)
   }
   const modules = [/^file:/.test(String(module)) ? fileURLToPath(module) : path.resolve(String(module))]
-  const env = { ...process.env, [childVariable]: String(process.pid) }
   const createPool = (kind: 'process' | 'thread'): ChildPool => {
-    const spawn = kind === 'process' ? spawnProcess({ env }) : spawnThread({ env })
+    const spawn = kind === 'process' ? spawnProcess() : spawnThread()
     return new ChildPool({ isolation: kind, spawn, modules, stopNoticeMs, logger })
   }
   const kinds = (['process', 'thread'] as const).filter(
@@ -148,9 +143,6 @@ function chooseChildPools(
     quarantine: { createPool: () => createPool('process'), directory: null },
   }
 }
-
-/** The process whose worker would have started this process or thread. */
-const parentId = (): number => (isMainThread ? process.ppid : process.pid)
 
 /** Without a logger, a failed task would leave no trace. Standard output belongs to the user's program. */
 const createErrorLogger = (): Logger =>

@@ -26,6 +26,8 @@ export interface WorkerOptions {
   /** How long `stop` lets attempts finish. @default 30,000 */
   readonly drainTimeoutMs?: number
   readonly version?: string
+  /** Tests turn them off, because a day on their clock would take 86,400 of them. @default true */
+  readonly sendsHeartbeats?: boolean
 }
 
 /** A consumer of one queue. A `SlotConsumer`'s tasks are also counted, inspected and revoked. */

@@ -62,6 +62,10 @@ export class Worker {
     return this.#consumers.plain?.isConsuming ?? true
   }
 
+  get plain(): Consumers['plain'] {
+    return this.#consumers.plain
+  }
+
   counts(): Consumers['counts'] {
     return this.#consumers.counts
   }
@@ -117,7 +121,7 @@ export class Worker {
     // A worker that was told to stop while it started does not announce itself.
     if (this.state !== 'starting') return
     this.state = 'running'
-    this.#heartbeat.start()
+    if (this.#options.sendsHeartbeats !== false) this.#heartbeat.start()
     for (const extension of this.#consumers.extensions)
       extension.onRunning?.(() => void this.#heartbeat.tell('worker-heartbeat'))
     this.#consumers.plain?.autoscaler?.start()

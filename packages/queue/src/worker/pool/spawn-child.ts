@@ -28,6 +28,9 @@ const entry = (): URL =>
 /** False in a bundle, which does not contain the children's entry file. */
 export const canSpawnChildren = (): boolean => URL.canParse(import.meta.url) && existsSync(entry())
 
+/** Tells whether this process or thread is a child of a pool. */
+export const isPoolChild = (): boolean => canSpawnChildren() && process.argv[1] === fileURLToPath(entry())
+
 /** @internal */
 export interface SpawnOptions {
   /** Options of Node for the child. @default those of this process */
