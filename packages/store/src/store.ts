@@ -1,7 +1,7 @@
 import type { Store } from '@celeriac/core'
 import { bindOperations, type OperationReport } from './bind-operations.ts'
 import type { Database } from './database.ts'
-import { migrateDatabase, readMigrationStatus, requireUsable } from './migration/migrate.ts'
+import { openUsable } from './migration/migrate.ts'
 import * as operations from './operations/index.ts'
 
 export type StoreOperation = keyof Store
@@ -23,15 +23,3 @@ export const bindStore = (database: Database, options: BindStoreOptions): Store 
     { ...operations, start: () => openUsable(database, options), stop: () => database.close() },
     options.onOperation,
   )
-
-/** Opens the database, and closes it again if this version cannot work with its schema. */
-export async function openUsable(database: Database, options?: BindStoreOptions): Promise<void> {
-  await database.open()
-  try {
-    if (options?.isMigratedOnStart === true) await migrateDatabase(database)
-    requireUsable(await readMigrationStatus(database))
-  } catch (error) {
-    await database.close()
-    throw error
-  }
-}

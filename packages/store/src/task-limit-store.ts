@@ -1,8 +1,8 @@
 import type { LeaseAnswer, LimitRecord, TaskLimitStore } from '@celeriac/core'
 import { bindOperations } from './bind-operations.ts'
 import type { Statement } from './database.ts'
+import { openUsable } from './migration/migrate.ts'
 import { PgDatabase, type PgDatabaseOptions } from './pg-database.ts'
-import { openUsable } from './store.ts'
 
 // The two functions are in migrations/0032_task_limits.sql.
 const acquireLease: Statement = {

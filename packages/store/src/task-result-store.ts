@@ -1,8 +1,9 @@
 import type { TaskResultStore } from '@celeriac/core'
 import { bindOperations } from './bind-operations.ts'
 import type { Database } from './database.ts'
+import { openUsable } from './migration/migrate.ts'
 import * as operations from './operations/task-results/index.ts'
-import { openUsable } from './store.ts'
+import { PgDatabase, type PgDatabaseOptions } from './pg-database.ts'
 
 /**
  * Makes the port of a database. With `isShared` the database belongs to a store that runs in this process: that one opens,
@@ -18,3 +19,7 @@ export function bindTaskResultStore(
     stop: async () => (isShared ? undefined : database.close()),
   })
 }
+
+/** Results of plain tasks on PostgreSQL, over connections of their own. `start` wants a migrated database. */
+export const createPgTaskResultStore = (options: PgDatabaseOptions): TaskResultStore =>
+  bindTaskResultStore(new PgDatabase(options), { isShared: false })

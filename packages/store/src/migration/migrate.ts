@@ -1,6 +1,7 @@
 import { AppError } from '@celeriac/core'
 import type { Database, RunScript } from '../database.ts'
 import { readMigrations, type Migration } from './migration-files.ts'
+import { migrationNames } from './migration-names.ts'
 
 /** What a database has been through, compared with what this version of the code knows. */
 export interface MigrationStatus {
@@ -84,32 +85,47 @@ async function hasKinds(run: RunScript): Promise<boolean> {
 /** Changes nothing. An empty database is `older`. */
 export async function readMigrationStatus(database: Database): Promise<MigrationStatus> {
   const migrations = await readMigrations()
-  return database.script(async (run) => {
+  return compare(migrations, await readAppliedRows(database))
+}
+
+const readAppliedRows = (database: Database): Promise<readonly AppliedRow[]> =>
+  database.script(async (run) => {
     const [table] = await run<{ name: string | null }>(
       "select to_regclass('schema_migrations')::text as name where $1::int = 1",
       [1],
     )
-    return compare(migrations, (table?.name ?? null) === null ? [] : await appliedRows(run))
+    return (table?.name ?? null) === null ? [] : appliedRows(run)
   })
-}
 
 /**
- * A database that is ahead by compatible migrations alone serves this version as before: that is what compatible means.
+ * Opens the database, and closes it again if this version cannot work with its schema. A database that is ahead by
+ * compatible migrations alone serves this version as before.
  * @throws AppError STORE_SCHEMA_OLDER, or STORE_SCHEMA_NEWER when a migration ahead is not compatible
  */
-export function requireUsable(status: MigrationStatus): void {
-  refuseBreaking(status)
-  if (status.pending.length > 0)
-    throw new AppError('STORE_SCHEMA_OLDER', 'the database is not migrated to this version', {
-      details: { pending: status.pending.map(({ name }) => name) },
-    })
+export async function openUsable(database: Database, { isMigratedOnStart = false } = {}): Promise<void> {
+  await database.open()
+  try {
+    if (isMigratedOnStart) await migrateDatabase(database)
+    const rows = await readAppliedRows(database)
+    refuseBreaking(findUnknown(migrationNames, rows))
+    const pending = migrationNames.filter((name) => !rows.some((row) => row.name === name))
+    if (pending.length > 0)
+      throw new AppError('STORE_SCHEMA_OLDER', 'the database is not migrated to this version', {
+        details: { pending },
+      })
+  } catch (error) {
+    await database.close()
+    throw error
+  }
 }
 
-function refuseBreaking(status: MigrationStatus): void {
+type Ahead = Pick<MigrationStatus, 'unknown' | 'breaking'>
+
+function refuseBreaking(status: Ahead): void {
   if (status.breaking.length > 0) throw newer(status)
 }
 
-const newer = ({ unknown, breaking }: MigrationStatus): AppError =>
+const newer = ({ unknown, breaking }: Ahead): AppError =>
   new AppError('STORE_SCHEMA_NEWER', 'the database was migrated by a newer version', {
     details: { unknown, breaking },
   })
@@ -128,14 +144,19 @@ async function appliedRows(run: RunScript): Promise<readonly AppliedRow[]> {
 }
 
 function compare(migrations: readonly Migration[], rows: readonly AppliedRow[]): MigrationStatus {
-  const known = new Set(migrations.map(({ name }) => name))
   const applied = rows.map(({ name }) => name)
   const done = new Set(applied)
-  const unknown = applied.filter((name) => !known.has(name))
+  const known = migrations.map(({ name }) => name)
+  const { unknown, breaking } = findUnknown(known, rows)
   const pending = migrations.filter(({ name }) => !done.has(name)).map(({ name, kind }) => ({ name, kind }))
   const state = unknown.length > 0 ? 'newer' : pending.length > 0 ? 'older' : 'current'
-  const breaking = rows
-    .filter(({ name, kind }) => !known.has(name) && kind !== 'compatible')
-    .map(({ name }) => name)
   return { state, applied, pending, unknown, breaking }
+}
+
+function findUnknown(known: readonly string[], rows: readonly AppliedRow[]): Ahead {
+  const unknown = rows.filter(({ name }) => !known.includes(name))
+  return {
+    unknown: unknown.map(({ name }) => name),
+    breaking: unknown.filter(({ kind }) => kind !== 'compatible').map(({ name }) => name),
+  }
 }
