@@ -2,7 +2,7 @@ import { mkdir, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { randomBytes } from 'node:crypto'
-import { buildTopology, delayedDeliveryTopology } from '@celeriac/broker'
+import { buildTopology, delayedDeliveryTopology, historyEventQueue, historyQueue } from '@celeriac/broker'
 import { partitionCount } from '@celeriac/core'
 import { migrate } from '@celeriac/store'
 import { copyEmbeddedDatabase, uniqueName } from '@celeriac/testkit'
@@ -212,7 +212,8 @@ export class Platform {
       const connection = await amqp.connect(this.amqpUrl)
       const channel = await connection.createChannel()
       const { queues = [], exchanges = [] } = delayedDeliveryTopology({ prefix: this.topology.prefix })
-      for (const { name } of [...this.topology.queues, ...queues]) await channel.deleteQueue(name)
+      const history = [historyQueue(this.topology), historyEventQueue(this.topology)]
+      for (const { name } of [...this.topology.queues, ...queues, ...history]) await channel.deleteQueue(name)
       for (const { name } of [...this.topology.exchanges, ...exchanges]) await channel.deleteExchange(name)
       for (let partition = partitionCount; partition < served; partition++)
         await channel.deleteQueue(this.topology.eventQueue(partition))

@@ -7,6 +7,7 @@ import {
   optionalSetting,
   serviceSettings,
   setting,
+  taskBrokerUrlSetting,
   textSetting,
   urlSetting,
 } from '@celeriac/runtime'
@@ -32,6 +33,19 @@ export const schedulerConfigSchema = {
       'PostgreSQL URL. Without it, only `celeriac standalone` runs, with PGlite in the data directory.',
   }),
   httpPort: httpPortSetting(8780),
+  brokerUrl: optionalSetting({
+    type: taskBrokerUrlSetting(),
+    env: 'CELERIAC_TASK_BROKER_URL',
+    description:
+      "Broker of plain tasks, Redis or RabbitMQ, for their history, retries, revocations and schedules; default: the engine's broker.",
+  }),
+  taskHistory: setting({
+    type: booleanSetting(),
+    env: 'CELERIAC_TASK_HISTORY',
+    default: true,
+    description:
+      'Record the calls of plain tasks in the database. `false` deletes the history queues, and workers stop sending. Use the same value for all schedulers.',
+  }),
   ...retentionSettings,
   ...notificationSettings,
   maxOpenRuns: setting({

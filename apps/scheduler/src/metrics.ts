@@ -9,7 +9,7 @@ import {
 } from '@celeriac/runtime'
 import { limitMetricTable, waitingMetricTable, gatewayMetricTable, scoreMetricTable } from '@celeriac/serving'
 import { storeMetricTable } from '@celeriac/store'
-import { beatMetricTable, poolMetricTable } from '@celeriac/workflows'
+import { beatMetricTable, historyMetricTable, poolMetricTable } from '@celeriac/workflows'
 import { accountMetricTable } from './accounts/metrics.ts'
 import { retentionMetricTable } from './housekeeping/retention-metrics.ts'
 import { notificationMetricTable } from './notifications/metrics.ts'
@@ -21,6 +21,7 @@ export const schedulerMetrics: readonly MetricDefinition[] = [
   engineMetricTable,
   demandMetricTable,
   beatMetricTable,
+  historyMetricTable,
   platformMetricTable,
   poolMetricTable,
   retentionMetricTable,

@@ -1,6 +1,6 @@
 import { type ArtifactLayout, localDirectoryOf, withResolvedReferences } from '@celeriac/artifacts'
-import { measureBroker, type Topology } from '@celeriac/broker'
-import type { Broker, CodeRole, Role, Store, WorkerGroup } from '@celeriac/core'
+import { isRedisUrl, measureBroker, type Topology } from '@celeriac/broker'
+import type { Broker, CodeRole, Role, Store, TaskHistoryStore, WorkerGroup } from '@celeriac/core'
 import { checkFilledParams, type AlgorithmCatalog } from '@celeriac/dag'
 import {
   Engine,
@@ -42,6 +42,10 @@ import {
   StoreProbe,
   reportPools,
   PoolCatalog,
+  createTaskBroker,
+  historyMetricTable,
+  Recorder,
+  RevocationKeeper,
   LiveFeed,
   LivePublisher,
 } from '@celeriac/workflows'
@@ -73,6 +77,12 @@ const maxModelBytes = 1024 ** 3
 export interface SchedulerParts extends Partial<Omit<FrontDoor, 'publicUrl'>> {
   readonly store: Store
   readonly broker: Broker
+  /** Retention applies to it even while nothing is recorded. Default: none. */
+  readonly history?: TaskHistoryStore
+  /** Whether calls of plain tasks are recorded in `history`. Default: yes. */
+  readonly isHistoryOn?: boolean
+  /** The broker of plain tasks, if that is not `broker`. The scheduler opens and closes it. */
+  readonly taskBrokerUrl?: string | null
   readonly topology: Topology
   readonly algorithms: AlgorithmCatalog
   readonly artifacts: ArtifactLayout
@@ -126,6 +136,11 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
   const broker = measureBroker(parts.broker, metrics)
   const name = `scheduler-${hostname()}-${process.pid}-${newId().slice(-6)}`
   const logger = parts.logger.child({ scheduler: name })
+  const { taskBrokerUrl = null } = parts
+  const hasTaskBroker = taskBrokerUrl !== null
+  const taskBroker = hasTaskBroker ? createTaskBroker(taskBrokerUrl, { topology, clock, logger }) : broker
+  const history = parts.isHistoryOn === false ? null : (parts.history ?? null)
+  const recording = { taskBroker, topology, clock, name, logger: logger.child({ component: 'history' }) }
   const liveDeps = { broker, topology, clock, logger: logger.child({ component: 'live' }) }
   const livePublisher = new LivePublisher(liveDeps)
   const liveFeed = new LiveFeed({ ...liveDeps, name, onWatched: (runIds) => livePublisher.watched(runIds) })
@@ -140,7 +155,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
   const intake = new Intake({ broker, probe, disk, clock })
   const notifier = new Notifier({
     store,
-    broker,
+    broker: taskBroker,
     topology,
     clock: systemClock,
     settings: parts.notifications ?? {},
@@ -234,7 +249,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
       ...groups.flatMap(({ connections }) => connections),
     ]),
   ]
-  const submitting = { ...changing, algorithms, documents, connectionNames, admission }
+  const submitting = { ...changing, algorithms, documents, connectionNames, admission, hasTaskBroker }
   const predictionCounts = new PredictionCounts(predictions.gateway, clock)
   const predicting = { ...http, predictions: predictionCounts }
   const readiness = (): Promise<Readiness> =>
@@ -243,7 +258,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
   const api = createApi(
     { ...pipeline, observeRequest: httpMeter(metrics) },
     {
-      dags: { ...coding, store, algorithms, documents, connectionNames },
+      dags: { ...coding, store, algorithms, documents, connectionNames, hasTaskBroker },
       bundles: { ...coding, store },
       runs: { ...submitting, ...coding },
       explain: {
@@ -254,7 +269,8 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
       results: { store, artifacts },
       pools: { store, pools: { usage: engine.poolUsage, refresh: pools.refresh } },
       training: submitting,
-      tasks: { ...changing, algorithms, artifacts, live: liveFeed },
+      tasks: { ...changing, algorithms, artifacts, live: liveFeed, history, taskBroker },
+      calls: { ...http, clock: systemClock, history, taskBroker, topology },
       schedules: submitting,
       datasets: { store, algorithms, artifacts, intake, newId, times, maxDatasetBytes },
       algorithms: { algorithms },
@@ -300,6 +316,16 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
   let server: HttpServer | null = null
   const services: Service[] = [
     new ClockWatch({ clock, logger: logger.child({ component: 'clock' }), metrics }),
+    ...(hasTaskBroker
+      ? [{ name: 'task-broker', start: () => taskBroker.start(), stop: () => taskBroker.stop() }]
+      : []),
+    new Recorder({
+      ...recording,
+      history,
+      broadcastsEvents: isRedisUrl(taskBrokerUrl ?? ''),
+      metrics: metrics.register(historyMetricTable),
+    }),
+    ...(history === null ? [] : [new RevocationKeeper({ ...recording, history })]),
     announcer,
     { name: 'workers', start: () => workers.start(), stop: async () => {} },
     { name: 'undelivered', start: () => undelivered.start(), stop: () => undelivered.stop() },
@@ -325,6 +351,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
       // What it publishes is read on other machines.
       clock: systemClock,
       broker,
+      taskBroker,
       name,
       logger: logger.child({ component: 'beat' }),
       metrics: createBeatMetrics(metrics),

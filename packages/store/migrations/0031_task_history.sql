@@ -12,6 +12,7 @@ CREATE TABLE "task_calls" (
 	"expires_at" timestamp(3) with time zone,
 	"runtime_ms" double precision,
 	"wait_ms" double precision,
+	"has_ended" boolean NOT NULL,
 	"is_retried" boolean DEFAULT false NOT NULL,
 	"task_id" text COLLATE "C" PRIMARY KEY NOT NULL,
 	"state" text COLLATE "C" NOT NULL,
@@ -41,5 +42,6 @@ CREATE TABLE "unrecorded_task_calls" (
 CREATE INDEX "task_calls_search" ON "task_calls" USING btree ("changed_at","task_id","state","name","queue","worker","is_retried","error_type","error_text","runtime_ms","wait_ms");
 CREATE INDEX "task_calls_due" ON "task_calls" USING btree ("name","due_at") WHERE "task_calls"."due_at" is not null;
 CREATE INDEX "task_calls_expiring" ON "task_calls" USING btree ("expires_at") WHERE "task_calls"."expires_at" is not null;
+CREATE INDEX "task_calls_revoked" ON "task_calls" USING btree ("revoked_at") WHERE "task_calls"."revoked_at" is not null and not "task_calls"."has_ended";
 CREATE INDEX "task_calls_root" ON "task_calls" USING btree ("root_id") WHERE "task_calls"."root_id" is not null;
 CREATE INDEX "task_calls_parent" ON "task_calls" USING btree ("parent_id") WHERE "task_calls"."parent_id" is not null;

@@ -1,5 +1,11 @@
 import { randomUUID } from 'node:crypto'
-import { buildTopology, delayedDeliveryTopology, type Topology } from '@celeriac/broker'
+import {
+  buildTopology,
+  delayedDeliveryTopology,
+  historyEventQueue,
+  historyQueue,
+  type Topology,
+} from '@celeriac/broker'
 import { connect, type ChannelModel } from 'amqplib'
 
 /** A topology of its own on the test server, named by TEST_AMQP_URL, and a way to it beside the adapter. */
@@ -49,7 +55,9 @@ export async function useTestRabbit(): Promise<TestRabbit> {
     close: async () => {
       const { queues = [], exchanges = [] } = delayedDeliveryTopology({ prefix: topology.prefix })
       await remove({
-        queues: [...topology.queues, ...queues].map(({ name }) => name),
+        queues: [...topology.queues, ...queues, historyQueue(topology), historyEventQueue(topology)].map(
+          ({ name }) => name,
+        ),
         exchanges: [...topology.exchanges, ...exchanges].map(({ name }) => name),
       })
       await connection.close()

@@ -16,7 +16,7 @@ const previewTimeoutMs = 120_000
 export const retentionCommand: AddCommands = (program, { io, signal }) => {
   withServer(program.command('retention'))
     .description(
-      'apply the retention policy now to finished runs, logs, artifacts, results of plain tasks, the audit log, archived model versions',
+      'apply the retention policy now to finished runs, logs, artifacts, results and history of plain tasks, the audit log, archived model versions',
     )
     .option('--dry-run', 'only show what would be deleted')
     .action(async (flags: RetentionFlags) => {
@@ -50,6 +50,8 @@ function* previewLines(preview: RetentionPreviewView): Generator<string> {
   yield `logs        ${keptText(policy.logs_s)}: of ${preview.logs} other runs`
   yield `artifacts   ${keptText(policy.artifacts_s)}: of ${preview.artifacts} other runs`
   yield `results     ${preview.task_results} of plain tasks have expired`
+  if (preview.task_calls !== undefined)
+    yield `history     successes ${keptText(policy.task_successes_s ?? null)}, others ${keptText(policy.task_failures_s ?? null)}${policy.max_task_calls ? `, at most ${policy.max_task_calls}` : ''}: ${preview.task_calls} calls to delete`
   yield `audit log   ${keptText(policy.audit_s)}: ${preview.audit_entries} entries to delete`
   yield `models      ${keptText(policy.model_versions_s)}: ${preview.model_versions} archived versions to delete`
   if (preview.dag_versions !== undefined)
@@ -72,6 +74,7 @@ const removedLine = ({ removed }: RetentionView): string =>
     ? 'nothing was deleted'
     : `deleted: ${removed.runs} runs, logs of ${removed.logs} and artifacts of ${removed.artifacts} others, ` +
       `${removed.task_results} results, ${removed.audit_entries} audit log entries, ` +
+      (removed.task_calls ? `${removed.task_calls} calls of the task history, ` : '') +
       (removed.dag_versions ? `${removed.dag_versions} document versions, ` : '') +
       (removed.uploads ? `${removed.uploads} unused uploads, ` : '') +
       `${removed.model_versions} archived model versions; files of ${removed.files} runs` +

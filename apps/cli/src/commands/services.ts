@@ -72,11 +72,15 @@ export const serviceCommands: AddCommands = (program, cli) => {
       logger.info({ config: printable }, 'scheduler is starting')
       closeNewFiles(config)
       const { buildTopology, createAmqpBroker, withoutCeleryQueue } = await import('@celeriac/broker')
-      const { createPgStore, storeMeter } = await import('@celeriac/store')
+      const { createPgStores, storeMeter } = await import('@celeriac/store')
       const { schedulerService } = await import('../services/scheduler-service.ts')
       const topology = buildTopology({ prefix: config.queuePrefix, executors: config.executors })
       const metrics = createMetrics()
-      const store = createPgStore({ url: config.databaseUrl, logger, onOperation: storeMeter(metrics) })
+      const { store, history } = createPgStores({
+        url: config.databaseUrl,
+        logger,
+        onOperation: storeMeter(metrics),
+      })
       const broker = createAmqpBroker({
         url: config.amqpUrl,
         heartbeatS: config.amqpHeartbeatS,
@@ -88,6 +92,7 @@ export const serviceCommands: AddCommands = (program, cli) => {
       const clock = createSteadyClock()
       const scheduler = schedulerService(config, {
         store,
+        history,
         broker,
         topology,
         algorithms,

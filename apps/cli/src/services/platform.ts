@@ -11,7 +11,7 @@ import {
   withoutCeleryQueue,
   type Topology,
 } from '@celeriac/broker'
-import type { Broker, Store } from '@celeriac/core'
+import type { Broker, Store, TaskHistoryStore } from '@celeriac/core'
 import {
   createMetrics,
   createSteadyClock,
@@ -21,8 +21,15 @@ import {
   type MetricsRegistry,
   type Service,
 } from '@celeriac/runtime'
-import { createPgliteStore, createPgStore, storeMeter } from '@celeriac/store'
-import { ownExecutorsOf, startWorker, type RunningWorker } from '@celeriac/worker'
+import { createPgliteStores, createPgStores, storeMeter } from '@celeriac/store'
+import { loadTaskApp } from '@celeriac/tasks'
+import {
+  ownExecutorsOf,
+  startDistributedWorker,
+  startWorker,
+  usesTaskBroker,
+  type RunningWorker,
+} from '@celeriac/worker'
 import { join } from 'node:path'
 import { installedAlgorithms } from '../installed-algorithms.ts'
 import { cliVersion } from '../version.ts'
@@ -45,38 +52,51 @@ export async function buildPlatform(config: StandaloneConfig, logger: Logger): P
   )
   const metrics = createMetrics()
   const clock = createSteadyClock()
-  const store = openStore(config, metrics, logger)
+  const { store, history } = openStores(config, metrics, logger)
   const connect = brokerFactory(config, topology, logger)
   const schedulerBroker = connect('scheduler')
   const workerBroker = connect('worker')
-  const parts = { store, broker: schedulerBroker, topology, algorithms, logger, clock, metrics }
-  const scheduler = schedulerService(config, { ...parts, hasWorker: true })
-  let worker: RunningWorker | null = null
+  const parts = { store, history, broker: schedulerBroker, topology, algorithms, logger, clock, metrics }
+  const hasTaskWorker = await usesTaskBroker(config)
+  // Schedules and retries must go where the imported tasks are served.
+  const brokerUrl =
+    config.brokerUrl ?? (hasTaskWorker ? ((await loadTaskApp(config.import)).broker?.url ?? null) : null)
+  const scheduler = schedulerService({ ...config, brokerUrl }, { ...parts, hasWorker: true })
+  const workerParts = { logger, clock, metrics, version: cliVersion }
+  const queues = queuesOf({ ...config, import: hasTaskWorker ? [] : config.import }, topology)
   const services: Service[] = [
     dataDirectoryService(config, logger),
     { name: 'store', start: () => store.start(), stop: () => store.stop() },
     { name: 'scheduler-broker', start: () => schedulerBroker.start(), stop: () => schedulerBroker.stop() },
     { name: 'worker-broker', start: () => workerBroker.start(), stop: () => workerBroker.stop() },
     scheduler,
-    {
-      name: 'worker',
-      start: async () => {
-        worker = await startWorker({
-          broker: workerBroker,
-          topology,
-          settings: { ...config, platforms: config.platforms ?? [], queues: queuesOf(config, topology) },
-          logger,
-          clock,
-          metrics,
-          http: null,
-          version: cliVersion,
-        })
-      },
-      stop: async () => worker?.stop(),
-      abort: async () => worker?.abort(),
-    },
+    workerService('worker', () =>
+      startWorker({
+        ...workerParts,
+        broker: workerBroker,
+        topology,
+        settings: { ...config, platforms: config.platforms ?? [], queues },
+        http: null,
+      }),
+    ),
   ]
+  if (hasTaskWorker)
+    services.push(
+      workerService('task-worker', () =>
+        startDistributedWorker({ ...config, queues: null, executor: {}, platforms: null }, workerParts),
+      ),
+    )
   return { services, entrance: scheduler.entrance }
+}
+
+function workerService(name: string, start: () => Promise<RunningWorker>): Service {
+  let worker: RunningWorker | null = null
+  return {
+    name,
+    start: async () => void (worker = await start()),
+    stop: async () => worker?.stop(),
+    abort: async () => worker?.abort(),
+  }
 }
 
 /** Everything that one process can serve: the executors, and with `--import` the queue of plain tasks. */
@@ -92,11 +112,15 @@ const queuesOf = (
   ...(modules.length > 0 ? [celeryQueue] : []),
 ]
 
-function openStore(config: StandaloneConfig, metrics: MetricsRegistry, logger: Logger): Store {
+function openStores(
+  config: StandaloneConfig,
+  metrics: MetricsRegistry,
+  logger: Logger,
+): { readonly store: Store; readonly history: TaskHistoryStore } {
   const onOperation = storeMeter(metrics)
   return config.databaseUrl === null
-    ? createPgliteStore({ dataDir: join(config.dataDir, 'pglite'), onOperation })
-    : createPgStore({ url: config.databaseUrl, logger, onOperation })
+    ? createPgliteStores({ dataDir: join(config.dataDir, 'pglite'), onOperation })
+    : createPgStores({ url: config.databaseUrl, logger, onOperation })
 }
 
 function brokerFactory(

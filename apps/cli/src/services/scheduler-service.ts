@@ -20,7 +20,8 @@ export interface Entrance {
   readonly token: AdminToken
 }
 
-type GivenPart = 'store' | 'broker' | 'topology' | 'algorithms' | 'logger' | 'clock' | 'metrics' | 'hasWorker'
+type GivenPart =
+  'store' | 'history' | 'broker' | 'topology' | 'algorithms' | 'logger' | 'clock' | 'metrics' | 'hasWorker'
 
 /** Settings reach a scheduler in this one way, whether it has a process of its own or shares one with a worker. */
 export function schedulerService(
@@ -48,6 +49,8 @@ export function schedulerService(
         ...frontDoor,
         artifacts: artifactLayout(artifactRootUrl(config)),
         retention: retentionPolicyOf(config),
+        isHistoryOn: config.taskHistory,
+        taskBrokerUrl: config.brokerUrl === config.amqpUrl ? null : config.brokerUrl,
         notifications: { ...config, publicUrl },
         http: { ...address, early },
         limits: runLimitsOf(config),

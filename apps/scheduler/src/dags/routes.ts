@@ -42,6 +42,7 @@ export interface DagDeps extends CodeGateDeps, ConnectionDeps {
   readonly store: Store
   readonly algorithms: AlgorithmCatalog
   readonly documents: DocumentChecks
+  readonly hasTaskBroker?: boolean
 }
 
 export const dagRoutes: readonly Route<DagDeps>[] = [

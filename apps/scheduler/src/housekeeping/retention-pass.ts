@@ -1,6 +1,6 @@
 /**
  * One pass through what is old: versions of models that were archived, rows of runs, the versions of documents and
- * notifications that they leave, what stays behind of other runs (logs, artifacts), results of plain tasks,
+ * notifications that they leave, what stays behind of other runs (logs, artifacts), results and history of plain tasks,
  * entries of the audit log, and at last the files of all that was given up, now or by a pass that did not come to its end.
  *
  * Every step is one short transaction, or the removal of files that the database no longer speaks of, and can be taken
@@ -19,6 +19,7 @@ import {
   type RetentionCounts,
   type RetentionLimits,
   type Store,
+  type TaskHistoryStore,
 } from '@celeriac/core'
 import { type Logger, isOutage } from '@celeriac/runtime'
 import {
@@ -53,6 +54,7 @@ export const defaultBatches: RetentionBatches = {
 
 export interface PassDeps {
   readonly store: Store
+  readonly history?: TaskHistoryStore
   readonly artifacts: ArtifactLayout
   readonly remove?: NonNullable<RunFilesDeps['remove']>
   readonly logger: Logger
@@ -65,6 +67,7 @@ export interface PassDeps {
 }
 
 const versionsAtOnce = 50
+const callsAtOnce = 2_000
 /** Each removal takes a few requests to an object store, and the right to delete must outlast a batch. */
 const remoteRemovalsAtOnce = 25
 /** An execution that the engine has given up may go on writing for a while. */
@@ -91,6 +94,7 @@ const noCounts = (): Counts => ({
   dagVersions: 0,
   notifications: 0,
   uploads: 0,
+  taskCalls: 0,
   files: 0,
   filesFailed: 0,
 })
@@ -128,6 +132,7 @@ export class RetentionPass {
     if (isObjectStore(this.#deps.artifacts.root))
       await this.#retireFiles('leftovers', (await store.readClock()) - leftoverAgeMs)
     await this.#deleteAll('taskResults', () => store.deleteExpiredTaskResults({ limit: batches.taskResults }))
+    await this.#deleteTaskCalls()
     if (audit !== null)
       await this.#deleteAll('auditEntries', () =>
         store.deleteOldAudit({ madeBefore: audit, limit: batches.auditEntries }),
@@ -196,6 +201,22 @@ export class RetentionPass {
       after = batch.next
       await breathe()
     } while (after !== null)
+  }
+
+  async #deleteTaskCalls(): Promise<void> {
+    const { history, breathe } = this.#deps
+    const { taskCalls: limits } = this.#limits
+    if (history === undefined || limits === undefined) return
+    const expiry = await history.findCallExpiry(limits)
+    for (let from: number | null = 0; from !== null; await breathe()) {
+      const batch = await history.deleteExpiredCalls({ ...expiry, from, limit: callsAtOnce })
+      this.#counts.taskCalls += batch.deleted
+      from = batch.next
+    }
+    // The counts of unrecorded successes are deleted with the recorded ones, so statistics never show only a part.
+    const before = expiry.succeededBefore
+    if (before === null) return
+    while ((await history.deleteUnrecordedCalls({ before, limit: callsAtOnce })) > 0) await breathe()
   }
 
   /** Deletes batch after batch, until one is empty. */

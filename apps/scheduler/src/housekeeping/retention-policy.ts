@@ -1,6 +1,6 @@
 import type { Instant, RetentionLimits } from '@celeriac/core'
 import { parseDurationMs } from '@celeriac/dag'
-import { setting } from '@celeriac/runtime'
+import { integerSetting, setting } from '@celeriac/runtime'
 import { z } from 'zod'
 
 /** How long what belongs to a finished run, and an entry of the audit log, is kept, in milliseconds; null: for ever. */
@@ -13,6 +13,11 @@ export interface RetentionPolicy {
   readonly modelVersionsMs: number | null
   /** Of files that no data set names any more. @default for ever */
   readonly datasetFilesMs?: number | null
+  /** Of calls in the task history, after their last change. @default for ever */
+  readonly taskSuccessesMs?: number | null
+  readonly taskFailuresMs?: number | null
+  /** @default any number */
+  readonly maxTaskCalls?: number | null
 }
 
 /** An attempt that the engine has given up may still be writing: nothing is removed under its hands. */
@@ -78,6 +83,26 @@ export const retentionSettings = {
     description:
       'How long to keep a file that no data set or run refers to, for example after a replacement; `never` (or 0) = forever. Set it only if no other installation uses the artifact storage.',
   }),
+  retentionTaskSuccesses: setting({
+    type: retentionType,
+    env: 'CELERIAC_RETENTION_TASK_SUCCESSES',
+    default: '7d',
+    description: 'How long the task history keeps successful calls; `never` (or 0) = no age limit.',
+  }),
+  retentionTaskFailures: setting({
+    type: retentionType,
+    env: 'CELERIAC_RETENTION_TASK_FAILURES',
+    default: '30d',
+    description:
+      'How long the task history keeps failed, revoked and all other calls after their last change; `never` (or 0) = no age limit.',
+  }),
+  retentionTaskCalls: setting({
+    type: integerSetting({ min: 0, max: 1_000_000_000 }),
+    env: 'CELERIAC_RETENTION_TASK_CALLS',
+    default: 1_000_000,
+    description:
+      'How many calls each retention pass leaves in the task history. The oldest successes are deleted first; 0 = no limit.',
+  }),
 } as const
 
 export const retentionPolicyOf = (config: {
@@ -87,6 +112,9 @@ export const retentionPolicyOf = (config: {
   readonly retentionAudit: string
   readonly retentionModelVersions: string
   readonly retentionDatasetFiles?: string
+  readonly retentionTaskSuccesses?: string
+  readonly retentionTaskFailures?: string
+  readonly retentionTaskCalls?: number
 }): RetentionPolicy => ({
   runsMs: keptFor(config.retentionRuns),
   logsMs: keptFor(config.retentionLogs),
@@ -94,6 +122,9 @@ export const retentionPolicyOf = (config: {
   auditMs: keptFor(config.retentionAudit),
   modelVersionsMs: keptFor(config.retentionModelVersions),
   datasetFilesMs: keptFor(config.retentionDatasetFiles ?? 'never'),
+  taskSuccessesMs: keptFor(config.retentionTaskSuccesses ?? 'never'),
+  taskFailuresMs: keptFor(config.retentionTaskFailures ?? 'never'),
+  maxTaskCalls: config.retentionTaskCalls || null,
 })
 
 export function limitsAt(policy: RetentionPolicy, now: Instant): RetentionLimits {
@@ -104,5 +135,10 @@ export function limitsAt(policy: RetentionPolicy, now: Instant): RetentionLimits
     artifacts: before(policy.artifactsMs),
     audit: before(policy.auditMs),
     modelVersions: before(policy.modelVersionsMs),
+    taskCalls: {
+      succeededBefore: before(policy.taskSuccessesMs ?? null),
+      othersBefore: before(policy.taskFailuresMs ?? null),
+      maxCalls: policy.maxTaskCalls ?? null,
+    },
   }
 }

@@ -7,6 +7,7 @@ import {
   type RetentionLimits,
   type RetentionState,
   type Store,
+  type TaskHistoryStore,
 } from '@celeriac/core'
 import { Loop, type Logger, type Service, type SteadyClock } from '@celeriac/runtime'
 import { countRemoved, type RetentionMetrics } from './retention-metrics.ts'
@@ -16,6 +17,7 @@ import { measureRunFiles, type RunFilesDeps } from './run-files.ts'
 
 export interface RetentionDeps {
   readonly store: Store
+  readonly history?: TaskHistoryStore
   readonly artifacts: ArtifactLayout
   readonly remove?: NonNullable<RunFilesDeps['remove']>
   readonly clock: Pick<SteadyClock, 'now' | 'after' | 'monotonic'>
@@ -34,6 +36,7 @@ export interface RetentionPreview {
   readonly limits: RetentionLimits
   readonly counts: ExpiredCounts
   readonly dagVersions: number
+  readonly taskCalls: number
   /** The size of the files of the runs that were measured. There may be more. */
   readonly bytes: number
   readonly measuredRuns: number
@@ -117,7 +120,7 @@ export class Retention implements Service {
   }
 
   async preview(): Promise<RetentionPreview> {
-    const { store } = this.#deps
+    const { store, history } = this.#deps
     const limits = await this.#limits()
     const counts = await store.countExpired(limits)
     let [bytes, measuredRuns] = [0, 0]
@@ -134,7 +137,9 @@ export class Retention implements Service {
     if (counts.logs > 0) await measure('logs', limits.logs)
     if (counts.artifacts > 0) await measure('artifacts', limits.artifacts)
     const dagVersions = limits.runs === null ? 0 : await store.countUnusedDagVersions(limits.runs)
-    return { limits, counts, dagVersions, bytes, measuredRuns }
+    const expiry = limits.taskCalls && (await history?.findCallExpiry(limits.taskCalls))
+    const taskCalls = (expiry && (await history?.countExpiredCalls(expiry))) ?? 0
+    return { limits, counts, dagVersions, taskCalls, bytes, measuredRuns }
   }
 
   async #look(): Promise<void> {

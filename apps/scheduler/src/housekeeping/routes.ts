@@ -50,7 +50,7 @@ export const retentionRoutes: readonly Route<RetentionRouteDeps>[] = [
     answers: { 200: { description: 'What would be deleted', schema: retentionPreviewSchema } },
     errors: ['STORE_UNAVAILABLE'],
     async handle(_input, { retention }) {
-      const { counts, dagVersions, bytes, measuredRuns } = await retention.preview()
+      const { counts, dagVersions, taskCalls, bytes, measuredRuns } = await retention.preview()
       const body: RetentionPreviewView = {
         policy: policyView(retention.policy),
         runs: counts.runs,
@@ -59,6 +59,7 @@ export const retentionRoutes: readonly Route<RetentionRouteDeps>[] = [
         logs: counts.logs,
         artifacts: counts.artifacts,
         task_results: counts.taskResults,
+        task_calls: taskCalls,
         audit_entries: counts.auditEntries,
         model_versions: counts.modelVersions,
         dag_versions: dagVersions,
@@ -93,4 +94,7 @@ const policyView = (policy: RetentionPolicy): RetentionView['policy'] => ({
   artifacts_s: secondsOf(policy.artifactsMs),
   audit_s: secondsOf(policy.auditMs),
   model_versions_s: secondsOf(policy.modelVersionsMs),
+  task_successes_s: secondsOf(policy.taskSuccessesMs ?? null),
+  task_failures_s: secondsOf(policy.taskFailuresMs ?? null),
+  max_task_calls: policy.maxTaskCalls ?? null,
 })

@@ -14,7 +14,11 @@ test('without settings runs and artifacts are kept for 90 days, logs for 30, the
     auditMs: 400 * dayMs,
     modelVersionsMs: null,
     datasetFilesMs: null,
+    taskSuccessesMs: 7 * dayMs,
+    taskFailuresMs: 30 * dayMs,
+    maxTaskCalls: 1_000_000,
   })
+  expect(policyOf({ CELERIAC_RETENTION_TASK_CALLS: '0' }).maxTaskCalls).toBeNull()
   expect(policyOf({ CELERIAC_RETENTION_AUDIT: 'never' }).auditMs).toBeNull()
   expect(policyOf({ CELERIAC_RETENTION_MODEL_VERSIONS: '30d' }).modelVersionsMs).toBe(30 * dayMs)
 })
@@ -48,6 +52,8 @@ test('limits are so long before now; what is kept for ever has none', () => {
     artifactsMs: dayMs,
     auditMs: 2 * dayMs,
     modelVersionsMs: 3 * dayMs,
+    taskSuccessesMs: 4 * dayMs,
+    maxTaskCalls: 5,
   }
   expect(limitsAt(policy, now)).toEqual({
     runs: Date.UTC(2026, 0, 1),
@@ -55,5 +61,6 @@ test('limits are so long before now; what is kept for ever has none', () => {
     artifacts: Date.UTC(2026, 0, 30),
     audit: Date.UTC(2026, 0, 29),
     modelVersions: Date.UTC(2026, 0, 28),
+    taskCalls: { succeededBefore: Date.UTC(2026, 0, 27), othersBefore: null, maxCalls: 5 },
   })
 })

@@ -47,6 +47,7 @@ test('a pass removes runs, and of younger ones logs and artifacts, each by its o
     dagVersions: 0,
     notifications: 0,
     uploads: 0,
+    taskCalls: 0,
   })
   expect(await harness.hasFiles(gone)).toBe(false)
   expect([await harness.isThere(gone), await harness.isThere(bare), await harness.isThere(silent)]).toEqual([

@@ -9,6 +9,14 @@ const policySchema = z
     artifacts_s: z.number().nullable(),
     audit_s: z.number().nullable().describe('Entries of the audit log.'),
     model_versions_s: z.number().nullable().describe('Versions of models, after they were archived.'),
+    task_successes_s: z.number().nullable().optional().describe('Successful calls in the task history.'),
+    task_failures_s: z.number().nullable().optional().describe('All other calls in the task history.'),
+    max_task_calls: z
+      .number()
+      .int()
+      .nullable()
+      .optional()
+      .describe('Calls that a pass leaves; null: any number.'),
   })
   .describe('How long each is kept after its run has finished, in seconds; null: forever.')
 
@@ -18,6 +26,7 @@ const countsSchema = z.object({
   logs: z.number().int().describe('Runs that were kept but had their logs deleted.'),
   artifacts: z.number().int().describe('Runs that were kept but had their artifacts deleted.'),
   task_results: z.number().int(),
+  task_calls: z.number().int().optional().describe('Calls in the task history.'),
   audit_entries: z.number().int().describe('Entries of the audit log.'),
   model_versions: z.number().int().describe('Archived versions of models.'),
   dag_versions: z.number().int().optional().describe('Versions of documents without runs and schedules.'),
@@ -56,6 +65,7 @@ export const retentionPreviewSchema = named(
     logs: z.number().int().describe('Runs that would be kept but have their logs deleted.'),
     artifacts: z.number().int().describe('Runs that would be kept but have their artifacts deleted.'),
     task_results: z.number().int(),
+    task_calls: z.number().int().optional().describe('Calls in the task history that would be deleted.'),
     audit_entries: z.number().int().describe('Entries of the audit log that would be deleted.'),
     model_versions: z
       .number()

@@ -1,4 +1,5 @@
 import type { Instant } from '../json.ts'
+import type { CallExpiry } from './task-history-store.ts'
 
 /**
  * Which of a run's files are to be removed. `run`: all of them, since the run itself is gone. `leftovers`: the outputs in an
@@ -23,10 +24,11 @@ export interface RetentionCounts {
   readonly auditEntries: number
   /** Archived versions of models. */
   readonly modelVersions: number
-  /** These three are missing from a pass of the release before. */
+  /** These are missing from a pass of the release before. */
   readonly dagVersions?: number
   readonly notifications?: number
   readonly uploads?: number
+  readonly taskCalls?: number
   /** Removals of files that were carried out, and that failed and are tried again. */
   readonly files: number
   readonly filesFailed: number
@@ -58,6 +60,8 @@ export interface RetentionLimits {
   readonly audit: Instant | null
   /** Versions of models that were archived before. */
   readonly modelVersions: Instant | null
+  /** Of the task history. */
+  readonly taskCalls?: CallExpiry & { readonly maxCalls: number | null }
 }
 
 /** What a pass would find. */

@@ -211,6 +211,8 @@ export interface TaskHistoryStore {
    * their worker reports it.
    */
   revokeCalls(taskIds: readonly string[]): Promise<readonly string[]>
+  /** Returns the ids of revoked calls whose end no worker has reported, latest revocation first. */
+  listRevocations(limit: number): Promise<readonly string[]>
 
   /**
    * Returns the expiry that also leaves at most `maxCalls` calls (null: any number). The oldest successes expire first, and

@@ -24,6 +24,8 @@ export const taskCalls = pgTable(
     expiresAt: instant('expires_at'),
     runtimeMs: doublePrecision('runtime_ms'),
     waitMs: doublePrecision('wait_ms'),
+    /** A worker has reported the end. `state` can be `revoked` without that. */
+    hasEnded: boolean('has_ended').notNull(),
     isRetried: boolean('is_retried').notNull().default(false),
     taskId: text('task_id').primaryKey(),
     state: text('state').notNull(),
@@ -65,6 +67,9 @@ export const taskCalls = pgTable(
     index('task_calls_expiring')
       .on(table.expiresAt)
       .where(sql`${table.expiresAt} is not null`),
+    index('task_calls_revoked')
+      .on(table.revokedAt)
+      .where(sql`${table.revokedAt} is not null and not ${table.hasEnded}`),
     index('task_calls_root')
       .on(table.rootId)
       .where(sql`${table.rootId} is not null`),

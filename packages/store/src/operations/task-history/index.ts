@@ -1,7 +1,7 @@
 // Each export becomes the method of the TaskHistoryStore port that has its name.
 export { countExpiredCalls, deleteExpiredCalls, findCallExpiry } from './expire-calls.ts'
 export { countCalls, findCalls, listCalls } from './list-calls.ts'
-export { claimCallRetries, revokeCalls, settleCallRetries } from './mark-calls.ts'
+export { claimCallRetries, listRevocations, revokeCalls, settleCallRetries } from './mark-calls.ts'
 export { measureCalls } from './measure-calls.ts'
 export { recordCalls } from './record-calls.ts'
 export { addUnrecordedCalls, deleteUnrecordedCalls, resolveWaitingCalls } from './unrecorded-calls.ts'

@@ -1,6 +1,6 @@
 import type { CallRetryClaim } from '@celeriac/core'
 import { sql, type SQL } from 'drizzle-orm'
-import type { Operation } from '../../database.ts'
+import type { Operation, Statement } from '../../database.ts'
 import { rowsOf } from '../../sql-rows.ts'
 import { hasId } from './call-conditions.ts'
 import { toIndexKey } from './index-text.ts'
@@ -49,10 +49,19 @@ export const revokeCalls: Operation<'revokeCalls'> = async (database, taskIds) =
           changed_at = greatest(changed_at, now()),
           due_at = null,
           expires_at = null,
-          state = case when state = 'running' then state else 'revoked' end
-        where ${isLocked(taskIds)} and state in ('waiting', 'running', 'retrying')
+          state = case when state in ('running', 'replaced') then state else 'revoked' end
+        where ${isLocked(taskIds)} and not has_ended
         returning task_id as "taskId"`,
     ),
   )
   return rows.map(({ taskId }) => taskId)
 }
+
+const openRevocations: Statement = {
+  name: 'list_task_revocations',
+  text: `select task_id as "taskId" from task_calls where revoked_at is not null and not has_ended
+    order by revoked_at desc limit $1`,
+}
+
+export const listRevocations: Operation<'listRevocations'> = async (database, limit) =>
+  (await database.call<{ readonly taskId: string }>(openRevocations, [limit])).map(({ taskId }) => taskId)

@@ -4,7 +4,7 @@
  */
 import { callStates, type CallReport } from '@celeriac/core'
 
-export type StoredReport = { -readonly [Key in Exclude<keyof CallReport, 'taskId'>]: CallReport[Key] }
+export type StoredReport = { -readonly [Key in keyof CallReport as Exclude<Key, 'taskId'>]: CallReport[Key] }
 
 /** These describe the call, not an attempt. Only the report with the highest precedence keeps each of them. */
 const callFields = [

@@ -23,6 +23,7 @@ const derivedColumns = Object.entries({
   parent_id: 'text',
   runtime_ms: 'float8',
   wait_ms: 'float8',
+  has_ended: 'boolean',
   due_at: 'timestamptz',
   expires_at: 'timestamptz',
   reports: 'text',
@@ -115,7 +116,7 @@ function planChange({ taskId, reports: text, isRevoked }: KnownCall, given: read
   const owner = reports.find((report) => report.message !== undefined)
   const message = owner?.message ? storableText(owner.message) : null
   if (owner !== undefined) owner.message = ''
-  const { call, dueAt, expiresAt, waitMs } = summarizeCall(reports, isRevoked)
+  const { call, dueAt, expiresAt, hasEnded, waitMs } = summarizeCall(reports, isRevoked)
   const rootId = toKey(call.rootId)
   const row = {
     task_id: taskId,
@@ -131,6 +132,7 @@ function planChange({ taskId, reports: text, isRevoked }: KnownCall, given: read
     parent_id: toKey(call.parentId),
     runtime_ms: call.runtimeMs,
     wait_ms: waitMs,
+    has_ended: hasEnded,
     due_at: toIso(dueAt),
     expires_at: toIso(expiresAt),
     reports: JSON.stringify(reports),

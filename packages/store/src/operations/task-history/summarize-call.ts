@@ -8,6 +8,7 @@ export interface CallSummary {
   readonly dueAt: Instant | null
   /** Null unless the call waits at the broker. */
   readonly expiresAt: Instant | null
+  readonly hasEnded: boolean
   readonly waitMs: number | null
 }
 
@@ -51,6 +52,7 @@ export function summarizeCall(reports: readonly StoredReport[], isRevoked: boole
     dueAt:
       state === 'waiting' && latestPlace === 0 && retryOf === null ? Math.max(dueAt ?? 0, decisive.at) : null,
     expiresAt: isAtBroker ? pick(latestReports, 'expiresAt') : null,
+    hasEnded: endsAttempt(latest) && latest.state !== 'retrying' && latest.state !== 'replaced',
     waitMs: dueAt === null || latest.startedAt === null ? null : Math.max(0, latest.startedAt - dueAt),
   }
 }

@@ -1,0 +1,48 @@
+/** Reads the batches of the history queue. */
+import { decodeHistoryBatch, type HistoryRecord } from '@celeriac/contracts'
+import type { CallReport, Delivery } from '@celeriac/core'
+import type { DecodedHistory } from './recorder-buffer.ts'
+
+/** @throws AppError BROKER_MESSAGE_MALFORMED */
+export function readRecords(delivery: Delivery): DecodedHistory {
+  const { id: batchId, at, worker, records, counts, invalidRecords } = decodeHistoryBatch(delivery)
+  return {
+    reports: records.map(toReport),
+    unrecorded: counts.flatMap(({ name, queue, outcome, unrecorded: count }) =>
+      outcome === 'succeeded' && count > 0 ? [{ batchId, at, name, queue, worker: worker ?? '', count }] : [],
+    ),
+    invalid: invalidRecords,
+  }
+}
+
+function toReport(record: HistoryRecord): CallReport {
+  const { exception_type: type, exception_message: message, traceback } = record
+  return {
+    taskId: record.id,
+    source: 'record',
+    attempt: record.retries,
+    nesting: record.nesting || undefined,
+    state: record.state === 'retried' ? 'retrying' : record.state,
+    at: record.at,
+    name: record.name || undefined,
+    queue: record.queue ?? undefined,
+    worker: record.worker ?? undefined,
+    sentAt: record.sent_at ?? undefined,
+    startedAt: record.started_at ?? undefined,
+    runtimeMs: record.runtime_ms ?? undefined,
+    eta: record.eta ?? undefined,
+    expiresAt: record.expires ?? undefined,
+    rootId: record.root_id ?? undefined,
+    parentId: record.parent_id ?? undefined,
+    groupId: record.group_id ?? undefined,
+    args: record.args ?? undefined,
+    kwargs: record.kwargs ?? undefined,
+    result: record.result ?? undefined,
+    error:
+      type || message
+        ? { type: type ?? 'Exception', message: message ?? '', traceback: traceback ?? null }
+        : undefined,
+    reason: record.reason ?? undefined,
+    message: record.message ? JSON.stringify(record.message) : (record.message_omitted ?? undefined),
+  }
+}

@@ -1,0 +1,64 @@
+import {
+  explainTaskName,
+  operatorTaskName,
+  predictTaskName,
+  taskFailedName,
+  taskSucceededName,
+} from '@celeriac/contracts'
+import type { CallReport, TaskHistoryStore } from '@celeriac/core'
+import { maxTaskLabels, type HistoryMetrics } from './metrics.ts'
+import { reportsPerWrite, type DecodedHistory } from './recorder-buffer.ts'
+
+/** The platform's own messages have the form of tasks, but belong to runs and predictions. */
+const internalNames: ReadonlySet<string | undefined> = new Set([
+  operatorTaskName,
+  taskSucceededName,
+  taskFailedName,
+  predictTaskName,
+  explainTaskName,
+])
+const maxInternalIds = 10_000
+
+/** Stores reports, and counts those that were new. */
+export class RecorderWriter {
+  readonly #history: TaskHistoryStore
+  readonly #metrics: HistoryMetrics
+  /** Most events do not name their task. */
+  readonly #internalIds = new Set<string>()
+  readonly #labels = new Set<string>()
+
+  constructor(history: TaskHistoryStore, metrics: HistoryMetrics) {
+    this.#history = history
+    this.#metrics = metrics
+  }
+
+  async write(batch: readonly DecodedHistory[]): Promise<void> {
+    const reports = batch.flatMap((each) => each.reports).filter((report) => !this.#isInternal(report))
+    for (let start = 0; start < reports.length; start += reportsPerWrite)
+      for (const { report, name } of await this.#history.recordCalls(
+        reports.slice(start, start + reportsPerWrite),
+      ))
+        this.#count(report, name)
+    await this.#history.addUnrecordedCalls(batch.flatMap((each) => each.unrecorded))
+  }
+
+  #isInternal({ taskId, name }: CallReport): boolean {
+    const ids = this.#internalIds
+    if (!internalNames.has(name)) return ids.has(taskId)
+    if (ids.add(taskId).size > maxInternalIds) ids.delete(ids.values().next().value as string)
+    return true
+  }
+
+  /** Workers that send records count their own tasks. */
+  #count({ source, state, runtimeMs, reason }: CallReport, name: string | null): void {
+    const { reports, eventOutcomes, eventRuntime } = this.#metrics
+    reports.inc({ source })
+    if (source === 'record' || state === 'waiting' || state === 'running') return
+    // Callers can invent any number of unknown names, which must not use up the labels.
+    if (name !== null && reason !== 'unknown_task' && this.#labels.size < maxTaskLabels)
+      this.#labels.add(name)
+    const task = name !== null && this.#labels.has(name) ? name : 'other'
+    eventOutcomes.inc({ task, outcome: state === 'retrying' ? 'retried' : state })
+    if (runtimeMs !== undefined) eventRuntime.observe({ task }, runtimeMs / 1_000)
+  }
+}

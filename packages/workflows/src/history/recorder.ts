@@ -1,0 +1,153 @@
+import { historyEventQueue, historyQueue, parkMalformed, type Topology } from '@celeriac/broker'
+import type { Broker, Clock, Consumer, TaskHistoryStore } from '@celeriac/core'
+import { Loop, type Logger, type Service } from '@celeriac/runtime'
+import { hasRecordsInstead, readEvents } from './event-reports.ts'
+import type { HistoryMetrics } from './metrics.ts'
+import { readRecords } from './record-reports.ts'
+import { RecorderBuffer } from './recorder-buffer.ts'
+import { RecorderWriter } from './recorder-writer.ts'
+
+export interface RecorderDeps {
+  /** Null: the history is switched off. */
+  readonly history: TaskHistoryStore | null
+  readonly taskBroker: Broker
+  /** Redis keeps no events, so every scheduler subscribes to all of them. The store drops the duplicates. */
+  readonly broadcastsEvents: boolean
+  readonly topology: Topology
+  readonly name: string
+  readonly clock: Pick<Clock, 'after'>
+  readonly logger: Logger
+  readonly metrics: HistoryMetrics
+}
+
+const batchPrefetch = 32
+const eventPrefetch = 1_000
+const bufferedEvents = 20_000
+const retryMs = 1_000
+const upkeepEveryMs = 30_000
+const resolvedAtOnce = 2_000
+
+/** Writes the history queue and Celery's task events to the database. Every scheduler runs one. */
+export class Recorder implements Service {
+  readonly name = 'recorder'
+  readonly #deps: RecorderDeps
+  readonly #loop = new Loop()
+  readonly #buffers: { readonly records: RecorderBuffer; readonly events: RecorderBuffer } | null
+  #recordConsumer: Consumer | null = null
+  #eventConsumer: Consumer | null = null
+  #hasFailed = false
+  #isReady = false
+
+  constructor(deps: RecorderDeps) {
+    this.#deps = deps
+    this.#buffers = deps.history && createBuffers(deps, new RecorderWriter(deps.history, deps.metrics))
+  }
+
+  /** Never fails: runs must go on without the history. */
+  async start(): Promise<void> {
+    await this.#prepare()
+    this.#loop.start(this.#deps.clock, this.#isReady ? upkeepEveryMs : retryMs, async () => {
+      await this.#prepare()
+      const hasMore = this.#isReady && (await this.#resolveWaitingCalls())
+      return this.#isReady && !hasMore ? upkeepEveryMs : retryMs
+    })
+  }
+
+  async stop(): Promise<void> {
+    await this.#loop.stop()
+    await Promise.all([this.#recordConsumer?.cancel(), this.#eventConsumer?.cancel()])
+    await Promise.all([this.#buffers?.records.stop(), this.#buffers?.events.stop()])
+  }
+
+  async #prepare(): Promise<void> {
+    const { taskBroker, logger } = this.#deps
+    if (taskBroker.state !== 'open') return
+    try {
+      if (this.#buffers !== null) await this.#subscribe(this.#buffers.records, this.#buffers.events)
+      else if (!this.#isReady) await this.#deleteQueues()
+      this.#isReady = true
+      this.#hasFailed = false
+    } catch (err) {
+      if (!this.#hasFailed) logger.warn({ err }, 'the queues of the task history cannot be set up; retrying')
+      this.#hasFailed = true
+    }
+  }
+
+  /** Declares the queues each time, in case somebody has deleted them. */
+  async #subscribe(records: RecorderBuffer, events: RecorderBuffer): Promise<void> {
+    const { taskBroker: broker, topology, broadcastsEvents, name } = this.#deps
+    const queue = historyQueue(topology)
+    await broker.declare({ queues: [queue] })
+    this.#recordConsumer ??= await broker.consume({
+      queue: queue.name,
+      prefetch: batchPrefetch,
+      onDelivery: (delivery) => records.add(delivery),
+      onState: (state) => state === 'lost' && records.forget(),
+    })
+
+    const shared = historyEventQueue(topology)
+    const eventQueue = broadcastsEvents ? `${shared.name}.${name}` : shared.name
+    const binding = { exchange: topology.eventExchange, routingKey: 'task.#' }
+    if (!broadcastsEvents)
+      await broker.declare({ queues: [shared], bindings: [{ ...binding, queue: eventQueue }] })
+    else if (this.#eventConsumer === null)
+      await broker.declarePrivateQueue({ name: eventQueue, bindings: [binding] })
+    this.#eventConsumer ??= await broker.consume({
+      queue: eventQueue,
+      prefetch: broadcastsEvents ? 0 : eventPrefetch,
+      noAck: broadcastsEvents,
+      onDelivery: (delivery) => (hasRecordsInstead(delivery) ? delivery.ack() : events.add(delivery)),
+      onState: (state) => state === 'lost' && !broadcastsEvents && events.forget(),
+    })
+  }
+
+  /** Without the queues, workers stop sending. Queues that another scheduler still consumes are left alone. */
+  async #deleteQueues(): Promise<void> {
+    const { taskBroker, topology } = this.#deps
+    const depths = await taskBroker.depths([historyQueue(topology).name, historyEventQueue(topology).name])
+    for (const { queue, consumers, isUnreachable } of depths)
+      if (consumers === 0 && !isUnreachable) await taskBroker.deleteQueue(queue)
+  }
+
+  /** Returns true if more calls may be left. */
+  async #resolveWaitingCalls(): Promise<boolean> {
+    const { history, logger } = this.#deps
+    const batch = { quietMs: upkeepEveryMs, limit: resolvedAtOnce }
+    try {
+      return ((await history?.resolveWaitingCalls(batch)) ?? 0) >= resolvedAtOnce
+    } catch (err) {
+      logger.warn({ err }, 'waiting calls in the task history could not be checked')
+      return false
+    }
+  }
+}
+
+function createBuffers(
+  deps: RecorderDeps,
+  writer: RecorderWriter,
+): { records: RecorderBuffer; events: RecorderBuffer } {
+  const { taskBroker, topology, clock, logger, metrics } = deps
+  const common = { write: writer.write.bind(writer), clock, logger, metrics }
+  return {
+    records: new RecorderBuffer({
+      ...common,
+      capacity: Infinity,
+      decode: readRecords,
+      async giveUp(delivery, err) {
+        logger.warn({ err }, 'a batch of the task history cannot be recorded; see `celeriac parked`')
+        if (await parkMalformed(taskBroker, topology, delivery, err, logger))
+          metrics.dropped.inc({ reason: 'parked' })
+      },
+    }),
+    events: new RecorderBuffer({
+      ...common,
+      capacity: bufferedEvents,
+      decode: readEvents,
+      async giveUp(delivery, err) {
+        logger.warn({ err }, 'task events cannot be recorded, and are dropped')
+        metrics.dropped.inc({ reason: 'invalid' })
+        delivery.ack()
+      },
+    }),
+  }
+}
