@@ -28,10 +28,6 @@ export interface PgliteStoreOptions extends Pick<BindStoreOptions, 'onOperation'
 /** A store on PostgreSQL inside this process (PGlite). `start` migrates by itself. */
 export const createPgliteStore = (options: PgliteStoreOptions): Store => createPgliteStores(options).store
 
-/** Results of plain tasks on PostgreSQL, over connections of their own. `start` wants a migrated database. */
-export const createPgTaskResultStore = (options: PgDatabaseOptions): TaskResultStore =>
-  bindTaskResultStore(new PgDatabase(options), { isShared: false })
-
 /** The stores on one PGlite database, which only one connection can have open. `store` is started first, stopped last. */
 export function createPgliteStores(options: PgliteStoreOptions): {
   readonly store: Store

@@ -4,7 +4,6 @@ export {
   createPgliteStores,
   createPgStore,
   createPgStores,
-  createPgTaskResultStore,
   type PgliteStoreOptions,
   type PgStoreOptions,
 } from './create-store.ts'
@@ -18,3 +17,4 @@ export type { MigrationStatus } from './migration/migrate.ts'
 export { readDatabaseContents, withScratchDatabase, type DatabaseContents } from './restore-check.ts'
 export type { StoreOperation, StoreOperationReport } from './store.ts'
 export { createPgTaskLimitStore } from './task-limit-store.ts'
+export { createPgTaskResultStore } from './task-result-store.ts'

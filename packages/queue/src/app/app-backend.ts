@@ -42,12 +42,12 @@ export const defaultBackendUrl = ({ broker }: CeleriacOptions): string => {
 
 /** Loaded on demand: with another backend an application needs no database driver. */
 const openPgResultStore: OpenResultStore = async (options) => {
-  const { createPgTaskResultStore } = await import('@celeriac/store')
+  const { createPgTaskResultStore } = await import('@celeriac/store/queue')
   return createPgTaskResultStore(options)
 }
 
 const openDjangoStore: NonNullable<BackendContext['openDjangoStore']> = async (options) => {
-  const { createDjangoResultStore } = await import('@celeriac/store')
+  const { createDjangoResultStore } = await import('@celeriac/store/queue')
   return createDjangoResultStore(options)
 }
 

@@ -70,7 +70,7 @@ export class Outbox {
     this.#broker = typeof broker === 'string' ? ownConnection(broker, name, logger) : broker
     this.#destinations = new Destinations({ ...deps, broker: this.#broker })
     this.#table = new OnFirstUse(async () => {
-      const { createPgCallOutbox } = await import('@celeriac/store')
+      const { createPgCallOutbox } = await import('@celeriac/store/queue')
       const opened = createPgCallOutbox({
         url,
         table,
