@@ -46,9 +46,10 @@ const reserved: [module: RegExp, importers: string[], reason: string][] = [
   [/^express$/, ['apps/'], 'only apps serve HTTP routes'],
   [
     /^@celeriac\/store$/,
-    ['apps/scheduler/', 'apps/cli/', 'packages/queue/src/app/app-backend.ts'],
+    ['apps/scheduler/', 'apps/cli/'],
     'workers need no database, and other packages use the Store port',
   ],
+  [/^@celeriac\/store\/queue$/, ['packages/queue/'], 'it is the part that applications load on demand'],
   [
     /^@celeriac\/(tasks|executors|python|serving\/(scoring|worker))(\/|$)/,
     ['packages/serving/', 'packages/executors/', 'packages/tasks/', 'apps/worker/', 'apps/cli/'],
