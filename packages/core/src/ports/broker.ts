@@ -51,9 +51,9 @@ export interface Delivery extends MessageProperties {
   readonly routingKey: string
   readonly body: Uint8Array
   readonly redelivered: boolean
-  /** Deliveries before this one, as the broker counts them (quorum queues); 0 at first. */
+  /** Deliveries before this one, as the broker counts them (quorum queues, Redis); 0 at first. */
   readonly deliveryCount: number
-  /** Done with: the broker forgets it. After a reconnect the call does nothing: the broker redelivers. */
+  /** Done with: the broker forgets it. After a reconnect the call may do nothing: the broker then redelivers. */
   ack(): void
   /** Back to the queue, for this or another consumer. */
   requeue(): void
@@ -84,6 +84,8 @@ export interface QueueDepth {
   readonly consumers: number
   /** The queue is on a cluster node that is down. Its counts are unknown and given as 0. */
   readonly isUnreachable?: true
+  /** Another program has put messages there without a declaration, as Redis allows. Declare it before you publish to it. */
+  readonly isUndeclared?: true
 }
 
 /** A private queue of this connection: exclusive, deleted with it, declared again on reconnect. */

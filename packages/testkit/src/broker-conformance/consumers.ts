@@ -10,7 +10,7 @@ import {
   type BrokerTest,
 } from './broker-fixture.ts'
 
-export function exerciseConsumers(use: () => BrokerTest): void {
+export function exerciseConsumers(use: () => BrokerTest, isAmqp: boolean): void {
   test('of one queue share its messages', async () => {
     const { topology, connect } = use()
     const broker = await connect()
@@ -73,34 +73,36 @@ export function exerciseConsumers(use: () => BrokerTest): void {
     })
   })
 
-  test('of an event queue are active one at a time; the next takes over when one is cancelled', async () => {
-    const { topology, connect } = use()
-    const queue = topology.eventQueue(3)
-    const broker = await connect()
-    const first = await collect(broker, queue, { onDelivery: (delivery) => delivery.ack() })
-    const second = await collect(await connect(), queue, { onDelivery: (delivery) => delivery.ack() })
-    await broker.publish(numbered(20).map((text) => toQueue(queue, text)))
-    await first.first(20)
-    expect(second.deliveries).toHaveLength(0)
-    await first.cancel()
-    await broker.publish([toQueue(queue, 'after')])
-    expect(textsOf(await second.first(1))).toEqual(['after'])
-    expect(first.deliveries).toHaveLength(20)
-  })
+  if (isAmqp)
+    test('of an event queue are active one at a time; the next takes over when one is cancelled', async () => {
+      const { topology, connect } = use()
+      const queue = topology.eventQueue(3)
+      const broker = await connect()
+      const first = await collect(broker, queue, { onDelivery: (delivery) => delivery.ack() })
+      const second = await collect(await connect(), queue, { onDelivery: (delivery) => delivery.ack() })
+      await broker.publish(numbered(20).map((text) => toQueue(queue, text)))
+      await first.first(20)
+      expect(second.deliveries).toHaveLength(0)
+      await first.cancel()
+      await broker.publish([toQueue(queue, 'after')])
+      expect(textsOf(await second.first(1))).toEqual(['after'])
+      expect(first.deliveries).toHaveLength(20)
+    })
 
-  test('of an event queue: the next gets again what the active one had when its broker stopped', async () => {
-    const { topology, connect } = use()
-    const queue = topology.eventQueue(0)
-    const active = await connect()
-    const first = await collect(active, queue, { prefetch: 4 })
-    const standby = await connect()
-    const second = await collect(standby, queue, { onDelivery: (delivery) => delivery.ack() })
-    await standby.publish(numbered(6).map((text) => toQueue(queue, text)))
-    const held = await first.first(4)
-    held[0]!.ack()
-    await active.stop()
-    // In any order: the next consumer may be active before the first has given back what it held.
-    const again = (await second.first(5)).map((delivery) => `${textOf(delivery)} ${delivery.redelivered}`)
-    expect(again.sort()).toEqual(['m1 true', 'm2 true', 'm3 true', 'm4 false', 'm5 false'])
-  })
+  if (isAmqp)
+    test('of an event queue: the next gets again what the active one had when its broker stopped', async () => {
+      const { topology, connect } = use()
+      const queue = topology.eventQueue(0)
+      const active = await connect()
+      const first = await collect(active, queue, { prefetch: 4 })
+      const standby = await connect()
+      const second = await collect(standby, queue, { onDelivery: (delivery) => delivery.ack() })
+      await standby.publish(numbered(6).map((text) => toQueue(queue, text)))
+      const held = await first.first(4)
+      held[0]!.ack()
+      await active.stop()
+      // In any order: the next consumer may be active before the first has given back what it held.
+      const again = (await second.first(5)).map((delivery) => `${textOf(delivery)} ${delivery.redelivered}`)
+      expect(again.sort()).toEqual(['m1 true', 'm2 true', 'm3 true', 'm4 false', 'm5 false'])
+    })
 }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { collect, expectDepth, takeAll, textOf, toQueue, type BrokerTest } from './broker-fixture.ts'
 
-export function exerciseDeadLetters(use: () => BrokerTest): void {
+export function exerciseDeadLetters(use: () => BrokerTest, isAmqp: boolean): void {
   test('a rejected task goes to the undelivered queue as it was, with its history', async () => {
     const { topology, connect } = use()
     const broker = await connect()
@@ -71,21 +71,25 @@ export function exerciseDeadLetters(use: () => BrokerTest): void {
       expect(delivery!.deliveryCount).toBe(worker)
       await broker.stop()
     }
+    // Redis applies the limit when the message is next taken.
+    const last = await collect(observer, queue)
     const [dead] = await takeAll(observer, topology.undelivered, 1)
     expect(textOf(dead!)).toBe('deadly')
+    expect(last.deliveries).toEqual([])
   })
 
-  test('an expired task goes there too, and expires no more', async () => {
-    const { topology, connect } = use()
-    const broker = await connect()
-    const queue = topology.executorQueue('local')
-    await broker.publish([toQueue(queue, 'late', { expirationMs: 20 })])
-    const [dead] = await takeAll(broker, topology.undelivered, 1)
-    expect(dead!.expirationMs).toBeUndefined()
-    expect(dead).toMatchObject({
-      headers: { 'x-death': [{ count: 1, queue, reason: 'expired', 'original-expiration': '20' }] },
+  if (isAmqp)
+    test('an expired task goes there too, and expires no more', async () => {
+      const { topology, connect } = use()
+      const broker = await connect()
+      const queue = topology.executorQueue('local')
+      await broker.publish([toQueue(queue, 'late', { expirationMs: 20 })])
+      const [dead] = await takeAll(broker, topology.undelivered, 1)
+      expect(dead!.expirationMs).toBeUndefined()
+      expect(dead).toMatchObject({
+        headers: { 'x-death': [{ count: 1, queue, reason: 'expired', 'original-expiration': '20' }] },
+      })
     })
-  })
 
   test('where a queue has no dead-letter exchange, rejected and expired messages are dropped', async () => {
     const { topology, connect } = use()
@@ -102,23 +106,24 @@ export function exerciseDeadLetters(use: () => BrokerTest): void {
     await expectDepth(after, topology.undelivered, 0)
   })
 
-  test('the same death again is counted, another one is added in front', async () => {
-    const { topology, connect } = use()
-    const broker = await connect()
-    const queue = topology.executorQueue('local')
-    await broker.publish([toQueue(queue, 'again')])
-    const collector = await collect(broker, queue, { onDelivery: (delivery) => delivery.reject() })
-    const [first] = await takeAll(broker, topology.undelivered, 1)
-    await collector.cancel()
-    const { headers } = first!
-    await broker.publish([toQueue(queue, 'again', { headers: headers!, expirationMs: 10 })])
-    const [second] = await takeAll(broker, topology.undelivered, 1)
-    expect(second!.headers).toMatchObject({
-      'x-first-death-reason': 'rejected',
-      'x-death': [
-        { count: 1, reason: 'expired', queue },
-        { count: 1, reason: 'rejected', queue },
-      ],
+  if (isAmqp)
+    test('the same death again is counted, another one is added in front', async () => {
+      const { topology, connect } = use()
+      const broker = await connect()
+      const queue = topology.executorQueue('local')
+      await broker.publish([toQueue(queue, 'again')])
+      const collector = await collect(broker, queue, { onDelivery: (delivery) => delivery.reject() })
+      const [first] = await takeAll(broker, topology.undelivered, 1)
+      await collector.cancel()
+      const { headers } = first!
+      await broker.publish([toQueue(queue, 'again', { headers: headers!, expirationMs: 10 })])
+      const [second] = await takeAll(broker, topology.undelivered, 1)
+      expect(second!.headers).toMatchObject({
+        'x-first-death-reason': 'rejected',
+        'x-death': [
+          { count: 1, reason: 'expired', queue },
+          { count: 1, reason: 'rejected', queue },
+        ],
+      })
     })
-  })
 }

@@ -25,7 +25,7 @@ const names = ({ queues = [], exchanges = [] }: Declaration) => ({
   exchanges: exchanges.map(({ name }) => name),
 })
 
-export function exerciseDeclarations(use: () => BrokerTest): void {
+export function exerciseDeclarations(use: () => BrokerTest, isAmqp: boolean): void {
   /** Declares, and deletes the queues when the test is over. */
   const declare = async (broker: Broker, declaration: Declaration): Promise<void> => {
     use().leftBehind(names(declaration))
@@ -83,63 +83,66 @@ export function exerciseDeclarations(use: () => BrokerTest): void {
     ).rejects.toMatchObject({ ...refusal, details: { exchange: 'no-such-exchange' } })
   })
 
-  test('exchanges lead to exchanges: each queue gets one copy, by the original key, also through a ring', async () => {
-    const broker = await use().connect()
-    const [outer, inner] = [exchangeOf('topic'), exchangeOf('topic')]
-    const [all, some] = [queueOf(), queueOf()]
-    await declare(broker, {
-      exchanges: [outer, inner],
-      queues: [all, some],
-      bindings: [
-        { exchange: outer.name, routingKey: 'a.#', toExchange: inner.name },
-        { exchange: inner.name, routingKey: '#', toExchange: outer.name },
-        { exchange: inner.name, routingKey: '#', queue: all.name },
-        { exchange: outer.name, routingKey: 'a.*', queue: all.name },
-        { exchange: inner.name, routingKey: '*.b', queue: some.name },
-      ],
+  if (isAmqp)
+    test('exchanges lead to exchanges: each queue gets one copy, by the original key, also through a ring', async () => {
+      const broker = await use().connect()
+      const [outer, inner] = [exchangeOf('topic'), exchangeOf('topic')]
+      const [all, some] = [queueOf(), queueOf()]
+      await declare(broker, {
+        exchanges: [outer, inner],
+        queues: [all, some],
+        bindings: [
+          { exchange: outer.name, routingKey: 'a.#', toExchange: inner.name },
+          { exchange: inner.name, routingKey: '#', toExchange: outer.name },
+          { exchange: inner.name, routingKey: '#', queue: all.name },
+          { exchange: outer.name, routingKey: 'a.*', queue: all.name },
+          { exchange: inner.name, routingKey: '*.b', queue: some.name },
+        ],
+      })
+      const to = (routingKey: string) => ({ exchange: outer.name, routingKey, body: bytes(routingKey) })
+      expect(await broker.publish([to('a.b'), to('b'), to('a.c.d')])).toEqual([
+        'confirmed',
+        'unroutable',
+        'confirmed',
+      ])
+      expect(textsOf(await takeAll(broker, all.name, 2))).toEqual(['a.b', 'a.c.d'])
+      const [delivery] = await takeAll(broker, some.name, 1)
+      expect(delivery).toMatchObject({ exchange: outer.name, routingKey: 'a.b' })
+      await expectDepth(broker, all.name, 0)
     })
-    const to = (routingKey: string) => ({ exchange: outer.name, routingKey, body: bytes(routingKey) })
-    expect(await broker.publish([to('a.b'), to('b'), to('a.c.d')])).toEqual([
-      'confirmed',
-      'unroutable',
-      'confirmed',
-    ])
-    expect(textsOf(await takeAll(broker, all.name, 2))).toEqual(['a.b', 'a.c.d'])
-    const [delivery] = await takeAll(broker, some.name, 1)
-    expect(delivery).toMatchObject({ exchange: outer.name, routingKey: 'a.b' })
-    await expectDepth(broker, all.name, 0)
-  })
 
-  test('a queue with priorities delivers higher ones first, and the oldest first among equals', async () => {
-    const broker = await use().connect()
-    const queue = queueOf({ maxPriority: 5 })
-    await declare(broker, { queues: [queue] })
-    const priorities = [0, 5, 1, 200, undefined, 1]
-    await broker.publish(
-      priorities.map((priority, index) =>
-        toQueue(queue.name, `m${index}`, priority === undefined ? {} : { priority }),
-      ),
-    )
-    const deliveries = await takeAll(broker, queue.name, 6)
-    expect(textsOf(deliveries)).toEqual(['m1', 'm3', 'm2', 'm5', 'm0', 'm4'])
-    expect(deliveries[1]!.priority).toBe(200)
-  })
-
-  test('the time to live of a queue ends its messages; they keep their key where the dead-letter exchange names none', async () => {
-    const broker = await use().connect()
-    const exchange = exchangeOf('direct')
-    const due = queueOf()
-    const waiting = queueOf({ messageTtlMs: 20, deadLetter: { exchange: exchange.name } })
-    await declare(broker, {
-      exchanges: [exchange],
-      queues: [due, waiting],
-      bindings: [{ exchange: exchange.name, routingKey: waiting.name, queue: due.name }],
+  if (isAmqp)
+    test('a queue with priorities delivers higher ones first, and the oldest first among equals', async () => {
+      const broker = await use().connect()
+      const queue = queueOf({ maxPriority: 5 })
+      await declare(broker, { queues: [queue] })
+      const priorities = [0, 5, 1, 200, undefined, 1]
+      await broker.publish(
+        priorities.map((priority, index) =>
+          toQueue(queue.name, `m${index}`, priority === undefined ? {} : { priority }),
+        ),
+      )
+      const deliveries = await takeAll(broker, queue.name, 6)
+      expect(textsOf(deliveries)).toEqual(['m1', 'm3', 'm2', 'm5', 'm0', 'm4'])
+      expect(deliveries[1]!.priority).toBe(200)
     })
-    await broker.publish([toQueue(waiting.name, 'later')])
-    const [delivery] = await takeAll(broker, due.name, 1)
-    expect(textOf(delivery!)).toBe('later')
-    expect(delivery).toMatchObject({ exchange: exchange.name, routingKey: waiting.name })
-  })
+
+  if (isAmqp)
+    test('the time to live of a queue ends its messages; they keep their key where the dead-letter exchange names none', async () => {
+      const broker = await use().connect()
+      const exchange = exchangeOf('direct')
+      const due = queueOf()
+      const waiting = queueOf({ messageTtlMs: 20, deadLetter: { exchange: exchange.name } })
+      await declare(broker, {
+        exchanges: [exchange],
+        queues: [due, waiting],
+        bindings: [{ exchange: exchange.name, routingKey: waiting.name, queue: due.name }],
+      })
+      await broker.publish([toQueue(waiting.name, 'later')])
+      const [delivery] = await takeAll(broker, due.name, 1)
+      expect(textOf(delivery!)).toBe('later')
+      expect(delivery).toMatchObject({ exchange: exchange.name, routingKey: waiting.name })
+    })
 
   test('a full queue that drops its head keeps the newest', async () => {
     const broker = await use().connect()
@@ -223,36 +226,37 @@ export function exerciseDeclarations(use: () => BrokerTest): void {
     })
   })
 
-  test('what is delayed comes when it is due, by its own queue only, and can be delayed again', async () => {
-    const { topology, connect } = use()
-    const { prefix } = topology
-    const broker = await connect()
-    const suffix = crypto.randomUUID()
-    const [queue, longer] = [
-      queueOf({ name: `${prefix}${suffix}` }),
-      queueOf({ name: `other.${prefix}${suffix}` }),
-    ]
-    // Classic here: 28 quorum queues take a test server seconds.
-    await declare(broker, delayedDeliveryTopology({ prefix, queueType: 'classic' }))
-    await declare(broker, {
-      queues: [queue, longer],
-      bindings: [queue, longer].map(({ name }) => delayedDeliveryBinding(name, { prefix })),
+  if (isAmqp)
+    test('what is delayed comes when it is due, by its own queue only, and can be delayed again', async () => {
+      const { topology, connect } = use()
+      const { prefix } = topology
+      const broker = await connect()
+      const suffix = crypto.randomUUID()
+      const [queue, longer] = [
+        queueOf({ name: `${prefix}${suffix}` }),
+        queueOf({ name: `other.${prefix}${suffix}` }),
+      ]
+      // Classic here: 28 quorum queues take a test server seconds.
+      await declare(broker, delayedDeliveryTopology({ prefix, queueType: 'classic' }))
+      await declare(broker, {
+        queues: [queue, longer],
+        bindings: [queue, longer].map(({ name }) => delayedDeliveryBinding(name, { prefix })),
+      })
+      const collector = await collect(broker, queue.name, { onDelivery: (delivery) => delivery.ack() })
+      const others = await collect(broker, longer.name)
+      const route = delayedRoute(1_000, queue.name, prefix)!
+      const sentAt = performance.now()
+      await broker.publish([{ ...route, persistent: true, headers: { id: 'i' }, body: bytes('later') }])
+      await collector.first(1)
+      expect(performance.now() - sentAt).toBeGreaterThanOrEqual(990)
+      const [first] = collector.deliveries
+      expect(first!.exchange).toBe(delayedDeliveryExchange(prefix))
+      expect(undelayedRoutingKey(first!.routingKey)).toBe(queue.name)
+      expect(first!.headers).toHaveProperty('x-death')
+      const again = delayedRoute(1_000, first!.routingKey, prefix)!
+      expect(again).toEqual(route)
+      await broker.publish([{ ...again, headers: headersSentAgain(first!.headers!), body: bytes('again') }])
+      expect(textsOf(await collector.first(2))).toEqual(['later', 'again'])
+      expect(others.deliveries).toEqual([])
     })
-    const collector = await collect(broker, queue.name, { onDelivery: (delivery) => delivery.ack() })
-    const others = await collect(broker, longer.name)
-    const route = delayedRoute(1_000, queue.name, prefix)!
-    const sentAt = performance.now()
-    await broker.publish([{ ...route, persistent: true, headers: { id: 'i' }, body: bytes('later') }])
-    await collector.first(1)
-    expect(performance.now() - sentAt).toBeGreaterThanOrEqual(990)
-    const [first] = collector.deliveries
-    expect(first!.exchange).toBe(delayedDeliveryExchange(prefix))
-    expect(undelayedRoutingKey(first!.routingKey)).toBe(queue.name)
-    expect(first!.headers).toHaveProperty('x-death')
-    const again = delayedRoute(1_000, first!.routingKey, prefix)!
-    expect(again).toEqual(route)
-    await broker.publish([{ ...again, headers: headersSentAgain(first!.headers!), body: bytes('again') }])
-    expect(textsOf(await collector.first(2))).toEqual(['later', 'again'])
-    expect(others.deliveries).toEqual([])
-  })
 }

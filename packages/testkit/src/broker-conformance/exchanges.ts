@@ -10,7 +10,7 @@ import {
   type Collector,
 } from './broker-fixture.ts'
 
-export function exerciseExchanges(use: () => BrokerTest): void {
+export function exerciseExchanges(use: () => BrokerTest, isAmqp: boolean): void {
   const privateQueue = async (
     broker: Broker,
     name: string,
@@ -94,7 +94,7 @@ export function exerciseExchanges(use: () => BrokerTest): void {
     expect(textsOf(await takeAll(broker, celeryQueue, 1))).toEqual(['task'])
   })
 
-  test('a private queue can be declared again, is closed to other connections, and goes with its own', async () => {
+  test('a private queue can be declared again, and goes with its connection', async () => {
     const { topology, connect } = use()
     const broker = await connect()
     const other = await connect()
@@ -102,13 +102,23 @@ export function exerciseExchanges(use: () => BrokerTest): void {
     await broker.declarePrivateQueue({ name, bindings: [] })
     await broker.declarePrivateQueue({ name, bindings: [] })
     expect(await other.publish([toQueue(name, 'hello')])).toEqual(['confirmed'])
-    const refusal = { code: 'BROKER_UNAVAILABLE', details: { queue: name } }
-    await expect(other.declarePrivateQueue({ name, bindings: [] })).rejects.toMatchObject(refusal)
-    await expect(collect(other, name)).rejects.toMatchObject(refusal)
     expect(textsOf(await takeAll(broker, name, 1))).toEqual(['hello'])
     await broker.stop()
     await expect.poll(() => other.publish([toQueue(name, 'anyone?')])).toEqual(['unroutable'])
   })
+
+  if (isAmqp)
+    test('a private queue is closed to other connections', async () => {
+      const { topology, connect } = use()
+      const [broker, other] = [await connect(), await connect()]
+      const name = `${topology.prefix}exclusive`
+      await broker.declarePrivateQueue({ name, bindings: [] })
+      const refusal = { code: 'BROKER_UNAVAILABLE', details: { queue: name } }
+      await expect(other.declarePrivateQueue({ name, bindings: [] })).rejects.toMatchObject(refusal)
+      await expect(collect(other, name)).rejects.toMatchObject(refusal)
+      expect(await other.publish([toQueue(name, 'hello')])).toEqual(['confirmed'])
+      expect(textsOf(await takeAll(broker, name, 1))).toEqual(['hello'])
+    })
 
   test('messages of a private queue with a time to live expire', async () => {
     const { topology, connect } = use()

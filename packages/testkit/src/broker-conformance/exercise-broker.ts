@@ -11,8 +11,12 @@ import { exerciseParked } from './parked.ts'
 import { exerciseParking } from './parking.ts'
 import { exercisePublishing } from './publishing.ts'
 
-/** The conformance suite of the Broker port: declares its tests in the calling file, over one server. */
-export function exerciseBroker(name: string, makeServer: MakeBrokerServer): void {
+/**
+ * The conformance suite of the Broker port: declares its tests in the calling file, over one server.
+ * `isAmqp` adds what only AMQP has: single active consumers, exclusive queues, bindings between exchanges, `CC` headers,
+ * higher priorities first, and dead-lettering without a consumer, on which the delay exchanges rest.
+ */
+export function exerciseBroker(name: string, makeServer: MakeBrokerServer, { isAmqp = true } = {}): void {
   describe(`broker on ${name}`, () => {
     let current: BrokerServerUnderTest | null = null
     let brokers: Broker[] = []
@@ -47,12 +51,12 @@ export function exerciseBroker(name: string, makeServer: MakeBrokerServer): void
 
     describe('publishing', () => exercisePublishing(use))
     describe('deliveries', () => exerciseDeliveries(use))
-    describe('consumers', () => exerciseConsumers(use))
-    describe('exchanges and private queues', () => exerciseExchanges(use))
-    describe('declarations at run time', () => exerciseDeclarations(use))
-    describe('dead letters', () => exerciseDeadLetters(use))
-    describe('parking of malformed messages', () => exerciseParking(use))
-    describe('parked messages', () => exerciseParked(use))
+    describe('consumers', () => exerciseConsumers(use, isAmqp))
+    describe('exchanges and private queues', () => exerciseExchanges(use, isAmqp))
+    describe('declarations at run time', () => exerciseDeclarations(use, isAmqp))
+    describe('dead letters', () => exerciseDeadLetters(use, isAmqp))
+    describe('parking of malformed messages', () => exerciseParking(use, isAmqp))
+    describe('parked messages', () => exerciseParked(use, isAmqp))
     describe('lifecycle', () => exerciseLifecycle(use))
   })
 }

@@ -25,7 +25,7 @@ async function park(
 const listed = ({ topology }: BrokerTest, broker: Broker, limit = 100): Promise<readonly ParkedMessage[]> =>
   withParked(broker, topology, limit, async (held) => held.map(({ message }) => message))
 
-export function exerciseParked(use: () => BrokerTest): void {
+export function exerciseParked(use: () => BrokerTest, isAmqp: boolean): void {
   test('parked messages are listed as often as one likes, without what is in them', async () => {
     const fixture = use()
     const { topology } = fixture
@@ -100,20 +100,23 @@ export function exerciseParked(use: () => BrokerTest): void {
     expect(await listed(fixture, broker)).toMatchObject([{ reason: 'BROKER_MESSAGE_MALFORMED' }])
   })
 
-  test('a message that was parked with further routing keys goes back to its queue alone', async () => {
-    const { topology, connect } = use()
-    const broker = await connect()
-    const [queue, other] = [topology.eventQueue(0), topology.executorQueue('dc')]
-    await broker.publish([
-      toQueue(topology.deadLetter, 'x', { headers: { 'x-celeriac-queue': queue, CC: [other], id: 'kept' } }),
-    ])
-    await takeAll(broker, other, 1)
-    const outcomes = await withParked(broker, topology, 1, ([held]) => held!.replay())
-    expect(outcomes).toBe('replayed')
-    const [back] = await takeAll(broker, queue, 1)
-    expect(back!.headers).toEqual({ id: 'kept' })
-    await expectDepth(broker, other, 0)
-  })
+  if (isAmqp)
+    test('a message that was parked with further routing keys goes back to its queue alone', async () => {
+      const { topology, connect } = use()
+      const broker = await connect()
+      const [queue, other] = [topology.eventQueue(0), topology.executorQueue('dc')]
+      await broker.publish([
+        toQueue(topology.deadLetter, 'x', {
+          headers: { 'x-celeriac-queue': queue, CC: [other], id: 'kept' },
+        }),
+      ])
+      await takeAll(broker, other, 1)
+      const outcomes = await withParked(broker, topology, 1, ([held]) => held!.replay())
+      expect(outcomes).toBe('replayed')
+      const [back] = await takeAll(broker, queue, 1)
+      expect(back!.headers).toEqual({ id: 'kept' })
+      await expectDepth(broker, other, 0)
+    })
 
   test('what cannot go back to its queue stays, and says why', async () => {
     const fixture = use()

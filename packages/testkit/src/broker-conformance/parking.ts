@@ -7,7 +7,7 @@ const malformed = new AppError('BROKER_MESSAGE_MALFORMED', 'the message body is 
   details: { problems: [{ path: 'body', message: 'not JSON' }] },
 })
 
-export function exerciseParking(use: () => BrokerTest): void {
+export function exerciseParking(use: () => BrokerTest, isAmqp: boolean): void {
   test('moves the message to the dead-letter queue with its reason', async () => {
     const { topology, connect } = use()
     const broker = await connect()
@@ -68,24 +68,25 @@ export function exerciseParking(use: () => BrokerTest): void {
     expect(parked!.headers).toMatchObject({ 'x-celeriac-body-bytes': maxMessageBytes + 10 })
   })
 
-  test('a parked message is routed nowhere else, whatever further routing keys it came with', async () => {
-    const { topology, connect } = use()
-    const broker = await connect()
-    const queue = topology.celeryQueue
-    await broker.publish([
-      toQueue(queue, 'x', { headers: { CC: [queue], BCC: [topology.executorQueue('dc')], id: 'kept' } }),
-    ])
-    expect(textsOf(await takeAll(broker, topology.executorQueue('dc'), 1))).toEqual(['x'])
-    const collector = await collect(broker, queue)
-    const [delivery] = await collector.first(1)
-    expect(delivery!.headers).toEqual({ CC: [queue], id: 'kept' })
-    expect(await parkMalformed(broker, topology, delivery!, malformed)).toBe(true)
-    const [parked] = await takeAll(broker, topology.deadLetter, 1)
-    expect(parked!.headers).toHaveProperty('id', 'kept')
-    expect(parked!.headers).not.toHaveProperty('CC')
-    // A copy would have been routed together with the parked one.
-    await broker.publish([toQueue(queue, 'next')])
-    await collector.first(2)
-    expect(textsOf(collector.deliveries)).toEqual(['x', 'next'])
-  })
+  if (isAmqp)
+    test('a parked message is routed nowhere else, whatever further routing keys it came with', async () => {
+      const { topology, connect } = use()
+      const broker = await connect()
+      const queue = topology.celeryQueue
+      await broker.publish([
+        toQueue(queue, 'x', { headers: { CC: [queue], BCC: [topology.executorQueue('dc')], id: 'kept' } }),
+      ])
+      expect(textsOf(await takeAll(broker, topology.executorQueue('dc'), 1))).toEqual(['x'])
+      const collector = await collect(broker, queue)
+      const [delivery] = await collector.first(1)
+      expect(delivery!.headers).toEqual({ CC: [queue], id: 'kept' })
+      expect(await parkMalformed(broker, topology, delivery!, malformed)).toBe(true)
+      const [parked] = await takeAll(broker, topology.deadLetter, 1)
+      expect(parked!.headers).toHaveProperty('id', 'kept')
+      expect(parked!.headers).not.toHaveProperty('CC')
+      // A copy would have been routed together with the parked one.
+      await broker.publish([toQueue(queue, 'next')])
+      await collector.first(2)
+      expect(textsOf(collector.deliveries)).toEqual(['x', 'next'])
+    })
 }
