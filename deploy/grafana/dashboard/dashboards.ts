@@ -4,6 +4,7 @@ import { driftRow } from './drift-row.ts'
 import { fleetRow, processesRow } from './fleet-rows.ts'
 import { healthRow } from './health-row.ts'
 import { overviewRow } from './overview-row.ts'
+import { plainTasksRow } from './plain-tasks-row.ts'
 import { dependenciesRow, engineRow, httpRow } from './service-rows.ts'
 import { predictWorkersRow, requestsRow, servingOverviewRow, trafficRow } from './serving-rows.ts'
 import { waitsRow } from './waits-row.ts'
@@ -40,6 +41,7 @@ export const dashboards: readonly DashboardSpec[] = [
       waitsRow,
       queuesRow,
       tasksRow,
+      plainTasksRow,
       fleetRow,
       computeRow,
       engineRow,
