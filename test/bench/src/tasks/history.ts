@@ -1,0 +1,178 @@
+/**
+ * What the task history costs: one worker drains no-op tasks, while a real scheduler records into PostgreSQL. The scheduler
+ * runs during every variant, so that only the history differs.
+ */
+import { randomBytes } from 'node:crypto'
+import { join } from 'node:path'
+import { setTimeout } from 'node:timers/promises'
+import { buildTopology, createAmqpBroker, historyQueue } from '@celeriac/broker'
+import { silentLogger } from '@celeriac/runtime'
+import { migrate } from '@celeriac/store'
+import pg from 'pg'
+import { historyApp, type HistoryPlace } from './history-app.ts'
+import { PeerProcess } from './peer-process.ts'
+import { median } from './report.ts'
+
+export interface HistoryBenchOptions {
+  /** Its virtual host is deleted afterwards, with the queues that are left there. */
+  readonly amqpUrl: string
+  readonly databaseUrl: string
+  readonly dataDir: string
+  readonly rounds: number
+  readonly tasks: number
+  readonly say: (text: string) => void
+}
+
+const variants = {
+  off: false,
+  no_recorder: {},
+  sampled: {},
+  all: { sample: 'all' },
+} as const satisfies Record<string, HistoryPlace['history']>
+type Variant = keyof typeof variants
+
+interface Drain {
+  readonly perSecond: number
+  readonly workerCpuUs: number
+  /** From the last task until the database has them all. */
+  readonly lagMs: number
+}
+
+const cli = join(import.meta.dirname, '../../../../apps/cli/bin/celeriac.mjs')
+const callsAtOnce = 2_000
+
+/** Returns the fields of one `tasks/history` line for each variant. */
+export async function measureHistory(options: HistoryBenchOptions): Promise<readonly object[]> {
+  const seen: Record<Variant, Drain[]> = { off: [], no_recorder: [], sampled: [], all: [] }
+  const names = Object.keys(variants) as Variant[]
+  await withRecorder(options, async (prefix, untilCounted) => {
+    for (let round = 1; round <= options.rounds; round++)
+      for (const variant of names) {
+        const place = {
+          amqpUrl: options.amqpUrl,
+          prefix: variant === 'no_recorder' ? `${prefix}alone.` : prefix,
+          name: `bench.${variant}.${round}`,
+          history: variants[variant],
+        }
+        const isRecorded = variant === 'sampled' || variant === 'all'
+        const found = await drain(place, options, isRecorded ? untilCounted : null)
+        seen[variant].push(found)
+        options.say(`round ${round} history ${variant}: ${Math.round(found.perSecond)} tasks/s`)
+      }
+  })
+  return names.map((variant) => {
+    const middle = (figure: (drain: Drain, round: number) => number, digits: number): number =>
+      Number(median(seen[variant].map(figure)).toFixed(digits))
+    return {
+      subject: variant,
+      unit: 'tasks/s',
+      value: middle(({ perSecond }) => perSecond, 0),
+      ratio_to_off: middle(({ perSecond }, round) => perSecond / (seen.off[round]?.perSecond ?? NaN), 3),
+      worker_cpu_us: middle(({ workerCpuUs }) => workerCpuUs, 1),
+      recorder_lag_ms: middle(({ lagMs }) => lagMs, 0),
+      rounds: seen[variant].map(({ perSecond }) => Math.round(perSecond)),
+    }
+  })
+}
+
+type UntilCounted = (name: string, calls: number) => Promise<void>
+
+async function drain(
+  place: HistoryPlace,
+  { tasks, dataDir }: HistoryBenchOptions,
+  untilCounted: UntilCounted | null,
+): Promise<Drain> {
+  // The caller records nothing, so that the recorder is idle when the worker starts.
+  const { application, noop, marker } = historyApp({ ...place, history: false })
+  const publish = async (count: number) => {
+    for (let left = count; left > 0; left -= callsAtOnce)
+      await application.applyMany(Array.from({ length: Math.min(left, callsAtOnce) }, () => noop.s()))
+    return marker.delay()
+  }
+  const warmUp = Math.ceil(tasks / 5)
+  const [first, last] = [await publish(warmUp), await publish(tasks)]
+  const tasksOf = ['--import', join(import.meta.dirname, 'history-app.js'), '-Q', `${place.prefix}celery`]
+  const settings = ['-c', '64', '--prefetch-multiplier', '8', '--http-port', '0', '--data-dir', dataDir]
+  const worker = new PeerProcess('worker', [process.execPath, cli, 'worker', ...tasksOf, ...settings], {
+    BENCH_HISTORY_PLACE: JSON.stringify(place),
+    CELERIAC_AMQP_URL: place.amqpUrl,
+    CELERIAC_QUEUE_PREFIX: place.prefix,
+    CELERIAC_LOG_LEVEL: 'warn',
+  })
+  try {
+    const cpuBefore = await worker.during(first.get())
+    const startedAt = performance.now()
+    const cpuAfter = await worker.during(last.get())
+    const endedAt = performance.now()
+    await untilCounted?.(place.name, warmUp + tasks)
+    return {
+      perSecond: (tasks * 1_000) / (endedAt - startedAt),
+      workerCpuUs: (cpuAfter - cpuBefore) / tasks,
+      lagMs: performance.now() - endedAt,
+    }
+  } finally {
+    await worker.stop()
+    await application.stop()
+  }
+}
+
+async function withRecorder(
+  { amqpUrl, databaseUrl, dataDir }: HistoryBenchOptions,
+  work: (prefix: string, untilCounted: UntilCounted) => Promise<void>,
+): Promise<void> {
+  const name = `bench_${randomBytes(4).toString('hex')}`
+  const prefix = `${name}.`
+  const url = Object.assign(new URL(databaseUrl), { pathname: `/${name}` }).href
+  const [admin, database] = [new pg.Client(databaseUrl), new pg.Client(url)]
+  await admin.connect()
+  await admin.query(`CREATE DATABASE ${name}`)
+  let scheduler: PeerProcess | undefined
+  try {
+    await migrate({ url })
+    await database.connect()
+    const settings = ['--http-port', '0', '--data-dir', dataDir, '--log-level', 'warn']
+    const started = (scheduler = new PeerProcess(
+      'scheduler',
+      [process.execPath, cli, 'scheduler', ...settings],
+      {
+        CELERIAC_AMQP_URL: amqpUrl,
+        CELERIAC_DATABASE_URL: url,
+        CELERIAC_QUEUE_PREFIX: prefix,
+      },
+    ))
+    await untilRecording(started, amqpUrl, prefix)
+    await work(prefix, (task, calls) =>
+      until(started, `${calls} calls of ${task} in the history`, async () => {
+        const { rows } = await database.query<{ calls: string }>(countedCalls, [task])
+        return Number(rows[0]?.calls) === calls
+      }),
+    )
+  } finally {
+    await scheduler?.stop()
+    await database.end()
+    await admin.query(`DROP DATABASE ${name} WITH (FORCE)`)
+    await admin.end()
+  }
+}
+
+/** A figure is only valid if the history has every task, as a row or in a count. */
+const countedCalls = `SELECT (SELECT count(*) FROM task_calls WHERE name = $1)
+  + (SELECT coalesce(sum(calls), 0) FROM unrecorded_task_calls WHERE name = $1) AS calls`
+
+async function untilRecording(scheduler: PeerProcess, url: string, prefix: string): Promise<void> {
+  const topology = { ...buildTopology({ prefix }), exchanges: [], queues: [], bindings: [] }
+  const broker = createAmqpBroker({ url, topology, name: 'bench', logger: silentLogger() })
+  await broker.start()
+  await until(scheduler, 'the recorder', async () => {
+    const [depth] = await broker.depths([historyQueue(topology).name])
+    return depth?.consumers === 1
+  }).finally(() => broker.stop())
+}
+
+async function until(scheduler: PeerProcess, what: string, isDone: () => Promise<boolean>): Promise<void> {
+  const giveUpAt = performance.now() + 300_000
+  while (!(await scheduler.during(isDone()))) {
+    if (performance.now() > giveUpAt) throw new Error(`gave up waiting for ${what}`)
+    await scheduler.during(setTimeout(250))
+  }
+}
