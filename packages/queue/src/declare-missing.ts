@@ -17,7 +17,8 @@ export async function declareMissing(broker: Broker, declaration: Declaration): 
   for (const exchange of exchanges) await ignoreConflict(broker.declare({ exchanges: [exchange] }))
   for (const queue of queues) {
     const [existing] = await broker.depths([queue.name])
-    if (existing === undefined) await ignoreConflict(broker.declare({ queues: [queue] }))
+    if (existing === undefined || existing.isUndeclared === true)
+      await ignoreConflict(broker.declare({ queues: [queue] }))
   }
   if (bindings.length > 0) await broker.declare({ bindings })
 }
