@@ -1,0 +1,29 @@
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { ensureSideEnvironment } from '../../scripts/side-environment.mjs'
+import { checkRecords, patiently, usePluginApp } from './python-history.ts'
+
+test.each(['rabbitmq', 'redis'] as const)('Celery 5.2 sends the same records on %s', (kind) =>
+  checkRecords(
+    kind,
+    'prefork',
+    ensureSideEnvironment('celery52', [join(import.meta.dirname, 'celery52-requirements.txt')]),
+  ),
+)
+
+test.each(['solo', 'threads'])('the %s pool sends the same records', (pool) => checkRecords('rabbitmq', pool))
+
+test.each(['rabbitmq', 'redis'] as const)(
+  'a full history queue on %s stops growing, and tasks go on',
+  async (kind) => {
+    const app = await usePluginApp(kind)
+    await app.declare({ maxLength: 2 })
+    const calls = Array.from({ length: 20 }, (_, index) => [index, ['fail', ['bad']]])
+    await app.send({ ...Object.fromEntries(calls), last: ['login', ['ada', 'x']] })
+    const worker = app.startWorker(['-P', 'solo'])
+    await expect.poll(() => worker.output, patiently).toMatch(/login\[.*succeeded/)
+    expect(worker.output).toMatch(/task history: the queue \S+ is full/)
+    // A quorum queue may exceed its limit by one.
+    expect((await app.depths())[0].messages).toBeLessThanOrEqual(3)
+  },
+)
