@@ -31,6 +31,9 @@ export interface ControlMessage {
   readonly replyTo: { readonly exchange: string; readonly routingKey: string } | null
 }
 
+/** Schedulers answer a `hello` that is sent to the reply exchange with this routing key. They list the stored revocations. */
+export const schedulerHelloKey = 'celeriac.revocations'
+
 /** The address and content type of a JSON message for every queue of a fanout exchange, of which there may be none. */
 export const jsonBroadcast = (exchange: string): Omit<OutgoingMessage, 'body'> => ({
   exchange,

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { anyWorkerQueue } from '@celeriac/broker'
-import type { TaskObject } from '@celeriac/celery'
+import { schedulerHelloKey, type TaskObject } from '@celeriac/celery'
 import { maxTaskBytes, messageOf, type Delivery, type OutgoingMessage } from '@celeriac/core'
 import { within } from '@celeriac/runtime'
 import { z } from 'zod'
@@ -16,16 +16,20 @@ const replySchema = z.record(
     clock: z.number().nullish(),
     page: z.int().optional(),
     pages: z.int().optional(),
+    is_scheduler: z.boolean().optional(),
   }),
 )
 
 /** An answer, or its next page, is waited for this long. Celery waits as long in any case. */
 const patienceMs = 1_000
+/** A scheduler listens to broadcasts too, so with one there may be no other worker to wait for. */
+const patienceWithSchedulerMs = 200
 
 /**
  * Asks what is revoked, as Celery's workers do when they start, because the sender of a revocation does not repeat it.
  * All workers have heard the same revocations, so one is asked, through the queue that they share. The question is broadcast
  * only if that one is silent or nobody shares the queue, as in a fleet of Celery's workers. A lone worker does not wait.
+ * Schedulers are asked as well, because they store the revocations that no running worker has heard.
  */
 export class Mingle {
   readonly #node: WorkerNode
@@ -33,6 +37,10 @@ export class Mingle {
   readonly #pages = new Set<number>()
   #endWait: () => void = () => {}
   readonly #waitEnded = new Promise<true>((resolve) => (this.#endWait = () => resolve(true)))
+  #endSchedulerWait: () => void = () => {}
+  readonly #schedulerWaitEnded = new Promise<true>(
+    (resolve) => (this.#endSchedulerWait = () => resolve(true)),
+  )
   #stopListening?: StopListening
 
   constructor(node: WorkerNode) {
@@ -55,35 +63,52 @@ export class Mingle {
 
   /** It is called once this worker listens to remote control, so that no revocation falls between the two. */
   async catchUp(): Promise<void> {
-    const { broker, topology, publisher, revoked, logger } = this.#node
+    const { broker, topology, clock, logger } = this.#node
     this.#stopListening = await listenPrivately(broker, {
       name: `${topology.prefix}${this.#replyKey}.reply.celery.pidbox`,
       bindings: [{ exchange: topology.controlReplyExchange, routingKey: this.#replyKey }],
       onDelivery: (delivery) => this.#onReply(delivery),
     })
+    const hasScheduler = await this.#sendTo(schedulerHelloKey, this.#hello({}))
     const isAsked = await this.#sendToOne(this.#hello({ in_pages: true }))
-    if (isAsked && (await this.#isAnswered())) return this.stop()
+    const isAnswered = isAsked && (await this.#isAnswered(patienceMs))
+    if (!isAnswered) await this.#askAll(hasScheduler && !isAsked)
+    if (hasScheduler && !(await within(patienceMs, this.#schedulerWaitEnded, clock)))
+      logger.warn('no scheduler has reported its revocations')
     // The reply queue stays after a broadcast, because the first answer may be that of a worker that is just as new.
-    await publisher.send(this.#hello({ revoked: revoked.byTime() }))
-    if (!(await this.#isAnswered())) logger.warn('no other worker has told what is revoked')
+    else if (isAnswered) await this.stop()
   }
 
   async stop(): Promise<void> {
     this.#endWait()
+    this.#endSchedulerWait()
     await this.#stopListening?.()
   }
 
+  async #askAll(mayBeAlone: boolean): Promise<void> {
+    const { broker, publisher, revoked, logger } = this.#node
+    await publisher.send(this.#hello({ revoked: revoked.byTime() }))
+    if (!mayBeAlone && !(await this.#isAnswered(patienceMs)))
+      logger.warn('no other worker has told what is revoked')
+    // Celery's workers cannot reach a broker in memory.
+    if (mayBeAlone && broker.isDurable) await this.#isAnswered(patienceWithSchedulerMs)
+  }
+
   /** Tells whether the shared queue has taken the message. */
-  async #sendToOne(message: OutgoingMessage): Promise<boolean> {
+  #sendToOne(message: OutgoingMessage): Promise<boolean> {
+    return this.#sendTo(anyWorkerQueue(this.#node.topology).name, message)
+  }
+
+  async #sendTo(routingKey: string, message: OutgoingMessage): Promise<boolean> {
     const { topology, publisher } = this.#node
-    const route = { exchange: topology.controlReplyExchange, routingKey: anyWorkerQueue(topology).name }
+    const route = { exchange: topology.controlReplyExchange, routingKey }
     return (await publisher.send({ ...message, ...route, mandatory: true })) === 'confirmed'
   }
 
-  async #isAnswered(): Promise<boolean> {
+  async #isAnswered(limitMs: number): Promise<boolean> {
     for (;;) {
       const pagesBefore = this.#pages.size
-      if (await within(patienceMs, this.#waitEnded, this.#node.clock)) return true
+      if (await within(limitMs, this.#waitEnded, this.#node.clock)) return true
       if (this.#pages.size === pagesBefore) return false
     }
   }
@@ -103,10 +128,13 @@ export class Mingle {
     const { revoked, logicalClock, logger } = this.#node
     try {
       const replies = replySchema.parse(JSON.parse(Buffer.from(body).toString('utf8')))
-      for (const { revoked: theirs, clock, page, pages } of Object.values(replies)) {
+      for (const { revoked: theirs, clock, page, pages, is_scheduler: isScheduler } of Object.values(
+        replies,
+      )) {
         for (const id of theirs) revoked.add(id)
         if (typeof clock === 'number') logicalClock.adjust(clock)
-        if (page === undefined || this.#pages.add(page).size === pages) this.#endWait()
+        if (isScheduler === true) this.#endSchedulerWait()
+        else if (page === undefined || this.#pages.add(page).size === pages) this.#endWait()
       }
     } catch (error) {
       logger.warn({ reason: messageOf(error) }, 'the answer of another worker could not be read')
