@@ -13,6 +13,7 @@ const exampleValues = {
     tokens: '01a1fc21-0d2f-7be0-8f6c-5f0c2d9a7e41',
     notifications: '7c0e5a52-3b1f-4d0c-9a67-2f4be1d0c8a3',
     iris: '1',
+    'task-calls': '5f0f3c0e-7a53-4b7e-9d0a-1c6a4f2e8b11',
     tasks: '01a1fc1c-c625-74b9-83de-9685714d747d',
   },
   version: '1',
@@ -150,7 +151,7 @@ function curlOf({ method, path, security, requestBody, responses, tags }, docume
 
 function exampleValue(name, path) {
   const value = exampleValues[name]
-  const collection = /^\/api\/(?:v1\/)?(\w+)/.exec(path)?.[1] ?? ''
+  const collection = /^\/api\/(?:v1\/)?([\w-]+)/.exec(path)?.[1] ?? ''
   const found = typeof value === 'object' ? value[collection] : value
   if (found === undefined) throw new Error(`there is no example for the parameter ${name} of ${path}`)
   return found

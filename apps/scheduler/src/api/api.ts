@@ -253,6 +253,7 @@ async function recordChange(
 ): Promise<void> {
   if (audit === undefined) return
   const answer = fieldsOf(answered.body)
+  if (audit.isChange?.(answer) === false) return
   const target = audit.target(fieldsOf(params), answer)
   await trail.record({
     caller,

@@ -5,6 +5,7 @@ import { auditRoutes, userRoutes } from '../accounts/routes/users.ts'
 import { authRoutes } from '../accounts/routes/auth.ts'
 import { trainRoutes } from '../tasks/train-routes.ts'
 import { bundleRoutes } from '../dags/bundle-routes.ts'
+import { callRoutes } from '../tasks/call-routes.ts'
 import { dagRoutes } from '../dags/routes.ts'
 import { datasetRoutes } from '../datasets/routes.ts'
 import { explainRoutes } from '../runs/explain-routes.ts'
@@ -49,6 +50,7 @@ const features = {
   pools: poolRoutes,
   training: trainRoutes,
   tasks: taskRoutes,
+  calls: callRoutes,
   schedules: [...scheduleRoutes, ...scheduleFiringRoutes, ...backfillRoutes],
   datasets: datasetRoutes,
   algorithms: algorithmRoutes,

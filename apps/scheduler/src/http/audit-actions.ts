@@ -19,6 +19,8 @@ export const auditActions = {
   'run.approve': 'an approval was granted',
   'run.reject': 'an approval was rejected',
   'run.skip': 'a failed operator was skipped',
+  'task.retry': 'calls of plain tasks were retried',
+  'task.revoke': 'calls of plain tasks were revoked',
   'schedule.create': 'a schedule was created',
   'schedule.put': 'a schedule was created or replaced',
   'schedule.update': 'a schedule was changed, enabled or disabled',

@@ -30,6 +30,8 @@ export interface RouteInput<P, Q, B> {
 /** Of a route that takes changes: what the audit log says when one was made. */
 export interface AuditSpec {
   readonly action: AuditAction
+  /** False if the request changed nothing, as in a dry run. Default: true. */
+  isChange?(answer: Readonly<Record<string, unknown>>): boolean
   /** Id or name of what was changed. */
   target(params: Readonly<Record<string, unknown>>, answer: Readonly<Record<string, unknown>>): unknown
   /** What else was changed by it. */
@@ -68,6 +70,7 @@ export const routeTags = {
   dags: 'DAG documents: check, register, read. A registered version never changes.',
   runs: 'Executions of a DAG version: submit, watch, cancel, run again; logs and outputs of their operators.',
   tasks: 'Training and batch predictions, and every run as a task: state, progress, result.',
+  history: 'Recorded calls of plain tasks: search, figures, retry and revoke.',
   schedules: 'DAGs and plain tasks that are started at set times, and their history.',
   datasets: 'Files that DAGs read, by number (`dataset`).',
   algorithms: 'Available algorithms: manifests with ports and parameters.',

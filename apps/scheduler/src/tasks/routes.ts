@@ -11,7 +11,10 @@ import {
 import { AppError, type PlanOperator, type RunRecord } from '@celeriac/core'
 import type { AlgorithmCatalog } from '@celeriac/dag'
 import {
+  recordedTaskView,
   requestCancel,
+  revokeCalls,
+  type CallDeps,
   plainTaskView,
   taskEvents,
   runTaskView,
@@ -29,7 +32,7 @@ import { readLogs } from '../runs/log-routes.ts'
 import { isRunId } from '../runs/operator-task.ts'
 import { taskParams } from '../http/path-params.ts'
 
-export interface TaskDeps extends ChangeRunDeps {
+export interface TaskDeps extends ChangeRunDeps, Pick<CallDeps, 'history' | 'taskBroker' | 'newId'> {
   readonly algorithms: AlgorithmCatalog
   readonly artifacts: ArtifactLayout
   readonly live: Pick<LiveFeed, 'watch'>
@@ -44,8 +47,8 @@ export const taskRoutes: readonly Route<TaskDeps>[] = [
     tag: 'tasks',
     summary: 'A task: state, progress, and at the end its result or error.',
     description: [
-      'Every run is a task, under the same id. A plain task is known here when its result is kept in the database',
-      '(`postgres://`) and a state has been stored there. A task that has not started may have none yet.',
+      'Every run is a task, under the same id. A plain task is known here when it has a state in the result backend',
+      '`postgres://`, or is in the task history. In the second case, its `value` is masked and shortened display text.',
     ].join('\n'),
     access: 'viewer',
     params: taskParams,
@@ -147,16 +150,22 @@ export const taskRoutes: readonly Route<TaskDeps>[] = [
     operationId: 'cancelTask',
     tag: 'tasks',
     summary: 'Cancels a task: stops its running stages and starts no new ones. Safe to repeat.',
+    description: 'A plain task must be in the task history. It is revoked, but not stopped if it is running.',
     access: 'editor',
     audit: { action: 'run.cancel', target: ({ id }) => id },
     params: taskParams,
     answers: {
       202: { description: "Accepted; the task's current state", schema: taskSchema, location: 'The task' },
     },
-    errors: ['NOT_FOUND_TASK', 'CONFLICT_TASK_PLAIN', 'CONFLICT_RUN_FINISHED', 'BROKER_UNAVAILABLE'],
+    errors: [
+      'NOT_FOUND_TASK',
+      'CONFLICT_TASK_PLAIN',
+      'CONFLICT_TASK_FINISHED',
+      'CONFLICT_RUN_FINISHED',
+      'BROKER_UNAVAILABLE',
+    ],
     async handle({ params: { id } }, deps) {
-      await findTaskRun(id, deps)
-      await requestCancel(id, deps)
+      await cancelTask(id, deps)
       const body = await readTask(id, deps)
       return { status: 202, headers: { location: `/api/v1/tasks/${id}` }, body }
     },
@@ -167,9 +176,26 @@ export const taskRoutes: readonly Route<TaskDeps>[] = [
 export async function readTask(id: string, deps: TaskDeps): Promise<TaskView> {
   const run = isRunId(id) ? await deps.store.findRunOutline(id) : null
   if (run !== null) return runTaskView(run, deps)
-  const [plain] = await deps.store.findTaskResults([id])
-  if (plain !== undefined) return plainTaskView(plain)
-  throw taskNotFound(id)
+  return readPlainTask(id, deps)
+}
+
+/** The result backend has the real value and the progress. The history also knows of ends that were never stored there. */
+async function readPlainTask(id: string, { store, history }: TaskDeps): Promise<TaskView> {
+  const [stored] = (await store.findTaskResults([id])).map(plainTaskView)
+  if (stored !== undefined && isEndTaskState(stored.state)) return stored
+  const [recorded] = ((await history?.findCalls([id])) ?? []).map(recordedTaskView)
+  const task = recorded !== undefined && isEndTaskState(recorded.state) ? recorded : (stored ?? recorded)
+  if (task === undefined) throw taskNotFound(id)
+  return task
+}
+
+async function cancelTask(id: string, deps: TaskDeps): Promise<void> {
+  const run = isRunId(id) ? await deps.store.findRunOutline(id) : null
+  if (run !== null) return void (await requestCancel(id, deps))
+  if (!(await deps.history?.findCalls([id]))?.length) return refusePlain(id, deps)
+  const { items } = await revokeCalls({ ids: [id], terminate: false, dry_run: false }, deps)
+  if (items[0]?.outcome === 'revoked') return
+  throw new AppError('CONFLICT_TASK_FINISHED', 'the task has already finished', { details: { task_id: id } })
 }
 
 const taskNotFound = (id: string): AppError =>
@@ -181,14 +207,13 @@ async function findTaskRun(id: string, deps: TaskDeps): Promise<RunRecord> {
   return run ?? refusePlain(id, deps)
 }
 
-async function refusePlain(id: string, { store }: TaskDeps): Promise<never> {
-  const [plain] = await store.findTaskResults([id])
-  if (plain === undefined) throw taskNotFound(id)
+async function refusePlain(id: string, deps: TaskDeps): Promise<never> {
+  const { state } = await readPlainTask(id, deps)
   throw new AppError(
     'CONFLICT_TASK_PLAIN',
     'the task is a plain task, not a run: only its worker can handle this request',
     {
-      details: { task_id: id, state: plain.status },
+      details: { task_id: id, state },
     },
   )
 }

@@ -13,7 +13,7 @@ import {
 } from '@celeriac/runtime'
 import { defaultHttpTimes } from '@celeriac/runtime/http'
 import { ScoreWatch } from '@celeriac/serving'
-import { createPgliteStore } from '@celeriac/store'
+import { createPgliteStores } from '@celeriac/store'
 import { copyEmbeddedDatabase } from '@celeriac/testkit'
 import { DocumentDesk, LiveFeed, LivePublisher } from '@celeriac/workflows'
 import { mkdtemp, rm } from 'node:fs/promises'
@@ -80,7 +80,8 @@ export async function startApi(overrides = {}): Promise<Harness> {
   const dataDir = `${directory}-database`
   // A store that is given belongs to whoever gave it.
   if (overrides.store === undefined) await copyEmbeddedDatabase(dataDir)
-  const ownStore = overrides.store === undefined ? createPgliteStore({ dataDir }) : null
+  const own = overrides.store === undefined ? createPgliteStores({ dataDir }) : null
+  const ownStore = own?.store
   const store = overrides.store ?? ownStore!
   const broker = createMemoryBroker({ topology, clock: systemClock })
   await ownStore?.start()
@@ -119,6 +120,8 @@ export async function startApi(overrides = {}): Promise<Harness> {
   const deps = {
     store,
     broker,
+    history: own?.history ?? null,
+    taskBroker: broker,
     topology,
     retention,
     notifier: new Notifier({

@@ -1,5 +1,5 @@
 import { chainDocument, type CallOptions } from './api-harness.ts'
-import type { RouteCase } from './route-cases.ts'
+import type { RouteCase, World } from './route-cases.ts'
 
 const json = (body: string): CallOptions => ({ type: 'application/json', body })
 
@@ -10,6 +10,26 @@ const notJson = [
   ['another type', 415, { type: 'text/plain', body: '{}' }],
   ['too much', 413, json(`{"algorithm":"${'x'.repeat(1_100_000)}"}`)],
 ] as const
+
+const noSelection = [
+  ['neither ids nor a filter', 400, json('{}')],
+  ['ids and a filter', 400, json('{"ids":["a"],"filter":{}}')],
+  ['a misspelled filter', 400, json('{"filter":{"task":"a"}}')],
+  ['too many ids', 400, json(JSON.stringify({ ids: Array.from({ length: 501 }, () => 'a') }))],
+] as const
+
+const recordFailure = ({ api }: World): Promise<unknown> =>
+  api.deps.history.recordCalls([
+    {
+      taskId: 'failed',
+      source: 'record',
+      attempt: 0,
+      state: 'failed',
+      at: Date.now(),
+      name: 'a',
+      queue: 'celery',
+    },
+  ])
 
 /** Plans of runs, backfills, training, batch predictions, tasks. */
 export const taskRouteCases: Readonly<Record<string, RouteCase>> = {
@@ -80,6 +100,22 @@ export const taskRouteCases: Readonly<Record<string, RouteCase>> = {
   watchTask: { good: ({ runId }) => ({ path: `/api/v1/tasks/${runId}/events`, status: 200 }) },
   getTaskLogs: { good: ({ runId }) => ({ path: `/api/v1/tasks/${runId}/logs?offset=0`, status: 200 }) },
   cancelTask: { good: () => ({ path: '/api/v1/tasks/new/cancel', status: 202 }) },
+  listTaskCalls: { good: () => ({ path: '/api/v1/task-calls?state=failed,rejected', status: 200 }) },
+  getTaskCall: { before: recordFailure, good: () => ({ path: '/api/v1/task-calls/failed', status: 200 }) },
+  retryTaskCall: {
+    before: recordFailure,
+    good: () => ({ path: '/api/v1/task-calls/failed/retry', status: 200, options: json('{"args":[1]}') }),
+    bad: [...notJson, ['arguments that are no list', 400, json('{"args":1}')]],
+  },
+  retryTaskCalls: {
+    good: () => ({ path: '/api/v1/task-retries', status: 200, options: json('{"filter":{}}') }),
+    bad: [...notJson, ...noSelection],
+  },
+  revokeTaskCalls: {
+    good: () => ({ path: '/api/v1/task-revocations', status: 200, options: json('{"ids":["any"]}') }),
+    bad: [...notJson, ...noSelection],
+  },
+  getTaskStats: { good: () => ({ path: '/api/v1/task-stats?interval_s=3600', status: 200 }) },
   downloadOutput: {
     good: ({ runId }) => ({
       path: `/api/v1/runs/${runId}/operators/a/outputs/0/download?format=parquet`,

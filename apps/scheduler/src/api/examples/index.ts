@@ -11,6 +11,7 @@ import { operatorExamples } from './operator.ts'
 import { poolExamples } from './pool.ts'
 import { taskExamples } from './task.ts'
 import { modelExamples } from './model.ts'
+import { taskCallExamples } from './task-calls.ts'
 import { notificationExamples } from './notification.ts'
 
 const runId = '01a1fc1c-c625-74b9-83de-9685714d747d'
@@ -370,6 +371,7 @@ export const schemaExamples: Readonly<Record<string, unknown>> = {
     measured_runs: 200,
   },
   ...notificationExamples,
+  ...taskCallExamples,
   RetentionStarted: { status: 'started' },
   ...fleetExamples,
   Health: { status: 'ok', version: '0.1.0' },

@@ -1,0 +1,209 @@
+import { createMessageCodec, encodeTaskCall, newCall } from '@celeriac/celery'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { tokenOf } from '../api/a-token.ts'
+import { startApi, type Harness } from '../api/api-harness.ts'
+
+let api: Harness
+const codec = await createMessageCodec()
+const sent: { id: string; of: string }[] = []
+const commands: unknown[] = []
+
+beforeAll(async () => {
+  api = await startApi()
+  const { broker, deps } = api
+  const consume = (queue, onDelivery) => broker.consume({ queue, prefetch: 0, noAck: true, onDelivery })
+  await consume('celery', ({ headers }) => sent.push({ id: headers.id, of: headers.celeriac_retry_of }))
+  await broker.declarePrivateQueue({
+    name: 'control',
+    bindings: [{ exchange: deps.topology.controlExchange, routingKey: '' }],
+  })
+  await consume('control', ({ body }) => commands.push(JSON.parse(Buffer.from(body).toString()).arguments))
+})
+afterAll(() => api.close())
+
+const get = async (path: string, options = {}) => (await api.call('GET', `/api/v1/${path}`, options)).body
+const post = async (path: string, body: object = {}, at = api) =>
+  (await at.call('POST', `/api/v1/${path}`, { type: 'application/json', body: JSON.stringify(body) })).body
+const retriesOf = (id: string) => sent.filter(({ of }) => of === id).map((each) => each.id)
+const audited = async (action: string) =>
+  (await get('audit?limit=200')).items.filter((entry) => entry.action === action)
+
+function failure(taskId: string, name: string, fields = {}) {
+  const route = { exchange: '', routingKey: 'celery', serializer: 'json', compression: null }
+  const { body, headers, contentType } = encodeTaskCall(
+    newCall(taskId, name, [1], { token: 'hunter2' }),
+    route,
+    codec,
+    0,
+  )
+  const message = JSON.stringify({
+    body: Buffer.from(body).toString('base64'),
+    headers,
+    content_type: contentType,
+  })
+  const error = { type: 'ValueError', message: 'no', traceback: 'at line 1' }
+  const call = { taskId, name, queue: 'celery', args: '(1,)', kwargs: "{'token': '***'}", message }
+  return {
+    ...call,
+    source: 'record',
+    attempt: 0,
+    state: 'failed',
+    at: Date.now() - 60_000,
+    runtimeMs: 20,
+    worker: 'w@1',
+    error,
+    ...fields,
+  }
+}
+const record = (...reports: object[]) => api.deps.history.recordCalls(reports)
+
+test('a call is shown with its attempts and relatives, never its message, and to viewers without arguments', async () => {
+  await record(
+    failure('shown', 'show', { state: 'retrying', rootId: 'shown' }),
+    failure('shown', 'show', { attempt: 1, rootId: 'shown' }),
+    failure('child', 'other', { rootId: 'shown', parentId: 'shown' }),
+  )
+  const call = await get('task-calls/shown')
+  expect(call).toMatchObject({
+    args: '(1,)',
+    attempts: [{ state: 'retrying' }, { state: 'failed', error: { traceback: 'at line 1' } }],
+    relatives: [{ id: 'child', parent_id: 'shown' }],
+  })
+  expect(call).not.toHaveProperty('message')
+  const token = await tokenOf(api.store, 'viewer', {
+    kind: 'session',
+    role: 'admin',
+    scopes: ['read', 'run', 'admin'],
+  })
+  expect(await get('task-calls/shown', { token })).toMatchObject({ args: null, kwargs: null })
+  expect((await get('task-calls?name=show', { token })).items).toMatchObject([
+    { id: 'shown', args: null, kwargs: null },
+  ])
+  expect((await get('task-calls?name=show&state=waiting,succeeded')).items).toEqual([])
+  expect((await get('task-stats?name=show')).items).toMatchObject([
+    { name: 'show', counts: { failed: 1, succeeded: 0 } },
+  ])
+  expect((await get('task-stats?interval_s=1')).detail).toContain('raise interval_s')
+})
+
+test('the task routes find a call that only the history knows, and cancel revokes it', async () => {
+  await record(failure('ended', 'any'), {
+    taskId: 'waits',
+    source: 'record',
+    attempt: 0,
+    state: 'waiting',
+    at: Date.now(),
+  })
+  expect(await get('tasks/ended')).toMatchObject({
+    state: 'FAILURE',
+    error: { message: 'ValueError: no', traceback: 'at line 1' },
+  })
+  expect((await get('tasks/ended/logs')).code).toBe('CONFLICT_TASK_PLAIN')
+  expect((await post('tasks/ended/cancel')).code).toBe('CONFLICT_TASK_FINISHED')
+  expect((await get('tasks/waits')).state).toBe('QUEUED')
+  expect((await post('tasks/waits/cancel')).state).toBe('REVOKED')
+  await expect
+    .poll(() => commands)
+    .toContainEqual({ task_id: ['waits'], terminate: false, signal: 'SIGTERM' })
+})
+
+test('concurrent and repeated requests retry a call once, and link the two calls', async () => {
+  await record(failure('once', 'once'))
+  await Promise.all([1, 2, 3].map(() => post('task-calls/once/retry')))
+  const { outcome, retried_as: id } = await post('task-calls/once/retry')
+  expect(outcome).toBe('unchanged')
+  await expect.poll(() => retriesOf('once')).toEqual([id])
+  expect(await get('task-calls/once')).toMatchObject({ state: 'failed', retried_as: id })
+  expect(await get(`task-calls/${id}`)).toMatchObject({ state: 'waiting', retry_of: 'once', args: '(1,)' })
+  expect(await audited('task.retry')).toMatchObject([{ target: 'once', details: { retried_as: id } }])
+})
+
+test('after a crash between publishing and settling, the call is not shown as retried and is sent again under the same id', async () => {
+  await record(failure('crash', 'crash'))
+  const { history } = api.deps
+  const crashing = {
+    ...history,
+    claimCallRetries: (batch) => history.claimCallRetries({ ...batch, leaseMs: 0 }),
+    recordCalls: () => Promise.reject(new Error('killed')),
+  }
+  const dying = await startApi({ store: api.store, history: crashing, taskBroker: api.broker })
+  expect((await post('task-calls/crash/retry', {}, dying)).status).toBe(500)
+  await dying.close()
+  expect((await get('task-calls/crash')).retried_as).toBeNull()
+  await expect.poll(async () => (await post('task-calls/crash/retry')).retried_as).toEqual(expect.any(String))
+  const { retried_as: id } = await get('task-calls/crash')
+  await expect.poll(() => retriesOf('crash')).toEqual([id, id])
+})
+
+test('a call whose queue is missing stays retryable', async () => {
+  await record(failure('moved', 'moved', { queue: 'gone' }))
+  expect(await post('task-calls/moved/retry')).toMatchObject({
+    code: 'CONFLICT_TASK_RETRY',
+    details: { reason: 'queue_missing' },
+  })
+  expect((await post('task-calls/moved/retry', { queue: 'celery' })).outcome).toBe('retried')
+  expect((await post('task-calls/nothing/retry')).code).toBe('NOT_FOUND_TASK')
+})
+
+test('a filter is counted by a dry run, and continued by cursor past the calls that are refused', async () => {
+  const many = Array.from({ length: 503 }, (_, index) =>
+    failure(`many-${index}`, 'many', index < 500 ? { message: 'redacted', at: Date.now() - 1_000 } : {}),
+  )
+  await record(...many, failure('fine', 'many', { state: 'succeeded', error: undefined }))
+  const [filter, entries] = [{ name: 'many' }, (await audited('task.retry')).length]
+  expect(await post('task-retries', { filter, dry_run: true })).toMatchObject({
+    matched: 503,
+    next_cursor: expect.any(String),
+  })
+  const first = await post('task-retries', { filter })
+  expect(new Set(first.items.map(({ reason }) => reason))).toEqual(new Set(['sensitive']))
+  const cursor = first.next_cursor
+  expect((await post('task-retries', { filter, cursor, dry_run: true })).items).toMatchObject(
+    Array(3).fill({ outcome: 'retried', retried_as: null }),
+  )
+  expect(await audited('task.retry')).toHaveLength(entries)
+  expect(await post('task-retries', { filter, cursor })).toMatchObject({
+    items: { length: 3 },
+    next_cursor: null,
+  })
+  await expect.poll(() => sent.filter(({ of }) => of.startsWith('many-')).length).toBe(3)
+  expect((await post('task-retries', { filter, dry_run: true })).matched).toBe(500)
+  expect((await audited('task.retry'))[0].details.calls).toBe(3)
+})
+
+test('a revocation is stored and broadcast, also for an unknown id, until a worker reports the end', async () => {
+  const { history } = api.deps
+  await record(failure('done', 'stop'), failure('runs', 'stop', { state: 'running', error: undefined }))
+  const request = { ids: ['done', 'runs', 'unknown'], terminate: true }
+  await post('task-revocations', { ...request, dry_run: true })
+  expect(await history.listRevocations(10)).not.toContain('runs')
+  const { items } = await post('task-revocations', request)
+  expect(items.map(({ outcome }) => outcome)).toEqual(['unchanged', 'revoked', 'revoked'])
+  await expect
+    .poll(() => commands)
+    .toContainEqual({ task_id: ['runs', 'unknown'], terminate: true, signal: 'SIGTERM' })
+  expect(await history.listRevocations(10)).toEqual(expect.arrayContaining(['runs', 'unknown']))
+  await record(failure('unknown', 'stop', { state: 'revoked', at: Date.now() }))
+  expect(await history.listRevocations(10)).not.toContain('unknown')
+})
+
+test('without a history or a broker, the answer names the cause', async () => {
+  await record(failure('later', 'later'))
+  const off = await startApi({ store: api.store })
+  const cut = await startApi({
+    store: api.store,
+    history: api.deps.history,
+    taskBroker: { state: 'connecting' },
+  })
+  const answers = [
+    await post('task-retries', { filter: {} }, off),
+    await post('task-calls/later/retry', {}, cut),
+    await post('task-revocations', { ids: ['x'] }, cut),
+  ]
+  await Promise.all([off.close(), cut.close()])
+  expect(answers.map(({ code }) => code)).toEqual([
+    'CONFLICT_HISTORY_OFF',
+    'BROKER_UNAVAILABLE',
+    'BROKER_UNAVAILABLE',
+  ])
+})

@@ -1,0 +1,218 @@
+import { callStates } from '@celeriac/core'
+import { z } from 'zod'
+import {
+  countSchema,
+  flagSchema,
+  instantSchema,
+  jsonObjectSchema,
+  pageQuerySchema,
+  pageSchema,
+  textSchema,
+} from './common.ts'
+import { named } from './schema-registry.ts'
+
+const name = textSchema(255)
+const time = z.iso.datetime({ offset: true })
+const state = z.enum(callStates)
+
+const attemptFields = {
+  attempt: z.int().describe('0 for the first attempt, and one more for each retry by the task itself.'),
+  state,
+  worker: z.string().nullable(),
+  sent_at: instantSchema.nullable(),
+  eta: instantSchema.nullable(),
+  started_at: instantSchema.nullable(),
+  finished_at: instantSchema.nullable(),
+  runtime_ms: z.number().nullable(),
+  reason: z
+    .string()
+    .nullable()
+    .describe('Why it ended so, such as `unknown_task`, `poison`, `time_limit` or `expired`.'),
+}
+const errorSchema = z.object({ type: z.string(), message: z.string() })
+
+export const taskCallSummarySchema = named(
+  'TaskCallSummary',
+  z.object({
+    id: z.string(),
+    name: z.string().nullable(),
+    queue: z.string().nullable(),
+    ...attemptFields,
+    changed_at: instantSchema.describe(
+      'The time of the latest report. Lists are filtered and ordered by it.',
+    ),
+    source: z.enum(['record', 'event']).describe("`event`: the call is known only from Celery's events."),
+    args: z.string().nullable().describe('Display text, masked and shortened. Null for viewers.'),
+    kwargs: z.string().nullable().describe('Like `args`.'),
+    result: z.string().nullable().describe('Display text, masked and shortened.'),
+    error: errorSchema.nullable(),
+    root_id: z.string().nullable(),
+    parent_id: z.string().nullable(),
+    group_id: z.string().nullable(),
+    retry_of: z.string().nullable().describe('The call that this one was sent to retry.'),
+    retried_as: z.string().nullable().describe('The call that was sent to retry this one.'),
+    revoked_at: instantSchema.nullable().describe('When it was revoked through this API.'),
+  }),
+)
+export type TaskCallSummaryView = z.output<typeof taskCallSummarySchema>
+export const taskCallPageSchema = pageSchema('TaskCallPage', taskCallSummarySchema)
+
+export const taskCallSchema = named(
+  'TaskCall',
+  taskCallSummarySchema.extend({
+    attempts: z
+      .array(
+        z.object({
+          ...attemptFields,
+          error: errorSchema.extend({ traceback: z.string().nullable() }).nullable(),
+        }),
+      )
+      .describe('Oldest first.'),
+    relatives: z
+      .array(taskCallSummarySchema.pick({ id: true, name: true, state: true, parent_id: true }))
+      .describe('Up to 50 other calls with the same root, oldest first. List by `root_id` for all of them.'),
+  }),
+)
+export type TaskCallView = z.output<typeof taskCallSchema>
+
+const filterFields = {
+  name: name.optional().describe('Name of the task.'),
+  queue: name.optional().describe('Name of the queue, including any prefix.'),
+  worker: name.optional().describe('Worker of the latest attempt.'),
+  since: time.optional().describe('Only calls that last changed at or after this time.'),
+  until: time.optional().describe('Only calls that last changed before this time.'),
+  root_id: name.optional().describe('Only the calls of this workflow.'),
+  parent_id: name.optional().describe('Only the calls that this one made.'),
+  error: textSchema(300).optional().describe('A part of `type: message` of the error, in any case.'),
+}
+
+const statePattern = `(?:${callStates.join('|')})`
+
+export const taskCallsQuerySchema = pageQuerySchema.extend({
+  ...filterFields,
+  state: z
+    .string()
+    .regex(new RegExp(`^${statePattern}(?:,${statePattern})*$`), `expected some of ${callStates.join(',')}`)
+    .optional()
+    .describe('States, separated by commas.'),
+  retried: flagSchema.optional().describe('`false`: only calls that were not retried through this API.'),
+})
+export type TaskCallsQuery = z.output<typeof taskCallsQuerySchema>
+
+export const taskStatsQuerySchema = z.strictObject({
+  name: filterFields.name,
+  queue: filterFields.queue,
+  worker: filterFields.worker,
+  since: time.optional().describe('Default: 24 hours before `until`.'),
+  until: time.optional().describe('Default: now.'),
+  interval_s: countSchema(1)
+    .optional()
+    .describe('Splits the period into up to 500 intervals of this length.'),
+})
+export type TaskStatsQuery = z.output<typeof taskStatsQuerySchema>
+
+export const taskStatsSchema = named(
+  'TaskStats',
+  z.object({
+    since: instantSchema,
+    until: instantSchema,
+    items: z
+      .array(
+        z.object({
+          name: z.string().nullable(),
+          from: instantSchema.describe('Start of the interval.'),
+          counts: z
+            .record(state, z.number())
+            .describe('Calls by state, including successes without a record.'),
+          runtime_ms: z.object({ p50: z.number(), p95: z.number(), max: z.number() }).nullable(),
+          mean_wait_ms: z.number().nullable().describe('From sending, or from the ETA, to the start.'),
+        }),
+      )
+      .describe('One item per task and interval. Empty intervals are left out.'),
+  }),
+)
+export type TaskStatsView = z.output<typeof taskStatsSchema>
+
+/** One request changes at most this many calls. */
+export const maxCallsPerChange = 500
+
+const filterSchema = z.strictObject({ ...filterFields, state: z.array(state).min(1).optional() })
+export type TaskCallFilter = z.output<typeof filterSchema>
+
+const selectionFields = {
+  ids: z.array(name).min(1).max(maxCallsPerChange).optional().describe('Give either `ids` or `filter`.'),
+  filter: filterSchema.optional().describe('As in the list of calls. `{}` selects all that qualify.'),
+  cursor: textSchema(500).optional().describe('`next_cursor` of the previous answer, with the same filter.'),
+  dry_run: z.boolean().default(false).describe('Count and check the calls, and change nothing.'),
+}
+const hasOneSelection = ({ ids, filter }: { ids?: unknown; filter?: unknown }): boolean =>
+  (ids === undefined) !== (filter === undefined)
+const oneSelection = { message: 'give either ids or filter', path: ['ids'] }
+
+const retryFields = {
+  queue: name.optional().describe('Send to this queue instead of the original one.'),
+  detach: z.boolean().default(false).describe('Run the task alone, without its chain, callbacks and chord.'),
+  from_repr: z
+    .boolean()
+    .default(false)
+    .describe("Rebuild the arguments of a call known only from Celery's events from their display text."),
+}
+
+export const retryTaskCallBodySchema = named(
+  'RetryTaskCall',
+  z.strictObject({
+    ...retryFields,
+    args: z
+      .array(z.unknown())
+      .optional()
+      .describe('With `args` or `kwargs`, all original arguments are dropped.'),
+    kwargs: jsonObjectSchema.optional(),
+  }),
+)
+export type RetryTaskCallBody = z.output<typeof retryTaskCallBodySchema>
+
+export const retryTaskCallsBodySchema = named(
+  'RetryTaskCalls',
+  z.strictObject({ ...selectionFields, ...retryFields }).refine(hasOneSelection, oneSelection),
+)
+export type RetryTaskCallsBody = z.output<typeof retryTaskCallsBodySchema>
+
+export const revokeTaskCallsBodySchema = named(
+  'RevokeTaskCalls',
+  z
+    .strictObject({
+      ...selectionFields,
+      terminate: z.boolean().default(false).describe('Also stop the calls that are running.'),
+    })
+    .refine(hasOneSelection, oneSelection),
+)
+export type RevokeTaskCallsBody = z.output<typeof revokeTaskCallsBodySchema>
+
+export const taskCallOutcomeSchema = named(
+  'TaskCallOutcome',
+  z.object({
+    id: z.string(),
+    name: z.string().nullable(),
+    outcome: z
+      .enum(['retried', 'revoked', 'unchanged', 'refused'])
+      .describe('`unchanged`: there was nothing left to do. In a dry run, this is what would happen.'),
+    reason: z.string().nullable().describe('Why it is `unchanged` or `refused`, as a word for programs.'),
+    message: z.string().nullable().describe('The reason and the next step, or a warning, for people.'),
+    retried_as: z.string().nullable().describe('Id of the new call.'),
+  }),
+)
+export type TaskCallOutcomeView = z.output<typeof taskCallOutcomeSchema>
+
+export const taskCallChangesSchema = named(
+  'TaskCallChanges',
+  z.object({
+    dry_run: z.boolean(),
+    matched: z.int().nullable().describe('In a dry run, the number of selected calls on all pages.'),
+    until: instantSchema
+      .nullable()
+      .describe("Pass it as the filter's `until` to leave out calls that change after this answer."),
+    items: z.array(taskCallOutcomeSchema),
+    next_cursor: z.string().nullable().describe('Not null if the filter selects more calls.'),
+  }),
+)
+export type TaskCallChangesView = z.output<typeof taskCallChangesSchema>

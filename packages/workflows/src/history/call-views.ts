@@ -1,0 +1,167 @@
+/** Reads the history for the HTTP API. No view holds the stored message. */
+import type {
+  TaskCallsQuery,
+  TaskCallSummaryView,
+  TaskCallView,
+  TaskState,
+  TaskStatsQuery,
+  TaskStatsView,
+  TaskView,
+} from '@celeriac/contracts'
+import {
+  AppError,
+  callStates,
+  type CallAttempt,
+  type CallState,
+  type RecordedCall,
+  type RecordedCallDetails,
+} from '@celeriac/core'
+import { isoOf, isoOrNull } from '@celeriac/runtime'
+import { requireHistory, toCallFilter, type CallDeps } from './call-selection.ts'
+
+interface Reader {
+  readonly maySeeArguments: boolean
+}
+
+const maxRelatives = 50
+const maxIntervals = 500
+const dayMs = 86_400_000
+
+export async function listCalls(
+  { limit, cursor, state, retried, ...given }: TaskCallsQuery,
+  reader: Reader,
+  deps: CallDeps,
+): Promise<{ items: TaskCallSummaryView[]; next_cursor: string | null }> {
+  const states = state?.split(',') as CallState[] | undefined
+  const filter = { ...toCallFilter(given), states, isRetried: retried }
+  const page = await requireHistory(deps).listCalls({
+    ...filter,
+    limit,
+    ...(cursor !== undefined && { cursor }),
+  })
+  return { items: page.items.map((call) => summaryView(call, reader)), next_cursor: page.cursor }
+}
+
+/** @throws AppError NOT_FOUND_TASK */
+export async function readCall(id: string, reader: Reader, deps: CallDeps): Promise<TaskCallView> {
+  const history = requireHistory(deps)
+  const [call] = await history.findCalls([id])
+  if (call === undefined)
+    throw new AppError('NOT_FOUND_TASK', 'the history has no such call', { details: { task_id: id } })
+  const family = await history.listCalls({ rootId: call.rootId ?? id, limit: maxRelatives + 1 })
+  const relatives = family.items
+    .filter(({ taskId }) => taskId !== id)
+    .slice(0, maxRelatives)
+    .toReversed()
+  return {
+    ...summaryView(call, reader),
+    attempts: call.attempts.map((attempt) => ({ ...attemptView(attempt), error: attempt.error })),
+    relatives: relatives.map(({ taskId, name, state, parentId }) => ({
+      id: taskId,
+      name,
+      state,
+      parent_id: parentId,
+    })),
+  }
+}
+
+/** @throws AppError VALIDATION_BODY_INVALID */
+export async function measureCalls(
+  { interval_s: intervalS, ...given }: TaskStatsQuery,
+  deps: CallDeps,
+): Promise<TaskStatsView> {
+  const filter = toCallFilter(given)
+  const until = filter.until ?? deps.clock.now() + 1
+  const since = filter.since ?? until - dayMs
+  if (since >= until)
+    throw new AppError('VALIDATION_BODY_INVALID', 'since must be before until, which is now by default')
+  const intervalMs = intervalS === undefined ? until - since : intervalS * 1_000
+  if ((until - since) / intervalMs > maxIntervals)
+    throw new AppError(
+      'VALIDATION_BODY_INVALID',
+      `the period has more than ${maxIntervals} intervals; raise interval_s`,
+    )
+  const found = await requireHistory(deps).measureCalls({ ...filter, since, until, intervalMs })
+  const items = found.map(({ name, from, counts, runtimeMs, meanWaitMs }) => ({
+    name,
+    from: isoOf(from),
+    counts: Object.fromEntries(callStates.map((state) => [state, counts[state] ?? 0])) as Record<
+      CallState,
+      number
+    >,
+    runtime_ms: runtimeMs,
+    mean_wait_ms: meanWaitMs,
+  }))
+  return { since: isoOf(since), until: isoOf(until), items }
+}
+
+const attemptView = (attempt: Omit<CallAttempt, 'error'>) => ({
+  attempt: attempt.attempt,
+  state: attempt.state,
+  worker: attempt.worker,
+  sent_at: isoOrNull(attempt.sentAt),
+  eta: isoOrNull(attempt.eta),
+  started_at: isoOrNull(attempt.startedAt),
+  finished_at: isoOrNull(attempt.finishedAt),
+  runtime_ms: attempt.runtimeMs,
+  reason: attempt.reason,
+})
+
+const summaryView = (call: RecordedCall, { maySeeArguments }: Reader): TaskCallSummaryView => ({
+  id: call.taskId,
+  name: call.name,
+  queue: call.queue,
+  ...attemptView(call),
+  changed_at: isoOf(call.changedAt),
+  source: call.source,
+  args: maySeeArguments ? call.args : null,
+  kwargs: maySeeArguments ? call.kwargs : null,
+  result: call.result,
+  error: call.error && { type: call.error.type, message: call.error.message },
+  root_id: call.rootId,
+  parent_id: call.parentId,
+  group_id: call.groupId,
+  retry_of: call.retryOf,
+  retried_as: call.retriedAs,
+  revoked_at: isoOrNull(call.revokedAt),
+})
+
+const taskStates: Readonly<Record<CallState, TaskState>> = {
+  waiting: 'QUEUED',
+  running: 'STARTED',
+  retrying: 'RETRY',
+  replaced: 'STARTED',
+  ignored: 'REVOKED',
+  succeeded: 'SUCCESS',
+  failed: 'FAILURE',
+  rejected: 'FAILURE',
+  revoked: 'REVOKED',
+}
+
+/** A recorded call in the shape of `GET /tasks/{id}`. Its value is display text. */
+export function recordedTaskView(call: RecordedCallDetails): TaskView {
+  const state = taskStates[call.state]
+  const done = Number(state === 'SUCCESS')
+  const hasEnded = state === 'SUCCESS' || state === 'FAILURE' || state === 'REVOKED'
+  const error = {
+    code: 'TASK_FAILED',
+    message: call.error === null ? `the task was ${call.state}` : `${call.error.type}: ${call.error.message}`,
+    traceback: call.attempts.at(-1)?.error?.traceback ?? null,
+    operator_id: null,
+    details: {},
+  }
+  return {
+    id: call.taskId,
+    state,
+    is_cancelling: call.revokedAt !== null && !hasEnded,
+    progress: { n: done, total: 1, percent: 100 * done, message: '' },
+    run_id: null,
+    dag_name: null,
+    stages: [],
+    result: state === 'SUCCESS' ? { model: null, metrics: {}, outputs: [], value: call.result } : null,
+    error: state === 'FAILURE' ? error : null,
+    created_at: isoOrNull(call.sentAt),
+    started_at: isoOrNull(call.startedAt),
+    finished_at: hasEnded ? isoOrNull(call.finishedAt) : null,
+  }
+}

@@ -1,0 +1,189 @@
+/**
+ * Decides whether a recorded call can be retried, and makes the new message. A retry is a new call with a new id: the old id
+ * holds a stored failure, may be revoked, and has used up its retries.
+ */
+import { headersSentAgain } from '@celeriac/broker'
+import {
+  defined,
+  newCall,
+  pythonRepr,
+  rescuesHeader,
+  signatureHeader,
+  without,
+  writeTask,
+  type EncodedBody,
+  type TaskObject,
+  type TaskValue,
+} from '@celeriac/celery'
+import { retryOfHeader, type HistoryMessage, type RetryTaskCallBody } from '@celeriac/contracts'
+import { maxTaskBytes, type JsonObject, type OutgoingMessage, type RecordedCallDetails } from '@celeriac/core'
+import { unfinishedStates } from './call-selection.ts'
+import { parseReprArguments } from './repr-arguments.ts'
+import {
+  hasFollowers,
+  isOperatorOfRun,
+  noFollowers,
+  renewFollowers,
+  reportsToChord,
+} from './retry-followers.ts'
+import type { RetryRefusal } from './retry-refusals.ts'
+import { encodeBody, openBody, type CallBody } from './stored-body.ts'
+
+export interface RetryPlan {
+  readonly queue: string
+  /** How the new call differs from the old one in a way that the user did not ask for. */
+  readonly warning: string | null
+  /** The same id gives the same message. */
+  readonly toMessage: (retryId: string) => OutgoingMessage
+}
+
+/** Headers and body of the new call, before it has an id. */
+interface Content {
+  readonly headers: JsonObject
+  readonly priority?: number
+  readonly warning?: string
+  readonly encode: (retryId: string) => EncodedBody
+}
+
+const hiddenArguments = { argsrepr: '(...)', kwargsrepr: '{...}' }
+const followersUnknown =
+  'any chain, callbacks, time limits and headers of the original call are not known, and are left out'
+
+export function planRetry(
+  call: RecordedCallDetails,
+  options: RetryTaskCallBody,
+  prefix: string,
+): RetryPlan | RetryRefusal {
+  if (unfinishedStates.includes(call.state)) return 'unfinished'
+  const { taskId } = call
+  const stored = readStoredMessage(call.message)
+  // The message may be that of a replacement, which has the id of the call but another name.
+  const name = (typeof stored === 'string' ? null : stored.headers['task']) ?? call.name
+  if (typeof name !== 'string' || name === '') return 'no_name'
+  // Built-in tasks call the tasks that their arguments name, which could be an operator with any code.
+  if (
+    name.startsWith('celeriac.') ||
+    (name.startsWith('celery.') && (hasNewArguments(options) || typeof stored === 'string'))
+  )
+    return 'built_in'
+  const content = typeof stored === 'string' ? rebuild(call, stored, options) : reuse(stored, options)
+  if (typeof content === 'string') return content
+  const queue = options.queue ?? call.queue
+  if (queue === null) return 'queue_unknown'
+  if (queue !== call.queue && (queue.startsWith(`${prefix}celeriac.`) || queue.startsWith('amq.')))
+    return 'queue_reserved'
+
+  const toMessage = (id: string): OutgoingMessage => {
+    const rootId = call.rootId === null || call.rootId === taskId ? id : call.rootId
+    const fresh = {
+      ...newCall(id, name, [], {}),
+      rootId,
+      parentId: call.parentId,
+      priority: content.priority ?? 0,
+    }
+    const message = writeTask(fresh, { exchange: '', routingKey: queue }, content.encode(id))
+    const headers = { ...message.headers, ...content.headers, [retryOfHeader]: taskId }
+    return { ...message, headers, maxBytes: maxTaskBytes }
+  }
+  return { queue, warning: content.warning ?? null, toMessage }
+}
+
+export const hasNewArguments = ({ args, kwargs }: RetryTaskCallBody): boolean =>
+  (args ?? kwargs) !== undefined
+
+function newArguments({ args = [], kwargs = {} }: RetryTaskCallBody) {
+  const values = { args: args as TaskValue[], kwargs: kwargs as TaskObject }
+  const reprs = {
+    argsrepr: pythonRepr(values.args, { isTuple: true }),
+    kwargsrepr: pythonRepr(values.kwargs),
+  }
+  return { values, reprs }
+}
+
+/** These headers describe the old call and its deliveries, as do all that begin with `celeriac_`. */
+const oldCallHeaders = [
+  ...[
+    'id',
+    'root_id',
+    'parent_id',
+    'group',
+    'group_index',
+    'retries',
+    'eta',
+    'expires',
+    'replaced_task_nesting',
+  ],
+  ...[rescuesHeader, 'x-delivery-count'],
+]
+
+function reuse(stored: HistoryMessage, options: RetryTaskCallBody): Content | RetryRefusal {
+  // The signature covers the id, and the scheduler has no key to make another.
+  if (signatureHeader in stored.headers) return 'signed'
+  // Protocol 1 has the id in its body.
+  if (!('task' in stored.headers)) return 'unreadable'
+  const ownHeaders = Object.keys(stored.headers).filter((name) => name.startsWith('celeriac_'))
+  const headers = without(headersSentAgain(stored.headers), ...oldCallHeaders, ...ownHeaders) as JsonObject
+  const unchanged: Content = {
+    headers,
+    priority: stored.priority ?? 0,
+    encode: () => ({
+      ...(defined({
+        contentType: stored.content_type,
+        contentEncoding: stored.content_encoding,
+      }) as EncodedBody),
+      body: Buffer.from(stored.body, 'base64'),
+    }),
+  }
+  const body = openBody(stored)
+  if (body === null) {
+    // Only the body says whether a member of a group is part of a chord.
+    if (options.detach || hasNewArguments(options) || typeof stored.headers['group'] === 'string')
+      return 'unreadable'
+    return {
+      ...unchanged,
+      warning: 'its body cannot be read here, so any steps that follow it keep their ids',
+    }
+  }
+  if (!options.detach && isOperatorOfRun(body.embed)) return 'part_of_run'
+  if (!options.detach && reportsToChord(body.embed)) return 'chord_member'
+  if (!hasFollowers(body.embed) && !hasNewArguments(options)) return unchanged
+
+  const given = hasNewArguments(options) ? newArguments(options) : null
+  const embedFor = (retryId: string): TaskObject =>
+    options.detach ? noFollowers : renewFollowers(body.embed, retryId)
+  return {
+    ...unchanged,
+    headers: { ...(without(headers, 'compression') as JsonObject), ...given?.reprs },
+    ...(body.serializer !== 'json' && {
+      warning: `its ${body.serializer} body is written again, so a float such as 1.0 becomes 1`,
+    }),
+    encode: (retryId) => encodeBody({ ...body, ...given?.values, embed: embedFor(retryId) }),
+  }
+}
+
+/** Without the message, the arguments come from the request, or from Celery's events. */
+function rebuild(
+  call: RecordedCallDetails,
+  omission: string,
+  options: RetryTaskCallBody,
+): Content | RetryRefusal {
+  const alone = (values: Pick<CallBody, 'args' | 'kwargs'>, headers: JsonObject): Content => ({
+    headers,
+    ...(!options.detach && { warning: followersUnknown }),
+    encode: () => encodeBody({ serializer: 'json', ...values, embed: noFollowers }),
+  })
+  if (hasNewArguments(options)) {
+    const { values, reprs } = newArguments(options)
+    return alone(values, omission === 'redacted' ? hiddenArguments : reprs)
+  }
+  if (omission === 'redacted') return 'sensitive'
+  if (call.source !== 'event' || call.args === null || call.kwargs === null) return 'no_message'
+  const values = parseReprArguments(call.args, call.kwargs)
+  if (values === null) return 'repr_incomplete'
+  return options.from_repr ? alone(values, { argsrepr: call.args, kwargsrepr: call.kwargs }) : 'repr_only'
+}
+
+/** Returns the message, or the reason why it was not kept. */
+function readStoredMessage(text: string | null): HistoryMessage | string {
+  return text?.startsWith('{') === true ? (JSON.parse(text) as HistoryMessage) : (text ?? '')
+}

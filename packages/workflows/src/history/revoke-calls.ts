@@ -1,0 +1,73 @@
+/** A revocation is stored, then broadcast. `RevocationKeeper` repeats it for the workers that missed the broadcast. */
+import type { RevokeTaskCallsBody, TaskCallChangesView, TaskCallOutcomeView } from '@celeriac/contracts'
+import { AppError, type RecordedCall } from '@celeriac/core'
+import { encodeControlRequest } from '@celeriac/queue'
+import {
+  mapInBatches,
+  requireHistory,
+  requireTaskBroker,
+  selectCalls,
+  unfinishedStates,
+  type CallDeps,
+} from './call-selection.ts'
+
+/** @throws AppError BROKER_UNAVAILABLE */
+export async function revokeCalls(
+  request: RevokeTaskCallsBody,
+  deps: CallDeps,
+): Promise<TaskCallChangesView> {
+  const { terminate, dry_run: isDryRun } = request
+  const history = requireHistory(deps)
+  const { ids, page } = await selectCalls(request, { states: unfinishedStates }, deps)
+  const unknown: string[] = []
+  const items = await mapInBatches(ids, async (batch) => {
+    const calls = new Map((await history.findCalls(batch)).map((call) => [call.taskId, call]))
+    unknown.push(...batch.filter((id) => !calls.has(id)))
+    return batch.map((id) => decide(id, calls.get(id), terminate))
+  })
+  const revoked = items.flatMap(({ id, outcome }) => (outcome === 'revoked' ? [id] : []))
+  if (isDryRun || revoked.length === 0) return { ...page, items }
+
+  const broker = requireTaskBroker(deps)
+  // A revocation is stored with its call. Any later report takes precedence over this placeholder.
+  const at = deps.clock.now()
+  await history.recordCalls(unknown.map((taskId) => ({ taskId, source: 'event', state: 'waiting', at })))
+  await history.revokeCalls(revoked)
+  const command = {
+    method: 'revoke',
+    arguments: { task_id: revoked, terminate, signal: 'SIGTERM' },
+    clock: 0,
+  }
+  const [outcome] = await broker.publish([encodeControlRequest(deps.topology.controlExchange, command)])
+  if (outcome === 'confirmed') return { ...page, items }
+  throw new AppError(
+    'BROKER_UNAVAILABLE',
+    'the revocation is stored, but workers may not have received it; repeat the request',
+  )
+}
+
+function decide(id: string, call: RecordedCall | undefined, terminate: boolean): TaskCallOutcomeView {
+  const revoked = {
+    id,
+    name: call?.name ?? null,
+    outcome: 'revoked',
+    reason: null,
+    message: null,
+    retried_as: null,
+  } as const
+  // Callers that record nothing, and sampling, leave waiting calls out of the history.
+  if (call === undefined)
+    return { ...revoked, message: 'the history has no such call; workers will discard it if it arrives' }
+  if (call.state === 'running' && !terminate)
+    return { ...revoked, message: 'it is running, so it will finish but not retry; stop it with --terminate' }
+  // A call that was marked while it waited may have started after all, so its revocation can be repeated.
+  const hasFinished = call.state !== 'revoked' && !unfinishedStates.includes(call.state)
+  return hasFinished
+    ? {
+        ...revoked,
+        outcome: 'unchanged',
+        reason: 'finished',
+        message: `it has already finished: ${call.state}`,
+      }
+    : revoked
+}
