@@ -220,7 +220,20 @@ export const commandHelp: Readonly<Record<string, CommandHelp>> = {
       'celeriac batch-predict breast-cancer-gbdt --dataset 570 --keep patient --format csv -o scored.csv',
     ],
   },
-  task: { group: runs, examples: [`celeriac task show ${exampleRun}`] },
+  task: { group: runs, examples: ['celeriac task list --state failed', `celeriac task show ${exampleRun}`] },
+  'task list': { group: runs, examples: ['celeriac task list --name shop.charge --state failed --since 2h'] },
+  'task stats': { group: runs, examples: ['celeriac task stats --since 7d'] },
+  'task retry': {
+    group: runs,
+    examples: [
+      `celeriac task retry ${exampleRun} --args '[2, 3]'`,
+      'celeriac task retry --error timeout --since 1h',
+    ],
+  },
+  'task revoke': {
+    group: runs,
+    examples: [`celeriac task revoke ${exampleRun} --terminate`, 'celeriac task revoke --queue mail --yes'],
+  },
   'task show': { group: runs, examples: [`celeriac task show ${exampleRun} --json`] },
   'task watch': { group: runs, examples: [`celeriac task watch ${exampleRun}`] },
   'task cancel': { group: runs, examples: [`celeriac task cancel ${exampleRun}`] },

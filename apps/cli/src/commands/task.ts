@@ -3,9 +3,12 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { printResult, withServer, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { taskArgument, taskIdOf } from '../client/run-reference.ts'
+import { callLines } from '../output/call-lines.ts'
 import { taskLines } from '../output/task-lines.ts'
 import { printLog } from './logs.ts'
 import { wholeNumber } from './options.ts'
+import { taskChangeCommands } from './task-changes.ts'
+import { findCall, taskHistoryCommands } from './task-history.ts'
 import { followTask } from './train.ts'
 
 /** How often a plain task is asked for; its worker tells nobody but the database. */
@@ -21,14 +24,27 @@ export const taskCommand: AddCommands = (program, cli) => {
   const { io } = cli
   const task = program
     .command('task')
-    .description('show, follow and cancel training tasks, batch predictions and other runs')
+    .description('search, retry and revoke plain tasks; follow and cancel training tasks and other runs')
+
+  taskHistoryCommands(task, cli)
+  taskChangeCommands(task, cli)
 
   withServer(task.command('show'))
-    .description('show a task: state, progress, stages, result')
+    .description(
+      'show a task: state, progress, stages and result, or the arguments and attempts of a plain task',
+    )
     .argument(...taskArgument)
-    .action(async (given: string, flags: RemoteFlags) => {
+    .option('--history', 'show only the record in the task history, also with --json')
+    .action(async (given: string, flags: RemoteFlags & { readonly history?: boolean }) => {
       const client = await connect(flags)
-      printTask(await client.getTask(await taskIdOf(client, given)), cli, flags)
+      if (flags.history === true) {
+        const call = await client.getTaskCall(given)
+        return printResult(io, flags, call, () => callLines(call, io))
+      }
+      const shown = await client.getTask(await taskIdOf(client, given))
+      printTask(shown, cli, flags)
+      const call = shown.run_id === null && flags.json !== true ? await findCall(client, shown.id) : null
+      if (call !== null) for (const line of ['', ...callLines(call, io)]) io.out(line)
     })
 
   withServer(task.command('watch'))
@@ -51,7 +67,7 @@ export const taskCommand: AddCommands = (program, cli) => {
     })
 
   withServer(task.command('cancel'))
-    .description('cancel a task: stop its running stages and start no new ones')
+    .description('cancel a task: stop its running stages and start no new ones, or revoke a plain task')
     .argument(...taskArgument)
     .action(async (given: string, flags: RemoteFlags) => {
       const client = await connect(flags)

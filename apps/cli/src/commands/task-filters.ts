@@ -1,0 +1,69 @@
+import type { TaskCallFilter } from '@celeriac/contracts/http'
+import { callStates, type CallState } from '@celeriac/core'
+import { InvalidArgumentError, type Command } from 'commander'
+
+export interface FilterFlags extends Omit<TaskCallFilter, 'root_id' | 'parent_id'> {
+  readonly root?: string
+}
+
+const unitMs: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 }
+
+/** A time without a zone is local, like the times that the commands print. */
+function parseTime(text: string): string {
+  const [, count, unit = ''] = /^(\d{1,5})([smhd])$/.exec(text) ?? []
+  if (count !== undefined) return new Date(Date.now() - Number(count) * (unitMs[unit] ?? 0)).toISOString()
+  const time = /^\d{4}-\d\d-\d\d/.test(text) ? Date.parse(text.length === 10 ? `${text}T00:00` : text) : NaN
+  if (!Number.isNaN(time)) return new Date(time).toISOString()
+  throw new InvalidArgumentError('expected an age such as 15m, 2h or 7d, or a time such as 2026-11-21T08:00')
+}
+
+function collectStates(text: string, earlier: readonly CallState[] = []): CallState[] {
+  const states = text.split(',').map((given) => {
+    const state = callStates.find((known) => known === given.trim().toLowerCase())
+    if (state === undefined) throw new InvalidArgumentError(`expected some of ${callStates.join(', ')}`)
+    return state
+  })
+  return [...earlier, ...states]
+}
+
+/** The filters that statistics have too. */
+export const withScope = (command: Command): Command =>
+  command
+    .option('--name <task>', 'only calls of this task')
+    .option('--queue <queue>', 'only calls in this queue')
+    .option('--worker <worker>', 'only calls that last ran on this worker')
+    .option('--since <time>', 'only calls that changed since: an age such as 2h, or a time', parseTime)
+    .option('--until <time>', 'only calls that last changed before this age or time', parseTime)
+
+export const withFilters = (command: Command): Command =>
+  withScope(command)
+    .option(
+      '--state <states>',
+      `only these states, separated by commas: ${callStates.join(', ')}`,
+      collectStates,
+    )
+    .option('--error <text>', 'only calls whose error type or message contains this text')
+    .option('--root <id>', 'only calls of the workflow that began with this call')
+
+export const toFilter = ({
+  name,
+  queue,
+  worker,
+  since,
+  until,
+  state,
+  error,
+  root,
+}: FilterFlags): TaskCallFilter => ({
+  name,
+  queue,
+  worker,
+  since,
+  until,
+  state,
+  error,
+  root_id: root,
+})
+
+export const hasFilter = (flags: FilterFlags): boolean =>
+  Object.values(toFilter(flags)).some((value) => value !== undefined)
