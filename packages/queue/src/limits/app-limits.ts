@@ -4,7 +4,7 @@ import { AppError, type Clock, type TaskLimitStore } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
 import { isPostgresUrl, type LimitStoreOptions } from './limit-options.ts'
 import { MemoryLimitStore } from './memory-limit-store.ts'
-import { RedisLimitStore } from './redis-limit-store.ts'
+import { createLimitStore, type StoreAddress } from './store-address.ts'
 import {
   hasLimits,
   intervalMsOf,
@@ -73,21 +73,21 @@ export class AppLimits {
     return resolveLimits(task, call, this.#options().prefix ?? '')
   }
 
-  /** Gives a store that is not started. The drivers are loaded on demand. */
+  /** The server of the store. It is null for a store in memory, or one that the application was given. */
+  get address(): StoreAddress | null {
+    const options = this.#options()
+    const url = chooseStore(options)
+    return typeof url === 'string' && url !== 'memory://' ? { url, keyPrefix: options.keyPrefix } : null
+  }
+
+  /** Gives a store that is not started. */
   async openStore(logger: Logger): Promise<OpenedLimitStore> {
+    const { address } = this
+    if (address !== null) return { store: await createLimitStore(address, logger), isOwned: true }
     const options = this.#options()
     const location = chooseStore(options)
     if (location === null) throw new AppError('CONFIG_INVALID', noStore)
     if (typeof location !== 'string') return { store: location, isOwned: false }
-    if (isRedisUrl(location)) {
-      const { server, transport } = parseRedisUrl(location)
-      return { store: new RedisLimitStore(server, options.keyPrefix ?? transport.keyPrefix), isOwned: true }
-    }
-    if (isPostgresUrl(location)) {
-      const { createPgTaskLimitStore } = await import('@celeriac/store')
-      const settings = { url: location.trim(), poolSize: 4, applicationName: 'celeriac-limits', logger }
-      return { store: createPgTaskLimitStore({ ...settings, statementTimeoutMs: 5_000 }), isOwned: true }
-    }
     const { clock } = options
     const store = this.#memoryStores.get(clock ?? this) ?? new MemoryLimitStore({ clock })
     this.#memoryStores.set(clock ?? this, store)

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import type { Clock, Instant, LeaseAnswer, LeaseRequest } from '@celeriac/core'
+import type { LeaseThread } from './lease-thread.ts'
 import type { StoreLink } from './store-link.ts'
 import type { LeaseLimit } from './task-limits.ts'
 
@@ -7,6 +8,7 @@ export interface LeaseDeps {
   readonly link: StoreLink
   readonly clock: Clock
   readonly leaseMs: number
+  readonly thread: LeaseThread | null
 }
 
 export interface LeaseListener {
@@ -45,21 +47,21 @@ export class Lease {
     const askedAt = clock.now()
     const answer = await link.call((store) => store.acquireLease(this.#request))
     if (!answer.isGranted) return answer
-    this.#confirmedAt = askedAt
+    this.#confirm(askedAt)
     this.#renewAfter(askedAt + leaseMs * timing.renew - clock.now())
     return answer
   }
 
   /** Whether enough of the lease is left to start a handler. */
   get isFresh(): boolean {
-    return this.#ageMs < this.#deps.leaseMs * timing.giveUp
+    return this.#measureAgeMs() < this.#deps.leaseMs * timing.giveUp
   }
 
   /** Never rejects: a lease that cannot be released runs out. */
   async release(): Promise<void> {
     if (this.#isEnded) return
+    if (this.#measureAgeMs() >= this.#deps.leaseMs) this.#listener.onExpired()
     this.stopRenewing()
-    if (this.#ageMs >= this.#deps.leaseMs) this.#listener.onExpired()
     // A renewal that overtook the release would take the lease again.
     await this.#renewal
     await this.#deps.link.call((store) => store.releaseLease(this.#request)).catch(() => undefined)
@@ -68,14 +70,23 @@ export class Lease {
   stopRenewing(): void {
     this.#isEnded = true
     this.#cancelTimer?.()
+    this.#deps.thread?.drop(this.#request.holder)
   }
 
-  get #ageMs(): number {
+  readonly #confirm = (askedAt: Instant): void => {
+    const previous = this.#confirmedAt ?? askedAt
+    if (askedAt - previous >= this.#deps.leaseMs) this.#listener.onExpired()
+    this.#confirmedAt = Math.max(previous, askedAt)
+  }
+
+  #measureAgeMs(): number {
+    this.#deps.thread?.collect()
     return this.#confirmedAt === null ? 0 : this.#deps.clock.now() - this.#confirmedAt
   }
 
   #renewAfter(delayMs: number): void {
     if (this.#isEnded) return
+    this.#deps.thread?.keep(this.#request, this.#deps.clock.now(), this.#confirm)
     this.#cancelTimer = this.#deps.clock.after(Math.max(0, delayMs), () => (this.#renewal = this.#renew()))
   }
 
@@ -83,13 +94,13 @@ export class Lease {
   async #renew(): Promise<void> {
     const { link, clock, leaseMs } = this.#deps
     const askedAt = clock.now()
-    if (this.#ageMs >= leaseMs) this.#listener.onExpired()
+    if (this.#measureAgeMs() >= leaseMs) this.#listener.onExpired()
     const answer = await link
       .call((store) => store.acquireLease(this.#request), leaseMs * timing.timeout)
       .catch(() => null)
     if (this.#isEnded) return
     if (answer?.isGranted === true) {
-      this.#confirmedAt = askedAt
+      this.#confirm(askedAt)
       return this.#renewAfter(leaseMs * timing.renew)
     }
     if (answer !== null) this.#listener.onExpired()

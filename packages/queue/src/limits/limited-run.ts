@@ -87,7 +87,7 @@ export class LimitedRun implements LeaseListener {
     this.#deps.metrics.lostLeases.inc({ task, outcome: 'expired' })
     this.#deps.logger.error(
       { task, task_id: id },
-      "a task outlived its lease, so its limit may have been exceeded; give handlers that block or ignore their signal isolation: 'process', or raise limitLease",
+      "a task outlived its lease, so its limit may have been exceeded; check the limit store, give the task isolation: 'process', or raise limitLease",
     )
   }
 

@@ -1,6 +1,6 @@
 import type { TaskCall } from '@celeriac/celery'
 import { isAppError } from '@celeriac/core'
-import { backoffMs, sleep, type Logger } from '@celeriac/runtime'
+import { sleep, type Logger } from '@celeriac/runtime'
 import type { Patience } from '../worker/delivery/patience.ts'
 import { failureOf, type HandlerOutcome } from '../worker/plain/handler-outcome.ts'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
@@ -8,6 +8,7 @@ import type { AppLimits } from './app-limits.ts'
 import { readNote } from './call-note.ts'
 import { decodeOutcome, KeyRecords } from './key-records.ts'
 import { decide, expectReturn, giveUp, type KeyState, type Verdict } from './key-state.ts'
+import { LeaseThread } from './lease-thread.ts'
 import { LimitedCall } from './limited-call.ts'
 import { LimitedRun, type RunDeps } from './limited-run.ts'
 import { StoreLink } from './store-link.ts'
@@ -27,8 +28,6 @@ export interface LimiterHost extends RoomHost {
 /** Carries out a task's wait. It is a function, because the task may have been revoked or given back meanwhile. */
 type Wait = () => void
 
-const followBackoff = { firstMs: 1_000, longestMs: 60_000 }
-const outageBackoff = { firstMs: 2_000, longestMs: 30_000 }
 /** A task keeps its slot for a turn that is this near, so that the time of asking does not lower the rate. */
 const nearTurnMs = 5
 /** A turn that is used later than this would crowd the next ones, so the task asks for another. */
@@ -48,6 +47,7 @@ export class Limiter {
 
   constructor(limits: AppLimits, host: LimiterHost) {
     const link = new StoreLink(() => limits.openStore(host.logger), host.clock, host.logger)
+    const { address, leaseMs } = limits
     this.#limits = limits
     this.#host = host
     this.#room = new WaitingRoom(host, {
@@ -57,7 +57,8 @@ export class Limiter {
     this.#deps = {
       ...host,
       link,
-      leaseMs: limits.leaseMs,
+      leaseMs,
+      thread: address && new LeaseThread({ address, leaseMs }, host.logger),
       records: new KeyRecords(link),
       leases: new Set(),
       onReleased: (key) => this.#room.findLine(key)?.wake(),
@@ -114,7 +115,7 @@ export class Limiter {
   async close(): Promise<void> {
     for (const lease of this.#deps.leases) lease.stopRenewing()
     this.#room.close()
-    await this.#deps.link.close()
+    await Promise.all([this.#deps.thread?.stop(), this.#deps.link.close()])
   }
 
   async #admit(call: LimitedCall): Promise<void> {
@@ -209,7 +210,7 @@ export class Limiter {
     if (verdict.kind === 'wait') return this.#room.waitFor(call, verdict.waitMs, kind)
     // A second after the owner is due, a short task has ended.
     const afterOwnerMs = verdict.waitMs > 0 ? verdict.waitMs + 1_000 : 0
-    this.#room.waitAtBroker(call, Math.max(afterOwnerMs, backoffMs(followBackoff, call.waits)), kind)
+    this.#room.waitAtBroker(call, Math.max(afterOwnerMs, this.#room.chooseBackoffMs(call)), kind)
   }
 
   /** The link reports the store's own errors. */
@@ -224,8 +225,7 @@ export class Limiter {
     // Calls come back from this wait in any order, so a debounced one takes its time along.
     if (limits.merge?.kind === 'debounce' && note.position === null && task.returns === 0)
       call.note = { seenAt: this.#host.clock.now(), ...note }
-    const delayMs = backoffMs(outageBackoff, call.waits) * (0.5 + Math.random() / 2)
-    this.#room.waitAtBroker(call, delayMs, 'store_unreachable')
+    this.#room.waitAtBroker(call, this.#room.chooseBackoffMs(call), 'store_unreachable')
   }
 
   /** Keeps followers from taking over while the owner waits at the broker for another limit. */

@@ -1,5 +1,5 @@
 import type { Clock, Instant } from '@celeriac/core'
-import { backoffMs } from '@celeriac/runtime'
+import { AwayCount } from './away-count.ts'
 import type { LeaseLimit, RateLimit } from './task-limits.ts'
 
 export interface LineHost<Waiter> {
@@ -8,6 +8,8 @@ export interface LineHost<Waiter> {
   wake(waiter: Waiter): void
   /** Moves the waiter to the broker, and makes it leave. */
   sendAway(waiter: Waiter, delayMs: number): void
+  /** How long the waiter may stay away when its turn is not known. */
+  chooseBackoffMs(waiter: Waiter): number
   onEmpty(): void
 }
 
@@ -18,19 +20,13 @@ const longestStayMs = 60_000
 /** A rate's next turn is known, so a task need not stay for a distant one. */
 const farTurnMs = 10_000
 const poll = { leastMs: 20, mostMs: 500 }
-/** The pace of a lease is a guess, so a task comes back early at first, in case the guess was too slow. */
-const returnBackoff = { firstMs: 2_000, longestMs: 120_000 }
 const longestRateDelayMs = 3_600_000
-
-/** Spreads returns over the second half of their backoff. It quadruples with each wait. */
-export const jitteredBackoffMs = (waits: number): number =>
-  backoffMs(returnBackoff, 2 * waits) * (0.5 + Math.random() / 2)
 
 /**
  * The tasks of one worker that wait for one key. Only the first asks the store: on a timer, or at once when this worker
  * frees a lease. Tasks beyond the next two seconds' worth wait at the broker until their estimated turn.
  */
-export class WaitingLine<Waiter extends { readonly waits: number }> {
+export class WaitingLine<Waiter> {
   readonly limit: LeaseLimit | RateLimit
   readonly #host: LineHost<Waiter>
   readonly #waiters: { readonly waiter: Waiter; readonly since: Instant }[] = []
@@ -39,10 +35,7 @@ export class WaitingLine<Waiter extends { readonly waits: number }> {
   #isFreed = false
   #cancelTimer: (() => void) | null = null
   #nextTurnAt: Instant = 0
-  /** How many tasks were sent away, by the second in which they return. */
-  readonly #away = new Map<number, number>()
-  #awayCount = 0
-  #prunedSecond = 0
+  readonly #away: AwayCount
   /** Grants across the fleet, counted only while tasks wait here: an idle key is not a slow one. */
   #pace = { ms: 0, grants: 0 }
   #lastSample: { readonly at: Instant; readonly grants: number } | null = null
@@ -50,6 +43,7 @@ export class WaitingLine<Waiter extends { readonly waits: number }> {
   constructor(limit: LeaseLimit | RateLimit, host: LineHost<Waiter>) {
     this.limit = limit
     this.#host = host
+    this.#away = new AwayCount(host.clock)
   }
 
   get isEmpty(): boolean {
@@ -119,17 +113,15 @@ export class WaitingLine<Waiter extends { readonly waits: number }> {
   /** Sends a task to the broker until the tasks before it have had their turns. */
   sendAway(waiter: Waiter): void {
     const now = this.#host.clock.now()
-    this.#forgetReturned(now)
-    const aheadMs = (this.#awayCount + Math.min(this.#waiters.length, this.#capacity)) * this.#paceMs
+    const aheadMs = (this.#away.count() + Math.min(this.#waiters.length, this.#capacity)) * this.#paceMs
     const turnMs = Math.max(0, this.#nextTurnAt - now) + aheadMs - held.spanMs / 2
-    let delayMs = jitteredBackoffMs(waiter.waits)
+    // The pace of a lease is a guess, so the backoff bounds its wait.
+    let delayMs = this.#host.chooseBackoffMs(waiter)
     if (this.limit.kind === 'rate') delayMs = Math.min(turnMs, longestRateDelayMs)
     // Without a task in the line, nobody has measured the pace.
     else if (!this.isEmpty) delayMs = Math.min(turnMs, delayMs)
     delayMs = Math.max(1_000, delayMs)
-    const second = Math.ceil((now + delayMs) / 1_000)
-    this.#away.set(second, (this.#away.get(second) ?? 0) + 1)
-    this.#awayCount += 1
+    this.#away.add(delayMs)
     this.#host.sendAway(waiter, delayMs)
   }
 
@@ -158,16 +150,5 @@ export class WaitingLine<Waiter extends { readonly waits: number }> {
   #stopTimer(): void {
     this.#cancelTimer?.()
     this.#cancelTimer = null
-  }
-
-  #forgetReturned(now: Instant): void {
-    const current = Math.floor(now / 1_000)
-    if (current === this.#prunedSecond) return
-    this.#prunedSecond = current
-    for (const [second, count] of this.#away) {
-      if (second > current) continue
-      this.#away.delete(second)
-      this.#awayCount -= count
-    }
   }
 }

@@ -1,10 +1,11 @@
 import { rescuesHeader, returnsHeader } from '@celeriac/celery'
 import type { Clock } from '@celeriac/core'
-import { RecentMap } from '@celeriac/runtime'
+import { backoffMs, RecentMap } from '@celeriac/runtime'
 import { notedReturns } from '../worker/delivery/redelivery.ts'
 import type { DelayedReturn } from '../worker/plain/delayed-return.ts'
 import type { HeldTasks } from '../worker/plain/held-tasks.ts'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
+import { AwayCount } from './away-count.ts'
 import { noteHeader } from './call-note.ts'
 import type { LimitedCall } from './limited-call.ts'
 import type { TaskLimitMetrics, WaitReason } from './metrics.ts'
@@ -37,6 +38,9 @@ export interface RoomListener {
 
 const most = { tasks: 1_000, bytes: 64 * 1024 * 1024 }
 const rememberedLines = 10_000
+const backoff = { firstMs: 2_000, longestMs: 120_000 }
+/** A small backlog comes back sooner than its backoff says, at some 25 tasks a second. */
+const backoffPerTaskMs = 50
 const shrinkIntervalMs = 5_000
 /** The quarantine suspects a task from this many returns. */
 const suspiciousReturns = 3
@@ -49,6 +53,7 @@ export class WaitingRoom {
   readonly #listener: RoomListener
   readonly #waiting = new Map<LimitedCall, () => void>()
   #bytes = 0
+  readonly #away: AwayCount
   readonly #lines = new Map<string, WaitingLine<LimitedCall>>()
   /** An empty line still knows its pace, and how many of its tasks are at the broker. */
   readonly #emptyLines = new RecentMap<string, WaitingLine<LimitedCall>>(rememberedLines)
@@ -57,6 +62,7 @@ export class WaitingRoom {
   constructor(host: RoomHost, listener: RoomListener) {
     this.#host = host
     this.#listener = listener
+    this.#away = new AwayCount(host.clock)
   }
 
   /** Finds the line of a key if tasks wait in it. */
@@ -75,6 +81,7 @@ export class WaitingRoom {
         this.#listener.onSentAway(call, delayMs)
         this.waitAtBroker(call, delayMs, kind)
       },
+      chooseBackoffMs: (call) => this.chooseBackoffMs(call),
       onEmpty: () => {
         this.#lines.delete(key)
         this.#emptyLines.set(key, line)
@@ -82,6 +89,12 @@ export class WaitingRoom {
     })
     this.#emptyLines.set(key, line)
     return line
+  }
+
+  /** The delay for a wait whose end is not known. It quadruples with each wait, and has jitter. */
+  chooseBackoffMs({ waits }: LimitedCall): number {
+    const affordableMs = Math.max(backoff.firstMs, this.#away.count() * backoffPerTaskMs)
+    return Math.min(backoffMs(backoff, 2 * waits), affordableMs) * (0.5 + Math.random() / 2)
   }
 
   waitInLine(call: LimitedCall, line: WaitingLine<LimitedCall>): void {
@@ -108,6 +121,7 @@ export class WaitingRoom {
   waitAtBroker(call: LimitedCall, delayMs: number, reason: WaitReason): void {
     // Released first: a copy that came back before its confirm would be taken for a repeat, and acknowledged with it.
     this.#host.held.release(call.task)
+    this.#away.add(delayMs)
     this.#host.track(this.#sendCopy(call, delayMs, reason))
   }
 
