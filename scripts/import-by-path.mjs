@@ -17,7 +17,9 @@ export function importByPath(root) {
 
 function linkFile(file, workspaces) {
   const text = readFileSync(file, 'utf8')
-  const linked = text.replace(imported, (_, before, quote, name, subpath) => {
+  // Bundlers can drop the unused parts of a namespace, but not of zod's export `z`, which holds 570 kB of them.
+  const shakable = text.replace(/^import \{ z \} from 'zod'/m, "import * as z from 'zod'")
+  const linked = shakable.replace(imported, (_, before, quote, name, subpath) => {
     const path = relative(dirname(file), entryOf(workspaces, name, subpath)).replaceAll(sep, '/')
     return `${before}${quote}${path.startsWith('.') ? path : `./${path}`}${quote}`
   })

@@ -7,7 +7,9 @@ import { createInterface } from 'node:readline'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { openVhost } from '../soak/src/own-vhost.ts'
 import { freePort, root } from '../support/processes.ts'
+import { checkBundledCaller } from './bundled-caller.ts'
 import { packCheckout, Projects } from './project.ts'
+import { checkTestRunners } from './test-runners.ts'
 import { followTutorial } from './tutorial.ts'
 
 let projects: Projects
@@ -70,6 +72,7 @@ const program = `
 import type { ExecutorBehaviour, ExecutorContext } from 'celeriac/executors'
 import { createClient, requests } from 'celeriac/client'
 import { runSchema } from 'celeriac/contracts'
+import { createTestQueue } from 'celeriac/testing'
 import { add, app } from './tasks.js'
 
 export const createExecutor = ({ name }: ExecutorContext): ExecutorBehaviour => ({
@@ -79,6 +82,9 @@ const client = createClient({ server: 'http://127.0.0.1/prefix' })
 export const countOperators = async (): Promise<number> => (await client.getRun('id')).operators.length
 // @ts-expect-error: the types reach the user, so an unknown state is refused
 export const listUnknown = () => client.listRuns({ state: 'unknown' })
+export const testAdd = async (): Promise<number | undefined> => (await (await createTestQueue(app)).run(add, [2, 3])).result
+// @ts-expect-error: the arguments have the types of the schema
+export const testText = async () => (await createTestQueue(app)).run(add, ['2', 3])
 const sum: number = await (await add.delay(2, 3)).get({ timeout: 60 })
 console.log(sum, typeof runSchema.parse, client.urlOf(requests.getDag('a/b')))
 await app.stop()
@@ -135,6 +141,20 @@ test('a program in TypeScript compiles against the package, strictly, and calls 
     expect(stdout.trim()).toBe('5 function http://127.0.0.1/prefix/api/v1/dags/a%2Fb')
   })
 }, 300_000)
+
+test('a caller that esbuild bundles with plain flags runs, and is small', () =>
+  checkBundledCaller(projects, project))
+
+test('the example of the testing guide passes in node:test, vitest and Jest', async () => {
+  const folder = await projects.install('runners', [
+    '--ignore-scripts',
+    tarball,
+    'zod',
+    'jest@30',
+    'vitest@4',
+  ])
+  await checkTestRunners(projects, folder)
+}, 900_000)
 
 async function followPage(path: string): Promise<void> {
   const folder = join(projects.directory, basename(path, '.md'))

@@ -35,7 +35,12 @@ test.each([
     entry: 'packages/tasks/src/index.ts',
     loads: 'packages/serving/src/worker/predict-worker.ts',
     avoids:
-      /^packages\/(store|python|dag\/src\/(?!names)|contracts\/src\/http|\w+\/src\/(dc|scoring|gateway))/,
+      /^(packages\/(store|python|dag\/src\/(?!names)|contracts\/src\/http|\w+\/src\/(dc|scoring|gateway|testing))|apps\/|(ioredis|pg|drizzle-orm|@electric-sql|@aws-sdk)\b)|embedded-worker\.ts/,
+  },
+  {
+    entry: 'packages/store/src/queue.ts',
+    loads: 'pg',
+    avoids: /pglite|^packages\/store\/src\/operations\/(?!task-results)/,
   },
   {
     entry: 'apps/scheduler/src/index.ts',

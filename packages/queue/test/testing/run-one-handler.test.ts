@@ -83,7 +83,7 @@ test('a task that asks to be requeued runs once', async () => {
   expect((await queue.run(reject, [])).state).toBe('REJECTED')
   expect(queue.attempts()).toHaveLength(1)
   expect(queue.enqueued()).toMatchObject([{ name: 'reject' }])
-  expect((await queue.drain()).at(-1)?.state).toBe('FAILURE')
+  await expect(app.result(queue.attempts()[0].id).get()).rejects.toThrow(Reject)
 })
 
 test("the test's signal aborts the handler", async () => {
