@@ -257,8 +257,8 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
     if (events.isEnabled)
       events.send('task-received', call.id, {
         name: call.task,
-        args: call.argsrepr ?? pythonRepr(call.args, { isTuple: true }),
-        kwargs: call.kwargsrepr ?? pythonRepr(call.kwargs),
+        args: task.options.sensitive ? '(...)' : (call.argsrepr ?? pythonRepr(call.args, { isTuple: true })),
+        kwargs: task.options.sensitive ? '{...}' : (call.kwargsrepr ?? pythonRepr(call.kwargs)),
         retries: call.retries,
         eta: call.eta,
         expires: call.expires,
