@@ -9,7 +9,7 @@ import {
   type CallOptions,
   type TaskValue,
 } from '@celeriac/tasks'
-import { testAmqpUrl, useTestRedis, type TestRedis } from '@celeriac/testkit'
+import { useTestRedis, type TestRedis } from '@celeriac/testkit'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { ownNames, StockCelery } from './stock-celery.ts'
 import { testWhere } from './support/test-where.ts'
@@ -41,14 +41,13 @@ describe.each(['redis', 'rpc'] as const)(
       worker = await StockCelery.start(
         ['-c', '2', '-n', 'stock@%h', '--without-mingle', '--without-gossip'],
         {
-          TEST_AMQP_URL: testAmqpUrl(),
-          CELERIAC_TEST_PREFIX: prefix,
+          ...names.env,
           CELERIAC_TEST_BACKEND: backend,
           CELERIAC_TEST_KEY_PREFIX: redis.keyPrefix,
         },
       )
       app = new Celeriac({
-        broker: testAmqpUrl(),
+        broker: names.broker,
         backend,
         prefix,
         ...(kind === 'redis' ? { keyPrefix: redis.keyPrefix } : {}),

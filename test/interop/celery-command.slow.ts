@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { testedBroker } from './stock-celery.ts'
 import { celeryCommand } from './support/celery-command.ts'
 import { nodeName, startInterop, type Interop } from './support/celeriac-worker.ts'
 import { interopPython, pythonFolder } from './support/python-client.ts'
@@ -101,8 +102,9 @@ test('celery call and celery result work with our worker', async () => {
   expect((await celery('result', id)).trim()).toBe('42')
 })
 
-test('tasks of a higher priority come first', async () => {
+test('urgent tasks come first', async () => {
   const queue = `${interop.prefix}urgent`
+  const [low, high] = testedBroker === 'redis' ? [9, 0] : [0, 9]
   // One slot, held by a task that waits: the others stay in the queue beyond what is prefetched.
   await control('pool_shrink', { n: 3 })
   await run(`
@@ -113,9 +115,9 @@ held = app.send_task("tasks.gate", ["urgent"], queue=urgent)
   await expect.poll(() => inspect('active'), slow).toHaveLength(1)
   await run(`
 for number in range(20):
-    app.send_task("tasks.store", [number, "order"], queue=urgent, priority=0)
+    app.send_task("tasks.store", [number, "order"], queue=urgent, priority=${low})
 for number in range(100, 110):
-    app.send_task("tasks.store", [number, "order"], queue=urgent, priority=9)
+    app.send_task("tasks.store", [number, "order"], queue=urgent, priority=${high})
 `)
   await interop.open('urgent')
   await expect.poll(() => interop.effects('order'), slow).toHaveLength(30)

@@ -7,7 +7,6 @@ import {
   type Replies,
   type Verdict,
 } from '@celeriac/tasks'
-import { testAmqpUrl } from '@celeriac/testkit'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { ownNames, StockCelery } from './stock-celery.ts'
 
@@ -34,7 +33,7 @@ const okOf = (replies: Replies<Verdict>): unknown => {
 beforeAll(async () => {
   names = await ownNames(['other'])
   const { prefix } = names
-  app = new Celeriac({ broker: testAmqpUrl(), prefix, delayQueueType: 'classic' })
+  app = new Celeriac({ broker: names.broker, prefix, delayQueueType: 'classic' })
   events = await app.events({
     handlers: {
       '*': (event) => {
@@ -44,8 +43,7 @@ beforeAll(async () => {
     },
   })
   worker = await StockCelery.start(['-c', '2', '-n', 'stock@test', '--without-mingle'], {
-    TEST_AMQP_URL: testAmqpUrl(),
-    CELERIAC_TEST_PREFIX: prefix,
+    ...names.env,
     CELERIAC_TEST_BACKEND: 'rpc://',
   })
   ;[node = ''] = await app.control.ping(one)

@@ -3,25 +3,64 @@ import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { delayedDeliveryTopology } from '@celeriac/broker'
-import { useTestRabbit } from '@celeriac/testkit'
+import { testAmqpUrl, useTestRabbit, useTestRedis } from '@celeriac/testkit'
 import { expect, vi } from 'vitest'
 import { root } from '../support/processes.ts'
 
 const venv = join(root, '.venv', 'bin', 'python')
 const python = process.env['CELERIAC_PYTHON'] ?? (existsSync(venv) ? venv : 'python3')
 
+export type BrokerKind = 'rabbitmq' | 'redis'
+
+/** `on-redis.slow.ts` repeats the tests with Redis as their broker. */
+export const testedBroker: BrokerKind = process.env['CELERIAC_TEST_BROKER'] === 'redis' ? 'redis' : 'rabbitmq'
+
+export interface OwnNames {
+  readonly prefix: string
+  /** The broker's URL for Celeriac. */
+  readonly broker: string
+  /** Names the broker and the prefix for `client_tasks.py` and `tasks/src/app.ts`. */
+  readonly env: Readonly<Record<string, string>>
+  close(): Promise<void>
+}
+
+/** On Redis, `global_keyprefix` separates the tests, and queues have Celery's own names. */
+async function ownRedisNames(transport: Readonly<Record<string, unknown>>): Promise<OwnNames> {
+  const redis = await useTestRedis()
+  const options = { global_keyprefix: redis.keyPrefix, ...transport }
+  const query = new URLSearchParams(Object.entries(options).map(([name, value]) => [name, String(value)]))
+  const broker = `${redis.url}?${query.toString()}`
+  return {
+    prefix: '',
+    broker,
+    env: {
+      CELERIAC_TEST_PREFIX: '',
+      CELERIAC_TEST_BROKER_URL: broker,
+      CELERIAC_TEST_PYTHON_BROKER_URL: redis.url,
+      CELERIAC_TEST_TRANSPORT: JSON.stringify(options),
+    },
+    close: () => redis.close(),
+  }
+}
+
 /**
  * Names of its own on the test broker, deleted at the end with what delayed calls and Celery add to them. Of further
  * queues Celery makes an exchange too.
  * @param queues names without the prefix
+ * @param transport kombu's transport options, for Redis
  */
 export async function ownNames(
   queues: readonly string[] = [],
-): Promise<{ readonly prefix: string; close(): Promise<void> }> {
+  kind = testedBroker,
+  transport: Readonly<Record<string, unknown>> = {},
+): Promise<OwnNames> {
+  if (kind === 'redis') return ownRedisNames(transport)
   const rabbit = await useTestRabbit()
   const { prefix } = rabbit.topology
   return {
     prefix,
+    broker: testAmqpUrl(),
+    env: { TEST_AMQP_URL: testAmqpUrl(), CELERIAC_TEST_PREFIX: prefix },
     close: async () => {
       const delays = delayedDeliveryTopology({ prefix, queueType: 'classic' })
       const further = queues.map((name) => ({ name: `${prefix}${name}` }))

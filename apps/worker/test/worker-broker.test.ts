@@ -48,7 +48,7 @@ test('operators and predictions are refused on a task broker', async () => {
 })
 
 test('queue options of a RabbitMQ application are refused when its worker is given Redis', async () => {
-  await expect(choose('amqp://own', { brokerUrl: named }, { maxLength: 5 })).rejects.toMatchObject(
+  await expect(choose('amqp://own', { brokerUrl: named }, { maxPriority: 5 })).rejects.toMatchObject(
     refusal('is not supported on Redis'),
   )
 })

@@ -99,17 +99,17 @@ test('logs hide every password of a Redis URL', () => {
 })
 
 test('queue options that Redis cannot honour are all listed', () => {
-  const plain = { name: 'mail', type: 'classic', deliveryLimit: 3, isAutoDelete: false } as const
+  const plain = { name: 'mail', type: 'classic', deliveryLimit: 3, maxLength: 10 } as const
   expect(errorOf(() => checkRedisQueues([{ queues: [plain] }]))).toBe('accepted')
   const error = errorOf(() =>
     checkRedisQueues([
-      { queues: [{ name: 'mail', type: 'quorum', maxLength: 0, maxPriority: 9 }] },
+      { queues: [{ name: 'mail', type: 'quorum', arguments: { 'x-queue-mode': 'lazy' }, maxPriority: 9 }] },
       {
         queues: [{ name: 'news', type: 'classic' }],
         exchanges: [{ name: 'all', type: 'fanout', isDurable: true }],
       },
     ]),
   )
-  for (const path of ['mail.type', 'mail.maxLength', 'mail.maxPriority', 'news.exchange'])
+  for (const path of ['mail.type', 'mail.arguments.x-queue-mode', 'mail.maxPriority', 'news.exchange'])
     expect(error).toContain(`queues.${path}`)
 })

@@ -1,5 +1,6 @@
 """Tasks of a stock Celery worker, for the tests that call it from TypeScript."""
 
+import json
 import os
 import time
 
@@ -9,10 +10,11 @@ PREFIX = os.environ["CELERIAC_TEST_PREFIX"]
 
 app = Celery(
     "client_tasks",
-    broker=os.environ["TEST_AMQP_URL"],
+    broker=os.environ.get("CELERIAC_TEST_PYTHON_BROKER_URL") or os.environ["TEST_AMQP_URL"],
     backend=os.environ["CELERIAC_TEST_BACKEND"],
 )
 app.conf.update(
+    broker_transport_options=json.loads(os.environ.get("CELERIAC_TEST_TRANSPORT", "{}")),
     control_exchange=f"{PREFIX}celery",
     event_exchange=f"{PREFIX}celeryev",
     event_queue_prefix=f"{PREFIX}celeryev",
@@ -69,3 +71,10 @@ def children(self):
 def store(self, value, key):
     """An effect for callbacks, readable in Redis."""
     self.backend.set(os.environ["CELERIAC_TEST_KEY_PREFIX"] + key, str(value))
+
+
+@app.task(name="tasks.late", bind=True, acks_late=True)
+def late(self, key, seconds):
+    """Notes each start, and stays unacknowledged while it runs."""
+    self.backend.client.rpush(os.environ["CELERIAC_TEST_KEY_PREFIX"] + key, '"started"')
+    time.sleep(seconds)

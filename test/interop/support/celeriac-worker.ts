@@ -1,10 +1,10 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { testAmqpUrl, useTestRedis, type TestRedis } from '@celeriac/testkit'
+import { useTestRedis, type TestRedis } from '@celeriac/testkit'
 import { expect, vi } from 'vitest'
 import { PlatformProcess, root } from '../../support/processes.ts'
-import { ownNames } from '../stock-celery.ts'
+import { ownNames, testedBroker, type BrokerKind } from '../stock-celery.ts'
 import { PythonClient } from './python-client.ts'
 
 export type BackendKind = 'redis' | 'rpc'
@@ -60,6 +60,7 @@ export interface Interop {
   readonly python: PythonClient
   readonly redis: TestRedis
   readonly prefix: string
+  readonly broker: string
   /** For further Python programs and workers. */
   readonly env: Readonly<Record<string, string>>
   /** What tasks have left under a key of Redis. */
@@ -76,22 +77,26 @@ export async function startInterop({
   kind,
   args = [],
   queues: further = [],
+  broker = testedBroker,
+  transport = {},
 }: {
   readonly kind: BackendKind
   readonly args?: readonly string[]
   readonly queues?: readonly string[]
+  readonly broker?: BrokerKind
+  /** kombu's transport options, for Redis. */
+  readonly transport?: Readonly<Record<string, unknown>>
 }): Promise<Interop> {
   const redis = await useTestRedis()
-  const names = await ownNames(['urgent', ...further])
+  const names = await ownNames(['urgent', ...further], broker, transport)
   const { prefix } = names
   // Celery 5.2 knows no prefix of keys: `npm run test:interop:celery52` has a Redis of its own.
   const keyPrefix = process.env['CELERIAC_TEST_BARE_KEYS'] === undefined ? redis.keyPrefix : ''
   const env = {
-    TEST_AMQP_URL: testAmqpUrl(),
+    ...names.env,
     TEST_REDIS_URL: redis.url,
-    CELERIAC_AMQP_URL: testAmqpUrl(),
-    CELERIAC_QUEUE_PREFIX: prefix,
-    CELERIAC_TEST_PREFIX: prefix,
+    // On Redis, the worker takes the application's broker.
+    ...(broker === 'rabbitmq' && { CELERIAC_AMQP_URL: names.broker, CELERIAC_QUEUE_PREFIX: prefix }),
     CELERIAC_TEST_BACKEND: kind === 'redis' ? redis.url : 'rpc://',
     CELERIAC_TEST_KEY_PREFIX: keyPrefix,
   }
@@ -112,6 +117,7 @@ export async function startInterop({
     python,
     redis,
     prefix,
+    broker: names.broker,
     env,
     effects: async (key) =>
       (await client.lrange(`${keyPrefix}${key}`, 0, -1)).map((text) => JSON.parse(text) as unknown),

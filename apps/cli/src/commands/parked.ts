@@ -1,6 +1,7 @@
 import {
   buildTopology,
   createBroker,
+  isRedisUrl,
   withoutCeleryQueue,
   withParked,
   type HeldMessage,
@@ -102,9 +103,13 @@ async function withHeld<T>(flags: ListFlags, work: (held: readonly HeldMessage[]
   if (limit > mostHeld) throw usageFault(`--limit must be at most ${mostHeld}`)
   const loaded = await readSettings(taskClientConfigSchema, { ...flags })
   const topology = buildTopology({ prefix: loaded.config.queuePrefix })
+  const url = requireBrokerUrl(loaded)
   const broker = createBroker({
-    url: requireBrokerUrl(loaded),
-    topology: withoutCeleryQueue(topology),
+    url,
+    // The engine's queues have no place on Redis.
+    topology: isRedisUrl(url)
+      ? { ...topology, exchanges: [], queues: [], bindings: [] }
+      : withoutCeleryQueue(topology),
     name: 'celeriac parked',
     logger: silentLogger(),
   })

@@ -6,7 +6,8 @@ import { z } from 'zod'
 /** The variables that `python/client_tasks.py` takes too. */
 const environment = z
   .object({
-    TEST_AMQP_URL: z.string(),
+    TEST_AMQP_URL: z.string().default(''),
+    CELERIAC_TEST_BROKER_URL: z.string().optional(),
     TEST_REDIS_URL: z.string(),
     CELERIAC_TEST_PREFIX: z.string(),
     CELERIAC_TEST_BACKEND: z.string(),
@@ -17,17 +18,18 @@ const environment = z
 
 const { CELERIAC_TEST_PREFIX: prefix, CELERIAC_TEST_KEY_PREFIX: keyPrefix } = environment
 const backend = environment.CELERIAC_TEST_BACKEND
+const broker = environment.CELERIAC_TEST_BROKER_URL ?? environment.TEST_AMQP_URL
 
 /** The application that Celery's clients call in these tests. */
 export const app = new Celeriac({
-  broker: environment.TEST_AMQP_URL,
+  broker,
   backend,
   prefix,
   delayQueueType: 'classic',
-  queues: [{ name: `${prefix}urgent`, maxPriority: 10 }],
+  queues: broker.startsWith('amqp') ? [{ name: `${prefix}urgent`, maxPriority: 10 }] : [],
   accept: ['json', 'msgpack', 'yaml'],
   openResultStore: createPgTaskResultStore,
-  ...(backend.startsWith('redis') ? { keyPrefix } : {}),
+  ...(/^(redis|sentinel)/.test(backend) ? { keyPrefix } : {}),
 })
 
 let connection: Redis | null = null

@@ -131,6 +131,18 @@ app.task('tasks.note', z.object({ key: z.string(), member: z.int() }), async ({ 
   return member
 })
 
+/** Notes each start. With `blocks`, the event loop stands still for the whole time. */
+app.task(
+  'tasks.long',
+  z.object({ key: z.string(), seconds: z.number(), blocks: z.boolean() }),
+  async ({ key, seconds, blocks }) => {
+    await effects().rpush(key, '"started"')
+    if (blocks) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, seconds * 1_000)
+    else await delay(seconds * 1_000)
+    return 'done'
+  },
+)
+
 /** As a link or an errback. */
 app.task('tasks.store', z.object({ value: anyValue, key: z.string() }), async ({ value, key }) => {
   await effects().rpush(key, JSON.stringify(value))
