@@ -36,7 +36,8 @@ class ReprWriter {
     this.#maxDepth = maxDepth
   }
 
-  write(value: TaskValue, depth: number, isTuple = false): void {
+  write(given: TaskValue, depth: number, isTuple = false): void {
+    const value = asSent(given)
     if (Array.isArray(value)) {
       const items = value as readonly TaskValue[]
       const [open, close] = isTuple ? ['(', items.length === 1 ? ',)' : ')'] : ['[', ']']
@@ -98,6 +99,12 @@ const isMapping = (value: TaskValue): value is { readonly [key: string]: TaskVal
   !(value instanceof Date) &&
   !(value instanceof Uint8Array) &&
   !isTaggedValue(value)
+
+/** An object with `toJSON`, such as a URL, is shown as it arrives. Its own fields may be private. */
+function asSent(value: TaskValue): TaskValue {
+  const toJson: unknown = isMapping(value) ? value['toJSON'] : undefined
+  return typeof toJson === 'function' ? (toJson.call(value) as TaskValue) : value
+}
 
 function scalarRepr(value: TaskValue, room: number): string {
   switch (typeof value) {
