@@ -60,8 +60,10 @@ export class WorkerHistory {
     task: PlainTask,
     settlement: Settlement,
     end: TaskEnd,
-    runtimeMs: number,
+    durationMs: number,
   ): Promise<void> | undefined {
+    // The clock may have been set back, and the recorder refuses negative times.
+    const runtimeMs = Math.max(0, durationMs)
     const { outcome, failure } = settlement
     const { isRecorded, isDeclared } = this.policies.of(task.name)
     if (!isRecorded && !this.policies.undeclared.isRecorded) return undefined

@@ -285,7 +285,7 @@ test('a call that the broker did not confirm is sent again under its id', async 
     ids.push(messages[0]?.correlationId)
     return Promise.resolve(messages.map(() => outcome))
   })
-  const { app } = await memoryApp({ clock, broker })
+  const { app } = await memoryApp({ clock, broker, history: false })
   let result: AsyncResult | null = null
   void app.sendTask('tasks.any').then((made) => (result = made))
   await expect.poll(() => (clock.advance(100), result)).not.toBeNull()

@@ -24,7 +24,7 @@ async function start() {
     return Promise.all(messages.map(() => outcome))
   })
   const backend = new RpcBackend({ broker: plain })
-  const app = new Celeriac({ broker, backend })
+  const app = new Celeriac({ broker, backend, history: false })
   const worker = new RpcBackend({ broker: other })
   onTestFinished(() => app.stop())
   const answer = (taskId: string): Promise<void> => {

@@ -163,10 +163,14 @@ async function untilRecording(scheduler: PeerProcess, url: string, prefix: strin
   const topology = { ...buildTopology({ prefix }), exchanges: [], queues: [], bindings: [] }
   const broker = createAmqpBroker({ url, topology, name: 'bench', logger: silentLogger() })
   await broker.start()
-  await until(scheduler, 'the recorder', async () => {
-    const [depth] = await broker.depths([historyQueue(topology).name])
-    return depth?.consumers === 1
-  }).finally(() => broker.stop())
+  try {
+    await until(scheduler, 'the recorder', async () => {
+      const [depth] = await broker.depths([historyQueue(topology).name])
+      return depth?.consumers === 1
+    })
+  } finally {
+    await broker.stop()
+  }
 }
 
 async function until(scheduler: PeerProcess, what: string, isDone: () => Promise<boolean>): Promise<void> {
