@@ -24,6 +24,8 @@ export const tiers = {
     'install.slow.ts > the package has the templates',
     'install.slow.ts > a program in TypeScript compiles',
     'install.slow.ts > the code and commands of README.md',
+    'install.slow.ts > a caller that esbuild bundles',
+    'embedded-worker.e2e.ts',
 
     // Security guards.
     'console/runs.slow.ts > markup in logs',
