@@ -1,14 +1,20 @@
 import { decodeJson, encodeJson, type TaskFailure, type TaskValue } from '@celeriac/celery'
+import { AppError } from '@celeriac/core'
 import type { HandlerOutcome } from '../worker/plain/handler-outcome.ts'
 import { emptyState, keepMsOf, type KeyState, type Outcome } from './key-state.ts'
 import type { StoreLink } from './store-link.ts'
 import type { MergeLimit } from './task-limits.ts'
+
+/** A burst of keys must not queue up at the store, where it would delay renewals and look like an outage. */
+const mostAtOnce = 8
 
 /** Reads and changes the records of unique and debounced keys. */
 export class KeyRecords {
   readonly #link: StoreLink
   /** Changes of one key follow one another, so that a burst does not compete with itself and keeps its order. */
   readonly #lastChanges = new Map<string, Promise<unknown>>()
+  readonly #queued: (() => void)[] = []
+  #active = 0
 
   constructor(link: StoreLink) {
     this.#link = link
@@ -21,13 +27,30 @@ export class KeyRecords {
   ): Promise<Result> {
     const { key } = limit
     // A failure is passed down the line: each change would otherwise wait for a timeout of its own.
-    const result = (this.#lastChanges.get(key) ?? Promise.resolve()).then(() => this.#swap(limit, change))
+    const result = (this.#lastChanges.get(key) ?? Promise.resolve()).then(() =>
+      this.#inTurn(() => this.#swap(limit, change)),
+    )
     this.#lastChanges.set(key, result)
     const forget = (): void => {
       if (this.#lastChanges.get(key) === result) this.#lastChanges.delete(key)
     }
     result.then(forget, forget)
     return result
+  }
+
+  async #inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
+    const mustQueue = this.#active >= mostAtOnce
+    if (mustQueue) await new Promise<void>((resolve) => this.#queued.push(resolve))
+    else this.#active += 1
+    try {
+      if (mustQueue && !this.#link.isUp)
+        throw new AppError('STORE_UNAVAILABLE', 'the limit store is unreachable')
+      return await work()
+    } finally {
+      const next = this.#queued.shift()
+      if (next === undefined) this.#active -= 1
+      else next()
+    }
   }
 
   async #swap<Result extends { readonly state: KeyState }>(

@@ -87,7 +87,10 @@ export class Lease {
   #renewAfter(delayMs: number): void {
     if (this.#isEnded) return
     this.#deps.thread?.keep(this.#request, this.#deps.clock.now(), this.#confirm)
-    this.#cancelTimer = this.#deps.clock.after(Math.max(0, delayMs), () => (this.#renewal = this.#renew()))
+    this.#cancelTimer = this.#deps.clock.after(
+      Math.max(0, delayMs),
+      () => void (this.#renewal = this.#renew()),
+    )
   }
 
   /** Goes on after a loss, so that a handler that ignores its signal counts against the limit again as soon as it can. */

@@ -1,7 +1,6 @@
 import type { PlainTask } from '../worker/plain/plain-task.ts'
 import { readNote, readSentTime, type CallNote } from './call-note.ts'
 import type { Visit } from './key-state.ts'
-import type { LimitedRun } from './limited-run.ts'
 import type { CallLimits } from './task-limits.ts'
 import type { WaitingLine } from './waiting-line.ts'
 
@@ -11,8 +10,6 @@ export class LimitedCall {
   readonly limits: CallLimits
   note: CallNote
   line: WaitingLine<LimitedCall> | null = null
-  /** Set while the task has a slot. */
-  run: LimitedRun | null = null
 
   constructor(task: PlainTask, limits: CallLimits) {
     this.task = task

@@ -63,7 +63,6 @@ export class LimitedRun implements LeaseListener {
     if (this.#job === null) this.#release(() => true)
   }
 
-  /** Runs the task in the pool under its leases. `limitS` is its hard time limit. */
   guard(pool: TaskPool, limitS: number | null): TaskPool {
     const { isolation, children } = pool
     const run = (job: Job): RunningJob => this.#run(pool, job, limitS)
@@ -129,12 +128,11 @@ export class LimitedRun implements LeaseListener {
   }
 
   #release(isMeant: (limit: LeaseLimit) => boolean): void {
-    const { leases, track, onReleased } = this.#deps
     for (const lease of this.#leases) {
       if (!isMeant(lease.limit)) continue
       this.#leases.delete(lease)
-      leases.delete(lease)
-      track(lease.release().then(() => onReleased(lease.limit.key)))
+      this.#deps.leases.delete(lease)
+      this.#deps.track(lease.release().then(() => this.#deps.onReleased(lease.limit.key)))
     }
   }
 

@@ -3,7 +3,7 @@ import { isAppError } from '@celeriac/core'
 import { sleep, type Logger } from '@celeriac/runtime'
 import type { Patience } from '../worker/delivery/patience.ts'
 import { failureOf, type HandlerOutcome } from '../worker/plain/handler-outcome.ts'
-import type { PlainTask } from '../worker/plain/plain-task.ts'
+import type { PlainTask, TaskLimitState } from '../worker/plain/plain-task.ts'
 import type { AppLimits } from './app-limits.ts'
 import { readNote } from './call-note.ts'
 import { decodeOutcome, KeyRecords } from './key-records.ts'
@@ -74,31 +74,13 @@ export class Limiter {
     if (!this.#limits.has(task.name)) return false
     task.state = 'scheduled'
     try {
-      task.limited = new LimitedCall(task, this.#limits.resolve(task.call))
-      this.#host.track(this.#admit(task.limited))
+      const call = new LimitedCall(task, this.#limits.resolve(task.call))
+      task.limited = this.#createState(call)
+      this.#host.track(this.#admit(call))
     } catch (error) {
       this.#host.answer(task, { kind: 'failed', failure: failureOf(error) })
     }
     return true
-  }
-
-  /** Calls `run` if the limits let the task start. Otherwise frees its slot and lets it wait. */
-  async start(call: LimitedCall, run: () => void | Promise<void>): Promise<void> {
-    const { task } = call
-    const attempt = (call.run = new LimitedRun(call, this.#deps))
-    const wait = await this.#acquire(call, attempt).catch((error: unknown) => this.#waitAfter(error, call))
-    try {
-      if (wait === null && task.state === 'active' && !this.#host.isStopping()) {
-        this.#room.leave(call)
-        return await run()
-      }
-    } finally {
-      attempt.abandon()
-    }
-    this.#host.free(task)
-    if (task.state !== 'active') return
-    if (wait === null) this.#room.giveBack(task)
-    else wait()
   }
 
   /** Frees the key of a call that is revoked or has expired. */
@@ -116,6 +98,34 @@ export class Limiter {
     for (const lease of this.#deps.leases) lease.stopRenewing()
     this.#room.close()
     await Promise.all([this.#deps.thread?.stop(), this.#deps.link.close()])
+  }
+
+  #createState(call: LimitedCall): TaskLimitState {
+    let attempt: LimitedRun
+    return {
+      get waits() {
+        return call.waits
+      },
+      start: (run) => this.#start(call, (attempt = new LimitedRun(call, this.#deps)), run),
+      guard: (pool, limitS) => attempt.guard(pool, limitS),
+    }
+  }
+
+  async #start(call: LimitedCall, attempt: LimitedRun, run: () => void | Promise<void>): Promise<void> {
+    const { task } = call
+    const wait = await this.#acquire(call, attempt).catch((error: unknown) => this.#waitAfter(error, call))
+    try {
+      if (wait === null && task.state === 'active' && !this.#host.isStopping()) {
+        this.#room.leave(call)
+        return await run()
+      }
+    } finally {
+      attempt.abandon()
+    }
+    this.#host.free(task)
+    if (task.state !== 'active') return
+    if (wait === null) this.#room.giveBack(task)
+    else wait()
   }
 
   async #admit(call: LimitedCall): Promise<void> {

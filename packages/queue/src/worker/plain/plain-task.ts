@@ -1,11 +1,20 @@
 import { pythonRepr, returnsHeader, type ResultTuple, type TaskCall } from '@celeriac/celery'
 import type { Delivery, JsonObject, JsonValue } from '@celeriac/core'
-import type { LimitedCall } from '../../limits/limited-call.ts'
 import { ReceivedTask } from '../delivery/received-task.ts'
 import { notedReturns, returnsOf } from '../delivery/redelivery.ts'
-import type { RunningJob } from '../pool/task-pool.ts'
+import type { RunningJob, TaskPool } from '../pool/task-pool.ts'
 import type { RegisteredTask } from './registered-task.ts'
 import type { TaskRequest } from './task-context.ts'
+
+/** How the worker starts a task that has limits across the fleet. */
+export interface TaskLimitState {
+  /** How often the task has waited at the broker. */
+  readonly waits: number
+  /** Calls `run` if the limits let the task start. Otherwise frees its slot and lets it wait. */
+  start(run: () => void | Promise<void>): Promise<void>
+  /** Wraps the pool, so that the handler runs under the task's leases. `limitS` is its hard time limit. */
+  guard(pool: TaskPool, limitS: number | null): TaskPool
+}
 
 /** A call of a registered task that this worker holds. */
 export class PlainTask extends ReceivedTask {
@@ -18,7 +27,7 @@ export class PlainTask extends ReceivedTask {
   /** It runs in a child process because it may have killed a worker. */
   isQuarantined = false
   /** Null for a task without limits across the fleet. */
-  limited: LimitedCall | null = null
+  limited: TaskLimitState | null = null
 
   constructor(call: TaskCall, task: RegisteredTask, delivery: Delivery, worker: string, key: string) {
     super(key, delivery, worker)

@@ -206,8 +206,7 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
       this.free(received)
       return this.refuse(received, 'expired')
     }
-    if (received.limited !== null)
-      return this.#limiter?.start(received.limited, () => this.#startUnlessRevoked(received))
+    if (received.limited !== null) return received.limited.start(() => this.#startUnlessRevoked(received))
     const isDelayed = received.call.eta !== null && isSharedBackend(this.options.app.backend)
     return isDelayed ? this.#startUnlessRevoked(received) : this.#start(received)
   }
@@ -333,7 +332,7 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
     const { timeLimit = null, softTimeLimit = null } = this.options
     const set = this.timeLimits.get(task.name)
     const hard = call.timelimit[0] ?? set?.hard ?? task.options.timeLimit ?? timeLimit
-    return new TaskRun(received, this.#deps).run(received.limited?.run?.guard(pool, hard) ?? pool, {
+    return new TaskRun(received, this.#deps).run(received.limited?.guard(pool, hard) ?? pool, {
       hard,
       soft: call.timelimit[1] ?? set?.soft ?? task.options.softTimeLimit ?? softTimeLimit,
     })
