@@ -1,10 +1,11 @@
 import { pathOf } from '@celeriac/artifacts'
 import { AppError, type Store } from '@celeriac/core'
 import { createMetrics, createSteadyClock } from '@celeriac/runtime'
+import { createPgStores } from '@celeriac/store'
 import { FakeClock } from '@celeriac/testkit'
 import { lstat, rename, rm, symlink } from 'node:fs/promises'
 import { join } from 'node:path'
-import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
+import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { retentionMetricTable } from '../../src/housekeeping/retention-metrics.ts'
 import { defaultBatches } from '../../src/housekeeping/retention-pass.ts'
 import { keepAll } from './keep-all.ts'
@@ -67,6 +68,37 @@ test('a pass removes runs, and of younger ones logs and artifacts, each by its o
     artifacts: 0,
     files: 0,
   })
+})
+
+test('a pass deletes old calls of the task history, and then successes beyond the limit', async () => {
+  const { store, history } = createPgStores({ url: harness.database.url })
+  await store.start()
+  onTestFinished(() => store.stop())
+  const calls = [
+    ['failed', 5],
+    ['failed', 3],
+    ['succeeded', 2.5],
+    ['succeeded', 1],
+    ['succeeded', 0],
+  ].map(([state, days]) => ({
+    taskId: `${state} ${days}`,
+    source: 'record',
+    state,
+    at: Date.now() - days * dayMs,
+  }))
+  await history.recordCalls(calls)
+  await history.addUnrecordedCalls(
+    calls.map(({ taskId, at }) => ({ batchId: taskId, at, name: 'n', queue: 'q', worker: 'w', count: 1 })),
+  )
+  const limits = { taskSuccessesMs: 2 * dayMs, taskFailuresMs: 4 * dayMs, maxTaskCalls: 2 }
+  const retention = harness.retention({ history, policy: { ...policy, ...limits } })
+  expect(await retention.preview()).toMatchObject({ taskCalls: 3 })
+  expect(await retention.passOnce(anyRest)).toMatchObject({ taskCalls: 3 })
+  expect((await history.listCalls({ limit: 10 })).items.map(({ taskId }) => taskId)).toEqual([
+    'succeeded 0',
+    'failed 3',
+  ])
+  expect(await harness.database.sql('select from unrecorded_task_calls')).toHaveLength(1)
 })
 
 test('a run that a model came from keeps its artifacts and its lineage, and loses its logs only', async () => {

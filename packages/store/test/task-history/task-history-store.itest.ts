@@ -122,6 +122,16 @@ describe.each(Object.entries(drivers))('the task history on %s', (_, open) => {
     )
   })
 
+  test('events supply the arguments that a caller’s record lacks', () =>
+    expectInAnyOrder(
+      [
+        record('', 'waiting', 0, { worker: undefined }),
+        event('', 'waiting', 1, { attempt: 0, name: 'add', args: '(1,)' }),
+        event('', 'failed', 2, { error: boom }),
+      ],
+      { source: 'event', state: 'failed', queue: 'celery', args: '(1,)' },
+    ))
+
   test('a replacement decides the state, although it counts its retries from 0', () =>
     expectInAnyOrder(
       [record('', 'replaced', 5, { attempt: 3 }), record('', 'succeeded', 9, { nesting: 1, name: 'sum' })],

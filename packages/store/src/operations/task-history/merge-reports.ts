@@ -41,11 +41,15 @@ const compareByPrecedence = (a: StoredReport, b: StoredReport): number =>
   (a.attempt ?? -1) - (b.attempt ?? -1) ||
   compareByTime(a, b)
 
+/** A caller that does not declare a task records no arguments, and leaves them to the worker's record or event. */
+export const decidesArguments = ({ source, worker, args, message }: StoredReport): boolean =>
+  source === 'record' && (worker ?? args ?? message) !== undefined
+
 /** Returns copies of distinct reports, oldest first, without what is redundant or beyond the bounds. */
 export function mergeReports(given: readonly StoredReport[]): StoredReport[] {
   const reports = given.map((report) => ({ ...report })).sort(compareByTime)
   if (reports.length === 1) return reports
-  const hasRecord = reports.some(({ source }) => source === 'record')
+  const hasRecord = reports.some(decidesArguments)
   const seen = new Set<string>()
   for (const report of reports.toSorted(compareByPrecedence).reverse()) {
     // An event must not reveal the arguments that a record hides.

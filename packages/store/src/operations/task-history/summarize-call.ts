@@ -1,5 +1,5 @@
 import type { CallAttempt, CallState, Instant, RecordedCall } from '@celeriac/core'
-import { compareBySource, compareByTime, type StoredReport } from './merge-reports.ts'
+import { compareBySource, compareByTime, decidesArguments, type StoredReport } from './merge-reports.ts'
 
 export interface CallSummary {
   readonly call: Omit<RecordedCall, 'taskId' | 'changedAt' | 'retriedAs' | 'revokedAt'>
@@ -29,6 +29,7 @@ export function summarizeCall(reports: readonly StoredReport[], isRevoked: boole
   const retryOf = pick(reports, 'retryOf')
   const error = state === 'succeeded' ? null : pick(attempts, 'error')
   const dueAt = latest.sentAt === null ? latest.eta : Math.max(latest.sentAt, latest.eta ?? 0)
+  const isFromEvents = !reports.some(decidesArguments) && reports.some(({ source }) => source === 'event')
   const isAtBroker = latest.state === 'waiting' && latest.worker === null && !isRevoked
   return {
     call: {
@@ -38,7 +39,7 @@ export function summarizeCall(reports: readonly StoredReport[], isRevoked: boole
       sentAt: attempts[0]?.sentAt ?? null,
       name: pick(reports, 'name'),
       queue: pick(reports, 'queue'),
-      source: reports.some(({ source }) => source === 'record') ? 'record' : 'event',
+      source: isFromEvents ? 'event' : 'record',
       rootId: pick(reports, 'rootId'),
       parentId: pick(reports, 'parentId'),
       groupId: pick(reports, 'groupId'),

@@ -1,0 +1,57 @@
+import { expect, test } from 'vitest'
+import { readEvents } from '../../src/history/event-reports.ts'
+import { maskRepr } from '../../src/history/mask-repr.ts'
+
+const read = (...events) =>
+  readEvents({
+    contentType: 'application/json',
+    body: Buffer.from(
+      JSON.stringify(events.map((event) => event && { uuid: 'a', hostname: 'py', timestamp: 1.5, ...event })),
+    ),
+  })
+
+test.each([
+  ["{'user': 'ann', 'password': 'a, b}', 'n': 1}", "{'user': 'ann', 'password': '***', 'n': 1}"],
+  ["({'API-Key': {'a': [1, 'x)']}}, 2)", "({'API-Key': '***'}, 2)"],
+  ["{'token': 'it\\'s, secret', 'max_tokens': 5}", "{'token': '***', 'max_tokens': 5}"],
+  ["Login(user='ann', password='x')", "Login(user='ann', password='***')"],
+  ["{'secret': 'cut off...", "{'secret': '***'"],
+  // Celery does not escape a backslash, so the end of this value cannot be found.
+  ["{'secret': 'a\\', 'token': 'b, c'}", "{'secret': '***'}"],
+  ["('password', 1)", "('password', 1)"],
+])('secrets are masked in %s', (repr, masked) => {
+  expect(maskRepr(repr)).toBe(masked)
+})
+
+test.each([
+  ["ValueError('no such user')", { type: 'ValueError', message: 'no such user' }],
+  ['KeyError("it\'s")', { type: 'KeyError', message: "it's" }],
+  ["OSError(2, 'gone')", { type: 'OSError', message: "2, 'gone'" }],
+  ['<Odd: 1>', { type: 'Exception', message: '<Odd: 1>' }],
+])('the exception %s has a type and a message', (exception, error) => {
+  expect(read({ type: 'task-failed', exception, traceback: 'T' }).reports).toMatchObject([
+    { state: 'failed', at: 1_500, error },
+  ])
+})
+
+test('a task that the worker does not know is rejected, unlike one that raises NotRegistered', () => {
+  const failed = { type: 'task-failed', exception: "NotRegistered('nope')" }
+  expect(read(failed, { ...failed, traceback: 'T' }).reports).toMatchObject([
+    { state: 'rejected', name: 'nope', reason: 'unknown_task' },
+    { state: 'failed' },
+  ])
+})
+
+test('the arguments of a caller’s event are not read', () => {
+  const [sent] = read({ type: 'task-sent', name: 'add', args: '(1,)', queue: 'q' }).reports
+  expect([sent.queue, sent.args, sent.worker]).toEqual(['q', undefined, undefined])
+})
+
+test('an invalid event is counted and spoils no other', () => {
+  const events = [null, { type: 'task-custom' }, { type: 'task-started', uuid: 7 }, { type: 'task-started' }]
+  expect(read(...events)).toMatchObject({ reports: [{ state: 'running' }], invalid: 1 })
+  expect(readEvents({ contentType: 'application/json', body: Buffer.from('{') })).toMatchObject({
+    reports: [],
+    invalid: 1,
+  })
+})

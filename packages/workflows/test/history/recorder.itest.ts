@@ -1,0 +1,154 @@
+import { createAmqpBroker, historyEventQueue, historyQueue } from '@celeriac/broker'
+import { encodeHistoryBatch, operatorTaskName, sendsHistoryHeader } from '@celeriac/contracts'
+import { AppError } from '@celeriac/core'
+import { createMetrics, silentLogger, systemClock } from '@celeriac/runtime'
+import { createPgStores } from '@celeriac/store'
+import { createTestDatabase, TcpProxy, useTestRabbit } from '@celeriac/testkit'
+import { randomUUID } from 'node:crypto'
+import { isDeepStrictEqual } from 'node:util'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { historyMetricTable } from '../../src/history/metrics.ts'
+import { Recorder } from '../../src/history/recorder.ts'
+import { createTaskBroker } from '../../src/history/task-broker.ts'
+
+let database, stores, rabbit, sender
+const logger = silentLogger()
+const patience = { timeout: 30_000 }
+/** Retries come twenty times as fast. */
+const clock = { after: (ms, action) => systemClock.after(ms / 20, action) }
+
+beforeAll(async () => {
+  ;[database, rabbit] = await Promise.all([createTestDatabase(), useTestRabbit()])
+  stores = createPgStores({ url: database.url })
+  sender = createAmqpBroker({ url: rabbit.url, topology: rabbit.topology, name: 'sender', logger })
+  await Promise.all([stores.store.start(), sender.start()])
+})
+afterAll(async () => {
+  await Promise.all([stores?.store.stop(), sender?.stop()])
+  await Promise.all([database?.drop(), rabbit?.close()])
+})
+
+async function startRecorder({ history = stores.history, url = rabbit.url } = {}) {
+  const { topology } = rabbit
+  const taskBroker = createTaskBroker(url, { topology, clock, logger })
+  const metrics = createMetrics({ processMetrics: false }).register(historyMetricTable)
+  const recorder = new Recorder({
+    history,
+    taskBroker,
+    topology,
+    clock,
+    logger,
+    metrics,
+    name: randomUUID(),
+    broadcastsEvents: false,
+  })
+  const stop = () => recorder.stop().then(() => taskBroker.stop())
+  onTestFinished(stop)
+  await taskBroker.start()
+  if (url === rabbit.url) await taskBroker.opened()
+  await recorder.start()
+  const read = async (metric, labels = {}) =>
+    (await metrics[metric].get()).values.find((sample) => isDeepStrictEqual(sample.labels, labels))?.value
+  return { stop, read, taskBroker }
+}
+
+const batchOf = (...ids) =>
+  encodeHistoryBatch(historyQueue(rabbit.topology).name, {
+    id: randomUUID(),
+    at: Date.now(),
+    records: ids.map((id) => ({ id, retries: 0, name: 'add', state: 'failed', at: Date.now() })),
+    counts: [],
+  })
+
+const eventsOf = (uuid, name, headers = {}) =>
+  [{ type: 'task-received', name }, { type: 'task-started' }, { type: 'task-succeeded', runtime: 0.2 }].map(
+    (event) => ({
+      exchange: rabbit.topology.eventExchange,
+      routingKey: event.type.replace('-', '.'),
+      contentType: 'application/json',
+      headers,
+      body: Buffer.from(JSON.stringify({ uuid, hostname: 'py', timestamp: Date.now() / 1_000, ...event })),
+    }),
+  )
+
+const stateOf = async (id) => (await stores.history.findCalls([id]))[0]?.state
+const expectState = (id, state) => expect.poll(() => stateOf(id), patience).toBe(state)
+const depthOf = async (queue) => (await sender.depths([queue]))[0]?.messages
+
+test('a batch waits out a database outage, and outlives a recorder that stops during it', async () => {
+  const { proxy, url } = await TcpProxy.before(database.url)
+  const behindProxy = createPgStores({ url })
+  onTestFinished(() => behindProxy.store.stop().then(() => proxy.close()))
+  await behindProxy.store.start()
+  const first = await startRecorder(behindProxy)
+  proxy.refuse()
+  proxy.cut()
+  await sender.publish([batchOf('held'), ...eventsOf('held-event', 'add')])
+  await expect.poll(() => first.read('writeFailures'), patience).toBeGreaterThan(2)
+  await first.stop()
+
+  const second = await startRecorder(behindProxy)
+  await expect.poll(() => second.read('writeFailures'), patience).toBeGreaterThan(0)
+  proxy.admit()
+  await expectState('held', 'failed')
+  await expectState('held-event', 'succeeded')
+  await second.stop()
+  expect(await depthOf(historyQueue(rabbit.topology).name)).toBe(0)
+})
+
+test('a malformed batch, and one that the database refuses, are parked and hold up no other', async () => {
+  const recordCalls = async (reports) => {
+    if (reports.some(({ taskId }) => taskId === 'refused')) throw new AppError('INTERNAL_ERROR', 'refused')
+    return stores.history.recordCalls(reports)
+  }
+  const { read } = await startRecorder({ history: { ...stores.history, recordCalls } })
+  await sender.publish([{ ...batchOf(), body: Buffer.from('{') }, batchOf('refused'), batchOf(7, 'fine')])
+  await expectState('fine', 'failed')
+  await expect.poll(() => depthOf(rabbit.topology.deadLetter), patience).toBe(2)
+  expect([await read('dropped', { reason: 'parked' }), await read('dropped', { reason: 'invalid' })]).toEqual(
+    [2, 1],
+  )
+})
+
+test('events count once, except those of the engine’s tasks and of workers that send records', async () => {
+  const { read } = await startRecorder()
+  const repeated = eventsOf('python', 'mul')
+  await sender.publish([
+    ...eventsOf('ours', 'mul', { [sendsHistoryHeader]: true }),
+    ...eventsOf('operator', operatorTaskName),
+    ...repeated,
+    ...repeated,
+    ...eventsOf('last', 'last'),
+  ])
+  await expect.poll(() => read('eventOutcomes', { task: 'last', outcome: 'succeeded' }), patience).toBe(1)
+  expect(await Promise.all(['ours', 'operator', 'python'].map(stateOf))).toEqual([
+    undefined,
+    undefined,
+    'succeeded',
+  ])
+  expect(await read('eventOutcomes', { task: 'mul', outcome: 'succeeded' })).toBe(1)
+})
+
+test('switching the history off deletes its queues, unless another scheduler still records', async () => {
+  const recording = await startRecorder()
+  await startRecorder({ history: null })
+  expect(await sender.publish([batchOf('kept')])).toEqual(['confirmed'])
+  await recording.stop()
+  await expect
+    .poll(() => sender.depths([historyQueue(rabbit.topology).name]), patience)
+    .toMatchObject([{ consumers: 0 }])
+  await startRecorder({ history: null })
+  expect(await sender.publish([batchOf('lost')])).toEqual(['unroutable'])
+  expect(await depthOf(historyEventQueue(rabbit.topology).name)).toBeUndefined()
+})
+
+test('a recorder starts without its task broker, and records once that is reachable', async () => {
+  const { proxy, url } = await TcpProxy.before(rabbit.url)
+  onTestFinished(() => proxy.close())
+  proxy.refuse()
+  const { taskBroker } = await startRecorder({ url })
+  expect(await taskBroker.publish([batchOf('early')])).toEqual(['unknown'])
+  proxy.admit()
+  await expect.poll(() => sender.publish([batchOf('late')]), patience).toEqual(['confirmed'])
+  await expectState('late', 'failed')
+})
