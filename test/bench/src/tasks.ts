@@ -5,8 +5,9 @@
  *   --rounds 5          rounds; in each every subject has its turn, figures are medians
  *   --tasks 30000       no-op tasks per round of the fast subjects; Celery's workers get a fifth
  *   --calls 500         round trips per round
- *   --only celeriac,…   subjects
- *   --skip throughput,latency
+ *   --only on_redis,…   parts (throughput, latency, on_redis, history), subjects (celeriac, celery_prefork, celery_solo,
+ *                       raw, bullmq), or both
+ *   --skip history,…    parts
  *   --save              append the lines to results/<day>.jsonl
  *   --cpu-prof DIR      profile our worker and this publisher
  */
@@ -15,9 +16,11 @@ import { cpus, loadavg, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { namesIn } from './names-in.ts'
+import { measureHistory } from './tasks/history.ts'
 import { startRoundTrips, type BackendName, type RoundTrips } from './tasks/latency.ts'
-import { judge, median, quantile, tableOf, type Measurement } from './tasks/report.ts'
-import { subjectNames, type SubjectName } from './tasks/subjects.ts'
+import { measureOnRedis, redisSubjectNames, type RedisThroughput } from './tasks/on-redis.ts'
+import { judge, median, quantile, tableOf, type Measurement, type SubjectName } from './tasks/report.ts'
+import { subjectNames } from './tasks/subjects.ts'
 import { measureThroughput, type Throughput } from './tasks/throughput.ts'
 
 const { values } = parseArgs({
@@ -25,7 +28,7 @@ const { values } = parseArgs({
     rounds: { type: 'string', default: '5' },
     tasks: { type: 'string', default: '30000' },
     calls: { type: 'string', default: '500' },
-    only: { type: 'string', default: subjectNames.join(',') },
+    only: { type: 'string' },
     skip: { type: 'string', default: '' },
     save: { type: 'boolean', default: false },
     'cpu-prof': { type: 'string' },
@@ -34,8 +37,17 @@ const { values } = parseArgs({
 const rounds = Number(values.rounds)
 const tasks = Number(values.tasks)
 const calls = Number(values.calls)
-const subjects = namesIn(values.only, subjectNames, '--only')
-const skipped = values.skip.split(',')
+const partNames = ['throughput', 'latency', 'on_redis', 'history'] as const
+const allSubjects = [...subjectNames, 'bullmq'] as const
+const only = values.only === undefined ? [] : namesIn(values.only, [...partNames, ...allSubjects], '--only')
+/** Where `--only` names none of a kind, all of that kind run. */
+const choose = <Name extends string>(names: readonly Name[]): readonly Name[] => {
+  const named = names.filter((name) => only.some((each) => each === name))
+  return named.length > 0 ? named : names
+}
+const parts = choose(partNames).filter((part) => !values.skip.split(',').includes(part))
+const subjects = subjectNames.filter((name) => choose(allSubjects).includes(name))
+const redisSubjects = redisSubjectNames.filter((name) => choose(allSubjects).includes(name))
 const amqpUrl = process.env['TEST_AMQP_URL'] ?? 'amqp://guest:guest@127.0.0.1:5672'
 const redisUrl = process.env['TEST_REDIS_URL'] ?? 'redis://127.0.0.1:6379'
 const profileDir = values['cpu-prof']
@@ -67,21 +79,48 @@ function record(
         ratios[subject] = median(each.map((figure, index) => (ours[index] ?? NaN) / figure))
   measurements.push({ name, unit, figures, ratios })
   for (const [subject, each] of rows) {
-    const value = median(each)
-    const line = JSON.stringify({
-      bench: `tasks/${name}`,
-      at: new Date().toISOString(),
-      ...machine,
-      load: round(loadavg()[0] ?? 0, 1),
+    printLine(name, {
       subject,
       unit,
-      value: round(value, digits),
+      value: round(median(each), digits),
       ...(ratios[subject] === undefined ? {} : { celeriac_ratio: round(ratios[subject], 3) }),
       rounds: each.map((figure) => round(figure, digits)),
     })
-    lines.push(line)
-    console.log(line)
   }
+}
+
+function printLine(name: string, fields: object): void {
+  const load = round(loadavg()[0] ?? 0, 1)
+  const line = JSON.stringify({
+    bench: `tasks/${name}`,
+    at: new Date().toISOString(),
+    ...machine,
+    load,
+    ...fields,
+  })
+  lines.push(line)
+  console.log(line)
+}
+
+async function runOnRedis(): Promise<void> {
+  const seen = new Map<SubjectName, RedisThroughput[]>(redisSubjects.map((name) => [name, []]))
+  for (let index = 1; index <= rounds; index++)
+    for (const name of redisSubjects) {
+      const found = await measureOnRedis(name, { redisUrl, commands, tasks })
+      seen.get(name)?.push(found)
+      say(`round ${index} ${name} on Redis: ${Math.round(found.drain)} and ${Math.round(found.flow)} tasks/s`)
+    }
+  const rows = (figure: keyof RedisThroughput): ReadonlyMap<SubjectName, readonly number[]> =>
+    new Map([...seen].map(([name, each]) => [name, each.map((one) => one[figure])]))
+  record('on_redis_drain', 'tasks/s', rows('drain'))
+  record('on_redis_flow', 'tasks/s', rows('flow'))
+  record('on_redis_cpu', 'µs', rows('cpuUs'))
+}
+
+async function runHistory(): Promise<void> {
+  const databaseUrl = process.env['TEST_DATABASE_URL'] ?? 'postgres://postgres@127.0.0.1/postgres'
+  const options = { amqpUrl, databaseUrl, dataDir, rounds, tasks: 3 * tasks, say }
+  for (const fields of await measureHistory(options)) printLine('history', fields)
 }
 
 async function runThroughput(): Promise<void> {
@@ -132,11 +171,13 @@ async function runLatency(backend: BackendName): Promise<void> {
 }
 
 try {
-  if (!skipped.includes('throughput')) await runThroughput()
-  if (!skipped.includes('latency')) {
+  if (parts.includes('throughput')) await runThroughput()
+  if (parts.includes('latency')) {
     await runLatency('rpc')
     await runLatency('redis')
   }
+  if (parts.includes('on_redis')) await runOnRedis()
+  if (parts.includes('history') && subjects.includes('celeriac')) await runHistory()
 } finally {
   rmSync(dataDir, { recursive: true, force: true })
 }

@@ -1,5 +1,8 @@
 /** Figures of the task benchmark: medians, ratios, bars, and the table that shows them. Pure. */
-import type { SubjectName } from './subjects.ts'
+import type { RedisSubjectName } from './on-redis.ts'
+import type { SubjectName as RabbitSubjectName } from './subjects.ts'
+
+export type SubjectName = RabbitSubjectName | RedisSubjectName
 
 /** Median of the rounds of each subject. */
 export type Figures = Readonly<Partial<Record<SubjectName, number>>>
@@ -7,7 +10,7 @@ export type Figures = Readonly<Partial<Record<SubjectName, number>>>
 /** One line of the table. */
 export interface Measurement {
   readonly name: string
-  readonly unit: 'tasks/s' | 'ms'
+  readonly unit: 'tasks/s' | 'ms' | 'µs'
   readonly figures: Figures
   /** The figure of Celeriac divided by the subject's, round by round: the median. What else the machine does shakes it least. */
   readonly ratios: Figures
@@ -76,6 +79,12 @@ const bars: readonly {
     peer: 'celery_solo',
     holds: (ratio) => ratio < 1,
   },
+  {
+    text: 'worker alone on Redis >= 1.5 x BullMQ',
+    measurement: 'on_redis_drain',
+    peer: 'bullmq',
+    holds: (ratio) => ratio >= 1.5,
+  },
 ]
 
 export const judge = (measurements: readonly Measurement[]): readonly Bar[] =>
@@ -89,6 +98,7 @@ const columns: readonly (readonly [SubjectName, string])[] = [
   ['celery_prefork', 'Celery prefork -c 2'],
   ['celery_solo', 'Celery solo'],
   ['raw', 'raw amqplib'],
+  ['bullmq', 'BullMQ'],
 ]
 
 const rowTitles: Readonly<Record<string, string>> = {
@@ -98,6 +108,9 @@ const rowTitles: Readonly<Record<string, string>> = {
   rpc_p99: 'round trip rpc:// p99, ms',
   redis_p50: 'round trip redis:// p50, ms',
   redis_p99: 'round trip redis:// p99, ms',
+  on_redis_drain: 'Redis broker: worker alone, tasks/s',
+  on_redis_flow: 'Redis broker: publish + consume, tasks/s',
+  on_redis_cpu: 'Redis broker: worker CPU per task, µs',
 }
 
 /** A Markdown table, aligned for terminals; in brackets the ratio of Celeriac to it. */

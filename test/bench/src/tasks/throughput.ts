@@ -28,6 +28,21 @@ const callsAtOnce = 500
 /** The next calls are made while the broker writes the last ones down, as with the other publishers. */
 const publishingAtOnce = 4
 
+export async function publishInBatches(
+  count: number,
+  publish: (size: number) => Promise<unknown>,
+): Promise<void> {
+  let left = count
+  const publishRest = async (): Promise<void> => {
+    while (left > 0) {
+      const size = Math.min(left, callsAtOnce)
+      left -= size
+      await publish(size)
+    }
+  }
+  await Promise.all(Array.from({ length: publishingAtOnce }, publishRest))
+}
+
 export async function measureThroughput(name: SubjectName, options: ThroughputOptions): Promise<Throughput> {
   const { amqpUrl, tasks, commands } = options
   const place = { amqpUrl, backend: 'rpc://', queue: `bench-${name}` }
@@ -50,17 +65,8 @@ async function taskSeconds(
   warmUp: number,
 ): Promise<Throughput> {
   const { application, noop, echo } = noopApp(place)
-  const publish = async (count: number): Promise<void> => {
-    let left = count
-    const publishRest = async (): Promise<void> => {
-      while (left > 0) {
-        const size = Math.min(left, callsAtOnce)
-        left -= size
-        await application.applyMany(Array.from({ length: size }, () => noop.s()))
-      }
-    }
-    await Promise.all(Array.from({ length: publishingAtOnce }, publishRest))
-  }
+  const publish = (count: number): Promise<void> =>
+    publishInBatches(count, (size) => application.applyMany(Array.from({ length: size }, () => noop.s())))
   await publish(warmUp)
   const first = await echo.delay(0)
   await publish(tasks)
