@@ -7,6 +7,8 @@ export interface DjangoResultRow {
   readonly meta: string | null
   /** ISO 8601. Null writes the time of the database. */
   readonly dateDone: string | null
+  /** Sets `date_started`, if the table has it. */
+  readonly hasStarted?: boolean
   /** This and the following fields are Celery's extended result. Null keeps the stored value. */
   readonly taskName: string | null
   readonly worker: string | null

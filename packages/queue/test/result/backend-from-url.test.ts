@@ -5,12 +5,10 @@ import { backendFromUrl, type ResultStoreOptions } from '@celeriac/tasks'
 import { expect, test } from 'vitest'
 
 const broker = {} as Broker
-const context = {
-  broker,
-  openResultStore: () => {
-    throw new Error('nothing is opened before the start')
-  },
+const refuseToOpen = () => {
+  throw new Error('nothing is opened before the start')
 }
+const context = { broker, openResultStore: refuseToOpen, openDjangoStore: refuseToOpen }
 
 test.each([
   ['redis://', 'redis', true],
@@ -21,6 +19,8 @@ test.each([
   ['postgres://user:secret@host/celeriac', 'postgres', true],
   ['postgresql://host/celeriac?sslmode=require', 'postgres', true],
   ['postgres://user:secret@a:5432,b:5433/celeriac', 'postgres', true],
+  ['django+postgres://user:secret@a:5432,b:5433/shop', 'django', true],
+  ['django+postgresql://host/shop', 'django', true],
   ['rpc://', 'rpc', false],
   ['memory://', 'memory', true],
   ['disabled://', 'disabled', false],
@@ -41,6 +41,7 @@ test.each([
   ['rediss://host/0?ssl_cert_reqs=maybe', 'ssl_cert_reqs is not one of'],
   ['redis+socket://', 'the path of the socket is missing'],
   ['postgres://user:secret@host', 'the name of the database is missing'],
+  ['django+postgres://user:secret@host', 'the name of the database is missing'],
   ['memory://somewhere', 'nothing may follow the scheme'],
 ])('%s is refused with what is wrong and never with the password', (url, problem) => {
   const refuse = (): unknown => backendFromUrl(url, context)

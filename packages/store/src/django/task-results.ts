@@ -27,6 +27,7 @@ const writtenFields = [
   'taskArgs',
   'taskKwargs',
   'periodicTaskName',
+  'hasStarted',
 ] as const
 
 /**
@@ -50,11 +51,12 @@ export function prepareUpsert({ hasDateStarted }: { readonly hasDateStarted: boo
         u.task_id, u.status, 'application/json', 'utf-8', u.result, u.traceback, u.meta,
         coalesce(u.date_done, now()), coalesce(u.date_done, now()),
         u.task_name, left(u.worker, 100), u.task_args, u.task_kwargs, left(u.periodic_task_name, 255)
-        ${ifStarted(`, case when u.status = 'STARTED' then now() end`)}
+        ${ifStarted(`, case when u.has_started then least(now(), u.date_done) end`)}
       from unnest(
         $1::text[], $2::text[], $3::text[], $4::text[], $5::text[], $6::timestamptz[],
-        $7::text[], $8::text[], $9::text[], $10::text[], $11::text[]
-      ) as u(task_id, status, result, traceback, meta, date_done, task_name, worker, task_args, task_kwargs, periodic_task_name)
+        $7::text[], $8::text[], $9::text[], $10::text[], $11::text[], $12::boolean[]
+      ) as u(task_id, status, result, traceback, meta, date_done,
+        task_name, worker, task_args, task_kwargs, periodic_task_name, has_started)
       order by u.task_id
       on conflict (task_id) do update set
         status = excluded.status,
@@ -71,7 +73,7 @@ export function prepareUpsert({ hasDateStarted }: { readonly hasDateStarted: boo
         periodic_task_name = coalesce(excluded.periodic_task_name, r.periodic_task_name)
         ${ifStarted(', date_started = coalesce(excluded.date_started, r.date_started)')}
       where r.status not in ${finalStates}
-        or (not $12 and r.status <> 'SUCCESS' and excluded.status in ${finalStates})`,
+        or (not $13 and r.status <> 'SUCCESS' and excluded.status in ${finalStates})`,
   }
 }
 

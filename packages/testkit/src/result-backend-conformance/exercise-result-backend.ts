@@ -10,10 +10,14 @@ import { exerciseWatching } from './watching.ts'
 /**
  * The conformance suite of the ResultBackend port: declares its tests in the calling file, over one service.
  * `hasChords`: whether the backend is one that keeps groups and chords, or refuses them.
+ * `hasForeignSchema`: another library defines which fields are kept and how chords work, so the caller tests those.
  */
 export function exerciseResultBackend(
   name: string,
-  { hasChords }: { readonly hasChords: boolean },
+  {
+    hasChords,
+    hasForeignSchema = false,
+  }: { readonly hasChords: boolean; readonly hasForeignSchema?: boolean },
   makeService: MakeResultService,
 ): void {
   describe(`result backend ${name}`, () => {
@@ -42,11 +46,11 @@ export function exerciseResultBackend(
       await current?.close()
     })
 
-    describe('states', () => exerciseStates(use))
+    describe('states', () => exerciseStates(use, hasForeignSchema))
     describe('watching', () => exerciseWatching(use))
     describe('life', () => exerciseServiceLife(use))
-    if (hasChords) {
-      describe('groups', () => exerciseGroups(use))
+    if (hasChords) describe('groups', () => exerciseGroups(use))
+    if (hasChords && !hasForeignSchema) {
       describe('chords', () => exerciseChords(use))
       describe('expiry', () => exerciseExpiry(use))
     }

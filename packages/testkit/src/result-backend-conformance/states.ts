@@ -27,7 +27,7 @@ const values: readonly (readonly [string, TaskValue])[] = [
   ],
 ]
 
-export function exerciseStates(use: UseResultService): void {
+export function exerciseStates(use: UseResultService, hasForeignSchema: boolean): void {
   test('a task of which nothing is known is not found', async () => {
     const reader = await use().connect()
     expect(await reader.find([aTaskId(), aTaskId()])).toEqual(new Map())
@@ -54,26 +54,29 @@ export function exerciseStates(use: UseResultService): void {
     expect((await found(reader, meta.task_id, 'SUCCESS')).result).toEqual(meta.result)
   })
 
-  test('all that a worker says about a task is kept', async () => {
+  test('all that a worker says about a task is kept, as far as the schema has room', async () => {
     const [writer, reader] = [await use().connect(), await use().connect()]
     const meta: TaskMeta = aMeta({
       children: [
         [['child', null], null],
         [['group', [['parent', null], null]], [[['member', null], null]]],
       ],
+      name: 'tasks.add',
+      worker: 'w1@host',
+    })
+    const full: TaskMeta = {
+      ...meta,
       group_id: 'group-1',
       parent_id: 'parent-1',
-      name: 'tasks.add',
       args: [1, 2],
       kwargs: { z: null },
-      worker: 'w1@host',
       retries: 2,
       queue: 'celery',
       stamped_headers: ['tenant'],
       stamps: { tenant: ['acme'] },
-    })
-    await storeFor(writer, reader, meta)
-    expect(await found(reader, meta.task_id, 'SUCCESS')).toEqual(meta)
+    }
+    await storeFor(writer, reader, full)
+    expect(await found(reader, meta.task_id, 'SUCCESS')).toEqual(hasForeignSchema ? meta : full)
   })
 
   test('what a worker does not say is absent', async () => {

@@ -55,6 +55,7 @@ export class DjangoBackend implements ResultBackend {
         find: (taskIds) => this.#findRows(taskIds),
         findChanged: (seen) => this.#started().findChangedResults(seen),
         decode: decodeResultRow,
+        merge: (earlier, later) => (earlier.hasStarted === true ? { ...later, hasStarted: true } : later),
       },
       options,
     )

@@ -28,6 +28,7 @@ export function encodeResultRow({ meta, request }: Omit<StoredResult, 'replyTo'>
     traceback: toStorableText(meta.traceback),
     meta: encode({ children: meta.children }),
     dateDone: meta.date_done,
+    hasStarted: meta.status === 'STARTED',
     taskName: toStorableText(call?.task ?? meta.name),
     worker: toStorableText(request?.worker ?? meta.worker),
     ...(call !== undefined && {

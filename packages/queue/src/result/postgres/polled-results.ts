@@ -21,6 +21,8 @@ export interface ResultTable<Row, Version> {
   readonly find: (taskIds: readonly string[]) => Promise<readonly Version[]>
   readonly findChanged: (seen: readonly SeenResult[]) => Promise<readonly Version[]>
   readonly decode: (row: Version) => TaskMeta
+  /** Combines two states of a task in one batch. @default the later one */
+  readonly merge?: (earlier: Row, later: Row) => Row
 }
 
 /**
@@ -76,7 +78,7 @@ export class PolledResults<Row extends StateRow, Version extends StateRow & Seen
   }
 
   async #write(rows: readonly Row[]): Promise<readonly void[]> {
-    const latest = latestPerTask(rows)
+    const latest = latestPerTask(rows, this.#table.merge)
     await this.#table.write(latest)
     // Watchers hear of it through the poller, because a stored end may have kept the new state out.
     for (const { taskId } of latest) if (this.#watchers.isWatched(taskId)) this.#poller?.add(taskId, 0)
@@ -94,10 +96,16 @@ export class PolledResults<Row extends StateRow, Version extends StateRow & Seen
 }
 
 /** A statement cannot write a row twice. Of several states of a task the last one is kept, but a final state stays. */
-export function latestPerTask<Row extends StateRow>(rows: readonly Row[]): readonly Row[] {
+export function latestPerTask<Row extends StateRow>(
+  rows: readonly Row[],
+  merge?: (earlier: Row, later: Row) => Row,
+): readonly Row[] {
   const latest = new Map<string, Row>()
-  for (const row of rows)
-    if (replacesState(latest.get(row.taskId)?.status, row.status)) latest.set(row.taskId, row)
+  for (const row of rows) {
+    const earlier = latest.get(row.taskId)
+    if (!replacesState(earlier?.status, row.status)) continue
+    latest.set(row.taskId, earlier === undefined || merge === undefined ? row : merge(earlier, row))
+  }
   return [...latest.values()]
 }
 
