@@ -1,5 +1,6 @@
 import { join } from 'node:path'
-import { expect, test } from 'vitest'
+import { sendsHistoryHeader } from '@celeriac/contracts/messages'
+import { expect, onTestFinished, test } from 'vitest'
 import { ensureSideEnvironment } from '../../scripts/side-environment.mjs'
 import { checkRecords, patiently, usePluginApp } from './python-history.ts'
 
@@ -27,3 +28,23 @@ test.each(['rabbitmq', 'redis'] as const)(
     expect((await app.depths())[0].messages).toBeLessThanOrEqual(3)
   },
 )
+
+test('task events are marked, so that the recorder skips them', async () => {
+  const { broker, prefix, send, startWorker } = await usePluginApp('rabbitmq')
+  const [queue, exchange] = [`${prefix}events`, `${prefix}celeryev`]
+  await broker.declare({
+    exchanges: [{ name: exchange, type: 'topic' }],
+    queues: [{ name: queue, type: 'classic' }],
+    bindings: [{ queue, exchange, routingKey: 'task.#' }],
+  })
+  onTestFinished(() => broker.deleteQueue(queue))
+  const marks = []
+  await broker.consume({
+    queue,
+    prefetch: 10,
+    onDelivery: ({ headers }) => marks.push(headers[sendsHistoryHeader]),
+  })
+  await send({ call: ['login', ['ada', 'hunter2']] })
+  startWorker(['-P', 'solo', '-E'])
+  await expect.poll(() => [...new Set(marks)], patiently).toEqual([true])
+})

@@ -38,6 +38,7 @@ export async function usePluginApp(kind: BrokerKind, python = defaultPython) {
   const batches = []
   return {
     prefix: names.prefix,
+    broker,
     batches,
     depths: () => broker.depths([queue.name]),
     declare: (over = {}) => broker.declare({ queues: [{ ...queue, ...over }] }),

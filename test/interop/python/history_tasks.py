@@ -19,6 +19,7 @@ app = Celery(
         os.environ.get("CELERIAC_TEST_TRANSPORT", "{}")
     ),
     task_default_queue=f"{PREFIX}celery",
+    event_exchange=f"{PREFIX}celeryev",
     worker_enable_remote_control=False,
 )
 celeriac.history.install(app, prefix=PREFIX, redact=["card"])

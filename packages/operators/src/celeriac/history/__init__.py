@@ -7,7 +7,7 @@ from typing import Literal
 
 from celery import Celery, signals
 
-from .calls import CallRecorder
+from .calls import CallRecorder, add_nesting_header
 from .policies import Policies
 from .sender import Sender
 from .worker_hooks import create_worker_step
@@ -39,6 +39,7 @@ def install(
     policies = Policies(app, sample, redact)
     sender = app.celeriac_history = Sender(app, f"{prefix}celeriac.history")
     app.steps["consumer"].add(create_worker_step(policies, sender))
+    signals.before_task_publish.connect(add_nesting_header)
     if record_calls:
         signals.after_task_publish.connect(CallRecorder(policies, sender).record, weak=False)
     # Prefork children end with os._exit, which skips the sender's atexit handler.

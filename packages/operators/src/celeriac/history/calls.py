@@ -10,6 +10,13 @@ from .records import is_first_try, never_raises, start_record, to_name
 from .sender import Sender
 
 
+@never_raises
+def add_nesting_header(*, headers: dict[str, Any], properties: Mapping[str, Any], **_: Any) -> None:
+    """Older versions of Celery drop this header, so a replacement would look like the attempt that it replaces."""
+    if "task" in headers and properties.get("replaced_task_nesting"):
+        headers.setdefault("replaced_task_nesting", properties["replaced_task_nesting"])
+
+
 class CallRecorder:
     def __init__(self, policies: Policies, sender: Sender) -> None:
         self._policies = policies
