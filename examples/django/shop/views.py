@@ -1,0 +1,68 @@
+from functools import cache
+
+import pandas as pd
+from django.db import transaction
+from django.forms import modelform_factory
+from django.http import JsonResponse
+from django.shortcuts import get_object_or_404
+from django.views.decorators.http import require_POST
+
+from celeriac import ApiError, Client
+
+from . import tasks
+from .models import Order
+from .training import train_returns
+
+OrderForm = modelform_factory(Order, fields=["amount", "items"])
+connect = cache(Client)
+
+
+@require_POST
+@transaction.atomic
+def place_order(request):
+    form = OrderForm(request.POST)
+    if not form.is_valid():
+        return JsonResponse(form.errors, status=400)
+    order = form.save()
+    # A UUID, a Decimal and a datetime. The call is sent only if the transaction commits.
+    tasks.issue_invoice.delay_on_commit(order.id, order.amount, order.placed_at)
+    return JsonResponse({"id": order.id}, status=201)
+
+
+def show_order(request, order_id):
+    order = get_object_or_404(Order, id=order_id)
+    return JsonResponse({"id": order.id, "placed_at": order.placed_at, "invoice": order.invoice})
+
+
+def show_quote(request):
+    form = OrderForm(request.GET)
+    if not form.is_valid():
+        return JsonResponse(form.errors, status=400)
+    result = tasks.quote.delay(form.cleaned_data["amount"])
+    value = result.get(timeout=30, propagate=False)
+    if result.failed():
+        return JsonResponse({"task": result.id, "error": str(value)}, status=422)
+    return JsonResponse({"task": result.id, "total": value})
+
+
+@require_POST
+def start_training(request):
+    orders = pd.DataFrame(Order.objects.exclude(returned=None).values("amount", "items", "returned"))
+    if orders.empty:
+        return JsonResponse({"error": "there are no past orders; run manage.py seed"}, status=409)
+    data = connect().upload(orders.astype({"amount": float, "returned": int}), "orders")
+    return JsonResponse({"run": connect().run(train_returns, {"orders": data}).id}, status=202)
+
+
+def show_training(request, run_id):
+    run = connect().get_run(str(run_id))
+    return JsonResponse({"state": run.state, "metrics": run.metrics.get("evaluate")})
+
+
+def show_risk(request, order_id):
+    order = get_object_or_404(Order, id=order_id)
+    try:
+        scores = connect().model("returns@champion").predict({"amount": float(order.amount), "items": order.items})
+    except ApiError as error:
+        return JsonResponse({"error": str(error)}, status=503)
+    return JsonResponse(scores.to_dict("records")[0])
