@@ -53,7 +53,7 @@ export interface CeleriacOptions
    */
   readonly broker: string | Broker
   /**
-   * This is a backend or its URL: `postgres://…`, `redis://…`, `rpc://`, `memory://` or `disabled://`. It is started on
+   * This is a backend or its URL: `postgres://…`, `django+postgres://…`, `redis://…`, `rpc://`, `memory://` or `disabled://`. It is started on
    * first use and stopped with the application. @default the broker if it is Redis; else the database of
    * `CELERIAC_DATABASE_URL`; else `rpc://`
    */
