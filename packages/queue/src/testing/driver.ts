@@ -40,6 +40,8 @@ const realNow = performance.now.bind(performance)
 
 /** Each step inside the worker touches the broker or the backend within two turns of the event loop. */
 const quietTurns = 4
+/** A drive that does not wait for handlers gives this many turns to one that keeps reporting progress. */
+const busyTurns = 200
 /** Leases and limits set timers for as long as a task waits, even if it can never start. */
 const maxClockMoves = 50_000
 
@@ -100,7 +102,7 @@ export class Driver {
 
   async #settle(goal: Goal, first: number): Promise<void> {
     const { broker, log, maxAttempts, timeoutMs } = this.#deps
-    let progress = { count: log.progress, at: realNow() }
+    let progress = { count: log.progress, at: realNow(), turns: 0 }
     for (let quiet = 0; quiet < quietTurns;) {
       if (this.#isStopped) throw invalid('the test queue has stopped')
       const before = this.#activity
@@ -108,10 +110,10 @@ export class Driver {
       await passTurn()
       const [parked] = broker.parked.splice(0)
       if (parked !== undefined) throw invalid(`the worker cannot read a call of ${parked}`)
-      if (log.progress !== progress.count) progress = { count: log.progress, at: realNow() }
-      const working = this.#findWorking()
-      const isQuiet = this.#activity === before
-      const isWaiting = working.length > 0 && (goal.waitsForHandlers !== false || !isQuiet)
+      if (log.progress !== progress.count) progress = { count: log.progress, at: realNow(), turns: 0 }
+      if (goal.waitsForHandlers === false && ++progress.turns > busyTurns) return
+      const working = goal.waitsForHandlers === false ? [] : this.#findWorking()
+      const [isQuiet, isWaiting] = [this.#activity === before, working.length > 0]
       if (isWaiting && realNow() - progress.at > timeoutMs) throw stillRunning(working, timeoutMs)
       quiet = isQuiet && !isWaiting ? quiet + 1 : 0
       if (isQuiet && isWaiting) await new Promise((resolve) => realTimeout(resolve, 1))

@@ -87,6 +87,15 @@ test('a handler that hangs is named, and its limit is reached without waiting fo
   expect(await result.status()).toBe('FAILURE')
 })
 
+test('a handler that reports progress until it is aborted does not hold up the clock', async () => {
+  const { app, queue } = await testedApp()
+  const report = async (_, { signal, updateState }) => {
+    while (!signal.aborted) await updateState('PROGRESS')
+  }
+  await app.task('report', none, report, { softTimeLimit: 30 }).delay()
+  expect(await queue.advance(30, { wait: false })).toMatchObject([{ state: 'SUCCESS' }])
+})
+
 test.each([0, 60])('a task that retries for ever after %i s ends the drain with its error', async (delay) => {
   const { app, queue } = await testedApp({}, { maxAttempts: 20 })
   const options = { retryFor: [Error], maxRetries: null, defaultRetryDelay: delay }
