@@ -10,7 +10,7 @@ const broker = createRedisBroker({ url, topology, name: 'relay', logger: silentL
 await broker.start()
 
 let commands = 0
-const { write } = Socket.prototype
+const write = Reflect.get(Socket.prototype, 'write')
 Socket.prototype.write = function (...args) {
   const result = write.apply(this, args)
   if (String(args[0]).includes('evalsha') && ++commands === Number(lastCommand))
@@ -23,19 +23,16 @@ await broker.declare({ exchanges: [{ name: 'replies', type: 'direct', isDurable:
 await broker.declarePrivateQueue({ name: 'mine', bindings })
 await broker.publish([{ ...bindings[0], body: Buffer.from('unread') }])
 let left = 5
-await broker.consume({
-  queue: 'jobs',
-  prefetch: 2,
-  onDelivery: async (delivery) => {
-    const { body, redelivered, headers } = delivery
-    if (String(body) === '1' && !redelivered) return delivery.requeue()
-    const isDelayed = String(body) === '2' && headers === undefined
-    const next = isDelayed
-      ? { routingKey: 'jobs', delayMs: 20, headers: { late: true } }
-      : { routingKey: 'done' }
-    const [outcome] = await broker.publish([{ exchange: '', body, ...next }])
-    if (outcome !== 'confirmed') return delivery.requeue()
-    delivery.ack()
-    if (!isDelayed && --left === 0) await broker.stop()
-  },
-})
+async function relay(delivery) {
+  const { body, redelivered, headers } = delivery
+  if (String(body) === '1' && !redelivered) return delivery.requeue()
+  const isDelayed = String(body) === '2' && headers === undefined
+  const next = isDelayed
+    ? { routingKey: 'jobs', delayMs: 20, headers: { late: true } }
+    : { routingKey: 'done' }
+  const [outcome] = await broker.publish([{ exchange: '', body, ...next }])
+  if (outcome !== 'confirmed') return delivery.requeue()
+  delivery.ack()
+  if (!isDelayed && --left === 0) await broker.stop()
+}
+await broker.consume({ queue: 'jobs', prefetch: 2, onDelivery: (delivery) => void relay(delivery) })
