@@ -47,6 +47,8 @@ export const tiers = {
     // Integration tests that start many processes, wait for timeouts or work on large inputs.
     'amqp-declarations.itest.ts',
     'amqp-reconnect.itest.ts',
+    'redis-faults.itest.ts',
+    'redis-kombu.itest.ts',
     'api/paths.itest.ts',
     'app/connection.itest.ts',
     'articles.itest.ts',
