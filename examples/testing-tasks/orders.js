@@ -16,9 +16,9 @@ export const gateway = {
 export const charge = app.task(
   'orders.charge',
   z.object({ order: z.string() }),
-  async ({ order }, { signal, updateState }) => {
-    await updateState('CHARGING', { order })
-    const payment = await gateway.charge(order, signal)
+  async ({ order }, context) => {
+    await context.updateState('CHARGING', { order })
+    const payment = await gateway.charge(order, context.signal)
     await app.sendTask('mail.receipt', [payment], {}, { queue: 'python', countdown: 60 })
     return payment
   },

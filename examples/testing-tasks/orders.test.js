@@ -45,12 +45,12 @@ test('a slow gateway hits the time limit', async () => {
 })
 
 test('a batch counts its payments, and Python sends the receipts', async () => {
-  queue.stub('mail.receipt', ([payment]) => `sent ${payment}`)
+  queue.stub('mail.receipt', ([payment]) => ({ sent: payment }))
   const result = await app.apply(chord([charge.si({ order: 'a' }), charge.si({ order: 'b' })], count.s()))
 
   await queue.drain()
 
   assert.equal(await result.get(), 2)
   const receipts = queue.attempts('mail.receipt').map((attempt) => attempt.result)
-  assert.deepEqual(receipts, ['sent paid-a', 'sent paid-b'])
+  assert.deepEqual(receipts, [{ sent: 'paid-a' }, { sent: 'paid-b' }])
 })

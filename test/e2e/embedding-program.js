@@ -22,5 +22,5 @@ if (place === 'main' || STARTS_IN_CHILDREN) {
   await app.worker(options)
   places.afterRestart = await waiting
   await app.stop()
-  console.log(JSON.stringify(places))
+  process.stdout.write(JSON.stringify(places))
 }

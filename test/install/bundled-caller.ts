@@ -36,8 +36,13 @@ export async function checkBundledCaller(projects: Projects, project: string): P
   for (const format of ['esm', 'cjs'] as const) {
     const outfile = join(elsewhere, format === 'esm' ? 'caller.mjs' : 'caller.cjs')
     const { metafile, warnings } = await build({
-      ...{ absWorkingDir: project, entryPoints: ['caller.js'], outfile, metafile: true },
-      ...{ bundle: true, platform: 'node', format },
+      absWorkingDir: project,
+      entryPoints: ['caller.js'],
+      outfile,
+      metafile: true,
+      bundle: true,
+      platform: 'node',
+      format,
     })
     const [{ inputs, bytes }] = Object.values(metafile.outputs)
     expect(warnings).toEqual([])

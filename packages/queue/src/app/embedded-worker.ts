@@ -130,7 +130,7 @@ function chooseChildPools(
       : 'a bundle cannot start them, so mark celeriac as external'
     throw invalid(`tasks need a child process or thread (${isolated.join(', ')}); ${remedy}`)
   }
-  const modules = [/^file:/.test(String(module)) ? fileURLToPath(module) : path.resolve(String(module))]
+  const modules = [String(module).startsWith('file:') ? fileURLToPath(module) : path.resolve(String(module))]
   const createPool = (kind: 'process' | 'thread'): ChildPool => {
     const spawn = kind === 'process' ? spawnProcess() : spawnThread()
     return new ChildPool({ isolation: kind, spawn, modules, stopNoticeMs, logger })

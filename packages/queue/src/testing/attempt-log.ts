@@ -58,9 +58,19 @@ export class AttemptLog extends InlinePool {
   override run(job: Job): RunningJob {
     const { id, task: name, args, kwargs, retries, deliveryInfo, timelimit } = job.request
     const attempt: Attempt = {
-      ...{ id, name, args, kwargs, queue: deliveryInfo.queue, retries },
-      ...{ startedAt: new Date(this.#clock.now()), state: 'STARTED', result: undefined, error: undefined },
-      ...{ updates: [], calls: [], retry: null },
+      id,
+      name,
+      args,
+      kwargs,
+      queue: deliveryInfo.queue,
+      retries,
+      startedAt: new Date(this.#clock.now()),
+      state: 'STARTED',
+      result: undefined,
+      error: undefined,
+      updates: [],
+      calls: [],
+      retry: null,
     }
     this.attempts.push(attempt)
     this.#latest.set(id, attempt)

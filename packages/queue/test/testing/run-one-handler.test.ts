@@ -37,8 +37,8 @@ test('the attempt has the error object that the handler threw', async () => {
 test('a retry stays enqueued, even without a delay, and the last one fails', async () => {
   const { app, queue } = await testedApp()
   const cause = new Error('busy')
-  const again = app.task('again', z.tuple([z.boolean()]), ([hasCause], { retry }) =>
-    retry({ countdown: 0, ...(hasCause ? { cause } : {}) }),
+  const again = app.task('again', z.tuple([z.boolean()]), ([hasCause], context) =>
+    context.retry({ countdown: 0, ...(hasCause ? { cause } : {}) }),
   )
   const first = await queue.run(again, [true])
   expect(first).toMatchObject({
@@ -55,9 +55,9 @@ test('a retry stays enqueued, even without a delay, and the last one fails', asy
 test('state updates and child calls are recorded, and no other task runs', async () => {
   const { app, queue } = await testedApp()
   const child = app.task('child', z.tuple([z.int()]), () => null)
-  const parent = app.task('parent', none, async (_, { updateState }) => {
+  const parent = app.task('parent', none, async (_, context) => {
     const progress = { done: 0 }
-    for (; progress.done < 2; progress.done++) await updateState('PROGRESS', progress)
+    for (; progress.done < 2; progress.done++) await context.updateState('PROGRESS', progress)
     await setTimeout(1)
     await child.applyAsync({ args: [1], countdown: 1.5 })
   })
@@ -71,7 +71,7 @@ test('state updates and child calls are recorded, and no other task runs', async
 
 test('a replacement and a rejection are reported', async () => {
   const { app, queue } = await testedApp()
-  const replaced = app.task('old', none, (_, { replace }) => replace(app.signature('new')))
+  const replaced = app.task('old', none, (_, context) => context.replace(app.signature('new')))
   expect(await queue.run(replaced, [])).toMatchObject({ state: 'IGNORED', calls: [{ name: 'new' }] })
   const reject = app.task('reject', none, () => Promise.reject(new Reject('no', false)))
   expect(await queue.run(reject, [])).toMatchObject({ state: 'REJECTED', error: expect.any(Reject) })
