@@ -21,7 +21,17 @@ export async function renderReference() {
   const scheduler = await import('@celeriac/scheduler')
   const worker = await import('@celeriac/worker')
   const cli = await import('@celeriac/cli')
-  const { buildTopology, queueArguments } = await import('@celeriac/broker')
+  const { buildTopology, historyEventQueue, historyQueue, queueArguments } = await import('@celeriac/broker')
+  const fixed = buildTopology()
+  const events = historyEventQueue(fixed)
+  const withHistory = {
+    ...fixed,
+    queues: [...fixed.queues, historyQueue(fixed), events],
+    bindings: [
+      ...fixed.bindings,
+      { exchange: fixed.eventExchange, queue: events.name, routingKey: 'task.#' },
+    ],
+  }
   const algorithms = await runtime.loadAlgorithms([runtime.builtinAlgorithmsDir()])
   const reference = {
     'states.md': states(core),
@@ -34,7 +44,7 @@ export async function renderReference() {
       'Command line': cli.clientConfigSchema,
       'Command line: inspect, control, events, call, purge, parked': cli.callConfigSchema,
     }),
-    'topology.md': topology(buildTopology(), queueArguments),
+    'topology.md': topology(withHistory, queueArguments),
     'algorithms.md': algorithmPages(algorithms, await import('@celeriac/dag')),
     'api.md': apiPage(scheduler.openApiDocument(scheduler.routes, cli.cliVersion)),
     'cli.md': await cliPage(cli),
@@ -161,7 +171,7 @@ function topology(built, queueArguments) {
     `\`${queue}\``,
     `\`${routingKey}\``,
   ])
-  return `# Broker topology\n\n${note}\nServices declare this topology when they connect. \`CELERIAC_QUEUE_PREFIX\` is prepended to every name.\n\nClassic queues are declared without a type. They become quorum queues if that is the default of the virtual host, as in a [cluster](../operations/rabbitmq.md).\n\n## Queues\n\n${table(['queue', 'type', 'arguments'], queues)}\n## Exchanges\n\n${table(['exchange', 'type', 'durable'], exchanges)}\n## Bindings\n\n${table(['exchange', 'queue', 'routing key'], bindings)}`
+  return `# Broker topology\n\n${note}\nServices declare this topology when they connect. \`CELERIAC_QUEUE_PREFIX\` is prepended to every name. Only schedulers that record the [task history](../guide/task-history.md) declare the two history queues.\n\nClassic queues are declared without a type. They become quorum queues if that is the default of the virtual host, as in a [cluster](../operations/rabbitmq.md).\n\n## Queues\n\n${table(['queue', 'type', 'arguments'], queues)}\n## Exchanges\n\n${table(['exchange', 'type', 'durable'], exchanges)}\n## Bindings\n\n${table(['exchange', 'queue', 'routing key'], bindings)}`
 }
 
 function algorithmPages(catalog, { canonicalParamName, plainParamName, spellManifest }) {

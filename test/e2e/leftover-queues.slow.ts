@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { delayedDeliveryTopology } from '@celeriac/broker'
+import { delayedDeliveryTopology, historyEventQueue, historyQueue } from '@celeriac/broker'
 import { expect, onTestFinished, test } from 'vitest'
 import { OwnPostgres } from '../support/own-postgres.ts'
 import { OwnRabbit } from '../support/own-rabbit.ts'
@@ -30,7 +30,12 @@ test('killed schedulers and workers leave only the queues that hold work', async
   onTestFinished(() => platform.destroy())
   const { prefix, queues, celeryQueue } = platform.topology
   const lasting = new Set(
-    [...queues, ...(delayedDeliveryTopology({ prefix }).queues ?? [])].map(({ name }) => name),
+    [
+      ...queues,
+      historyQueue({ prefix }),
+      historyEventQueue({ prefix }),
+      ...(delayedDeliveryTopology({ prefix }).queues ?? []),
+    ].map(({ name }) => name),
   )
   const others = async (): Promise<string[]> =>
     [...(await rabbit.messages()).keys()].filter((name) => !lasting.has(name))

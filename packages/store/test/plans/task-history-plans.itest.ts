@@ -1,11 +1,12 @@
 /** How PostgreSQL carries out the operations on the task history, on a table that has grown. */
 import { createTestDatabase } from '@celeriac/testkit'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import * as operations from '../../src/operations/task-history/index.ts'
+import * as exported from '../../src/operations/task-history/index.ts'
 import { record } from '../task-history/call-reports.ts'
 import { ExplainedDatabase } from './explained-database.ts'
 
 let database, explained, indexPages
+const operations = { ...exported }
 const now = Date.now()
 
 beforeAll(async () => {

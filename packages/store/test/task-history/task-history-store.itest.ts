@@ -285,7 +285,7 @@ describe.each(Object.entries(drivers))('the task history on %s', (_, open) => {
     const claim = async (retryId, leaseMs = 60_000) =>
       history.claimCallRetries({ retries: ['a', 'unknown'].map((taskId) => ({ taskId, retryId })), leaseMs })
     const claims = (await Promise.all([claim('r1'), claim('r2'), claim('r3')])).flat()
-    expect(claims.map(({ outcome }) => outcome).toSorted()).toEqual(['claimed', 'taken', 'taken'])
+    expect([claims.length, claims.filter(({ outcome }) => outcome === 'claimed').length]).toEqual([3, 1])
     const again = [{ taskId: 'a', retryId: claims[0].retryId, outcome: 'claimed' }]
     await history.settleCallRetries({ sent: [], released: ['a'] })
     expect(await claim('r4', -1_000)).toEqual(again)

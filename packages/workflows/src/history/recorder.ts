@@ -1,6 +1,6 @@
 import { historyEventQueue, historyQueue, parkMalformed, type Topology } from '@celeriac/broker'
 import type { Broker, Clock, Consumer, TaskHistoryStore } from '@celeriac/core'
-import { Loop, type Logger, type Service } from '@celeriac/runtime'
+import { Loop, within, type Logger, type Service } from '@celeriac/runtime'
 import { hasRecordsInstead, readEvents } from './event-reports.ts'
 import type { HistoryMetrics } from './metrics.ts'
 import { readRecords } from './record-reports.ts'
@@ -15,7 +15,7 @@ export interface RecorderDeps {
   readonly broadcastsEvents: boolean
   readonly topology: Topology
   readonly name: string
-  readonly clock: Pick<Clock, 'after'>
+  readonly clock: Clock
   readonly logger: Logger
   readonly metrics: HistoryMetrics
 }
@@ -23,6 +23,7 @@ export interface RecorderDeps {
 const batchPrefetch = 32
 const eventPrefetch = 1_000
 const bufferedEvents = 20_000
+const maxPrepareMs = 5_000
 const retryMs = 1_000
 const upkeepEveryMs = 30_000
 const resolvedAtOnce = 2_000
@@ -35,6 +36,7 @@ export class Recorder implements Service {
   readonly #buffers: { readonly records: RecorderBuffer; readonly events: RecorderBuffer } | null
   #recordConsumer: Consumer | null = null
   #eventConsumer: Consumer | null = null
+  #preparing: Promise<void> | null = null
   #hasFailed = false
   #isReady = false
 
@@ -59,7 +61,13 @@ export class Recorder implements Service {
     await Promise.all([this.#buffers?.records.stop(), this.#buffers?.events.stop()])
   }
 
+  /** A broker that does not answer must hold up neither the start nor the stop. */
   async #prepare(): Promise<void> {
+    this.#preparing ??= this.#setUpQueues().finally(() => (this.#preparing = null))
+    await within(maxPrepareMs, this.#preparing, this.#deps.clock)
+  }
+
+  async #setUpQueues(): Promise<void> {
     const { taskBroker, logger } = this.#deps
     if (taskBroker.state !== 'open') return
     try {
@@ -73,7 +81,7 @@ export class Recorder implements Service {
     }
   }
 
-  /** Declares the queues each time, in case somebody has deleted them. */
+  /** Declares the queues each time, because they expire or may have been deleted. */
   async #subscribe(records: RecorderBuffer, events: RecorderBuffer): Promise<void> {
     const { taskBroker: broker, topology, broadcastsEvents, name } = this.#deps
     const queue = historyQueue(topology)

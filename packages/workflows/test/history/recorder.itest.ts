@@ -47,6 +47,11 @@ async function startRecorder({ history = stores.history, url = rabbit.url } = {}
   await taskBroker.start()
   if (url === rabbit.url) await taskBroker.opened()
   await recorder.start()
+  // The start waits only so long for the queues.
+  if (url === rabbit.url && history !== null)
+    await expect
+      .poll(() => sender.depths([historyEventQueue(topology).name]), patience)
+      .toMatchObject([{ consumers: 1 }])
   const read = async (metric, labels = {}) =>
     (await metrics[metric].get()).values.find((sample) => isDeepStrictEqual(sample.labels, labels))?.value
   return { stop, read, taskBroker }
@@ -135,11 +140,14 @@ test('switching the history off deletes its queues, unless another scheduler sti
   expect(await sender.publish([batchOf('kept')])).toEqual(['confirmed'])
   await recording.stop()
   await expect
-    .poll(() => sender.depths([historyQueue(rabbit.topology).name]), patience)
-    .toMatchObject([{ consumers: 0 }])
+    .poll(
+      () => sender.depths([historyQueue, historyEventQueue].map((spec) => spec(rabbit.topology).name)),
+      patience,
+    )
+    .toMatchObject([{ consumers: 0 }, { consumers: 0 }])
   await startRecorder({ history: null })
+  await expect.poll(() => depthOf(historyEventQueue(rabbit.topology).name), patience).toBeUndefined()
   expect(await sender.publish([batchOf('lost')])).toEqual(['unroutable'])
-  expect(await depthOf(historyEventQueue(rabbit.topology).name)).toBeUndefined()
 })
 
 test('a recorder starts without its task broker, and records once that is reachable', async () => {

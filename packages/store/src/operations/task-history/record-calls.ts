@@ -111,7 +111,7 @@ function planChange({ taskId, reports: text, isRevoked }: KnownCall, given: read
   const stored = JSON.parse(text) as StoredReport[]
   const keys = new Set(stored.map(keyOfReport))
   const added = given.filter((report) => keys.size < keys.add(keyOfReport(report)).size)
-  const reports = mergeReports([...stored, ...added.map(({ taskId: _, ...report }) => report)])
+  const reports = mergeReports([...stored, ...added.map(({ taskId: _taskId, ...report }) => report)])
   // The message moves to its own column. An empty text marks the report that it came with.
   const owner = reports.find((report) => report.message !== undefined)
   const message = owner?.message ? storableText(owner.message) : null
