@@ -1,7 +1,7 @@
 import type { CeleriacOptions } from './app-options.ts'
 import type { EmbeddedWorker, EmbeddedWorkerOptions, WorkerHost } from './embedded-worker-options.ts'
 
-export type { EmbeddedWorker, EmbeddedWorkerOptions }
+export type { EmbeddedWorker, EmbeddedWorkerOptions } from './embedded-worker-options.ts'
 
 /** The workers that an application has started, so that it can stop them. Loads the worker's code on first use. */
 export class EmbeddedWorkers {
