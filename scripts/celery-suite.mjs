@@ -14,6 +14,7 @@ const usage = `npm run test:celery-suite -- CHECKOUT [options]
 
 Runs the integration tests of a checkout of github.com/celery/celery against a worker.
 
+  --broker rabbitmq|redis     broker of the tests (default: rabbitmq)
   --backend redis|rpc         result backend of the tests (default: redis)
   --subset A,B,C,D,E,rest|all subsets to run (default: A,B,C,D,E); test/interop/celery-suite/subsets.json lists them
   --worker celeriac|python    the worker under test; python is Celery's own, in a process beside the tests, for
@@ -24,29 +25,34 @@ Runs the integration tests of a checkout of github.com/celery/celery against a w
   --help
 
 Exit code: 0 when every test passes that is not listed in cannot-pass.json, 1 when one fails, 2 for wrong usage.
-Output of the worker, and a line per test: .cache/celery-suite/WORKER-BACKEND/`
+Output of the worker, and a line per test: .cache/celery-suite/WORKER-BROKER-BACKEND/`
 
 const suite = join(root, 'test', 'interop', 'celery-suite')
 const files = ['test_tasks.py', 'test_canvas.py', 'test_inspect.py', 'test_worker.py']
 const subsets = readJson(join(suite, 'subsets.json'))
 
 const { checkout, values } = readArguments()
-const run = join(root, '.cache', 'celery-suite', `${values.worker}-${values.backend}`)
+const run = join(root, '.cache', 'celery-suite', `${values.worker}-${values.broker}-${values.backend}`)
 ensurePackages()
 if (!values['no-build']) build()
 const python = ensureSideEnvironment('celery-suite', [join(suite, 'requirements.txt')])
-const { ensureServices } = await import('./services.mjs')
-const { TEST_AMQP_URL: amqpUrl } = await ensureServices()
+const amqpUrl = values.broker === 'redis' ? null : await ensureRabbit()
 const redis = await startRedis()
-const vhost = openVhost(amqpUrl)
+const vhost = amqpUrl === null ? null : openVhost(amqpUrl)
+const brokerUrl = vhost?.url ?? `redis://127.0.0.1:${redis.port}/0`
 let exitCode = 1
 try {
   exitCode = runSuite()
 } finally {
-  vhost.close()
+  vhost?.close()
   await redis.stop()
 }
 process.exit(exitCode)
+
+async function ensureRabbit() {
+  const { ensureServices } = await import('./services.mjs')
+  return (await ensureServices()).TEST_AMQP_URL
+}
 
 function runSuite() {
   rmSync(run, { recursive: true, force: true })
@@ -76,7 +82,7 @@ function runSuite() {
         ...process.env,
         PYTHONPATH: [checkout, join(suite, 'python')].join(':'),
         PYTHONDONTWRITEBYTECODE: '1',
-        TEST_BROKER: vhost.url,
+        TEST_BROKER: brokerUrl,
         TEST_BACKEND: values.backend === 'rpc' ? 'rpc' : `redis://127.0.0.1:${redis.port}/0`,
         REDIS_HOST: '127.0.0.1',
         REDIS_PORT: String(redis.port),
@@ -124,7 +130,7 @@ function workerCommand() {
     '--pool',
     values.pool,
   ]
-  const place = ['--amqp-url', vhost.url, '--data-dir', join(run, 'data'), '--http-port', '0']
+  const place = ['--broker-url', brokerUrl, '--data-dir', join(run, 'data'), '--http-port', '0']
   return [...celeriac, ...tasks, ...place, '--name', '{nodename}', '--log-level', 'debug']
 }
 
@@ -138,6 +144,7 @@ function readArguments() {
     parsed = parseArgs({
       allowPositionals: true,
       options: {
+        broker: { type: 'string', default: 'rabbitmq' },
         backend: { type: 'string', default: 'redis' },
         subset: { type: 'string', default: 'A,B,C,D,E' },
         worker: { type: 'string', default: 'celeriac' },
@@ -159,6 +166,7 @@ function readArguments() {
   if (path === undefined || positionals.length > 1) fail('one checkout of Celery is expected')
   if (!existsSync(join(path, 't', 'integration', 'tasks.py')))
     fail(`${path} has no t/integration/tasks.py: it is no checkout of Celery`)
+  if (!['rabbitmq', 'redis'].includes(given.broker)) fail('--broker takes rabbitmq or redis')
   if (!['redis', 'rpc'].includes(given.backend)) fail('--backend takes redis or rpc')
   if (!['inline', 'thread', 'child'].includes(given.pool)) fail('--pool takes inline, thread or child')
   if (!['celeriac', 'python'].includes(given.worker)) fail('--worker takes celeriac or python')

@@ -59,7 +59,7 @@ test('transport options have kombu’s defaults, and come from the parameters', 
     unackedIndexKey: 'unacked_index',
   })
   const query =
-    'global_keyprefix=shop:&priority_steps=[0, 5]&sep=:&visibility_timeout=1.5&queue_order_strategy=priority&unacked_key=u&unacked_index_key=i'
+    'global_keyprefix=shop:&priority_steps=[0, 5]&sep=:&visibility_timeout=1.5&queue_order_strategy=priority&unacked_key=u&unacked_index_key=i&socket_keepalive=true'
   expect(parseRedisUrl(`redis://host?${query}`).transport).toEqual({
     keyPrefix: 'shop:',
     prioritySteps: [0, 5],

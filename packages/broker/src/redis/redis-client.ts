@@ -100,8 +100,7 @@ export async function createRedisClient<Commands = unknown>(
   // Without a listener the client writes to the console. Each failed command reports the fault to its caller.
   client.on('error', () => undefined)
   client.once('ready', () => (hasConnected = true))
-  // The driver leaves its connections to the sentinels open when a client ends by itself.
-  if (sentinel !== undefined) client.once('end', () => client.disconnect())
+  if (sentinel !== undefined) tameSentinelClients(client)
   if (certificates !== undefined)
     client.on('reconnecting', () => {
       try {
@@ -111,6 +110,14 @@ export async function createRedisClient<Commands = unknown>(
       }
     })
   return client as RedisClient<Commands>
+}
+
+/** The driver's own connections to the sentinels log to the console, and outlive a client that ends by itself. */
+function tameSentinelClients(client: Redis): void {
+  const { connector } = client as unknown as { connector: { connectToSentinel(...args: unknown[]): Redis } }
+  const connect = connector.connectToSentinel.bind(connector)
+  connector.connectToSentinel = (...args) => connect(...args).on('error', () => undefined)
+  client.once('end', () => client.disconnect())
 }
 
 /** Makes one attempt at the first connection. If that fails, it closes the client and rejects with `unavailable`. */

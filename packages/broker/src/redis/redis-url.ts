@@ -32,6 +32,10 @@ export { redisSchemes }
 
 const queueOrders = ['round_robin', 'priority', 'sorted'] as const
 
+/** These transport options only tune Python's client. They are accepted, so that a whole configuration can be copied. */
+const pythonOnly =
+  /^(socket_\w+|unacked_(mutex|restore)_\w+|health_check_interval|max_connections|polling_interval|retry_on_timeout)$/
+
 const schemeOf = (text: string): string => /^\s*([a-z+]+):\/\//i.exec(text)?.[1]?.toLowerCase() ?? ''
 
 export const isRedisUrl = (text: string): boolean => redisSchemes.some((each) => each === schemeOf(text))
@@ -100,7 +104,8 @@ class Parameters {
   }
 
   refuseRest(): void {
-    for (const name of this.#values.keys()) this.problems.push(`the parameter "${name}" is not known`)
+    for (const name of this.#values.keys())
+      if (!pythonOnly.test(name)) this.problems.push(`the parameter "${name}" is not known`)
   }
 }
 

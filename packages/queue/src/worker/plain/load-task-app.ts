@@ -2,7 +2,7 @@ import { statSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { AppError, messageOf } from '@celeriac/core'
+import { AppError, isAppError, messageOf } from '@celeriac/core'
 import type { TaskApp } from './task-app.ts'
 
 /** What a module of tasks exports, under any name: an application, which can tell a worker what it needs. @internal */
@@ -41,8 +41,10 @@ async function load(name: string): Promise<Readonly<Record<string, unknown>>> {
     const reason = needsLoader
       ? `Node.js ${process.version} cannot run TypeScript; compile it, use Node.js 22.18 or newer, or install tsx and set NODE_OPTIONS="--import tsx"`
       : messageOf(cause)
+    // Invalid options of the application are listed only there.
+    const problems = isAppError(cause) ? cause.details['problems'] : undefined
     throw new AppError('CONFIG_INVALID', 'the task module cannot be loaded', {
-      details: { module: name, reason },
+      details: { module: name, reason, ...(problems !== undefined && { problems }) },
       cause,
     })
   }
