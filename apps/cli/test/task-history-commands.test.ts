@@ -5,7 +5,11 @@ import { problem, stubServer, type Respond } from './cli-harness.ts'
 async function serve(respond: Respond) {
   const server = await stubServer(respond)
   onTestFinished(() => server.close())
-  return { ...server, bodies: () => server.asked.map(({ body }) => JSON.parse(body)) }
+  return {
+    asked: server.asked,
+    run: (...args: string[]) => server.run(...args),
+    bodies: () => server.asked.map(({ body }) => JSON.parse(body)),
+  }
 }
 
 const until = '2026-11-21T03:00:00.000Z'

@@ -145,7 +145,7 @@ export function* outcomeLines(
   yield renderTable<(typeof items)[number]>(
     [
       idColumn,
-      nameColumn,
+      { ...nameColumn, isOptional: true },
       { title: 'outcome', value: label },
       ...(listed.some((item) => item.retried_as !== null)
         ? [{ title: 'new call', value: (item: (typeof items)[number]) => item.retried_as ?? '' }]

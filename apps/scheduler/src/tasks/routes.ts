@@ -191,7 +191,7 @@ async function readPlainTask(id: string, { store, history }: TaskDeps): Promise<
 
 async function cancelTask(id: string, deps: TaskDeps): Promise<void> {
   const run = isRunId(id) ? await deps.store.findRunOutline(id) : null
-  if (run !== null) return void (await requestCancel(id, deps))
+  if (run !== null) return requestCancel(id, deps)
   if (!(await deps.history?.findCalls([id]))?.length) return refusePlain(id, deps)
   const { items } = await revokeCalls({ ids: [id], terminate: false, dry_run: false }, deps)
   if (items[0]?.outcome === 'revoked') return

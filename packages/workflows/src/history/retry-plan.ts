@@ -102,18 +102,17 @@ function newArguments({ args = [], kwargs = {} }: RetryTaskCallBody) {
 
 /** These headers describe the old call and its deliveries, as do all that begin with `celeriac_`. */
 const oldCallHeaders = [
-  ...[
-    'id',
-    'root_id',
-    'parent_id',
-    'group',
-    'group_index',
-    'retries',
-    'eta',
-    'expires',
-    'replaced_task_nesting',
-  ],
-  ...[rescuesHeader, 'x-delivery-count'],
+  'id',
+  'root_id',
+  'parent_id',
+  'group',
+  'group_index',
+  'retries',
+  'eta',
+  'expires',
+  'replaced_task_nesting',
+  rescuesHeader,
+  'x-delivery-count',
 ]
 
 function reuse(stored: HistoryMessage, options: RetryTaskCallBody): Content | RetryRefusal {
