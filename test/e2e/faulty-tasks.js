@@ -1,4 +1,5 @@
-// Handlers that misbehave, for `task-faults.e2e.ts`. Each run appends a line to the file FAULTS_JOURNAL.
+// Handlers that misbehave, for `task-faults.e2e.ts` and `task-history.interop.ts`.
+// Each run appends a line to the file FAULTS_JOURNAL.
 import { appendFileSync, existsSync } from 'node:fs'
 import { setTimeout } from 'node:timers/promises'
 import { Celeriac } from 'celeriac'
@@ -18,7 +19,9 @@ export const app = new Celeriac({
   keyPrefix,
   defaultQueue: `${prefix}jobs`,
   delayQueueType: 'classic',
-  queues: [{ name: `${prefix}bounded`, type: 'quorum', deliveryLimit: 1 }],
+  queues: [
+    { name: `${prefix}bounded`, deliveryLimit: 1, ...(broker.startsWith('amqp') && { type: 'quorum' }) },
+  ],
 })
 
 const none = z.tuple([])
