@@ -112,6 +112,7 @@ export const tiers = {
     'python-calls.interop.ts',
     'python-canvas.interop.ts',
     'python-sdk.e2e.ts',
+    'redis-fleet.interop.ts',
     'revoked-lists.interop.ts',
     'task-faults.e2e.ts',
     'waits-and-ends.e2e.ts',
