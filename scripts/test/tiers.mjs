@@ -115,6 +115,7 @@ export const tiers = {
     'redis-fleet.interop.ts',
     'revoked-lists.interop.ts',
     'task-faults.e2e.ts',
+    'task-history.interop.ts',
     'waits-and-ends.e2e.ts',
 
     // Python tests that fit many models or start many processes.
