@@ -3,7 +3,6 @@ import { readFileSync } from 'node:fs'
 import { isIP } from 'node:net'
 import { createSecureContext, type ConnectionOptions } from 'node:tls'
 import { AppError, messageOf } from '@celeriac/core'
-import type { RedisServer } from './redis-client.ts'
 
 /** The `ssl_*` parameters of a Redis URL. */
 export interface RedisCertificates {
@@ -16,11 +15,17 @@ export interface RedisCertificates {
   readonly checksHostname?: boolean | undefined
 }
 
+interface SecuredServer {
+  readonly host?: string | undefined
+  readonly tls?: ConnectionOptions | undefined
+  readonly certificates?: RedisCertificates
+}
+
 /**
  * Reads the server's certificate files. Returns undefined for a server without TLS.
  * @throws AppError CONFIG_INVALID with the file and the cause
  */
-export function loadRedisTls({ tls, host, certificates }: RedisServer): ConnectionOptions | undefined {
+export function loadRedisTls({ tls, host, certificates }: SecuredServer): ConnectionOptions | undefined {
   if (tls === undefined) return undefined
   // Node sends no server name by itself, and hosted services route by it.
   const named = { ...(host !== undefined && isIP(host) === 0 && { servername: host }), ...tls }
