@@ -67,7 +67,7 @@ test.each(['rabbitmq', 'redis'] as const)(
       error: { type: 'TypeError' },
     })
     await expectCall(await app.sendTask('nope', []), {
-      state: 'rejected',
+      state: 'failed',
       name: 'nope',
       reason: 'unknown_task',
     })

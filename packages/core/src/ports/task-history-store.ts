@@ -3,7 +3,7 @@ import type { Page } from './page.ts'
 
 /**
  * `waiting`: sent, or held by a worker. `retrying`: the attempt failed and another one follows. `rejected`: a worker refused
- * the message, for example because it does not know the task. `replaced`: a canvas took over the call's id, and has
+ * the message without requeueing it. `replaced`: a canvas took over the call's id, and has
  * not reported yet.
  */
 export const callStates = [

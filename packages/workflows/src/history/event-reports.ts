@@ -65,7 +65,7 @@ function toReport(event: TaskEvent): CallReport {
       const error = readError(event)
       // This is the only event of a task that the worker does not know.
       return error?.type === 'NotRegistered' && error.traceback === null
-        ? { ...base, state: 'rejected', error, reason: 'unknown_task', name: toName(error.message) }
+        ? { ...base, state: 'failed', error, reason: 'unknown_task', name: toName(error.message) }
         : { ...base, state: 'failed', error }
     }
     case 'task-rejected':

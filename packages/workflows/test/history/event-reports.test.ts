@@ -34,11 +34,11 @@ test.each([
   ])
 })
 
-test('a task that the worker does not know is rejected, unlike one that raises NotRegistered', () => {
+test('a task that the worker does not know is marked so, unlike one that raises NotRegistered', () => {
   const failed = { type: 'task-failed', exception: "NotRegistered('nope')" }
   expect(read(failed, { ...failed, traceback: 'T' }).reports).toMatchObject([
-    { state: 'rejected', name: 'nope', reason: 'unknown_task' },
-    { state: 'failed' },
+    { state: 'failed', name: 'nope', reason: 'unknown_task' },
+    expect.not.objectContaining({ reason: 'unknown_task' }),
   ])
 })
 
