@@ -47,6 +47,7 @@ export const tiers = {
     // Integration tests that start many processes, wait for timeouts or work on large inputs.
     'amqp-declarations.itest.ts',
     'amqp-reconnect.itest.ts',
+    'recorder.itest.ts',
     'redis-faults.itest.ts',
     'redis-kombu.itest.ts',
     'api/paths.itest.ts',
@@ -97,6 +98,7 @@ export const tiers = {
     'supervision.itest.ts',
     'takeover.itest.ts',
     'task-commands.itest.ts',
+    'task-history-plans.itest.ts',
 
     // End-to-end and Celery tests beyond the few that are quick.
     'calling-celery.interop.ts',
