@@ -160,6 +160,21 @@ describe('a rate limit', () => {
     expect(starts.map((at) => at - starts[0])).toEqual([0, 500, 1_000, 1_500])
   })
 
+  it('does not make a redelivered task look new by sending it to the broker', async () => {
+    const { app, connect, startWorker, pass } = await limitedApp()
+    const task = app.task('job', z.tuple([]), (_args, { request }) => request.redelivered, {
+      rate: { limit: '1/m' },
+    })
+    const results = await app.applyMany([task.si(), task.si()])
+    const doomed = await connect()
+    await doomed.consume({ queue: 'celery', prefetch: 2, onDelivery: () => {} })
+    await pass(100)
+    await doomed.stop()
+    await startWorker()
+    await pass(70_000, 1_000)
+    expect([await results[0].result(), await results[1].result()]).toEqual([true, true])
+  })
+
   it('waits at the broker for a distant turn', async () => {
     const { app, startWorker, pass } = await limitedApp()
     const task = app.task('job', z.tuple([]), () => null, { rate: { limit: '1/m' } })
