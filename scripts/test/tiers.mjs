@@ -47,6 +47,7 @@ export const tiers = {
     // Integration tests that start many processes, wait for timeouts or work on large inputs.
     'amqp-declarations.itest.ts',
     'amqp-reconnect.itest.ts',
+    'limits-under-kills.itest.ts',
     'recorder.itest.ts',
     'redis-faults.itest.ts',
     'redis-kombu.itest.ts',
