@@ -26,7 +26,7 @@ export interface ResultTable<Row, Version> {
 }
 
 /**
- * Task states in a database table. Concurrent writes share statements and commits. Watches poll for rows
+ * Task states in a database table. Concurrent reads and writes share statements. Watches poll for rows
  * (result-poller.ts), at once for those that this process has stored itself.
  */
 export class PolledResults<Row extends StateRow, Version extends StateRow & SeenResult> {
@@ -34,6 +34,7 @@ export class PolledResults<Row extends StateRow, Version extends StateRow & Seen
   readonly #options: { readonly clock?: Clock; readonly logger?: Logger }
   readonly #watchers = new Watchers((taskId) => this.#poller?.remove(taskId))
   readonly #writes = new CallBatcher((rows: readonly Row[]) => this.#write(rows), batchSize)
+  readonly #reads = new CallBatcher((lists: readonly (readonly string[])[]) => this.#read(lists), batchSize)
   #poller: ResultPoller<Version> | null = null
 
   constructor(
@@ -63,18 +64,24 @@ export class PolledResults<Row extends StateRow, Version extends StateRow & Seen
   }
 
   async find(taskIds: readonly string[]): Promise<ReadonlyMap<string, TaskMeta>> {
-    const rows = await this.#table.find(taskIds)
+    const rows = await this.#reads.add(taskIds)
     return new Map(rows.map((row) => [row.taskId, this.#table.decode(row)]))
   }
 
   async watch(taskIds: readonly string[], onMeta: OnMeta, onUnreadable?: OnUnreadable): Promise<() => void> {
-    const rows = await this.#table.find(taskIds)
+    const rows = await this.#reads.add(taskIds)
     const remove = this.#watchers.add(taskIds, onMeta, onUnreadable)
     const changes = new Map(rows.map(({ taskId, change }) => [taskId, change]))
     for (const row of rows) this.#report(row)
     for (const taskId of taskIds)
       if (this.#watchers.isWatched(taskId)) this.#poller?.add(taskId, changes.get(taskId) ?? 0)
     return remove
+  }
+
+  async #read(lists: readonly (readonly string[])[]): Promise<readonly (readonly Version[])[]> {
+    const rows = await this.#table.find([...new Set(lists.flat())])
+    const byId = new Map(rows.map((row) => [row.taskId, row]))
+    return lists.map((taskIds) => taskIds.flatMap((taskId) => byId.get(taskId) ?? []))
   }
 
   async #write(rows: readonly Row[]): Promise<readonly void[]> {
