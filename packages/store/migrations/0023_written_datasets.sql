@@ -9,6 +9,10 @@ AS $$
 DECLARE
 	v_written jsonb := NEW.result -> 'written_dataset';
 BEGIN
+	-- This is not in the trigger's WHEN, which PostgreSQL parses for every commit of the engine.
+	IF NEW.state <> 'succeeded' OR (OLD.state = 'succeeded' AND OLD.attempt = NEW.attempt) THEN
+		RETURN NULL;
+	END IF;
 	-- Two batches may write the same data sets in opposite orders, so they take turns.
 	PERFORM pg_advisory_xact_lock(hashtext('celeriac.written_datasets'));
 	INSERT INTO datasets AS d (id, name, format, uri, bytes, rows, sha256, rename, columns, reading, created_at)
@@ -25,5 +29,5 @@ BEGIN
 END
 $$;
 CREATE TRIGGER dataset_written AFTER UPDATE OF state ON "operator_tasks" FOR EACH ROW
-	WHEN (NEW.state = 'succeeded' AND (OLD.state <> 'succeeded' OR OLD.attempt <> NEW.attempt) AND NEW.result ? 'written_dataset')
+	WHEN (NEW.result ? 'written_dataset')
 	EXECUTE FUNCTION register_written_dataset();

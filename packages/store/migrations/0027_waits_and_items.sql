@@ -83,17 +83,20 @@ BEGIN
 	END IF;
 
 	-- A scheduler that does not send p_new_items knows only plan format 1. It sets the run aside for a newer one.
-	IF p_new_items IS NULL AND EXISTS (
-		SELECT 1
-		FROM (
-			SELECT u.id FROM json_to_recordset(p_heads) AS u(id uuid)
-			UNION SELECT u.run_id FROM json_to_recordset(p_tasks) AS u(run_id uuid)
-		) w
-		JOIN runs r ON r.id = w.id
-		JOIN dag_versions v ON v.dag_id = r.dag_id AND v.version = r.dag_version
-		WHERE v.plan_format > 1
-	) THEN
-		RAISE EXCEPTION 'the DAG of this run needs a newer scheduler' USING ERRCODE = 'ZC003';
+	-- The tests are nested, because joined by AND they would be a query in every call.
+	IF p_new_items IS NULL THEN
+		IF EXISTS (
+			SELECT 1
+			FROM (
+				SELECT u.id FROM json_to_recordset(p_heads) AS u(id uuid)
+				UNION SELECT u.run_id FROM json_to_recordset(p_tasks) AS u(run_id uuid)
+			) w
+			JOIN runs r ON r.id = w.id
+			JOIN dag_versions v ON v.dag_id = r.dag_id AND v.version = r.dag_version
+			WHERE v.plan_format > 1
+		) THEN
+			RAISE EXCEPTION 'the DAG of this run needs a newer scheduler' USING ERRCODE = 'ZC003';
+		END IF;
 	END IF;
 
 	IF p_new_items > 0 THEN

@@ -70,6 +70,10 @@ AS $$
 DECLARE
 	v_now timestamptz := date_trunc('milliseconds', now());
 BEGIN
+	-- This is not in the trigger's WHEN, which PostgreSQL parses for every commit of the engine.
+	IF NEW.state <> 'waiting' OR NEW.attempt = OLD.attempt OR NEW.item IS NOT NULL THEN
+		RETURN NULL;
+	END IF;
 	INSERT INTO notifications (id, run_id, event, target, run, state, attempts, created_at, next_attempt_at)
 	SELECT md5(concat_ws('/', r.id, NEW.ordinal, NEW.attempt, t.name))::uuid, r.id, 'approval', t.name,
 		notified_run(r) || jsonb_build_object('approval', jsonb_build_object(
@@ -87,7 +91,7 @@ END
 $$;
 -- Of all waits, only an approval and a child run have neither a time nor items. An approval is never an item.
 CREATE TRIGGER wait_begun AFTER UPDATE ON "operator_tasks" FOR EACH ROW
-	WHEN (NEW.state = 'waiting' AND NEW.attempt <> OLD.attempt AND NEW.item IS NULL AND NOT NEW.wait ?| ARRAY['until', 'items'])
+	WHEN (NOT NEW.wait ?| '{until,items}')
 	EXECUTE FUNCTION ask_for_approval();
 
 -- As in 0020, with items, allowed failures, timeouts and child runs.

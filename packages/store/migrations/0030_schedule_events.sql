@@ -201,6 +201,10 @@ DECLARE
 	v_run runs;
 	v_listeners uuid[];
 BEGIN
+	-- This is not in the trigger's WHEN, which PostgreSQL parses for every commit of the engine.
+	IF NEW.state <> 'succeeded' OR (OLD.state = 'succeeded' AND OLD.attempt = NEW.attempt) THEN
+		RETURN NULL;
+	END IF;
 	SELECT * INTO v_run FROM runs r WHERE r.id = NEW.run_id;
 	-- What a child run writes counts as written by the run that it descends from.
 	WHILE v_run.parent_id IS NOT NULL LOOP
@@ -230,7 +234,7 @@ END
 $$;
 -- The triggers of a row fire in the order of their names, so this one reads what dataset_written has just stored.
 CREATE TRIGGER dataset_written_event AFTER UPDATE OF state ON "operator_tasks" FOR EACH ROW
-	WHEN (NEW.state = 'succeeded' AND (OLD.state <> 'succeeded' OR OLD.attempt <> NEW.attempt) AND NEW.result ? 'written_dataset')
+	WHEN (NEW.result ? 'written_dataset')
 	EXECUTE FUNCTION announce_written_dataset();
 
 -- News goes stale while a schedule is disabled, and belongs to the sources for which it was gathered.
