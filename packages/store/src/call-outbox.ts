@@ -1,5 +1,5 @@
 import { AppError, type CallOutbox, type OutboxEntry } from '@celeriac/core'
-import { sql } from 'drizzle-orm'
+import type { SQL } from 'drizzle-orm'
 import type { Database, RunScript } from './database.ts'
 import { PgDatabase, type PgDatabaseOptions } from './pg-database.ts'
 import { inlined } from './sql-rows.ts'
@@ -151,7 +151,7 @@ function statementRunner(transaction: object): RunStatement {
   // A program without types may pass null.
   const given = Object(transaction) as {
     query?: unknown
-    execute?: (query: ReturnType<typeof sql>) => Promise<Answer>
+    execute?: (query: SQL) => Promise<Answer>
     rollback?: unknown
     idleCount?: unknown
   }

@@ -11,11 +11,11 @@ test('the middleware that is added first is the outermost, around calls and arou
   const steps = []
   const named = (name: string): Middleware => ({
     async call({ task, args }, next) {
-      steps.push(`${name} calls ${task}(${args.join()})`)
+      steps.push(`${name} calls ${task}${JSON.stringify(args)}`)
       await next()
     },
     async run({ args }, next) {
-      steps.push(`${name} runs ${args.join()}`)
+      steps.push(`${name} runs ${JSON.stringify(args)}`)
       steps.push(`${name} got ${String(await next())}`)
     },
   })
@@ -26,10 +26,10 @@ test('the middleware that is added first is the outermost, around calls and arou
   await startWorker()
   expect(await result.get()).toBe(8)
   expect(steps).toEqual([
-    'outer calls double(4)',
-    'inner calls double(4)',
-    'outer runs 4',
-    'inner runs 4',
+    'outer calls double[4]',
+    'inner calls double[4]',
+    'outer runs [4]',
+    'inner runs [4]',
     'inner got 8',
     'outer got 8',
   ])

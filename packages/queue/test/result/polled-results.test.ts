@@ -11,7 +11,7 @@ test('a thousand concurrent watches share their queries, and each gets its own r
         queries.push(taskIds.length)
         return taskIds.toReversed().map((taskId) => ({ taskId, status: 'SUCCESS', change: 1 }))
       },
-      decode: ({ taskId, status }) => ({ task_id: taskId, status, result: `of ${taskId}` }),
+      decode: ({ taskId, status }) => ({ task_id: taskId, status, result: `of ${String(taskId)}` }),
     },
     {},
   )

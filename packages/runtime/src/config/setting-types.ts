@@ -64,7 +64,7 @@ export const pairsSetting = (): z.ZodType<Record<string, string>> =>
   ) as z.ZodType<Record<string, string>>
 
 function readScheme(text: string): string | null {
-  if (/^django\+postgres/.test(text)) return `django+${readScheme(text.slice('django+'.length)) ?? ''}`
+  if (text.startsWith('django+postgres')) return `django+${readScheme(text.slice('django+'.length)) ?? ''}`
   if (/^postgres(?:ql)?:\/\//i.test(text))
     return parsePostgresUrl(text)?.prefix.split(':', 1)[0]?.toLowerCase() ?? null
   return URL.canParse(text) ? new URL(text).protocol.slice(0, -1) : null
