@@ -62,8 +62,8 @@ export type PredictBody = z.output<typeof predictBodySchema>
  */
 export function isPlainPredictBody(body: unknown): boolean {
   if (!isObject(body)) return false
-  const { rows, columns, timeout, ...others } = body
-  for (const _other in others) return false
+  const { rows, columns, timeout } = body
+  for (const key in body) if (key !== 'rows' && key !== 'columns' && key !== 'timeout') return false
   if (timeout !== undefined && !(typeof timeout === 'number' && timeout >= 0.001 && timeout <= 60))
     return false
   if (columns !== undefined && !(Array.isArray(columns) && columns.every(isColumnName))) return false

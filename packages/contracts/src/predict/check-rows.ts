@@ -35,50 +35,44 @@ export function checkRows(
   rows: readonly GivenRow[],
   columns: readonly string[] | null,
 ): { readonly rows: readonly CheckedRow[]; readonly problems: readonly RowProblem[] } {
-  const names = columns ?? inputs.map(({ name }) => name)
-  const places = columns === null ? null : placesOf(columns)
-  const named = inputs.map((column, index) => ({
-    column,
-    place: places === null ? index : (places.get(column.name) ?? -1),
-  }))
+  const width = (columns ?? inputs).length
+  const places = columns === null ? null : placesOf(inputs, columns)
+  const namesIn = (row: GivenRow): readonly string[] =>
+    Array.isArray(row) ? (columns ?? inputs.map(({ name }) => name)) : Object.keys(row)
   const problems: RowProblem[] = []
   const report = (path: string, expected: string, got: string): void => {
     if (problems.length < mostProblems) problems.push({ path, expected, got })
   }
-  const absent = new Set<string>()
+  let absent: Set<string> | undefined
   let known: ReadonlySet<string> | undefined
   const hasUnknownKey = (keys: readonly string[]): boolean => {
     const inputNames = (known ??= new Set(inputs.map(({ name }) => name)))
     return keys.some((key) => !inputNames.has(key))
   }
-  const reportAbsent = (
-    index: number,
-    { name, type }: SignatureColumn,
-    given: () => readonly string[],
-  ): void => {
+  const reportAbsent = (index: number, { name, type }: SignatureColumn, row: GivenRow): void => {
+    absent ??= new Set()
     if (absent.has(name) || problems.length >= mostProblems) return
     absent.add(name)
-    const suggestion = renaming(name, given(), inputs)
+    const suggestion = renaming(name, namesIn(row), inputs)
     const problem = { path: `rows[${index}].${name}`, expected: type, got: 'nothing' }
     problems.push(suggestion === undefined ? problem : { ...problem, suggestion })
   }
   const checked = rows.map((row, index) => {
     const isList = Array.isArray(row)
-    if (isList && row.length !== names.length) {
-      report(`rows[${index}]`, `an object, or a list of ${names.length} values`, `a list of ${row.length}`)
+    if (isList && row.length !== width) {
+      report(`rows[${index}]`, `an object, or a list of ${width} values`, `a list of ${row.length}`)
       return []
     }
     let mayBeMisspelt: boolean | undefined
-    return named.map(({ column, place }) => {
+    return inputs.map((column, at) => {
       const value: unknown = isList
-        ? (row as readonly unknown[])[place]
+        ? (row as readonly unknown[])[places?.[at] ?? at]
         : (row as Readonly<Record<string, unknown>>)[column.name]
       if (isFitting(value, column)) return value
       // Names that every object has are not in the row.
       if (value === undefined || (!isList && !Object.hasOwn(row, column.name))) {
-        mayBeMisspelt ??= hasUnknownKey(isList ? names : Object.keys(row))
-        if (mayBeMisspelt || !column.nullable)
-          reportAbsent(index, column, () => (isList ? names : Object.keys(row)))
+        mayBeMisspelt ??= hasUnknownKey(namesIn(row))
+        if (mayBeMisspelt || !column.nullable) reportAbsent(index, column, row)
       } else report(`rows[${index}].${column.name}`, column.integer ? 'integer' : column.type, show(value))
       return null
     })
@@ -86,11 +80,11 @@ export function checkRows(
   return { rows: checked, problems }
 }
 
-/** The first of equal names counts. */
-function placesOf(columns: readonly string[]): ReadonlyMap<string, number> {
+/** The place of each input among the columns, or -1. The first of equal names counts. */
+function placesOf(inputs: readonly SignatureColumn[], columns: readonly string[]): readonly number[] {
   const places = new Map<string, number>()
   for (const [place, name] of columns.entries()) if (!places.has(name)) places.set(name, place)
-  return places
+  return inputs.map(({ name }) => places.get(name) ?? -1)
 }
 
 /** The given name that an absent input probably goes by; those of other inputs are theirs. */
