@@ -33,7 +33,7 @@ const okOf = (replies: Replies<Verdict>): unknown => {
 beforeAll(async () => {
   names = await ownNames(['other'])
   const { prefix } = names
-  app = new Celeriac({ broker: names.broker, prefix, delayQueueType: 'classic' })
+  app = new Celeriac({ broker: names.broker, backend: 'rpc://', prefix, delayQueueType: 'classic' })
   events = await app.events({
     handlers: {
       '*': (event) => {

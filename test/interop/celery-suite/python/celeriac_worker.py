@@ -11,6 +11,7 @@ needs the worker. What the plugin needs comes in the environment:
     File that gets one JSON line for each test: its id, outcome, seconds and message, and how
     often it was run again for what.
 """
+
 import json
 import os
 import signal
@@ -33,13 +34,20 @@ _worker = None
 def start_worker(app, **_options):
     """Stand-in of ``celery.contrib.testing.worker.start_worker``: yields when the worker answers a ping."""
     global _worker
-    testing_worker.setup_app_for_worker(app, loglevel='error', logfile=None)
+    testing_worker.setup_app_for_worker(app, loglevel="error", logfile=None)
     nodename = anon_nodename()
-    command = [part.replace('{nodename}', nodename) for part in json.loads(os.environ['CELERY_SUITE_WORKER'])]
-    with open(os.environ['CELERY_SUITE_LOG'], 'a', encoding='utf-8') as log:
+    command = [
+        part.replace("{nodename}", nodename)
+        for part in json.loads(os.environ["CELERY_SUITE_WORKER"])
+    ]
+    with open(os.environ["CELERY_SUITE_LOG"], "a", encoding="utf-8") as log:
         # A group of its own: Ctrl-C ends the tests first, and they then end the worker.
         _worker = subprocess.Popen(
-            command, stdin=subprocess.DEVNULL, stdout=log, stderr=subprocess.STDOUT, start_new_session=True
+            command,
+            stdin=subprocess.DEVNULL,
+            stdout=log,
+            stderr=subprocess.STDOUT,
+            start_new_session=True,
         )
         try:
             wait_for_pong(app, nodename)
@@ -58,7 +66,8 @@ def wait_for_pong(app, nodename):
         if any(nodename in reply for reply in app.control.ping(timeout=0.5)):
             return
     pytest.exit(
-        f'the worker does not answer; its output is in {os.environ["CELERY_SUITE_LOG"]}', returncode=3
+        f"the worker does not answer; its output is in {os.environ['CELERY_SUITE_LOG']}",
+        returncode=3,
     )
 
 
@@ -80,7 +89,7 @@ def pytest_configure():
 def pytest_runtest_setup():
     if _worker is not None and _worker.poll() is not None:
         pytest.exit(
-            f'the worker has ended with {_worker.returncode}; its output is in {os.environ["CELERY_SUITE_LOG"]}',
+            f"the worker has ended with {_worker.returncode}; its output is in {os.environ['CELERY_SUITE_LOG']}",
             returncode=3,
         )
 
@@ -90,39 +99,52 @@ _open = {}
 
 def pytest_runtest_logreport(report):
     """Joins the reports of set-up, call, tear-down and subtests of a test, and of its runs, to one outcome."""
-    entry = _open.setdefault(report.nodeid, {'outcome': 'passed', 'seconds': 0.0, 'message': '', 'reruns': 0})
-    entry['seconds'] += report.duration
+    entry = _open.setdefault(
+        report.nodeid, {"outcome": "passed", "seconds": 0.0, "message": "", "reruns": 0}
+    )
+    entry["seconds"] += report.duration
     outcome = outcome_of(report)
-    if outcome == 'rerun':
+    if outcome == "rerun":
         # Celery marks the tests that race with a loaded machine (`flaky`): the last run counts.
-        entry.update(outcome='again', message='', reruns=entry['reruns'] + 1, rerun_for=message_of(report))
-    elif entry['outcome'] == 'again' or (outcome != 'passed' and entry['outcome'] != 'failed'):
-        entry.update(outcome=outcome, message=message_of(report) if outcome != 'passed' else '')
+        entry.update(
+            outcome="again",
+            message="",
+            reruns=entry["reruns"] + 1,
+            rerun_for=message_of(report),
+        )
+    elif entry["outcome"] == "again" and report.when != "setup":
+        pass  # The tear-down of the failed run says nothing about the next run.
+    elif entry["outcome"] == "again" or (
+        outcome != "passed" and entry["outcome"] != "failed"
+    ):
+        entry.update(
+            outcome=outcome, message=message_of(report) if outcome != "passed" else ""
+        )
 
 
 def pytest_runtest_logfinish(nodeid):
     # Called after each run of a test.
-    if nodeid not in _open or _open[nodeid]['outcome'] == 'again':
+    if nodeid not in _open or _open[nodeid]["outcome"] == "again":
         return
     entry = _open.pop(nodeid)
-    entry['seconds'] = round(entry['seconds'], 3)
-    with open(os.environ['CELERY_SUITE_REPORT'], 'a', encoding='utf-8') as file:
-        file.write(json.dumps({'test': nodeid, **entry}) + '\n')
+    entry["seconds"] = round(entry["seconds"], 3)
+    with open(os.environ["CELERY_SUITE_REPORT"], "a", encoding="utf-8") as file:
+        file.write(json.dumps({"test": nodeid, **entry}) + "\n")
 
 
 def outcome_of(report):
-    if hasattr(report, 'wasxfail'):
-        return 'xpassed' if report.passed else 'xfailed'
+    if hasattr(report, "wasxfail"):
+        return "xpassed" if report.passed else "xfailed"
     # A test that Celery marks as failing, and that passes, is a failure to pytest (`xfail_strict`). It passed.
-    if report.failed and str(report.longrepr).startswith('[XPASS(strict)]'):
-        return 'xpassed'
+    if report.failed and str(report.longrepr).startswith("[XPASS(strict)]"):
+        return "xpassed"
     return report.outcome
 
 
 def message_of(report):
-    if hasattr(report, 'wasxfail'):
+    if hasattr(report, "wasxfail"):
         return report.wasxfail
     if report.skipped and isinstance(report.longrepr, tuple):
         return report.longrepr[2]
-    crash = getattr(report.longrepr, 'reprcrash', None)
-    return crash.message if crash is not None else str(report.longrepr or '')
+    crash = getattr(report.longrepr, "reprcrash", None)
+    return crash.message if crash is not None else str(report.longrepr or "")
