@@ -57,4 +57,5 @@ function findConnectionParams({ manifest, params }: CheckedOperator): Pick<PlanO
   return connectionParams.length === 0 ? {} : { connectionParams }
 }
 
-const distinct = (numbers: readonly number[]): number[] => [...new Set(numbers)].toSorted((a, b) => a - b)
+const distinct = (numbers: readonly number[]): number[] =>
+  numbers.length < 2 ? numbers.slice() : [...new Set(numbers)].toSorted((a, b) => a - b)

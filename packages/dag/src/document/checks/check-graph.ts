@@ -12,6 +12,8 @@ export function checkGraph(
   { edges }: CheckedEdges,
   problems: ProblemList,
 ): void {
+  // Most documents list each operator after its upstream ones, and then there can be no cycle.
+  if (edges.every(({ from, to }) => from.ordinal < to.ordinal)) return
   const nodes = [...operators.values()]
   const numberOf = new Map(nodes.map((operator, number) => [operator, number]))
   const graph: Graph = nodes.map(() => [])

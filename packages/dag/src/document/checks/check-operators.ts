@@ -75,8 +75,9 @@ function checkOperator(
 ): CheckedOperator {
   const { id, ordinal, node } = entry
   const path = ['dag', 'operator_details', id]
-  const details = node === undefined ? null : asMapping(node, path, `operator ${show(id)}`, problems)
-  if (details === null)
+  const details =
+    node?.kind === 'mapping' ? node : node && asMapping(node, path, `operator ${show(id)}`, problems)
+  if (details == null)
     return { id, ordinal, path: node === undefined ? entry.listPath : path, ...unreadOperator }
   checkKeys(details, path, operatorKeys, problems)
   checkLabels(details, path, problems)
@@ -96,18 +97,26 @@ function checkOperator(
     problems.add({ code: 'invalid_value', message, path: [...path, 'executor'], suggestion })
   }
   const executor = named ?? work.executor ?? ''
+  const manifest = work.manifest ?? null
+  const { skipsOnTimeout, allowsFailure } = readOutcomeSettings(site)
+  // Written out field by field: a large document has thousands of operators, and spreading costs several times as much.
   return {
     id,
     ordinal,
     path,
-    // An object that begins with a spread and then gains keys is slow to make and to read (ADR 0017).
-    ...unreadOperator,
-    ...work,
-    ...(kind !== 'algo_name' && itemFault === null && { manifest: withItemTable(work.manifest ?? null) }),
-    ...settings,
-    ...readOutcomeSettings(site),
+    manifest: kind !== 'algo_name' && itemFault === null ? withItemTable(manifest) : manifest,
     kind,
+    task: work.task ?? null,
+    wait,
+    skipsOnTimeout,
+    allowsFailure,
+    algoName: work.algoName ?? '',
     executor,
+    params: work.params ?? {},
+    templates: work.templates ?? null,
+    triggerRule: settings.triggerRule,
+    retry: settings.retry,
+    timeoutMs: settings.timeoutMs,
     forEach: readForEach(kind, work.templates ?? [], site),
     resources: readResources(details, path, executor, problems),
     platform: readPlatform(details, path, executor, problems),

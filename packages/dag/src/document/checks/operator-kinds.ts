@@ -8,15 +8,18 @@ import type { OperatorSite } from './operator-site.ts'
 
 /** An operator without a kind counts as an algorithm whose name is missing. */
 export function readKind({ details, path, problems, context }: OperatorSite): OperatorKind {
-  const [kind = 'algo_name', ...others] = operatorKinds.filter((key) => present(details, key) !== undefined)
-  // The reader of tasks reports an `algo_name` beside `task`.
-  for (const other of others.filter((key) => key !== 'algo_name')) {
+  let kind: OperatorKind | undefined
+  for (const other of operatorKinds) {
+    if (present(details, other) === undefined) continue
+    kind ??= other
+    // The reader of tasks reports an `algo_name` beside `task`.
+    if (other === kind || other === 'algo_name') continue
     const message = `an operator has ${kind} or ${other}, not both; make the ${other} an operator of its own, and order the two with depends_on`
     const at = { path: [...path, other], atKey: true }
     if (isStrict(context)) problems.add({ code: 'invalid_value', message, ...at })
     else problems.add({ code: 'ignored_key', message: `${other} is ignored: ${message}`, ...at })
   }
-  return kind
+  return kind ?? 'algo_name'
 }
 
 type Reasons = Readonly<Record<string, string>>
@@ -24,8 +27,7 @@ type Reasons = Readonly<Record<string, string>>
 const neverWaits = 'only an operator that waits can be skipped at its timeout; use allow_failure: true'
 
 /** The settings that would have no effect on this kind, or a harmful one, each with the reason. */
-function idleSettings(kind: OperatorKind, wait: PlanWait | null): Reasons {
-  if (kind === 'algo_name') return {}
+function idleSettings(kind: Exclude<OperatorKind, 'algo_name'>, wait: PlanWait | null): Reasons {
   if (kind === 'task') return { on_timeout: neverWaits }
   const shared = {
     params: kind === 'run' ? 'write them under run, as parameters' : `write them under ${kind}`,
@@ -61,6 +63,7 @@ function idleSettings(kind: OperatorKind, wait: PlanWait | null): Reasons {
 }
 
 export function refuseIdleSettings(kind: OperatorKind, wait: PlanWait | null, site: OperatorSite): void {
+  if (kind === 'algo_name') return
   const { details, path, problems } = site
   for (const [key, reason] of Object.entries(idleSettings(kind, wait))) {
     const node = present(details, key)

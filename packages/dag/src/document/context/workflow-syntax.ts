@@ -28,20 +28,14 @@ export function usesWorkflowSyntax({ details, timeouts, parameters }: DagShape, 
   const hasBraces = text.includes('${{')
   for (const { node } of details.values()) {
     if (node.kind !== 'mapping') continue
-    const {
-      algo_name: algoName,
-      params = null,
-      args = null,
-      kwargs = null,
-      when = null,
-      ...rest
-    } = node.value
-    const has = (key: string): boolean => (node.value[key] ?? null) !== null
+    const { value } = node
+    const has = (key: string): boolean => (value[key] ?? null) !== null
     // Beside an algorithm or a task, these keys may be notes of the author's.
-    if (has('for_each') || (workflowKinds.some(has) && !has('algo_name') && !has('task'))) return true
-    if (rest['trigger_rule'] === 'finally' || rest['on_timeout'] === 'skip') return true
-    if (yaml11Value(rest['allow_failure'] ?? null, ['boolean']) === true) return true
+    if (has('for_each') || (!has('algo_name') && !has('task') && workflowKinds.some(has))) return true
+    if (value['trigger_rule'] === 'finally' || value['on_timeout'] === 'skip') return true
+    if (yaml11Value(value['allow_failure'] ?? null, ['boolean']) === true) return true
     if (!hasBraces) continue
+    const { algo_name: algoName, params = null, args = null, kwargs = null, when = null } = value
     // The code of a Python step takes no references.
     const isStep = typeof algoName === 'string' && isPythonStep(algoName)
     const filled: JsonValue = isStep && isMapping(params) ? (params['params'] ?? null) : params
