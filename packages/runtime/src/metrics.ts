@@ -1,4 +1,5 @@
-import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from 'prom-client'
+import { collectDefaultMetrics, Counter, Gauge, type Histogram, Registry } from 'prom-client'
+import { SeriesHistogram } from './series-histogram.ts'
 
 /**
  * Metrics are declared as data, one table per package, so that the documentation can be compared with the code. Names
@@ -68,7 +69,7 @@ function createMetric(definition: MetricDefinition, registry: Registry): AnyMetr
     case 'gauge':
       return new Gauge(options)
     case 'histogram':
-      return new Histogram({ ...options, buckets: [...(definition.buckets ?? defaultBuckets)] })
+      return new SeriesHistogram({ ...options, buckets: [...(definition.buckets ?? defaultBuckets)] })
   }
 }
 
