@@ -71,9 +71,9 @@ export const predictRoutes: readonly Route<PredictDeps>[] = [
         deadlineAt: deadlineFor(head.timeout, explain ? defaultExplainTimeoutS : defaultPredictTimeoutS),
         explain,
         signal: gone(request),
+        stickyKey,
         ...address,
         ...asked,
-        ...(stickyKey === undefined ? {} : { stickyKey }),
       })
       const { model, route } = answer
       return {

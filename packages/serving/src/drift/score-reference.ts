@@ -53,7 +53,8 @@ export function scoreReferenceOf({ score_histogram: given, imported }: JsonObjec
 
 /** Bin i holds edges[i] ≤ score < edges[i + 1]; the first also what is below, the last what is from its edge on. */
 export function binOf(edges: readonly number[], score: number): number {
-  let [low, high] = [0, edges.length - 2]
+  let low = 0
+  let high = edges.length - 2
   while (low < high) {
     const middle = (low + high + 1) >> 1
     if (score < (edges[middle] ?? Infinity)) high = middle - 1

@@ -7,6 +7,7 @@
 import type { CheckedRow, Prediction } from '@celeriac/contracts'
 import type { Clock, DriftCounts, Instant, ModelVersionRecord } from '@celeriac/core'
 import { randomUUID } from 'node:crypto'
+import { rememberKeys } from '../version-keys.ts'
 import { measureInputDrift, type InputDrift } from './input-drift.ts'
 import { InputCounter, type InputHistogram } from './input-histograms.ts'
 import { leastScoresPerBin, psi, verdictOf, type DriftVerdict } from './psi.ts'
@@ -212,4 +213,4 @@ function measureDrift(
   return { ...known, psi: index, verdict: verdictOf(index), reason: null }
 }
 
-const keyOf = ({ name, version }: ModelVersionRecord): string => `${name}\n${version}`
+const keyOf = rememberKeys(({ name, version }) => `${name}\n${version}`)

@@ -19,7 +19,8 @@ export function messageParts(
 ): readonly MessagePart[] {
   const parts: MessagePart[] = []
   const mostRows = Math.ceil(rows.length / Math.ceil(rows.length / most.rows))
-  let [texts, bytes]: [string[], number] = [[], 0]
+  let texts: string[] = []
+  let bytes = 0
   for (const [index, text] of rows.entries()) {
     const own = Buffer.byteLength(text) + 1
     if (own > most.bytes)
@@ -28,10 +29,12 @@ export function messageParts(
       })
     if (texts.length === mostRows || bytes + own > most.bytes) {
       parts.push({ texts, bytes, first: index - texts.length })
-      ;[texts, bytes] = [[], 0]
+      texts = []
+      bytes = 0
     }
     texts.push(text)
     bytes += own
   }
-  return [...parts, { texts, bytes, first: rows.length - texts.length }]
+  parts.push({ texts, bytes, first: rows.length - texts.length })
+  return parts
 }

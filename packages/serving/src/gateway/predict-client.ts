@@ -56,7 +56,7 @@ export interface CallRequest {
   readonly uri: string
   readonly rows: readonly CheckedRow[]
   /** Instead of `rows`, when they are encoded already: JSON of each, a list in the order of the signature. */
-  readonly texts?: readonly string[]
+  readonly texts?: readonly string[] | undefined
   readonly explain?: boolean | undefined
   readonly deadlineAt: Instant
   readonly signal?: Pick<AbortSignal, 'aborted'> | undefined
@@ -155,9 +155,12 @@ export class PredictClient {
     return this.#callInParts(request, messageParts(texts, { rows: mostRows, bytes: mostBytes }))
   }
 
-  async #callInParts(terms: CallRequest, parts: readonly MessagePart[]): Promise<CallAnswer> {
-    const [only] = parts
-    if (parts.length === 1 && only !== undefined) return this.#enqueue(terms, only, false)
+  #callInParts(terms: CallRequest, parts: readonly MessagePart[]): Promise<CallAnswer> {
+    const only = parts.length === 1 ? parts[0] : undefined
+    return only === undefined ? this.#enqueueAll(terms, parts) : this.#enqueue(terms, only, false)
+  }
+
+  async #enqueueAll(terms: CallRequest, parts: readonly MessagePart[]): Promise<CallAnswer> {
     const answers = await Promise.all(
       parts.map((part) =>
         this.#enqueue(terms, part, true).catch((error: unknown) => {

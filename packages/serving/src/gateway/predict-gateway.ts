@@ -8,7 +8,7 @@
 import type { CheckedRow, ModelSignature } from '@celeriac/contracts'
 import { AppError, isAppError, type Clock, type ModelRoute, type ModelVersionRecord } from '@celeriac/core'
 import { AdaptiveLimit, type Refusal, type Scored } from './adaptive-limit.ts'
-import { checkedRows } from '../rows/checked-rows.ts'
+import { checkedRows, type RowTexts } from '../rows/checked-rows.ts'
 import { chooseSide } from './choose-side.ts'
 import type { GatewayMetrics } from './metrics.ts'
 import type { ModelRoutes } from './model-routes.ts'
@@ -43,6 +43,8 @@ interface Chosen {
   readonly route: PredictAnswer['route']
   readonly shadow: ModelVersionRecord | null
 }
+
+type GivenRows = Pick<CallRequest, 'rows'> & Partial<RowTexts> & Pick<RowTexts, 'cells'>
 
 export class PredictGateway implements PredictService {
   readonly #deps: PredictGatewayDeps
@@ -103,7 +105,10 @@ export class PredictGateway implements PredictService {
       const found = this.#deps.signatures.of(chosen.model)
       const signature = found instanceof Promise ? await found : found
       const rows = checkedRows(signature, query.rows, query.columns)
-      const given = { rows, cells: cellsOf(rows), ...(query.rowsFor && (await query.rowsFor(signature))) }
+      const given: GivenRows =
+        query.rowsFor === undefined
+          ? { rows, cells: cellsOf(rows) }
+          : { rows, ...(await query.rowsFor(signature)) }
       const answer = await this.#ask(query, chosen, given, startedAt)
       metrics.count(query.name, version, 'ok')
       this.#deps.scores?.observe(answer.model, answer.predictions, signature.histograms, given)
@@ -127,13 +132,14 @@ export class PredictGateway implements PredictService {
     const { random } = this.#deps
     const { shadow } = route
     const isShadowed = shadow !== null && random() * 100 < shadow.percent
-    return { shadow: isShadowed ? shadow.version : null, ...chooseSide(route, stickyKey, random) }
+    const side = chooseSide(route, stickyKey, random)
+    return { model: side.model, route: side.route, shadow: isShadowed ? shadow.version : null }
   }
 
   async #ask(
     query: PredictQuery,
     { model, route, shadow }: Chosen,
-    { cells, ...rows }: Pick<CallRequest, 'rows' | 'texts'> & { readonly cells: number },
+    { rows, texts, cells }: GivenRows,
     startedAt: number,
   ): Promise<PredictAnswer> {
     const { client, clock, metrics } = this.#deps
@@ -151,7 +157,8 @@ export class PredictGateway implements PredictService {
       const { uri } = model
       const { predictions, computeMs, messageRows } = await client.call({
         uri,
-        ...rows,
+        rows,
+        texts,
         explain,
         deadlineAt: query.deadlineAt,
         signal: query.signal,

@@ -10,7 +10,7 @@ export interface PredictQuery {
   readonly version?: number
   readonly alias?: string
   /** Requests with the same key take the same side of a traffic split. */
-  readonly stickyKey?: string
+  readonly stickyKey?: string | undefined
   readonly rows: readonly GivenRow[]
   /** Of rows that are lists; null: the order of the signature. */
   readonly columns: readonly string[] | null

@@ -3,8 +3,10 @@ import { modelSignatureSchema, type ModelSignature } from '@celeriac/contracts'
 import { AppError, type ModelVersionRecord } from '@celeriac/core'
 import { RecentMap } from '@celeriac/runtime'
 import { hasInputHistograms, readInputHistograms, type WatchedSignature } from '../drift/input-histograms.ts'
+import { rememberKeys } from '../version-keys.ts'
 
 const mostKept = 1_000
+const keyOf = rememberKeys(({ name, version, uri }) => `${name}\n${version}\n${uri}`)
 
 /**
  * What rows of a version must be like. Registered with the version; one that was too long for a message is in the
@@ -22,7 +24,7 @@ export class Signatures {
 
   /** The signature, or a promise of it when it must be read: rejects with TASK_ARTIFACT_NOT_FOUND. */
   of(model: ModelVersionRecord): WatchedSignature | Promise<WatchedSignature> {
-    const key = `${model.name}\n${model.version}\n${model.uri}`
+    const key = keyOf(model)
     const kept = this.#kept.get(key)
     if (kept !== undefined) {
       if (this.#incomplete.size > 0 && !(kept instanceof Promise) && this.#incomplete.delete(key))
