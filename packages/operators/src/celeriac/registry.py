@@ -53,6 +53,7 @@ def find(algo_name: str) -> Algorithm:
     )
 
 
+@functools.lru_cache(maxsize=256)  # Every operator asks, and the package does not change under a process.
 def is_builtin(algo_name: str) -> bool:
     return (BUILTIN_DIR / f"{algo_name}.json").is_file()
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 import functools
 import hashlib
 import importlib.util
+import re
 import shutil
 from typing import IO, Any, cast
 from urllib.parse import unquote
@@ -20,10 +21,14 @@ from .hashed_file import HashedFile
 from .store import ArtifactStore
 
 _DISK = DiskStore("/")
+# Most URIs have nothing to decode or normalise. Parsing one takes longer than opening its file.
+_PLAIN_FILE_URI = re.compile(r"file:///((?:[\w-][\w.-]*/)*[\w-][\w.-]*)", re.ASCII)
 
 
 def locate(uri: str) -> tuple[ArtifactStore, str]:
     """The store that holds `uri`, and the key within it."""
+    if plain := _PLAIN_FILE_URI.fullmatch(uri):
+        return _DISK, plain[1]
     if uris.is_local(uri):
         return _DISK, str(uris.to_path(uri)).lstrip("/")
     if uris.is_s3(uri) and _has_obstore():

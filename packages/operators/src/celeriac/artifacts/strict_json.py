@@ -19,14 +19,14 @@ def dumps(value: Any, *, indent: int | None = None) -> bytes:
 
 def plain(value: Any) -> Any:
     """`value` made of dict, list, str, int, float, bool and None only. Raises TypeError for anything else."""
-    if value is None or (isinstance(value, str | bool | int) and type(value) in (str, bool, int)):
+    if value is None or type(value) in (str, bool, int):
         return value
-    if isinstance(value, float | np.floating | decimal.Decimal):
-        return float(value) if math.isfinite(value) else None
     if isinstance(value, dict):
         return {str(key): plain(item) for key, item in value.items()}
-    if isinstance(value, list | tuple):
+    if isinstance(value, (list, tuple)):
         return [plain(item) for item in value]
+    if isinstance(value, (float, np.floating, decimal.Decimal)):
+        return float(value) if math.isfinite(value) else None
     if isinstance(value, np.ndarray):
         return plain(value.tolist())
     if isinstance(value, np.bool_):

@@ -27,7 +27,7 @@ def reset_warnings() -> None:
     """Each task logs each warning once, whatever earlier tasks of this process logged."""
     warnings.resetwarnings()
     warnings.simplefilter("default")
-    warnings.filterwarnings("ignore", category=DeprecationWarning)
-    warnings.filterwarnings("ignore", category=PendingDeprecationWarning)
-    warnings.filterwarnings("ignore", category=ResourceWarning)
+    warnings.simplefilter("ignore", DeprecationWarning)
+    warnings.simplefilter("ignore", PendingDeprecationWarning)
+    warnings.simplefilter("ignore", ResourceWarning)
     warnings.onceregistry.clear()  # type: ignore[attr-defined]
