@@ -14,7 +14,7 @@ export interface PythonPoolOptions extends Omit<RunnerOptions, 'listener'> {
   readonly stopGraceMs: number
   readonly lineBytes: number
   /** The counts may have changed. */
-  readonly onChange: () => void
+  readonly onChange?: () => void
   /** A process has ended and is replaced. It is not called for those that the end of the pool takes along. */
   readonly onReplaced?: (why: ReplacementReason) => void
   /** A process is idle for the first time; it is lent right after. */
@@ -125,7 +125,7 @@ export class PythonPool extends ProcessPool<PoolChild> {
   }
 
   protected override onChange(): void {
-    this.#options.onChange()
+    this.#options.onChange?.()
     if (this.members.size > 0 || this.waiting === 0) return
     this.#cancelOutage ??= this.#options.clock.after(this.#options.startTimeoutMs, () => {
       this.#cancelOutage = null

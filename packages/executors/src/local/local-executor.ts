@@ -87,11 +87,14 @@ export function createLocalExecutor(options: LocalExecutorOptions): LocalExecuto
     lineBytes: limits.logs.lineBytes,
     clock,
     logger: options.logger.child({ component: 'executor', executor: name }),
-    onChange: () => meter?.set(counts()),
     onReplaced: (why) => meter?.replaced(why),
     onOutgrown: ({ algorithm }) => meter?.outgrown(algorithm),
   })
-  options.metrics?.onExpose(() => meter?.leaking(pool.leaks))
+  // The counts change several times per attempt, so they are read only for a scrape.
+  options.metrics?.onExpose(() => {
+    meter?.set(counts())
+    meter?.leaking(pool.leaks)
+  })
   const attempts = new Attempts<LocalAttempt>()
   let deliveries = 0
 
