@@ -88,6 +88,8 @@ export class TaskMeters {
   readonly #metrics: PlainTaskMetrics
   readonly #isKnown: (name: string) => boolean
   readonly #byTask = new Map<string, Series[]>()
+  /** A task is measured twice in a row, and is often followed by one of the same name. */
+  #last: Series | null = null
 
   constructor(metrics: PlainTaskMetrics, isKnown: (name: string) => boolean) {
     this.#metrics = metrics
@@ -119,9 +121,14 @@ export class TaskMeters {
   }
 
   #seriesOf(name: string, queue: string): Series {
+    const last = this.#last
+    return last?.task === name && last.queue === queue ? last : (this.#last = this.#findSeries(name, queue))
+  }
+
+  #findSeries(name: string, queue: string): Series {
     const known = this.#byTask.get(name)
     if (known !== undefined) for (const series of known) if (series.queue === queue) return series
-    if (name !== unknownTaskLabel && !this.#isKnown(name)) return this.#seriesOf(unknownTaskLabel, queue)
+    if (name !== unknownTaskLabel && !this.#isKnown(name)) return this.#findSeries(unknownTaskLabel, queue)
     const series = {
       task: name,
       queue,
