@@ -79,6 +79,7 @@ export const tiers = {
     'lost-messages.itest.ts',
     'model-import.itest.ts',
     'operation-plans.itest.ts',
+    'outbox/outbox.itest.ts',
     'overload.itest.ts',
     'own-executor/conformance.itest.ts',
     'partition-count.itest.ts',

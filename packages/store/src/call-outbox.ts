@@ -1,4 +1,4 @@
-import { AppError, type CallOutbox, type OutboxEntry } from '@celeriac/core'
+import { AppError, type CallOutbox, type MarkedTransaction, type OutboxEntry } from '@celeriac/core'
 import type { SQL } from 'drizzle-orm'
 import type { Database, RunScript } from './database.ts'
 import { PgDatabase, type PgDatabaseOptions } from './pg-database.ts'
@@ -54,8 +54,9 @@ class PgCallOutbox implements CallOutbox {
     return this.#database.close()
   }
 
-  async add(transaction: object, entries: readonly OutboxEntry[]): Promise<void> {
-    const run = statementRunner(transaction)
+  async add({ client, id, serial }: MarkedTransaction, entries: readonly OutboxEntry[]): Promise<void> {
+    const run = statementRunner(client)
+    const transactionId = await id
     const isThere = async (): Promise<boolean> => {
       const { name, database, oid } = this.#table
       const text = 'select 1 where current_database() = $1 and to_regclass($2)::oid::text = $3'
@@ -70,12 +71,19 @@ class PgCallOutbox implements CallOutbox {
           details: { database: this.#table.database, table: this.#table.name },
         })
     }
-    await run(
+    const inserted = await run(
       `insert into ${this.#table.name} (due_at, message)
        select statement_timestamp() + (entry ->> 'delayMs')::float8 * interval '1 millisecond', entry ->> 'message'
-       from json_array_elements($1::text::json) with ordinality as entries (entry, place) order by place`,
-      [JSON.stringify(entries)],
+       from json_array_elements($1::text::json) with ordinality as entries (entry, place)
+       where txid_current()::text = $2 and nullif(current_setting('celeriac.last_call', true), '')::bigint >= $3::bigint
+       order by place returning 1`,
+      [JSON.stringify(entries), transactionId, String(serial)],
     )
+    if (inserted.length < entries.length)
+      throw new AppError(
+        'CONFIG_INVALID',
+        'the call was not sent, because its transaction is not open; begin it first, and await the call before it ends',
+      )
   }
 
   relay(publish: (messages: readonly string[]) => Promise<readonly (string | null)[]>): Promise<number> {

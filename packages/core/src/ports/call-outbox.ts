@@ -4,6 +4,15 @@ export interface OutboxEntry {
   readonly delayMs: number
 }
 
+/** The caller's transaction, as it was when the call was made. */
+export interface MarkedTransaction {
+  readonly client: object
+  /** Its `txid_current()`. */
+  readonly id: Promise<string>
+  /** The call set the transaction's `celeriac.last_call` to this number, which grows with each call. */
+  readonly serial: number
+}
+
 /**
  * A table in the application's own database that holds calls until they are published. All methods throw AppError:
  * STORE_UNAVAILABLE when the database cannot be reached.
@@ -13,10 +22,10 @@ export interface CallOutbox {
   start(): Promise<void>
   stop(): Promise<void>
   /**
-   * Inserts all entries or none through the caller's transaction. Throws CONFIG_INVALID if `transaction` is none, or
-   * belongs to another database. An error of the caller's driver is passed on as it is.
+   * Inserts all entries or none through the caller's transaction. Throws CONFIG_INVALID if `transaction` is none, has
+   * ended, or belongs to another database. An error of the caller's driver is passed on as it is.
    */
-  add(transaction: object, entries: readonly OutboxEntry[]): Promise<void>
+  add(transaction: MarkedTransaction, entries: readonly OutboxEntry[]): Promise<void>
   /**
    * Locks a batch of due messages, oldest first, and passes it to `publish`, which answers with null for each message that
    * the broker has, and with a reason otherwise. The former are deleted and the latter postponed. If the process dies

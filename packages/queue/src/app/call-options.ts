@@ -1,6 +1,6 @@
 import { hasNone, type SignatureOptions, type TaskObject, type TaskValue } from '@celeriac/celery'
 import { callSettings } from '../canvas/call-settings.ts'
-import type { Transaction } from '../outbox/outbox.ts'
+import type { Transaction } from '../outbox/transaction.ts'
 import type { SignatureLike } from '../worker/plain/task-context.ts'
 
 /** How one call is made. Times are seconds. What is left out is as the task, its route or the application say. */

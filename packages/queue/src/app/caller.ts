@@ -12,10 +12,10 @@ import {
   type SignatureOptions,
   type TaskNode,
 } from '@celeriac/celery'
-import { AppError } from '@celeriac/core'
+import { AppError, type MarkedTransaction } from '@celeriac/core'
 import { activeTracer, newId, tracePublishing } from '@celeriac/runtime'
 import { Signature } from '../canvas/signature.ts'
-import type { Transaction } from '../outbox/outbox.ts'
+import { markTransaction, type Transaction } from '../outbox/transaction.ts'
 import { currentHandler } from '../worker/plain/current-task.ts'
 import { dictOf, type SignatureLike, type TaskContext } from '../worker/plain/task-context.ts'
 import type { AnyResult, ResultAccess } from './any-result.ts'
@@ -45,18 +45,16 @@ export class Caller {
   }
 
   apply(call: Callable, options: SignatureOptions, tx?: Transaction): Promise<AnyResult> {
-    const { middleware } = this.#deps
-    if (!middleware.wrapsCalls) return this.#send(call, options, tx)
-    const parent = this.#ownContext()?.request ?? null
-    return middleware.call(dictOf(call), options, parent, (...wrapped) => this.#send(...wrapped, tx))
+    return this.#apply(call, options, this.#mark(tx))
   }
 
-  async applyMany(calls: readonly Callable[], tx?: Transaction): Promise<readonly AnyResult[]> {
+  async applyMany(calls: readonly Callable[], given?: Transaction): Promise<readonly AnyResult[]> {
     const { middleware, connections } = this.#deps
+    const tx = this.#mark(given)
     if (tx !== undefined && middleware.wrapsCalls) {
       // A transaction runs one statement at a time.
       const results: AnyResult[] = []
-      for (const call of calls) results.push(await this.apply(call, {}, tx))
+      for (const call of calls) results.push(await this.#apply(call, {}, tx))
       return results
     }
     if (tx !== undefined) return this.#sendOnCommit(calls, {}, tx)
@@ -68,7 +66,25 @@ export class Caller {
     return plans.map((plan) => this.#resultOfPlan(plan))
   }
 
-  async #send(call: Callable, options: SignatureOptions, tx: Transaction | undefined): Promise<AnyResult> {
+  /** A test's transaction is a mere token, which gets no statement. */
+  #mark(tx: Transaction | undefined): MarkedTransaction | undefined {
+    if (tx === undefined) return undefined
+    if (this.#deps.connections.outbox === null) return { client: tx, id: Promise.resolve(''), serial: 0 }
+    return markTransaction(tx)
+  }
+
+  #apply(call: Callable, options: SignatureOptions, tx: MarkedTransaction | undefined): Promise<AnyResult> {
+    const { middleware } = this.#deps
+    if (!middleware.wrapsCalls) return this.#send(call, options, tx)
+    const parent = this.#ownContext()?.request ?? null
+    return middleware.call(dictOf(call), options, parent, (...wrapped) => this.#send(...wrapped, tx))
+  }
+
+  async #send(
+    call: Callable,
+    options: SignatureOptions,
+    tx: MarkedTransaction | undefined,
+  ): Promise<AnyResult> {
     if (tx !== undefined) return (await this.#sendOnCommit([call], options, tx))[0] as AnyResult
     const context = this.#ownContext()
     // The worker knows the ids that follow from the task, and remembers its children.
@@ -89,7 +105,7 @@ export class Caller {
   async #sendOnCommit(
     calls: readonly Callable[],
     options: SignatureOptions,
-    tx: Transaction,
+    tx: MarkedTransaction,
   ): Promise<readonly AnyResult[]> {
     const {
       options: app,
@@ -122,7 +138,7 @@ export class Caller {
     for (const step of steps)
       if (step.kind !== 'publish') await prepareChord(await startedBackend.get(), step)
     const write = async (): Promise<void> =>
-      substitutes?.writeOutbox(tx, messages) ?? outbox?.add(tx, messages)
+      substitutes?.writeOutbox(tx.client, messages) ?? outbox?.add(tx, messages)
     const tracer = activeTracer()
     await (tracer === null ? write() : tracePublishing(tracer, messages, write))
     return results

@@ -13,6 +13,7 @@ import {
   messageOf,
   type Broker,
   type CallOutbox,
+  type MarkedTransaction,
   type OutgoingMessage,
   type PublishOutcome,
 } from '@celeriac/core'
@@ -23,10 +24,6 @@ import { OnFirstUse } from '../app/on-first-use.ts'
 import { ownConnection } from '../app/own-connection.ts'
 import { Destinations, type CallMessage, type DestinationsOptions } from '../destinations.ts'
 import { readStoredCall, toOutboxEntry } from './stored-call.ts'
-
-/** A `pg` client on which a transaction has begun, or the transaction that drizzle passes to its callback. */
-export type Transaction =
-  { query(text: string, values: string[]): Promise<unknown> } | { execute: unknown; rollback(): never }
 
 export interface OutboxOptions {
   /** The application's own database. */
@@ -59,6 +56,7 @@ export class Outbox {
   readonly #destinations: Destinations
   #relaying: Promise<void> | null = null
   #isStopping = false
+  #isFailing = false
   #hasAdded = false
   #pauseMs = pauseMs.shortest
   #wake = (): void => {}
@@ -76,6 +74,8 @@ export class Outbox {
         table,
         logger,
         poolSize: 2,
+        // A silent database must not hold up the application's stop for long.
+        statementTimeoutMs: 5_000,
         applicationName: 'celeriac-outbox',
       })
       await opened.start()
@@ -88,7 +88,7 @@ export class Outbox {
   }
 
   /** Needs no broker. @throws AppError STORE_UNAVAILABLE, CONFIG_INVALID; whatever the transaction throws */
-  async add(transaction: Transaction, messages: readonly CallMessage[]): Promise<void> {
+  async add(transaction: MarkedTransaction, messages: readonly CallMessage[]): Promise<void> {
     const { clock, prefix } = this.#deps
     const table = await this.#table.get()
     const now = clock.now()
@@ -98,7 +98,7 @@ export class Outbox {
     )
     this.#hasAdded = true
     this.start()
-    if (this.#pauseMs < pauseMs.afterFault) this.#hurry()
+    if (!this.#isFailing) this.#hurry()
   }
 
   /** Starts the relay, which outlives any outage. Idempotent. */
@@ -112,7 +112,7 @@ export class Outbox {
     this.#wake()
     await this.#relaying
     try {
-      while (this.#hasAdded && (await this.#relay()) > 0);
+      while (this.#hasAdded && !this.#isFailing && (await this.#relay()) > 0);
     } catch (error) {
       this.#deps.logger.warn({ reason: messageOf(error) }, 'calls remain in the outbox for the next relay')
     }
@@ -120,7 +120,7 @@ export class Outbox {
     await table?.stop()
     if (typeof this.#deps.broker === 'string') await this.#broker.stop()
     this.#relaying = null
-    this.#isStopping = this.#hasAdded = false
+    this.#isStopping = this.#isFailing = this.#hasAdded = false
   }
 
   #hurry(): void {
@@ -131,18 +131,17 @@ export class Outbox {
 
   async #relayUntilStopped(): Promise<void> {
     const { logger } = this.#deps
-    let isFailing = false
     while (!this.#isStopping) {
       try {
         const relayed = await this.#relay()
-        if (isFailing) logger.info('the outbox is relayed again')
-        isFailing = false
+        if (this.#isFailing) logger.info('the outbox is relayed again')
+        this.#isFailing = false
         this.#pauseMs = relayed > 0 ? pauseMs.shortest : Math.min(pauseMs.longest, this.#pauseMs * 2)
         if (relayed > 0) continue
       } catch (error) {
-        if (!isFailing)
+        if (!this.#isFailing)
           logger.warn({ reason: messageOf(error) }, 'the outbox cannot be relayed; its calls wait')
-        isFailing = true
+        this.#isFailing = true
         this.#pauseMs = pauseMs.afterFault
       }
       await this.#pause()

@@ -75,6 +75,46 @@ test('a call is sent when its transaction commits, and never after a rollback', 
   expect(ran).toHaveLength(2)
 })
 
+test('a call that a rollback overtakes is refused, wherever its connection is by then', async () => {
+  const { app, echo, rows } = setup()
+  let resume
+  app.use({ call: (_, next) => new Promise((resolve) => (resume = resolve)).then(next) })
+  const tx = await begin()
+  for (const [before, after] of [
+    ['savepoint inner_part', 'rollback to inner_part'],
+    ['select 1', 'rollback; begin'],
+    ['select 1', 'rollback'],
+    ['select 1', 'select 1'],
+  ]) {
+    await tx.query(before)
+    const call = echo.applyAsync({ args: [after], tx })
+    await tx.query(after)
+    resume()
+    await expect(call).rejects.toThrow('its transaction is not open')
+  }
+  expect(await rows()).toEqual([])
+})
+
+test('a call is not sent when another one beside it fails the transaction', async () => {
+  const { app, echo } = setup()
+  const strict = app.task('strict', z.tuple([z.string()]), () => null)
+  let call
+  const failed = drizzle(pool).transaction((tx) =>
+    Promise.all([(call = echo.applyAsync({ args: [1], tx })), strict.applyAsync({ args: [1], tx })]),
+  )
+  await expect(failed).rejects.toThrow('are not valid')
+  await expect(call).rejects.toThrow('its transaction is not open')
+})
+
+test('calls that are made together share their transaction', async () => {
+  const { app, echo } = setup()
+  await app.worker()
+  const results = await drizzle(pool).transaction((tx) =>
+    Promise.all([1, 2, 3].map((value) => echo.applyAsync({ args: [value], tx }))),
+  )
+  expect(await Promise.all(results.map((result) => result.get()))).toEqual([1, 2, 3])
+})
+
 test('a drizzle transaction carries a chord and a batch', async () => {
   const { app, echo, ran } = setup()
   await app.worker()
