@@ -253,7 +253,8 @@ export function check(schema: z.ZodType, value: unknown, message: string): void 
     path: issue.path.join('.'),
     message: issue.code === 'invalid_union' ? unionMessage(issue) : issue.message,
   }))
-  throw new AppError('CONFIG_INVALID', message, { details: { problems } })
+  const listed = problems.map((problem) => [problem.path, problem.message].filter(Boolean).join(': '))
+  throw new AppError('CONFIG_INVALID', `${message}: ${listed.join('; ')}`, { details: { problems } })
 }
 
 /** Gives the text of the alternatives, instead of the "Invalid input" of a union. */

@@ -1,5 +1,11 @@
 import type { z } from 'zod'
-import { taskNode, type SignatureOptions, type TaskObject, type TaskValue } from '@celeriac/celery'
+import {
+  isTaskObject,
+  taskNode,
+  type SignatureOptions,
+  type TaskObject,
+  type TaskValue,
+} from '@celeriac/celery'
 import { Signature } from '../canvas/signature.ts'
 import type { AsyncResult } from './async-result.ts'
 import { signatureOptionsOf, type ApplyOptions, type InTransaction } from './call-options.ts'
@@ -73,6 +79,11 @@ export class Task<Schema extends TaskSchema = TaskSchema, Result = unknown> {
    * @throws TypeError with Python's text when the arguments do not fit the parameters; ArgumentsError for invalid values; AppError as `applyAsync`
    */
   delay(...given: DelayArguments<Schema>): Promise<AsyncResult<Result>> {
+    // Options such as `tx` would be dropped without a word. An index, as `map` passes it, does no harm.
+    if (!this.declaration.isPositional && isTaskObject((given as readonly unknown[])[1]))
+      return Promise.reject(
+        new TypeError(`${this.name}.delay takes no options; use applyAsync({ kwargs, ...options })`),
+      )
     return this.applyAsync(this.#argumentsOf(given))
   }
 

@@ -143,3 +143,11 @@ test('routes can be asked in turn: functions and expressions, the first that ans
     expect(route({ task: 'shop.pay', args: [], kwargs: {} })).toEqual({ queue: 'shop', priority: 3 })
   expect(route({ task: 'other', args: [], kwargs: {} })).toBeNull()
 })
+
+test('delay refuses options, which it would ignore, but not the index that map passes', async () => {
+  const { app, take } = await memoryApp()
+  const greet = app.task('greet', z.object({ name: z.string() }), () => null)
+  await expect(greet.delay({ name: 'a' }, { countdown: 60 })).rejects.toThrow('greet.delay takes no options')
+  await Promise.all([{ name: 'b' }].map(greet.delay.bind(greet)))
+  expect(await take('celery')).toHaveLength(1)
+})
