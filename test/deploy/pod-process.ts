@@ -1,3 +1,4 @@
+import { chmodSync, mkdirSync } from 'node:fs'
 import { chmod, chown, mkdir, mkdtemp, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ServiceProcess } from '../support/own-service.ts'
@@ -90,6 +91,13 @@ export class PodProcess {
       ...env.map((variable) => [variable.name, onHost(variable.value)]),
       ['CELERIAC_HTTP_PORT', new URL(this.url).port],
     ].map((pair) => pair.join('='))
+    // A pod's seccomp profile forbids user namespaces, so its Python is never confined. A shared data directory has the
+    // same effect here, where confinement would cost the capability that reaches an interpreter in root's home.
+    const dataDir = env.find((variable) => variable.name === 'CELERIAC_DATA_DIR')?.value
+    if (dataDir !== undefined) {
+      mkdirSync(onHost(dataDir), { recursive: true })
+      chmodSync(onHost(dataDir), 0o777)
+    }
     const user = new ImageUser(this.#spec.securityContext.runAsUser, [process.execPath, python])
     const [file, ...words] = user.command(['env', '-i', ...variables, process.execPath, cliPath, ...args])
     const logFile = join(this.#directory, `${String(name)}.log`)
