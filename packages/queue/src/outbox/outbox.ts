@@ -17,7 +17,7 @@ import {
   type OutgoingMessage,
   type PublishOutcome,
 } from '@celeriac/core'
-import type { Logger } from '@celeriac/runtime'
+import { within, type Logger } from '@celeriac/runtime'
 import { parsePostgresUrl } from '@celeriac/runtime/config'
 import { z } from 'zod'
 import { OnFirstUse } from '../app/on-first-use.ts'
@@ -49,6 +49,8 @@ export interface OutboxDeps extends Omit<DestinationsOptions, 'broker'> {
 /** The pause doubles while the outbox is empty. It starts again from the shortest after a write or a batch. */
 const pauseMs = { shortest: 5, longest: 500, afterFault: 2_000 }
 
+const lastPassMs = 3_000
+
 export class Outbox {
   readonly #deps: OutboxDeps
   readonly #table: OnFirstUse<CallOutbox>
@@ -56,6 +58,8 @@ export class Outbox {
   readonly #destinations: Destinations
   #relaying: Promise<void> | null = null
   #isStopping = false
+  /** The stop has waited long enough, so the broker must not be connected again. */
+  #isCutOff = false
   #isFailing = false
   #hasAdded = false
   #pauseMs = pauseMs.shortest
@@ -108,19 +112,31 @@ export class Outbox {
 
   /** A short program commits and stops at once, so its calls get a last pass. What remains waits for the next relay. */
   async stop(): Promise<void> {
+    if (!this.isUsed) return
+    const { clock, logger } = this.#deps
     this.#isStopping = true
     this.#wake()
+    const lastPass = this.#relayLast()
+    const isDone = await within(lastPassMs, lastPass, clock)
+    if (isDone !== true && this.#hasAdded) logger.warn('calls may remain in the outbox for the next relay')
+    this.#isCutOff = true
+    if (typeof this.#deps.broker === 'string') await this.#broker.stop()
+    await lastPass
+    const table = await this.#table.take()?.catch(() => null)
+    await table?.stop()
+    this.#relaying = null
+    this.#isStopping = this.#isCutOff = this.#isFailing = this.#hasAdded = false
+  }
+
+  /** Resolves with false if the database or the broker has failed. */
+  async #relayLast(): Promise<boolean> {
     await this.#relaying
     try {
       while (this.#hasAdded && !this.#isFailing && (await this.#relay()) > 0);
-    } catch (error) {
-      this.#deps.logger.warn({ reason: messageOf(error) }, 'calls remain in the outbox for the next relay')
+      return !this.#isFailing
+    } catch {
+      return false
     }
-    const table = await this.#table.take()?.catch(() => null)
-    await table?.stop()
-    if (typeof this.#deps.broker === 'string') await this.#broker.stop()
-    this.#relaying = null
-    this.#isStopping = this.#isFailing = this.#hasAdded = false
   }
 
   #hurry(): void {
@@ -179,6 +195,7 @@ export class Outbox {
 
   /** A queue that does not exist yet is created, as for any other call. */
   async #publish(messages: readonly OutgoingMessage[]): Promise<readonly (PublishOutcome | undefined)[]> {
+    if (this.#isCutOff) throw new AppError('BROKER_UNAVAILABLE', 'the application is stopping')
     if (typeof this.#deps.broker === 'string') await this.#broker.start()
     const outcomes = await this.#broker.publish(messages)
     const unroutable = messages.filter((_, index) => outcomes[index] === 'unroutable')

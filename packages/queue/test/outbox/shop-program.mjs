@@ -1,5 +1,5 @@
 // A shop that takes orders in transactions, rolling back every third, or a worker that ships them.
-import { Celeriac } from 'celeriac'
+import { Celeriac } from '@celeriac/queue'
 import pg from 'pg'
 import { z } from 'zod'
 
