@@ -121,7 +121,8 @@ export class WaitingLine<Waiter> {
     // Without a task in the line, nobody has measured the pace.
     else if (!this.isEmpty) delayMs = Math.min(turnMs, delayMs)
     delayMs = Math.max(1_000, delayMs)
-    this.#away.add(delayMs)
+    // A task that returns before its turn only comes to look. If it counted as ahead of others, turns would go unused.
+    if (this.limit.kind !== 'rate' || turnMs <= longestRateDelayMs) this.#away.add(delayMs)
     this.#host.sendAway(waiter, delayMs)
   }
 
