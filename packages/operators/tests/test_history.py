@@ -128,3 +128,21 @@ print(sum(records.add(record, may_drop=True) for _ in range(5_000)), sum(records
     sampled, failures = map(int, printed.split())
     assert 0 < sampled < failures
     assert sampled + failures <= sender.BUFFER_BYTES // 10_000
+
+
+def test_the_names_that_the_engine_shows_for_an_operator_hide_nothing():
+    policies = Policies(Celery(set_as_current=False), 100, ())
+
+    def show(errbacks):
+        call = Call({"argsrepr": "[]", "kwargsrepr": "{'day': …}"}, (), {"day": "monday"}, {"errbacks": errbacks})
+        return CallDisplay(call, policies.undeclared, policies).describe_arguments()["kwargs"]
+
+    assert show([{"task": "celeriac.task_failed", "args": []}]) == "{'day': 'monday'}"
+    assert show(None) == "{...}"
+
+
+@pytest.mark.parametrize("name", ["pay.number", "card*"])
+def test_paths_and_patterns_are_rejected(name):
+    with pytest.raises(ValueError, match="not paths or patterns"):
+        history.install(Celery(set_as_current=False), redact=[name])
+    assert display(("ada",), history={"redact": [name]}).describe_arguments()["args"] == "(...)"

@@ -19,6 +19,7 @@ export class CallDisplay {
   readonly secrets: Secrets
   readonly #call: SearchedCall
   readonly #policy: HistoryPolicy
+  #hidesOutput: boolean
   #room = 0
 
   constructor(
@@ -29,6 +30,11 @@ export class CallDisplay {
     this.#call = call
     this.#policy = policies.of(call.task)
     this.secrets = findSecrets(call, policies, searchBudgets[purpose])
+    this.#hidesOutput = this.secrets.hidesOutput
+  }
+
+  hideOutput(): void {
+    this.#hidesOutput = true
   }
 
   args(): string {
@@ -45,7 +51,7 @@ export class CallDisplay {
   }
 
   result(value: unknown): string {
-    if (this.secrets.hidesOutput) return maskedValue
+    if (this.#hidesOutput) return maskedValue
     try {
       return this.#repr(value)
     } catch {
@@ -56,7 +62,7 @@ export class CallDisplay {
   /** With `isOwn`, the worker made the error, so it cannot repeat an argument. */
   failure({ exception, traceback }: TaskFailure, isOwn: boolean): FailureFields {
     const type = toStorableText(exception.exc_type, historyLimits.name)
-    if (this.secrets.hidesOutput && !isOwn) {
+    if (this.#hidesOutput && !isOwn) {
       const lines = traceback === null ? [] : cutMiddle(traceback).split('\n')
       const frames = lines.filter((line) => stackFrame.test(line)).join('\n')
       return { exception_type: type, exception_message: maskedValue, traceback: frames || null }

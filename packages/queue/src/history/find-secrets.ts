@@ -1,5 +1,5 @@
 /** Searches a call for the values that must stay out of the history. */
-import { hasNone, isTaggedValue, type TaskCall } from '@celeriac/celery'
+import { hasNone, isTaggedValue, taskFailedName, type TaskCall } from '@celeriac/celery'
 import { secretKeyPattern } from '@celeriac/contracts/messages'
 import type { HistoryPolicies, HistoryPolicy } from './history-options.ts'
 
@@ -35,7 +35,7 @@ export function findSecrets(call: SearchedCall, policies: HistoryPolicies, budge
   if (
     policy.isSensitive ||
     hidesValues(call.argsrepr, call.args) ||
-    hidesValues(call.kwargsrepr, call.kwargs)
+    (hidesValues(call.kwargsrepr, call.kwargs) && !hasEngineRepr(call))
   )
     return { values: [], hidesAll: true, hidesOutput: true, withheld: 'redacted' }
   const search = new Search(policies, policy, budget)
@@ -62,6 +62,11 @@ export type SearchedCall = Pick<
   'task' | 'args' | 'kwargs' | 'argsrepr' | 'kwargsrepr' | 'headers' | 'stamps'
 > &
   Pick<TaskCall, 'chain' | 'callbacks' | 'errbacks' | 'chord'>
+
+/** The engine writes `{'name': …}` for every operator of a DAG, whether or not its values are private. */
+const hasEngineRepr = ({ kwargsrepr, errbacks }: SearchedCall): boolean =>
+  kwargsrepr?.includes("': …") === true &&
+  [errbacks].flat().some((errback) => isContainer(errback) && errback['task'] === taskFailedName)
 
 class Search {
   readonly values = new Set<string>()

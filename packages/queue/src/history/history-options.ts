@@ -8,6 +8,11 @@ export interface HistoryOptions {
   readonly redact?: readonly string[]
 }
 
+const redactedName = z
+  .string()
+  .min(1)
+  .regex(/^[^.*]*$/, "redact takes names, not paths or patterns: 'number' hides pay.number at any depth")
+
 export const historyOptionsSchema = z.union([
   z.literal(false),
   z.strictObject({
@@ -17,7 +22,7 @@ export const historyOptionsSchema = z.union([
         "sample must be a whole number per second, or 'all'",
       )
       .optional(),
-    redact: z.array(z.string().min(1), 'redact must be a list of names').optional(),
+    redact: z.array(redactedName, 'redact must be a list of names').optional(),
   }),
 ])
 

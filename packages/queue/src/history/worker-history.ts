@@ -8,6 +8,7 @@ import { toInstant } from './attempt-record.ts'
 import { HistoryPolicies, type HistorySettings, type KnownTasks } from './history-options.ts'
 import { afterUnref, HistorySender, type HistorySenderOptions } from './history-sender.ts'
 import { Sampler } from './sampler.ts'
+import { hasSecrets } from './shared-outcomes.ts'
 import { malformedRecord, nextAttemptRecord, taskRecord, type Ending } from './worker-records.ts'
 
 export interface WorkerHistoryOptions extends HistorySenderOptions {
@@ -89,6 +90,9 @@ export class WorkerHistory {
     if (!this.#sender.takesRecords || !this.policies.of(task.name).isRecorded) return undefined
     const state = meta.status === 'SUCCESS' ? 'succeeded' : meta.status === 'REVOKED' ? 'revoked' : 'failed'
     this.#sender.add(() => {
+      // The end may be that of a merged call, of a later attempt, or of another call with this id.
+      task.hasPrivateOutcome =
+        task.limited !== null || this.policies.of(task.name).redact.size > 0 || hasSecrets(task, this)
       const failure =
         state === 'succeeded' ? null : { exception: exceptionOf(meta), traceback: meta.traceback }
       const end: TaskEnd = failure ? { kind: 'failed', failure } : { kind: 'returned', value: meta.result }

@@ -36,6 +36,15 @@ export interface Ending {
 const retryableStates: ReadonlySet<HistoryState> = new Set(['failed', 'revoked', 'rejected'])
 const mostHeaderCharacters = 65_536
 
+/** A handler may have changed its arguments, for example by deleting a secret that the message still holds. */
+export function readSentCall(
+  { call, deliveries: [delivery], startedAt }: PlainTask,
+  codec: MessageCodec,
+): TaskCall {
+  const isSmall = delivery.body.byteLength <= historyLimits.messageBody
+  return isSmall && startedAt !== null ? decodeTaskCall(delivery, codec) : call
+}
+
 export function taskRecord(
   task: PlainTask,
   state: HistoryState,
@@ -46,9 +55,9 @@ export function taskRecord(
   const [delivery] = task.deliveries
   const isSmall = delivery.body.byteLength <= historyLimits.messageBody
   const keepsMessage = retryableStates.has(state)
-  // A handler may have changed its arguments, for example by deleting a secret that the message still holds.
-  const call = isSmall && task.startedAt !== null ? decodeTaskCall(delivery, codec) : task.call
+  const call = readSentCall(task, codec)
   const display = new CallDisplay(call, policies, keepsMessage ? 'message' : 'display')
+  if (task.hasPrivateOutcome) display.hideOutput()
   const record = attemptRecord(call, state, at)
   record.queue = toName(task.queue)
   record.worker = toName(task.worker)

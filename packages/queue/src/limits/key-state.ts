@@ -31,6 +31,8 @@ export interface Outcome {
   readonly isSuccess: boolean
   /** The encoded value or failure. */
   readonly text: string
+  /** The call had secret arguments, which the text may repeat. */
+  readonly isPrivate?: boolean
 }
 
 export interface KeyState {

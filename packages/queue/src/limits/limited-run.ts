@@ -24,6 +24,7 @@ export interface RunDeps extends LeaseDeps {
   readonly leases: Set<Lease>
   /** Frees the task's slot. */
   free(task: PlainTask): void
+  hasSecrets(task: PlainTask): boolean
   onReleased(key: string): void
   track(work: Promise<unknown>): void
 }
@@ -140,7 +141,8 @@ export class LimitedRun implements LeaseListener {
   async #record(limit: MergeLimit, run: Run, end: JobEnd, limitS: number | null): Promise<void> {
     const { records, patience, clock, logger } = this.#deps
     const { task } = this.#call
-    const outcome = outcomeOf(end, task, limitS)
+    const ended = outcomeOf(end, task, limitS)
+    const outcome = ended && { ...ended, isPrivate: this.#deps.hasSecrets(task) }
     const isTerminated = end.kind === 'killed' && end.reason === 'terminated'
     const endsWithoutResult = isTerminated || end.kind === 'replaced' || end.kind === 'ignored'
     // A task that goes back to its queue stays the owner.

@@ -21,6 +21,7 @@ export interface LimiterHost extends RoomHost {
   readonly patience: Patience
   /** Frees the task's slot. */
   free(task: PlainTask): void
+  hasSecrets(task: PlainTask): boolean
   /** Ends a task that has not run, as if its handler had had this outcome. */
   answer(task: PlainTask, outcome: HandlerOutcome): void
 }
@@ -214,6 +215,7 @@ export class Limiter {
   #obey(call: LimitedCall, { kind }: MergeLimit, verdict: Exclude<Verdict, { kind: 'run' }>): void {
     if (verdict.kind === 'answer') {
       const outcome = decodeOutcome(verdict.outcome)
+      call.task.hasPrivateOutcome = verdict.outcome.isPrivate === true
       this.#host.metrics.duplicates.inc({ task: call.task.name, limit: kind })
       return this.#host.answer(call.task, outcome)
     }

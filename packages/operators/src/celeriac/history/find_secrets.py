@@ -47,7 +47,7 @@ def find_secrets(call: Call, policy: Policy, policies: Policies, budget: int) ->
     if (
         policy.is_sensitive
         or _hides_values(call.headers.get("argsrepr"), call.args)
-        or _hides_values(call.headers.get("kwargsrepr"), call.kwargs)
+        or (_hides_values(call.headers.get("kwargsrepr"), call.kwargs) and not _has_engine_repr(call))
     ):
         return Secrets((), hides_all=True, hides_output=True, withheld="redacted")
     search = _Search(policy, policies, budget)
@@ -63,6 +63,16 @@ def find_secrets(call: Call, policy: Policy, policies: Policies, budget: int) ->
         hides_all=hides_all,
         hides_output=hides_all or (is_incomplete and bool(policy.redact)),
         withheld="redacted" if hides_all or search.has_redacted else "too_large" if search.budget < 0 else None,
+    )
+
+
+def _has_engine_repr(call: Call) -> bool:
+    """The engine writes `{'name': …}` for every operator of a DAG, whether or not its values are private."""
+    errbacks = call.embed.get("errbacks") if isinstance(call.embed, Mapping) else None
+    return (
+        "': …" in str(call.headers.get("kwargsrepr"))
+        and isinstance(errbacks, list | tuple)
+        and any(isinstance(each, Mapping) and each.get("task") == "celeriac.task_failed" for each in errbacks)
     )
 
 

@@ -89,6 +89,8 @@ def _parse_sample(sample: object) -> float:
 def _parse_redact(redact: Collection[object]) -> frozenset[str]:
     if isinstance(redact, str) or not all(isinstance(name, str) and name for name in redact):
         raise ValueError("redact must be a list of names")
+    if any(sign in str(name) for name in redact for sign in ".*"):
+        raise ValueError("redact takes names, not paths or patterns: 'number' hides pay.number at any depth")
     return frozenset(str(name).lower() for name in redact)
 
 

@@ -28,6 +28,8 @@ export class PlainTask extends ReceivedTask {
   isQuarantined = false
   /** Null for a task without limits across the fleet. */
   limited: TaskLimitState | null = null
+  /** Its outcome comes from another run, and may repeat secrets that its own arguments do not hold. */
+  hasPrivateOutcome = false
 
   constructor(call: TaskCall, task: RegisteredTask, delivery: Delivery, worker: string, key: string) {
     super(key, delivery, worker)

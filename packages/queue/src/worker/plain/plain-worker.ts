@@ -1,6 +1,7 @@
 import { decodeTaskCall, pythonRepr, type TaskCall } from '@celeriac/celery'
 import type { AppError, Delivery, JsonObject } from '@celeriac/core'
 import { Destinations } from '../../destinations.ts'
+import { hasSecrets } from '../../history/shared-outcomes.ts'
 import type { WorkerHistory } from '../../history/worker-history.ts'
 import { Limiter } from '../../limits/limiter.ts'
 import type { TaskLimitMetrics } from '../../limits/metrics.ts'
@@ -94,6 +95,7 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
       isStopping: () => this.isStopping,
       reserve: (received) => this.reserve(received),
       free: (received) => this.free(received),
+      hasSecrets: (received) => hasSecrets(received, this.options.history),
       answer: (received, outcome) => this.#endUnrun(received, outcome),
       adjustPrefetch: () => void this.adjusted(),
       track: (work) => this.track(work),

@@ -12,6 +12,7 @@ import {
 } from '@celeriac/celery'
 import { messageOf, traceFields } from '@celeriac/core'
 import { activeTracer, errorTypeOf, startRunSpan, type Logger, type Span } from '@celeriac/runtime'
+import { hidePrivateResult } from '../../history/shared-outcomes.ts'
 import type { WorkerHistory } from '../../history/worker-history.ts'
 import { isSharedBackend } from '../../result/revocation-records.ts'
 import { Abandoned } from '../delivery/patience.ts'
@@ -121,6 +122,8 @@ export class TaskRun implements JobHost {
     try {
       try {
         settlement = settle(end, received, steps, limitS)
+        if (end.kind === 'returned')
+          settlement = hidePrivateResult(settlement, end.value, received, this.#deps.history)
         await (end.kind === 'refused' ? steps.tell(settlement.steps) : steps.run(settlement.steps))
       } catch (err) {
         if (err instanceof Abandoned || end.kind === 'refused') throw err
