@@ -112,9 +112,76 @@ test.each([
   ['revoke', 'a', '--name', 'add'],
   ['retry', 'a', 'b', '--args', '[]'],
   ['retry', 'a', '--args', '{}'],
+  ['retry', 'a', '--args', '[12345678901234567890]'],
+  ['retry', 'a', '--kwargs', '{"a": [-9007199254740993]}'],
   ['list', '--state', 'lost'],
   ['list', '--since', '5'],
 ])('task %s %s %s is a usage error', async (...args) => {
   const { run, asked } = await serve(() => ({ body: {} }))
   expect([(await run('task', ...args)).code, asked]).toEqual([2, []])
+})
+
+const storedTask = (fields) => ({
+  id: 'pay',
+  state: 'SUCCESS',
+  is_cancelling: false,
+  progress: { n: 1, total: 1, percent: 100, message: '' },
+  run_id: null,
+  dag_name: null,
+  stages: [],
+  result: { model: null, metrics: {}, outputs: [], value: 'card 4111' },
+  error: null,
+  created_at: null,
+  started_at: null,
+  finished_at: null,
+  ...fields,
+})
+const recordedCall = (fields) => ({
+  ...taskCallExamples['TaskCall'],
+  state: 'succeeded',
+  result: null,
+  error: null,
+  attempts: [],
+  ...fields,
+})
+const servePlainTask = (taskFields, answerCall) =>
+  serve(({ url }) => (url.includes('/task-calls/') ? answerCall() : { body: storedTask(taskFields()) }))
+
+const storedFailure = {
+  state: 'FAILURE',
+  result: null,
+  error: { code: 'TASK_FAILED', message: 'card 4111', traceback: null, operator_id: null, details: {} },
+}
+
+test.each([
+  ['show', {}, { result: '***' }, '***'],
+  ['show', storedFailure, { state: 'failed', error: { type: 'Error', message: '***' } }, 'Error: ***'],
+  ['show', {}, {}, 'not in the history'],
+  ['watch', {}, { result: '***' }, 'value ***'],
+  ['watch', storedFailure, { state: 'failed', error: { type: 'Error', message: '***' } }, 'Error: ***'],
+])(
+  'task %s prints the recorded outcome instead of the stored one (%#)',
+  async (command, task, call, shown) => {
+    const { run } = await servePlainTask(
+      () => task,
+      () => ({ body: recordedCall(call) }),
+    )
+    const { out } = await run('task', command, 'pay')
+    expect(out).toContain(shown)
+    expect(out).not.toContain('card 4111')
+    expect((await run('task', command, 'pay', '--json')).out).toContain('card 4111')
+  },
+)
+
+test('task show waits for the record of a call that has just ended, and prints the stored value of an unrecorded one', async () => {
+  const missing = problem(404, 'NOT_FOUND_TASK', 'no such call')
+  const answers = [missing, { body: recordedCall({ result: '***' }) }]
+  let finishedAt = new Date().toISOString()
+  const { run } = await servePlainTask(
+    () => ({ finished_at: finishedAt }),
+    () => answers.shift() ?? missing,
+  )
+  expect((await run('task', 'show', 'pay')).out).not.toContain('card 4111')
+  finishedAt = until
+  expect((await run('task', 'show', 'pay')).out).toContain('value card 4111')
 })

@@ -1,5 +1,6 @@
 import { ApiError, type Client } from '@celeriac/client'
-import type { TaskCallView } from '@celeriac/contracts/http'
+import type { TaskCallView, TaskView } from '@celeriac/contracts/http'
+import { setTimeout as delay } from 'node:timers/promises'
 import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { callTable, statsTable } from '../output/call-lines.ts'
@@ -42,12 +43,33 @@ export async function explainNothing(client: Client): Promise<string> {
   return items.length === 0 ? emptyHistory : 'no calls match'
 }
 
-/** Null if the call is not recorded, or the scheduler has no history. */
-export async function findCall(client: Client, id: string): Promise<TaskCallView | null> {
-  try {
-    return await client.getTaskCall(id)
-  } catch (error) {
-    if (error instanceof ApiError && (error.status === 404 || error.status === 409)) return null
-    throw error
+/** Workers send their records once a second, so a record can follow the stored result by this long. */
+const recordLagMs = 3_000
+const recordPollMs = 250
+
+export const hasOutcome = ({ state, result, error }: TaskCallView): boolean =>
+  state === 'succeeded' ? result !== null : error !== null && (state === 'failed' || state === 'rejected')
+
+/** Null if the call is not recorded, or the scheduler has no history. Waits for the record of a call that has just ended. */
+export async function findCall(client: Client, task: TaskView): Promise<TaskCallView | null> {
+  const endedAt = (task.result ?? task.error) === null ? NaN : Date.parse(task.finished_at ?? '')
+  const waitsUntil = Math.min(endedAt, Date.now()) + recordLagMs
+  for (;;) {
+    let call: TaskCallView | null = null
+    try {
+      call = await client.getTaskCall(task.id)
+    } catch (error) {
+      if (error instanceof ApiError && error.status === 409) return null
+      if (!(error instanceof ApiError && error.status === 404)) throw error
+    }
+    if (!(Date.now() < waitsUntil) || (call !== null && hasOutcome(call))) return call
+    await delay(recordPollMs)
   }
 }
+
+/** Replaces the result backend's value or error, which is not redacted, with the recorded one. */
+export const withRecordedOutcome = (task: TaskView, call: TaskCallView): TaskView => ({
+  ...task,
+  result: task.result && { ...task.result, value: call.result },
+  error: task.error && call.error && { ...task.error, message: `${call.error.type}: ${call.error.message}` },
+})

@@ -1,4 +1,5 @@
-import { isEndTaskState, type TaskView } from '@celeriac/contracts/http'
+import type { Client } from '@celeriac/client'
+import { isEndTaskState, type TaskCallView, type TaskView } from '@celeriac/contracts/http'
 import { setTimeout as delay } from 'node:timers/promises'
 import { printResult, withServer, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
@@ -8,7 +9,7 @@ import { taskLines } from '../output/task-lines.ts'
 import { printLog } from './logs.ts'
 import { wholeNumber } from './options.ts'
 import { taskChangeCommands } from './task-changes.ts'
-import { findCall, taskHistoryCommands } from './task-history.ts'
+import { findCall, hasOutcome, taskHistoryCommands, withRecordedOutcome } from './task-history.ts'
 import { followTask } from './train.ts'
 
 /** How often a plain task is asked for; its worker tells nobody but the database. */
@@ -42,8 +43,7 @@ export const taskCommand: AddCommands = (program, cli) => {
         return printResult(io, flags, call, () => callLines(call, io))
       }
       const shown = await client.getTask(await taskIdOf(client, given))
-      printTask(shown, cli, flags)
-      const call = shown.run_id === null && flags.json !== true ? await findCall(client, shown.id) : null
+      const call = await printTask(shown, client, cli, flags)
       if (call !== null) for (const line of ['', ...callLines(call, io)]) io.out(line)
     })
 
@@ -63,7 +63,7 @@ export const taskCommand: AddCommands = (program, cli) => {
         known = await client.getTask(id)
       }
       if (known.state !== 'SUCCESS') cli.end('runFailed')
-      printTask(known, cli, flags)
+      await printTask(known, client, cli, flags)
     })
 
   withServer(task.command('cancel'))
@@ -72,7 +72,7 @@ export const taskCommand: AddCommands = (program, cli) => {
     .action(async (given: string, flags: RemoteFlags) => {
       const client = await connect(flags)
       const id = await taskIdOf(client, given)
-      printTask(await client.cancelTask(id), cli, flags)
+      await printTask(await client.cancelTask(id), client, cli, flags)
     })
 
   withServer(task.command('logs'))
@@ -90,6 +90,16 @@ export const taskCommand: AddCommands = (program, cli) => {
     })
 }
 
-function printTask(task: TaskView, { io }: Cli, flags: RemoteFlags): void {
-  printResult(io, flags, task, () => taskLines(task, io))
+/** Returns the record of a plain task. `--json` is for programs, so it prints the answer of the API unchanged. */
+async function printTask(
+  task: TaskView,
+  client: Client,
+  { io }: Cli,
+  flags: RemoteFlags,
+): Promise<TaskCallView | null> {
+  const call = task.run_id === null && flags.json !== true ? await findCall(client, task) : null
+  printResult(io, flags, task, () => taskLines(call === null ? task : withRecordedOutcome(task, call), io))
+  if (call !== null && (task.result ?? task.error) !== null && !hasOutcome(call) && call.error === null)
+    io.out('its result or error is not in the history; --json prints the stored one, without redaction')
+  return call
 }

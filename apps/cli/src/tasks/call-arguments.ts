@@ -51,8 +51,16 @@ function parsed<Schema extends z.ZodType>(
   }
   const read = schema.safeParse(value)
   if (!read.success) throw usageFault(`${flag} takes ${what}`)
+  const rounded = text.match(stringOrNumber)?.find(losesDigits)
+  if (rounded !== undefined)
+    throw usageFault(
+      `${flag}: ${rounded} would lose digits; pass it as a string, or call the task from your application`,
+    )
   return read.data
 }
+
+const stringOrNumber = /"(?:[^"\\]|\\.)*"|\d[\d.eE+-]*/g
+const losesDigits = (token: string): boolean => /^\d+$/.test(token) && String(Number(token)) !== token
 
 /** @throws CliFault usage */
 export function callOptionsOf(flags: CallFlags): CallOptions {
