@@ -155,12 +155,16 @@ function parkedMessage(delivery: Delivery): ParkedMessage {
     queue,
     type: name(content['event']) ?? name(delivery.type) ?? name(headers['task']) ?? name(content['status']),
     parkedAt: typeof parkedAt === 'number' ? parkedAt : null,
-    runId: name(content['run_id']) ?? name(headers['root_id']),
+    runId: isPlainTask(headers) ? null : (name(content['run_id']) ?? name(headers['root_id'])),
     attemptId: name(delivery.correlationId) ?? name(content['task_id']),
     bodyBytes: typeof bytes === 'number' ? bytes : body.byteLength,
     isWhole: !isCut && queue !== '',
   }
 }
+
+/** The root of such a task is not a run. The engine's tasks have its prefix, or the times of their run. */
+const isPlainTask = ({ task, celeriac_due_at: dueAt }: Readonly<Record<string, unknown>>): boolean =>
+  typeof task === 'string' && !task.startsWith('celeriac.') && dueAt === undefined
 
 /** Keys of a JSON body that say what the message is about; those of a task are in its kwargs. */
 function contentOf(body: Uint8Array): Readonly<Record<string, unknown>> {

@@ -73,6 +73,17 @@ export function exerciseParked(use: () => BrokerTest, isAmqp: boolean): void {
     expect(await listed(fixture, broker, 1)).toHaveLength(1)
   })
 
+  test('a parked plain task has a run only if it is an operator', async () => {
+    const fixture = use()
+    const broker = await fixture.connect()
+    const queue = fixture.topology.executorQueue('local')
+    const plain = { task: 'add', root_id: 'root' }
+    for (const headers of [plain, { ...plain, celeriac_due_at: '2026-11-21T03:00:00Z' }])
+      await park(fixture, broker, queue, [toQueue(queue, '[[],{},{}]', { headers })], malformed)
+    await expectDepth(broker, fixture.topology.deadLetter, 2)
+    expect((await listed(fixture, broker)).map(({ runId }) => runId)).toEqual([null, 'root'])
+  })
+
   test('a replayed message is in its queue as it was, and the others stay parked', async () => {
     const fixture = use()
     const { topology } = fixture
