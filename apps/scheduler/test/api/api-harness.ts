@@ -1,6 +1,13 @@
 import { artifactLayout, fileUrlOf } from '@celeriac/artifacts'
 import { buildTopology, createMemoryBroker } from '@celeriac/broker'
-import { type Broker, type Store, AppError, servedPartitions, initialLayout } from '@celeriac/core'
+import {
+  type Broker,
+  type Store,
+  type TaskResultStore,
+  AppError,
+  servedPartitions,
+  initialLayout,
+} from '@celeriac/core'
 import {
   builtinAlgorithmsDir,
   createLogger,
@@ -47,6 +54,8 @@ export const cheapHasher = (): PasswordHasher => new PasswordHasher({ log2N: 7, 
 export interface Harness {
   readonly url: string
   readonly store: Store
+  /** The result backend, unless the store was given. */
+  readonly taskResults: TaskResultStore | undefined
   readonly broker: Broker
   readonly engine: TinyEngine
   readonly directory: string
@@ -194,6 +203,7 @@ export async function startApi(overrides = {}): Promise<Harness> {
   return {
     url: server.url,
     store,
+    taskResults: own?.taskResults,
     broker,
     engine,
     directory,

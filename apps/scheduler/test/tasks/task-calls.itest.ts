@@ -207,3 +207,43 @@ test('without a history or a broker, the answer names the cause', async () => {
     'BROKER_UNAVAILABLE',
   ])
 })
+
+test('a call whose success is only in the result backend is shown as finished, and is not revoked', async () => {
+  await record({ taskId: 'killed', source: 'record', attempt: 0, state: 'waiting', at: Date.now() })
+  const meta = JSON.stringify({ status: 'SUCCESS', result: 'private' })
+  const results = ['killed', 'unsampled'].map((taskId) => ({ taskId, status: 'SUCCESS', meta }))
+  await api.taskResults.storeTaskResults({ results, expiresMs: null })
+  const finished = { outcome: 'unchanged', reason: 'finished' }
+  expect((await post('task-revocations', { ids: ['killed', 'unsampled'] })).items).toMatchObject([
+    finished,
+    finished,
+  ])
+  expect((await post('tasks/killed/cancel')).code).toBe('CONFLICT_TASK_FINISHED')
+  expect(await get('task-calls/killed')).toMatchObject({
+    state: 'succeeded',
+    attempts: [{ state: 'succeeded' }],
+    result: null,
+    revoked_at: null,
+  })
+})
+
+test('a retry refuses numbers that have lost digits, and warns of a parked message', async () => {
+  await record(failure('poisoned', 'poisoned', { reason: 'poison' }))
+  for (const body of ['{"args": [12345678901234567890]}', '{"kwargs": {"a": [{"b": -1e999}]}}']) {
+    const answer = await api.call('POST', '/api/v1/task-calls/poisoned/retry', {
+      type: 'application/json',
+      body,
+    })
+    expect(JSON.stringify(answer.body)).toContain('would lose digits')
+  }
+  expect(await post('task-calls/poisoned/retry', { args: [Number.MAX_SAFE_INTEGER, 0.5] })).toMatchObject({
+    outcome: 'retried',
+    message: expect.stringContaining('celeriac parked replay'),
+  })
+})
+
+test('an empty name is not said to hold control characters', async () => {
+  const answer = await post('task-revocations', { filter: { name: '' } })
+  expect(answer.code).toBe('VALIDATION_BODY_INVALID')
+  expect(JSON.stringify(answer)).not.toContain('control characters')
+})

@@ -15,7 +15,7 @@ export const jsonObjectSchema = z.record(z.string(), z.unknown())
 export const textSchema = (maxLength: number) =>
   z
     .string()
-    .min(1)
+    .min(1, { abort: true })
     .max(maxLength)
     // oxlint-disable-next-line no-control-regex
     .regex(/^[^\u0000-\u001f\u007f-\u009f]+$/, { message: 'control characters are not allowed' })
@@ -24,7 +24,7 @@ export const textSchema = (maxLength: number) =>
 export const proseSchema = (maxLength: number) =>
   z
     .string()
-    .min(1)
+    .min(1, { abort: true })
     .max(maxLength)
     // oxlint-disable-next-line no-control-regex
     .regex(/^[^\u0000-\u0008\u000b\u000c\u000e-\u001f\u007f-\u009f]+$/, {

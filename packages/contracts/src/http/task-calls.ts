@@ -158,15 +158,23 @@ const retryFields = {
     .describe("Rebuild the arguments of a call known only from Celery's events from their display text."),
 }
 
+/** Parsing the body has already rounded a larger number, so the task would get another one. */
+const hasExactNumbers = (value: unknown): boolean =>
+  typeof value === 'number'
+    ? Math.abs(value) <= Number.MAX_SAFE_INTEGER
+    : typeof value !== 'object' || value === null || Object.values(value).every(hasExactNumbers)
+const inexactNumber = `a number beyond ±${Number.MAX_SAFE_INTEGER} would lose digits; pass it as a string, or call the task from your application`
+
 export const retryTaskCallBodySchema = named(
   'RetryTaskCall',
   z.strictObject({
     ...retryFields,
     args: z
       .array(z.unknown())
+      .refine(hasExactNumbers, inexactNumber)
       .optional()
       .describe('With `args` or `kwargs`, all original arguments are dropped.'),
-    kwargs: jsonObjectSchema.optional(),
+    kwargs: jsonObjectSchema.refine(hasExactNumbers, inexactNumber).optional(),
   }),
 )
 export type RetryTaskCallBody = z.output<typeof retryTaskCallBodySchema>

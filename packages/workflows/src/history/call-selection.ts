@@ -13,12 +13,14 @@ import {
   type CallState,
   type Clock,
   type TaskHistoryStore,
+  type TaskResultStore,
 } from '@celeriac/core'
 import { isoOf } from '@celeriac/runtime'
 
 export interface CallDeps {
   /** Null if the history is turned off. */
   readonly history: TaskHistoryStore | null
+  readonly store: Pick<TaskResultStore, 'findTaskResults'>
   /** The broker of plain tasks. It may be unreachable while the engine's is not. */
   readonly taskBroker: Broker
   readonly topology: Pick<Topology, 'prefix' | 'controlExchange'>
@@ -27,6 +29,18 @@ export interface CallDeps {
 }
 
 export const unfinishedStates: readonly CallState[] = ['waiting', 'running', 'retrying', 'replaced']
+
+/** A worker that is killed may have stored a result without recording it. Only the backend `postgres://` can be read here. */
+export async function findStoredEnds(
+  ids: readonly string[],
+  { store }: Pick<CallDeps, 'store'>,
+): Promise<ReadonlyMap<string, CallState>> {
+  const ends = new Map<string, CallState>()
+  for (const { taskId, status } of await store.findTaskResults(ids))
+    if (status === 'SUCCESS' || status === 'FAILURE')
+      ends.set(taskId, status === 'SUCCESS' ? 'succeeded' : 'failed')
+  return ends
+}
 
 export function requireHistory({ history }: Pick<CallDeps, 'history'>): TaskHistoryStore {
   if (history !== null) return history

@@ -17,7 +17,13 @@ import {
   type RecordedCallDetails,
 } from '@celeriac/core'
 import { isoOf, isoOrNull } from '@celeriac/runtime'
-import { requireHistory, toCallFilter, type CallDeps } from './call-selection.ts'
+import {
+  findStoredEnds,
+  requireHistory,
+  toCallFilter,
+  unfinishedStates,
+  type CallDeps,
+} from './call-selection.ts'
 
 interface Reader {
   readonly maySeeArguments: boolean
@@ -45,9 +51,10 @@ export async function listCalls(
 /** @throws AppError NOT_FOUND_TASK */
 export async function readCall(id: string, reader: Reader, deps: CallDeps): Promise<TaskCallView> {
   const history = requireHistory(deps)
-  const [call] = await history.findCalls([id])
-  if (call === undefined)
+  const [recorded] = await history.findCalls([id])
+  if (recorded === undefined)
     throw new AppError('NOT_FOUND_TASK', 'the history has no such call', { details: { task_id: id } })
+  const call = await withStoredEnd(recorded, deps)
   const family = await history.listCalls({ rootId: call.rootId ?? id, limit: maxRelatives + 1 })
   const relatives = family.items
     .filter(({ taskId }) => taskId !== id)
@@ -63,6 +70,17 @@ export async function readCall(id: string, reader: Reader, deps: CallDeps): Prom
       parent_id: parentId,
     })),
   }
+}
+
+/** Takes only the state from the result backend, because its values are not redacted. */
+async function withStoredEnd(call: RecordedCallDetails, deps: CallDeps): Promise<RecordedCallDetails> {
+  if (call.finishedAt !== null && !unfinishedStates.includes(call.state)) return call
+  const state = (await findStoredEnds([call.taskId], deps)).get(call.taskId)
+  if (state === undefined) return call
+  const attempts = call.attempts.map((attempt) =>
+    attempt === call.attempts.at(-1) && attempt.finishedAt === null ? { ...attempt, state } : attempt,
+  )
+  return { ...call, state, error: null, attempts }
 }
 
 /** @throws AppError VALIDATION_BODY_INVALID */

@@ -31,7 +31,7 @@ import { encodeBody, openBody, type CallBody } from './stored-body.ts'
 
 export interface RetryPlan {
   readonly queue: string
-  /** How the new call differs from the old one in a way that the user did not ask for. */
+  /** An effect of the retry that the user did not ask for. */
   readonly warning: string | null
   /** The same id gives the same message. */
   readonly toMessage: (retryId: string) => OutgoingMessage
@@ -48,6 +48,9 @@ interface Content {
 const hiddenArguments = { argsrepr: '(...)', kwargsrepr: '{...}' }
 const followersUnknown =
   'any chain, callbacks, time limits and headers of the original call are not known, and are left out'
+
+const staysParked =
+  'the original message stays parked or dead-lettered, so celeriac parked replay could run the call again'
 
 export function planRetry(
   call: RecordedCallDetails,
@@ -85,7 +88,9 @@ export function planRetry(
     const headers = { ...message.headers, ...content.headers, [retryOfHeader]: taskId }
     return { ...message, headers, maxBytes: maxTaskBytes }
   }
-  return { queue, warning: content.warning ?? null, toMessage }
+  const isParked = call.reason === 'poison' || call.reason === 'malformed'
+  const warnings = [content.warning, isParked && staysParked].filter(Boolean)
+  return { queue, warning: warnings.join('; ') || null, toMessage }
 }
 
 export const hasNewArguments = ({ args, kwargs }: RetryTaskCallBody): boolean =>

@@ -1,8 +1,9 @@
 /** A revocation is stored, then broadcast. `RevocationKeeper` repeats it for the workers that missed the broadcast. */
 import type { RevokeTaskCallsBody, TaskCallChangesView, TaskCallOutcomeView } from '@celeriac/contracts'
-import { AppError, type RecordedCall } from '@celeriac/core'
+import { AppError, type CallState, type RecordedCall } from '@celeriac/core'
 import { encodeControlRequest } from '@celeriac/queue'
 import {
+  findStoredEnds,
   mapInBatches,
   requireHistory,
   requireTaskBroker,
@@ -22,8 +23,9 @@ export async function revokeCalls(
   const unknown: string[] = []
   const items = await mapInBatches(ids, async (batch) => {
     const calls = new Map((await history.findCalls(batch)).map((call) => [call.taskId, call]))
-    unknown.push(...batch.filter((id) => !calls.has(id)))
-    return batch.map((id) => decide(id, calls.get(id), terminate))
+    const ends = await findStoredEnds(batch, deps)
+    unknown.push(...batch.filter((id) => !calls.has(id) && !ends.has(id)))
+    return batch.map((id) => decide(id, calls.get(id), ends.get(id), terminate))
   })
   const revoked = items.flatMap(({ id, outcome }) => (outcome === 'revoked' ? [id] : []))
   if (isDryRun || revoked.length === 0) return { ...page, items }
@@ -46,7 +48,12 @@ export async function revokeCalls(
   )
 }
 
-function decide(id: string, call: RecordedCall | undefined, terminate: boolean): TaskCallOutcomeView {
+function decide(
+  id: string,
+  call: RecordedCall | undefined,
+  storedEnd: CallState | undefined,
+  terminate: boolean,
+): TaskCallOutcomeView {
   const revoked = {
     id,
     name: call?.name ?? null,
@@ -55,19 +62,20 @@ function decide(id: string, call: RecordedCall | undefined, terminate: boolean):
     message: null,
     retried_as: null,
   } as const
+  const state = storedEnd ?? call?.state
   // Callers that record nothing, and sampling, leave waiting calls out of the history.
-  if (call === undefined)
+  if (state === undefined)
     return { ...revoked, message: 'the history has no such call; workers will discard it if it arrives' }
-  if (call.state === 'running' && !terminate)
+  if (state === 'running' && !terminate)
     return { ...revoked, message: 'it is running, so it will finish but not retry; stop it with --terminate' }
   // A call that was marked while it waited may have started after all, so its revocation can be repeated.
-  const hasFinished = call.state !== 'revoked' && !unfinishedStates.includes(call.state)
+  const hasFinished = state !== 'revoked' && !unfinishedStates.includes(state)
   return hasFinished
     ? {
         ...revoked,
         outcome: 'unchanged',
         reason: 'finished',
-        message: `it has already finished: ${call.state}`,
+        message: `it has already finished: ${state}`,
       }
     : revoked
 }
