@@ -1,5 +1,5 @@
 import { AppError } from '@celeriac/core'
-import { splitBrokerUrls } from '@celeriac/runtime/config'
+import { hasUnencodedPassword, percentEncodeAdvice, splitBrokerUrls } from '@celeriac/runtime/config'
 import { unescape } from 'node:querystring'
 import { supportsHeartbeatThread } from './heartbeat-thread.ts'
 import { loadTlsOptions, parseTlsSettings, type TlsSettings } from './tls-options.ts'
@@ -29,7 +29,8 @@ const guest = 'guest'
  * the URL wins over `heartbeatS`. Throws CONFIG_INVALID, without the URL, which holds a password.
  */
 export function parseBrokerUrl(text: string, heartbeatS: number): BrokerAddress {
-  if (!URL.canParse(text)) throw new AppError('CONFIG_INVALID', 'the broker URL cannot be parsed')
+  if (!URL.canParse(text) || hasUnencodedPassword(text))
+    throw new AppError('CONFIG_INVALID', `the broker URL cannot be parsed; ${percentEncodeAdvice}`)
   const url = new URL(text)
   if (url.protocol !== 'amqp:' && url.protocol !== 'amqps:')
     throw new AppError('CONFIG_INVALID', 'the broker URL must begin with amqp:// or amqps://', {

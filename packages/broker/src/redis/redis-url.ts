@@ -1,6 +1,6 @@
 import { unescape } from 'node:querystring'
 import { AppError } from '@celeriac/core'
-import { redisSchemes, splitBrokerUrls } from '@celeriac/runtime/config'
+import { percentEncodeAdvice, redisSchemes, splitBrokerUrls } from '@celeriac/runtime/config'
 import type { RedisServer } from './redis-client.ts'
 import { loadRedisTls } from './redis-tls.ts'
 
@@ -50,11 +50,12 @@ export function parseRedisUrl(text: string, subject = 'the Redis URL'): RedisUrl
   const scheme = schemeOf(text)
   const problems: string[] = []
   const invalid = (): AppError =>
-    new AppError('CONFIG_INVALID', `${subject} is not valid`, { details: { scheme, problems } })
+    new AppError('CONFIG_INVALID', `${subject} is not valid: ${problems.join('; ')}`, {
+      details: { scheme, problems },
+    })
   const texts = splitBrokerUrls(text.trim())
   if (!isRedisUrl(text)) problems.push(`use ${redisSchemes.map((each) => `${each}://`).join(', ')}`)
-  else if (!texts.every(isReadable))
-    problems.push('it cannot be parsed; percent-encode special characters in the password')
+  else if (!texts.every(isReadable)) problems.push(`it cannot be parsed; ${percentEncodeAdvice}`)
   else if (texts.length > 1 && texts.some((each) => schemeOf(each) !== 'sentinel'))
     problems.push('only sentinel:// URLs can be listed; use Sentinel for failover')
   if (problems.length > 0) throw invalid()
@@ -69,23 +70,27 @@ export function parseRedisUrl(text: string, subject = 'the Redis URL'): RedisUrl
   return parsed
 }
 
-/** An `@` in a parameter's name or in the fragment ends a password that has an unencoded `?` or `#`. */
+/** A fragment, or an `@` in a parameter's name, is the rest of a password that has an unencoded `#` or `?`. */
 function isReadable(text: string): boolean {
   if (!URL.canParse(text)) return false
-  const { searchParams, hash } = new URL(text)
-  return ![hash, ...searchParams.keys()].some((part) => part.includes('@'))
+  return !text.includes('#') && ![...new URL(text).searchParams.keys()].some((name) => name.includes('@'))
 }
 
 /** The query parameters of all URLs of a list. Each can be taken once; the rest are unknown. */
 class Parameters {
   readonly problems: string[]
   readonly #values = new Map<string, string>()
+  /** These names may be the rest of a password that has an unencoded `&`, so messages do not repeat them. */
+  readonly #afterPassword = new Set<string>()
 
   constructor(urls: readonly URL[], problems: string[]) {
     this.problems = problems
+    for (const names of urls.map((url) => [...url.searchParams.keys()])) {
+      const at = names.findIndex((name) => name.endsWith('password'))
+      if (at !== -1) for (const name of names.slice(at + 1)) this.#afterPassword.add(name)
+    }
     for (const [name, value] of urls.flatMap((url) => [...url.searchParams])) {
-      if ((this.#values.get(name) ?? value) !== value)
-        problems.push(`the parameter "${name}" has two different values`)
+      if ((this.#values.get(name) ?? value) !== value) this.#report(name, 'has two different values')
       this.#values.set(name, value)
     }
   }
@@ -104,8 +109,15 @@ class Parameters {
   }
 
   refuseRest(): void {
-    for (const name of this.#values.keys())
-      if (!pythonOnly.test(name)) this.problems.push(`the parameter "${name}" is not known`)
+    for (const name of this.#values.keys()) if (!pythonOnly.test(name)) this.#report(name, 'is not known')
+  }
+
+  #report(name: string, fault: string): void {
+    this.problems.push(
+      this.#afterPassword.has(name)
+        ? `a parameter after the password ${fault}; check its spelling, and ${percentEncodeAdvice}`
+        : `the parameter "${name}" ${fault}`,
+    )
   }
 }
 
@@ -123,7 +135,9 @@ function readServer(scheme: string, urls: readonly URL[], parameters: Parameters
   // Other text in this place may be the end of a password with an unencoded slash.
   if (!/^\d*$/.test(dbText))
     problems.push(
-      `${dbText.includes('@') ? 'the path' : `"${dbText}"`} is not the number of a redis database`,
+      dbText.includes('@')
+        ? `the path is not the number of a redis database; ${percentEncodeAdvice}`
+        : `"${dbText}" is not the number of a redis database`,
     )
   const username = shared('user', (url) => url.username)
   const password = shared('password', (url) => url.password)

@@ -7,7 +7,7 @@ import {
   type TaskResultStore,
 } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
-import { parsePostgresUrl } from '@celeriac/runtime/config'
+import { parsePostgresUrl, percentEncodeAdvice } from '@celeriac/runtime/config'
 import { createDisabledBackend } from './disabled-backend.ts'
 import { DjangoBackend } from './django/django-backend.ts'
 import { MemoryBackend } from './memory/memory-backend.ts'
@@ -135,7 +135,7 @@ function parseUrl(text: string): URL {
     return new URL(postgres === null ? text : `${django}${postgres.prefix}hosts/${postgres.database}`)
   } catch {
     // The text may hold a password, and so may the error of URL. Neither is repeated.
-    throw new AppError('CONFIG_INVALID', 'the URL of the result backend is not a URL')
+    throw new AppError('CONFIG_INVALID', `the URL of the result backend is not a URL; ${percentEncodeAdvice}`)
   }
 }
 

@@ -1,9 +1,9 @@
 import { AppError, type JsonObject, type JsonValue } from '@celeriac/core'
 import { nearestName } from '@celeriac/dag/names'
 import { type ConfigOf, type ConfigSchema, fileKeyOf, flagOf, type Setting } from './config-schema.ts'
-import { hidePasswords } from './redaction.ts'
 import { environmentNames } from './environment-names.ts'
 import { isConnectionVariable, readVariable, secretFileVariables } from './secret-variables.ts'
+import { hideUrlSecrets } from './url-secrets.ts'
 
 export type ConfigOrigin = 'flag' | 'environment' | 'file' | 'default'
 
@@ -119,7 +119,15 @@ function faultOf(
 ): string {
   const reasons = issues.map((issue) => issue.message).join('; ')
   if (definition.secret === true) return reasons
-  return `${reasons}; got ${hidePasswords(JSON.stringify(found.value) ?? String(found.value)).slice(0, 200)}`
+  return `${reasons}; got ${printValue(definition, found.value).slice(0, 200)}`
+}
+
+/** Writes JSON without secrets. The value of a URL setting may hold one even if its scheme is missing. */
+function printValue({ env }: Setting<unknown>, value: unknown): string {
+  const isUrl = (text: string): boolean => text.includes('://') || /_(?:URL|SERVER|ISSUER)$/.test(env)
+  return JSON.stringify(value ?? null, (_key, item: unknown) =>
+    typeof item === 'string' && isUrl(item) ? hideUrlSecrets(item) : item,
+  )
 }
 
 function* unknownFileKeys(schema: ConfigSchema, file: JsonObject): Generator<Fault> {
@@ -155,11 +163,10 @@ function printableOf(schema: ConfigSchema, values: Readonly<Record<string, unkno
   const printable: Record<string, JsonValue> = {}
   for (const [name, definition] of Object.entries(schema)) {
     const value = values[name] as JsonValue
-    const text = JSON.stringify(value ?? null)
     printable[fileKeyOf(definition)] =
       definition.secret === true && isGiven(value ?? undefined)
         ? '***'
-        : (JSON.parse(hidePasswords(text)) as JsonValue)
+        : (JSON.parse(printValue(definition, value)) as JsonValue)
   }
   return printable
 }

@@ -4,15 +4,14 @@ import { optionalSetting, setting } from './config-schema.ts'
 import {
   artifactUrlSetting,
   choiceSetting,
+  expectSchemes,
+  findUrlFault,
   integerSetting,
   listSetting,
   queuePrefixSetting,
   textSetting,
-  urlSetting,
 } from './setting-types.ts'
-
-/** Splits Celery's failover list, `amqp://a;amqp://b`. A semicolon inside a password or virtual host stays. */
-export const splitBrokerUrls = (text: string): string[] => text.split(/;\s*(?=[a-z][a-z0-9+]*:\/\/)/i)
+import { splitBrokerUrls } from './url-secrets.ts'
 
 export const redisSchemes = ['redis', 'rediss', 'redis+socket', 'sentinel'] as const
 
@@ -31,14 +30,18 @@ export const taskBrokerUrlSetting = (): z.ZodType<string> =>
 /** One URL, or several separated by semicolons. */
 export function urlListSetting(
   schemes: readonly string[],
-  error: (issue: { readonly input: unknown }) => string = () =>
-    `must be a URL that starts with ${schemes.map((scheme) => `${scheme}://`).join(' or ')}`,
+  error: (issue: { readonly input: unknown }) => string = () => expectSchemes(schemes),
 ): z.ZodType<string> {
-  const url = urlSetting(schemes)
   return z
     .string()
     .trim()
-    .refine((text) => splitBrokerUrls(text).every((each) => url.safeParse(each).success), { error })
+    .superRefine((text, context) => {
+      const faults = splitBrokerUrls(text).map((each) =>
+        findUrlFault(each, schemes, () => error({ input: text })),
+      )
+      const fault = faults.find((each) => each !== null)
+      if (fault !== undefined) context.addIssue(fault)
+    })
 }
 
 /** Settings that schedulers and workers share: what must agree between the services of one installation. */

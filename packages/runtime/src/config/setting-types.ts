@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { parsePostgresUrl } from './postgres-url.ts'
+import { hasUnencodedPassword, percentEncodeAdvice } from './url-secrets.ts'
 
 /**
  * Types of settings. Flags and environment variables are texts, a configuration file holds JSON: each type takes both
@@ -70,14 +71,30 @@ function readScheme(text: string): string | null {
   return URL.canParse(text) ? new URL(text).protocol.slice(0, -1) : null
 }
 
+/** Says what is wrong with a URL, or returns null. `wrongScheme` words the fault of a URL that has none of the schemes. */
+export function findUrlFault(
+  url: string,
+  schemes: readonly string[],
+  wrongScheme: () => string,
+): string | null {
+  const isReadable = schemes.includes(readScheme(url) ?? '')
+  if (isReadable && !hasUnencodedPassword(url)) return null
+  if (!schemes.some((scheme) => url.toLowerCase().startsWith(`${scheme}://`))) return wrongScheme()
+  return `is not a valid URL; ${url.includes('@') ? percentEncodeAdvice : 'check its host and port'}`
+}
+
 /** An absolute URL of one of these schemes, e.g. `['amqp', 'amqps']`. */
 export const urlSetting = (schemes: readonly string[]): z.ZodType<string> =>
   z
     .string()
     .trim()
-    .refine((value) => schemes.includes(readScheme(value) ?? ''), {
-      error: `must be a URL that starts with ${schemes.map((scheme) => `${scheme}://`).join(' or ')}`,
+    .superRefine((value, context) => {
+      const fault = findUrlFault(value, schemes, () => expectSchemes(schemes))
+      if (fault !== null) context.addIssue(fault)
     })
+
+export const expectSchemes = (schemes: readonly string[]): string =>
+  `must be a URL that starts with ${schemes.map((scheme) => `${scheme}://`).join(' or ')}`
 
 /** The root is stored in rows and messages, so an S3 URL must hold no credentials or options. */
 export const artifactUrlSetting = (): z.ZodType<string> =>
