@@ -132,3 +132,17 @@ test('a private queue passes to its newest owner', async () => {
   await broker.stop()
   expect(await successor.publish([to('mine', 'x')])).toEqual(['confirmed'])
 })
+
+test('purge drops and counts the delayed messages of its queue only, however many there are', async () => {
+  const { broker, redis, key } = await useRedisBroker()
+  const [queue, others] = ['jo[b]s*', ['jobs', 'jo[b]s*2']]
+  await broker.declare({ queues: [queue, 'jo[b]s*2'].map((name) => ({ name, type: 'classic' })) })
+  const delayMs = 600_000
+  await broker.publish([
+    to(queue, 'now'),
+    ...Array.from({ length: 1_500 }, (_, at) => to(queue, `${at}`, { delayMs, priority: at % 10 })),
+    ...others.map((other) => to(other, 'stays', { delayMs })),
+  ])
+  expect(await broker.purge(queue)).toBe(1_501)
+  expect(await redis.client.zcard(key('_celeriac.delayed'))).toBe(2)
+})

@@ -84,8 +84,19 @@ end
 return depths
 `)
 
-export const purgeScript = defineScript(`${luaPrelude}${luaQueues}
-return purge(ARGV[2])
+/**
+ * Drops the messages of the queue ARGV[2], and its delayed ones in the page at the cursor ARGV[3]. All queues share one set
+ * of delayed messages, and a whole scan would hold up Redis. Returns the number dropped and the next cursor, 0 at the end.
+ */
+export const purgeScript = defineScript(String.raw`${luaPrelude}${luaQueues}
+local dropped, lists = purge(ARGV[2]), {}
+for _, step in ipairs(settings.prioritySteps) do lists['L' .. listOf(ARGV[2], step)] = true end
+local page = call('ZSCAN', own .. 'delayed', ARGV[3], 'COUNT', 200)
+for at = 1, #page[2], 2 do
+  local member = page[2][at]
+  if lists[member:match('^%Z*')] then dropped = dropped + call('ZREM', own .. 'delayed', member) end
+end
+return { dropped, page[1] }
 `)
 
 export const deleteQueueScript = defineScript(`${luaPrelude}${luaQueues}

@@ -194,7 +194,15 @@ class RedisBroker implements Broker {
   }
 
   async purge(queue: string): Promise<number> {
-    return this.#openLink().run<number>(purgeScript, [queue])
+    const link = this.#openLink()
+    let [total, cursor] = [0, '0']
+    // Each page empties the lists too, so a message that becomes due during the scan does not escape.
+    do {
+      const [dropped, next] = await link.run<readonly [number, Buffer]>(purgeScript, [queue, cursor])
+      total += dropped
+      cursor = next.toString()
+    } while (cursor !== '0')
+    return total
   }
 
   async deleteQueue(queue: string): Promise<void> {

@@ -120,6 +120,9 @@ function tameSentinelClients(client: Redis): void {
   client.once('end', () => client.disconnect())
 }
 
+const describeAddress = ({ sentinels, path, host, port }: RedisOptions): string =>
+  path ?? (sentinels ?? [{ host, port }]).map((each) => `${each.host}:${each.port}`).join(', ')
+
 /** Makes one attempt at the first connection. If that fails, it closes the client and rejects with `unavailable`. */
 export async function connectRedis(
   client: RedisClient,
@@ -136,7 +139,8 @@ export async function connectRedis(
     if (isReplyError(fault)) throw fault
   } catch (error) {
     client.disconnect()
-    throw toConnectError(fault ?? error, client.options.tls !== undefined, unavailable)
+    const server = { address: describeAddress(client.options), isSecure: client.options.tls !== undefined }
+    throw toConnectError(fault ?? error, server, unavailable)
   } finally {
     client.off('error', remember)
   }

@@ -61,23 +61,33 @@ export function toRedisError(
   if (!isReplyError(thrown))
     return new AppError(unavailable, explain('redis cannot be reached'), { cause: thrown })
   const context = { details: { refusal: thrown.message.split(' ', 1)[0] ?? '' }, cause: thrown }
+  if (/DB index is out of range/.test(thrown.message))
+    return new AppError('CONFIG_INVALID', explain('redis refused the connection'), context)
   return transient.test(thrown.message)
     ? new AppError(unavailable, explain('redis refuses commands'), context)
     : new AppError('INTERNAL_ERROR', explain('redis refused a command'), context)
 }
 
-/** A server that dislikes the TLS settings may hang up before the client has read the reason. */
+/** Converts the error of a first connection, and names the address. */
 export function toConnectError(
   thrown: unknown,
-  isSecure: boolean,
+  { address, isSecure }: { readonly address: string; readonly isSecure: boolean },
   unavailable: RedisUnavailableCode,
 ): AppError {
-  if (!/ECONNRESET|EPIPE|Connection is closed|socket disconnected/.test(messageOf(thrown)))
-    return toRedisError(thrown, unavailable)
-  const next = isSecure
-    ? 'if it demands a client certificate, set ssl_certfile and ssl_keyfile in the URL'
-    : 'if it expects TLS, use rediss://'
-  return new AppError(unavailable, `redis cannot be reached: it closed the connection; ${next}`, {
-    cause: thrown,
-  })
+  const { code, message, details } = toRedisError(thrown, unavailable)
+  const next = guessTlsFault(messageOf(thrown), isSecure)
+  const text = next === null ? message : `redis cannot be reached: ${next}`
+  return new AppError(code, `${text} (${address})`, { details, cause: thrown })
+}
+
+/** A server that dislikes the TLS settings may hang up before the client has read the reason, or stay silent. */
+function guessTlsFault(fault: string, isSecure: boolean): string | null {
+  const ifPlain = 'if it does not use TLS, use redis://'
+  if (/ECONNRESET|EPIPE|Connection is closed|socket disconnected/.test(fault))
+    return isSecure
+      ? `it closed the connection; if it demands a client certificate, set ssl_certfile and ssl_keyfile in the URL; ${ifPlain}`
+      : 'it closed the connection; if it expects TLS, use rediss://'
+  return isSecure && /^connect ETIMEDOUT|wrong version number|packet length too long/.test(fault)
+    ? `there was no TLS handshake; ${ifPlain}`
+    : null
 }
