@@ -1,4 +1,5 @@
 import { hasNone, type SignatureOptions, type TaskObject, type TaskValue } from '@celeriac/celery'
+import { AppError } from '@celeriac/core'
 import { callSettings } from '../canvas/call-settings.ts'
 import type { Transaction } from '../outbox/transaction.ts'
 import type { SignatureLike } from '../worker/plain/task-context.ts'
@@ -54,4 +55,10 @@ export function signatureOptionsOf(options: CallOptions): SignatureOptions {
   if (hasNone(options)) return {}
   const { options: further, ...own } = options
   return callSettings({ ...further, ...own })
+}
+
+/** Celery takes a list of arguments in this place. Its indexes would be reported as unknown options. */
+export function refuseArgumentList(given: object, usage: string): void {
+  if (Array.isArray(given) && given.length > 0)
+    throw new AppError('CONFIG_INVALID', `the arguments belong in an object: call ${usage}`)
 }

@@ -12,6 +12,7 @@ import type { AnyResult, ResultAccess, RevokeOptions } from './any-result.ts'
 import { defaultBackendUrl } from './app-backend.ts'
 import { AsyncResult } from './async-result.ts'
 import {
+  refuseArgumentList,
   signatureOptionsOf,
   type ApplyOptions,
   type CallOptions,
@@ -119,8 +120,10 @@ export class Celeriac {
   /** Describes a call by name that is not made yet. */
   signature<Args extends readonly unknown[] = readonly unknown[], Result = unknown>(
     name: string,
-    { args = [], kwargs = {}, ...options }: ApplyOptions = {},
+    given: ApplyOptions = {},
   ): Signature<Args, Result> {
+    refuseArgumentList(given, 'signature(name, { args, kwargs, ...options })')
+    const { args = [], kwargs = {}, ...options } = given
     return signature(name, args, kwargs, signatureOptionsOf(options))
   }
 
@@ -131,8 +134,10 @@ export class Celeriac {
    */
   async apply<Result>(
     call: Signature<never, Result> | SignatureLike,
-    { args = [], kwargs = {}, tx, ...options }: ApplyOptions & InTransaction = {},
+    applyOptions: ApplyOptions & InTransaction = {},
   ): Promise<AnyResult<Result>> {
+    refuseArgumentList(applyOptions, 'apply(signature, { args, kwargs, ...options })')
+    const { args = [], kwargs = {}, tx, ...options } = applyOptions
     const given = args.length === 0 && hasNone(kwargs) ? call : withArguments(call, args, kwargs)
     return (await this.#caller.apply(given, signatureOptionsOf(options), tx)) as AnyResult<Result>
   }
@@ -174,7 +179,10 @@ export class Celeriac {
     })
   }
 
-  /** Drops the messages that wait in queues (default: the default queue) and tells how many. */
+  /**
+   * Drops the messages that wait in queues (default: the default queue) and returns their number. On Redis that includes
+   * delayed calls. On RabbitMQ they remain.
+   */
   async purge(queues: readonly string[] = [this.#connections.defaultQueue]): Promise<number> {
     const broker = await this.#connections.connectBroker()
     const counts = await Promise.all(queues.map((queue) => broker.purge(queue)))

@@ -8,7 +8,12 @@ import {
 } from '@celeriac/celery'
 import { Signature } from '../canvas/signature.ts'
 import type { AsyncResult } from './async-result.ts'
-import { signatureOptionsOf, type ApplyOptions, type InTransaction } from './call-options.ts'
+import {
+  refuseArgumentList,
+  signatureOptionsOf,
+  type ApplyOptions,
+  type InTransaction,
+} from './call-options.ts'
 import type { TaskSchema } from './parameters.ts'
 import type { TaskDeclaration } from './task-declaration.ts'
 
@@ -89,6 +94,7 @@ export class Task<Schema extends TaskSchema = TaskSchema, Result = unknown> {
 
   /** @throws TypeError, ArgumentsError; AppError BROKER_UNROUTABLE, BROKER_REJECTED, BROKER_UNAVAILABLE, BROKER_MESSAGE_TOO_LARGE, CONFIG_INVALID */
   async applyAsync(call: ApplyOptions & InTransaction = {}): Promise<AsyncResult<Result>> {
+    refuseArgumentList(call, 'applyAsync({ args, kwargs, ...options })')
     const { args = [], kwargs = {}, tx, ...options } = call
     if (this.declaration.declared.typing !== false) this.declaration.checkCall(args, kwargs)
     const signature = Signature.ofNode<never, Result>(taskNode(this.name, { args, kwargs }))
@@ -111,6 +117,7 @@ export class Task<Schema extends TaskSchema = TaskSchema, Result = unknown> {
   signature<Args extends readonly unknown[] = PositionalArguments<Schema>>(
     call: ApplyOptions = {},
   ): Signature<Args, Result> {
+    refuseArgumentList(call, 'signature({ args, kwargs, ...options })')
     const { args = [], kwargs = {}, ...options } = call
     return Signature.ofNode(taskNode(this.name, { args, kwargs, options: signatureOptionsOf(options) }))
   }

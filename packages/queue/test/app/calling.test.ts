@@ -124,6 +124,15 @@ test('applyAsync carries every option', async () => {
   })
 })
 
+test('a list in place of the options is refused with the right form', async () => {
+  const { app, add } = await withTasks()
+  const list = [1, 2] as never
+  expect(() => app.signature('x', list)).toThrow('signature(name, { args, kwargs')
+  await expect(app.apply(app.signature('x'), list)).rejects.toThrow('apply(signature, { args, kwargs')
+  expect(() => add.signature(list)).toThrow('signature({ args, kwargs')
+  await expect(add.applyAsync(list)).rejects.toThrow('applyAsync({ args, kwargs')
+})
+
 test.each([
   [{ countdown: '60' }, 'countdown: a number of seconds is expected'],
   [{ countdown: Infinity }, 'countdown: a number of seconds is expected'],
