@@ -3,17 +3,26 @@ import type { TaskCallView, TaskView } from '@celeriac/contracts/http'
 import { setTimeout as delay } from 'node:timers/promises'
 import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
+import { readTaskBrokerState } from '../client/task-broker-state.ts'
 import { callTable, statsTable } from '../output/call-lines.ts'
 import { localTime } from '../output/duration.ts'
 import { withPage, type PageFlags } from './options.ts'
 import { toFilter, withFilters, withScope, type FilterFlags } from './task-filters.ts'
 
-const emptyHistory = [
-  'the task history is empty',
-  '  Calls are recorded while a scheduler is running on the broker of the workers.',
-  '  If that is not its own broker, set CELERIAC_TASK_BROKER_URL for the scheduler.',
-  '  Python workers must send events: start them with -E.',
-].join('\n')
+function adviseOnBroker(state: string | null): string {
+  if (state === null) return 'If that is not its own broker, set CELERIAC_TASK_BROKER_URL for the scheduler.'
+  return state === 'ok'
+    ? 'The scheduler is connected to its task broker. Check that the workers use the same URL and prefix.'
+    : `The scheduler's task broker is ${state}. Its log has the cause; check CELERIAC_TASK_BROKER_URL.`
+}
+
+const explainEmptyHistory = async (client: Client): Promise<string> =>
+  [
+    'the task history is empty',
+    '  Calls are recorded while a scheduler is running on the broker of the workers.',
+    `  ${adviseOnBroker(await readTaskBrokerState(client))}`,
+    '  Python workers must send events: start them with -E.',
+  ].join('\n')
 
 export const taskHistoryCommands: AddCommands = (task, { io }) => {
   withFilters(withPage(withServer(task.command('list'))))
@@ -40,7 +49,7 @@ export const taskHistoryCommands: AddCommands = (task, { io }) => {
 
 export async function explainNothing(client: Client): Promise<string> {
   const { items } = await client.listTaskCalls({ limit: 1 })
-  return items.length === 0 ? emptyHistory : 'no calls match'
+  return items.length === 0 ? explainEmptyHistory(client) : 'no calls match'
 }
 
 /** Workers send their records once a second, so a record can follow the stored result by this long. */
