@@ -67,6 +67,11 @@ export const platformMetricTable = {
     help: 'Attempts that the live workers can run at a time, by use; stock Celery workers do not report this. The same on every scheduler: use max.',
     labels: { executor: 'open', state: ['busy', 'free'] },
   },
+  taskBrokerUp: {
+    type: 'gauge',
+    name: 'task_broker_up',
+    help: '1 while this scheduler can use the broker of CELERIAC_TASK_BROKER_URL, otherwise 0. Absent without a separate task broker.',
+  },
 } as const satisfies MetricTable
 
 export interface PlatformParts {
@@ -76,6 +81,7 @@ export interface PlatformParts {
   readonly servedPartitions?: () => readonly number[]
   readonly clock: Clock
   readonly fleet: () => FleetCounts
+  readonly checkTaskBroker?: () => string | null
 }
 
 /** No scrape is held up for longer, whatever hangs; what hangs is absent once it is stale. Milliseconds. */
@@ -126,6 +132,9 @@ export function reportPlatform(registry: MetricsRegistry, parts: PlatformParts):
       metrics.queueConsumers.set({ queue }, consumers)
     }
     showFleet(metrics, parts)
+    const taskBroker = parts.checkTaskBroker?.() ?? null
+    if (taskBroker === null) metrics.taskBrokerUp.remove()
+    else metrics.taskBrokerUp.set(taskBroker === 'ok' ? 1 : 0)
   })
 }
 

@@ -68,7 +68,7 @@ import type { NotificationSettings } from './notifications/settings.ts'
 import { createApi } from './api/api.ts'
 import { httpMeter } from './http/metrics.ts'
 import { reportPlatform } from './platform-metrics.ts'
-import { readinessOf, type Readiness } from './api/health-routes.ts'
+import { readinessOf, taskBrokerChecks, type Readiness } from './api/health-routes.ts'
 import { parseModelSetting } from './predict/model-setting.ts'
 
 const maxDatasetBytes = 4 * 1024 ** 3
@@ -124,6 +124,8 @@ export interface RunningScheduler {
   readonly url: string
   /** Partitions owned now, for status lines and tests. */
   readonly partitions: () => readonly number[]
+  /** Returns `ok`, or what is wrong with the separate task broker; null if there is none. */
+  readonly checkTaskBroker: () => string | null
   /** Stops listening and consuming, finishes the batch in progress. The store and the broker stay open. */
   stop(): Promise<void>
 }
@@ -139,6 +141,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
   const { taskBrokerUrl = null } = parts
   const hasTaskBroker = taskBrokerUrl !== null
   const taskBroker = hasTaskBroker ? createTaskBroker(taskBrokerUrl, { topology, clock, logger }) : broker
+  const checkTaskBroker = (): string | null => (hasTaskBroker ? taskBrokerChecks[taskBroker.state] : null)
   const history = parts.isHistoryOn === false ? null : (parts.history ?? null)
   const recording = { taskBroker, topology, clock, name, logger: logger.child({ component: 'history' }) }
   const liveDeps = { broker, topology, clock, logger: logger.child({ component: 'live' }) }
@@ -221,7 +224,8 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
   const groups = parts.workerGroups ?? []
   reportDemand(metrics, { engine, executors: topology.operatorExecutors, groups })
   const servedPartitions = (): readonly number[] => engine.servedPartitions
-  reportPlatform(metrics, { servedPartitions, store, broker, topology, clock, fleet: () => workers.counts() })
+  const fleet = () => workers.counts()
+  reportPlatform(metrics, { servedPartitions, store, broker, topology, clock, fleet, checkTaskBroker })
   const retention = new Retention({
     ...parts,
     policy: parts.retention,
@@ -253,12 +257,17 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
   const predictionCounts = new PredictionCounts(predictions.gateway, clock)
   const predicting = { ...http, predictions: predictionCounts }
   const readiness = (): Promise<Readiness> =>
-    readinessOf({ probe, intake, ...(parts.hasWorker === true && { predictions: predictions.health }) })
+    readinessOf({
+      probe,
+      intake,
+      checkTaskBroker,
+      ...(parts.hasWorker === true && { predictions: predictions.health }),
+    })
   const pipeline = { ...http, times, accounts, intake, corsOrigins, isBehindProxy, basePath }
   const api = createApi(
     { ...pipeline, observeRequest: httpMeter(metrics) },
     {
-      dags: { ...coding, store, algorithms, documents, connectionNames, hasTaskBroker },
+      dags: { ...coding, store, algorithms, documents, connectionNames, hasTaskBroker, broker },
       bundles: { ...coding, store },
       runs: { ...submitting, ...coding },
       explain: {
@@ -270,7 +279,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
       pools: { store, pools: { usage: engine.poolUsage, refresh: pools.refresh } },
       training: submitting,
       tasks: { ...changing, algorithms, artifacts, live: liveFeed, history, taskBroker },
-      calls: { ...http, clock: systemClock, history, taskBroker, topology },
+      calls: { ...http, clock: systemClock, store, history, taskBroker, topology },
       schedules: submitting,
       datasets: { store, algorithms, artifacts, intake, newId, times, maxDatasetBytes },
       algorithms: { algorithms },
@@ -383,5 +392,5 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
   identityProvider
     ?.discover()
     .catch((err: unknown) => logger.warn({ err }, 'single sign-on is not available'))
-  return { url, partitions: () => engine.partitions, stop: () => running.stop() }
+  return { url, partitions: () => engine.partitions, checkTaskBroker, stop: () => running.stop() }
 }

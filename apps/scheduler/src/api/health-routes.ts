@@ -1,4 +1,5 @@
 import { healthSchema, jsonObjectSchema, readinessSchema } from '@celeriac/contracts'
+import type { BrokerState } from '@celeriac/core'
 import type { MetricsRegistry } from '@celeriac/runtime'
 import type { ModelHealth } from '@celeriac/serving'
 import type { Intake, StoreProbe } from '@celeriac/workflows'
@@ -83,6 +84,13 @@ export interface Readiness {
   readonly checks: Readonly<Record<string, string>>
 }
 
+export const taskBrokerChecks: Readonly<Record<BrokerState, string>> = {
+  open: 'ok',
+  blocked: 'blocked',
+  connecting: 'not connected',
+  closed: 'not connected',
+}
+
 /**
  * Whether requests may be sent here: database, broker and artifact store can be used, and where `predictions` is given,
  * a worker takes them. Names what is wrong with each. Answers within a second, whatever hangs.
@@ -91,6 +99,8 @@ export async function readinessOf(parts: {
   readonly probe: Pick<StoreProbe, 'check'>
   readonly intake: Pick<Intake, 'checks'>
   readonly predictions?: Pick<ModelHealth, 'isServed'>
+  /** It is reported but does not decide, because runs do not need that broker. */
+  readonly checkTaskBroker?: () => string | null
 }): Promise<Readiness> {
   const [database, isServed] = await Promise.all([parts.probe.check(), parts.predictions?.isServed()])
   const { broker, disk } = parts.intake.checks()
@@ -100,5 +110,7 @@ export async function readinessOf(parts: {
     artifact_store: disk,
     ...(isServed === undefined ? {} : { worker: isServed ? 'ok' : 'takes no predictions' }),
   }
-  return { ready: Object.values(checks).every((check) => check === 'ok'), checks }
+  const ready = Object.values(checks).every((check) => check === 'ok')
+  const taskBroker = parts.checkTaskBroker?.() ?? null
+  return { ready, checks: taskBroker === null ? checks : { ...checks, task_broker: taskBroker } }
 }

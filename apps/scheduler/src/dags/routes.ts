@@ -43,6 +43,7 @@ export interface DagDeps extends CodeGateDeps, ConnectionDeps {
   readonly algorithms: AlgorithmCatalog
   readonly documents: DocumentChecks
   readonly hasTaskBroker?: boolean
+  readonly broker?: { readonly isDurable: boolean }
 }
 
 export const dagRoutes: readonly Route<DagDeps>[] = [

@@ -148,7 +148,10 @@ function explainQueued({ operator, task, facts }: Subject): Told {
           numbers,
         ),
       ],
-      next: `start a worker for the executor ${executor}${executor === 'dc' ? ': one with a compute platform in CELERIAC_PLATFORMS' : ''}`,
+      next:
+        operator.task === undefined
+          ? `start a worker for the executor ${executor}${executor === 'dc' ? ': one with a compute platform in CELERIAC_PLATFORMS' : ''}`
+          : adviseTaskWorker(queue, facts),
     }
   const by = `${counted(consumers, 'consumer')}${live.length === 0 ? '' : ` (${listed(live)})`}`
   if (messages === 0)
@@ -172,6 +175,14 @@ function explainQueued({ operator, task, facts }: Subject): Told {
     ],
     next: 'a worker picks it up; more workers would shorten the wait',
   }
+}
+
+/** Task operators always use the engine's broker, even if plain tasks have another. */
+function adviseTaskWorker(queue: string, { isBrokerInMemory }: Facts): string {
+  const start = `start a worker on that RabbitMQ: celeriac worker --import MODULE -Q ${queue} --amqp-url URL, or a Celery worker`
+  return isBrokerInMemory === true
+    ? `no worker can join the in-memory broker, and task operators do not use a task broker; restart celeriac standalone with CELERIAC_AMQP_URL, and ${start}`
+    : `task operators use the engine's RabbitMQ; ${start}`
 }
 
 function explainRetryWait({ operator, task, facts }: Subject): Told {

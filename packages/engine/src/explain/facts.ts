@@ -52,6 +52,8 @@ export interface Facts {
   /** The usage of the pools, if they are in use. */
   readonly pools?: readonly ExecutorUsage[] | null | undefined
   readonly broker: BrokerState
+  /** No worker of another process can join such a broker. */
+  readonly isBrokerInMemory?: boolean
   /** Queue that the messages of an operator go to. */
   readonly queueOf: (operator: PlanOperator) => string
   /** Null: there is no such queue, or the broker cannot be asked. */

@@ -29,7 +29,7 @@ export interface ExplainView extends Pick<Facts, 'isMissing' | 'isWorkerAlive'> 
 
 export interface GatherDeps {
   readonly store: Pick<Store, 'findRun' | 'listAttempts' | 'findAdmission'>
-  readonly broker: Pick<Broker, 'state' | 'depths'>
+  readonly broker: Pick<Broker, 'state' | 'depths'> & { readonly isDurable?: boolean }
   readonly topology: Topology
   readonly clock: Clock
   readonly view: ExplainView
@@ -68,6 +68,7 @@ export async function gatherFacts(
     maxActiveRuns: view.maxActiveRuns,
     partition: view.partitionOf(run.head),
     broker: broker.state,
+    isBrokerInMemory: broker.isDurable === false,
     pools: view.pools?.(),
     queueOf,
     depthOf: (queue) => depths.get(queue) ?? null,

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { aResult, RunHarness } from '../../../core/test/builders.ts'
 import { reasonCodes } from '../../src/explain/explanation.ts'
 import type { Facts } from '../../src/explain/facts.ts'
-import { admissionFacts, recordOf, underWay } from './explain-fixture.ts'
+import { admissionFacts, factsOf, recordOf, underWay } from './explain-fixture.ts'
 import { reuseCases } from './reuse-cases.ts'
 import { chain, codes, explain, one, told } from './told-reasons.ts'
 import { flowCases } from './flow-cases.ts'
@@ -129,6 +129,17 @@ describe('an operator that is queued', () => {
     expect(codes(explain(harness, 'fit', { ...depth(0, 0), consumersOf: () => [] }))).toEqual([
       'not_reported',
     ])
+  })
+
+  test('is a plain task that no worker serves', () => {
+    const task = { name: 'mail.send', args: [], kwargs: {}, queue: 'mail' }
+    const { run } = factsOf(harness)
+    const operators = run.plan.operators.map((operator) => ({ ...operator, task }))
+    const facts = { ...depth(1, 0), run: { ...run, plan: { ...run.plan, operators } }, queueOf: () => 'mail' }
+    expect(explain(harness, 'fit', facts).next).toContain('-Q mail --amqp-url')
+    expect(explain(harness, 'fit', { ...facts, isBrokerInMemory: true }).next).toContain(
+      'restart celeriac standalone with CELERIAC_AMQP_URL',
+    )
   })
 
   test('waits for a worker that does not exist', () => {
