@@ -3,7 +3,7 @@ import { useTestRedis } from '@celeriac/testkit'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Platform } from '../support/platform.ts'
-import { runCommand } from '../support/processes.ts'
+import { freePort, PlatformProcess, runCommand } from '../support/processes.ts'
 import { ownNames } from './stock-celery.ts'
 import { tasksModule } from './support/celeriac-worker.ts'
 
@@ -35,5 +35,54 @@ test('standalone runs imported and scheduled tasks through Redis, and warns abou
   const dag = { operator_list: ['sum'], operator_rels: {}, operator_details: details }
   await writeFile(file, JSON.stringify({ name: 'sum', dag }))
   const { stdout, stderr } = await celeriac('dags', 'register', file)
-  expect(stdout + stderr).toContain('so sum waits until a worker serves its queue there')
+  expect(stdout + stderr).toContain('so sum cannot run; restart celeriac standalone with CELERIAC_AMQP_URL')
+
+  const scheduler = platform.schedulers[0]!
+  expect(scheduler.process.output).toContain('task broker: connected')
+  expect(await (await fetch(`${scheduler.url}/metrics`)).text()).toMatch(/^celeriac_task_broker_up 1$/m)
+  // The module has left its own connection to Redis open.
+  expect(await scheduler.process.stop()).toMatchObject({ code: 0 })
+})
+
+test('standalone is ready without its task broker, and says that it is not connected', async () => {
+  const platform = await Platform.create('embedded')
+  onTestFinished(() => platform.destroy())
+  platform.env['CELERIAC_TASK_BROKER_URL'] = `redis://127.0.0.1:${await freePort()}`
+  await platform.start()
+  const { url, process: standalone } = platform.schedulers[0]!
+
+  const readiness = await fetch(`${url}/readyz`)
+  expect(readiness.status).toBe(200)
+  expect(await readiness.json()).toMatchObject({ ready: true, checks: { task_broker: 'not connected' } })
+  expect(await (await fetch(`${url}/metrics`)).text()).toMatch(/^celeriac_task_broker_up 0$/m)
+  await expect.poll(() => standalone.output).toContain('task broker: not connected')
+})
+
+test('a task operator runs beside a Redis task broker if you follow the advice of explain', async () => {
+  const names = await ownNames([], 'redis')
+  onTestFinished(() => names.close())
+  const platform = await Platform.create('distributed')
+  onTestFinished(() => platform.destroy())
+  const port = await freePort()
+  Object.assign(platform.env, {
+    CELERIAC_TASK_BROKER_URL: names.broker,
+    CELERIAC_TEST_PREFIX: platform.topology.prefix,
+    CELERIAC_TEST_BACKEND: 'disabled://',
+    CELERIAC_TEST_KEY_PREFIX: platform.topology.prefix,
+  })
+  const standalone = new PlatformProcess(['standalone', '--http-port', String(port), '-c', '1'], platform.env)
+  platform.schedulers.push({ process: standalone, url: `http://127.0.0.1:${port}` })
+  await expect.poll(() => standalone.output, { timeout: 60_000 }).toContain('is ready')
+
+  const file = join(platform.scratchDir, 'sum.json')
+  const dag = { operator_rels: {}, operator_details: { sum: { task: 'tasks.add', args: [1, 2] } } }
+  await writeFile(file, JSON.stringify({ name: 'sum', dag: { ...dag, operator_list: ['sum'] } }))
+  const { stdout } = await platform.cli('run', file)
+  const runId = /^run (\S+)/m.exec(stdout)?.[1] ?? stdout
+  const explain = async () => (await platform.cli('explain', runId, 'sum')).stdout
+  await expect.poll(explain, { timeout: 30_000 }).toContain('--amqp-url')
+
+  const queue = platform.topology.celeryQueue
+  await platform.startWorker(1, ['--import', tasksModule, '-Q', queue, '--amqp-url', platform.amqpUrl])
+  expect(await platform.cli('status', runId, '--watch')).toMatchObject({ code: 0 })
 })

@@ -113,9 +113,9 @@ function faultOfAppError(error: AppError): CliFault {
   })
 }
 
-/** Problems of configurations name a setting and its source instead of a place in a document. */
+/** Problems of configurations name a setting and its source instead of a place in a document. Some are only a text. */
 function problemOf(value: unknown): ProblemView {
-  const problem = value as Record<string, unknown>
+  const problem = (typeof value === 'string' ? { message: value } : value) as Record<string, unknown>
   const text = (key: string): string | null => (typeof problem[key] === 'string' ? problem[key] : null)
   const whole = (key: string): number | null =>
     typeof problem[key] === 'number' ? (problem[key] as number) : null
@@ -125,7 +125,9 @@ function problemOf(value: unknown): ProblemView {
     message: text('message') ?? '',
     line: whole('line'),
     column: whole('column'),
-    path: text('path') ?? text('source') ?? text('setting') ?? '',
+    path: [text('file'), text('path') ?? text('source') ?? text('setting') ?? text('option')]
+      .filter(Boolean)
+      .join(': '),
     suggestion: text('suggestion'),
   }
 }

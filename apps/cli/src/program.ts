@@ -169,7 +169,13 @@ function report(fault: CliFault, io: Io, asJson: boolean): void {
     io.err(JSON.stringify({ error: { reason, code, message, hint, problems, details } }))
     return
   }
-  for (const line of problemLines(fault.problems, fault.file, io)) io.err(line)
+  // Errors of the library list their problems in the message too, because programs often print only that.
+  const unsaid = fault.problems.filter(
+    ({ path, message }) =>
+      fault.code !== 'CONFIG_INVALID' ||
+      !fault.message.includes(path === '' ? message : `${path}: ${message}`),
+  )
+  for (const line of problemLines(unsaid, fault.file, io)) io.err(line)
   for (const line of rowProblemLines(fault.details['fields'])) io.err(line)
   io.err(`${io.paint('red', 'error')}: ${fault.message}${fault.code === null ? '' : ` (${fault.code})`}`)
   const details = Object.entries(fault.details).filter(([, value]) => typeof value !== 'object')

@@ -218,7 +218,9 @@ test('purge drops what waits', async () => {
   const { code, out } = await run(['purge', celeryQueue, '--force', '--json'])
   expect(code).toBe(0)
   expect(holds('purge', out)).toEqual({ queues: [{ queue: celeryQueue, messages: 3 }] })
-  expect((await run(['purge', celeryQueue, '-f'])).out).toMatch(/ 0$/)
+  const again = await run(['purge', celeryQueue, '-f'])
+  expect(again.out).toMatch(/ 0$/)
+  expect(again.err).toContain('delayed and rate-limited calls remain')
 })
 
 test('parked messages are listed without their bodies, and sent back to their queue', async () => {

@@ -1,6 +1,7 @@
 import type { WorkerView } from '@celeriac/contracts/http'
 import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
+import { readTaskBrokerState } from '../client/task-broker-state.ts'
 import { localTime } from '../output/duration.ts'
 import { legible } from '../output/legible.ts'
 import { offerLines } from '../output/offer-table.ts'
@@ -38,7 +39,7 @@ export const fleetCommands: AddCommands = (program, { io }) => {
     })
 
   withServer(program.command('queues'))
-    .description('show depth and consumers of every queue')
+    .description("show depth and consumers of the engine's queues")
     .action(async (flags: RemoteFlags) => {
       const client = await connect(flags)
       const list = await client.listQueues()
@@ -52,5 +53,7 @@ export const fleetCommands: AddCommands = (program, { io }) => {
         io,
       )
       printResult(io, flags, list, () => table)
+      if (flags.json !== true && (await readTaskBrokerState(client)) !== null)
+        io.err('the queues of the task broker are not listed; see waiting calls with `celeriac task list`')
     })
 }

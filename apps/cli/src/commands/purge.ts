@@ -1,6 +1,7 @@
+import { isRedisUrl } from '@celeriac/broker'
 import { withJson, type AddCommands, printResult } from '../cli.ts'
 import { usageFault } from '../cli-fault.ts'
-import { taskClientConfigSchema } from '../config.ts'
+import { readSettings, requireBrokerUrl, taskClientConfigSchema } from '../config.ts'
 import { renderTable, type Column } from '../output/table.ts'
 import { withSettings } from '../setting-options.ts'
 import { withTaskApp } from '../tasks/task-app.ts'
@@ -18,7 +19,7 @@ const columns: readonly Column<{ queue: string; messages: number }>[] = [
 export const purgeCommand: AddCommands = (program, { io }) => {
   withSettings(withJson(program.command('purge')), taskClientConfigSchema)
     .description(
-      'delete the messages waiting in queues; messages already delivered to workers are not affected',
+      'delete the messages waiting in queues; messages already delivered to workers, and delayed calls on RabbitMQ, are not affected',
     )
     .argument('<queues...>', 'queue names, including the prefix')
     .option('-f, --force', 'confirm the deletion, which cannot be undone')
@@ -33,5 +34,8 @@ export const purgeCommand: AddCommands = (program, { io }) => {
         ),
       )
       printResult(io, flags, { queues: purged }, () => renderTable(columns, purged, io))
+      const url = requireBrokerUrl(await readSettings(taskClientConfigSchema, { ...flags }))
+      if (flags.json !== true && !isRedisUrl(url))
+        io.err('delayed and rate-limited calls remain in RabbitMQ and will run; revoke them to prevent that')
     })
 }

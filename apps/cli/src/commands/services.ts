@@ -1,7 +1,6 @@
 import type { Client } from '@celeriac/client'
 import {
   createMetrics,
-  hidePasswords,
   createSteadyClock,
   runServices,
   startTracing,
@@ -14,7 +13,7 @@ import type { MigrationStatus } from '@celeriac/store'
 import type { RunningWorker } from '@celeriac/worker'
 import { workerConfigSchema } from '@celeriac/worker/config'
 import { join } from 'node:path'
-import { brokerUrlSetting, optionalSetting } from '@celeriac/runtime/config'
+import { brokerUrlSetting, hideUrlSecrets, optionalSetting } from '@celeriac/runtime/config'
 import { printJson, printJsonLine, printResult, withJson, type AddCommands, type Cli } from '../cli.ts'
 import { createCheckedClient } from '../client/api-client.ts'
 import { chosenBrokerUrl, processEnv, readSettings } from '../config.ts'
@@ -51,16 +50,18 @@ export const serviceCommands: AddCommands = (program, cli) => {
       const { buildPlatform } = await import('../services/platform.ts')
       const { services, entrance } = await buildPlatform(config, logger)
       await run('standalone', services, logger, cli, () => {
-        const { url, token } = entrance()
+        const { url, token, taskBroker } = entrance()
         if (flags['json'] === true)
           return printJsonLine(io, readyReport('standalone', url, { token_file: token.file }))
         io.out(`celeriac ${cliVersion} is ready at ${url}`)
         io.out(`  database: ${config.databaseUrl === null ? `PGlite in ${config.dataDir}` : 'PostgreSQL'}`)
         io.out(`  broker:   ${config.amqpUrl === null ? 'in memory' : 'RabbitMQ'}`)
+        printTaskBroker(taskBroker, io)
         printToken(token, io)
         io.out('  stop with Ctrl-C')
         printConsole(createCheckedClient(url, token.token), io)
       })
+      if (config.import.length > 0) endSoon()
     })
 
   withSettings(withJson(program.command('scheduler')), schedulerConfigSchema)
@@ -108,10 +109,11 @@ export const serviceCommands: AddCommands = (program, cli) => {
         scheduler,
       ]
       await run('scheduler', services, logger, cli, () => {
-        const { url, token } = scheduler.entrance()
+        const { url, token, taskBroker } = scheduler.entrance()
         if (flags['json'] === true)
           return printJsonLine(io, readyReport('scheduler', url, { token_file: token.file }))
         io.out(`scheduler is ready at ${url}`)
+        printTaskBroker(taskBroker, io)
         printToken(token, io)
       })
     })
@@ -168,7 +170,7 @@ export const serviceCommands: AddCommands = (program, cli) => {
           ? { dataDir: join(config.dataDir, 'pglite') }
           : { url: config.databaseUrl }
       if (flags['json'] !== true)
-        io.err(`database: ${'url' in target ? hidePasswords(target.url) : `embedded, in ${target.dataDir}`}`)
+        io.err(`database: ${'url' in target ? hideUrlSecrets(target.url) : `embedded, in ${target.dataDir}`}`)
       if (flags['status'] === true || flags['dryRun'] === true) {
         const status = await migrationStatus(target)
         if (flags['json'] === true) printJson(io, status)
@@ -229,6 +231,14 @@ function printConsole(client: Client, io: Io): void {
   )
 }
 
+function printTaskBroker(state: string | null, io: Io): void {
+  if (state === 'ok') io.out('  task broker: connected')
+  else if (state !== null)
+    io.out(
+      `  task broker: ${state}; plain tasks are not recorded or scheduled until that changes (see the log)`,
+    )
+}
+
 function printToken(token: AdminToken, io: Io): void {
   if (token.file === null) return
   io.out(token.isNew ? `  admin token: written to ${token.file}` : `  admin token: in ${token.file}`)
@@ -257,8 +267,8 @@ const withOptionalBroker = {
 
 /** Reads a worker's settings. RabbitMQ may be missing if there is a task broker, or an application that can name one. */
 async function readWorkerSettings(flags: Readonly<Record<string, unknown>>) {
-  const loaded = await readSettings(withOptionalBroker, flags).catch(() => null)
-  if (loaded === null || (loaded.config.import.length === 0 && loaded.config.brokerUrl === null))
+  const loaded = await readSettings(withOptionalBroker, flags)
+  if (loaded.config.import.length === 0 && loaded.config.brokerUrl === null)
     return readSettings(workerConfigSchema, flags)
   return { ...loaded, config: { ...loaded.config, brokerUrl: chosenBrokerUrl(loaded) } }
 }

@@ -18,6 +18,8 @@ import type { StandaloneConfig } from './standalone-config.ts'
 export interface Entrance {
   readonly url: string
   readonly token: AdminToken
+  /** The state of a separate task broker at the start, as `/readyz` words it. */
+  readonly taskBroker: string | null
 }
 
 type GivenPart =
@@ -66,7 +68,7 @@ export function schedulerService(
         invocationsModel: config.invocationsModel,
         version: cliVersion,
       })
-      entrance = { url: scheduler.url, token }
+      entrance = { url: scheduler.url, token, taskBroker: scheduler.checkTaskBroker() }
       await noteServer(config.dataDir, entrance)
     },
     stop: async () => scheduler?.stop(),
