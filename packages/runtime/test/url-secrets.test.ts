@@ -58,6 +58,7 @@ test.each([
   ['sentinel://:pw@a:1/0;sentinel://b:2?master_name=m', 'sentinel://:***@a:1/0;sentinel://b:2?master_name=m'],
   ['postgres://a:1,b:2/c?user=me@corp', 'postgres://a:1,b:2/c?user=me@corp'],
   ['redis+socket:///run/redis@1.sock', 'redis+socket:///run/redis@1.sock'],
+  ['https://host:443/a@b?api-version=1&to=me@corp', 'https://host:'],
   ['https://host/@team', 'https://host/@team'],
 ])('%s is accepted', (url, shown) => {
   expect(show(url)).toContain(`{"task_broker_url":"${shown}`)

@@ -24,12 +24,12 @@ function findLoginEnd(url: string): number {
 export function hasUnencodedPassword(url: string): boolean {
   const [, authority = '', rest = ''] = /:\/\/([^/?#]*)(.*)$/s.exec(url) ?? []
   if (findLoginEnd(url) < url.length - rest.length) return false
-  // A virtual host or a database may have an `@` in its name.
+  // A path or a parameter's value may hold an `@`.
   const hasValidPorts = authority
     .replace(/^.*@/, '')
     .split(',')
     .every((host) => /^(?:\[[^\]]*\]|[^:]+)(?::\d+)?$/.test(host))
-  return !hasValidPorts || /[?#].*@/.test(rest)
+  return !hasValidPorts || /#.*@|\?(?:.*&)?[^=&]*@/.test(rest)
 }
 
 /**
