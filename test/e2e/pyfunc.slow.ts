@@ -40,11 +40,18 @@ async function cli(...args: string[]): Promise<void> {
   expect(code, stdout + stderr).toBe(0)
 }
 
-/** A process that holds a model leads a session, which its environment's warm parent does not. */
-async function countProcesses(): Promise<number> {
+/** Tells for each process of an environment whether it leads a session. A warm parent does not, and its hosts do. */
+async function listProcesses(): Promise<boolean[]> {
   const { stdout } = await promisify(execFile)('ps', ['-ww', '-eo', 'pid=,sid=,args='])
   const rows = stdout.split('\n').map((line) => line.trim().split(/\s+/))
-  return rows.filter(([pid, session, command]) => pid === session && command?.startsWith(environments)).length
+  return rows.filter((row) => row[2]?.startsWith(environments)).map(([pid, session]) => pid === session)
+}
+
+/** Counts the hosts that hold a model. Each warm parent also keeps a spare one, which has run none of the user's code. */
+async function countProcesses(): Promise<number> {
+  const processes = await listProcesses()
+  const hosts = processes.filter(Boolean).length
+  return hosts - (processes.length - hosts)
 }
 
 beforeAll(async () => {
@@ -135,7 +142,7 @@ test('a model that raises, dies or hangs fails only its own calls', async () => 
 
 test('after a restore the environment is built again, and unloading leaves no process', async () => {
   await platform.schedulers[0]!.process.stop()
-  expect(await countProcesses()).toBe(0)
+  expect(await listProcesses()).not.toContain(true)
   const copy = join(platform.scratchDir, 'copy')
   expect((await runCommand(['backup', copy], platform.env)).code).toBe(0)
   for (const lost of [platform.dataDir, environments]) await rm(lost, { recursive: true })
