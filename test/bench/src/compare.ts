@@ -17,7 +17,7 @@ import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { subjects, type Times } from './compare/subjects.ts'
 import { namesIn } from './names-in.ts'
-import { median } from './tasks/report.ts'
+import { averageRatios, median, rounded } from './tasks/report.ts'
 
 interface Side {
   answer(): Promise<Times>
@@ -85,21 +85,16 @@ async function takeTurns(name: string, start: number): Promise<readonly Pair[]> 
   }
 }
 
-const sum = (numbers: readonly number[]): number => numbers.reduce((total, each) => total + each, 0)
-const rounded = (value: number): number => Number(value.toPrecision(3))
-
 function summaryOf(pairs: readonly Pair[], figure: string): object {
   const times = pairs.map(({ ours, other }) => ({ ours: ours[figure] ?? NaN, other: other[figure] ?? NaN }))
-  const logs = times.map(({ ours, other }) => Math.log(other / ours))
-  const mean = sum(logs) / logs.length
-  const error = Math.sqrt(sum(logs.map((each) => (each - mean) ** 2)) / (logs.length - 1) / logs.length)
+  const { mean: speed, low, high } = averageRatios(times.map(({ ours, other }) => other / ours))
   return {
     pairs: pairs.length,
     ours_ms: rounded(median(times.map(({ ours }) => ours))),
     other_ms: rounded(median(times.map(({ other }) => other))),
-    speed: rounded(Math.exp(mean)),
-    low: rounded(Math.exp(mean - 2 * error)),
-    high: rounded(Math.exp(mean + 2 * error)),
+    speed,
+    low,
+    high,
   }
 }
 

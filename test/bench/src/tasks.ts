@@ -119,7 +119,7 @@ async function runOnRedis(): Promise<void> {
 
 async function runHistory(): Promise<void> {
   const databaseUrl = process.env['TEST_DATABASE_URL'] ?? 'postgres://postgres@127.0.0.1/postgres'
-  const options = { amqpUrl, databaseUrl, dataDir, rounds, tasks: 3 * tasks, say }
+  const options = { amqpUrl, databaseUrl, dataDir, rounds, tasks: 2 * tasks, say }
   for (const fields of await measureHistory(options)) printLine('history', fields)
 }
 

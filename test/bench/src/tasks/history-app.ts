@@ -11,9 +11,11 @@ const placeSchema = z.object({
 })
 export type HistoryPlace = z.output<typeof placeSchema>
 
+export const queueOf = ({ prefix, name }: Pick<HistoryPlace, 'prefix' | 'name'>): string => prefix + name
+
 export function historyApp({ amqpUrl, prefix, name, history }: HistoryPlace) {
   const options = { broker: amqpUrl, backend: 'rpc://', prefix, history, delayQueueType: 'classic' } as const
-  const application = new Celeriac(options)
+  const application = new Celeriac({ ...options, defaultQueue: queueOf({ prefix, name }) })
   return {
     application,
     noop: application.task(name, z.tuple([]), () => null, { ignoreResult: true }),

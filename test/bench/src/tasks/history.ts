@@ -1,6 +1,7 @@
 /**
  * What the task history costs: one worker drains no-op tasks, while a real scheduler records into PostgreSQL. The scheduler
- * runs during every variant, so that only the history differs.
+ * runs during every variant, so that only the history differs. The variants' workers stay up and take turns, because a
+ * machine's speed drifts by more than the history costs.
  */
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
@@ -9,9 +10,9 @@ import { buildTopology, createAmqpBroker, historyQueue } from '@celeriac/broker'
 import { silentLogger } from '@celeriac/runtime'
 import { migrate } from '@celeriac/store'
 import pg from 'pg'
-import { historyApp, type HistoryPlace } from './history-app.ts'
+import { historyApp, queueOf, type HistoryPlace } from './history-app.ts'
 import { PeerProcess } from './peer-process.ts'
-import { median } from './report.ts'
+import { averageRatios, median } from './report.ts'
 
 export interface HistoryBenchOptions {
   /** Its virtual host is deleted afterwards, with the queues that are left there. */
@@ -40,58 +41,65 @@ interface Drain {
 
 const cli = join(import.meta.dirname, '../../../../apps/cli/bin/celeriac.mjs')
 const callsAtOnce = 2_000
+const turnsPerRound = 2
 
 /** Returns the fields of one `tasks/history` line for each variant. */
 export async function measureHistory(options: HistoryBenchOptions): Promise<readonly object[]> {
   const seen: Record<Variant, Drain[]> = { off: [], no_recorder: [], sampled: [], all: [] }
   const names = Object.keys(variants) as Variant[]
   await withRecorder(options, async (prefix, untilCounted) => {
-    for (let round = 1; round <= options.rounds; round++)
-      for (const variant of names) {
-        const place = {
-          amqpUrl: options.amqpUrl,
-          prefix: variant === 'no_recorder' ? `${prefix}alone.` : prefix,
-          name: `bench.${variant}.${round}`,
-          history: variants[variant],
-        }
-        const isRecorded = variant === 'sampled' || variant === 'all'
-        const found = await drain(place, options, isRecorded ? untilCounted : null)
-        seen[variant].push(found)
-        options.say(`round ${round} history ${variant}: ${Math.round(found.perSecond)} tasks/s`)
+    const sides = names.map((variant) => {
+      const place = {
+        amqpUrl: options.amqpUrl,
+        prefix: variant === 'no_recorder' ? `${prefix}alone.` : prefix,
+        name: `bench.${variant}`,
+        history: variants[variant],
       }
+      const isRecorded = variant === 'sampled' || variant === 'all'
+      return { variant, ...startWorker(place, options, isRecorded ? untilCounted : null) }
+    })
+    try {
+      // The first turn is the warm-up.
+      for (let turn = 0; turn <= options.rounds * turnsPerRound; turn++)
+        for (const { variant, drain } of turn % 2 === 0 ? sides : sides.toReversed()) {
+          const found = await drain()
+          if (turn > 0) seen[variant].push(found)
+          options.say(`turn ${turn} history ${variant}: ${Math.round(found.perSecond)} tasks/s`)
+        }
+    } finally {
+      await Promise.all(sides.map(({ stop }) => stop()))
+    }
   })
   return names.map((variant) => {
-    const middle = (figure: (drain: Drain, round: number) => number, digits: number): number =>
-      Number(median(seen[variant].map(figure)).toFixed(digits))
+    const middle = (figure: keyof Drain, digits: number): number =>
+      Number(median(seen[variant].map((drain) => drain[figure])).toFixed(digits))
+    const { mean, low, high } = averageRatios(
+      seen[variant].map(({ perSecond }, turn) => perSecond / (seen.off[turn]?.perSecond ?? NaN)),
+    )
     return {
       subject: variant,
       unit: 'tasks/s',
-      value: middle(({ perSecond }) => perSecond, 0),
-      ratio_to_off: middle(({ perSecond }, round) => perSecond / (seen.off[round]?.perSecond ?? NaN), 3),
-      worker_cpu_us: middle(({ workerCpuUs }) => workerCpuUs, 1),
-      recorder_lag_ms: middle(({ lagMs }) => lagMs, 0),
-      rounds: seen[variant].map(({ perSecond }) => Math.round(perSecond)),
+      value: middle('perSecond', 0),
+      ratio_to_off: mean,
+      low,
+      high,
+      worker_cpu_us: middle('workerCpuUs', 1),
+      recorder_lag_ms: middle('lagMs', 0),
     }
   })
 }
 
 type UntilCounted = (name: string, calls: number) => Promise<void>
 
-async function drain(
+function startWorker(
   place: HistoryPlace,
   { tasks, dataDir }: HistoryBenchOptions,
   untilCounted: UntilCounted | null,
-): Promise<Drain> {
-  // The caller records nothing, so that the recorder is idle when the worker starts.
+): { readonly drain: () => Promise<Drain>; readonly stop: () => Promise<void> } {
+  // The caller records nothing, so that the recorder is idle when a turn begins.
   const { application, noop, marker } = historyApp({ ...place, history: false })
-  const publish = async (count: number) => {
-    for (let left = count; left > 0; left -= callsAtOnce)
-      await application.applyMany(Array.from({ length: Math.min(left, callsAtOnce) }, () => noop.s()))
-    return marker.delay()
-  }
-  const warmUp = Math.ceil(tasks / 5)
-  const [first, last] = [await publish(warmUp), await publish(tasks)]
-  const tasksOf = ['--import', join(import.meta.dirname, 'history-app.js'), '-Q', `${place.prefix}celery`]
+  const [queue, node] = [queueOf(place), `${place.name}@bench`]
+  const tasksOf = ['--import', join(import.meta.dirname, 'history-app.js'), '-Q', queue, '--name', node]
   const settings = ['-c', '64', '--prefetch-multiplier', '8', '--http-port', '0', '--data-dir', dataDir]
   const worker = new PeerProcess('worker', [process.execPath, cli, 'worker', ...tasksOf, ...settings], {
     BENCH_HISTORY_PLACE: JSON.stringify(place),
@@ -99,21 +107,26 @@ async function drain(
     CELERIAC_QUEUE_PREFIX: place.prefix,
     CELERIAC_LOG_LEVEL: 'warn',
   })
-  try {
-    const cpuBefore = await worker.during(first.get())
+  const command = { destination: [node], reply: true, timeout: 30 }
+  let calls = 0
+  const drain = async (): Promise<Drain> => {
+    const cpuBefore = await worker.during((await marker.delay()).get())
+    await application.control.cancelConsumer(queue, command)
+    for (let left = tasks; left > 0; left -= callsAtOnce)
+      await application.applyMany(Array.from({ length: Math.min(left, callsAtOnce) }, () => noop.s()))
+    const last = await marker.delay()
     const startedAt = performance.now()
+    await application.control.addConsumer(queue, command)
     const cpuAfter = await worker.during(last.get())
     const endedAt = performance.now()
-    await untilCounted?.(place.name, warmUp + tasks)
+    await untilCounted?.(place.name, (calls += tasks))
     return {
       perSecond: (tasks * 1_000) / (endedAt - startedAt),
       workerCpuUs: (cpuAfter - cpuBefore) / tasks,
       lagMs: performance.now() - endedAt,
     }
-  } finally {
-    await worker.stop()
-    await application.stop()
   }
+  return { drain, stop: () => worker.stop().then(() => application.stop()) }
 }
 
 async function withRecorder(

@@ -139,3 +139,16 @@ const cellOf = (value: number | undefined, ratio: number | undefined, unit: Meas
 
 const lineOf = ({ text, ratio, isHeld }: Bar): string =>
   ratio === null ? `not measured  ${text}` : `${isHeld ? 'held' : 'MISSED'}  ${text}: ${ratio.toFixed(2)}`
+
+export const rounded = (value: number): number => Number(value.toPrecision(3))
+
+const sum = (numbers: readonly number[]): number => numbers.reduce((total, each) => total + each, 0)
+
+/** The geometric mean, and the bounds two standard errors from it. */
+export function averageRatios(ratios: readonly number[]): Record<'mean' | 'low' | 'high', number> {
+  const logs = ratios.map(Math.log)
+  const mean = sum(logs) / logs.length
+  const error = Math.sqrt(sum(logs.map((each) => (each - mean) ** 2)) / (logs.length - 1) / logs.length)
+  const at = (errors: number): number => rounded(Math.exp(mean + errors * error))
+  return { mean: at(0), low: at(-2), high: at(2) }
+}
