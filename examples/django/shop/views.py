@@ -1,9 +1,10 @@
 from functools import cache
+from uuid import UUID
 
 import pandas as pd
 from django.db import transaction
 from django.forms import modelform_factory
-from django.http import JsonResponse
+from django.http import HttpRequest, JsonResponse
 from django.shortcuts import get_object_or_404
 from django.views.decorators.http import require_POST
 
@@ -19,7 +20,7 @@ connect = cache(Client)
 
 @require_POST
 @transaction.atomic
-def place_order(request):
+def place_order(request: HttpRequest) -> JsonResponse:
     form = OrderForm(request.POST)
     if not form.is_valid():
         return JsonResponse(form.errors, status=400)
@@ -29,12 +30,12 @@ def place_order(request):
     return JsonResponse({"id": order.id}, status=201)
 
 
-def show_order(request, order_id):
+def show_order(request: HttpRequest, order_id: UUID) -> JsonResponse:
     order = get_object_or_404(Order, id=order_id)
     return JsonResponse({"id": order.id, "placed_at": order.placed_at, "invoice": order.invoice})
 
 
-def show_quote(request):
+def show_quote(request: HttpRequest) -> JsonResponse:
     form = OrderForm(request.GET)
     if not form.is_valid():
         return JsonResponse(form.errors, status=400)
@@ -46,7 +47,7 @@ def show_quote(request):
 
 
 @require_POST
-def start_training(request):
+def start_training(request: HttpRequest) -> JsonResponse:
     orders = pd.DataFrame(Order.objects.exclude(returned=None).values("amount", "items", "returned"))
     if orders.empty:
         return JsonResponse({"error": "there are no past orders; run manage.py seed"}, status=409)
@@ -54,12 +55,12 @@ def start_training(request):
     return JsonResponse({"run": connect().run(train_returns, {"orders": data}).id}, status=202)
 
 
-def show_training(request, run_id):
+def show_training(request: HttpRequest, run_id: UUID) -> JsonResponse:
     run = connect().get_run(str(run_id))
     return JsonResponse({"state": run.state, "metrics": run.metrics.get("evaluate")})
 
 
-def show_risk(request, order_id):
+def show_risk(request: HttpRequest, order_id: UUID) -> JsonResponse:
     order = get_object_or_404(Order, id=order_id)
     try:
         scores = connect().model("returns@champion").predict({"amount": float(order.amount), "items": order.items})
