@@ -78,7 +78,7 @@ test('a call is sent when its transaction commits, and never after a rollback', 
 test('a call that a rollback overtakes is refused, wherever its connection is by then', async () => {
   const { app, echo, rows } = setup()
   let resume
-  app.use({ call: (_, next) => new Promise((resolve) => (resume = resolve)).then(next) })
+  app.use({ call: (_, next) => new Promise((resolve) => (resume = () => resolve(next()))) })
   const tx = await begin()
   for (const [before, after] of [
     ['savepoint inner_part', 'rollback to inner_part'],
