@@ -162,3 +162,22 @@ test.each(['without', 'with'])('work goes on after a Sentinel failover, %s TLS',
   await expect.poll(results).toEqual([3, 7, 11])
   expect(printed).not.toHaveBeenCalled()
 })
+
+test('a failover that is announced during a reconnect does not end the client, but its owner can', async () => {
+  const primary = await startRedis([])
+  const sentinel = await startRedis([`sentinel monitor main 127.0.0.1 ${primary.port} 1`])
+  const client = await createRedisClient(
+    parseRedisUrl(`sentinel://127.0.0.1:${sentinel.port}?master_name=main`).server,
+  )
+  onTestFinished(() => client.disconnect())
+  await connectRedis(client)
+  const reconnectWith = (interrupt: () => void) =>
+    new Promise((resolve) => {
+      client.once('connecting', interrupt)
+      for (const status of ['ready', 'end']) client.once(status, () => resolve(status))
+      client.disconnect(true)
+    })
+  // This is what the driver's failover detector does.
+  expect(await reconnectWith(() => client.connector.disconnect())).toBe('ready')
+  expect(await reconnectWith(() => client.disconnect())).toBe('end')
+})

@@ -100,7 +100,10 @@ export async function createRedisClient<Commands = unknown>(
   // Without a listener the client writes to the console. Each failed command reports the fault to its caller.
   client.on('error', () => undefined)
   client.once('ready', () => (hasConnected = true))
-  if (sentinel !== undefined) tameSentinelClients(client)
+  if (sentinel !== undefined) {
+    tameSentinelClients(client)
+    retryCancelledConnects(client)
+  }
   if (certificates !== undefined)
     client.on('reconnecting', () => {
       try {
@@ -112,9 +115,31 @@ export async function createRedisClient<Commands = unknown>(
   return client as RedisClient<Commands>
 }
 
+/** The private parts of an ioredis client with sentinels. */
+interface SentinelInternals {
+  readonly manuallyClosing?: boolean
+  readonly connector: {
+    readonly connecting: boolean
+    connect(...args: unknown[]): Promise<unknown>
+    connectToSentinel(...args: unknown[]): Redis
+  }
+}
+
+/** A failover that is announced while the driver asks for the primary cancels that attempt, and ends the client for good. */
+function retryCancelledConnects(client: Redis): void {
+  const internals = client as unknown as SentinelInternals
+  const { connector } = internals
+  const connect = connector.connect.bind(connector)
+  connector.connect = (...args) =>
+    connect(...args).catch((error: unknown) => {
+      if (connector.connecting || internals.manuallyClosing === true) throw error
+      return connector.connect(...args)
+    })
+}
+
 /** The driver's own connections to the sentinels log to the console, and outlive a client that ends by itself. */
 function tameSentinelClients(client: Redis): void {
-  const { connector } = client as unknown as { connector: { connectToSentinel(...args: unknown[]): Redis } }
+  const { connector } = client as unknown as SentinelInternals
   const connect = connector.connectToSentinel.bind(connector)
   connector.connectToSentinel = (...args) => connect(...args).on('error', () => undefined)
   client.once('end', () => client.disconnect())
