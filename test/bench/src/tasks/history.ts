@@ -61,7 +61,7 @@ export async function measureHistory(options: HistoryBenchOptions): Promise<read
     try {
       // The first turn is the warm-up.
       for (let turn = 0; turn <= options.rounds * turnsPerRound; turn++)
-        for (const { variant, drain } of turn % 2 === 0 ? sides : sides.toReversed()) {
+        for (const { variant, drain } of orderOf(sides, turn)) {
           const found = await drain()
           if (turn > 0) seen[variant].push(found)
           options.say(`turn ${turn} history ${variant}: ${Math.round(found.perSecond)} tasks/s`)
@@ -88,6 +88,10 @@ export async function measureHistory(options: HistoryBenchOptions): Promise<read
     }
   })
 }
+
+/** A balanced Latin square: over four turns each variant follows every other, whose leftovers may slow it, and never itself. */
+const orderOf = <Side>(sides: readonly Side[], turn: number): readonly Side[] =>
+  [0, 1, 3, 2].flatMap((place) => sides[(place + turn) % sides.length] ?? [])
 
 type UntilCounted = (name: string, calls: number) => Promise<void>
 
