@@ -13,7 +13,7 @@ export interface RetentionPolicy {
   readonly modelVersionsMs: number | null
   /** Of files that no data set names any more. @default for ever */
   readonly datasetFilesMs?: number | null
-  /** Of calls in the task history, after their last change. @default for ever */
+  /** Calls in the task history are kept this long after their last change. @default for ever */
   readonly taskSuccessesMs?: number | null
   readonly taskFailuresMs?: number | null
   /** @default any number */

@@ -60,7 +60,7 @@ export interface RetentionLimits {
   readonly audit: Instant | null
   /** Versions of models that were archived before. */
   readonly modelVersions: Instant | null
-  /** Of the task history. */
+  /** These limits apply to the task history. */
   readonly taskCalls?: CallExpiry & { readonly maxCalls: number | null }
 }
 

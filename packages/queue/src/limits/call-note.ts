@@ -21,7 +21,7 @@ const noteSchema = z.object({
   missed: z.number().nullable(),
 })
 
-/** What workers remember about a limited call. It travels with the message while the call waits or is retried. */
+/** The note holds the state of a limited call. It travels with the message while the call waits or is retried. */
 export type CallNote = z.output<typeof noteSchema>
 
 /** A task that replaces another has its id, but is a new call. */

@@ -15,7 +15,7 @@ export interface TaskLimitOptions<Args = never> {
     /** The key is held this long from the first call, and at least until that call ends. A failure frees it. */
     readonly for: number
   } | null
-  /** Of a burst of calls with one key, only the last runs. The others get its result. */
+  /** Only the last call of a burst with one key runs. The others get its result. */
   readonly debounce?: {
     /** @default all arguments */
     readonly key?: (args: Args) => LimitKey
