@@ -7,7 +7,7 @@ import { catalog } from '../../../../packages/dag/test/document/documents.ts'
 import { columnsAt } from '../../src/forms/columns-at.ts'
 import { groupParams, kindOf, readScalar } from '../../src/forms/param-kind.ts'
 import { partIn } from '../../src/graph/view-window.ts'
-import { changedParts, diffLines } from '../../src/pages/editor/line-diff.ts'
+import { changedParts, diffLines } from '../../src/compare/line-diff.ts'
 import type { GraphOperator } from '../../src/graph/graph-data.ts'
 
 const param = (type: string | readonly string[], rest = {}) => ({

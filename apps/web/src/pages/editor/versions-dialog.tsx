@@ -7,7 +7,7 @@ import { Dialog } from '../../ui/dialog.tsx'
 import { Fault } from '../../ui/fault.tsx'
 import { When } from '../../ui/format.tsx'
 import { Loaded, More } from '../../ui/loaded.tsx'
-import { Comparison } from './comparison.tsx'
+import { Comparison } from '../../compare/comparison.tsx'
 import styles from './editor.module.css'
 
 export interface VersionsDialogProps {
