@@ -69,16 +69,24 @@ export function usePages<T>(request: ApiRequest<Page<T>>, { everyMs }: ReadOptio
 /** The first path segment after `/api/v1` or `/api`. */
 export type Resource =
   | 'approvals'
+  | 'attention'
+  | 'connections'
   | 'dags'
   | 'datasets'
   | 'iris'
   | 'models'
+  | 'notifications'
+  | 'pools'
+  | 'queues'
   | 'retention'
   | 'runs'
   | 'schedules'
+  | 'task-calls'
+  | 'task-stats'
   | 'tasks'
   | 'tokens'
   | 'users'
+  | 'workers'
 
 /** Reads everything below these resources again. */
 export const refresh = (...resources: readonly Resource[]): Promise<void> =>

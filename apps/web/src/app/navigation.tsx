@@ -1,16 +1,23 @@
 import type { CallerView } from '@celeriac/contracts/http'
 import { Link } from '@tanstack/react-router'
 import {
+  Bell,
   Boxes,
   BrainCircuit,
   CalendarClock,
   Database,
-  Flower2,
+  FlaskConical,
+  Gauge,
+  GraduationCap,
   House,
+  Layers,
+  ListChecks,
+  Menu,
   Network,
   PanelLeftClose,
   PanelLeftOpen,
   Play,
+  Plug,
   Server,
   Settings2,
   ShieldCheck,
@@ -42,34 +49,55 @@ const groups = [
     [
       ['/datasets', 'data', Database],
       ['/train', 'train', BrainCircuit],
+      ['/experiments', 'experiments', FlaskConical],
       ['/models', 'models', Boxes],
       ['/predict', 'predict', Sparkles],
-      ['/iris', 'iris', Flower2],
     ],
   ],
   [
     'operate',
     [
+      ['/tasks', 'tasks', ListChecks],
+      ['/queues', 'queues', Layers],
       ['/workers', 'workers', Server],
+      ['/pools', 'pools', Gauge],
+      ['/notifications', 'notifications', Bell],
+      ['/connections', 'connections', Plug],
       ['/admin', 'admin', ShieldCheck],
     ],
   ],
+  [null, [['/examples', 'examples', GraduationCap]]],
 ] as const
 
 export function Navigation({ caller }: { readonly caller: CallerView | null }) {
   const { t } = useTranslation()
   const { zone } = useFormats()
   const [isNarrow, setNarrow] = useState(() => window.innerWidth < 1_100)
+  // On a phone, the navigation is a bar at the top that opens as a menu.
+  const [isOpen, setOpen] = useState(false)
   const [isChoosing, setChoosing] = useState(false)
   return (
-    <nav className={styles['nav']} data-narrow={isNarrow || undefined} aria-label={t('nav.label')}>
+    <nav
+      className={styles['nav']}
+      data-narrow={isNarrow || undefined}
+      data-open={isOpen || undefined}
+      aria-label={t('nav.label')}
+    >
       <div className={styles['brand']}>
         <img src={`${basePath}/icon.svg`} alt="" width={24} height={24} />
         <strong>Celeriac</strong>
+        <span className={styles['opener']}>
+          <IconButton
+            icon={Menu}
+            label={t('nav.menu')}
+            aria-expanded={isOpen}
+            onPress={() => setOpen(!isOpen)}
+          />
+        </span>
       </div>
       <div className={styles['groups']}>
         {groups.map(([title, entries]) => (
-          <ul key={title} className="plain-list">
+          <ul key={entries[0][0]} className="plain-list">
             {title !== null && <li className={styles['title']}>{t(`nav.${title}`)}</li>}
             {entries.map(([to, name, Icon]) => (
               <li key={to}>
@@ -78,6 +106,7 @@ export function Navigation({ caller }: { readonly caller: CallerView | null }) {
                   className={styles['link'] ?? ''}
                   activeOptions={{ exact: to === '/', includeSearch: false }}
                   title={isNarrow ? t(`nav.${name}`) : undefined}
+                  onClick={() => setOpen(false)}
                 >
                   <Icon size={17} aria-hidden />
                   <span>{t(`nav.${name}`)}</span>
@@ -91,12 +120,14 @@ export function Navigation({ caller }: { readonly caller: CallerView | null }) {
         <span className={styles['zone']}>{t('times', { zone })}</span>
         {caller !== null && <AccountMenu caller={caller} />}
         <IconButton icon={Settings2} label={t('preferences.title')} onPress={() => setChoosing(true)} />
-        <IconButton
-          icon={isNarrow ? PanelLeftOpen : PanelLeftClose}
-          label={t('nav.label')}
-          isOn={!isNarrow}
-          onPress={() => setNarrow(!isNarrow)}
-        />
+        <span className={styles['folder']}>
+          <IconButton
+            icon={isNarrow ? PanelLeftOpen : PanelLeftClose}
+            label={t('nav.label')}
+            isOn={!isNarrow}
+            onPress={() => setNarrow(!isNarrow)}
+          />
+        </span>
       </div>
       <PreferencesDialog isOpen={isChoosing} onClose={() => setChoosing(false)} />
     </nav>

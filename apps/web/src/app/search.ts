@@ -10,23 +10,26 @@ export const readSearch = (given: Record<string, unknown>): Search =>
       .map(([name, value]) => [name, String(value)]),
   )
 
+/** Changes several parts of the address in one step. `undefined` removes a part. */
+export function useSearchChange(): (changes: Search) => void {
+  const navigate = useNavigate()
+  return (changes) =>
+    void navigate({
+      to: '.',
+      replace: true,
+      // The same page, of which something else is shown: what was scrolled to stays.
+      resetScroll: false,
+      search: ((previous: Search) => ({ ...previous, ...changes })) as never,
+    })
+}
+
 /** A part of the address, and how to change it. The default is not written there. */
 export function useSearchState<Value extends string>(
   name: string,
   initial: Value,
 ): readonly [Value, (value: Value) => void] {
   const search = useSearch({ strict: false }) as Search
-  const navigate = useNavigate()
-  const set = (value: Value): void =>
-    void navigate({
-      to: '.',
-      replace: true,
-      // The same page, of which something else is shown: what was scrolled to stays.
-      resetScroll: false,
-      search: ((previous: Search) => ({
-        ...previous,
-        [name]: value === initial ? undefined : value,
-      })) as never,
-    })
+  const change = useSearchChange()
+  const set = (value: Value): void => change({ [name]: value === initial ? undefined : value })
   return [(search[name] as Value | undefined) ?? initial, set]
 }

@@ -1,5 +1,6 @@
 import { useEffect, type ReactNode } from 'react'
 import styles from './page.module.css'
+import type { Tone } from './state.tsx'
 
 export interface PageProps {
   readonly title: string
@@ -68,4 +69,29 @@ export const Grid = ({ children }: { readonly children: ReactNode }) => (
 )
 export const Stack = ({ children }: { readonly children: ReactNode }) => (
   <div className={styles['stack']}>{children}</div>
+)
+
+/** The filters above a list. */
+export const FilterBar = ({ label, children }: { readonly label: string; readonly children: ReactNode }) => (
+  <div className={styles['filters']} role="search" aria-label={label}>
+    {children}
+  </div>
+)
+
+export interface Stat {
+  readonly name: string
+  readonly value: ReactNode
+  readonly tone?: Tone | undefined
+}
+
+/** The main figures of a page, in large type. */
+export const StatTiles = ({ stats }: { readonly stats: readonly Stat[] }) => (
+  <dl className={styles['stats']}>
+    {stats.map(({ name, value, tone = 'idle' }) => (
+      <div key={name} data-tone={tone}>
+        <dt>{name}</dt>
+        <dd>{value}</dd>
+      </div>
+    ))}
+  </dl>
 )

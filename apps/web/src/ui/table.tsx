@@ -1,4 +1,6 @@
+import { ArrowDown, ArrowUp, ChevronsUpDown } from 'lucide-react'
 import type { ReactNode } from 'react'
+import { useTranslation } from 'react-i18next'
 import styles from './table.module.css'
 
 export interface Column<Row> {
@@ -9,6 +11,23 @@ export interface Column<Row> {
   readonly width?: string
   /** Cut off at the end of the column, whole on hover. */
   readonly isCut?: boolean
+  /** Makes the title a button that sorts by this key. */
+  readonly sortKey?: string
+  /** Hidden on a phone. */
+  readonly isOptional?: boolean
+}
+
+export interface Sort {
+  readonly key: string
+  readonly isDescending: boolean
+}
+
+export interface Selection<Row> {
+  /** The table's `keyOf` of the selected rows. */
+  readonly keys: ReadonlySet<string>
+  readonly onChange: (keys: ReadonlySet<string>) => void
+  /** Names the row's checkbox. */
+  readonly nameOf: (row: Row) => string
 }
 
 export interface TableProps<Row> {
@@ -21,31 +40,59 @@ export interface TableProps<Row> {
   /** Said in place of the rows when there are none. */
   readonly empty?: ReactNode
   readonly isSelected?: (row: Row) => boolean
+  readonly sort?: Sort | null
+  readonly onSort?: (sort: Sort) => void
+  /** Adds a checkbox to each row, and one for all rows shown. */
+  readonly selection?: Selection<Row>
 }
 
 /** Rows as they come: the server sorts and pages. */
-export function Table<Row>({ label, columns, rows, keyOf, empty, isSelected }: TableProps<Row>) {
+export function Table<Row>(props: TableProps<Row>) {
+  const { label, columns, rows, keyOf, empty, isSelected, sort, onSort, selection } = props
+  const { t } = useTranslation()
+  const keyAt = (row: Row, place: number): string => keyOf?.(row) ?? String(place)
   if (rows.length === 0 && empty !== undefined) return <div className={styles['empty']}>{empty}</div>
   return (
     <div className={styles['frame']} tabIndex={0} role="region" aria-label={label}>
       <table className={styles['table']}>
         <thead>
           <tr>
-            {columns.map(({ title, align, width }, index) => (
-              <th key={index} scope="col" data-align={align} style={{ width }}>
-                {title}
+            {selection !== undefined && (
+              <th scope="col" data-select>
+                <SelectBox label={t('table.selectAll')} keys={rows.map(keyAt)} selection={selection} />
               </th>
+            )}
+            {columns.map((column, index) => (
+              <Heading key={index} column={column} sort={sort ?? null} onSort={onSort} />
             ))}
           </tr>
         </thead>
         <tbody>
           {rows.map((row, place) => (
-            <tr key={keyOf?.(row) ?? place} data-selected={isSelected?.(row) || undefined}>
-              {columns.map(({ cell, align, isCut }, index) => {
+            <tr
+              key={keyAt(row, place)}
+              data-selected={isSelected?.(row) || selection?.keys.has(keyAt(row, place)) || undefined}
+            >
+              {selection !== undefined && (
+                <td data-select>
+                  <SelectBox
+                    label={t('table.select', { name: selection.nameOf(row) })}
+                    keys={[keyAt(row, place)]}
+                    selection={selection}
+                  />
+                </td>
+              )}
+              {columns.map(({ cell, align, isCut, isOptional }, index) => {
                 const content = cell(row, place)
                 const whole = isCut === true && typeof content === 'string' ? content : undefined
                 return (
-                  <td key={index} data-align={align} data-cut={isCut || undefined} title={whole}>
+                  <td
+                    key={index}
+                    data-align={align}
+                    data-cut={isCut || undefined}
+                    data-optional={isOptional || undefined}
+                    title={whole}
+                  >
                     {content}
                   </td>
                 )
@@ -55,5 +102,73 @@ export function Table<Row>({ label, columns, rows, keyOf, empty, isSelected }: T
         </tbody>
       </table>
     </div>
+  )
+}
+
+interface HeadingProps<Row> {
+  readonly column: Column<Row>
+  readonly sort: Sort | null
+  readonly onSort: ((sort: Sort) => void) | undefined
+}
+
+function Heading<Row>({
+  column: { title, align, width, sortKey, isOptional },
+  sort,
+  onSort,
+}: HeadingProps<Row>) {
+  const order =
+    sort === null || sort.key !== sortKey ? undefined : sort.isDescending ? 'descending' : 'ascending'
+  const Icon = order === undefined ? ChevronsUpDown : order === 'descending' ? ArrowDown : ArrowUp
+  return (
+    <th
+      scope="col"
+      data-align={align}
+      data-optional={isOptional || undefined}
+      aria-sort={order}
+      style={{ width }}
+    >
+      {sortKey === undefined || onSort === undefined ? (
+        title
+      ) : (
+        <button
+          type="button"
+          className={styles['sort']}
+          onClick={() => onSort({ key: sortKey, isDescending: order !== 'descending' })}
+        >
+          {title}
+          <Icon size={13} aria-hidden />
+        </button>
+      )}
+    </th>
+  )
+}
+
+interface SelectBoxProps {
+  readonly label: string
+  /** The rows that this box selects. */
+  readonly keys: readonly string[]
+  readonly selection: Pick<Selection<never>, 'keys' | 'onChange'>
+}
+
+function SelectBox({ label, keys, selection }: SelectBoxProps) {
+  const count = keys.filter((key) => selection.keys.has(key)).length
+  const isAll = count > 0 && count === keys.length
+  const toggle = (): void => {
+    const next = new Set(selection.keys)
+    for (const key of keys) next[isAll ? 'delete' : 'add'](key)
+    selection.onChange(next)
+  }
+  return (
+    <label>
+      <input
+        type="checkbox"
+        aria-label={label}
+        checked={isAll}
+        onChange={toggle}
+        ref={(box) => {
+          if (box !== null) box.indeterminate = count > 0 && !isAll
+        }}
+      />
+    </label>
   )
 }
