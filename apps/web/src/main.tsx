@@ -5,6 +5,7 @@ import { App } from './app/app.tsx'
 import { loadTexts } from './text/texts.ts'
 import { applyPreferences, preferences } from './app/preferences.ts'
 import { finishSso } from './pages/sign-in/sso.ts'
+import { ignoreComposingKeys } from './ui/composing-keys.ts'
 import './ui/theme.css'
 
 const root = document.querySelector('#root')
@@ -12,6 +13,7 @@ if (root === null) throw new Error('the page has no element for the console')
 
 applyPreferences(preferences.getState())
 preferences.subscribe(applyPreferences)
+ignoreComposingKeys()
 enterBasePath()
 await Promise.all([loadTexts(preferences.getState().language), finishSso()])
 createRoot(root).render(
