@@ -33,4 +33,6 @@ export const migrationNames: readonly string[] = [
   '0030_schedule_events',
   '0031_task_history',
   '0032_task_limits',
+  '0033_attention',
+  '0034_run_annotations',
 ]
