@@ -129,6 +129,7 @@ export const operations = {
   listConnections: ['GET /connections', 'connectionList'],
   checkConnections: ['POST /connections/check', 'connectionCheck', { query: 'connectionCheckQuery' }],
   listQueues: ['GET /queues', 'queueList'],
+  getAttention: ['GET /attention', 'attention', { query: 'attentionQuery' }],
   getRetention: ['GET /retention', 'retention'],
   previewRetention: ['GET /retention/preview', 'retentionPreview'],
   startRetention: ['POST /retention', 'retentionStarted'],

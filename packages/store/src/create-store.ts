@@ -1,4 +1,6 @@
 import type { Store, TaskHistoryStore, TaskResultStore } from '@celeriac/core'
+import type { AttentionStore } from '@celeriac/core'
+import { bindAttentionStore } from './attention-store.ts'
 import { PgDatabase, type PgDatabaseOptions } from './pg-database.ts'
 import { PgliteDatabase } from './pglite-database.ts'
 import { bindStore, type BindStoreOptions } from './store.ts'
@@ -12,12 +14,13 @@ export const createPgStore = (options: PgStoreOptions): Store => createPgStores(
 
 /** The store and the task history on one pool of connections, which `store` opens and closes. */
 export function createPgStores(options: PgStoreOptions): {
+  readonly attentionStore: AttentionStore
   readonly store: Store
   readonly history: TaskHistoryStore
 } {
   const database = new PgDatabase(options)
   const store = bindStore(database, { ...options, isMigratedOnStart: false })
-  return { store, history: bindTaskHistoryStore(database) }
+  return { store, history: bindTaskHistoryStore(database), attentionStore: bindAttentionStore(database) }
 }
 
 export interface PgliteStoreOptions extends Pick<BindStoreOptions, 'onOperation'> {
@@ -32,6 +35,7 @@ export const createPgliteStore = (options: PgliteStoreOptions): Store => createP
 export function createPgliteStores(options: PgliteStoreOptions): {
   readonly store: Store
   readonly history: TaskHistoryStore
+  readonly attentionStore: AttentionStore
   readonly taskResults: TaskResultStore
 } {
   const database = new PgliteDatabase(options.dataDir)
@@ -39,6 +43,7 @@ export function createPgliteStores(options: PgliteStoreOptions): {
   return {
     store,
     history: bindTaskHistoryStore(database),
+    attentionStore: bindAttentionStore(database),
     taskResults: bindTaskResultStore(database, { isShared: true }),
   }
 }
