@@ -139,8 +139,8 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
   const name = `scheduler-${hostname()}-${process.pid}-${newId().slice(-6)}`
   const logger = parts.logger.child({ scheduler: name })
   const { taskBrokerUrl = null } = parts
-  const hasTaskBroker = taskBrokerUrl !== null
-  const taskBroker = hasTaskBroker ? createTaskBroker(taskBrokerUrl, { topology, clock, logger }) : broker
+  const [hasTaskBroker, isTaskBrokerRedis] = [taskBrokerUrl !== null, isRedisUrl(taskBrokerUrl ?? '')]
+  const taskBroker = taskBrokerUrl ? createTaskBroker(taskBrokerUrl, { topology, clock, logger }) : broker
   const checkTaskBroker = (): string | null => (hasTaskBroker ? taskBrokerChecks[taskBroker.state] : null)
   const history = parts.isHistoryOn === false ? null : (parts.history ?? null)
   const recording = { taskBroker, topology, clock, name, logger: logger.child({ component: 'history' }) }
@@ -279,7 +279,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
       pools: { store, pools: { usage: engine.poolUsage, refresh: pools.refresh } },
       training: submitting,
       tasks: { ...changing, algorithms, artifacts, live: liveFeed, history, taskBroker },
-      calls: { ...http, clock: systemClock, store, history, taskBroker, topology },
+      calls: { ...http, clock: systemClock, store, history, taskBroker, isTaskBrokerRedis, topology },
       schedules: submitting,
       datasets: { store, algorithms, artifacts, intake, newId, times, maxDatasetBytes },
       algorithms: { algorithms },
@@ -331,7 +331,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
     new Recorder({
       ...recording,
       history,
-      broadcastsEvents: isRedisUrl(taskBrokerUrl ?? ''),
+      broadcastsEvents: isTaskBrokerRedis,
       metrics: metrics.register(historyMetricTable),
     }),
     ...(history === null ? [] : [new RevocationKeeper({ ...recording, history })]),

@@ -80,6 +80,7 @@ export const operations = {
   getTaskLogs: ['GET /tasks/{id}/logs', 'taskLogPage', { query: 'taskLogsQuery' }],
   cancelTask: ['POST /tasks/{id}/cancel', 'task'],
   listTaskCalls: ['GET /task-calls', 'taskCallPage', { query: 'taskCallsQuery' }],
+  callTask: ['POST /task-calls', 'sentTaskCall', { body: 'callTaskBody' }],
   getTaskCall: ['GET /task-calls/{id}', 'taskCall'],
   retryTaskCall: ['POST /task-calls/{id}/retry', 'taskCallOutcome', { body: 'retryTaskCallBody' }],
   retryTaskCalls: ['POST /task-retries', 'taskCallChanges', { body: 'retryTaskCallsBody' }],

@@ -19,6 +19,7 @@ export const auditActions = {
   'run.approve': 'an approval was granted',
   'run.reject': 'an approval was rejected',
   'run.skip': 'a failed operator was skipped',
+  'task.call': 'a plain task was called',
   'task.retry': 'calls of plain tasks were retried',
   'task.revoke': 'calls of plain tasks were revoked',
   'schedule.create': 'a schedule was created',
