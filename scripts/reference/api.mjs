@@ -20,6 +20,7 @@ const exampleValues = {
   operator: 'select',
   port: '0',
   pool: 'production',
+  worker: 'worker-1@host',
   name: 'breast-cancer',
   alias: 'champion',
 }

@@ -30,7 +30,7 @@ const folderOrders = {
     ['api'],
   ],
   workflows: [
-    ['inputs', 'pools', 'tasks'],
+    ['fleet', 'inputs', 'pools', 'tasks'],
     ['children', 'history', 'schedules'],
     ['dags'],
     ['runs'],

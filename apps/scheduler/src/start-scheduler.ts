@@ -43,6 +43,8 @@ import {
   reportPools,
   PoolCatalog,
   createTaskBroker,
+  Fleet,
+  listConnections,
   historyMetricTable,
   Recorder,
   RevocationKeeper,
@@ -55,7 +57,6 @@ import { accountMetricTable } from './accounts/metrics.ts'
 import { OldTokens } from './accounts/old-tokens.ts'
 import { OidcProvider } from './accounts/sso/oidc-provider.ts'
 import type { FrontDoor } from './front-door.ts'
-import { listConnections } from './fleet/connections.ts'
 import { requireOwnStore } from './fleet/require-own-store.ts'
 import { StoreAnnouncer } from './fleet/store-announcer.ts'
 import { Housekeeper } from './housekeeping/housekeeper.ts'
@@ -225,6 +226,16 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
   reportDemand(metrics, { engine, executors: topology.operatorExecutors, groups })
   const servedPartitions = (): readonly number[] => engine.servedPartitions
   const fleet = () => workers.counts()
+  const fleetView = new Fleet({
+    ...parts,
+    ...recording,
+    broker,
+    history,
+    workers,
+    engine,
+    logger,
+    clock: systemClock,
+  })
   reportPlatform(metrics, { servedPartitions, store, broker, topology, clock, fleet, checkTaskBroker })
   const retention = new Retention({
     ...parts,
@@ -306,7 +317,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
         version,
         invocationsModel: invocationsModel === null ? null : parseModelSetting(invocationsModel),
       },
-      fleet: { ...changing, clock: systemClock, servedPartitions, workers: () => workers.live() },
+      fleet: { ...changing, clock: systemClock, fleet: fleetView, workers: () => workers.live() },
       retention: { retention },
       notifications: { store, notifier },
       accounts: { ...coding, store, version, isBehindProxy, basePath },
@@ -336,6 +347,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
     }),
     ...(history === null ? [] : [new RevocationKeeper({ ...recording, history })]),
     announcer,
+    fleetView,
     { name: 'workers', start: () => workers.start(), stop: async () => {} },
     { name: 'undelivered', start: () => undelivered.start(), stop: () => undelivered.stop() },
     predictions,

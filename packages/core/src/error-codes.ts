@@ -79,6 +79,7 @@ export const errorCodes = {
   NOT_FOUND_SCHEDULE: code(404, false, 'No such schedule.'),
   NOT_FOUND_POOL: code(404, false, 'No scheduling pool of this name is defined.'),
   NOT_FOUND_CONNECTION: code(404, false, 'No live worker has a connection of this name.'),
+  NOT_FOUND_QUEUE: code(404, false, 'No such queue on this broker.'),
   NOT_FOUND_USER: code(404, false, 'No such user.'),
   NOT_FOUND_NOTIFICATION: code(404, false, 'No such notification, or no such target.'),
   NOT_FOUND_TOKEN: code(404, false, 'No such token, or it belongs to somebody else.'),
@@ -129,6 +130,7 @@ export const errorCodes = {
     'The call cannot be retried as requested; `details.reason` says why.',
   ),
   CONFLICT_HISTORY_OFF: code(409, false, 'This scheduler keeps no task history (`CELERIAC_TASK_HISTORY`).'),
+  CONFLICT_QUEUE_RESERVED: code(409, false, 'The queue belongs to the engine.'),
   CONFLICT_TASK_PLAIN: code(
     409,
     false,

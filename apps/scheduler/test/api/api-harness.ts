@@ -22,7 +22,7 @@ import { defaultHttpTimes } from '@celeriac/runtime/http'
 import { ScoreWatch } from '@celeriac/serving'
 import { createPgliteStores } from '@celeriac/store'
 import { copyEmbeddedDatabase } from '@celeriac/testkit'
-import { DocumentDesk, LiveFeed, LivePublisher } from '@celeriac/workflows'
+import { DocumentDesk, Fleet, LiveFeed, LivePublisher } from '@celeriac/workflows'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -176,7 +176,7 @@ export async function startApi(overrides = {}): Promise<Harness> {
       canHear: () => true,
     },
     metrics: { contentType: 'text/plain; version=0.0.4', expose: () => Promise.resolve('up 1\n') },
-    servedPartitions: () => servedPartitions(initialLayout),
+    engine: { servedPartitions: servedPartitions(initialLayout), ownerOf: () => 'scheduler-test' },
     pools: { usage: () => null, refresh: async () => {} },
     predictions: { overload: () => null, refuse: () => {}, describe: shed, predict: shed },
     predictionCounts: { of: () => null },
@@ -197,6 +197,7 @@ export async function startApi(overrides = {}): Promise<Harness> {
     isArticlesJsonDouble: false,
     ...overrides,
   }
+  deps.fleet = new Fleet({ ...deps, name: 'test', workers: { live: deps.workers, lost: () => [] } })
   // Every feature gets the same stand-ins.
   const wiring = new Proxy({}, { get: () => deps })
   const server = await startHttpServer(createApi(deps, wiring), { host: '127.0.0.1', port: 0 })

@@ -3,11 +3,13 @@ import { createHash } from 'node:crypto'
 import { ownPassword } from './a-token.ts'
 import { chainDocument, type CallOptions, type Harness } from './api-harness.ts'
 import { asChampion, finishRun } from './finish-run.ts'
+import { fleetRouteCases } from './fleet-route-cases.ts'
 import { inferenceRouteCases } from './inference-route-cases.ts'
 import { irisRouteCases } from './iris-route-cases.ts'
 import { finishNotifiedRun, notificationRouteCases } from './notification-route-cases.ts'
 import { consoleRouteCases } from './console-route-cases.ts'
 import { operatorRouteCases, startGatedRun } from './operator-route-cases.ts'
+import { experimentRouteCases } from './experiment-route-cases.ts'
 import { poolRouteCases } from './pool-route-cases.ts'
 import { taskRouteCases } from './task-route-cases.ts'
 import { holdSchedule, scheduleRouteCases } from './schedule-route-cases.ts'
@@ -278,6 +280,7 @@ export const routeCases: Readonly<Record<string, RouteCase>> = {
     }),
   },
   ...poolRouteCases(notJson),
+  ...experimentRouteCases(notJson),
   getRetention: { good: () => ({ path: '/api/v1/retention', status: 200 }) },
   previewRetention: { good: () => ({ path: '/api/v1/retention/preview', status: 200 }) },
   startRetention: { good: () => ({ path: '/api/v1/retention', status: 202 }) },
@@ -370,7 +373,7 @@ export const routeCases: Readonly<Record<string, RouteCase>> = {
   listAudit: { good: () => ({ path: '/api/v1/audit?limit=1', status: 200 }) },
   listConnections: { good: () => ({ path: '/api/v1/connections', status: 200 }) },
   checkConnections: { good: () => ({ path: '/api/v1/connections/check', status: 200 }) },
-  listQueues: { good: () => ({ path: '/api/v1/queues', status: 200 }) },
+  ...fleetRouteCases,
   ...inferenceRouteCases,
   ...irisRouteCases,
   ...notificationRouteCases,

@@ -10,7 +10,9 @@ import type { ScheduleRecord, ScheduleSettings } from '../schedule.ts'
 import type { AccountStore } from './account-store.ts'
 import type { AdmissionStore, SubmissionGate } from './admission-store.ts'
 import type { ChildRunStore } from './child-run-store.ts'
+import type { ExperimentStore } from './experiment-store.ts'
 import type { PoolStore } from './pool-store.ts'
+import type { QueueUseStore } from './queue-use-store.ts'
 import type { IrisStore } from '../deprecated.ts'
 import type { ModelRegistry } from './model-registry.ts'
 import type { NotificationStore } from './notification-store.ts'
@@ -114,6 +116,10 @@ export interface RunListQuery {
   /** The runs that this run has started. */
   readonly parentId?: string
   readonly dagId?: string
+  /** The name or id of a DAG. If no DAG has it, a part of a name, in any case. */
+  readonly dagSearch?: string
+  /** Runs that have all of these tags. */
+  readonly tags?: readonly string[]
   readonly submittedBy?: string
   /** When they were accepted: from then on, and before then. */
   readonly from?: Instant
@@ -131,6 +137,10 @@ export interface ListedDag extends DagListItem {
 export interface RunSummary extends Pick<RunHead, 'parent'> {
   /** Present when the run exceeded its timeout. */
   readonly isTimedOut?: true
+  /** Only `listRuns` sets these three. A record has them in its head. */
+  readonly dueAt?: string
+  readonly isDraft?: true
+  readonly isPartial?: true
   readonly id: string
   readonly dagId: string
   readonly dagName: string
@@ -240,8 +250,10 @@ export interface Store
     IrisStore,
     PoolStore,
     PlacementStore,
+    QueueUseStore,
     RunHistoryStore,
     RunViewStore,
+    ExperimentStore,
     ModelRegistry,
     Pick<TaskResultStore, 'findTaskResults'> {
   /** Opens connections and checks the schema version. STORE_SCHEMA_OLDER / STORE_SCHEMA_NEWER. */
