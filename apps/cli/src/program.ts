@@ -13,6 +13,7 @@ import { consoleCommand } from './commands/console.ts'
 import { contextCommands } from './commands/contexts.ts'
 import { dagCommands } from './commands/dags.ts'
 import { datasetCommands } from './commands/datasets.ts'
+import { experimentCommands } from './commands/experiments.ts'
 import { explainCommand } from './commands/explain.ts'
 import { connectionCommands } from './commands/connections.ts'
 import { fleetCommands } from './commands/fleet.ts'
@@ -43,6 +44,7 @@ const clientCommands = [
   validateCommand,
   runCommands,
   runChangeCommands,
+  experimentCommands,
   approvalCommands,
   itemsCommand,
   logsCommand,

@@ -8,6 +8,7 @@ import { bundleRoutes } from '../dags/bundle-routes.ts'
 import { callRoutes } from '../tasks/call-routes.ts'
 import { dagRoutes } from '../dags/routes.ts'
 import { datasetRoutes } from '../datasets/routes.ts'
+import { experimentRoutes } from '../runs/experiment-routes.ts'
 import { explainRoutes } from '../runs/explain-routes.ts'
 import { fleetRoutes } from '../fleet/routes.ts'
 import { healthRoutes, openApiRoute } from './health-routes.ts'
@@ -43,7 +44,7 @@ import { tokenRoutes } from '../accounts/routes/tokens.ts'
 const features = {
   dags: dagRoutes,
   bundles: bundleRoutes,
-  runs: [...runRoutes, ...runPlanRoutes, ...runChangeRoutes, ...operatorRoutes],
+  runs: [...runRoutes, ...runPlanRoutes, ...runChangeRoutes, ...operatorRoutes, ...experimentRoutes],
   explain: explainRoutes,
   runEvents: runEventRoutes,
   results: [...logRoutes, ...outputRoutes],

@@ -3,6 +3,7 @@
 import { portCoercions } from '@celeriac/dag'
 import { consoleExamples } from './console.ts'
 import { accountExamples } from './account.ts'
+import { experimentExamples } from './experiments.ts'
 import { fleetExamples } from './fleet.ts'
 import { inferenceExamples } from './inference.ts'
 import { irisExamples } from '../../iris/examples.ts'
@@ -244,6 +245,7 @@ export const schemaExamples: Readonly<Record<string, unknown>> = {
   RegisteredDag: { ...dagSummary, is_new: true, operator_count: 2, warnings: [], schedule: null },
   Validation: { valid: false, name: null, operator_count: 0, problems: [problem] },
   RunSummary: runSummary,
+  ...experimentExamples(runSummary),
   RunPage: { items: [runSummary], next_cursor: null },
   RunPlan: {
     reuse: null,
