@@ -36,6 +36,7 @@ const folderOrders = {
     ['runs'],
     ['beat', 'live', 'training'],
     ['backfill', 'models'],
+    ['bulk', 'grid'],
   ],
 }
 

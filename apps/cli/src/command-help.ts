@@ -75,6 +75,18 @@ export const commandHelp: Readonly<Record<string, CommandHelp>> = {
     group: runs,
     examples: ['celeriac dags show credit', 'celeriac dags show credit --version 2 --source > credit.yaml'],
   },
+  'dags grid': {
+    group: runs,
+    examples: ['celeriac dags grid sales', 'celeriac dags grid sales --state failed'],
+  },
+  'dags rerun': {
+    group: runs,
+    examples: [
+      'celeriac dags rerun sales --from 2026-01-01 --plan',
+      'celeriac dags rerun sales --from 2026-01-01 --until 2026-02-01 --newest',
+    ],
+  },
+  'dags cancel': { group: runs, examples: ['celeriac dags cancel sales --all --plan'] },
   'dags pull': { group: runs, examples: ['celeriac dags pull credit credit-project'] },
   'dags register': { group: runs, examples: ['celeriac dags register examples/demo.yaml'] },
   'dags run': {
@@ -103,6 +115,12 @@ export const commandHelp: Readonly<Record<string, CommandHelp>> = {
     examples: [`celeriac rerun ${exampleRun}`, `celeriac rerun ${exampleRun} --from gbdt --watch`],
   },
   skip: { group: runs, examples: [`celeriac skip ${exampleRun} report --watch`] },
+  experiments: {
+    group: runs,
+    examples: ['celeriac experiments --dag credit --sort auc', 'celeriac experiments --tag baseline --json'],
+  },
+  tag: { group: runs, examples: ['celeriac tag latest baseline', 'celeriac tag latest --remove baseline'] },
+  note: { group: runs, examples: ["celeriac note latest 'Without the age column'"] },
   approvals: { group: runs, examples: ['celeriac approvals', 'celeriac approvals --run latest --json'] },
   approve: {
     group: runs,

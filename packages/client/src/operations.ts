@@ -30,6 +30,8 @@ export const operations = {
   validateDag: ['POST /dags/validate', 'validation', { body: 'documentBody', text: yaml }],
   listDags: ['GET /dags', 'dagPage', { query: 'dagsQuery' }],
   getDag: ['GET /dags/{id}', 'dag'],
+  getDagGrid: ['GET /dags/{id}/grid', 'dagGrid', { query: 'dagGridQuery' }],
+  changeRuns: ['POST /run-changes', 'runChanges', { body: 'changeRunsBody' }],
   listDagVersions: ['GET /dags/{id}/versions', 'dagVersionPage', { query: 'pageQuery' }],
   getDagVersion: ['GET /dags/{id}/versions/{version}', 'dag'],
   findColumns: [

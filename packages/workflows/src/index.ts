@@ -1,4 +1,6 @@
 export { backfill, type BackfillDeps } from './backfill/backfill.ts'
+export { changeRuns, type ChangeRunsDeps, runChangesAudit } from './bulk/change-runs.ts'
+export { listDagViews, readDagGrid } from './grid/dag-grid.ts'
 export { Beat } from './beat/beat.ts'
 export { beatMetricTable, createBeatMetrics } from './beat/metrics.ts'
 export { triggerSchedule } from './beat/trigger-schedule.ts'

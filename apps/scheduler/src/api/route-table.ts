@@ -11,6 +11,7 @@ import { datasetRoutes } from '../datasets/routes.ts'
 import { experimentRoutes } from '../runs/experiment-routes.ts'
 import { explainRoutes } from '../runs/explain-routes.ts'
 import { fleetRoutes } from '../fleet/routes.ts'
+import { gridRoutes } from '../runs/grid-routes.ts'
 import { healthRoutes, openApiRoute } from './health-routes.ts'
 import { inferenceRepositoryRoutes } from '../predict/v2-repository-routes.ts'
 import { inferenceRoutes } from '../predict/v2-routes.ts'
@@ -44,7 +45,14 @@ import { tokenRoutes } from '../accounts/routes/tokens.ts'
 const features = {
   dags: dagRoutes,
   bundles: bundleRoutes,
-  runs: [...runRoutes, ...runPlanRoutes, ...runChangeRoutes, ...operatorRoutes, ...experimentRoutes],
+  runs: [
+    ...runRoutes,
+    ...runPlanRoutes,
+    ...runChangeRoutes,
+    ...gridRoutes,
+    ...operatorRoutes,
+    ...experimentRoutes,
+  ],
   explain: explainRoutes,
   runEvents: runEventRoutes,
   results: [...logRoutes, ...outputRoutes],

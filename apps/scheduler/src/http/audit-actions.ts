@@ -16,6 +16,7 @@ export const auditActions = {
   'run.submit': 'a run was submitted',
   'run.cancel': 'a run was cancelled',
   'run.rerun': 'a run was run again',
+  'run.change_many': 'several runs were run again or cancelled at once',
   'run.approve': 'an approval was granted',
   'run.reject': 'an approval was rejected',
   'run.annotate': 'the tags or the note of a run were changed',

@@ -22,6 +22,7 @@ import type { RetentionStore } from './retention-store.ts'
 import type { ScheduleStore } from './schedule-store.ts'
 import type { RunOrigin } from '../run-origin.ts'
 import type { PlacementStore } from './placement-store.ts'
+import type { RunGridStore } from './run-grid-store.ts'
 import type { RunHistoryStore } from './run-history-store.ts'
 import type { ItemCounts, RunViewStore } from './run-view-store.ts'
 import type { TaskResultStore } from './task-result-store.ts'
@@ -251,6 +252,7 @@ export interface Store
     PoolStore,
     PlacementStore,
     QueueUseStore,
+    RunGridStore,
     RunHistoryStore,
     RunViewStore,
     ExperimentStore,

@@ -5,6 +5,7 @@ import { consoleExamples } from './console.ts'
 import { accountExamples } from './account.ts'
 import { experimentExamples } from './experiments.ts'
 import { fleetExamples } from './fleet.ts'
+import { gridExamples } from './grid.ts'
 import { inferenceExamples } from './inference.ts'
 import { irisExamples } from '../../iris/examples.ts'
 import { bundleExamples } from './bundle.ts'
@@ -336,6 +337,7 @@ export const schemaExamples: Readonly<Record<string, unknown>> = {
   AlgorithmList: { items: [algorithm], port_coercions: portCoercions },
   ...accountExamples,
   ...consoleExamples,
+  ...gridExamples,
   ...inferenceExamples,
   ...irisExamples,
   ...bundleExamples,
