@@ -33,6 +33,7 @@ const folderOrders = {
     ['fleet', 'inputs', 'pools', 'tasks'],
     ['children', 'history', 'schedules'],
     ['dags'],
+    ['preview'],
     ['runs'],
     ['beat', 'live', 'training'],
     ['backfill', 'models'],

@@ -278,7 +278,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
   const api = createApi(
     { ...pipeline, observeRequest: httpMeter(metrics) },
     {
-      dags: { ...coding, store, algorithms, documents, connectionNames, hasTaskBroker, broker },
+      dags: { ...submitting, ...coding, workers: () => workers.live() },
       bundles: { ...coding, store },
       runs: { ...submitting, ...coding },
       explain: {

@@ -28,6 +28,11 @@ export const operations = {
     { body: 'documentBody', text: yaml, query: 'registerDagQuery' },
   ],
   validateDag: ['POST /dags/validate', 'validation', { body: 'documentBody', text: yaml }],
+  previewDag: [
+    'POST /dags/validate/data',
+    'preview',
+    { body: 'documentBody', text: yaml, query: 'previewQuery' },
+  ],
   listDags: ['GET /dags', 'dagPage', { query: 'dagsQuery' }],
   getDag: ['GET /dags/{id}', 'dag'],
   getDagGrid: ['GET /dags/{id}/grid', 'dagGrid', { query: 'dagGridQuery' }],

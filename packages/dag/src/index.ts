@@ -18,6 +18,7 @@ export { dumpCompactDagDocument, dumpDagDocument } from './document/dump-dag-doc
 export { parseDurationMs } from './values/duration.ts'
 export { type DagLimits, defaultDagLimits } from './document/limits.ts'
 export { parseDagDocument, type ParseDagOptions } from './document/parse-dag-document.ts'
+export { createFailureLocator } from './document/problems/failure-locator.ts'
 export { ProblemList } from './document/problems/problem-list.ts'
 export {
   type Problem,

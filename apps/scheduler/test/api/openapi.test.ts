@@ -120,6 +120,7 @@ test('every route that changes something says how that is recorded', () => {
   ]
   const changesNothing = [
     'validateDag',
+    'previewDag',
     'findColumns',
     'planRun',
     'planDagRun',

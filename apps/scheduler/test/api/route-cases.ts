@@ -134,6 +134,10 @@ export const routeCases: Readonly<Record<string, RouteCase>> = {
     good: () => ({ path: '/api/v1/dags/validate', status: 200, options: yaml('dag: [') }),
     bad: notADocument,
   },
+  previewDag: {
+    good: () => ({ path: '/api/v1/dags/validate/data?rows=100', status: 200, options: yaml('dag: [') }),
+    bad: notADocument,
+  },
   findColumns: {
     good: () => ({ path: '/api/v1/dags/validate/columns?operator=a', status: 200, options: yaml(document) }),
     bad: notADocument,

@@ -21,6 +21,7 @@ export {
 } from './plain-task.ts'
 export { maxReturnedCharacters } from './plain-task-result.ts'
 export * from './pool-report.ts'
+export * from './preview.ts'
 export * from './result-message.ts'
 export { type ResultEvent, type TaskEvent, taskProgressSchema } from './result-meta.ts'
 export * from './task-history.ts'

@@ -11,6 +11,7 @@ import { irisExamples } from '../../iris/examples.ts'
 import { bundleExamples } from './bundle.ts'
 import { operatorExamples } from './operator.ts'
 import { poolExamples } from './pool.ts'
+import { previewExamples } from './preview.ts'
 import { taskExamples } from './task.ts'
 import { modelExamples } from './model.ts'
 import { taskCallExamples } from './task-calls.ts'
@@ -342,6 +343,7 @@ export const schemaExamples: Readonly<Record<string, unknown>> = {
   ...irisExamples,
   ...bundleExamples,
   ...poolExamples,
+  ...previewExamples,
   ...taskExamples,
   Retention: {
     policy: retentionPolicy,
