@@ -23,12 +23,14 @@ import {
   type PageFlags,
 } from './options.ts'
 import { selectionOf, withSelection, type SelectionFlags } from './selection-options.ts'
+import { tagOption } from './tag-option.ts'
 
 export interface SubmitFlags extends RemoteFlags, ParamFlags, SelectionFlags {
   readonly watch?: boolean
   readonly idempotencyKey?: string
   readonly pool?: string
   readonly priority?: number
+  readonly tag?: readonly string[]
 }
 
 interface ListFlags extends PageFlags {
@@ -38,6 +40,7 @@ interface ListFlags extends PageFlags {
   readonly from?: string
   readonly until?: string
   readonly state?: string
+  readonly tag?: readonly string[]
 }
 
 export const runCommands: AddCommands = (program, cli) => {
@@ -50,6 +53,7 @@ export const runCommands: AddCommands = (program, cli) => {
     .option('--name <name>', 'name of the DAG (default: from the document)')
     .addOption(poolOption())
     .addOption(priorityOption())
+    .addOption(tagOption())
     .option('--idempotency-key <key>', 'submitting again with the same key starts nothing new')
     .action(async (file: string, flags: SubmitFlags & { readonly name?: string }) => {
       const client = await connect(flags)
@@ -81,6 +85,7 @@ export const runCommands: AddCommands = (program, cli) => {
     .description('list runs, newest first')
     .addOption(new Option('--state <state>', 'only runs in this state').choices([...runStates]))
     .option('--dag <dag>', 'only runs of this DAG, by name or id')
+    .addOption(tagOption('only runs with this tag'))
     .option('--parent <run>', 'only the child runs of this run: its id, an id prefix, or latest')
     .option('--submitted-by <who>', 'only runs that this user, token or schedule submitted')
     .option('--from <time>', 'only runs accepted at or after this time, such as 2026-01-31T00:00:00Z')
@@ -89,9 +94,9 @@ export const runCommands: AddCommands = (program, cli) => {
     .option('--cursor <cursor>', 'continue from this cursor (next_cursor in --json output)')
     .action(async (flags: ListFlags) => {
       const client = await connect(flags)
-      const { limit, state, cursor, dag, from, until } = flags
+      const { limit, state, cursor, dag, tag, from, until } = flags
       const parent = flags.parent && (await runIdOf(client, flags.parent))
-      const query = { limit, state, cursor, dag, parent, from, until, submitted_by: flags.submittedBy }
+      const query = { limit, state, cursor, dag, tag, parent, from, until, submitted_by: flags.submittedBy }
       const page = await client.listRuns(query as QueryOf<'listRuns'>)
       printResult(io, flags, page, () => runListTable(page.items, Date.now(), io) || 'no runs')
     })
@@ -118,7 +123,7 @@ export async function showSubmittedRun(
   client: Client,
   submitted: SubmittedRunView,
   cli: Cli,
-  flags: RemoteFlags & { readonly watch?: boolean },
+  flags: Pick<SubmitFlags, keyof RemoteFlags | 'watch' | 'tag'>,
 ): Promise<void> {
   const { io } = cli
   const { reuse } = submitted
@@ -130,6 +135,7 @@ export async function showSubmittedRun(
     io.out(
       `outputs are taken from run ${reuse.run_id}${reuse.due_at === null ? '' : `, due ${reuse.due_at}`}`,
     )
+  if (flags.tag !== undefined) await client.annotateRun(submitted.id, { add_tags: flags.tag })
   if (flags.watch === true) await follow(client, submitted.id, cli, flags)
   else printResult(io, flags, submitted, () => `follow it with: celeriac status ${submitted.id} --watch`)
 }

@@ -7,6 +7,12 @@ import { signColumn, stateColumn, stateSign, stateStyle } from './state-style.ts
 import { renderTable } from './table.ts'
 import { waitNote } from './wait-lines.ts'
 
+export const tagColumn = {
+  title: 'tags',
+  value: ({ tags = [] }: Pick<RunSummaryView, 'tags'>): string => tags.join(', '),
+  shrinksTo: 4,
+}
+
 export const runListTable = (runs: readonly RunSummaryView[], now: number, io: Io): string =>
   renderTable<RunSummaryView>(
     [
@@ -19,6 +25,7 @@ export const runListTable = (runs: readonly RunSummaryView[], now: number, io: I
         align: 'right',
         value: (run) => elapsedText(run.started_at, run.finished_at, now),
       },
+      ...(runs.some(({ tags }) => tags !== undefined) ? [tagColumn] : []),
     ],
     runs,
     io,

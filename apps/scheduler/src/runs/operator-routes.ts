@@ -12,7 +12,13 @@ import {
 import { AppError, type OpenApproval, type RunOutline } from '@celeriac/core'
 import { isoOf, isoOrNull } from '@celeriac/runtime'
 import { jsonBody } from '@celeriac/runtime/http'
-import { requestDecision, runNotFound, taskViews, type ChangeRunDeps } from '@celeriac/workflows'
+import {
+  requestDecision,
+  resolveValues,
+  runNotFound,
+  taskViews,
+  type ChangeRunDeps,
+} from '@celeriac/workflows'
 import { nameOf } from '../http/caller.ts'
 import { given, pageView } from '../http/page-view.ts'
 import { operatorParams } from '../http/path-params.ts'
@@ -38,7 +44,7 @@ export const operatorRoutes: readonly Route<ChangeRunDeps>[] = [
       ])
       // The outline's own task is of the same moment as its item counts.
       const [view] = taskViews(run, [run.tasks[task.ordinal] ?? task], attempts, Infinity)
-      return { status: 200, body: view }
+      return { status: 200, body: { ...view, resolved: resolveValues(run, task) } }
     },
   }),
   defineRoute({

@@ -9,7 +9,7 @@ import {
   type SelectionRequest,
   submitRunQuerySchema,
 } from '@celeriac/contracts'
-import type { HeldVersion, RunSummary } from '@celeriac/core'
+import type { HeldVersion } from '@celeriac/core'
 import { jsonBody } from '@celeriac/runtime/http'
 import {
   registerDocument,
@@ -20,15 +20,13 @@ import {
   submitRun,
   type Submission,
   runHeadView,
-  runSummaryView,
+  listRuns,
   runView,
   documentScheduleView,
   scheduleChanged,
   findDag,
   type SubmissionDeps,
 } from '@celeriac/workflows'
-import type { z } from 'zod'
-import { given, pageView } from '../http/page-view.ts'
 import { nameOf } from '../http/caller.ts'
 import { selectionErrors } from './plan-routes.ts'
 import { openCodeGate, type CodeGateDeps } from '../dags/code-gate.ts'
@@ -158,15 +156,9 @@ export const runRoutes: readonly Route<RunDeps>[] = [
     answers: { 200: { description: 'A page of runs', schema: runPageSchema } },
     errors: ['NOT_FOUND_DAG'],
     async handle({ query, headers }, deps) {
-      const { store } = deps
-      const found = await store.listRuns(given(await listQueryOf(query, deps)))
-      if (!query.counts) return { status: 200, body: pageView(found, runSummaryView) }
-      const counts = await store.countOperatorTasks(found.items.map(({ id }) => id))
-      const view = (run: RunSummary) => ({
-        ...runSummaryView(run),
-        operator_counts: countsFor(headers, counts.get(run.id) ?? {}),
-      })
-      return { status: 200, body: pageView(found, view) }
+      const page = await listRuns(query, deps)
+      for (const run of page.items) run.operator_counts &&= countsFor(headers, run.operator_counts)
+      return { status: 200, body: page }
     },
   }),
   defineRoute({
@@ -185,21 +177,6 @@ export const runRoutes: readonly Route<RunDeps>[] = [
     },
   }),
 ]
-
-async function listQueryOf(query: z.output<typeof runsQuerySchema>, deps: RunDeps) {
-  const { dag, from, until } = query
-  return {
-    limit: query.limit,
-    cursor: query.cursor,
-    states: query.state,
-    idPrefix: query.id_prefix,
-    submittedBy: query.submitted_by,
-    parentId: query.parent,
-    dagId: dag === undefined ? undefined : (await findDag({ idOrName: dag }, deps)).dagId,
-    from: from === undefined ? undefined : Date.parse(from),
-    until: until === undefined ? undefined : Date.parse(until),
-  }
-}
 
 /** The run as clients see it. Throws NOT_FOUND_RUN. */
 export async function readRun(runId: string, { store }: Pick<RunDeps, 'store'>) {

@@ -1,4 +1,12 @@
-import { holdReasons, operatorTaskStates, runStates, runTriggers } from '@celeriac/core'
+import {
+  holdReasons,
+  isRunTag,
+  maxRunTags,
+  operatorTaskStates,
+  runStates,
+  runTagRule,
+  runTriggers,
+} from '@celeriac/core'
 import { z } from 'zod'
 import { operatorWarningSchema } from '../operator-warning.ts'
 import { remoteJobSchema } from '../remote-job.ts'
@@ -47,6 +55,11 @@ const parentField = z
 
 const timedOutField = z.literal(true).optional().describe('Present when the run has exceeded its `timeout`.')
 
+const partialField = z.literal(true).optional().describe('Present when it runs only a part of its DAG.')
+
+// This is no `regex`, because many readers of OpenAPI do not know Unicode properties.
+export const runTagSchema = z.string().refine(isRunTag, `a tag has ${runTagRule}`)
+
 export const runSummarySchema = named(
   'RunSummary',
   z.object({
@@ -58,6 +71,16 @@ export const runSummarySchema = named(
       .partialRecord(z.enum(operatorTaskStates), z.number().int())
       .optional()
       .describe('Number of operators by state; with `counts=true`.'),
+    cached_operators: z
+      .int()
+      .optional()
+      .describe('Number of operators whose outputs came from the cache, if any; with `counts=true`.'),
+    due_at: instantSchema
+      .optional()
+      .describe('Present when a schedule or a backfill started the run, or its document has parameters.'),
+    is_draft: z.boolean().optional().describe('Present for a trial run.'),
+    is_partial: partialField,
+    tags: z.array(z.string()).readonly().optional().describe('Present when the run has tags.'),
   }),
 )
 export type RunSummaryView = z.output<typeof runSummarySchema>
@@ -69,6 +92,16 @@ export const runsQuerySchema = pageQuerySchema.extend({
     .optional()
     .describe('Only runs in this state; may be given several times.'),
   dag: textSchema(300).optional().describe('Only runs of this DAG, by id or name.'),
+  dag_search: textSchema(500)
+    .optional()
+    .describe(
+      'As `dag`. If no DAG has this id or name, runs of the DAGs whose name contains it, in any case.',
+    ),
+  tag: z
+    .union([runTagSchema, z.array(runTagSchema).min(1).max(maxRunTags)])
+    .transform((given) => [given].flat())
+    .optional()
+    .describe('Only runs with this tag. If it is given several times, they must have all.'),
   submitted_by: textSchema(300).optional().describe('Only runs that this user, token or schedule submitted.'),
   parent: z.guid().optional().describe('Only the child runs of this run.'),
   from: instantSchema.optional().describe('Only runs accepted at or after this time.'),
@@ -179,6 +212,12 @@ export const operatorTaskSchema = named(
       .exactOptional()
       .describe('Present when the operator uses the cache, or a partial run did not run it.'),
     ...operatorFlowFields,
+    resolved: z
+      .object({ params: jsonObjectSchema, args: z.array(z.unknown()).optional() })
+      .optional()
+      .describe(
+        'Only from the route of one operator: the parameters that hold references, or the `args` and `kwargs` of a plain task, with the values of this run. A reference without a value stays as written.',
+      ),
     upstream: z.array(z.string()),
     attempts: z.array(attemptSchema).describe('Attempts before the current one, oldest first.'),
   }),
@@ -202,6 +241,8 @@ export const runSchema = named(
       ),
     trigger: z.enum(runTriggers).optional().describe('What started the run.'),
     is_draft: z.boolean().optional().describe('Present for a trial run.'),
+    is_partial: partialField,
+    ignores_cache: z.literal(true).optional().describe('Present when it was submitted with `cache: false`.'),
     trace_id: z.string().optional().describe('Present when the run has a sampled OpenTelemetry trace.'),
     held_versions: z
       .array(

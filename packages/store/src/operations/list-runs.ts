@@ -5,6 +5,7 @@ import type { Database, Operation } from '../database.ts'
 import { readPageRequest } from '../page.ts'
 import { epochMs, epochMsOrNull, fromEpochMs } from '../schema/columns.ts'
 import { dags, runs } from '../schema/index.ts'
+import { runTags } from '../schema/run-annotations.ts'
 import { isUuid } from '../uuid.ts'
 import { toRunParent } from './run-head.ts'
 
@@ -25,19 +26,33 @@ async function readRows(
   query: RunListQuery,
   after: After,
 ): Promise<readonly RunSummary[]> {
-  const { idPrefix, parentId, dagId, submittedBy, states = [] } = query
+  const { idPrefix, parentId, dagId, dagSearch, submittedBy, states = [] } = query
+  const ofDag = dagId === undefined ? undefined : eq(runs.dagId, dagId)
+  const ofSubmitter = submittedBy === undefined ? undefined : eq(runs.submittedBy, submittedBy)
+  const ofSearch = dagSearch === undefined ? undefined : sql`${runs.dagId} in (${matchingDags(dagSearch)})`
   if (parentId !== undefined) {
     if (!isUuid(parentId)) return []
     const others = [
-      dagId === undefined ? undefined : eq(runs.dagId, dagId),
-      submittedBy === undefined ? undefined : eq(runs.submittedBy, submittedBy),
+      ofDag,
+      ofSubmitter,
+      ofSearch,
       idPrefix === undefined ? isBefore(after) : withPrefix(idPrefix, after),
     ]
     return select(database, query, [only(runs.parentId, parentId), ...others], [runs.parentId])
   }
-  if (idPrefix !== undefined) return select(database, query, [withPrefix(idPrefix, after)], [])
+  if (idPrefix !== undefined)
+    return select(database, query, [withPrefix(idPrefix, after), ofDag, ofSubmitter, ofSearch], [])
   if (dagId !== undefined)
-    return select(database, query, [only(runs.dagId, dagId), isBefore(after)], [runs.dagId])
+    return select(
+      database,
+      query,
+      [only(runs.dagId, dagId), ofSubmitter, ofSearch, isBefore(after)],
+      [runs.dagId],
+    )
+  if (dagSearch !== undefined) {
+    const conditions = and(ofSubmitter, isBefore(after), ...filtersOf(query))
+    return select(database, query, [amongNewestOfDags(dagSearch, conditions, query.limit)], [])
+  }
   if (submittedBy !== undefined)
     return select(database, query, [only(runs.submittedBy, submittedBy), isBefore(after)], [runs.submittedBy])
   if (states.length === 0) return select(database, query, [isBefore(after)], [])
@@ -61,10 +76,11 @@ const newestFirst = (a: RunSummary, b: RunSummary): number =>
 /** `leading`: columns of an index that stand before the time. */
 async function select(
   database: Database,
-  { limit, states = [], from, until, idPrefix }: RunListQuery,
+  query: RunListQuery,
   conditions: readonly (SQL | undefined)[],
   leading: readonly PgColumn[],
 ): Promise<RunSummary[]> {
+  const { limit, idPrefix } = query
   const rows = await database.query((db) =>
     db
       .select({
@@ -81,28 +97,52 @@ async function select(
         version: runs.version,
         parent: runs.parent,
         stop: runs.stop,
+        dueAt: sql<string | null>`${runs.context} ->> 'due_at'`,
+        isDraft: runs.isDraft,
+        selection: runs.selection,
       })
       .from(runs)
-      .where(
-        and(
-          ...conditions,
-          states.length === 0 ? undefined : inArray(runs.state, [...states]),
-          from === undefined ? undefined : gte(runs.createdAt, fromEpochMs(from)),
-          until === undefined ? undefined : lt(runs.createdAt, fromEpochMs(until)),
-        ),
-      )
+      .where(and(...conditions, ...filtersOf(query)))
       // Ids grow with time, so their own order is newest first too.
       .orderBy(...(idPrefix === undefined ? [...leading, runs.createdAt, runs.id] : [runs.id]).map(desc))
       .limit(limit),
   )
-  return rows.map(({ parent, stop, ...run }) =>
+  return rows.map(({ parent, stop, dueAt, isDraft, selection, ...run }) =>
     Object.assign(
       run,
       parent && { parent: toRunParent(parent) },
       stop?.isTimeout && { isTimedOut: stop.isTimeout },
+      dueAt !== null && { dueAt },
+      isDraft && { isDraft },
+      (selection?.from ?? selection?.to ?? selection?.only) !== undefined && { isPartial: true },
     ),
   )
 }
+
+const filtersOf = ({ states = [], from, until, tags = [] }: RunListQuery): (SQL | undefined)[] => [
+  states.length === 0 ? undefined : inArray(runs.state, [...states]),
+  from === undefined ? undefined : gte(runs.createdAt, fromEpochMs(from)),
+  until === undefined ? undefined : lt(runs.createdAt, fromEpochMs(until)),
+  ...tags.map((tag) => sql`${runs.id} in (select t.run_id from ${runTags} t where t.tag = ${tag})`),
+]
+
+/** The DAG with this name or id. If there is none, all whose name contains the text, in any case. */
+function matchingDags(search: string): SQL {
+  const exact = sql`select e.id from dags e where e.name = ${search} or e.id = ${isUuid(search) ? search : null}::uuid`
+  return sql`${exact} union all
+    select d.id from dags d where strpos(lower(d.name), lower(${search})) > 0 and not exists (${exact})`
+}
+
+/** Reads one page of each DAG from its own part of the index, so a DAG that has not run for long costs no more. */
+const amongNewestOfDags = (search: string, conditions: SQL | undefined, limit: number): SQL => sql`
+  ${runs.id} = any(array(
+    select newest.id from (${matchingDags(search)}) matching cross join lateral (
+      select ${runs.id}, ${runs.createdAt} from ${runs}
+      where ${runs.dagId} between matching.id and matching.id and ${conditions ?? sql`true`}
+      order by ${runs.dagId} desc, ${runs.createdAt} desc, ${runs.id} desc limit ${limit}
+    ) newest
+    order by newest.created_at desc, newest.id desc limit ${limit}
+  ))`
 
 /**
  * A range instead of `=`, with the column in the order: so the only index that gives this order is the one that begins with

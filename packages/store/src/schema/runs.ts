@@ -132,6 +132,9 @@ export const runs = pgTable(
     index('runs_finished')
       .on(table.finishedAt, table.id)
       .where(sql`${table.finishedAt} is not null`),
+    index('runs_failed')
+      .on(table.finishedAt)
+      .where(sql`${table.state} = 'failed' and not ${table.isDraft} and ${table.parentId} is null`),
     check('runs_state', sql`${table.state} in ${literals(runStates)}`),
     check(
       'runs_finished_at',

@@ -1,11 +1,38 @@
 import type { Store } from '@celeriac/core'
 
+const annotations = { run_tags: 'it is empty here', run_notes: 'it is empty here' }
 const steps = { approval_steps: 'it is empty here, and has a primary key' }
 
 /** The operations behind the views of runs, items and approvals. */
 export const runViewCases = (runId: string) => ({
   findRunOutline: [
     { what: 'one', run: (store: Store) => store.findRunOutline(runId), sorts: 'tasks of one run' },
+  ],
+  findRunAnnotations: [
+    {
+      what: 'of a page',
+      run: (store: Store) => store.findRunAnnotations([runId]),
+      sorts: 'tags of one run',
+      scans: annotations,
+    },
+  ],
+  annotateRun: [
+    {
+      what: 'tags and a note',
+      run: (store: Store) =>
+        store.annotateRun({ runId, addTags: ['a'], removeTags: ['b'], note: 'text', by: 'ann' }),
+      sorts: 'tags of one run',
+      scans: annotations,
+    },
+  ],
+  countCacheHits: [
+    { what: 'of a page', run: (store: Store) => store.countCacheHits([runId]), sorts: 'tasks of one page' },
+  ],
+  findRunOutcomes: [
+    {
+      what: 'of a page',
+      run: (store: Store) => store.findRunOutcomes({ runIds: [runId], maxOperators: 200 }),
+    },
   ],
   listItemTasks: [
     {

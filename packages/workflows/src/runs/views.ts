@@ -45,6 +45,7 @@ export function runView(run: RunRecord | RunOutline, attempts: readonly AttemptR
   const { operators, timeoutMs } = withoutItems(run.plan)
   const tasks = run.tasks.slice(0, operators.length)
   const models = listPinnedModels(run.head.datasets)
+  const { from, to, only, cache } = run.head.selection ?? {}
   return {
     ...runSummaryView(run),
     ...originView(run.head.parent, run.head.stop?.isTimeout),
@@ -53,6 +54,8 @@ export function runView(run: RunRecord | RunOutline, attempts: readonly AttemptR
     ...(models.length > 0 && { models }),
     trigger: run.head.trigger ?? 'hand',
     ...(run.head.isDraft && { is_draft: true }),
+    ...((from ?? to ?? only) !== undefined && { is_partial: true }),
+    ...(cache === false && { ignores_cache: true }),
     pool: run.head.pool ?? run.plan.pool,
     priority: run.head.priority ?? run.plan.priority,
     ...(timeoutMs !== undefined && { timeout_s: timeoutMs / 1_000 }),

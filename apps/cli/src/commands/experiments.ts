@@ -1,0 +1,135 @@
+import type { ExperimentPageView, ExperimentView, RunAnnotationsView } from '@celeriac/contracts/http'
+import { runStates, type RunState } from '@celeriac/core'
+import { Option } from 'commander'
+import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
+import { CliFault } from '../cli-fault.ts'
+import { connect } from '../client/connect.ts'
+import { runArgument, runIdOf } from '../client/run-reference.ts'
+import type { Io } from '../io.ts'
+import { oneLine } from '../output/legible.ts'
+import { tagColumn } from '../output/run-table.ts'
+import { signColumn } from '../output/state-style.ts'
+import { renderTable } from '../output/table.ts'
+import { collect } from '../setting-options.ts'
+import { wholeNumber, type PageFlags } from './options.ts'
+import { collectTag, tagOption } from './tag-option.ts'
+
+interface ExperimentFlags extends PageFlags {
+  readonly dag?: string
+  readonly tag?: string[]
+  readonly state?: RunState
+  readonly sort?: string
+  readonly column?: string[]
+}
+
+export const experimentCommands: AddCommands = (program, { io }) => {
+  withServer(program.command('experiments'))
+    .description('list runs with their metrics, and the parameters in which they differ')
+    .option('--dag <dag>', 'only runs of this DAG, or of all whose name contains this text')
+    .addOption(tagOption('only runs with this tag'))
+    .addOption(new Option('--state <state>', 'only runs in this state').choices([...runStates]))
+    .option('--sort <column>', 'sort the newest 1,000 runs by this column, best or lowest first')
+    .option('--column <column>', 'show this metric or parameter; repeatable', collect)
+    .option('-n, --limit <count>', 'maximum number to list', wholeNumber, 20)
+    .option('--cursor <cursor>', 'continue from this cursor (next_cursor in --json output)')
+    .action(async (flags: ExperimentFlags) => {
+      const client = await connect(flags)
+      const { dag, tag, state, cursor, sort, limit } = flags
+      const query = { dag_search: dag, tag, state, cursor, limit: sort === undefined ? limit : undefined }
+      const page = await client.listExperiments(query)
+      const items = sort === undefined ? page.items : sortRuns(page, sort).slice(0, limit)
+      printResult(io, flags, { ...page, items }, () => experimentTable({ ...page, items }, flags, io))
+      if (sort !== undefined && page.next_cursor !== null)
+        io.err(`only ${page.items.length} runs were sorted; for older ones use --cursor ${page.next_cursor}`)
+    })
+
+  withServer(program.command('tag'))
+    .description('add tags to a run, remove them, or show its tags and its note')
+    .argument(...runArgument)
+    .argument('[tags...]', 'tags to add', collectTag)
+    .option('--remove <tag>', 'remove this tag; repeatable', collectTag)
+    .action(async (given: string, tags: string[] = [], flags: RemoteFlags & { remove?: string[] }) => {
+      const client = await connect(flags)
+      const runId = await runIdOf(client, given)
+      const annotations =
+        tags.length === 0 && flags.remove === undefined
+          ? await client.getRunAnnotations(runId)
+          : await client.annotateRun(runId, { add_tags: tags, remove_tags: flags.remove })
+      printResult(io, flags, annotations, () => annotationLines(annotations))
+    })
+
+  withServer(program.command('note'))
+    .description('write the note of a run')
+    .argument(...runArgument)
+    .argument('<text>', 'replaces the note; an empty text removes it')
+    .action(async (given: string, text: string, flags: RemoteFlags) => {
+      const client = await connect(flags)
+      const annotations = await client.annotateRun(await runIdOf(client, given), { note: text || null })
+      printResult(io, flags, annotations, () => annotationLines(annotations))
+    })
+}
+
+const annotationLines = ({ tags, note }: RunAnnotationsView): string[] => [
+  tags.length === 0 ? 'no tags' : `tags: ${tags.join(', ')}`,
+  ...(note === null ? [] : [`note by ${note.by}: ${note.text}`]),
+]
+
+/** Returns the reader of a column. A metric takes precedence over a parameter of the same name. */
+function findColumn({ metrics, parameters }: ExperimentPageView, key: string) {
+  const metric = metrics.find((column) => column.key === key)
+  if (metric === undefined && !parameters.some((column) => column.key === key)) {
+    const known = [...metrics, ...parameters].slice(0, 30).map((column) => column.key)
+    throw new CliFault('usage', `these runs have no column ${key}`, { hint: `columns: ${known.join(', ')}` })
+  }
+  const read = (run: ExperimentView) => {
+    const cells = metric === undefined ? run.parameters : run.metrics
+    return Object.hasOwn(cells, key) ? cells[key] : undefined
+  }
+  return { read, metric }
+}
+
+function sortRuns(page: ExperimentPageView, key: string): ExperimentView[] {
+  if (page.items.length === 0) return []
+  const { read, metric } = findColumn(page, key)
+  const sign = metric?.better === 'higher' ? -1 : 1
+  return page.items.toSorted((one, other) => {
+    const [a, b] = [read(one), read(other)]
+    if (a === undefined || b === undefined) return Number(a === undefined) - Number(b === undefined)
+    return typeof a === 'number' && typeof b === 'number'
+      ? sign * (a - b)
+      : String(a).localeCompare(String(b))
+  })
+}
+
+function experimentTable(page: ExperimentPageView, { column, sort }: ExperimentFlags, io: Io): string {
+  if (page.items.length === 0) return 'no runs'
+  const usual = [...page.metrics.slice(0, 3), ...page.parameters.filter(({ differs }) => differs).slice(0, 2)]
+  const keys = new Set([...(sort === undefined ? [] : [sort]), ...(column ?? usual.map(({ key }) => key))])
+  const columns = [...keys].map((key) => {
+    const { read, metric } = findColumn(page, key)
+    const value = (run: ExperimentView): string => {
+      const cell = read(run)
+      if (metric === undefined || typeof cell !== 'number')
+        return cell === undefined ? '' : oneLine(String(cell))
+      return Number.isInteger(cell) ? String(cell) : cell.toPrecision(4)
+    }
+    return metric === undefined
+      ? { title: key, value, shrinksTo: 6 }
+      : { title: key, value, align: 'right' as const }
+  })
+  return renderTable<ExperimentView>(
+    [
+      signColumn(io),
+      { title: 'run', value: (run) => run.id },
+      {
+        title: 'dag',
+        value: (run) => `${run.dag_name} v${run.dag_version}${run.is_draft ? ' (draft)' : ''}`,
+        shrinksTo: 8,
+      },
+      ...columns,
+      tagColumn,
+    ],
+    page.items,
+    io,
+  )
+}

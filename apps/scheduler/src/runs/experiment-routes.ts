@@ -1,0 +1,55 @@
+import {
+  annotateRunBodySchema,
+  experimentPageSchema,
+  experimentsQuerySchema,
+  runAnnotationsSchema,
+} from '@celeriac/contracts'
+import type { Store } from '@celeriac/core'
+import { jsonBody } from '@celeriac/runtime/http'
+import { annotateRun, listExperiments, readAnnotations } from '@celeriac/workflows'
+import { nameOf } from '../http/caller.ts'
+import { runParams } from '../http/path-params.ts'
+import { defineRoute, type Route } from '../http/route.ts'
+
+const annotations = {
+  path: '/api/v1/runs/{id}/annotations',
+  tag: 'runs',
+  params: runParams,
+  answers: { 200: { description: 'The tags and the note', schema: runAnnotationsSchema } },
+  errors: ['NOT_FOUND_RUN'],
+} as const
+
+export const experimentRoutes: readonly Route<{ readonly store: Store }>[] = [
+  defineRoute({
+    method: 'get',
+    path: '/api/v1/experiments',
+    operationId: 'listExperiments',
+    tag: 'runs',
+    summary: 'Lists runs with their metrics, parameters, tags, notes and models, newest first.',
+    access: 'viewer',
+    query: experimentsQuerySchema,
+    answers: { 200: { description: 'A page of runs, and its columns', schema: experimentPageSchema } },
+    errors: [],
+    handle: async ({ query }, { store }) => ({ status: 200, body: await listExperiments(query, store) }),
+  }),
+  defineRoute({
+    ...annotations,
+    method: 'get',
+    operationId: 'getRunAnnotations',
+    summary: 'The tags and the note of a run.',
+    access: 'viewer',
+    handle: async ({ params }, { store }) => ({ status: 200, body: await readAnnotations(params.id, store) }),
+  }),
+  defineRoute({
+    ...annotations,
+    method: 'patch',
+    operationId: 'annotateRun',
+    summary: 'Adds and removes tags of a run, and sets its note.',
+    access: 'editor',
+    audit: { action: 'run.annotate', target: ({ id }) => id },
+    body: jsonBody(annotateRunBodySchema),
+    async handle({ params, body, caller }, { store }) {
+      return { status: 200, body: await annotateRun(params.id, body, nameOf(caller), store) }
+    },
+  }),
+]
