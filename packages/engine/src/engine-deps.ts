@@ -19,6 +19,8 @@ export interface EngineDeps {
   /** The name of this scheduler, which no other live one has. */
   readonly name: string
   readonly random: () => number
+  /** Makes the ids of attempts, and thereby of child runs. The default is a random UUID. */
+  readonly newAttemptId?: () => string
   /** What heartbeats say about the workers. Without it the engine assumes that it hears all of them. */
   readonly workers?: Pick<WorkerRegistry, 'live' | 'isListening' | 'leaseOf'>
   /** No queued run is taken up while memory holds this many operator tasks. The default is 200,000. */

@@ -45,7 +45,7 @@ export function createScheduler(
     readonly metrics: EngineMetrics
     readonly random: () => number
     readonly hasBeat: boolean
-    readonly engine: Pick<EngineDeps, 'putArtifact' | 'maxLoadedTasks'>
+    readonly engine: Pick<EngineDeps, 'newAttemptId' | 'putArtifact' | 'maxLoadedTasks'>
   },
 ): Program {
   const { process, broker, topology, logger, store, metrics, random } = parts

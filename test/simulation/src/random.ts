@@ -35,6 +35,10 @@ export class Random {
     return this.next() < probability
   }
 
+  uuid(): string {
+    return 'xxxxxxxx-xxxx-4xxx-8xxx-xxxxxxxxxxxx'.replaceAll('x', () => this.below(16).toString(16))
+  }
+
   pick<T>(choices: readonly T[]): T {
     const choice = choices[this.below(choices.length)]
     if (choice === undefined) throw new RangeError('nothing to pick from')

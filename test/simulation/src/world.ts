@@ -28,6 +28,8 @@ const topology: Topology = buildTopology()
 export class World {
   readonly seed: number
   readonly random: Random
+  /** An attempt's id becomes that of a child run, whose hash decides which schedulers look it up. */
+  readonly #attemptIds: Random
   readonly weather: Weather
   readonly pools: ReadonlyMap<string, Pool>
   readonly sites: Sites
@@ -53,6 +55,7 @@ export class World {
   constructor(seed: number, story: (at: number, what: string) => void, isTold: boolean) {
     this.seed = seed
     this.random = new Random(seed, 1)
+    this.#attemptIds = new Random(seed, 97)
     this.weather = drawWeather(new Random(seed, 2))
     this.pools = drawPools(seed)
     this.sites = new Sites(seed)
@@ -173,6 +176,7 @@ export class World {
       random: () => this.random.next(),
       hasBeat: hasEventStarts(this.seed),
       engine: {
+        newAttemptId: () => this.#attemptIds.uuid(),
         putArtifact: (uri, content) => this.#putArtifact(process, uri, content),
         ...(hasLittleMemory(this.seed) && { maxLoadedTasks: 3 }),
       },

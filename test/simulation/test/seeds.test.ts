@@ -39,17 +39,21 @@ test('a planted bug makes a seed fail, and its story ends with the violation and
 test('the seeds with workflows reach every kind of wait, request and start', async () => {
   const told: string[] = []
   const missing = (): RegExp[] => workflowSteps.filter((step) => !told.some((line) => step.test(line)))
-  for (let seed = 1; seed < 400 && missing().length > 0; seed++)
+  for (let seed = 1; seed < 2_000 && missing().length > 0; seed++)
     if (hasFlows(seed)) await simulateSeed(seed, { story: (_, what) => told.push(what) })
   expect(missing()).toEqual([])
 })
 
-test('the random ids of child runs do not change the steps of a seed', async () => {
-  const told: string[] = []
-  const first = await simulateSeed(12, { story: (_, what) => told.push(what) })
-  expect(told).toContainEqual(expect.stringMatching(/executes run-12-\d\/op-[\d.]+#\d+\/op-/))
-  expect(await simulateSeed(12)).toEqual(first)
-})
+// In all but the first, the hash of a child's id decides whether a scheduler asks the database about it.
+test.each([12, 50, 188, 204, 384])(
+  'seed %i has child runs, and gives the same steps each time',
+  async (seed) => {
+    const told: string[] = []
+    const first = await simulateSeed(seed, { story: (_, what) => told.push(what) })
+    expect(told).toContainEqual(expect.stringMatching(/executes run-\d+-\d\/op-[\d.]+#\d+\/op-/))
+    expect(await simulateSeed(seed)).toEqual(first)
+  },
+)
 
 test('a child that ends in a commit whose answer is lost leaves room for the next child', async () => {
   expect((await simulateSeed(290)).violation).toBeNull()

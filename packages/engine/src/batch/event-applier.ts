@@ -154,11 +154,11 @@ export class EventApplier {
   }
 
   #advance(draft: BatchDraft, cached: CachedRun, event: EngineEvent): void {
-    const { cache, runs, clock, random, metrics, logger } = this.#deps
+    const { cache, runs, clock, random, metrics, logger, newAttemptId = newId } = this.#deps
     const { head, plan, tasks } = cached.run
     let disposition
     try {
-      const context = { now: clock.now(), draw: random(), newAttemptId: newId, cancelGraceMs }
+      const context = { now: clock.now(), draw: random(), newAttemptId, cancelGraceMs }
       disposition = draft.apply(cache, cached, event, context)
     } catch (error) {
       runs.setAside(head.id, error)

@@ -39,7 +39,7 @@ import { storable } from './storable.ts'
 
 export interface StoredRun {
   head: RunHead
-  /** Stands for the id, which for a child is random and so must not decide anything in a seed. */
+  /** A readable name for the id, which for a child is a UUID. */
   readonly name: string
   readonly dag: DagVersionRecord
   readonly tasks: OperatorTask[]
