@@ -15,6 +15,8 @@ import { usePreferences } from '../app/preferences.ts'
 import type { Edge, Point } from '../document/document.ts'
 import { IconButton } from '../ui/button.tsx'
 import styles from './dag-graph.module.css'
+import { explainEdges } from './edge-meanings.ts'
+import { EdgeRouter } from './edge-router.ts'
 import { EditingContext, type GraphEditing } from './editing.ts'
 import { operatorSize, type GraphData, type GraphOperator } from './graph-data.ts'
 import { scales, useGraphView, type GraphView } from './graph-view.ts'
@@ -26,7 +28,7 @@ import { useConnecting } from './use-connecting.ts'
 import { useFirstView } from './use-first-view.ts'
 import { useGraphWindow } from './use-graph-window.ts'
 import { partIn } from './view-window.ts'
-import { idOfEdge, Wire, wireOf, type WireFlowEdge } from './wire.tsx'
+import { ConditionGate, EdgeRouterContext, idOfEdge, Wire, wireOf, type WireFlowEdge } from './wire.tsx'
 
 const nodeTypes = { operator: OperatorNode }
 const edgeTypes = { wire: Wire }
@@ -61,13 +63,18 @@ const none: ReadonlySet<string> = new Set()
 const nothing = { operators: [], edges: [] }
 
 function Graph(props: DagGraphProps) {
-  const { label, operators, edges, selected = none, onSelect, selectedEdge = null, onSelectEdge } = props
+  const { label, operators, selected = none, onSelect, selectedEdge = null, onSelectEdge } = props
   const { editing = null, onReady, start } = props
   const { theme } = usePreferences()
   const { clear, describe } = useContext(OperatorMarksContext)
   const view = useGraphView()
   const [drag, setDrag] = useState<{ readonly ids: ReadonlySet<string>; readonly by: Point } | null>(null)
   const byId = useMemo(() => new Map(operators.map((operator) => [operator.id, operator])), [operators])
+  const { edges, meanings } = useMemo(
+    () => explainEdges({ operators, edges: props.edges }, byId),
+    [operators, props.edges, byId],
+  )
+  const router = useMemo(() => new EdgeRouter(operators.map(({ at }) => at)), [operators])
   const hasSize = useStore(({ width }) => width > 0)
   useEffect(() => {
     if (hasSize) onReady?.(view)
@@ -94,18 +101,19 @@ function Graph(props: DagGraphProps) {
     [part, selected, drag, describe],
   )
   const chosenEdge = selectedEdge === null ? null : idOfEdge(selectedEdge)
+  const dragged = drag?.ids ?? none
   const wires = useMemo(
     () =>
       part.edges
         .filter(({ source, target }) => byId.has(source) && byId.has(target))
         .map((edge) =>
-          wireOf(
-            edge,
-            idOfEdge(edge) === chosenEdge,
-            clear !== null && !(clear.has(edge.source) && clear.has(edge.target)),
-          ),
+          wireOf(edge, meanings.get(edge) ?? {}, {
+            isSelected: idOfEdge(edge) === chosenEdge,
+            isFaded: clear !== null && !(clear.has(edge.source) && clear.has(edge.target)),
+            isDragged: dragged.has(edge.source) || dragged.has(edge.target),
+          }),
         ),
-    [part, byId, chosenEdge, clear],
+    [part, byId, meanings, chosenEdge, clear, dragged],
   )
   const whyNot = useMemo<WhyNot | null>(
     () =>
@@ -159,54 +167,61 @@ function Graph(props: DagGraphProps) {
         {window?.isFar === true && (
           <Overview operators={operators} byId={byId} edges={edges} selected={selected} />
         )}
-        <ReactFlow<OperatorFlowNode, WireFlowEdge>
-          aria-label={label}
-          nodes={nodes}
-          edges={wires}
-          nodeTypes={nodeTypes}
-          edgeTypes={edgeTypes}
-          colorMode={theme}
-          onlyRenderVisibleElements={operators.length > smallGraph}
-          minZoom={scales.least}
-          maxZoom={scales.most}
-          nodesDraggable={editing !== null}
-          nodesConnectable={editing !== null}
-          edgesReconnectable={editing !== null}
-          edgesFocusable={false}
-          disableKeyboardA11y
-          deleteKeyCode={null}
-          multiSelectionKeyCode={['Control', 'Meta']}
-          selectionMode={SelectionMode.Partial}
-          zoomOnDoubleClick={editing === null}
-          connectionRadius={28}
-          nodeDragThreshold={3}
-          onMoveStart={(event) => {
-            // Who edits must find things where they were, even after a mere click.
-            if (event !== null && editing !== null) onTouch()
-          }}
-          onNodesChange={change}
-          onNodeDragStop={drop}
-          onSelectionDragStop={drop}
-          onNodeClick={({ ctrlKey, metaKey, shiftKey }, { id }) => {
-            onSelectEdge?.(null)
-            if (!ctrlKey && !metaKey && !shiftKey) onSelect?.(new Set([id]))
-          }}
-          onNodeDoubleClick={(_event, { id }) => editing?.onOpen(id)}
-          onEdgeClick={(_event, { data }) => {
-            onSelect?.(none)
-            onSelectEdge?.(data?.edge ?? null)
-          }}
-          onPaneClick={({ clientX, clientY }) => pressNothing(view.toGraph({ x: clientX, y: clientY }))}
-          onDoubleClick={({ target, clientX: x, clientY: y }) => {
-            if ((target as Element).classList.contains('react-flow__pane'))
-              editing?.onAddAt(view.toGraph({ x, y }), { x, y })
-          }}
-          {...connecting}
-        >
-          {/* The dots are drawn anew in each step of a pan, and a large graph needs that time. */}
-          {window?.isFar === false && operators.length <= smallGraph && <Background gap={24} />}
-          <ViewControls view={view} operators={operators} />
-        </ReactFlow>
+        <EdgeRouterContext value={router}>
+          <ReactFlow<OperatorFlowNode, WireFlowEdge>
+            aria-label={label}
+            nodes={nodes}
+            edges={wires}
+            nodeTypes={nodeTypes}
+            edgeTypes={edgeTypes}
+            colorMode={theme}
+            onlyRenderVisibleElements={operators.length > smallGraph}
+            minZoom={scales.least}
+            maxZoom={scales.most}
+            nodesDraggable={editing !== null}
+            nodesConnectable={editing !== null}
+            edgesReconnectable={editing !== null}
+            edgesFocusable={false}
+            disableKeyboardA11y
+            deleteKeyCode={null}
+            multiSelectionKeyCode={['Control', 'Meta']}
+            selectionMode={SelectionMode.Partial}
+            zoomOnDoubleClick={editing === null}
+            connectionRadius={28}
+            nodeDragThreshold={3}
+            onMoveStart={(event) => {
+              // Who edits must find things where they were, even after a mere click.
+              if (event !== null && editing !== null) onTouch()
+            }}
+            onNodesChange={change}
+            onNodeDragStop={drop}
+            onSelectionDragStop={drop}
+            onNodeClick={({ ctrlKey, metaKey, shiftKey }, { id }) => {
+              onSelectEdge?.(null)
+              if (!ctrlKey && !metaKey && !shiftKey) onSelect?.(new Set([id]))
+            }}
+            onNodeDoubleClick={(_event, { id }) => editing?.onOpen(id)}
+            onEdgeClick={(_event, { data }) => {
+              onSelect?.(none)
+              onSelectEdge?.(data?.edge ?? null)
+            }}
+            onPaneClick={({ clientX, clientY }) => pressNothing(view.toGraph({ x: clientX, y: clientY }))}
+            onDoubleClick={({ target, clientX: x, clientY: y }) => {
+              if ((target as Element).classList.contains('react-flow__pane'))
+                editing?.onAddAt(view.toGraph({ x, y }), { x, y })
+            }}
+            {...connecting}
+          >
+            {/* The dots are drawn anew in each step of a pan, and a large graph needs that time. */}
+            {window?.isFar === false && operators.length <= smallGraph && <Background gap={24} />}
+            {nodes.map(({ id, position, data: { operator } }) =>
+              operator.condition === undefined ? null : (
+                <ConditionGate key={id} condition={operator.condition} at={position} />
+              ),
+            )}
+            <ViewControls view={view} operators={operators} />
+          </ReactFlow>
+        </EdgeRouterContext>
       </div>
     </WhyNotContext>
   )

@@ -23,6 +23,10 @@ export interface GraphOperator {
   readonly isOnSpark?: boolean
   /** It has a `for_each`. */
   readonly isRepeated?: boolean
+  /** Its `when`. */
+  readonly condition?: string | undefined
+  /** The `ID.NAME` of the values that it takes from other operators. */
+  readonly references?: readonly string[]
   readonly at: Point
   readonly inputs: readonly GraphPort[]
   readonly outputs: readonly GraphPort[]
@@ -72,6 +76,7 @@ export function graphOperator(
   const label = (port: { readonly name: string; readonly cn_name?: string | undefined }): string =>
     (isChinese ? port.cn_name : undefined) ?? port.name
   const title = titleOf(operator, manifest, nameOf)
+  const { when } = operator.details
   const algorithm = manifest === undefined ? null : nameOf(manifest)
   const others = [operator.title, algorithm].filter((name) => name !== null && name !== title)
   return {
@@ -80,6 +85,8 @@ export function graphOperator(
     subtitle: others[0] ?? operator.id,
     category: categoryOf(operator, manifest),
     isRepeated: operator.details['for_each'] != null,
+    condition: ['string', 'boolean'].includes(typeof when) ? String(when as string | boolean) : undefined,
+    references: operator.references,
     isOnSpark: manifest !== undefined && isOnSpark(manifest),
     at: operator.at ?? at,
     inputs: (manifest?.inputs ?? []).map((port) => ({

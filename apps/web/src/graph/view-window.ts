@@ -1,3 +1,4 @@
+import type { Point } from '../document/document.ts'
 import { operatorSize, type GraphData, type GraphOperator } from './graph-data.ts'
 
 export interface Rect {
@@ -17,6 +18,24 @@ export function boundsOf(operators: Iterable<GraphOperator>): Rect | null {
   }
   return left === Infinity ? null : { left, top, right, bottom }
 }
+
+export const boundsOfPoints = (points: readonly Point[]): Rect => ({
+  left: Math.min(...points.map(({ x }) => x)),
+  top: Math.min(...points.map(({ y }) => y)),
+  right: Math.max(...points.map(({ x }) => x)),
+  bottom: Math.max(...points.map(({ y }) => y)),
+})
+
+/** Rectangles that only touch do not overlap. */
+export const overlaps = (a: Rect, b: Rect): boolean =>
+  a.left < b.right && a.right > b.left && a.top < b.bottom && a.bottom > b.top
+
+export const grownBy = ({ left, top, right, bottom }: Rect, pixels: number): Rect => ({
+  left: left - pixels,
+  top: top - pixels,
+  right: right + pixels,
+  bottom: bottom + pixels,
+})
 
 export const holds = (outer: Rect, inner: Rect): boolean =>
   outer.left <= inner.left &&

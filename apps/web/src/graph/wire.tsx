@@ -2,32 +2,56 @@ import {
   BaseEdge,
   EdgeLabelRenderer,
   MarkerType,
+  ViewportPortal,
   getBezierPath,
   type Edge as FlowEdge,
   type EdgeProps,
 } from '@xyflow/react'
-import { Plus, X } from 'lucide-react'
-import { useContext } from 'react'
+import { Plus, Split, X } from 'lucide-react'
+import { createContext, useContext } from 'react'
+import { useTranslation } from 'react-i18next'
 import type { Edge } from '../document/document.ts'
+import type { EdgeMeaning } from './edge-meanings.ts'
+import { drawRoute, type EdgeRouter } from './edge-router.ts'
 import { EditingContext } from './editing.ts'
+import { operatorSize, type GraphOperator } from './graph-data.ts'
 import styles from './wire.module.css'
 
-export type WireFlowEdge = FlowEdge<{ readonly edge: Edge }, 'wire'>
+export type WireFlowEdge = FlowEdge<
+  { readonly edge: Edge; readonly isDragged: boolean } & EdgeMeaning,
+  'wire'
+>
+
+export const EdgeRouterContext = createContext<EdgeRouter | null>(null)
+
+interface WireState {
+  readonly isSelected: boolean
+  readonly isFaded: boolean
+  /** One of its operators is being dragged. It is a plain curve until the drop. */
+  readonly isDragged: boolean
+}
 
 export const idOfEdge = ({ source, sourcePort, target, targetPort }: Edge): string =>
   `${source}:${sourcePort}→${target}:${targetPort}`
 
-export const wireOf = (edge: Edge, isSelected: boolean, isFaded: boolean): WireFlowEdge => ({
+export const wireOf = (
+  edge: Edge,
+  meaning: EdgeMeaning,
+  { isSelected, isFaded, isDragged }: WireState,
+): WireFlowEdge => ({
   id: idOfEdge(edge),
   type: 'wire',
   source: edge.source,
   target: edge.target,
   sourceHandle: edge.sourcePort === null ? 'order' : `out-${edge.sourcePort}`,
   targetHandle: edge.targetPort === null ? 'order' : `in-${edge.targetPort}`,
-  data: { edge },
+  data: { edge, isDragged, ...meaning },
   selected: isSelected,
   className: [
     edge.sourcePort === null ? (styles['order'] ?? '') : '',
+    edge.isImplied === true ? (styles['reference'] ?? '') : '',
+    meaning.isCondition === true ? (styles['condition'] ?? '') : '',
+    meaning.isAdded === true ? (styles['added'] ?? '') : '',
     isFaded ? (styles['faded'] ?? '') : '',
   ].join(' '),
   ...(edge.sourcePort === null ? { markerEnd: { type: MarkerType.ArrowClosed } } : {}),
@@ -36,7 +60,16 @@ export const wireOf = (edge: Edge, isSelected: boolean, isFaded: boolean): WireF
 /** An edge. The chosen one can be cut, and takes an operator into its middle. */
 export function Wire({ id, data, selected, markerEnd, ...ends }: EdgeProps<WireFlowEdge>) {
   const editing = useContext(EditingContext)
-  const [path, x, y] = getBezierPath(ends)
+  const router = useContext(EdgeRouterContext)
+  const route =
+    data === undefined || data.isDragged
+      ? null
+      : router?.route({
+          from: { x: ends.sourceX, y: ends.sourceY },
+          to: { x: ends.targetX, y: ends.targetY },
+          isSideways: data.edge.sourcePort === null,
+        })
+  const [path, x, y] = route == null ? getBezierPath(ends) : drawRoute(route)
   return (
     <>
       <BaseEdge
@@ -45,6 +78,16 @@ export function Wire({ id, data, selected, markerEnd, ...ends }: EdgeProps<WireF
         interactionWidth={18}
         {...(markerEnd === undefined ? {} : { markerEnd })}
       />
+      {data?.values !== undefined && (selected !== true || editing === null) && (
+        <EdgeLabelRenderer>
+          <code
+            className={styles['values']}
+            style={{ transform: `translate(-50%, -50%) translate(${x}px, ${y}px)` }}
+          >
+            {data.values.join(', ')}
+          </code>
+        </EdgeLabelRenderer>
+      )}
       {selected === true && editing !== null && data !== undefined && (
         <EdgeLabelRenderer>
           <div
@@ -77,5 +120,19 @@ export function Wire({ id, data, selected, markerEnd, ...ends }: EdgeProps<WireF
         </EdgeLabelRenderer>
       )}
     </>
+  )
+}
+
+/** The `when` of an operator at its upper right corner, where it covers no port. */
+export function ConditionGate({ condition, at }: Pick<GraphOperator, 'at'> & { readonly condition: string }) {
+  const { t } = useTranslation()
+  const place = `translate(${at.x + operatorSize.width - 34}px, ${at.y - 13}px)`
+  return (
+    <ViewportPortal>
+      <div className={styles['gate']} style={{ transform: place }} title={t('graph.when', { condition })}>
+        <Split size={12} aria-hidden />
+        <span className="ellipsis">{condition}</span>
+      </div>
+    </ViewportPortal>
   )
 }
