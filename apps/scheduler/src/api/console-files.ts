@@ -87,18 +87,18 @@ export class ConsoleFiles {
     const [path = '/'] = (request.url ?? '/').split('?')
     const isPage =
       path === '/' || consolePages.some((page) => path === `/${page}` || path.startsWith(`/${page}/`))
-    if (isPage) return this.#sendPage(response)
+    if (isPage) return this.#sendPage(response, 200)
     this.#names ??= this.#list()
     const name = path.slice(1)
     // Only what the listing has: no path of a request ever becomes one of the disk.
-    if (!(await this.#names).has(name)) return false
+    if (!(await this.#names).has(name)) return isStrayBrowser(request, path) && this.#sendPage(response, 404)
     let file = this.#files.get(name)
     if (file === undefined) this.#files.set(name, (file = this.#read(name)))
     send(request, response, await file, name.startsWith('assets/'))
     return true
   }
 
-  async #sendPage(response: ServerResponse): Promise<boolean> {
+  async #sendPage(response: ServerResponse, status: number): Promise<boolean> {
     this.#page ??= readFile(join(this.#directory, 'index.html'), 'utf8')
     let page: string
     try {
@@ -109,7 +109,7 @@ export class ConsoleFiles {
       return false
     }
     const nonce = randomBytes(16).toString('base64')
-    response.writeHead(200, {
+    response.writeHead(status, {
       'content-type': 'text/html; charset=utf-8',
       'content-security-policy': policyWith(nonce),
       'referrer-policy': 'same-origin',
@@ -135,6 +135,11 @@ export class ConsoleFiles {
     return { type: types[extname(name)] ?? 'application/octet-stream', plain, br, gzip: gzipped }
   }
 }
+
+/** A person who opens an unknown address gets the console's "not found" page. Programs still get JSON. */
+const isStrayBrowser = ({ headers }: IncomingMessage, path: string): boolean =>
+  headers.accept?.startsWith('text/html,application/xhtml+xml') === true &&
+  !/^\/(?:api|v2)(?:\/|$)/.test(path)
 
 function send(request: IncomingMessage, response: ServerResponse, file: StoredFile, isHashed: boolean): void {
   const accepted = String(request.headers['accept-encoding'] ?? '')

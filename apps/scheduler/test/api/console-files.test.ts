@@ -65,6 +65,14 @@ test.each([
   expect((await fetch(`${url}${path}`)).status).toBe(404)
 })
 
+test('a browser gets a page for an unknown address outside the API', async () => {
+  const headers = { accept: 'text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8' }
+  const page = await fetch(`${url}/jobs/1`, { headers })
+  expect([page.status, page.headers.get('content-type')]).toEqual([404, 'text/html; charset=utf-8'])
+  for (const path of ['/api/v1/jobs', '/v2/jobs'])
+    expect(await (await fetch(url + path, { headers })).text()).toBe('')
+})
+
 test('only reading is answered', async () => {
   for (const page of consolePages)
     expect((await fetch(`${url}/${page}`, { method: 'POST' })).status).toBe(404)

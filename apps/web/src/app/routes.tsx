@@ -11,6 +11,7 @@ import {
 import { useTranslation } from 'react-i18next'
 import { basePath } from '../api/base-path.ts'
 import { Page } from '../ui/page.tsx'
+import { PageFailure } from './load-failure.tsx'
 import { readSearch } from './search.ts'
 import { Shell } from './shell.tsx'
 
@@ -57,6 +58,7 @@ export const routeTree = root.addChildren([
 export const router = createRouter({
   routeTree,
   basepath: basePath || '/',
+  defaultErrorComponent: PageFailure,
   defaultPreload: 'intent',
   scrollRestoration: true,
   // All of it is text: without these, numbers would stand in quotes in the address.
@@ -74,6 +76,7 @@ function NotFound() {
   const { t } = useTranslation()
   return (
     <Page title={t('notFound')}>
+      <p>{t('notFoundHint')}</p>
       <Link to="/">{t('nav.home')}</Link>
     </Page>
   )

@@ -3,6 +3,7 @@ import { useTranslation } from 'react-i18next'
 import { useSession } from '../api/session.ts'
 import { SignIn } from '../pages/sign-in/sign-in.tsx'
 import { Fault } from '../ui/fault.tsx'
+import { ReloadOffer } from './load-failure.tsx'
 import { Navigation } from './navigation.tsx'
 import styles from './shell.module.css'
 import { useOnce } from './use-once.ts'
@@ -36,6 +37,7 @@ export function Shell() {
               <Outlet />
             </main>
           </div>
+          <ReloadOffer />
         </>
       )}
     </>

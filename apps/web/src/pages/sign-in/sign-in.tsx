@@ -25,12 +25,22 @@ export function SignIn({ session }: { readonly session: SessionView }) {
   const { t } = useTranslation('signIn')
   const hasSso = session.is_sso_on === true
   const hasPassword = session.is_password_login_on !== false
-  const [way, setWay] = useState<Way>(hasSso ? 'sso' : hasPassword ? 'password' : 'token')
+  const [way, changeWay] = useState<Way>(hasSso ? 'sso' : hasPassword ? 'password' : 'token')
   const [given, setGiven] = useState({ username: '', password: '', token: '', email: '' })
   const [error, setError] = useState(ssoFailure)
   const [isBusy, setBusy] = useState(false)
   const [isLinkUsed, setLinkUsed] = useState(false)
   const wasSignedIn = useOnce(session.caller !== null)
+
+  const setWay = (next: Way): void => {
+    changeWay(next)
+    setError(null)
+  }
+  // What went wrong before a sign-in, here or in another tab, must not show when that session ends.
+  if (session.caller !== null && (error !== null || isLinkUsed)) {
+    setError(null)
+    setLinkUsed(false)
+  }
 
   const open = async (body: Readonly<Record<string, string>>): Promise<void> => {
     const opened = await api.openSession(body)
