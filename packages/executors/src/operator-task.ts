@@ -19,4 +19,5 @@ export const operatorTaskOf = (attempt: OperatorAttempt): JsonObject => ({
   ...(attempt.trace && { trace_context: attempt.trace }),
   ...(attempt.connections && { connections: attempt.connections }),
   ...(attempt.spark === undefined ? {} : { spark: attempt.spark }),
+  ...(attempt.preview && { preview: attempt.preview }),
 })

@@ -1,13 +1,16 @@
 import type { ProblemView } from '@celeriac/contracts'
 import type { Problem } from '@celeriac/dag'
 import { serviceSettings } from '@celeriac/runtime/config'
+import { Option } from 'commander'
 import { printJson, withJson, type AddCommands } from '../cli.ts'
-import { readSettings } from '../config.ts'
+import { clientConfigSchema, readSettings } from '../config.ts'
 import { problemCount, problemLines } from '../output/problem-lines.ts'
 import { installedAlgorithms, manifestFaultLine } from '../installed-algorithms.ts'
 import { withSettings } from '../setting-options.ts'
 import { compileIfPython, packSteps } from '../steps/submit-document.ts'
+import { paramOption, wholeNumber } from './options.ts'
 import { readInputBytes } from './read-input.ts'
+import { validateWithData, type DataFlags } from './validate-data.ts'
 
 /** Settings of this command: what a scheduler's verdict depends on, besides the document. */
 const validateConfigSchema = {
@@ -15,12 +18,21 @@ const validateConfigSchema = {
   executors: serviceSettings.executors,
 } as const
 
-/** Works without a server, with the same parser and manifests. */
+const implyingData = (flags: string, description: string): Option =>
+  new Option(flags, `with --data: ${description}`).implies({ data: true })
+
+/** Without `--data` it needs no server, and works with the same parser and manifests. */
 export const validateCommand: AddCommands = (program, { io, end }) => {
-  withSettings(withJson(program.command('validate')), validateConfigSchema)
-    .description('check a DAG document and list every problem (offline)')
+  withSettings(withJson(program.command('validate')), { ...validateConfigSchema, ...clientConfigSchema })
+    .description('check a DAG document and list every problem (offline, unless --data is given)')
     .argument('<file>', 'YAML or JSON document, or Python file with a @dag; - reads standard input')
-    .action(async (file: string, flags: Readonly<Record<string, unknown>>) => {
+    .option('--data', 'also run it on a sample of rows, on a worker; nothing is stored or changed')
+    .addOption(implyingData('--rows <count>', 'size of the sample (default: 1000)').argParser(wholeNumber))
+    .addOption(implyingData('--run-code', 'include Python steps, custom algorithms and queries of databases'))
+    .addOption(implyingData('--columns', 'list the columns of each output'))
+    .addOption(paramOption().implies({ data: true }))
+    .action(async (file: string, flags: DataFlags & Readonly<Record<string, unknown>>) => {
+      if (flags.data === true) return validateWithData(file, flags, { io, end })
       const { config } = await readSettings(validateConfigSchema, flags)
       const compiled = await compileIfPython(file, io)
       const { decodeText, parseDagDocument, unreadableText } = await import('@celeriac/contracts')

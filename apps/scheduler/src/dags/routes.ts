@@ -4,6 +4,8 @@ import {
   dagsQuerySchema,
   dagVersionPageSchema,
   pageQuerySchema,
+  previewQuerySchema,
+  previewSchema,
   registeredDagSchema,
   validationSchema,
   operatorColumnsQuerySchema,
@@ -12,23 +14,19 @@ import {
   registerDagQuerySchema,
 } from '@celeriac/contracts'
 import type { Store } from '@celeriac/core'
-import { columnsAfter, type OperatorTrails, type AlgorithmCatalog } from '@celeriac/dag'
+import { columnsAfter, type OperatorTrails } from '@celeriac/dag'
 import {
-  checkBundles,
-  checkConnectionUses,
-  checkDagCalls,
-  checkDocumentSources,
-  checkPools,
-  type ConnectionDeps,
+  previewDocument,
+  type PreviewDeps,
+  validateFully,
   findDag,
   registerDocument,
   dagSummaryView,
   dagView,
-  listedDagView,
+  listDagViews,
   documentScheduleView,
   scheduleChanged,
   idOf,
-  type DocumentChecks,
 } from '@celeriac/workflows'
 import { given, pageView } from '../http/page-view.ts'
 import { openCodeGate, type CodeGateDeps } from './code-gate.ts'
@@ -38,12 +36,8 @@ import { dagParams, dagVersionParams } from '../http/path-params.ts'
 
 const location = 'The DAG version'
 
-export interface DagDeps extends CodeGateDeps, ConnectionDeps {
-  readonly store: Store
-  readonly algorithms: AlgorithmCatalog
-  readonly documents: DocumentChecks
+export interface DagDeps extends CodeGateDeps, PreviewDeps {
   readonly hasTaskBroker?: boolean
-  readonly broker?: { readonly isDurable: boolean }
 }
 
 export const dagRoutes: readonly Route<DagDeps>[] = [
@@ -102,26 +96,24 @@ export const dagRoutes: readonly Route<DagDeps>[] = [
     },
     errors: ['LIMIT_DOCUMENTS'],
     async handle({ body }, deps) {
-      const {
-        poolUses = [],
-        connectionUses = [],
-        bundleUses = [],
-        caller,
-        follower,
-        ...verdict
-      } = await deps.documents.do('validate', body)
-      const missing = [
-        ...(await checkBundles(bundleUses, deps.artifacts)),
-        ...(caller === undefined ? [] : await checkDagCalls(caller, deps.store)),
-        ...(follower === undefined ? [] : await checkDocumentSources(follower, deps)),
-      ]
-      const problems = [
-        ...missing,
-        ...verdict.problems,
-        ...(await checkPools(poolUses, deps.store)),
-        ...checkConnectionUses(connectionUses, deps),
-      ]
-      return { status: 200, body: { ...verdict, valid: verdict.valid && missing.length === 0, problems } }
+      return { status: 200, body: await validateFully(body, deps) }
+    },
+  }),
+  defineRoute({
+    method: 'post',
+    path: '/api/v1/dags/validate/data',
+    operationId: 'previewDag',
+    tag: 'dags',
+    summary: 'Checks a DAG document by running it on a sample of rows; stores and changes nothing.',
+    description: 'A worker runs the operators that have no side effects, for up to 30 seconds.',
+    access: 'editor',
+    query: previewQuerySchema,
+    body: uncheckedDocumentBody,
+    answers: { 200: { description: 'The problems, and the columns at each port', schema: previewSchema } },
+    errors: ['VALIDATION_DAG_INVALID', 'LIMIT_DOCUMENTS'],
+    async handle({ query, body, caller, address }, deps) {
+      const codeGate = openCodeGate({ caller, address }, deps)
+      return { status: 200, body: await previewDocument(body, query, codeGate, deps) }
     },
   }),
   defineRoute({
@@ -135,7 +127,7 @@ export const dagRoutes: readonly Route<DagDeps>[] = [
     answers: { 200: { description: 'A page of DAGs', schema: dagPageSchema } },
     errors: [],
     async handle({ query }, { store }) {
-      return { status: 200, body: pageView(await store.listDags(given(query)), listedDagView) }
+      return { status: 200, body: await listDagViews(given(query), store) }
     },
   }),
   defineRoute({

@@ -91,6 +91,14 @@ export const problemSchema = named(
       .exactOptional()
       .describe('The operator of a DAG document that the problem is about.'),
     parameter: z.string().exactOptional().describe("The operator's parameter that it is about."),
+    key: z
+      .string()
+      .exactOptional()
+      .describe('The key within that parameter if it is a mapping, or the index if it is a list.'),
+    position: z
+      .object({ line: z.number().int(), column: z.number().int() })
+      .exactOptional()
+      .describe("The place within the parameter's SQL or expression, from 1."),
     setting: z
       .string()
       .exactOptional()

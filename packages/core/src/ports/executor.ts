@@ -45,6 +45,8 @@ export interface OperatorAttempt {
   readonly workKey?: string
   /** The Spark Connect session that Python is to use. A worker adds it; it is in no message. */
   readonly spark?: JsonObject
+  /** Makes it a step of a preview, which Python runs on a sample. A worker adds it; it is in no message. */
+  readonly preview?: JsonObject
 }
 
 /** What a worker has set aside for one attempt. No other attempt has these GPUs while it runs. */

@@ -14,6 +14,7 @@ import {
   plainParamName,
 } from './param-names.ts'
 import { type ParamViolation, unknownParam } from './param-violations.ts'
+import { trainerFaults } from './trainer-faults.ts'
 
 export interface WrittenAlgorithm {
   /** The algorithm's name as it was written. */
@@ -29,7 +30,9 @@ export function applyWrittenParams(
   algorithm: WrittenAlgorithm,
 ): ReturnType<ParamsValidator['apply']> {
   const { manifest, validator, algorithms } = algorithm
-  const applied = validator.apply(asMeant(canonicalParams(manifest, written, algorithms), manifest))
+  const meant = asMeant(canonicalParams(manifest, written, algorithms), manifest)
+  const own = validator.apply(meant)
+  const applied = { ...own, violations: [...own.violations, ...trainerFaults(manifest, meant, algorithms)] }
   const faults = aliasFaults(manifest, written, algorithms)
   if (faults.length === 0 && applied.violations.length === 0) return applied
   const reported = new Set(faults.map(({ path }) => canonicalParamName(manifest, String(path[0]))))

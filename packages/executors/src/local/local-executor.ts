@@ -60,6 +60,8 @@ export interface LocalExecutorOptions {
 
 export interface LocalExecutor extends Executor {
   counts(): ExecutorCounts
+  /** From now on the pool has one process more than its size, for work that takes no slot. Idempotent. */
+  addSpareProcess(): void
   /** Versions of Python and its libraries; empty before `start`. */
   readonly versions: Readonly<Record<string, string | null>>
   /** Process id of the Python parent, for diagnosis. */
@@ -130,6 +132,7 @@ export function createLocalExecutor(options: LocalExecutorOptions): LocalExecuto
     cancel: (attemptId, reason) => attempts.get(attemptId)?.cancel(reason),
     adopt: () => Promise.resolve(null),
     counts,
+    addSpareProcess: () => pool.setExtra(1),
     get versions() {
       return pool.runner.versions
     },

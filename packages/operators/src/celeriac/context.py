@@ -48,6 +48,9 @@ class Context:
     done, or None).
     """
 
+    # In a preview, a read from a database stops after this many rows.
+    row_limit: int | None = None
+
     def __init__(
         self,
         task: dict[str, Any],

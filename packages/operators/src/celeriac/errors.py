@@ -149,6 +149,11 @@ def did_you_mean(name: str, known: Iterable[str]) -> str:
     return f'; did you mean "{found}"?' if found else ""
 
 
+def suggest_names(missing: list[str], known: list[str]) -> dict[str, str]:
+    """The nearest known name for each of the first missing ones that has one."""
+    return {name: found for name in missing[:10] if (found := nearest(name, known))}
+
+
 def describe(error: BaseException, memory_limit_bytes: int | None = None) -> dict[str, Any]:
     """The error as the JSON object of a FAILURE result. Never raises, whatever the exception does in `__str__`."""
     code = getattr(error, "code", None)

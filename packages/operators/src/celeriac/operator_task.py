@@ -13,6 +13,7 @@ from .artifacts.commit import choose_prefix
 from .cache.attempt import CachedAttempt
 from .cache.key import WatchedContext
 from .context import Context, Reporter
+from .error_places import locate
 from .errors import InvalidInput, InvalidParams, OperatorError, Skipped
 from .plain_names import add_plain_names
 from .steps.ports import with_declared_ports
@@ -24,6 +25,7 @@ def execute(
     task: dict[str, Any],
     report: Reporter | None = None,
     shield: Callable[[], contextlib.AbstractContextManager] = contextlib.nullcontext,
+    create_context: Callable[..., Context] = Context,
 ) -> dict[str, Any]:
     """Runs the operator task (the kwargs of `celeriac.run_operator`) and returns its result.
 
@@ -35,13 +37,20 @@ def execute(
     for name in ("algo_name", "output_prefix"):
         if not isinstance(task.get(name), str):
             raise InvalidParams(f"the operator task has no {name}")
+    if "preview" in task:
+        from .preview.step import run_step
+
+        return run_step(task)
     patience = outages.waiting(math.inf) if uris.is_s3(task["output_prefix"]) else contextlib.nullcontext()
     with patience, inventory.session():
-        return _execute(task, report, shield)
+        return _execute(task, report, shield, create_context)
 
 
 def _execute(
-    task: dict[str, Any], report: Reporter | None, shield: Callable[[], contextlib.AbstractContextManager]
+    task: dict[str, Any],
+    report: Reporter | None,
+    shield: Callable[[], contextlib.AbstractContextManager],
+    create_context: Callable[..., Context],
 ) -> dict[str, Any]:
     algorithm = registry.find(task["algo_name"])
     manifest = algorithm.manifest
@@ -53,7 +62,7 @@ def _execute(
     task |= references.resolve_all({name: task.get(name) for name in ("inputs", "datasets")}, task.get("artifact_root"))
     if earlier is not None:
         return earlier
-    ctx = (WatchedContext if task.get("cache") else Context)(task, manifest, given, report)
+    ctx = (WatchedContext if task.get("cache") else create_context)(task, manifest, given, report)
     ctx.outputs.attempt_id = task.get("attempt_id")
     ctx.outputs.has_other_writers = not (algorithm.name.startswith("algo_local_") and algorithm.folder is None)
     if manifest.get("executor") == "local" and manifest.get("category") in ("preprocess", "feature"):
@@ -95,6 +104,7 @@ def _computed(algorithm: registry.Algorithm, ctx: Context) -> dict[str, Any]:
         with ctx:
             algorithm.run(ctx)
     except (InvalidParams, InvalidInput) as problem:
+        locate(problem, algorithm.manifest, ctx.params)
         problem.message = add_plain_names(problem.message, algorithm.manifest)
         problem.args = (problem.message,)
         raise

@@ -6,7 +6,7 @@ const isName = (value: unknown): value is string => typeof value === 'string' &&
 
 /** The operator, and the parameter, setting or port of it, that a place in a document belongs to. */
 export function subjectAt(path: DocumentPath, document: unknown): ProblemSubject {
-  const [top, section, id, part, name] = path
+  const [top, section, id, part, name, inner] = path
   if (top !== 'dag' || id === undefined) return {}
   if (section === 'operator_list') {
     const listed = typeof id === 'number' ? valueAt(document, path.slice(0, 3)) : id
@@ -16,7 +16,9 @@ export function subjectAt(path: DocumentPath, document: unknown): ProblemSubject
   if (section === 'operator_rels')
     return typeof part === 'number' ? subjectOfEdge(id, path, document) : { operator_id: id }
   if (section !== 'operator_details') return {}
-  if (part === 'params') return { operator_id: id, ...(isName(name) && { parameter: name }) }
+  const key = typeof inner === 'number' ? String(inner) : inner
+  if (part === 'params')
+    return { operator_id: id, ...(isName(name) && { parameter: name, ...(isName(key) && { key }) }) }
   return { operator_id: id, ...(isName(part) && { setting: part }) }
 }
 

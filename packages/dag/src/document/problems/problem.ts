@@ -113,6 +113,8 @@ export const unreadableText = (message: string): Problem => ({
 export interface ProblemSubject {
   readonly operator_id?: string
   readonly parameter?: string
+  /** The key or index within the parameter. */
+  readonly key?: string
   /** A key of the operator beside `params`. */
   readonly setting?: string
   readonly port?: { readonly side: 'input' | 'output'; readonly index: number }

@@ -139,11 +139,9 @@ def from_parquet(ctx: Context, uri: str, rename: dict[str, str]) -> pa.Table:
         with open_parquet(uri) as file:
             schema = file.schema_arrow
         names = flat_names(ctx, schema, rename)
-        table = read_parquet(uri, names if len(names) < len(schema) else None)
+        table = read_parquet(uri, names if len(names) < len(schema) else None, ctx.params["limit"])
     except pa.ArrowInvalid as problem:
         raise InvalidInput(f"the file is not Parquet: {problem}") from problem
-    if ctx.params["limit"] is not None:
-        table = table.slice(0, ctx.params["limit"])
     return normalised(table.rename_columns([rename.get(name, name) for name in table.column_names]))
 
 

@@ -14,6 +14,7 @@ from ..artifacts.table_writer import TableWriter
 from ..context import Context
 from ..preparation import write_rows
 from ..sql.engine import connect, explained, narrowed, nodes, read_batches, require_distinct_names, syntax_tree
+from ..sql.faults import with_unknown_names
 from ..sql.memory import MIB, query_memory_bytes
 from ..sql.quoted_text import protect_quoted_text
 
@@ -27,8 +28,11 @@ def run(ctx: Context) -> None:
     ctx.progress(0, 2, "querying")
     check_query(ctx)
     memory = query_memory_bytes(ctx.reserved_memory_mib)
-    with connect(memory) as database, explained("query"):
-        for name, table in input_tables(ctx).items():
+    tables = input_tables(ctx)
+    schemas = {name: table.column_names for name, table in tables.items()}
+    with connect(memory) as database, with_unknown_names(schemas), explained("query"):
+        while tables:
+            name, table = tables.popitem()
             require_distinct_names(table.column_names)
             database.register(name, table)
         reader = database.sql(protect_quoted_text(ctx.params["query"])).to_arrow_reader(BATCH_ROWS)

@@ -14,7 +14,7 @@ import numpy as np
 import pyarrow as pa
 import pyarrow.compute as pc
 
-from ..errors import InvalidInput, did_you_mean
+from ..errors import InvalidInput, did_you_mean, suggest_names
 
 LARGEST_INT64 = 2**63 - 1
 
@@ -60,7 +60,8 @@ def require(table: pa.Table, names: Iterable[str], what: str = "column") -> None
     )
     shown = ", ".join(known[:30]) + (", …" if len(known) > 30 else "")
     plural = "" if len(missing) == 1 else "s"
-    raise InvalidInput(f"the table has no {what}{plural} {listed}; it has {shown}", missing=missing)
+    message = f"the table has no {what}{plural} {listed}; it has {shown}"
+    raise InvalidInput(message, missing=missing, suggestions=suggest_names(missing, known))
 
 
 def refuse(table: pa.Table, names: Iterable[str], what: str) -> None:

@@ -142,10 +142,17 @@ def read_sidecar(uri: str) -> dict[str, Any]:
         raise ArtifactNotFound(f"the artifact {uri} has no {SIDECAR_FILE}", uri=uri) from problem
 
 
-def read_parquet(uri: str, columns: list[str] | None = None) -> pa.Table:
-    """A Parquet file as a table, read without threads."""
+def read_parquet(uri: str, columns: list[str] | None = None, limit: int | None = None) -> pa.Table:
+    """A Parquet file, or its first `limit` rows, as a table. It is read without threads."""
     with open_parquet(uri) as file:
-        return file.read(columns, use_threads=False)
+        if limit is None or limit >= file.metadata.num_rows:
+            return file.read(columns, use_threads=False)
+        batches, rows = [], 0
+        for batch in file.iter_batches(columns=columns, use_threads=False):
+            batches.append(batch)
+            if (rows := rows + batch.num_rows) >= limit:
+                break
+        return pa.Table.from_batches(batches).slice(0, limit)
 
 
 @contextmanager

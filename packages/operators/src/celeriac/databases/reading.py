@@ -61,6 +61,8 @@ def _report_progress(ctx: Context, parts: Iterator[Part]) -> Iterator[Part]:
         rows += len(part[0])
         ctx.progress(rows, 0, f"{rows:,} rows read")
         yield part
+        if ctx.row_limit is not None and rows >= ctx.row_limit:
+            return
 
 
 def _convert(columns: list[ResultColumn], parts: Iterator[Part]) -> Generator[pa.Table]:

@@ -17,6 +17,7 @@ import pyarrow as pa
 
 from ..errors import InvalidInput, InvalidParams
 from ..extras import import_extra
+from .faults import explain_syntax
 from .memory import query_memory_bytes
 
 if TYPE_CHECKING:
@@ -111,8 +112,9 @@ def read_batches(reader: pa.RecordBatchReader) -> Iterator[pa.RecordBatch]:
         raise kind(str(problem)) from problem
 
 
-def syntax_tree(query: str, what: str) -> Node:
+def syntax_tree(written: str, what: str, prefix: str = "") -> Node:
     """DuckDB's own reading of the query. Raises InvalidParams unless it is exactly one SELECT."""
+    query = prefix + written
     if "\0" in query:
         raise InvalidParams(f"{what}: it contains a NUL character")
     statement = "SELECT json_serialize_sql(?, skip_null := true, skip_empty := true)"
@@ -123,8 +125,8 @@ def syntax_tree(query: str, what: str) -> Node:
     except RecursionError as problem:
         raise InvalidParams(f"{what}: it is nested too deeply; split it into several steps") from problem
     if parsed.get("error_type") == "parser":
-        line = query[: int(parsed.get("position", 0))].count("\n") + 1
-        raise InvalidParams(f"{what}: {_one_line(parsed['error_message'])} (line {line})")
+        offset = len(query.encode()[: int(parsed.get("position", 0))].decode(errors="ignore")) - len(prefix)
+        raise explain_syntax(f"{what}: {_one_line(parsed['error_message'])}", written, max(0, offset))
     if len(parsed.get("statements", [])) != 1:
         raise InvalidParams(f"{what}: only one SELECT can be run, and a PIVOT must list its values with IN")
     return parsed["statements"][0]["node"]

@@ -17,7 +17,8 @@ def input_types(expression: Expression, table: pa.Table) -> dict[str, str]:
     try:
         require(table, expression.columns)
     except InvalidInput as problem:
-        raise InvalidInput(f"{expression.title}: {problem.message}; text is written in 'single quotes'") from problem
+        message = f"{expression.title}: {problem.message}; text is written in 'single quotes'"
+        raise InvalidInput(message, problem.details) from problem
     return {name: str(_widest(table.field(name).type, f'column "{name}"')) for name in expression.columns}
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import textwrap
 from typing import NamedTuple
 
-from ..errors import InvalidParams, did_you_mean
+from ..errors import InvalidParams, did_you_mean, suggest_names
 from .engine import Node, nodes, require_distinct_names, syntax_tree
 from .quoted_text import protect_quoted_text
 
@@ -53,11 +53,15 @@ class Expression(NamedTuple):
     strict_columns: set[str]  # Where one of these is missing, so is the value.
 
 
+def title_of(text: str) -> str:
+    return f"expression `{textwrap.shorten(text, 100, placeholder='…')}`"
+
+
 def parse(text: str) -> Expression:
     """Raises InvalidParams for text that is not of the language."""
-    title = f"expression `{textwrap.shorten(text, 100, placeholder='…')}`"
+    title = title_of(text)
     text = protect_quoted_text(text)
-    select = syntax_tree(f"SELECT {text}", title)
+    select = syntax_tree(text, title, prefix="SELECT ")
     items = select.get("select_list", [])
     if (
         select.keys() - _BARE_SELECT
@@ -69,7 +73,9 @@ def parse(text: str) -> Expression:
     parts = [node for node in nodes(items[0]) if "class" in node]
     for node in parts:
         if fault := _fault(node):
-            raise InvalidParams(f"{title}: {fault}")
+            name = node.get("function_name", "")
+            facts = {"word": name, "suggestions": suggest_names([name], sorted(_NAMED))} if name else {}
+            raise InvalidParams(f"{title}: {fault}", facts)
     read = [node for node in parts if node["class"] == "COLUMN_REF"]
     columns = list(dict.fromkeys(node["column_names"][0] for node in read))
     require_distinct_names(columns)

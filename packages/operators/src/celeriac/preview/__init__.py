@@ -1,0 +1,1 @@
+"""Runs one operator of a preview: on a sample of rows, briefly, and without side effects."""

@@ -1,0 +1,42 @@
+import type { ArtifactLayout } from '@celeriac/artifacts'
+import type { ValidationView } from '@celeriac/contracts'
+import type { Store } from '@celeriac/core'
+import type { AlgorithmCatalog } from '@celeriac/dag'
+import { checkDagCalls } from '../children/check-calls.ts'
+import { checkPools } from '../pools/unknown-pools.ts'
+import { checkDocumentSources } from '../schedules/check-sources.ts'
+import type { DocumentChecks } from './document-work.ts'
+import type { SentDocument } from './sent-document.ts'
+import { checkBundles } from './step-code.ts'
+import { checkConnectionUses, type ConnectionDeps } from './unknown-connections.ts'
+
+export interface ValidationDeps extends ConnectionDeps {
+  readonly store: Store
+  readonly algorithms: AlgorithmCatalog
+  readonly documents: DocumentChecks
+  readonly artifacts: ArtifactLayout
+}
+
+/** Checks a document, and looks up the bundles, DAGs, pools and connections that it names. */
+export async function validateFully(sent: SentDocument, deps: ValidationDeps): Promise<ValidationView> {
+  const {
+    poolUses = [],
+    connectionUses = [],
+    bundleUses = [],
+    caller,
+    follower,
+    ...verdict
+  } = await deps.documents.do('validate', sent)
+  const missing = [
+    ...(await checkBundles(bundleUses, deps.artifacts)),
+    ...(caller === undefined ? [] : await checkDagCalls(caller, deps.store)),
+    ...(follower === undefined ? [] : await checkDocumentSources(follower, deps)),
+  ]
+  const problems = [
+    ...missing,
+    ...verdict.problems,
+    ...(await checkPools(poolUses, deps.store)),
+    ...checkConnectionUses(connectionUses, deps),
+  ]
+  return { ...verdict, valid: verdict.valid && missing.length === 0, problems }
+}
