@@ -167,6 +167,7 @@ const cases: readonly [name: Name, args: () => readonly string[], code?: number]
   ['task logs', () => ['task', 'logs', given.printed]],
   ['pools set', () => ['pools', 'set', 'night', '--weight', '2']],
   ['pools import', () => ['pools', 'import', join(root, 'examples', 'fairscheduler.xml')]],
+  ['attention', () => ['attention']],
   ['pools list', () => ['pools', 'list']],
   ['pools remove', () => ['pools', 'remove', 'night']],
   ['workers', () => ['workers']],

@@ -33,7 +33,7 @@ const folderOrders = {
     ['fleet', 'inputs', 'pools', 'tasks'],
     ['children', 'history', 'schedules'],
     ['dags'],
-    ['preview'],
+    ['attention', 'preview'],
     ['runs'],
     ['beat', 'live', 'training'],
     ['backfill', 'models'],

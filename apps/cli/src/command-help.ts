@@ -57,7 +57,11 @@ export const commandHelp: Readonly<Record<string, CommandHelp>> = {
   init: { group: runs, examples: ['celeriac init credit', 'celeriac init clustering flowers'] },
   validate: {
     group: runs,
-    examples: ['celeriac validate examples/demo.yaml', 'celeriac validate - --json < examples/demo.yaml'],
+    examples: [
+      'celeriac validate examples/demo.yaml',
+      'celeriac validate examples/demo.yaml --data',
+      'celeriac validate - --json < examples/demo.yaml',
+    ],
   },
   run: {
     group: runs,
@@ -258,6 +262,7 @@ export const commandHelp: Readonly<Record<string, CommandHelp>> = {
   'task logs': { group: runs, examples: [`celeriac task logs ${exampleRun} -f --stage train`] },
   workers: { group: fleet, examples: ['celeriac workers'] },
   queues: { group: fleet, examples: ['celeriac queues --json'] },
+  attention: { group: fleet, examples: ['celeriac attention', 'celeriac attention --days 1 --check'] },
   connections: { group: fleet, examples: ['celeriac connections list'] },
   'connections list': { group: fleet, examples: ['celeriac connections list --json'] },
   'connections check': {

@@ -133,6 +133,7 @@ export const jsonOutputs = {
   'task logs': { form: 'lines', schema: local.logLineSchema },
   workers: document(api.workerListSchema),
   queues: document(api.queueListSchema),
+  attention: document(api.attentionSchema, 'Also printed when `--check` finds something (exit code 1).'),
   'connections list': document(api.connectionListSchema),
   'connections check': document(api.connectionCheckSchema, 'Also printed when a check fails (exit code 1).'),
   'pools list': document(api.poolListSchema),

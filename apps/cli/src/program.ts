@@ -4,6 +4,7 @@ import type { AddCommands, Cli } from './cli.ts'
 import { CliFault, toFault } from './cli-fault.ts'
 import { algorithmCommands } from './commands/algorithms.ts'
 import { approvalCommands } from './commands/approvals.ts'
+import { attentionCommand } from './commands/attention.ts'
 import { itemsCommand } from './commands/items.ts'
 import { auditCommand, userCommands } from './commands/users.ts'
 import { addCommandHelp } from './command-help.ts'
@@ -59,6 +60,7 @@ const clientCommands = [
   trainCommand,
   batchPredictCommand,
   taskCommand,
+  attentionCommand,
   fleetCommands,
   connectionCommands,
   poolCommands,

@@ -51,6 +51,7 @@ import {
   LiveFeed,
   LivePublisher,
 } from '@celeriac/workflows'
+import type { AttentionStore } from '@celeriac/core'
 import { hostname } from 'node:os'
 import { Accounts } from './accounts/accounts.ts'
 import { accountMetricTable } from './accounts/metrics.ts'
@@ -80,6 +81,8 @@ export interface SchedulerParts extends Partial<Omit<FrontDoor, 'publicUrl'>> {
   readonly broker: Broker
   /** Retention applies to it even while nothing is recorded. Default: none. */
   readonly history?: TaskHistoryStore
+  /** Without it, `GET /attention` reports what the database holds as unknown. */
+  readonly attentionStore?: AttentionStore
   /** Whether calls of plain tasks are recorded in `history`. Default: yes. */
   readonly isHistoryOn?: boolean
   /** The broker of plain tasks, if that is not `broker`. The scheduler opens and closes it. */
@@ -318,6 +321,14 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
         invocationsModel: invocationsModel === null ? null : parseModelSetting(invocationsModel),
       },
       fleet: { ...changing, clock: systemClock, fleet: fleetView, workers: () => workers.live() },
+      attention: {
+        ...fleetView.deps,
+        fleet: fleetView,
+        poolUsage: engine.poolUsage,
+        ...parts,
+        history,
+        clock: systemClock,
+      },
       retention: { retention },
       notifications: { store, notifier },
       accounts: { ...coding, store, version, isBehindProxy, basePath },

@@ -1,6 +1,7 @@
 import type { Route, BoundRoute } from '../http/route.ts'
 import { algorithmRoutes } from '../dags/algorithm-routes.ts'
 import { articlesAuthRoutes } from '../iris/auth-routes.ts'
+import { attentionRoutes } from '../runs/attention-routes.ts'
 import { auditRoutes, userRoutes } from '../accounts/routes/users.ts'
 import { authRoutes } from '../accounts/routes/auth.ts'
 import { trainRoutes } from '../tasks/train-routes.ts'
@@ -69,6 +70,7 @@ const features = {
   inference: [...inferenceRepositoryRoutes, ...inferenceRoutes],
   mlflow: mlflowRoutes,
   fleet: fleetRoutes,
+  attention: attentionRoutes,
   retention: retentionRoutes,
   notifications: notificationRoutes,
   accounts: [...authRoutes, ...sessionRoutes, ...ssoRoutes, ...tokenRoutes, ...userRoutes, ...auditRoutes],

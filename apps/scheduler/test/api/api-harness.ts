@@ -130,6 +130,8 @@ export async function startApi(overrides = {}): Promise<Harness> {
     store,
     broker,
     history: own?.history ?? null,
+    attentionStore: own?.attentionStore,
+    poolUsage: () => null,
     taskBroker: broker,
     topology,
     retention,

@@ -284,6 +284,7 @@ export const routeCases: Readonly<Record<string, RouteCase>> = {
     }),
   },
   ...poolRouteCases(notJson),
+  getAttention: { good: () => ({ path: '/api/v1/attention?days=30', status: 200 }) },
   ...experimentRouteCases(notJson),
   getRetention: { good: () => ({ path: '/api/v1/retention', status: 200 }) },
   previewRetention: { good: () => ({ path: '/api/v1/retention/preview', status: 200 }) },

@@ -343,6 +343,12 @@ export const schemaExamples: Readonly<Record<string, unknown>> = {
   ...irisExamples,
   ...bundleExamples,
   ...poolExamples,
+  Attention: {
+    items: [{ kind: 'paused_pool', subject: 'production', count: 40, since: '2026-01-05T09:30:00.000Z' }],
+    unknown: [{ source: 'queues', message: 'the task broker is unreachable' }],
+    cut: [],
+    at: '2026-01-05T10:00:00.000Z',
+  },
   ...previewExamples,
   ...taskExamples,
   Retention: {
