@@ -59,6 +59,7 @@ interface PathParameters {
   port: [port: number | string]
   alias: [alias: string]
   pool: [pool: string]
+  worker: [worker: string]
 }
 
 type PathArguments<Route> = Route extends `${string}{${infer Name extends keyof PathParameters}}${infer Rest}`
