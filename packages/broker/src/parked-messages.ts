@@ -41,6 +41,8 @@ const silenceMs = 2_000
 const maxReturns = 10
 const textLimit = 500
 const nameLimit = 255
+/** Anybody can write the header, and a later time than this has no ISO form. */
+const latestTime = Date.UTC(10_000, 0)
 
 /**
  * Lets `work` look at up to `limit` parked messages, the oldest first, and returns those that it did not replay. They stay
@@ -72,6 +74,42 @@ export async function withParked<T>(
     for (const delivery of deliveries) if (!replayed.has(delivery)) await putBack(broker, topology, delivery)
   }
 }
+
+export interface ReplayedMessage {
+  readonly id: string
+  readonly queue: string
+  readonly outcome: ReplayOutcome | 'not_found'
+}
+
+/** Replays the held messages that have one of the ids, or all of them, oldest first. Equal copies share an id. */
+export async function replayHeld(
+  held: readonly HeldMessage[],
+  ids: readonly string[] | 'all',
+): Promise<ReplayedMessage[]> {
+  const outcomes: ReplayedMessage[] = []
+  for (const one of held) {
+    const { id, queue } = one.message
+    if (ids === 'all' || ids.includes(id)) outcomes.push({ id, queue, outcome: await one.replay() })
+  }
+  const found = new Set(outcomes.map(({ id }) => id))
+  for (const id of ids === 'all' ? [] : ids)
+    if (!found.has(id)) outcomes.push({ id, queue: '', outcome: 'not_found' })
+  return outcomes
+}
+
+/** The JSON form that the command line and the HTTP API share. */
+export const parkedMessageView = (message: ParkedMessage) => ({
+  id: message.id,
+  reason: message.reason,
+  problem: message.problem,
+  queue: message.queue,
+  type: message.type,
+  parked_at: message.parkedAt === null ? null : new Date(message.parkedAt).toISOString(),
+  run_id: message.runId,
+  attempt_id: message.attemptId,
+  body_bytes: message.bodyBytes,
+  replayable: message.isWhole,
+})
 
 /** Takes what waits now, unacked. The consumer ends with that: what is parked meanwhile is for the next one. */
 async function take(broker: Broker, queue: string, limit: number): Promise<readonly Delivery[]> {
@@ -154,7 +192,7 @@ function parkedMessage(delivery: Delivery): ParkedMessage {
     problem: problemOf(headers[parkedHeader.problems]),
     queue,
     type: name(content['event']) ?? name(delivery.type) ?? name(headers['task']) ?? name(content['status']),
-    parkedAt: typeof parkedAt === 'number' ? parkedAt : null,
+    parkedAt: typeof parkedAt === 'number' && parkedAt >= 0 && parkedAt < latestTime ? parkedAt : null,
     runId: isPlainTask(headers) ? null : (name(content['run_id']) ?? name(headers['root_id'])),
     attemptId: name(delivery.correlationId) ?? name(content['task_id']),
     bodyBytes: typeof bytes === 'number' ? bytes : body.byteLength,

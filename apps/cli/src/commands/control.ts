@@ -1,4 +1,4 @@
-import { verdictSchema, type RequestOptions, type Verdict } from '@celeriac/tasks'
+import type { RequestOptions, Verdict } from '@celeriac/tasks'
 import { Argument } from 'commander'
 import { printJson, type AddCommands } from '../cli.ts'
 import { renderTable } from '../output/table.ts'
@@ -55,15 +55,7 @@ export const controlCommand: AddCommands = (program, cli) => {
 
 const perform = (call: ControlCall, flags: TargetFlags, request: RequestOptions): Promise<Told> =>
   withTaskApp({ ...flags }, async (app) => {
-    if (!call.isAnswered) {
-      await app.control.broadcast(call.method, call.arguments, request)
-      return []
-    }
-    const replies = await app.control.request(call.method, call.arguments, request)
-    return [...replies]
-      .toSorted(([a], [b]) => (a < b ? -1 : 1))
-      .map(([node, answer]) => {
-        const parsed = verdictSchema.safeParse(answer)
-        return [node, parsed.success ? parsed.data : { ok: answer, error: null }] as const
-      })
+    const options = { ...request, reply: call.isAnswered }
+    const replies = await app.control.command(call.method, call.arguments, options)
+    return [...replies].toSorted(([a], [b]) => (a < b ? -1 : 1))
   })

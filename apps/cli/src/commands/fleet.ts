@@ -1,4 +1,4 @@
-import type { WorkerView } from '@celeriac/contracts/http'
+import type { QueueListView, QueueView, WorkerView } from '@celeriac/contracts/http'
 import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { readTaskBrokerState } from '../client/task-broker-state.ts'
@@ -9,6 +9,18 @@ import { renderTable } from '../output/table.ts'
 
 const pauseNotice = ({ name, paused }: WorkerView): readonly string[] =>
   paused === undefined ? [] : ['', `${legible(name)} is not accepting operators:`, `  ${legible(paused)}`]
+
+function* queueWarnings({ items, brokers, unreachable, complete }: QueueListView): Iterable<string> {
+  for (const { queue, warning } of items) {
+    const advice = `start a worker with -Q ${queue}`
+    if (warning === 'no_consumer') yield `messages wait in ${queue}, and no consumer is known`
+    if (warning === 'missing') yield `${queue} does not exist, but a DAG or schedule names it; ${advice}`
+  }
+  for (const queue of unreachable) yield `${queue} is not listed: its cluster node is down`
+  if (brokers.some(({ reachable }) => !reachable))
+    yield 'the task broker is unreachable, so its queues are not listed'
+  if (!complete) yield 'the list may be incomplete: the database is unreachable, or there are too many queues'
+}
 
 export const fleetCommands: AddCommands = (program, { io }) => {
   withServer(program.command('workers'))
@@ -39,13 +51,16 @@ export const fleetCommands: AddCommands = (program, { io }) => {
     })
 
   withServer(program.command('queues'))
-    .description("show depth and consumers of the engine's queues")
+    .description('show depth and consumers of the queues that workers, DAGs, schedules and calls name')
     .action(async (flags: RemoteFlags) => {
       const client = await connect(flags)
       const list = await client.listQueues()
-      const table = renderTable<(typeof list.items)[number]>(
+      // An older scheduler lists the engine's queues only, and says nothing about its brokers.
+      const { brokers }: Partial<QueueListView> = list
+      const table = renderTable<QueueView>(
         [
           { title: 'queue', value: (depth) => depth.queue },
+          ...(brokers?.length === 2 ? [{ title: 'broker', value: (depth: QueueView) => depth.broker }] : []),
           { title: 'messages', align: 'right', value: (depth) => String(depth.messages) },
           { title: 'consumers', align: 'right', value: (depth) => String(depth.consumers) },
         ],
@@ -53,7 +68,9 @@ export const fleetCommands: AddCommands = (program, { io }) => {
         io,
       )
       printResult(io, flags, list, () => table)
-      if (flags.json !== true && (await readTaskBrokerState(client)) !== null)
+      if (flags.json === true) return
+      if (brokers !== undefined) for (const warning of queueWarnings(list)) io.err(legible(warning))
+      else if ((await readTaskBrokerState(client)) !== null)
         io.err('the queues of the task broker are not listed; see waiting calls with `celeriac task list`')
     })
 }

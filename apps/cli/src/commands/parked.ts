@@ -2,6 +2,8 @@ import {
   buildTopology,
   createBroker,
   isRedisUrl,
+  parkedMessageView,
+  replayHeld,
   withoutCeleryQueue,
   withParked,
   type HeldMessage,
@@ -43,7 +45,7 @@ export const parkedCommands: AddCommands = (program, cli) => {
       printResult(
         cli.io,
         flags,
-        { messages: messages.map(listedMessage) },
+        { messages: messages.map(parkedMessageView) },
         () => messageTable(messages, cli) || 'nothing is parked',
       )
     })
@@ -63,16 +65,7 @@ async function replay(flags: ReplayFlags, { io, end }: Cli): Promise<void> {
   const { id: ids = [], all = false } = flags
   if (all === ids.length > 0)
     throw usageFault('choose messages with --id (see celeriac parked list) or --all')
-  const replayed = await withHeld(flags, async (held) => {
-    const outcomes: { id: string; queue: string; outcome: ReplayOutcome | 'not_found' }[] = []
-    for (const one of held) {
-      const { id, queue } = one.message
-      if (all || ids.includes(id)) outcomes.push({ id, queue, outcome: await one.replay() })
-    }
-    const found = new Set(outcomes.map(({ id }) => id))
-    for (const id of ids) if (!found.has(id)) outcomes.push({ id, queue: '', outcome: 'not_found' })
-    return outcomes
-  })
+  const replayed = await withHeld(flags, (held) => replayHeld(held, all ? 'all' : ids))
   if (replayed.some(({ outcome }) => outcome === 'not_found')) end('notFound')
   else if (replayed.some(({ outcome }) => outcome !== 'replayed')) end('runFailed')
   if (flags.json === true) printJson(io, { messages: replayed })
@@ -123,19 +116,6 @@ async function withHeld<T>(flags: ListFlags, work: (held: readonly HeldMessage[]
     await broker.stop()
   }
 }
-
-const listedMessage = (message: ParkedMessage): object => ({
-  id: message.id,
-  reason: message.reason,
-  problem: message.problem,
-  queue: message.queue,
-  type: message.type,
-  parked_at: message.parkedAt === null ? null : new Date(message.parkedAt).toISOString(),
-  run_id: message.runId,
-  attempt_id: message.attemptId,
-  body_bytes: message.bodyBytes,
-  replayable: message.isWhole,
-})
 
 function messageTable(messages: readonly ParkedMessage[], { io }: Cli): string {
   const now = Date.now()

@@ -1,56 +1,145 @@
-import { queueNames } from '@celeriac/broker'
-import {
-  connectionCheckQuerySchema,
-  connectionCheckSchema,
-  connectionListSchema,
-  queueListSchema,
-  workerListSchema,
-  type WorkerOffer,
-  type WorkerView,
-} from '@celeriac/contracts'
+import * as api from '@celeriac/contracts'
+import { mayUse } from '@celeriac/core'
 import type { WorkerInfo } from '@celeriac/engine'
-import { isoOf } from '@celeriac/runtime'
-import { defineRoute, type Route } from '../http/route.ts'
+import { jsonBody } from '@celeriac/runtime/http'
 import {
   checkConnections,
+  controlWorkers,
+  inspectWorker,
   listConnections,
+  listParked,
+  listPartitions,
+  listQueues,
+  listWorkers,
+  purgeQueue,
+  readWorkerSettings,
+  replayParked,
   requireConnection,
   type ConnectionCheckDeps,
-} from './connections.ts'
+  type Fleet,
+} from '@celeriac/workflows'
+import type { Caller } from '../http/caller.ts'
+import { defineRoute, type Route } from '../http/route.ts'
 
 export interface FleetDeps extends ConnectionCheckDeps {
   readonly workers: () => readonly WorkerInfo[]
-  readonly servedPartitions: () => readonly number[]
+  readonly fleet: Fleet
 }
+
+const toReader = (caller: Caller | null) => ({ maySeeArguments: caller !== null && mayUse(caller, 'editor') })
+const ok = async (body: Promise<unknown>) => ({ status: 200, body: await body })
+const read = { method: 'get', tag: 'fleet', access: 'viewer', errors: ['BROKER_UNAVAILABLE'] } as const
+const change = { method: 'post', tag: 'fleet', access: 'admin' } as const
+const ofWorker = { ...read, params: api.workerParamsSchema, query: api.workerQuerySchema }
 
 export const fleetRoutes: readonly Route<FleetDeps>[] = [
   defineRoute({
-    method: 'get',
+    ...read,
     path: '/api/v1/workers',
     operationId: 'listWorkers',
-    tag: 'fleet',
-    summary: 'Workers, as their heartbeats show them.',
-    access: 'viewer',
-    answers: { 200: { description: 'All recently seen workers', schema: workerListSchema } },
+    summary: 'Lists the workers on both brokers, including Python Celery workers.',
+    answers: { 200: { description: 'All recently seen workers', schema: api.workerListSchema } },
     errors: [],
-    handle: (_input, { workers }) => ({ status: 200, body: { items: workers().map(workerView) } }),
+    handle: (_input, { fleet }) => ok(listWorkers(fleet)),
   }),
   defineRoute({
-    method: 'get',
+    ...ofWorker,
+    path: '/api/v1/workers/{worker}',
+    operationId: 'getWorker',
+    summary: 'Asks a worker for its statistics, its registered tasks and the tasks that it holds.',
+    answers: { 200: { description: 'Its state and its answers', schema: api.workerDetailsSchema } },
+    handle: ({ params, query, caller }, { fleet }) =>
+      ok(inspectWorker({ ...params, ...query }, toReader(caller), fleet)),
+  }),
+  defineRoute({
+    ...ofWorker,
+    path: '/api/v1/workers/{worker}/settings',
+    operationId: 'getWorkerSettings',
+    summary: 'Asks a worker for its Celery settings. Values that could be secrets are withheld.',
+    access: 'admin',
+    answers: { 200: { description: 'The settings', schema: api.workerSettingsSchema } },
+    handle: ({ params, query }, { fleet }) => ok(readWorkerSettings({ ...params, ...query }, fleet)),
+  }),
+  defineRoute({
+    ...change,
+    path: '/api/v1/worker-commands',
+    operationId: 'controlWorkers',
+    summary: 'Sends a remote control command to workers, and waits up to 5 seconds for their answers.',
+    audit: {
+      action: 'worker.control',
+      isChange: (answer) => listAddressed(answer).length > 0,
+      target: (_params, answer) =>
+        listAddressed(answer).length === 1 ? listAddressed(answer)[0]?.worker : null,
+      details: (answer) => ({
+        ...(answer as api.WorkerRepliesView).command,
+        workers: listAddressed(answer)
+          .map(({ worker, outcome }) => `${worker}: ${outcome}`)
+          .slice(0, 20),
+        count: listAddressed(answer).length,
+      }),
+    },
+    body: jsonBody(api.controlWorkersBodySchema),
+    answers: { 200: { description: 'The outcome for each worker', schema: api.workerRepliesSchema } },
+    errors: ['CONFLICT_QUEUE_RESERVED', 'BROKER_UNAVAILABLE'],
+    handle: ({ body }, { fleet }) => ok(controlWorkers(body, fleet)),
+  }),
+  defineRoute({
+    ...read,
     path: '/api/v1/queues',
     operationId: 'listQueues',
-    tag: 'fleet',
-    summary: 'Depth and consumers of every queue of the topology.',
-    access: 'viewer',
-    answers: { 200: { description: 'All queues', schema: queueListSchema } },
-    errors: ['BROKER_UNAVAILABLE'],
-    async handle(_input, { broker, topology, servedPartitions }) {
-      const depths = await broker.depths(queueNames(topology, servedPartitions()))
-      return {
-        status: 200,
-        body: { items: depths.flatMap(({ isUnreachable, ...depth }) => (isUnreachable ? [] : [depth])) },
-      }
+    summary: 'Lists the queues that the engine, workers, DAGs, schedules and recorded calls name.',
+    answers: { 200: { description: 'All queues', schema: api.queueListSchema } },
+    handle: (_input, { fleet }) => ok(listQueues(fleet)),
+  }),
+  defineRoute({
+    ...change,
+    path: '/api/v1/queues/purge',
+    operationId: 'purgeQueue',
+    summary: 'Deletes the messages that wait in a queue of plain tasks, or all parked messages of a broker.',
+    audit: {
+      action: 'queue.purge',
+      target: (_params, { queue }) => queue,
+      details: ({ broker, messages }) => ({ broker: String(broker), messages: Number(messages) }),
     },
+    body: jsonBody(api.purgeQueueBodySchema),
+    answers: { 200: { description: 'The queue was purged', schema: api.purgedQueueSchema } },
+    errors: ['NOT_FOUND_QUEUE', 'CONFLICT_QUEUE_RESERVED', 'BROKER_UNAVAILABLE'],
+    handle: ({ body }, { fleet }) => ok(purgeQueue(body, fleet)),
+  }),
+  defineRoute({
+    ...read,
+    path: '/api/v1/parked-messages',
+    operationId: 'listParkedMessages',
+    summary: 'Lists parked messages without removing them.',
+    query: api.parkedQuerySchema,
+    answers: { 200: { description: 'The first parked messages', schema: api.parkedListSchema } },
+    handle: ({ query, caller }, { fleet }) => ok(listParked(query.limit, toReader(caller), fleet)),
+  }),
+  defineRoute({
+    ...change,
+    path: '/api/v1/parked-messages/replay',
+    operationId: 'replayParkedMessages',
+    summary: 'Sends parked messages back to their original queues.',
+    access: 'editor',
+    audit: {
+      action: 'parked.replay',
+      isChange: ({ replayed }) => replayed !== 0,
+      target: () => null,
+      details: ({ replayed }) => ({ messages: Number(replayed) }),
+    },
+    body: jsonBody(api.replayParkedBodySchema),
+    answers: { 200: { description: 'The outcome for each message', schema: api.parkedReplaySchema } },
+    errors: ['BROKER_UNAVAILABLE'],
+    handle: ({ body }, { fleet }) => ok(replayParked(body, fleet)),
+  }),
+  defineRoute({
+    ...read,
+    path: '/api/v1/partitions',
+    operationId: 'listPartitions',
+    summary: "Lists the engine's partitions with their schedulers and open runs.",
+    answers: { 200: { description: 'All partitions', schema: api.partitionListSchema } },
+    errors: [],
+    handle: (_input, { fleet }) => ok(listPartitions(fleet)),
   }),
   defineRoute({
     method: 'get',
@@ -59,7 +148,7 @@ export const fleetRoutes: readonly Route<FleetDeps>[] = [
     tag: 'fleet',
     summary: 'Lists the connections of the live workers, without their addresses and secrets.',
     access: 'viewer',
-    answers: { 200: { description: 'All connections', schema: connectionListSchema } },
+    answers: { 200: { description: 'All connections', schema: api.connectionListSchema } },
     errors: [],
     handle: (_input, { workers }) => ({ status: 200, body: { items: listConnections(workers()) } }),
   }),
@@ -73,10 +162,12 @@ export const fleetRoutes: readonly Route<FleetDeps>[] = [
     audit: {
       action: 'connection.check',
       target: (_params, answer) =>
-        [...new Set(connectionCheckSchema.parse(answer).items.map(({ name }) => name))].join(','),
+        [...new Set(api.connectionCheckSchema.parse(answer).items.map(({ name }) => name))].join(','),
     },
-    query: connectionCheckQuerySchema,
-    answers: { 200: { description: 'A result per connection and worker', schema: connectionCheckSchema } },
+    query: api.connectionCheckQuerySchema,
+    answers: {
+      200: { description: 'A result per connection and worker', schema: api.connectionCheckSchema },
+    },
     errors: ['NOT_FOUND_CONNECTION', 'BROKER_UNAVAILABLE'],
     async handle({ query: { name, timeout_s: timeoutS } }, deps) {
       const all = listConnections(deps.workers())
@@ -86,30 +177,5 @@ export const fleetRoutes: readonly Route<FleetDeps>[] = [
   }),
 ]
 
-const offerView = ({ host, zone, capacity, room }: WorkerOffer): WorkerView['offer'] => ({
-  host,
-  zone,
-  labels: capacity?.labels ?? {},
-  capacity: amountsView(capacity),
-  free: amountsView(room),
-})
-
-const amountsView = (amounts: WorkerOffer['room']): NonNullable<WorkerView['offer']>['free'] =>
-  amounts ? { milli_cpu: amounts.milli_cpu, memory_mib: amounts.memory_mib, gpu: amounts.gpu } : null
-
-const workerView = (worker: WorkerInfo): WorkerView => ({
-  name: worker.name,
-  alive: worker.alive,
-  pid: worker.pid,
-  queues: [...worker.queues],
-  concurrency: worker.concurrency,
-  active: worker.active,
-  processed: worker.processed,
-  software: worker.software,
-  paused: worker.paused,
-  offer: worker.offer && offerView(worker.offer),
-  connections:
-    worker.offer?.connections &&
-    Object.entries(worker.offer.connections).map(([name, kind]) => ({ name, kind })),
-  last_seen_at: isoOf(worker.lastSeenAt),
-})
+const listAddressed = (answer: object): api.WorkerRepliesView['items'] =>
+  (answer as api.WorkerRepliesView).items.filter(({ outcome }) => outcome !== 'offline')

@@ -311,7 +311,9 @@ test('algorithms are listed with their parameters; hidden ones on demand', async
 
 test('queues are listed with their depth', async () => {
   const { body } = await api.call('GET', '/api/v1/queues')
-  expect(body.items).toContainEqual({ queue: 'celeriac.local', messages: 0, consumers: 0 })
+  expect(body.items).toContainEqual(
+    expect.objectContaining({ queue: 'celeriac.local', messages: 0, consumers: 0 }),
+  )
 })
 
 test('workers are listed', async () => {
@@ -334,6 +336,7 @@ test('workers are listed', async () => {
   expect((await fleet.call('GET', '/api/v1/workers')).body.items).toEqual([
     {
       name: 'worker-1@host',
+      broker: 'engine',
       alive: true,
       pid: 7,
       queues: ['celeriac.local'],

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { instantSchema } from './common.ts'
+import { instantSchema, textSchema } from './common.ts'
 import { named } from './schema-registry.ts'
 
 const amountsSchema = z.object({
@@ -22,11 +22,28 @@ const offerSchema = z.object({
 
 const connectionKind = z.string().describe('`postgresql`, `mysql`, `sqlite` or `http`.')
 
+export const brokerRoleSchema = z
+  .enum(['engine', 'tasks'])
+  .describe("`engine`: the engine's broker. `tasks`: the separate broker of plain tasks.")
+export type BrokerRole = z.output<typeof brokerRoleSchema>
+
+const brokersSchema = z
+  .array(
+    z.object({
+      broker: brokerRoleSchema,
+      kind: z.enum(['rabbitmq', 'redis', 'memory']),
+      reachable: z.boolean().describe('If false, the answer has nothing from this broker.'),
+    }),
+  )
+  .describe('The brokers that the scheduler uses.')
+export type BrokerView = z.output<typeof brokersSchema>[number]
+
 export const workerSchema = named(
   'Worker',
   z.object({
     name: z.string(),
     alive: z.boolean(),
+    broker: brokerRoleSchema,
     pid: z.number().int().nullable(),
     queues: z.array(z.string()),
     concurrency: z.number().int().nullable(),
@@ -50,7 +67,17 @@ export const workerSchema = named(
   }),
 )
 export type WorkerView = z.output<typeof workerSchema>
-export const workerListSchema = named('WorkerList', z.object({ items: z.array(workerSchema) }))
+export const workerListSchema = named(
+  'WorkerList',
+  z.object({
+    items: z.array(workerSchema),
+    gone: z
+      .array(workerSchema)
+      .describe('Workers that fell silent in the last ten minutes without shutting down.'),
+    brokers: brokersSchema,
+  }),
+)
+export type WorkerListView = z.output<typeof workerListSchema>
 
 export const connectionListSchema = named(
   'ConnectionList',
@@ -82,13 +109,75 @@ export const connectionCheckSchema = named(
 )
 export type ConnectionCheckView = z.output<typeof connectionCheckSchema>['items'][number]
 
+const namesOfUsers = (what: string) => z.array(z.string()).describe(`The first five ${what}, by name.`)
+
+const queueSchema = z.object({
+  queue: z.string(),
+  messages: z.number().int().describe('Messages that wait for a consumer.'),
+  consumers: z
+    .number()
+    .int()
+    .describe('Redis does not count consumers, so there these are the workers known to consume the queue.'),
+  broker: brokerRoleSchema,
+  use: z.enum(['tasks', 'operators', 'predictions', 'engine', 'parked']),
+  warning: z
+    .enum(['no_consumer', 'missing'])
+    .nullable()
+    .describe(
+      '`no_consumer`: messages wait and no consumer is known. `missing`: a DAG or schedule names the queue, but it does not exist.',
+    ),
+  workers: z.array(z.string()).describe('The live workers that consume it.'),
+  dags: namesOfUsers('DAGs that use it'),
+  dag_count: z.number().int(),
+  schedules: namesOfUsers('enabled schedules that send to it'),
+  schedule_count: z.number().int(),
+  has_calls: z.boolean().describe('Whether the task history has recent or waiting calls of this queue.'),
+  purgeable: z.boolean(),
+})
+export type QueueView = z.output<typeof queueSchema>
+
 export const queueListSchema = named(
   'QueueList',
   z.object({
-    items: z.array(z.object({ queue: z.string(), messages: z.number().int(), consumers: z.number().int() })),
+    items: z.array(queueSchema).describe('A name can occur once for each broker.'),
+    parked: z.number().int().describe('Parked messages on all reachable brokers.'),
+    unreachable: z.array(z.string()).describe('Queues that are left out because their cluster node is down.'),
+    complete: z
+      .boolean()
+      .describe('False if queues may be left out: the database is unreachable, or there are too many names.'),
+    brokers: brokersSchema,
   }),
 )
-export type QueueView = z.output<typeof queueListSchema>['items'][number]
+export type QueueListView = z.output<typeof queueListSchema>
+
+export const purgeQueueBodySchema = named(
+  'PurgeQueueBody',
+  z.strictObject({ queue: textSchema(255), broker: brokerRoleSchema.default('engine') }),
+)
+export type PurgeQueueBody = z.output<typeof purgeQueueBodySchema>
+export const purgedQueueSchema = named(
+  'PurgedQueue',
+  z.object({
+    queue: z.string(),
+    broker: brokerRoleSchema,
+    messages: z.number().int().describe('Messages that were deleted.'),
+  }),
+)
+
+export const partitionListSchema = named(
+  'PartitionList',
+  z.object({
+    count: z.number().int().describe('New runs go to the partitions below this number.'),
+    items: z.array(
+      z.object({
+        partition: z.number().int(),
+        owner: z.string().nullable().describe('The scheduler that owns it; null if none is known.'),
+        open_runs: z.number().int(),
+      }),
+    ),
+  }),
+)
+export type PartitionListView = z.output<typeof partitionListSchema>
 
 export const healthSchema = named('Health', z.object({ status: z.literal('ok'), version: z.string() }))
 export const readinessSchema = named(

@@ -102,6 +102,14 @@ export class WorkerRegistry {
       .toSorted((a, b) => a.name.localeCompare(b.name))
   }
 
+  /** Lists the workers that fell silent without a farewell within the last ten minutes. */
+  lost(): WorkerInfo[] {
+    const alive = new Set(this.#alive())
+    return [...this.#workers.values()].flatMap((worker) =>
+      alive.has(worker) ? [] : [{ ...worker.info, alive: false }],
+    )
+  }
+
   counts(): FleetCounts {
     const alive = this.#alive()
     const slots: Record<string, SlotCounts> = {}

@@ -65,7 +65,7 @@ export class ControlClient {
   /** Workers do not start these tasks any more; with `terminate`, those that run them end them. */
   revoke(taskIds: string | readonly string[], options: RevokeCommandOptions = {}): Promise<Replies<Verdict>> {
     const { terminate = false, signal = 'SIGTERM', ...command } = options
-    return this.#command('revoke', { task_id: [taskIds].flat(), terminate, signal }, command)
+    return this.command('revoke', { task_id: [taskIds].flat(), terminate, signal }, command)
   }
 
   /** Tasks that carry one of the values in one of the headers are revoked. */
@@ -74,7 +74,7 @@ export class ControlClient {
     options: RevokeCommandOptions = {},
   ): Promise<Replies<Verdict>> {
     const { terminate = false, signal = 'SIGTERM', ...command } = options
-    return this.#command('revoke_by_stamped_headers', { headers, terminate, signal }, command)
+    return this.command('revoke_by_stamped_headers', { headers, terminate, signal }, command)
   }
 
   /** `revoke` with `terminate`. */
@@ -91,7 +91,7 @@ export class ControlClient {
     limit: string | number | null,
     options?: CommandOptions,
   ): Promise<Replies<Verdict>> {
-    return this.#command('rate_limit', { task_name: task, rate_limit: limit }, options)
+    return this.command('rate_limit', { task_name: task, rate_limit: limit }, options)
   }
 
   /** Seconds; null or left out: no limit. */
@@ -100,17 +100,17 @@ export class ControlClient {
     { soft = null, hard = null }: { readonly soft?: number | null; readonly hard?: number | null },
     options?: CommandOptions,
   ): Promise<Replies<Verdict>> {
-    return this.#command('time_limit', { task_name: task, soft, hard }, options)
+    return this.command('time_limit', { task_name: task, soft, hard }, options)
   }
 
   /** More tasks at a time. */
   poolGrow(n = 1, options?: CommandOptions): Promise<Replies<Verdict>> {
-    return this.#command('pool_grow', { n }, options)
+    return this.command('pool_grow', { n }, options)
   }
 
   /** Fewer tasks at a time. */
   poolShrink(n = 1, options?: CommandOptions): Promise<Replies<Verdict>> {
-    return this.#command('pool_shrink', { n }, options)
+    return this.command('pool_shrink', { n }, options)
   }
 
   /** Bounds between which a worker that was started with autoscale chooses. */
@@ -118,13 +118,13 @@ export class ControlClient {
     { max, min }: { readonly max: number; readonly min: number },
     options?: CommandOptions,
   ): Promise<Replies<Verdict>> {
-    return this.#command('autoscale', { max, min }, options)
+    return this.command('autoscale', { max, min }, options)
   }
 
   /** Workers begin to consume a queue. */
   addConsumer(queue: string, options: ConsumerOptions = {}): Promise<Replies<Verdict>> {
     const { exchange = null, exchangeType = 'direct', routingKey = null, ...command } = options
-    return this.#command(
+    return this.command(
       'add_consumer',
       { queue, exchange, exchange_type: exchangeType, routing_key: routingKey },
       command,
@@ -133,16 +133,16 @@ export class ControlClient {
 
   /** Workers consume a queue no more. */
   cancelConsumer(queue: string, options?: CommandOptions): Promise<Replies<Verdict>> {
-    return this.#command('cancel_consumer', { queue }, options)
+    return this.command('cancel_consumer', { queue }, options)
   }
 
   /** Workers send events of tasks. */
   enableEvents(options?: CommandOptions): Promise<Replies<Verdict>> {
-    return this.#command('enable_events', {}, options)
+    return this.command('enable_events', {}, options)
   }
 
   disableEvents(options?: CommandOptions): Promise<Replies<Verdict>> {
-    return this.#command('disable_events', {}, options)
+    return this.command('disable_events', {}, options)
   }
 
   /** Workers send a heartbeat event at once. */
@@ -160,7 +160,8 @@ export class ControlClient {
     return this.#requests.stop()
   }
 
-  async #command(method: string, given: TaskObject, options: CommandOptions = {}): Promise<Replies<Verdict>> {
+  /** Sends a command of any name. With `reply`, returns what each worker did, or why it refused. */
+  async command(method: string, given: TaskObject, options: CommandOptions = {}): Promise<Replies<Verdict>> {
     const { reply = false, ...request } = options
     if (!reply) {
       await this.#requests.broadcast(method, given, request)

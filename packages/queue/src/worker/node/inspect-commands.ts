@@ -1,5 +1,5 @@
 /** Celery's inspect commands, with Celery's answers. */
-import { pythonRepr, type TaskValue } from '@celeriac/celery'
+import { defined, pythonRepr, type TaskValue } from '@celeriac/celery'
 import type { JsonObject, JsonValue } from '@celeriac/core'
 import { z } from 'zod'
 import type { Consumers } from '../consumers.ts'
@@ -70,7 +70,13 @@ function registeredTasks(
   const items = taskinfoitems ?? ['rate_limit']
   const names = (plain?.tasks.names() ?? []).filter((name) => builtins || !name.startsWith('celery.'))
   const info = (name: string): string => {
-    const attributes = attributesOf(name, plain?.tasks.find(name)?.options ?? {})
+    const [rate, times] = [plain?.rates.texts.get(name), plain?.timeLimits.get(name)]
+    // As in Celery, limits that remote control has set replace those of the task.
+    const attributes: ReturnType<typeof attributesOf> = {
+      ...attributesOf(name, plain?.tasks.find(name)?.options ?? {}),
+      ...(rate !== undefined && { rate_limit: rate }),
+      ...defined({ time_limit: times?.hard ?? undefined, soft_time_limit: times?.soft ?? undefined }),
+    }
     const shown = items.flatMap((item) => {
       const value = attributes[item]
       return value === null || value === undefined

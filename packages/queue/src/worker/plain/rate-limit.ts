@@ -60,6 +60,8 @@ class RateLimit {
 /** The rate limits of this worker: those of the tasks, until remote control sets others. */
 export class RateLimits {
   readonly #byTask = new Map<string, RateLimit | null>()
+  /** The limits as they were given, for `inspect registered`. */
+  readonly texts = new Map<string, string | number | null>()
 
   /** @throws AppError CONFIG_INVALID for a limit that cannot be read */
   take({ name, options }: RegisteredTask, at: Instant): Turn {
@@ -73,6 +75,7 @@ export class RateLimits {
     const perSecond = tasksPerSecond(text)
     const limit = perSecond === null ? null : new RateLimit(perSecond)
     this.#byTask.set(task, limit)
+    this.texts.set(task, text ?? null)
     return limit
   }
 }

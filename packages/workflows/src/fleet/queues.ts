@@ -1,0 +1,164 @@
+import { historyQueue, queueNames, workerQueue, type Topology } from '@celeriac/broker'
+import type { PartitionListView, PurgeQueueBody, QueueListView, QueueView } from '@celeriac/contracts'
+import { AppError, servedPartitions, type QueueUses } from '@celeriac/core'
+import { partitionStandings, type WorkerInfo } from '@celeriac/engine'
+import type { Fleet, Site } from './fleet.ts'
+
+/** RabbitMQ is asked for one queue at a time. */
+const maxQueuesPerBroker = 500
+const shownNames = 5
+
+interface QueueUsers {
+  readonly workers: WorkerInfo[]
+  readonly dags: Set<string>
+  readonly schedules: Set<string>
+  hasCalls: boolean
+}
+
+/** @throws AppError BROKER_UNAVAILABLE if the engine's broker is unreachable */
+export async function listQueues(fleet: Fleet): Promise<QueueListView> {
+  const uses = await fleet.queueUses.get()
+  const readings = await Promise.all(
+    fleet.sites.map((site) =>
+      site.role === 'engine' ? readSite(site, uses, fleet) : readSite(site, uses, fleet).catch(() => null),
+    ),
+  )
+  const read = readings.filter((reading) => reading !== null)
+  const items = read.flatMap((reading) => reading.items)
+  return {
+    items,
+    parked: items.reduce((sum, { use, messages }) => sum + (use === 'parked' ? messages : 0), 0),
+    unreachable: read.flatMap(({ unreachable }) => unreachable),
+    complete: uses !== null && read.every(({ isCut }) => !isCut),
+    brokers: fleet.brokers.map((broker, index) => ({ ...broker, reachable: readings[index] !== null })),
+  }
+}
+
+async function readSite(site: Site, uses: QueueUses | null, fleet: Fleet) {
+  const { topology } = fleet.deps
+  if (!fleet.reachableSites.includes(site))
+    throw new AppError('BROKER_UNAVAILABLE', 'the broker is unreachable')
+  const named = collectUsers(site, await site.survey.list(), uses, fleet)
+  const consumed = new Set([...named].flatMap(([queue, { workers }]) => (workers.length > 0 ? [queue] : [])))
+  const candidates = [...named].slice(0, maxQueuesPerBroker)
+  const [depths, parked] = await Promise.all([
+    site.queues.read(
+      candidates.map(([queue]) => queue),
+      consumed,
+    ),
+    site.parked.count(),
+  ])
+  const items = candidates.flatMap(([queue, { workers, dags, schedules, hasCalls }]): QueueView[] => {
+    const depth = depths.get(queue)
+    const isNeeded = dags.size + schedules.size + workers.length > 0
+    // An empty queue has no key in Redis, so no queue is ever missing there.
+    const exists = depth !== undefined || (site.kind === 'redis' && (isNeeded || hasCalls))
+    if (depth?.isUnreachable === true || (!exists && dags.size + schedules.size === 0)) return []
+    const use = classifyQueue(queue, topology)
+    const messages = use === 'parked' ? parked : (depth?.messages ?? 0)
+    const counted = depth?.consumers ?? 0
+    const consumers = site.kind === 'redis' ? Math.max(counted, workers.length) : counted
+    // A busy worker may cancel its subscription until it has a free slot.
+    const isServed = consumers > 0 || workers.some(({ paused }) => paused === undefined)
+    const isStuck = messages > 0 && !isServed && use !== 'parked'
+    return [
+      {
+        queue,
+        messages,
+        consumers,
+        broker: site.role,
+        use,
+        warning: !exists ? 'missing' : isStuck ? 'no_consumer' : null,
+        workers: workers.map(({ name }) => name),
+        dags: [...dags].toSorted().slice(0, shownNames),
+        dag_count: dags.size,
+        schedules: [...schedules].toSorted().slice(0, shownNames),
+        schedule_count: schedules.size,
+        has_calls: hasCalls,
+        purgeable: exists && isPurgeable(queue, topology),
+      },
+    ]
+  })
+  const unreachable = [...depths.values()].flatMap(({ queue, isUnreachable }) =>
+    isUnreachable ? [queue] : [],
+  )
+  return { items, unreachable, isCut: named.size > candidates.length }
+}
+
+/** The most important names come first, in case the list must be cut. */
+function collectUsers(
+  site: Site,
+  workers: readonly WorkerInfo[],
+  uses: QueueUses | null,
+  { sites, deps: { topology, engine } }: Fleet,
+): Map<string, QueueUsers> {
+  const named = new Map<string, QueueUsers>()
+  const add = (queue: string): QueueUsers => {
+    const users = named.get(queue) ?? { workers: [], dags: new Set(), schedules: new Set(), hasCalls: false }
+    // No broker takes a longer name.
+    if (queue !== '' && Buffer.byteLength(queue) <= 255) named.set(queue, users)
+    return users
+  }
+  const carriesCalls = site === sites.at(-1)
+  const fixed = [topology.celeryQueue, topology.deadLetter]
+  for (const queue of site.role === 'engine' ? queueNames(topology, engine.servedPartitions) : fixed)
+    add(queue)
+  if (carriesCalls) add(historyQueue(topology).name)
+  for (const worker of workers)
+    for (const queue of worker.queues.filter((name) => name !== workerQueue(topology, worker.name)))
+      add(queue).workers.push(...(worker.alive ? [worker] : []))
+  // Task operators use the engine's broker, even if there is a task broker.
+  for (const { name, executor, queue } of site.role === 'engine' ? (uses?.dags ?? []) : []) {
+    if (executor === null) add(queue ?? topology.celeryQueue).dags.add(name)
+    else if (topology.executors.includes(executor)) add(topology.executorQueue(executor)).dags.add(name)
+  }
+  if (carriesCalls && uses !== null) {
+    for (const { name, queue } of uses.schedules) add(queue ?? topology.celeryQueue).schedules.add(name)
+    for (const queue of uses.calls) add(queue).hasCalls = true
+  }
+  for (const queue of site.queues.found) add(queue)
+  return named
+}
+
+export function classifyQueue(queue: string, topology: Topology): QueueView['use'] {
+  if (queue === topology.deadLetter) return 'parked'
+  if (queue === topology.executorQueue('predict')) return 'predictions'
+  if (topology.operatorExecutors.some((each) => topology.executorQueue(each) === queue)) return 'operators'
+  return queue.startsWith(`${topology.prefix}celeriac.`) ? 'engine' : 'tasks'
+}
+
+const isPurgeable = (queue: string, topology: Topology): boolean =>
+  ['tasks', 'parked'].includes(classifyQueue(queue, topology))
+
+/**
+ * Purges only a listed queue, so that the queues of other programs on the same broker are out of reach.
+ * @throws AppError CONFLICT_QUEUE_RESERVED, NOT_FOUND_QUEUE, BROKER_UNAVAILABLE
+ */
+export async function purgeQueue({ queue, broker }: PurgeQueueBody, fleet: Fleet) {
+  const { topology } = fleet.deps
+  if (!isPurgeable(queue, topology))
+    throw new AppError(
+      'CONFLICT_QUEUE_RESERVED',
+      'the engine depends on the messages in this queue; to drop operators, cancel their runs',
+    )
+  const site = fleet.sites.find(({ role }) => role === broker)
+  const listed = site && (await readSite(site, await fleet.queueUses.get(), fleet)).items
+  if (site === undefined || listed?.some((each) => each.queue === queue && each.purgeable) !== true)
+    throw new AppError('NOT_FOUND_QUEUE', 'this broker has no such queue; `celeriac queues` shows the names')
+  const messages = await (queue === topology.deadLetter ? site.parked.purge() : site.broker.purge(queue))
+  return { queue, broker, messages }
+}
+
+/** As `celeriac partitions`, but the owners come from what the engine has heard, so there is no wait. */
+export async function listPartitions({ deps }: Fleet): Promise<PartitionListView> {
+  const layout = await deps.store.readPartitionLayout()
+  const owners = servedPartitions(layout).flatMap((partition) => {
+    const name = deps.engine.ownerOf(partition)
+    return name === null ? [] : [{ name, partitions: [partition] }]
+  })
+  const standings = await partitionStandings(layout, owners, deps)
+  return {
+    count: layout.count,
+    items: standings.map(({ partition, owner, openRuns }) => ({ partition, owner, open_runs: openRuns })),
+  }
+}

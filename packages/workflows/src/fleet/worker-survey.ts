@@ -1,0 +1,134 @@
+import type { Broker, Clock, Instant } from '@celeriac/core'
+import type { WorkerInfo, WorkerRegistry } from '@celeriac/engine'
+import { queueInfoSchema, type ControlClient } from '@celeriac/queue'
+import { within, type Logger } from '@celeriac/runtime'
+import { z } from 'zod'
+import { readStats } from './worker-stats.ts'
+
+export type Heartbeats = Pick<WorkerRegistry, 'live' | 'lost'>
+
+interface SurveyDeps {
+  readonly broker: Broker
+  readonly control: ControlClient
+  readonly heartbeats: Heartbeats
+  readonly clock: Clock
+  readonly logger: Logger
+}
+
+/** What a Python worker answered last. */
+interface Answer extends Pick<WorkerInfo, 'queues' | 'concurrency' | 'pid' | 'processed'> {
+  readonly at: Instant
+  readonly hasHeartbeats: boolean
+}
+
+const repeatAfterMs = 15_000
+/** Older answers are not shown, so whoever looks first after a pause waits for new ones. */
+const staleAfterMs = 60_000
+const longestWaitMs = 2_000
+/** An answer this long after the last heartbeat shows that the worker lives without sending any. */
+const heartbeatGapMs = 4_000
+const forgetAfterMs = 600_000
+const queuesSchema = z.array(queueInfoSchema)
+
+/**
+ * Knows the workers of one broker. Python workers do not put their queues or pool size into heartbeats, and some send no
+ * heartbeats at all, so they are asked by remote control.
+ */
+export class WorkerSurvey {
+  readonly #deps: SurveyDeps
+  readonly #answers = new Map<string, Answer>()
+  /** The Python processes that had heartbeats when the last survey began. */
+  #asked: ReadonlySet<string> = new Set()
+  #askedAt: Instant = Number.NEGATIVE_INFINITY
+  #isInvalid = false
+  #asking: Promise<void> | null = null
+
+  constructor(deps: SurveyDeps) {
+    this.#deps = deps
+  }
+
+  /** Lists live and silent workers by name. Never rejects. */
+  async list(): Promise<WorkerInfo[]> {
+    await this.#refresh()
+    const { heartbeats } = this.#deps
+    const heard = [...heartbeats.live(), ...heartbeats.lost()]
+    const workers = heard.map((worker): WorkerInfo => {
+      const answer = isPython(worker) ? this.#answers.get(worker.name) : undefined
+      if (answer === undefined) return worker
+      const { queues, concurrency } = answer
+      // The reply to a request for a heartbeat makes it look like a worker that sends them.
+      const alive = worker.alive || this.#isCurrent(answer, worker.lastSeenAt)
+      const lastSeenAt = Math.max(worker.lastSeenAt, answer.at)
+      return {
+        ...worker,
+        queues,
+        concurrency,
+        alive,
+        lastSeenAt,
+        processed: worker.processed ?? answer.processed,
+      }
+    })
+    const names = new Set(heard.map(({ name }) => name))
+    for (const [name, answer] of this.#answers) {
+      const { at, hasHeartbeats, ...facts } = answer
+      // A worker with heartbeats leaves the registry when it shuts down.
+      if (names.has(name) || hasHeartbeats) continue
+      const alive = this.#isCurrent(answer, 0)
+      workers.push({ ...facts, name, alive, active: null, software: null, lastSeenAt: at })
+    }
+    return workers.toSorted((a, b) => a.name.localeCompare(b.name))
+  }
+
+  /** Makes the next `list` wait for new answers. */
+  invalidate(): void {
+    this.#isInvalid = true
+  }
+
+  #isCurrent({ at }: Answer, lastHeartbeatAt: Instant): boolean {
+    return at >= this.#askedAt && at > lastHeartbeatAt + heartbeatGapMs
+  }
+
+  async #refresh(): Promise<void> {
+    const { broker, heartbeats, clock } = this.#deps
+    // No other program can reach a broker inside this process.
+    if (!broker.isDurable || broker.state !== 'open') return
+    const processes = heartbeats.live().filter(isPython).map(processKey)
+    const ageMs = clock.now() - this.#askedAt
+    const isOutdated =
+      this.#isInvalid || ageMs > staleAfterMs || processes.some((key) => !this.#asked.has(key))
+    if (!isOutdated && ageMs < repeatAfterMs) return
+    this.#asking ??= this.#ask(processes).finally(() => (this.#asking = null))
+    if (isOutdated) await within(longestWaitMs, this.#asking, clock)
+  }
+
+  async #ask(processes: readonly string[]): Promise<void> {
+    const { control, heartbeats, clock, logger } = this.#deps
+    const startedAt = clock.now()
+    this.#isInvalid = false
+    try {
+      const [queues, stats] = await Promise.all([control.request('active_queues'), control.request('stats')])
+      const beating = new Set(heartbeats.live().map(({ name }) => name))
+      for (const [name, { at }] of this.#answers)
+        if (at + forgetAfterMs < startedAt) this.#answers.delete(name)
+      for (const [name, reply] of queues) {
+        const read = readStats(stats.get(name))
+        if (read?.view.pool === 'celeriac') continue
+        this.#answers.set(name, {
+          queues: (queuesSchema.safeParse(reply).data ?? []).map((queue) => queue.name),
+          concurrency: read?.view.pool_size ?? null,
+          pid: read?.pid ?? null,
+          processed: read && Object.values(read.accepted).reduce((sum, count) => sum + count, 0),
+          at: clock.now(),
+          hasHeartbeats: beating.has(name),
+        })
+      }
+    } catch (err) {
+      logger.warn({ err }, 'workers could not be asked for their queues')
+    }
+    this.#asked = new Set(processes)
+    this.#askedAt = startedAt
+  }
+}
+
+const isPython = ({ concurrency }: WorkerInfo): boolean => concurrency === null
+const processKey = ({ name, pid }: WorkerInfo): string => `${pid} ${name}`
