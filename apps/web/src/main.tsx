@@ -5,7 +5,7 @@ import { App } from './app/app.tsx'
 import { loadTexts } from './text/texts.ts'
 import { applyPreferences, preferences } from './app/preferences.ts'
 import { finishSso } from './pages/sign-in/sso.ts'
-import { ignoreComposingKeys } from './ui/composing-keys.ts'
+import { ignoreComposingKeys } from './forms/composing-keys.ts'
 import './ui/theme.css'
 
 const root = document.querySelector('#root')
