@@ -1,5 +1,6 @@
 import type { Client } from '@celeriac/client'
 import type { ModelStateView } from '@celeriac/contracts/http'
+import { championAlias } from '@celeriac/core'
 import { Option, type Command } from 'commander'
 import { printResult, withServer, type Cli, type RemoteFlags } from '../cli.ts'
 import { usageFault } from '../cli-fault.ts'
@@ -7,6 +8,7 @@ import { connect } from '../client/connect.ts'
 import { asFileName, writeWhole } from '../client/download-file.ts'
 import { driftLines } from '../output/drift-lines.ts'
 import { oneLine } from '../output/legible.ts'
+import { describeDifferences } from '../output/model-differences.ts'
 import { changeTable, modelLines, stateLines } from '../output/model-tables.ts'
 import { withPage, type PageFlags, wholeNumber } from './options.ts'
 
@@ -42,9 +44,29 @@ const withVersion = (command: Command, otherwise: string): Command =>
 /** What one can do with registered models, below `models`. */
 export function addRegistryCommands(models: Command, cli: Cli): void {
   const { io } = cli
+  const warn = (warning: string): void => io.err(`${io.paint('yellow', 'warning')} ${oneLine(warning)}`)
   const printState = (state: ModelStateView, flags: RemoteFlags): void => {
     printResult(io, flags, state, () => stateLines(state))
-    for (const warning of state.warnings ?? []) io.err(`${io.paint('yellow', 'warning')} ${oneLine(warning)}`)
+    state.warnings?.forEach(warn)
+  }
+  /** Warns the callers of one version about another. The change is made by now, so this must not fail the command. */
+  const warnOfMove = async (client: Client, name: string, from?: number, to?: number): Promise<void> => {
+    if (from === undefined || to === undefined || from === to) return
+    await Promise.all([client.getModelVersion(name, from), client.getModelVersion(name, to)]).then(
+      ([before, after]) => describeDifferences(before, after).forEach(warn),
+      () => warn(`version ${to} could not be compared with version ${from}`),
+    )
+  }
+  const moveAlias = async (
+    { name, alias, flags }: { readonly name: string; readonly alias: string; readonly flags: RemoteFlags },
+    move: (client: Client) => Promise<ModelStateView>,
+  ): Promise<void> => {
+    const client = await connect(flags)
+    const before = await client.getModelRoute(name)
+    const state = await move(client)
+    printState(state, flags)
+    const from = alias === championAlias ? before.primary?.version : before.aliases[alias]
+    await warnOfMove(client, name, from, state.aliases[alias])
   }
 
   withVersion(withServer(models.command('show')), 'the newest')
@@ -59,15 +81,16 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
     .description('make a version the champion, which serves requests by default')
     .argument(...nameArgument)
     .action(async (name: string, { version, alias, ...flags }: VersionFlags) => {
-      const client = await connect(flags)
-      printState(await client.promoteModel(name, { version, alias }), flags)
+      await moveAlias({ name, alias: championAlias, flags }, (client) =>
+        client.promoteModel(name, { version, alias }),
+      )
     })
 
   withServer(models.command('rollback'))
     .description('restore the previous champion; repeat to go further back')
     .argument(...nameArgument)
     .action(async (name: string, flags: RemoteFlags) => {
-      printState(await (await connect(flags)).rollBackModel(name), flags)
+      await moveAlias({ name, alias: championAlias, flags }, (client) => client.rollBackModel(name))
     })
 
   const aliases = models.command('alias').description('manage the aliases of model versions')
@@ -77,7 +100,7 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
     .argument('<alias>', 'alias name; cannot be a number')
     .argument(...versionArgument)
     .action(async (name: string, alias: string, version: number, flags: RemoteFlags) => {
-      printState(await (await connect(flags)).setModelAlias(name, alias, { version }), flags)
+      await moveAlias({ name, alias, flags }, (client) => client.setModelAlias(name, alias, { version }))
     })
   withServer(aliases.command('remove'))
     .description('remove an alias; the version is kept')
@@ -105,7 +128,9 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
       const client = await connect(flags)
       if (canary !== undefined || shadow !== undefined || none === true)
         await client.setModelTraffic(name, { canary: canary ?? null, shadow: shadow ?? null })
-      printState(await client.getModelRoute(name), flags)
+      const route = await client.getModelRoute(name)
+      printState(route, flags)
+      await warnOfMove(client, name, route.primary?.version, route.canary?.version)
     })
 
   for (const [verb, description] of [

@@ -77,7 +77,7 @@ export const serviceCommands: AddCommands = (program, cli) => {
       const { schedulerService } = await import('../services/scheduler-service.ts')
       const topology = buildTopology({ prefix: config.queuePrefix, executors: config.executors })
       const metrics = createMetrics()
-      const { store, history } = createPgStores({
+      const { store, history, attentionStore } = createPgStores({
         url: config.databaseUrl,
         logger,
         onOperation: storeMeter(metrics),
@@ -94,6 +94,7 @@ export const serviceCommands: AddCommands = (program, cli) => {
       const scheduler = schedulerService(config, {
         store,
         history,
+        attentionStore,
         broker,
         topology,
         algorithms,

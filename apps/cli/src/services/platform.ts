@@ -11,7 +11,7 @@ import {
   withoutCeleryQueue,
   type Topology,
 } from '@celeriac/broker'
-import type { Broker, Store, TaskHistoryStore } from '@celeriac/core'
+import type { Broker } from '@celeriac/core'
 import {
   createMetrics,
   createSteadyClock,
@@ -52,11 +52,21 @@ export async function buildPlatform(config: StandaloneConfig, logger: Logger): P
   )
   const metrics = createMetrics()
   const clock = createSteadyClock()
-  const { store, history } = openStores(config, metrics, logger)
+  const { store, history, attentionStore } = openStores(config, metrics, logger)
   const connect = brokerFactory(config, topology, logger)
   const schedulerBroker = connect('scheduler')
   const workerBroker = connect('worker')
-  const parts = { store, history, broker: schedulerBroker, topology, algorithms, logger, clock, metrics }
+  const parts = {
+    store,
+    history,
+    attentionStore,
+    broker: schedulerBroker,
+    topology,
+    algorithms,
+    logger,
+    clock,
+    metrics,
+  }
   const hasTaskWorker = await usesTaskBroker(config)
   // Schedules and retries must go where the imported tasks are served.
   const brokerUrl =
@@ -116,7 +126,7 @@ function openStores(
   config: StandaloneConfig,
   metrics: MetricsRegistry,
   logger: Logger,
-): { readonly store: Store; readonly history: TaskHistoryStore } {
+): ReturnType<typeof createPgStores> {
   const onOperation = storeMeter(metrics)
   return config.databaseUrl === null
     ? createPgliteStores({ dataDir: join(config.dataDir, 'pglite'), onOperation })

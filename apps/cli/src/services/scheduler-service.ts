@@ -23,7 +23,16 @@ export interface Entrance {
 }
 
 type GivenPart =
-  'store' | 'history' | 'broker' | 'topology' | 'algorithms' | 'logger' | 'clock' | 'metrics' | 'hasWorker'
+  | 'store'
+  | 'history'
+  | 'attentionStore'
+  | 'broker'
+  | 'topology'
+  | 'algorithms'
+  | 'logger'
+  | 'clock'
+  | 'metrics'
+  | 'hasWorker'
 
 /** Settings reach a scheduler in this one way, whether it has a process of its own or shares one with a worker. */
 export function schedulerService(

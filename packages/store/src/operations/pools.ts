@@ -1,10 +1,12 @@
-import { eq } from 'drizzle-orm'
+import { eq, getTableColumns, sql } from 'drizzle-orm'
 import { poolDefaults, type Pool } from '@celeriac/core'
 import type { Operation } from '../database.ts'
 import { pools } from '../schema/index.ts'
 
+const { pausedAt: _pausedAt, ...settings } = getTableColumns(pools)
+
 export const listPools: Operation<'listPools'> = (database) => {
-  return database.query((db) => db.select().from(pools))
+  return database.query((db) => db.select(settings).from(pools))
 }
 
 export const savePools: Operation<'savePools'> = (database, changes) => {
@@ -13,11 +15,18 @@ export const savePools: Operation<'savePools'> = (database, changes) => {
   return database.transaction(async (db) => {
     const saved: Pool[] = []
     for (const change of ordered) {
+      const isPaused = change.maxRunning === 0
+      const pausedAt = isPaused
+        ? sql`case when ${pools.maxRunning} = 0 then ${pools.pausedAt} else now() end`
+        : null
       const rows = await db
         .insert(pools)
-        .values({ ...poolDefaults(change.name), ...change })
-        .onConflictDoUpdate({ target: pools.name, set: change })
-        .returning()
+        .values({ ...poolDefaults(change.name), ...change, pausedAt: isPaused ? sql`now()` : null })
+        .onConflictDoUpdate({
+          target: pools.name,
+          set: { ...change, ...(change.maxRunning !== undefined && { pausedAt }) },
+        })
+        .returning(settings)
       saved.push(...rows)
     }
     return saved

@@ -1,7 +1,7 @@
 import { sql } from 'drizzle-orm'
 import { check, doublePrecision, integer, pgTable, text } from 'drizzle-orm/pg-core'
 import { poolModes, type PoolMode } from '@celeriac/core'
-import { literals } from './columns.ts'
+import { instant, literals } from './columns.ts'
 
 /** Scheduling pools. Runs name theirs without a foreign key, because a pool that is not defined has defaults. */
 export const pools = pgTable(
@@ -12,6 +12,8 @@ export const pools = pgTable(
     minShare: integer('min_share').notNull(),
     mode: text('mode').$type<PoolMode>().notNull(),
     maxRunning: integer('max_running'),
+    /** Null unless `max_running` is 0, and if an earlier version paused the pool. */
+    pausedAt: instant('paused_at'),
   },
   (table) => [
     check('pools_weight', sql`${table.weight} > 0`),

@@ -70,6 +70,9 @@ export const taskCalls = pgTable(
     index('task_calls_revoked')
       .on(table.revokedAt)
       .where(sql`${table.revokedAt} is not null and not ${table.hasEnded}`),
+    index('task_calls_failed')
+      .on(table.changedAt)
+      .where(sql`${table.state} in ('failed', 'rejected') and not ${table.isRetried}`),
     index('task_calls_root')
       .on(table.rootId)
       .where(sql`${table.rootId} is not null`),

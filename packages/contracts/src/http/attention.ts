@@ -1,0 +1,74 @@
+import { z } from 'zod'
+import { countSchema, instantSchema } from './common.ts'
+import { named } from './schema-registry.ts'
+
+const kinds = {
+  no_worker: 'no worker is online',
+  worker_paused: 'the worker `subject` takes no operators',
+  queue_without_consumer: '`count` messages wait in the queue `subject`, and nothing consumes it',
+  failed_runs: '`count` runs of the DAG `subject` failed for one cause',
+  failed_tasks: '`count` calls of the plain task `subject` failed with one class of exception',
+  failed_firings: 'the latest `count` firings of the schedule `subject` started nothing',
+  held_schedule: 'the schedule `subject` waits for a due time that failed; `count` firings wait behind it',
+  parked_messages: '`count` messages are parked',
+  undelivered_notifications: '`count` notifications did not reach the target `subject`',
+  paused_pool: 'the pool `subject` is paused, and holds back `count` operators',
+  drifted_model: 'a version of the model `subject` drifts',
+  pending_approvals: '`count` runs of the DAG `subject` wait for a decision',
+}
+
+const itemSchema = z.object({
+  kind: z.enum(Object.keys(kinds) as (keyof typeof kinds)[]).describe(
+    Object.entries(kinds)
+      .map(([kind, meaning]) => `\`${kind}\`: ${meaning}.`)
+      .join(' '),
+  ),
+  subject: z.string().nullable().describe('Null if the kind has none, or the name of a task is not known.'),
+  count: z.number().int(),
+  since: instantSchema.nullable().describe('Null if the start is not recorded, as for a queue.'),
+  last_at: instantSchema.optional().describe('The time of the latest failure.'),
+  code: z
+    .string()
+    .optional()
+    .describe("The error code, the class of a task's exception, or the state of the notifications."),
+  message: z.string().optional().describe('The latest error message, or the question of an approval.'),
+  run_id: z.string().optional().describe('The latest failed run, or the run that is waited for.'),
+  operator_id: z.string().optional().describe('The operator that failed first, or that asks.'),
+  task_id: z.string().optional().describe('The latest failed call.'),
+  version: z.number().int().optional().describe('The version of the model.'),
+})
+export type AttentionItem = z.output<typeof itemSchema>
+
+const sourceSchema = z.enum([
+  'workers',
+  'queues',
+  'runs',
+  'tasks',
+  'schedules',
+  'notifications',
+  'pools',
+  'models',
+  'approvals',
+])
+export type AttentionSource = z.output<typeof sourceSchema>
+
+export const attentionSchema = named(
+  'Attention',
+  z.object({
+    items: z.array(itemSchema).describe('One item for each cause, the most urgent kinds first.'),
+    unknown: z
+      .array(z.object({ source: sourceSchema, message: z.string() }))
+      .describe('Sources that could not be read. All is well only if both this and `items` are empty.'),
+    cut: z
+      .array(sourceSchema)
+      .describe('Sources with more trouble than is listed. Their counts are lower bounds.'),
+    at: instantSchema,
+  }),
+)
+export type AttentionView = z.output<typeof attentionSchema>
+
+export const attentionQuerySchema = z.strictObject({
+  days: countSchema(1, 90)
+    .default(7)
+    .describe('How far to look back for failed runs, tasks and notifications.'),
+})

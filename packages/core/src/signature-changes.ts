@@ -1,0 +1,63 @@
+/** How the requests and answers of two model versions differ, by the rules of `checkRows` in the contracts. */
+
+export interface SignatureChange {
+  readonly kind:
+    'added' | 'removed' | 'retyped' | 'required' | 'reordered' | 'output_removed' | 'output_retyped'
+  /** Empty for `reordered`. */
+  readonly column: string
+  /** The types before and after; null where the column is absent. */
+  readonly from: string | null
+  readonly to: string | null
+  /** Whether rows by name that the old version accepts are refused with 422. */
+  readonly isRefused: boolean
+}
+
+interface Column {
+  readonly name: string
+  readonly type: string
+  readonly nullable?: boolean
+  readonly integer?: boolean
+}
+
+const typeOf = ({ type, integer }: Column): string => (integer === true ? 'integer' : type)
+
+/** Every value of the first type is also one of the second. */
+const widenings = new Set(['integer number', 'datetime string'])
+
+function readColumns(signature: unknown, part: 'inputs' | 'outputs'): ReadonlyMap<string, Column> | null {
+  const columns = (signature as Readonly<Record<string, unknown>> | null | undefined)?.[part]
+  return Array.isArray(columns) ? new Map((columns as Column[]).map((each) => [each.name, each])) : null
+}
+
+/** Returns null if a signature is not known, which is the case for models with very many inputs. */
+export function compareSignatures(before: unknown, after: unknown): readonly SignatureChange[] | null {
+  const [old, next] = [readColumns(before, 'inputs'), readColumns(after, 'inputs')]
+  if (old === null || next === null) return null
+  const changes: SignatureChange[] = []
+  const add = (kind: SignatureChange['kind'], from?: Column, to?: Column, isRefused = false): void => {
+    const column = (from ?? to)?.name ?? ''
+    changes.push({ kind, column, from: from ? typeOf(from) : null, to: to ? typeOf(to) : null, isRefused })
+  }
+  const removed = [...old.values()].filter(({ name }) => !next.has(name))
+  for (const column of next.values()) {
+    const was = old.get(column.name)
+    // A row with an unknown key may not leave out an optional column, since the key may be its misspelt name.
+    if (was === undefined) add('added', undefined, column, column.nullable !== true || removed.length > 0)
+    else {
+      const [from, to] = [typeOf(was), typeOf(column)]
+      if (from !== to) add('retyped', was, column, !widenings.has(`${from} ${to}`))
+      if (was.nullable === true && column.nullable !== true) add('required', was, column, true)
+    }
+  }
+  for (const column of removed) add('removed', column)
+  const shared = [...old.keys()].filter((name) => next.has(name))
+  if ([...next.keys()].filter((name) => old.has(name)).some((name, place) => name !== shared[place]))
+    add('reordered')
+  const outputs = readColumns(after, 'outputs')
+  for (const was of readColumns(before, 'outputs')?.values() ?? []) {
+    const output = outputs?.get(was.name)
+    if (output === undefined) add('output_removed', was)
+    else if (output.type !== was.type) add('output_retyped', was, output)
+  }
+  return changes.toSorted((a, b) => Number(b.isRefused) - Number(a.isRefused))
+}

@@ -1,0 +1,72 @@
+import type { AttentionStore } from '@celeriac/core'
+import { bindOperations } from './bind-operations.ts'
+import type { Database, Statement } from './database.ts'
+import * as failureGroups from './operations/failure-groups.ts'
+import { epochMsText } from './schema/columns.ts'
+
+const isEnabled = 'coalesce(s.after_enabled, s.is_enabled)'
+
+// Index: `schedule_firings_list`. A healthy schedule costs one look-up.
+const failingSchedules: Statement = {
+  name: 'list_failing_schedules',
+  text: `
+    select s.name as subject, latest.reason as code, latest.message, streak.count,
+      ${epochMsText('streak.first_at')} as "firstAt", ${epochMsText('latest.created_at')} as "lastAt"
+    from schedules s
+    cross join lateral (
+      select state, reason, message, created_at from schedule_firings
+      where schedule_id = s.id order by due_at desc, id desc limit 1
+    ) latest
+    cross join lateral (
+      select count(*)::int as count, min(created_at) as first_at from (
+        select created_at, bool_and(state = 'failed') over (order by due_at desc, id desc) as is_in_streak
+        from schedule_firings where schedule_id = s.id and latest.state = 'failed'
+        order by due_at desc, id desc limit $1
+      ) f where is_in_streak
+    ) streak
+    where ${isEnabled} and latest.state = 'failed'
+    order by latest.created_at desc`,
+}
+
+const heldSchedules: Statement = {
+  name: 'list_held_schedules',
+  text: `
+    select s.name, ${epochMsText('b.due_at')} as "dueAt", r.id as "runId",
+      (select count(*)::int from schedule_firings where schedule_id = s.id and state = 'waiting') as "waitingFirings"
+    from schedule_blockers b join schedules s on s.id = b.schedule_id
+    left join lateral (select id, state from runs where id = b.run_id offset 0) r on true
+    where ${isEnabled} and (r.state is null or r.state in ('failed', 'cancelled'))
+    order by b.due_at`,
+}
+
+const pausedPools: Statement = {
+  name: 'list_paused_pools',
+  text: `select name, ${epochMsText('paused_at')} as "pausedAt" from pools where max_running = 0 order by name`,
+}
+
+// Only predictions end an episode, so that of a replaced version stays open for ever. A version with an alias, and the
+// newest one, are in use for a day after their last prediction, and any other for an hour. A slice is half an hour.
+const driftingVersions: Statement = {
+  name: 'list_drifting_versions',
+  text: `
+    select name, version, ${epochMsText('began_at')} as "beganAt"
+    from drift_episodes e join model_versions v using (name, version) join models m using (name)
+    where v.archived_at is null and exists (
+      select from drift_counts c where c.name = e.name and c.version = e.version
+        and c.slice > floor(date_part('epoch', now()) / 1800) - case
+          when e.version = m.latest_version
+            or exists (select from model_aliases a where a.name = e.name and a.version = e.version)
+          then 48 else 2 end
+    )
+    order by began_at`,
+}
+
+/** The database belongs to a store in this process, which opens, migrates and closes it. */
+export const bindAttentionStore = (database: Database): AttentionStore =>
+  bindOperations<AttentionStore>(database, {
+    ...failureGroups,
+    listFailingSchedules: (db, limit) => db.call(failingSchedules, [limit]),
+    listHeldSchedules: (db) => db.call(heldSchedules),
+    listPausedPools: (db) => db.call(pausedPools),
+    listDriftingVersions: (db) => db.call(driftingVersions),
+  })

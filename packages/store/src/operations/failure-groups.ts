@@ -1,0 +1,133 @@
+/** Each statement reads the latest `$2` failures since `$1` from an index, so its cost does not grow with the history. */
+import type {
+  CallFailureGroup,
+  FailureGroup,
+  FailureGroups,
+  FailureWindow,
+  RunFailureGroup,
+} from '@celeriac/core'
+import type { Database, Statement } from '../database.ts'
+import { epochMsText } from '../schema/columns.ts'
+
+const since = `to_timestamp($1::float8 / 1000)`
+const latest = (column: string): string => `(array_agg(${column} order by at desc, id desc))[1]`
+const countAndTimes = `
+  count(*)::int as count, ${epochMsText('min(at)')} as "firstAt", ${epochMsText('max(at)')} as "lastAt"`
+const answer = (isCut: string): string => `
+  select ${isCut} as "isCut", (select coalesce(jsonb_agg(g order by "lastAt" desc), '[]') from groups g) as groups`
+
+// Index: `runs_due`. Other values count only in a run that somebody started after the failure: two schedules or
+// backfills may serve one due time with different values, and one's success must not hide the other's failure.
+const isTakenOver = `exists (
+  select from runs o
+  where o.dag_id = r.dag_id and o.context is not null and o.context ->> 'due_at' = r.context ->> 'due_at'
+    and o.context ->> 'interval_start' = r.context ->> 'interval_start'
+    and o.id <> r.id and o.state <> 'cancelled' and not o.is_draft and o.parent_id is null
+    and not coalesce(o.selection ?| array['to', 'only'], false)
+    and (o.finished_at is null or o.finished_at > r.finished_at)
+    and (
+      o.context -> 'parameters' = r.context -> 'parameters'
+      or (o.created_at >= r.finished_at and o.backfill_limit is null)
+    )
+  offset 0
+)`
+
+// A run by hand is due when it is created, so no later run has its due time. A success with the same values among the
+// next runs of its DAG stands in for that. Index: `runs_list_by_dag`.
+const isRepeatedByHand = `(
+  r.backfill_limit is null
+  and coalesce((r.context ->> 'due_at')::timestamptz between r.created_at - interval '1 minute' and r.created_at + interval '1 minute', true)
+  and not exists (select from schedule_firings where id = r.id offset 0)
+  and exists (
+    select from (
+      select state, is_draft, selection, context from runs
+      where dag_id = r.dag_id and created_at >= r.finished_at order by dag_id, created_at, id limit 20
+    ) o
+    where o.state = 'succeeded' and not o.is_draft and not coalesce(o.selection ?| array['to', 'only'], false)
+      and coalesce(o.context -> 'parameters', '{}') = coalesce(r.context -> 'parameters', '{}')
+  )
+)`
+
+// Messages that differ only in ids, dates and other numbers have one cause.
+const messagePattern = `regexp_replace(split_part(left(error ->> 'message', 300), E'\\n', 1), '[0-9a-f-]{32,}|[0-9]+', '#', 'g')`
+
+// Index: `runs_failed`. Each plan is unpacked once, however many runs it has.
+const failedRuns: Statement = {
+  name: 'group_failed_runs',
+  text: `
+    with recent as materialized (
+      select id, dag_id, dag_version, context, backfill_limit, created_at, finished_at from runs
+      where state = 'failed' and not is_draft and parent_id is null and finished_at >= ${since}
+      order by finished_at desc limit $2
+    ), unfixed as materialized (
+      select id, dag_id, dag_version, finished_at as at from recent r where not (${isTakenOver} or ${isRepeatedByHand})
+    ), plans as materialized (
+      select v.dag_id, v.dag_version, o.ids, o.allowed from (select distinct dag_id, dag_version from unfixed) v
+      cross join lateral (
+        select array_agg(operator ->> 'id' order by place) as ids,
+          array_agg(operator ? 'allowFailure' order by place) as allowed
+        from dag_versions, jsonb_array_elements(plan -> 'operators') with ordinality as each (operator, place)
+        where dag_id = v.dag_id and version = v.dag_version
+      ) o
+    ), causes as (
+      select u.id, u.dag_id, u.at, p.ids[t.place] as operator_id, t.error
+      from unfixed u join plans p using (dag_id, dag_version)
+      left join lateral (
+        select place, error from operator_tasks, coalesce((item ->> 'of')::int + 1, ordinal + 1) as place
+        where run_id = u.id and state = 'failed' and p.allowed[place] is not true
+        order by finished_at, item is null, ordinal limit 1
+      ) t on true
+    ), groups as (
+      select (select name from dags where id = dag_id) as subject, operator_id as "operatorId", error ->> 'code' as code,
+        ${latest(`left(error ->> 'message', 500)`)} as message, ${latest('id')} as "latestRunId", ${countAndTimes}
+      from causes group by dag_id, operator_id, error ->> 'code', error ->> 'excType', ${messagePattern}
+    )
+    ${answer('(select count(*) >= $2 from recent)')}`,
+}
+
+// Index: `task_calls_failed`.
+const failedCalls: Statement = {
+  name: 'group_failed_calls',
+  text: `
+    with recent as materialized (
+      select task_id as id, name, error_type, changed_at as at from task_calls
+      where state in ('failed', 'rejected') and not is_retried and changed_at >= ${since}
+      order by changed_at desc limit $2
+    ), groups as (
+      select name as subject, error_type as code, ${latest('id')} as "latestTaskId", ${countAndTimes}
+      from recent group by name, error_type
+    )
+    ${answer('(select count(*) >= $2 from recent)')}`,
+}
+
+// Index: `notifications_list_by_state`. A notification that is still being tried counts however old it is.
+const undelivered: Statement = {
+  name: 'group_undelivered_notifications',
+  text: `
+    with recent as materialized (
+      (
+        select id, target, state, error, created_at as at from notifications
+        where state = 'failed' and created_at >= ${since} order by state desc, created_at desc limit $2
+      )
+      union all
+      (
+        select id, target, state, error, created_at from notifications
+        where state = 'pending' order by state, created_at limit $2
+      )
+    ), groups as (
+      select target as subject, state as code, ${latest('error')} as message, ${countAndTimes}
+      from recent where error is not null group by target, state
+    )
+    ${answer('exists (select from recent group by state having count(*) >= $2)')}`,
+}
+
+const groupBy =
+  <Group>(statement: Statement) =>
+  async (database: Database, window: FailureWindow): Promise<FailureGroups<Group>> => {
+    const [row] = await database.call<FailureGroups<Group>>(statement, [window.since, window.limit])
+    return row ?? { groups: [], isCut: false }
+  }
+
+export const groupFailedRuns = groupBy<RunFailureGroup>(failedRuns)
+export const groupFailedCalls = groupBy<CallFailureGroup>(failedCalls)
+export const groupUndeliveredNotifications = groupBy<FailureGroup>(undelivered)

@@ -1,0 +1,195 @@
+/** Each source turns one part of the platform into the items of `GET /attention`. */
+import type { AttentionItem, AttentionSource } from '@celeriac/contracts'
+import {
+  AppError,
+  type AttentionStore,
+  type ExecutorUsage,
+  type FailureGroup,
+  type FailureWindow,
+  type Store,
+  type TaskHistoryStore,
+  type WorkerGroup,
+} from '@celeriac/core'
+import { isoOf, isoOrNull } from '@celeriac/runtime'
+import type { Fleet } from '../fleet/fleet.ts'
+import { listQueues } from '../fleet/queues.ts'
+import { listWorkers } from '../fleet/workers.ts'
+
+export interface SourceDeps {
+  readonly store: Pick<Store, 'listOpenApprovals'>
+  readonly attentionStore?: AttentionStore | undefined
+  /** Null if the calls of plain tasks are not recorded. */
+  readonly history: Pick<TaskHistoryStore, 'findCalls'> | null
+  readonly fleet: Fleet
+  readonly poolUsage: () => readonly ExecutorUsage[] | null
+  /** Workers that an autoscaler starts on demand. With any, having no worker is normal. */
+  readonly workerGroups?: readonly WorkerGroup[]
+}
+
+export interface Finding {
+  readonly items: readonly AttentionItem[]
+  readonly isCut?: boolean
+  /** Why a part of the source could not be read. */
+  readonly unknown?: string | undefined
+}
+
+type Source = (deps: SourceDeps, window: FailureWindow) => Promise<Finding>
+
+/** Keeps the answer small enough to poll. Sources with more causes are reported as cut. */
+export const maxItemsPerSource = 50
+const maxStreak = 100
+const maxApprovals = 200
+
+function requireStore({ attentionStore }: SourceDeps): AttentionStore {
+  if (attentionStore === undefined)
+    throw new AppError('STORE_UNAVAILABLE', 'this scheduler was started without an `attentionStore`')
+  return attentionStore
+}
+
+const toItem = (kind: AttentionItem['kind'], group: FailureGroup): AttentionItem => ({
+  kind,
+  subject: group.subject,
+  count: group.count,
+  since: isoOf(group.firstAt),
+  last_at: isoOf(group.lastAt),
+  ...(group.code !== null && { code: group.code }),
+  ...(group.message !== null && { message: group.message }),
+})
+
+function describeOutage({ brokers }: Fleet): string | undefined {
+  const lost = brokers.find(({ reachable }) => !reachable)
+  return lost && `the ${lost.broker === 'tasks' ? 'task broker' : 'broker'} is unreachable`
+}
+
+const workers: Source = async ({ fleet, workerGroups = [] }) => {
+  const { items: alive, gone = [] } = await listWorkers(fleet)
+  const unknown = describeOutage(fleet)
+  // Without a broker, the silence of the workers says nothing.
+  if (unknown !== undefined) return { items: [], unknown }
+  if (alive.length > 0 || workerGroups.length > 0)
+    return {
+      items: alive.flatMap(({ name, paused }): AttentionItem[] =>
+        paused === undefined
+          ? []
+          : [{ kind: 'worker_paused', subject: name, count: 1, since: null, message: paused }],
+      ),
+    }
+  const since =
+    gone
+      .map((worker) => worker.last_seen_at)
+      .toSorted()
+      .at(-1) ?? null
+  return { items: [{ kind: 'no_worker', subject: null, count: 1, since }] }
+}
+
+const queues: Source = async ({ fleet }) => {
+  const { items, parked = 0 } = await listQueues(fleet)
+  const found = items
+    .toSorted((a, b) => b.messages - a.messages)
+    .flatMap(({ queue, messages, warning }): AttentionItem[] =>
+      warning ? [{ kind: 'queue_without_consumer', subject: queue, count: messages, since: null }] : [],
+    )
+  if (parked > 0) found.unshift({ kind: 'parked_messages', subject: null, count: parked, since: null })
+  return { items: found, unknown: describeOutage(fleet) }
+}
+
+const runs: Source = async (deps, window) => {
+  const { groups, isCut } = await requireStore(deps).groupFailedRuns(window)
+  const items = groups.map((group) => ({
+    ...toItem('failed_runs', group),
+    run_id: group.latestRunId,
+    ...(group.operatorId !== null && { operator_id: group.operatorId }),
+  }))
+  return { items, isCut }
+}
+
+const tasks: Source = async (deps, window) => {
+  if (deps.history === null) return { items: [] }
+  const { groups, isCut } = await requireStore(deps).groupFailedCalls(window)
+  const shown = groups.slice(0, maxItemsPerSource)
+  const calls = shown.length === 0 ? [] : await deps.history.findCalls(shown.map((each) => each.latestTaskId))
+  const items = shown.map((group) => {
+    const call = calls.find(({ taskId }) => taskId === group.latestTaskId)
+    const message = (call?.error?.message ?? call?.reason)?.slice(0, 500) ?? null
+    return { ...toItem('failed_tasks', { ...group, message }), task_id: group.latestTaskId }
+  })
+  return { items, isCut: isCut || shown.length < groups.length }
+}
+
+const schedules: Source = async (deps) => {
+  const store = requireStore(deps)
+  const [failing, held] = await Promise.all([
+    store.listFailingSchedules(maxStreak),
+    store.listHeldSchedules(),
+  ])
+  const items = [
+    ...failing.map((group) => toItem('failed_firings', group)),
+    ...held.map(({ name, dueAt, runId, waitingFirings }): AttentionItem => ({
+      kind: 'held_schedule',
+      subject: name,
+      count: waitingFirings,
+      since: isoOf(dueAt),
+      ...(runId !== null && { run_id: runId }),
+    })),
+  ]
+  return { items, isCut: failing.some(({ count }) => count >= maxStreak) }
+}
+
+const notifications: Source = async (deps, window) => {
+  const { groups, isCut } = await requireStore(deps).groupUndeliveredNotifications(window)
+  return { items: groups.map((group) => toItem('undelivered_notifications', group)), isCut }
+}
+
+const pools: Source = async (deps) => {
+  const usage = (deps.poolUsage() ?? []).flatMap((executor) => executor.pools)
+  const items = (await requireStore(deps).listPausedPools()).map(({ name, pausedAt }): AttentionItem => ({
+    kind: 'paused_pool',
+    subject: name,
+    count: usage.reduce((sum, { pool, waiting }) => sum + (pool.name === name ? waiting : 0), 0),
+    since: isoOrNull(pausedAt),
+  }))
+  return { items }
+}
+
+const models: Source = async (deps) => ({
+  items: (await requireStore(deps).listDriftingVersions()).map(({ name, version, beganAt }) => ({
+    kind: 'drifted_model',
+    subject: name,
+    count: 1,
+    since: isoOf(beganAt),
+    version,
+  })),
+})
+
+const approvals: Source = async ({ store }) => {
+  const page = await store.listOpenApprovals({ limit: maxApprovals })
+  const groups = new Map<string, AttentionItem>()
+  // The list begins with the oldest, which stands for its group.
+  for (const { dagName, operatorId, runId, question, since } of page.items) {
+    const key = `${dagName}\n${operatorId}`
+    const item = groups.get(key) ?? {
+      kind: 'pending_approvals',
+      subject: dagName,
+      count: 0,
+      since: isoOf(since),
+      run_id: runId,
+      operator_id: operatorId,
+      ...(question !== null && { message: question }),
+    }
+    groups.set(key, { ...item, count: item.count + 1 })
+  }
+  return { items: [...groups.values()], isCut: page.cursor !== null }
+}
+
+/** The most urgent first. */
+export const sources: Readonly<Record<AttentionSource, Source>> = {
+  workers,
+  queues,
+  runs,
+  tasks,
+  schedules,
+  notifications,
+  pools,
+  models,
+  approvals,
+}
