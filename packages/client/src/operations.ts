@@ -36,7 +36,7 @@ export const operations = {
   listDags: ['GET /dags', 'dagPage', { query: 'dagsQuery' }],
   getDag: ['GET /dags/{id}', 'dag'],
   getDagGrid: ['GET /dags/{id}/grid', 'dagGrid', { query: 'dagGridQuery' }],
-  changeRuns: ['POST /run-changes', 'runChanges', { body: 'changeRunsBody' }],
+  changeRuns: ['POST /run-changes', 'changedRuns', { body: 'changeRunsBody' }],
   listDagVersions: ['GET /dags/{id}/versions', 'dagVersionPage', { query: 'pageQuery' }],
   getDagVersion: ['GET /dags/{id}/versions/{version}', 'dag'],
   findColumns: [
