@@ -35,4 +35,5 @@ export const migrationNames: readonly string[] = [
   '0032_task_limits',
   '0033_attention',
   '0034_run_annotations',
+  '0035_task_call_groups',
 ]
