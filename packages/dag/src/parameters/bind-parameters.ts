@@ -27,7 +27,7 @@ import type { ParamViolation } from '../manifest/param-violations.ts'
 import { paramsValidatorOf } from '../manifest/params-validator.ts'
 import { nearestName } from '../names/nearest-name.ts'
 import { show } from '../values/show-value.ts'
-import { maxValueCharacters, readValue } from './parameter-value.ts'
+import { findRounding, maxValueCharacters, readValue } from './parameter-value.ts'
 
 /** Values are checked on the thread that serves requests, so what they add to a whole plan is bounded too. */
 const maxAddedCharacters = 8 * 1_024 * 1_024
@@ -57,7 +57,9 @@ export function bindParameters(
     const usual = defaultFrom === undefined ? parameter.default : times[defaultFrom]
     const value = Object.hasOwn(given, name) ? given[name] : usual
     if (value !== undefined) {
-      const read = readValue(parameter, value)
+      // The document's reader has checked the digits of a default, which a rerun gives back.
+      const rounding = JSON.stringify(value) === JSON.stringify(usual) ? null : findRounding(parameter, value)
+      const read = rounding === null ? readValue(parameter, value) : { fault: rounding }
       if ('value' in read) parameters[name] = read.value
       else faults.push({ code: 'invalid_value', path, message: `${name} ${read.fault}` })
     } else if (parameter.isRequired) {
